@@ -1,127 +1,58 @@
-//! The errors that clients see.
+//! The core's API errors as JSON and as HTTP responses.
 
 use axum::Json;
 use axum::http::{HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
-use serde::{Deserialize, Serialize};
-use utoipa::ToSchema;
+pub(crate) use ringlab::store::api::{ApiError, ApiResult, Code};
+use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
+use utoipa::openapi::{ObjectBuilder, RefOr, Schema, Type};
+use utoipa::{PartialSchema, ToSchema};
 
-/// Maximum length of a message, which may quote the client's input.
-const MESSAGE_BYTES_MAX: usize = 2048;
-
-pub(crate) type ApiResult<T> = Result<T, ApiError>;
+/// The result of a route.
+pub(crate) type HttpResult<T> = Result<T, ErrorBody>;
 
 /// The body of an error response.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct ErrorBody {
-    error: ApiError,
+    error: ErrorJson,
 }
 
 /// The reason that a request failed.
-#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
-pub(crate) struct ApiError {
-    pub(crate) code: Code,
+#[derive(Serialize, Deserialize, ToSchema)]
+#[schema(as = ApiError)]
+pub(crate) struct ErrorJson {
+    code: CodeJson,
     /// An explanation for people. Its wording may change.
-    pub(crate) message: String,
+    message: String,
     /// Whether the request may have taken effect, or still may. If false, it is safe to repeat.
-    pub(crate) may_be_stored: bool,
+    may_be_stored: bool,
 }
 
-/// The kind of an error. More kinds may be added.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[serde(rename_all = "snake_case")]
-pub(crate) enum Code {
-    BadRequest,
-    Unauthorized,
-    Forbidden,
-    NotFound,
-    MethodNotAllowed,
-    RequestTimeout,
-    Conflict,
-    TooManySiblings,
-    ChangeBlocked,
-    PreconditionFailed,
-    TooLarge,
-    KeyTooLong,
-    Internal,
-    Unsupported,
-    Unavailable,
-    Overloaded,
-    QuorumUnreachable,
-    Timeout,
-    DiskFull,
+struct CodeJson(Code);
+
+/// Converts a status that the core chose.
+pub(crate) fn status_code(status: u16) -> StatusCode {
+    StatusCode::from_u16(status).expect("the core's statuses are valid")
 }
 
-impl Code {
-    /// Creates an error for a request that had no effect.
-    pub(crate) fn error(self, message: impl ToString) -> ApiError {
-        let mut message = message.to_string();
-        message.truncate(message.floor_char_boundary(MESSAGE_BYTES_MAX));
-        ApiError {
-            code: self,
-            message,
-            may_be_stored: false,
-        }
-    }
-
-    pub(crate) fn status(self) -> StatusCode {
-        match self {
-            Self::BadRequest => StatusCode::BAD_REQUEST,
-            Self::Unauthorized => StatusCode::UNAUTHORIZED,
-            Self::Forbidden => StatusCode::FORBIDDEN,
-            Self::NotFound => StatusCode::NOT_FOUND,
-            Self::MethodNotAllowed => StatusCode::METHOD_NOT_ALLOWED,
-            Self::RequestTimeout => StatusCode::REQUEST_TIMEOUT,
-            Self::Conflict | Self::TooManySiblings | Self::ChangeBlocked => StatusCode::CONFLICT,
-            Self::PreconditionFailed => StatusCode::PRECONDITION_FAILED,
-            Self::TooLarge => StatusCode::PAYLOAD_TOO_LARGE,
-            Self::KeyTooLong => StatusCode::URI_TOO_LONG,
-            Self::Internal => StatusCode::INTERNAL_SERVER_ERROR,
-            Self::Unsupported => StatusCode::NOT_IMPLEMENTED,
-            Self::Unavailable | Self::Overloaded | Self::QuorumUnreachable => {
-                StatusCode::SERVICE_UNAVAILABLE
-            }
-            Self::Timeout => StatusCode::GATEWAY_TIMEOUT,
-            Self::DiskFull => StatusCode::INSUFFICIENT_STORAGE,
-        }
-    }
-
-    /// Returns whether the same request may succeed shortly.
-    pub(crate) fn is_transient(self) -> bool {
-        self.status() == StatusCode::SERVICE_UNAVAILABLE
+impl ErrorBody {
+    pub(crate) fn to_json(&self) -> String {
+        serde_json::json!(self).to_string()
     }
 }
 
-impl ApiError {
-    pub(crate) fn bad_request(message: impl ToString) -> Self {
-        Code::BadRequest.error(message)
-    }
-
-    /// Marks the request as one that may have taken effect.
-    pub(crate) fn uncertain_if(mut self, condition: bool) -> Self {
-        self.may_be_stored |= condition;
-        self
-    }
-
-    pub(crate) fn into_json(self) -> String {
-        serde_json::json!(ErrorBody { error: self }).to_string()
-    }
-}
-
-impl From<ApiError> for ringlab_client::ApiError {
+impl From<ApiError> for ErrorBody {
     fn from(error: ApiError) -> Self {
-        let code = serde_json::json!(error.code);
         Self {
-            may_be_stored: error.may_be_stored,
-            ..Self::new(code.as_str().unwrap_or_default(), error.message)
+            error: error.into(),
         }
     }
 }
 
-impl IntoResponse for ApiError {
+impl IntoResponse for ErrorBody {
     fn into_response(self) -> Response {
-        let code = self.code;
-        let mut response = (code.status(), Json(ErrorBody { error: self })).into_response();
+        let CodeJson(code) = self.error.code;
+        let mut response = (status_code(code.status()), Json(self)).into_response();
         let headers = response.headers_mut();
         if code == Code::Unauthorized {
             headers.insert(header::WWW_AUTHENTICATE, HeaderValue::from_static("Bearer"));
@@ -129,5 +60,53 @@ impl IntoResponse for ApiError {
             headers.insert(header::RETRY_AFTER, HeaderValue::from_static("1"));
         }
         response
+    }
+}
+
+impl From<ApiError> for ErrorJson {
+    fn from(error: ApiError) -> Self {
+        Self {
+            code: CodeJson(error.code),
+            message: error.message,
+            may_be_stored: error.may_be_stored,
+        }
+    }
+}
+
+impl From<ErrorJson> for ApiError {
+    fn from(json: ErrorJson) -> Self {
+        let error = json.code.0.error(json.message);
+        error.uncertain_if(json.may_be_stored)
+    }
+}
+
+impl Serialize for CodeJson {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        self.0.name().serialize(serializer)
+    }
+}
+
+impl<'de> Deserialize<'de> for CodeJson {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let name = String::deserialize(deserializer)?;
+        let code = Code::ALL.iter().find(|code| code.name() == name);
+        code.map(|&code| Self(code))
+            .ok_or_else(|| de::Error::custom("unknown error code"))
+    }
+}
+
+impl PartialSchema for CodeJson {
+    fn schema() -> RefOr<Schema> {
+        ObjectBuilder::new()
+            .schema_type(Type::String)
+            .description(Some("The kind of an error. More kinds may be added."))
+            .enum_values(Some(Code::ALL.iter().map(|code| code.name())))
+            .into()
+    }
+}
+
+impl ToSchema for CodeJson {
+    fn name() -> std::borrow::Cow<'static, str> {
+        "Code".into()
     }
 }

@@ -33,6 +33,7 @@ use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
 
 use ringlab::ring::{NodeId, Ring};
+use ringlab::store::api::REQUESTS_MAX;
 use ringlab::store::model::version::ClusterId;
 use ringlab::store::protocol::layout::Layout;
 use ringlab_client::{NewNode, Plan, Progress};
@@ -107,7 +108,7 @@ impl Cluster {
             transport,
             write_order: peers.is_none().then(WriteOrder::default),
             peers,
-            request_slots: Semaphore::new(keys::REQUESTS_MAX),
+            request_slots: Semaphore::new(REQUESTS_MAX),
             scan_slots: Semaphore::new(scan::SCANS_MAX),
             is_stopping: AtomicBool::new(false),
         })

@@ -1,8 +1,5 @@
 //! The HTTP API. The router and the OpenAPI document are built from the same list of handlers.
 
-mod gate;
-mod access;
-mod cors;
 mod duplicates;
 mod keys;
 mod batch;
@@ -16,7 +13,6 @@ mod metrics;
 mod openapi;
 mod scheduler;
 mod body;
-mod conditions;
 mod encoding;
 mod query;
 
@@ -32,14 +28,13 @@ use axum::response::{IntoResponse, Response};
 use tower_http::set_header::SetResponseHeaderLayer;
 use utoipa_axum::router::OpenApiRouter;
 
-use self::access::{Access, Permission};
 use self::body::Buffers;
 use self::duplicates::RecentRequests;
-pub(crate) use self::gate::Gate;
 use self::metrics::RequestMetrics;
 use self::scheduler::Scheduler;
 use crate::Config;
-use crate::api_error::Code;
+use crate::access::{Access, Permission};
+use crate::api_error::{Code, ErrorBody};
 use crate::backend::{BULK_OPERATIONS_MAX, Backend};
 use crate::store::Store;
 
@@ -118,7 +113,7 @@ async fn admit(State(app): AppState, mut request: Request, next: Next) -> Respon
             request.extensions_mut().insert(limited);
             next.run(request).await
         }
-        Err(error) => error.into_response(),
+        Err(error) => ErrorBody::from(error).into_response(),
     };
     let (status, elapsed) = (response.status().as_u16(), started.elapsed());
     tracing::debug!(%method, route, status, ?elapsed, "request");
@@ -130,14 +125,11 @@ async fn unknown_route(uri: Uri) -> Response {
     if !uri.path().starts_with("/v1/") {
         return classic::not_found();
     }
-    if uri.path() == "/v1/keys/" {
-        return Code::BadRequest
-            .error("the key is empty; to list keys, get /v1/keys")
-            .into_response();
-    }
-    Code::NotFound
-        .error("no such route; see /openapi.json")
-        .into_response()
+    let error = match uri.path() {
+        "/v1/keys/" => Code::BadRequest.error("the key is empty; to list keys, get /v1/keys"),
+        _ => Code::NotFound.error("no such route; see /openapi.json"),
+    };
+    ErrorBody::from(error).into_response()
 }
 
 async fn unknown_method(method: Method, uri: Uri) -> Response {
@@ -145,5 +137,5 @@ async fn unknown_method(method: Method, uri: Uri) -> Response {
         return classic::not_found();
     }
     let message = format!("this route does not support {method}; see the Allow header");
-    Code::MethodNotAllowed.error(message).into_response()
+    ErrorBody::from(Code::MethodNotAllowed.error(message)).into_response()
 }

@@ -19,7 +19,9 @@
 //! | Module | Job |
 //! |---|---|
 //! | `listener` | connections, TLS and their timeouts |
-//! | `http` | access control, routes and their formats |
+//! | `gate` | the answers while the store starts or stops |
+//! | `access` | tokens, hosts and origins |
+//! | `http` | routes and their formats; the rules behind them are in the core's `store::api` |
 //! | `backend` | the key operations that the routes need from a store |
 //! | `store` | the choice between [`valkey`] and `cluster` |
 //! | `cluster` | Ringlab's store: the data directory, its nodes and their administration |
@@ -31,6 +33,8 @@ mod config;
 mod error;
 mod server;
 mod listener;
+mod gate;
+mod access;
 mod http;
 mod api_error;
 mod backend;

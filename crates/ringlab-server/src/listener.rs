@@ -14,10 +14,9 @@ use tokio::sync::{Semaphore, watch};
 use tokio::task::JoinSet;
 
 use self::connection::Connection;
-pub(crate) use self::timeouts::Download;
 use self::timeouts::Timeouts;
 pub use self::tls::Certificate;
-use crate::http::Gate;
+use crate::gate::Gate;
 use crate::{Config, Error};
 
 /// Maximum number of connections that wait in the kernel to be accepted.

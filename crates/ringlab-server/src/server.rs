@@ -7,7 +7,7 @@ use std::time::Duration;
 use tokio::time::sleep;
 
 use crate::cluster::PeerPort;
-use crate::http::Gate;
+use crate::gate::Gate;
 use crate::listener::{Certificate, Listener};
 use crate::store::Store;
 use crate::{Config, Error, http};

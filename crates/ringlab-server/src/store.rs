@@ -7,7 +7,7 @@ use ringlab_client::StoreStatus;
 use crate::api_error::{ApiResult, Code};
 use crate::backend::Backend;
 use crate::cluster::{Cluster, PeerPort};
-use crate::http::Gate;
+use crate::gate::Gate;
 use crate::valkey::Gateway;
 use crate::{Config, Error};
 

@@ -89,33 +89,32 @@ impl Gateway {
 }
 
 fn parse<T: FromRedisValue>(reply: Option<Value>) -> ApiResult<T> {
-    Ok(T::from_redis_value(reply.unwrap_or(Value::Nil)).map_err(RedisError::from)?)
+    T::from_redis_value(reply.unwrap_or(Value::Nil)).map_err(|error| api_error(error.into()))
 }
 
-impl From<RedisError> for ApiError {
-    fn from(error: RedisError) -> Self {
-        let (code, explanation) = match error.code() {
-            Some("WRONGTYPE") => (
-                Code::Conflict,
-                "the key is not a string in Valkey; use another key or a Valkey client",
-            ),
-            Some("OOM") => (
-                Code::DiskFull,
-                "Valkey is full; delete keys or raise maxmemory",
-            ),
-            Some("MISCONF") => (Code::DiskFull, "Valkey cannot save; check its disk"),
-            Some("NOREPLICAS") => (Code::QuorumUnreachable, "too few replicas are connected"),
-            Some("NOPERM") => (Code::Forbidden, "the gateway's Valkey user lacks access"),
-            Some("ERR") => (Code::Internal, "Valkey refused the command"),
-            _ if error.is_timeout() => (
-                Code::Timeout,
-                "Valkey did not answer in time; see /v1/admin/status",
-            ),
-            _ => (
-                Code::Unavailable,
-                "Valkey is unavailable; see /v1/admin/status",
-            ),
-        };
-        code.error(format!("{explanation} ({error})"))
-    }
+/// Translates a failure of Valkey for the gateway's client.
+fn api_error(error: RedisError) -> ApiError {
+    let (code, explanation) = match error.code() {
+        Some("WRONGTYPE") => (
+            Code::Conflict,
+            "the key is not a string in Valkey; use another key or a Valkey client",
+        ),
+        Some("OOM") => (
+            Code::DiskFull,
+            "Valkey is full; delete keys or raise maxmemory",
+        ),
+        Some("MISCONF") => (Code::DiskFull, "Valkey cannot save; check its disk"),
+        Some("NOREPLICAS") => (Code::QuorumUnreachable, "too few replicas are connected"),
+        Some("NOPERM") => (Code::Forbidden, "the gateway's Valkey user lacks access"),
+        Some("ERR") => (Code::Internal, "Valkey refused the command"),
+        _ if error.is_timeout() => (
+            Code::Timeout,
+            "Valkey did not answer in time; see /v1/admin/status",
+        ),
+        _ => (
+            Code::Unavailable,
+            "Valkey is unavailable; see /v1/admin/status",
+        ),
+    };
+    code.error(format!("{explanation} ({error})"))
 }

@@ -22,6 +22,8 @@ pub mod model;
 pub mod storage;
 pub mod protocol;
 mod sequencer;
+#[doc(hidden)]
+pub mod api;
 
 pub use self::model::condition::{Condition, ETag};
 pub use self::model::config::{Config, ConfigChange, ConfigError, Parameter};

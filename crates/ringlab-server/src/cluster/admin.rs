@@ -8,8 +8,8 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use ringlab::ring::{NodeId, RingError};
+use ringlab::store::AdminCommand;
 use ringlab::store::protocol::layout::ChangeError;
-use ringlab::store::{AdminCommand, AdminError};
 use ringlab_wire::{AdminRequest, Request, Response};
 
 use super::{Cluster, DataDir, Progress, View};
@@ -207,7 +207,7 @@ pub(super) fn wait_until(what: &str, condition: impl Fn() -> bool) -> ApiResult<
 /// Fails if a change that does not declare `lost` would have to wait for a node.
 pub(super) fn check_unblocked(view: &View, lost: &[NodeId]) -> ApiResult<()> {
     if let Some(id) = view.down().into_iter().find(|id| !lost.contains(id)) {
-        return Err(blocked_by(id));
+        return Err(ChangeError::Unheard(id).into());
     }
     match view.serving().find(|(_, report)| report.is_disk_full) {
         Some((NodeId(id), _)) => Err(Code::ChangeBlocked.error(format!(
@@ -226,49 +226,9 @@ pub(super) fn check_settled(view: &View) -> ApiResult<()> {
     Err(ChangeError::UnderWay { version }.into())
 }
 
-pub(super) fn blocked_by(NodeId(id): NodeId) -> ApiError {
-    Code::ChangeBlocked.error(format!(
-        "waiting for node {id}, which is down; start it, repair its directory, move that away so \
-         that the node refills itself, or run `ringlab node remove {id}` \
-         (DELETE /v1/admin/nodes/{id}), with --force if several are down"
-    ))
-}
-
 fn timed_out(what: &str) -> ApiError {
     let message = format!("timed out waiting for {what}; see /v1/admin/status");
     Code::Timeout.error(message).uncertain_if(true)
-}
-
-impl From<AdminError> for ApiError {
-    fn from(error: AdminError) -> Self {
-        match error {
-            AdminError::Refused(error) => error.into(),
-            AdminError::Config(_) => Self::bad_request(error),
-            AdminError::Timeout => timed_out("the deciding node"),
-            _ => Code::Conflict.error(error),
-        }
-    }
-}
-
-impl From<ChangeError> for ApiError {
-    fn from(error: ChangeError) -> Self {
-        match error {
-            ChangeError::Ring(error) => error.into(),
-            ChangeError::Sizes(_) | ChangeError::Setting(_) => Self::bad_request(error),
-            ChangeError::Unheard(id) => blocked_by(id),
-            _ => Code::Conflict.error(error),
-        }
-    }
-}
-
-impl From<RingError> for ApiError {
-    fn from(error: RingError) -> Self {
-        match error {
-            RingError::UnknownNode(_) => Code::NotFound.error(error),
-            RingError::NameTaken(_) | RingError::IdTaken(_) => Code::Conflict.error(error),
-            _ => Self::bad_request(error),
-        }
-    }
 }
 
 impl From<Error> for ApiError {

@@ -26,7 +26,7 @@ use tokio::time::sleep;
 
 use super::DataDir;
 use crate::api_error::{ApiResult, Code};
-use crate::http::Gate;
+use crate::gate::Gate;
 use crate::peer::{Call, Calls, Network, unexpected_response};
 use crate::{Config, Error, Peering};
 

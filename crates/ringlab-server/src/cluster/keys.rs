@@ -1,18 +1,17 @@
 //! Reads and writes keys through a coordinator.
 
-use std::fmt::Display;
 use std::time::Duration;
 
-use base64::Engine;
-use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use futures_util::future::BoxFuture;
 use ringlab::ring::NodeId;
-use ringlab::ring::hash::{self, Token};
-use ringlab::store::model::pair::Key;
+use ringlab::ring::hash::Token;
+use ringlab::store::api::{
+    self, Deployment, Page, Quorum, Scan, Versions, Write, Written, record_of,
+};
 use ringlab::store::model::settings::Merge;
-use ringlab::store::model::version::{ClusterId, ContextError, Siblings, VersionVector};
-use ringlab::store::protocol::{NodeState, Options, RequestKind};
-use ringlab::store::{Condition, ETag, Outcome, Refusal, Request};
+use ringlab::store::model::version::Siblings;
+use ringlab::store::protocol::{NodeState, RequestKind};
+use ringlab::store::{Outcome, Refusal, Request};
 use tokio::sync::{Semaphore, SemaphorePermit, oneshot};
 use tokio::time::{Instant, timeout};
 
@@ -21,40 +20,26 @@ use super::ordering::await_reply;
 use super::status::problem;
 use super::view::no_node;
 use crate::api_error::{ApiError, ApiResult, Code};
-use crate::backend::{
-    Backend, KeySizes, Page, Precondition, Quorum, Scan, Versions, Write, Written, envelope,
-};
-use crate::driver::{Job, Report};
+use crate::backend::{Backend, KeySizes};
+use crate::driver::Job;
 
-/// Maximum number of requests in the nodes at once, which bounds the records they hold in memory.
-/// It leaves room for single requests beside those of batches and imports.
-pub(super) const REQUESTS_MAX: usize = 384;
 /// How long a request may wait for a slot, and again in a node's queue.
 pub(super) const QUEUE_TIME_MAX: Duration = Duration::from_secs(5);
 
 impl Backend for Cluster {
     fn read<'a>(&'a self, key: &'a [u8], quorum: Quorum) -> BoxFuture<'a, ApiResult<Versions>> {
         Box::pin(async move {
-            let request = Request::get(Key::new(key).map_err(ApiError::bad_request)?);
-            let record = self.execute(request.with_options(options(quorum))).await?;
-            Ok(Versions {
-                objects: envelope::decode_all(&record)?,
-                context: self.encode_context(key, &record),
-                etag: record.etag().as_ref().map(ETag::to_string),
-            })
+            let request = self.deployment().read_request(key, quorum)?;
+            let record = self.execute(request).await?;
+            self.deployment().versions(key, &record)
         })
     }
 
-    fn write<'a>(&'a self, write: Write<'a>) -> BoxFuture<'a, ApiResult<Written>> {
+    fn write<'a>(&'a self, write: &'a Write) -> BoxFuture<'a, ApiResult<Written>> {
         Box::pin(async move {
-            let record = self.execute(self.write_request(&write)?).await?;
-            if record.values().count() > usize::from(write.object.is_some()) {
-                return Ok(Written::default());
-            }
-            Ok(Written {
-                context: Some(self.encode_context(write.key, &record)),
-                etag: record.etag().as_ref().map(ETag::to_string),
-            })
+            let request = self.deployment().write_request(write)?;
+            let record = self.execute(request).await?;
+            Ok(self.deployment().written(write, &record))
         })
     }
 
@@ -86,32 +71,8 @@ impl Cluster {
         coordinator.map(drop).ok_or_else(|| self.no_coordinator())
     }
 
-    fn write_request(&self, write: &Write<'_>) -> ApiResult<Request> {
-        let key = Key::new(write.key).map_err(ApiError::bad_request)?;
-        let mut request = match write.object {
-            Some(object) => {
-                let value = envelope::encode(object)?;
-                match object.expires_at {
-                    Some(deadline) => Request::put(key, value.expiring_at(deadline)),
-                    None => Request::put(key, value),
-                }
-            }
-            None => Request::delete(key),
-        };
-        if let Some(ttl) = write.ttl {
-            request = request.with_ttl(ttl);
-        }
-        request = match (&write.condition, write.context) {
-            (Some(_), _) if self.write_order.is_none() => {
-                return Err(conditions_unsupported(
-                    "a cluster of processes cannot order conditional writes",
-                ));
-            }
-            (Some(precondition), _) => request.with_condition(condition(precondition)),
-            (None, Some(text)) => request.with_context(&self.decode_context(write.key, text)?),
-            (None, None) => request.replacing(),
-        };
-        Ok(request.with_options(options(write.quorum)))
+    fn deployment(&self) -> Deployment {
+        Deployment::new(self.id, self.write_order.is_some())
     }
 
     async fn execute(&self, request: Request) -> ApiResult<Siblings> {
@@ -137,49 +98,31 @@ impl Cluster {
                 return Err(no_answer(coordinator).uncertain_if(is_write));
             };
             match outcome {
-                Outcome::Stored(answer) | Outcome::Values(answer) => return Ok(answer.siblings),
                 Outcome::Refused(Refusal::NotInCluster) => departed.push(coordinator),
-                Outcome::Refused(refusal) => return Err(refused(refusal)),
-                Outcome::QuorumUnreachable {
-                    needed,
-                    answered,
-                    may_be_stored,
-                    ..
-                } => {
-                    let message = format!("{answered} of the {needed} required replicas answered");
-                    let error = self.explain(Code::QuorumUnreachable.error(message), token, kind);
-                    return Err(error.uncertain_if(may_be_stored));
+                Outcome::QuorumUnreachable { .. } => {
+                    return record_of(outcome).map_err(|error| self.explain(error, token, kind));
                 }
-                _ => {
-                    return Err(Code::Internal
-                        .error("unknown outcome")
-                        .uncertain_if(is_write));
-                }
+                _ => return record_of(outcome),
             }
         }
     }
 
-    /// Picks the key's first healthy replica, which saves a hop, or else any member, among the
-    /// nodes of this process. Returns it with its request deadline.
+    /// Picks one of the nodes of this process, and returns it with its request deadline.
     fn pick_coordinator(&self, token: Token, excluded: &[NodeId]) -> Option<(NodeId, Duration)> {
         let state = self.state();
-        let replicas = state.layout.placement().replicas(token);
-        let first = |is_suitable: fn(&Report) -> bool| {
-            let candidates = replicas.iter().chain(state.nodes.keys());
-            candidates
-                .filter(|id| !excluded.contains(id))
-                .find_map(|id| {
-                    let report = state.nodes.get(id)?.report();
-                    let deadline = report.settings.config.settings().request_deadline;
-                    (report.is_serving() && is_suitable(&report)).then_some((*id, deadline))
-                })
+        let report = |id| Some(state.nodes.get(&id)?.report());
+        let is_serving =
+            |id| !excluded.contains(&id) && report(id).is_some_and(|report| report.is_serving());
+        let is_healthy = |id| {
+            report(id).is_some_and(|report| {
+                report.state != NodeState::Joining
+                    && report.incomplete.is_empty()
+                    && !report.is_disk_full
+            })
         };
-        first(|report| {
-            report.state != NodeState::Joining
-                && report.incomplete.is_empty()
-                && !report.is_disk_full
-        })
-        .or_else(|| first(|_| true))
+        let (placement, nodes) = (state.layout.placement(), state.nodes.keys().copied());
+        let id = api::pick_coordinator(placement, token, nodes, is_serving, is_healthy)?;
+        Some((id, report(id)?.settings.config.settings().request_deadline))
     }
 
     fn no_coordinator(&self) -> ApiError {
@@ -217,59 +160,14 @@ impl Cluster {
         }
         error
     }
-
-    fn encode_context(&self, key: &[u8], record: &Siblings) -> String {
-        URL_SAFE_NO_PAD.encode(record.context().encode(self.context_scope(key)))
-    }
-
-    fn decode_context(&self, key: &[u8], text: &str) -> ApiResult<VersionVector> {
-        let bytes = URL_SAFE_NO_PAD.decode(text).unwrap_or_default();
-        VersionVector::decode(&bytes, self.context_scope(key)).map_err(|error| {
-            let problem = match error {
-                ContextError::Corrupt => "is corrupt",
-                ContextError::OtherCluster { .. } => "belongs to another key or cluster",
-            };
-            ApiError::bad_request(format!("the context {problem}; read the key again"))
-        })
-    }
-
-    /// Ties a context to its key. All keys share a node's counter, so another key's context could
-    /// replace versions that the client never saw.
-    fn context_scope(&self, key: &[u8]) -> ClusterId {
-        ClusterId(self.id.0 ^ hash::token(key).0)
-    }
 }
 
 /// Waits for a slot. The connection limit bounds the number of waiters.
 pub(super) async fn acquire(slots: &Semaphore) -> ApiResult<SemaphorePermit<'_>> {
     match timeout(QUEUE_TIME_MAX, slots.acquire()).await {
         Ok(Ok(slot)) => Ok(slot),
-        _ => Err(refused(Refusal::Overloaded)),
+        _ => Err(Refusal::Overloaded.into()),
     }
-}
-
-pub(super) fn options(Quorum { r, w }: Quorum) -> Options {
-    Options {
-        r,
-        w,
-        ..Options::default()
-    }
-}
-
-fn condition(precondition: &Precondition) -> Condition {
-    match precondition {
-        Precondition::Matches(tags) => {
-            Condition::Matches(tags.iter().filter_map(|tag| tag.parse().ok()).collect())
-        }
-        Precondition::Exists => Condition::Exists,
-        Precondition::Absent => Condition::Absent,
-    }
-}
-
-fn conditions_unsupported(cause: impl Display) -> ApiError {
-    Code::Unsupported.error(format!(
-        "{cause}; instead, write with the Ringlab-Context of a read, and merge any siblings"
-    ))
 }
 
 fn no_answer(node: NodeId) -> ApiError {
@@ -277,29 +175,4 @@ fn no_answer(node: NodeId) -> ApiError {
         "node {} did not answer; see /v1/admin/status",
         node.0
     ))
-}
-
-/// Translates a refusal. Nothing is delivered twice here, so a refused write was not stored.
-fn refused(refusal: Refusal) -> ApiError {
-    match refusal {
-        Refusal::Overloaded => Code::Overloaded.error("too many requests; try again later"),
-        Refusal::TooFewReplicasUp => {
-            Code::QuorumUnreachable.error("too few replicas are up; see /v1/admin/status")
-        }
-        Refusal::Quorum(error) => ApiError::bad_request(error),
-        Refusal::ValueTooLarge { bytes, limit } => envelope::too_large(bytes, limit),
-        Refusal::TooManySiblings { limit, .. } => Code::TooManySiblings.error(format!(
-            "the key has reached {limit} siblings; read it, then write with that context"
-        )),
-        Refusal::SiblingsTooLarge { .. } => Code::TooManySiblings.error(format!(
-            "{refusal} (sibling-bytes-max); read the key, then write with that context"
-        )),
-        Refusal::ConditionFailed => Code::PreconditionFailed
-            .error("the key does not meet the condition; read it for its current value and ETag"),
-        Refusal::ConditionUnsupported => conditions_unsupported(refusal),
-        Refusal::ExpiryUnsupported => {
-            Code::Unsupported.error(format!("{refusal}; upgrade every node, or omit the ttl"))
-        }
-        _ => Code::Internal.error(refusal),
-    }
 }

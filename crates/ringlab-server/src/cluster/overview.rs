@@ -1,10 +1,12 @@
 //! The ring, its transfers and key samples, for the dashboard.
 
+use ringlab::ring::hash::Token;
+use ringlab::store::api::{Quorum, Scan, ScanPlan};
 use ringlab_client::RingOverview;
 
 use super::{Cluster, plan};
 use crate::api_error::ApiResult;
-use crate::backend::{KeySizes, Quorum, Scan};
+use crate::backend::KeySizes;
 
 /// The number of evenly spaced places on the ring that a sample is drawn from.
 const SAMPLE_PLACES_MAX: u64 = 500;
@@ -33,20 +35,13 @@ impl Cluster {
         };
         let mut sample = KeySizes::new();
         for place in 0..places {
-            let mut scan = Scan {
-                prefix: Vec::new(),
-                cursor: Some(format!("{:x}", u64::MAX / places * place)),
-                limit: (limit / places) as usize,
-                keys_only: false,
-                quorum: Quorum {
-                    r: Some(1),
-                    w: None,
-                },
-            };
-            while scan.cursor.is_some() && scan.limit > 0 {
+            let mut scan = Scan::new(Vec::new(), Quorum::new(Some(1), None)?);
+            scan.cursor = Some(ScanPlan::cursor_at(Token(u64::MAX / places * place)));
+            scan.limit = (limit / places) as usize;
+            let mut has_more = true;
+            while has_more {
                 let page = self.scan_page(&scan).await?;
-                scan.cursor = page.cursor;
-                scan.limit = scan.limit.saturating_sub(page.entries.len());
+                has_more = scan.advance(&page);
                 for entry in page.entries {
                     let values = entry.objects.iter().map(|object| object.bytes.len());
                     let bytes = entry.key.len() + values.sum::<usize>();

@@ -4,12 +4,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use ringlab::store::model::settings::{Settings, Unit};
+use ringlab::store::protocol::layout::ChangeError;
 use ringlab::store::protocol::layout::Placement;
 use ringlab::store::{AdminCommand, Config, ConfigChange, ConfigError, Parameter};
 use ringlab_client::{SettingEntry, SettingList};
 use ringlab_wire::{AdminRequest, Response};
 
-use super::admin::{blocked_by, check_settled, check_unblocked};
+use super::admin::{check_settled, check_unblocked};
 use super::{Cluster, Progress};
 use crate::api_error::{ApiError, ApiResult};
 use crate::peer::unexpected_response;
@@ -72,7 +73,7 @@ impl Cluster {
         }
         let decider = view.decider(&[])?;
         if view.down().contains(&decider) {
-            let mut error = blocked_by(decider);
+            let mut error = ApiError::from(ChangeError::Unheard(decider));
             let cause = "settings are decided by the node with the lowest id";
             error.message = format!("{cause}; {}", error.message);
             return Err(error);

@@ -11,7 +11,7 @@ use tokio::time::sleep;
 use super::enrolment::Enrolment;
 use super::{Cluster, DataDir, Peers, calls, settings};
 use crate::driver::Report;
-use crate::http::Gate;
+use crate::gate::Gate;
 use crate::peer::{Network, Secret};
 use crate::{Config, Error, Peering, listener};
 

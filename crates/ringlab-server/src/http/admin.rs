@@ -16,14 +16,14 @@ use utoipa_axum::routes;
 
 use super::query::Query;
 use super::{App, AppState, Routes};
-use crate::api_error::{ApiError, ApiResult};
+use crate::api_error::{ApiError, ApiResult, HttpResult};
 use crate::cluster::{ChangeOptions, Edit, explain_setting, parse_setting};
 
 const BODY_BYTES_MAX: usize = 16 << 10;
 const WAIT_SECONDS_MAX: u32 = 300;
 
 type IdPath = Result<Path<u32>, PathRejection>;
-type Reply<T> = ApiResult<(StatusCode, Json<T>)>;
+type Reply<T> = HttpResult<(StatusCode, Json<T>)>;
 
 pub(super) fn routes() -> Routes {
     Routes::default()
@@ -105,7 +105,7 @@ async fn replace_node(State(app): AppState, id: IdPath, uri: Uri) -> Reply<Plan>
     post, path = "/v1/admin/nodes/{id}/accept-loss", tag = "admin", params(("id" = u32, Path)),
     responses((status = 200, description = "The new status", body = Status)),
 )]
-async fn accept_loss(State(app): AppState, id: IdPath, uri: Uri) -> ApiResult<Json<Status>> {
+async fn accept_loss(State(app): AppState, id: IdPath, uri: Uri) -> HttpResult<Json<Status>> {
     Query::parse(&uri, &[])?;
     app.store.cluster()?.accept_loss(node_id(id)?).await?;
     Ok(Json(app.store.cluster()?.status()))
@@ -171,7 +171,7 @@ async fn compact(State(app): AppState, uri: Uri) -> Reply<Status> {
     get, path = "/v1/admin/settings", tag = "admin",
     responses((status = 200, description = "The settings", body = SettingList)),
 )]
-async fn get_settings(State(app): AppState) -> ApiResult<Json<SettingList>> {
+async fn get_settings(State(app): AppState) -> HttpResult<Json<SettingList>> {
     Ok(Json(app.store.cluster()?.settings()))
 }
 

@@ -1,31 +1,31 @@
 //! `/v1/batch`: many operations in one request, each with its own outcome.
 
-mod command;
-
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use axum::extract::{Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
+use ringlab::store::api::batch::{BYTES_MAX, OPERATIONS_MAX, ResponseSize};
+use ringlab::store::api::{Arguments, Operation, Quorum, Reply};
+use ringlab::store::protocol::RequestKind;
 use ringlab_client::{Batch, BatchResults, OperationKind, OperationResult};
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 use tokio::time::Instant;
 use utoipa_axum::routes;
 
-use self::command::Command;
-use super::access::Permission;
 use super::body::Reservation;
-use super::conditions::quote;
-use super::encoding::{encode_sibling, encoded_bytes, to_json};
+use super::encoding::{decode_value, encode_sibling, to_json, unescape};
 use super::keys::json_response;
-use super::query::Query;
+use super::query::{Query, QuorumParams};
 use super::{App, AppState, Routes};
-use crate::api_error::{ApiError, ApiResult, Code};
-use crate::backend::Quorum;
+use crate::access::Permission;
+use crate::api_error::{ApiError, ApiResult, Code, HttpResult};
 
 /// The memory reserved for each result, apart from its values.
 const RESULT_BYTES: usize = 512;
+// The client's crate publishes the limits, and does not depend on the core.
+const _: () = assert!(Batch::OPERATIONS_MAX == OPERATIONS_MAX && Batch::BYTES_MAX == BYTES_MAX);
 
 pub(super) fn routes() -> Routes {
     Routes::default().routes(routes!(run_batch))
@@ -34,18 +34,14 @@ pub(super) fn routes() -> Routes {
 /// A batch in progress.
 struct Run<'a> {
     app: &'a App,
-    quorum: Quorum,
+    /// The size of the request, and of the results without their values.
+    base_bytes: usize,
     memory: Mutex<Memory>,
 }
 
 struct Memory {
     reservation: Reservation,
-    /// The size of the request, and of the results without their values.
-    base_bytes: usize,
-    /// The size of the values in the results so far.
-    value_bytes: usize,
-    /// Set once a value did not fit, so that the remaining gets read nothing.
-    is_full: bool,
+    values: ResponseSize,
 }
 
 /// Get, put and delete up to 1,000 keys
@@ -53,13 +49,13 @@ struct Memory {
 /// A batch is not atomic: each operation has its own result, and a failed one does not stop the
 /// others. Operations on one key run in order. With any status but 200, none has run.
 #[utoipa::path(
-    post, path = "/v1/batch", tag = "keys", params(Quorum), request_body = Batch,
+    post, path = "/v1/batch", tag = "keys", params(QuorumParams), request_body = Batch,
     responses((status = 200, description = "The result of each operation", body = BatchResults)),
 )]
-async fn run_batch(State(app): AppState, request: Request) -> ApiResult<Response> {
+async fn run_batch(State(app): AppState, request: Request) -> HttpResult<Response> {
     let (request, body) = request.into_parts();
     let quorum = Query::parse(&request.uri, &["r", "w"])?.quorum()?;
-    let (body, mut reservation) = app.buffers.read_reserved(body, Batch::BYTES_MAX).await?;
+    let (body, mut reservation) = app.buffers.read_reserved(body, BYTES_MAX).await?;
     let operations = parse(&body)?.operations;
     let base_bytes = body.len() + operations.len() * RESULT_BYTES;
     drop(body);
@@ -72,16 +68,14 @@ async fn run_batch(State(app): AppState, request: Request) -> ApiResult<Response
     app.buffers.grow(&mut reservation, base_bytes)?;
     let run = Run {
         app: &app,
-        quorum,
+        base_bytes,
         memory: Mutex::new(Memory {
             reservation,
-            base_bytes,
-            value_bytes: 0,
-            is_full: false,
+            values: ResponseSize::default(),
         }),
     };
-    let commands: Vec<_> = operations.into_iter().map(Command::parse).collect();
-    let results = run.execute_all(&commands).await;
+    let operations = operations.into_iter().map(|json| decode(json, quorum));
+    let results = run.execute_all(&Vec::from_iter(operations)).await;
     for (kind, result) in kinds.into_iter().zip(&results) {
         app.metrics.record_operation(kind, result.status);
     }
@@ -100,25 +94,42 @@ fn parse(body: &[u8]) -> ApiResult<Batch> {
 
     let invalid = |error| ApiError::bad_request(format!("the body is not a valid batch: {error}"));
     let outline: Outline = serde_json::from_slice(body).map_err(invalid)?;
-    if outline.operations.len() > Batch::OPERATIONS_MAX {
+    if outline.operations.len() > OPERATIONS_MAX {
         return Err(Code::TooLarge.error(format!(
             "the batch has {} operations; split it into batches of at most {}",
             outline.operations.len(),
-            Batch::OPERATIONS_MAX
+            OPERATIONS_MAX
         )));
     }
     serde_json::from_slice(body).map_err(invalid)
 }
 
+fn decode(json: ringlab_client::Operation, quorum: Quorum) -> ApiResult<Operation> {
+    let kind = match json.op {
+        OperationKind::Get => RequestKind::Get,
+        OperationKind::Put => RequestKind::Put,
+        OperationKind::Delete => RequestKind::Delete,
+    };
+    let mut arguments = Arguments::new(kind, unescape(&json.key)?, quorum);
+    arguments.value = json.value.as_deref().map(decode_value).transpose()?;
+    arguments.content_type = json.content_type;
+    arguments.ttl = json.ttl;
+    arguments.expires_at_ms = json.expires_at_ms;
+    arguments.context = json.context;
+    arguments.if_match = json.if_match;
+    arguments.if_none_match = json.if_none_match;
+    arguments.validate()
+}
+
 impl Run<'_> {
-    async fn execute_all(&self, commands: &[ApiResult<Command>]) -> Vec<OperationResult> {
-        let valid: Vec<&Command> = commands.iter().flatten().collect();
-        let keys: Vec<&[u8]> = valid.iter().map(|command| &command.key[..]).collect();
+    async fn execute_all(&self, operations: &[ApiResult<Operation>]) -> Vec<OperationResult> {
+        let valid: Vec<&Operation> = operations.iter().flatten().collect();
+        let keys: Vec<&[u8]> = valid.iter().map(|operation| operation.key()).collect();
         let deadline = Instant::now() + self.app.batch_time_max;
         let scheduler = &self.app.scheduler;
         let executing = scheduler.run(&keys, Some(deadline), |index| self.execute(valid[index]));
         let mut executed = executing.await.into_iter();
-        let results = commands.iter().filter_map(|command| match command {
+        let results = operations.iter().filter_map(|operation| match operation {
             Ok(_) => executed.next(),
             Err(error) => Some(Err(error.clone())),
         });
@@ -127,52 +138,28 @@ impl Run<'_> {
             .collect()
     }
 
-    async fn execute(&self, command: &Command) -> ApiResult<OperationResult> {
-        let Some(write) = command.write(self.quorum) else {
-            return self.get(&command.key).await;
-        };
-        let written = self.app.backend.write(write).await?;
+    async fn execute(&self, operation: &Operation) -> ApiResult<OperationResult> {
+        self.memory().values.admit(operation)?;
+        let reply = self.app.backend.execute(operation).await?;
+        self.reserve(&reply)?;
         Ok(OperationResult {
-            status: StatusCode::NO_CONTENT.as_u16(),
-            context: written.context,
-            etag: written.etag.as_deref().map(quote),
-            ..OperationResult::default()
-        })
-    }
-
-    async fn get(&self, key: &[u8]) -> ApiResult<OperationResult> {
-        if self.memory().is_full {
-            return Err(response_is_full());
-        }
-        let versions = self.app.backend.read(key, self.quorum).await?;
-        self.reserve(encoded_bytes(&versions.objects))?;
-        let status = match versions.objects.len() {
-            0 => StatusCode::NOT_FOUND,
-            1 => StatusCode::OK,
-            _ => StatusCode::MULTIPLE_CHOICES,
-        };
-        Ok(OperationResult {
-            status: status.as_u16(),
-            context: Some(versions.context),
-            etag: versions.etag.as_deref().map(quote),
-            siblings: versions.objects.iter().map(encode_sibling).collect(),
+            status: reply.status,
+            context: reply.context,
+            etag: reply.etag,
+            siblings: reply.objects.iter().map(encode_sibling).collect(),
             error: None,
         })
     }
 
-    /// Makes room in the response for one key's values. The first key's may have any size, so that
-    /// a client that repeats the refused gets always makes progress.
-    fn reserve(&self, bytes: usize) -> ApiResult<()> {
-        let mut memory = self.memory();
-        let value_bytes = memory.value_bytes + bytes;
-        if value_bytes > Batch::BYTES_MAX && memory.value_bytes > 0 {
-            memory.is_full = true;
-            return Err(response_is_full());
-        }
-        let total = memory.base_bytes + value_bytes;
-        self.app.buffers.grow(&mut memory.reservation, total)?;
-        memory.value_bytes = value_bytes;
-        Ok(())
+    /// Makes room in the response for the values of `reply`.
+    fn reserve(&self, reply: &Reply) -> ApiResult<()> {
+        let Memory {
+            reservation,
+            values,
+        } = &mut *self.memory();
+        values.add(&reply.objects, |bytes| {
+            self.app.buffers.grow(reservation, self.base_bytes + bytes)
+        })
     }
 
     fn memory(&self) -> MutexGuard<'_, Memory> {
@@ -180,17 +167,14 @@ impl Run<'_> {
     }
 }
 
-fn response_is_full() -> ApiError {
-    Code::TooLarge.error(format!(
-        "the values of this batch exceed the {} bytes of one response; get this key in another batch",
-        Batch::BYTES_MAX
-    ))
-}
-
 fn failure(error: ApiError) -> OperationResult {
     OperationResult {
-        status: error.code.status().as_u16(),
-        error: Some(error.into()),
+        status: error.code.status(),
+        error: Some(ringlab_client::ApiError {
+            code: error.code.name().to_owned(),
+            message: error.message,
+            may_be_stored: error.may_be_stored,
+        }),
         ..OperationResult::default()
     }
 }

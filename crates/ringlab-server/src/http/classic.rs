@@ -7,6 +7,7 @@ use axum::http::{StatusCode, Uri, header};
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
 use ringlab::ring::NodeId;
+use ringlab::store::api::{Object, Quorum, Write};
 use ringlab_client::NewNode;
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
@@ -17,8 +18,7 @@ use super::encoding::decode_key;
 use super::keys::value_response;
 use super::query::Query;
 use super::{App, AppState, Routes};
-use crate::api_error::{ApiError, ApiResult, Code};
-use crate::backend::{Object, Quorum, Write};
+use crate::api_error::{ApiError, ApiResult, Code, status_code};
 use crate::cluster::{ChangeOptions, Edit};
 
 const BODY_BYTES_MAX: usize = 100 << 10;
@@ -83,8 +83,8 @@ async fn client_put(State(app): AppState, request: Request) -> ClassicResult<Sta
         .and_then(|value| value.to_str().ok())
         .is_some_and(is_json);
     let object = parse_value(&body, is_json)?;
-    let write = Write::replacing(&key, Some(&object), Quorum::default());
-    app.backend.write(write).await?;
+    let write = Write::replacing(key, Some(object), Quorum::default());
+    app.backend.write(&write).await?;
     Ok(StatusCode::CREATED)
 }
 
@@ -196,11 +196,7 @@ fn parse_value(body: &[u8], is_json: bool) -> ApiResult<Object> {
             Query::from_form(body).bytes("value")?.ok_or_else(missing)?,
         )
     };
-    Ok(Object {
-        content_type: content_type.to_owned(),
-        bytes: bytes.into(),
-        expires_at: None,
-    })
+    Object::new(content_type.to_owned(), bytes.into(), None)
 }
 
 fn is_json(content_type: &str) -> bool {
@@ -215,7 +211,7 @@ fn last_segment(uri: &Uri) -> &str {
 impl From<ApiError> for ClassicError {
     fn from(error: ApiError) -> Self {
         Self {
-            status_code: error.code.status().as_u16(),
+            status_code: error.code.status(),
             message: error.message,
             may_be_stored: error.may_be_stored,
         }
@@ -224,7 +220,7 @@ impl From<ApiError> for ClassicError {
 
 impl IntoResponse for ClassicError {
     fn into_response(self) -> Response {
-        let status = StatusCode::from_u16(self.status_code).expect("it came from a status");
+        let status = status_code(self.status_code);
         (status, [(header::CONTENT_TYPE, JSON)], Json(self)).into_response()
     }
 }

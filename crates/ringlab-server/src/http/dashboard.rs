@@ -7,7 +7,7 @@ use axum::routing::get;
 use bytes::Bytes;
 
 use super::{AppState, Routes};
-use crate::api_error::{ApiResult, Code};
+use crate::api_error::{Code, HttpResult};
 
 /// Tells the page that a server is behind it, which turns on its Live view.
 const LIVE_HEAD: &str = r#"<head><meta name="ringlab-live" content="../">"#;
@@ -36,7 +36,7 @@ async fn entry(State(app): AppState) -> Response {
     Redirect::temporary("ui/").into_response()
 }
 
-async fn file(State(app): AppState, uri: Uri) -> ApiResult<Response> {
+async fn file(State(app): AppState, uri: Uri) -> HttpResult<Response> {
     if app.dashboard.is_empty() {
         return Ok(not_included());
     }

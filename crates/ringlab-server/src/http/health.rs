@@ -4,7 +4,7 @@ use axum::extract::State;
 use utoipa_axum::routes;
 
 use super::{AppState, Routes};
-use crate::api_error::ApiResult;
+use crate::api_error::HttpResult;
 
 pub(super) fn routes() -> Routes {
     Routes::default()
@@ -29,8 +29,9 @@ async fn healthz() -> &'static str {
     get, path = "/readyz", tag = "operations", security(()),
     responses((status = 200, description = "Ready", body = String)),
 )]
-async fn readyz(State(app): AppState) -> ApiResult<&'static str> {
-    app.backend.check_ready().map(|()| "ok")
+async fn readyz(State(app): AppState) -> HttpResult<&'static str> {
+    app.backend.check_ready()?;
+    Ok("ok")
 }
 
 /// Check that this process can take requests, whatever the state of other nodes
@@ -38,7 +39,7 @@ async fn readyz(State(app): AppState) -> ApiResult<&'static str> {
     get, path = "/readyz/node", tag = "operations", security(()),
     responses((status = 200, description = "Ready", body = String)),
 )]
-async fn node_readyz(State(app): AppState) -> ApiResult<&'static str> {
+async fn node_readyz(State(app): AppState) -> HttpResult<&'static str> {
     match app.store.cluster() {
         Ok(cluster) => cluster.check_node_ready()?,
         Err(_) => app.backend.check_ready()?,

@@ -6,28 +6,25 @@ use axum::body::Body;
 use axum::extract::{Request, State};
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode, Uri, header};
-use axum::response::{IntoResponse, Response};
+use axum::response::{IntoResponse, IntoResponseParts, Response};
 use bytes::Bytes;
+use ringlab::store::api::{Arguments, Listing, Object, Reply, TTL_SECONDS, lists_etag};
 use ringlab::store::model::pair::VALUE_BYTES_MAX;
+use ringlab::store::protocol::RequestKind;
 use ringlab_client::{KeyPage, Sibling};
 use serde::Serialize;
 use utoipa::{IntoParams, ToSchema};
 use utoipa_axum::routes;
 
-use super::conditions;
-use super::encoding::{self, decode_key, encode_key, encode_sibling, encoded_bytes, to_json};
+use super::encoding::{decode_key, encode_key, encode_sibling, to_json};
 use super::openapi::Binary;
-use super::query::Query;
+use super::query::{Query, QuorumParams};
 use super::{App, AppState, Routes};
-use crate::api_error::{ApiError, ApiResult, Code, ErrorBody};
-use crate::backend::{Entry, Object, Quorum, Scan, TTL_SECONDS, Versions, Write};
+use crate::api_error::{ApiError, ApiResult, Code, ErrorBody, HttpResult, status_code};
 
 const CONTEXT: HeaderName = HeaderName::from_static("ringlab-context");
 const EXPIRES_AT: HeaderName = HeaderName::from_static("ringlab-expires-at");
-const PAGE_KEYS: u32 = 1000;
-const PAGE_KEYS_MAX: u32 = 10_000;
-/// A page ends early once its keys reach this size, or it has taken [`PAGE_TIME_MAX`].
-const PAGE_BYTES_MAX: usize = 1 << 20;
+/// A page ends early once it has taken this long.
 const PAGE_TIME_MAX: Duration = Duration::from_secs(1);
 
 pub(super) fn routes() -> Routes {
@@ -65,7 +62,7 @@ struct WriteHeaders {
         ("key" = String, Path),
         ("If-None-Match" = Option<String>, Header, nullable = false,
             description = "Entity tags of values that the client already has"),
-        Quorum,
+        QuorumParams,
     ),
     responses(
         (status = 200, description = "The value, with the content type that it was written with",
@@ -80,17 +77,15 @@ struct WriteHeaders {
         (status = 304, description = "The value has one of the tags in If-None-Match"),
     ),
 )]
-async fn get_key(State(app): AppState, request: Parts) -> ApiResult<Response> {
+async fn get_key(State(app): AppState, request: Parts) -> HttpResult<Response> {
     let (key, query) = target(&request.uri, &["r", "w"])?;
-    let Versions {
-        objects,
-        context,
-        etag,
-    } = app.backend.read(&key, query.quorum()?).await?;
-    let response = match objects.as_slice() {
-        [] => Code::NotFound.error("the key has no value").into_response(),
+    let versions = app.backend.read(&key, query.quorum()?).await?;
+    let is_cached = has_cached(&request.headers, versions.etag.as_deref());
+    let reply = Reply::from(versions);
+    let response = match reply.objects.as_slice() {
+        [] => ErrorBody::from(Code::NotFound.error("the key has no value")).into_response(),
         [object] => {
-            let response = if has_cached(&request.headers, etag.as_deref()) {
+            let response = if is_cached {
                 StatusCode::NOT_MODIFIED.into_response()
             } else {
                 value_response(&app, object.content_type_or_default(), &object.bytes)?
@@ -99,29 +94,28 @@ async fn get_key(State(app): AppState, request: Parts) -> ApiResult<Response> {
             (deadline.map(|at| [(EXPIRES_AT, at)]), response).into_response()
         }
         objects => {
-            let reservation = app.buffers.reserve(encoded_bytes(objects))?;
-            let siblings = objects.iter().map(encode_sibling).collect();
+            let reservation = app.buffers.reserve(Object::json_bytes(objects))?;
             let body = to_json(&Siblings {
-                context: &context,
-                siblings,
+                context: reply.context.as_deref().unwrap_or_default(),
+                siblings: objects.iter().map(encode_sibling).collect(),
             });
-            json_response(StatusCode::MULTIPLE_CHOICES, reservation.attach(body))
+            json_response(status_code(reply.status), reservation.attach(body))
         }
     };
     let caching = [(header::CACHE_CONTROL, HeaderValue::from_static("no-store"))];
-    Ok(([(CONTEXT, context)], etag_header(etag), caching, response).into_response())
+    Ok((version_headers(reply), caching, response).into_response())
 }
 
 /// Read a key's headers without its value
 #[utoipa::path(
     head, path = "/v1/keys/{*key}", tag = "keys",
-    params(("key" = String, Path), Quorum),
+    params(("key" = String, Path), QuorumParams),
     responses(
         (status = 200, description = "The key has one value"),
         (status = 300, description = "The key has concurrent values"),
     ),
 )]
-async fn head_key(app: AppState, request: Parts) -> ApiResult<Response> {
+async fn head_key(app: AppState, request: Parts) -> HttpResult<Response> {
     get_key(app, request).await
 }
 
@@ -137,7 +131,7 @@ async fn head_key(app: AppState, request: Parts) -> ApiResult<Response> {
         ("ttl" = Option<u32>, Query, minimum = 1, maximum = 315360000,
             description = "The seconds after which the value expires. Without it, it never does."),
         WriteHeaders,
-        Quorum,
+        QuorumParams,
     ),
     request_body(content = Binary, content_type = "application/octet-stream",
         description = "The value. Any content type is accepted, and stored with it."),
@@ -149,15 +143,10 @@ async fn head_key(app: AppState, request: Parts) -> ApiResult<Response> {
         (status = 412, description = "The condition is false, so nothing was stored", body = ErrorBody),
     ),
 )]
-async fn put_key(State(app): AppState, request: Request) -> ApiResult<Response> {
+async fn put_key(State(app): AppState, request: Request) -> HttpResult<Response> {
     let (request, body) = request.into_parts();
-    let content_type = request.headers.get(header::CONTENT_TYPE);
-    let object = Object {
-        content_type: encoding::content_type(content_type.map_or(&[], HeaderValue::as_bytes))?,
-        bytes: app.buffers.read(body, VALUE_BYTES_MAX).await?,
-        expires_at: None,
-    };
-    write(&app, &request, Some(&object)).await
+    let value = app.buffers.read(body, VALUE_BYTES_MAX).await?;
+    Ok(write(&app, &request, Some(value)).await?)
 }
 
 /// Delete a key
@@ -165,14 +154,14 @@ async fn put_key(State(app): AppState, request: Request) -> ApiResult<Response> 
 /// Deletes the versions in the context or, without one, those that a read finds.
 #[utoipa::path(
     delete, path = "/v1/keys/{*key}", tag = "keys",
-    params(("key" = String, Path), WriteHeaders, Quorum),
+    params(("key" = String, Path), WriteHeaders, QuorumParams),
     responses(
         (status = 204, description = "W replicas have the deletion on disk"),
         (status = 412, description = "The condition is false, so nothing was deleted", body = ErrorBody),
     ),
 )]
-async fn delete_key(State(app): AppState, request: Parts) -> ApiResult<Response> {
-    write(&app, &request, None).await
+async fn delete_key(State(app): AppState, request: Parts) -> HttpResult<Response> {
+    Ok(write(&app, &request, None).await?)
 }
 
 /// List keys
@@ -191,42 +180,28 @@ async fn delete_key(State(app): AppState, request: Parts) -> ApiResult<Response>
     ),
     responses((status = 200, description = "One page", body = KeyPage)),
 )]
-async fn list_keys(State(app): AppState, uri: Uri) -> ApiResult<Response> {
+async fn list_keys(State(app): AppState, uri: Uri) -> HttpResult<Response> {
     let query = Query::parse(&uri, &["prefix", "limit", "cursor", "r"])?;
-    let mut scan = Scan {
-        prefix: query.bytes("prefix")?.unwrap_or_default(),
-        cursor: query
-            .raw("cursor")
-            .filter(|cursor| !cursor.is_empty())
-            .map(str::to_owned),
-        limit: query
-            .number("limit", 1..=PAGE_KEYS_MAX)?
-            .unwrap_or(PAGE_KEYS) as usize,
-        keys_only: true,
-        quorum: query.quorum()?,
-    };
+    let mut listing = Listing::new(
+        query.bytes("prefix")?.unwrap_or_default(),
+        query.raw("cursor"),
+        query.number("limit", Listing::LIMITS)?,
+        query.quorum()?,
+    )?;
     let started = Instant::now();
     let mut reservation = app.buffers.reserve(0)?;
-    let (mut keys, mut bytes) = (Vec::new(), 0);
     loop {
-        let page = app.backend.scan(&scan).await?;
-        scan.cursor = page.cursor;
-        scan.limit = scan.limit.saturating_sub(page.entries.len());
-        for entry in page.entries.into_iter().filter(Entry::is_addressable) {
-            let key = encode_key(&entry.key);
-            bytes += key.len();
-            keys.push(key);
-        }
-        app.buffers.grow(&mut reservation, bytes)?;
-        let is_full = scan.limit == 0 || bytes >= PAGE_BYTES_MAX;
-        if scan.cursor.is_none() || is_full || started.elapsed() >= PAGE_TIME_MAX {
-            let body = to_json(&KeyPage {
-                keys,
-                cursor: scan.cursor,
-            });
-            return Ok(json_response(StatusCode::OK, reservation.attach(body)));
+        let page = app.backend.scan(listing.scan()).await?;
+        let has_more = listing.add(page);
+        app.buffers.grow(&mut reservation, listing.bytes())?;
+        if !has_more || started.elapsed() >= PAGE_TIME_MAX {
+            break;
         }
     }
+    let (keys, cursor) = listing.finish();
+    let keys = keys.iter().map(|key| encode_key(key)).collect();
+    let body = to_json(&KeyPage { keys, cursor });
+    Ok(json_response(StatusCode::OK, reservation.attach(body)))
 }
 
 /// Parses the key from the raw path, because axum's `Path` accepts only UTF-8.
@@ -238,13 +213,12 @@ fn target<'a>(uri: &'a Uri, parameters: &[&str]) -> ApiResult<(Vec<u8>, Query<'a
 /// Returns whether a read's `If-None-Match` names the current tag. A read ignores `*` and
 /// `If-Match`, so that a client that sends them with every request still gets the value.
 fn has_cached(headers: &HeaderMap, etag: Option<&str>) -> bool {
-    let field = conditions::field(headers, &header::IF_NONE_MATCH);
-    field
+    list_field(headers, &header::IF_NONE_MATCH)
         .zip(etag)
-        .is_some_and(|(field, etag)| conditions::lists(&field, etag))
+        .is_some_and(|(field, etag)| lists_etag(&field, etag))
 }
 
-async fn write(app: &App, request: &Parts, object: Option<&Object>) -> ApiResult<Response> {
+async fn write(app: &App, request: &Parts, value: Option<Bytes>) -> ApiResult<Response> {
     // Ignoring one of these would store something that the client did not intend.
     for name in [header::CONTENT_RANGE, header::CONTENT_ENCODING] {
         if request.headers.contains_key(&name) {
@@ -252,48 +226,47 @@ async fn write(app: &App, request: &Parts, object: Option<&Object>) -> ApiResult
             return Err(ApiError::bad_request(message));
         }
     }
-    let (key, query) = match object {
-        Some(_) => target(&request.uri, &["r", "w", "ttl"])?,
-        None => target(&request.uri, &["r", "w"])?,
+    let (kind, parameters) = match value {
+        Some(_) => (RequestKind::Put, &["r", "w", "ttl"][..]),
+        None => (RequestKind::Delete, &["r", "w"][..]),
     };
-    let ttl = query.number("ttl", TTL_SECONDS)?;
+    let (key, query) = target(&request.uri, parameters)?;
     let headers = WriteHeaders::parse(&request.headers);
-    let write = Write {
-        key: &key,
-        object,
-        context: headers.context.as_deref(),
-        ttl: ttl.map(|seconds| Duration::from_secs(seconds.into())),
-        condition: conditions::precondition(
-            headers.if_match.as_deref(),
-            headers.if_none_match.as_deref(),
-            headers.context.as_deref(),
-        )?,
-        quorum: query.quorum()?,
-    };
-    let written = app.backend.write(write).await?;
-    let context = written.context.map(|context| [(CONTEXT, context)]);
-    Ok((
-        StatusCode::NO_CONTENT,
-        context,
-        etag_header(written.etag),
-        (),
-    )
-        .into_response())
+    let content_type = request.headers.get(header::CONTENT_TYPE);
+    let mut arguments = Arguments::new(kind, key, query.quorum()?);
+    arguments.content_type = content_type.filter(|_| value.is_some()).map(text);
+    arguments.value = value;
+    arguments.ttl = query.number("ttl", TTL_SECONDS)?.map(u64::from);
+    arguments.context = headers.context;
+    arguments.if_match = headers.if_match;
+    arguments.if_none_match = headers.if_none_match;
+    let reply = app.backend.execute(&arguments.validate()?).await?;
+    Ok((status_code(reply.status), version_headers(reply), ()).into_response())
 }
 
 impl WriteHeaders {
     fn parse(headers: &HeaderMap) -> Self {
-        let context = headers.get(CONTEXT);
         Self {
-            context: context.map(|value| value.to_str().unwrap_or_default().to_owned()),
-            if_match: conditions::field(headers, &header::IF_MATCH),
-            if_none_match: conditions::field(headers, &header::IF_NONE_MATCH),
+            context: headers.get(CONTEXT).map(text),
+            if_match: list_field(headers, &header::IF_MATCH),
+            if_none_match: list_field(headers, &header::IF_NONE_MATCH),
         }
     }
 }
 
-fn etag_header(etag: Option<String>) -> Option<[(HeaderName, String); 1]> {
-    etag.map(|etag| [(header::ETAG, conditions::quote(&etag))])
+/// Returns all lines of a header as one list.
+fn list_field(headers: &HeaderMap, name: &HeaderName) -> Option<String> {
+    let lines = headers.get_all(name).iter().map(text);
+    lines.reduce(|list, line| list + "," + &line)
+}
+
+fn text(value: &HeaderValue) -> String {
+    String::from_utf8_lossy(value.as_bytes()).into_owned()
+}
+
+fn version_headers(reply: Reply) -> impl IntoResponseParts {
+    let context = reply.context.map(|context| [(CONTEXT, context)]);
+    (context, reply.etag.map(|etag| [(header::ETAG, etag)]))
 }
 
 /// Serves stored bytes so that a browser neither renders them as a page nor lets another site

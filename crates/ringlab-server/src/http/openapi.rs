@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use axum::Json;
 use axum::extract::State;
 use axum::response::{IntoResponse, Response};
+use ringlab::store::model::envelope::DEFAULT_TYPE;
 use utoipa::openapi::path::Operation;
 use utoipa::openapi::security::{Http, HttpAuthScheme, SecurityScheme};
 use utoipa::openapi::{self, Components, Content, Ref, RefOr, ResponseBuilder, Schema};
@@ -14,7 +15,6 @@ use utoipa_axum::routes;
 use super::classic::ClassicError;
 use super::{AppState, Routes};
 use crate::api_error::ErrorBody;
-use crate::backend;
 
 /// Media types of the API that client generators do not know. They would leave such a body out.
 const UNCOMMON_TYPES: [&str; 2] = ["application/x-ndjson", "application/openmetrics-text"];
@@ -92,7 +92,7 @@ fn offer_bytes(operation: &mut Operation) {
     let is_uncommon = |media_type: &String| UNCOMMON_TYPES.contains(&media_type.as_str());
     let bytes = || {
         [(
-            backend::Object::DEFAULT_TYPE.to_owned(),
+            DEFAULT_TYPE.to_owned(),
             Content::new(Some(Binary::schema())),
         )]
     };

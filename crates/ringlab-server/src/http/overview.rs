@@ -10,7 +10,7 @@ use utoipa_axum::routes;
 use super::encoding::encode_key;
 use super::query::Query;
 use super::{AppState, Routes};
-use crate::api_error::{ApiResult, Code};
+use crate::api_error::{Code, HttpResult};
 use crate::store::Store;
 
 const SAMPLE_KEYS: u32 = 5_000;
@@ -48,7 +48,7 @@ async fn overview(State(app): AppState) -> Json<Overview> {
     params(("limit" = Option<u32>, Query, description = "Roughly how many: 1 to 10000, default 5000")),
     responses((status = 200, description = "The keys and their sizes", body = Sample)),
 )]
-async fn sample(State(app): AppState, uri: Uri) -> ApiResult<Json<Sample>> {
+async fn sample(State(app): AppState, uri: Uri) -> HttpResult<Json<Sample>> {
     let limit = Query::parse(&uri, &["limit"])?.number("limit", 1..=SAMPLE_KEYS_MAX)?;
     let sampling = app.backend.sample(limit.unwrap_or(SAMPLE_KEYS).into());
     let sizes = timeout(SAMPLE_TIME_MAX, sampling)

@@ -3,13 +3,25 @@
 use std::ops::RangeInclusive;
 
 use axum::http::Uri;
-use ringlab::ring::REPLICAS_MAX;
+use ringlab::store::api::Quorum;
+use utoipa::IntoParams;
 
 use super::encoding::unescape;
 use crate::api_error::{ApiError, ApiResult};
-use crate::backend::Quorum;
 
 pub(super) struct Query<'a>(&'a str);
+
+/// Per-request overrides of the cluster's R and W.
+#[derive(IntoParams)]
+#[into_params(parameter_in = Query)]
+pub(super) struct QuorumParams {
+    /// Replicas that must answer a read, from 1 to N.
+    #[param(minimum = 1)]
+    r: Option<u32>,
+    /// Replicas that must store a write, from 1 to N.
+    #[param(minimum = 1)]
+    w: Option<u32>,
+}
 
 impl<'a> Query<'a> {
     /// Accepts only the `known` parameters, so that a misspelled `dry_run` changes nothing.
@@ -56,7 +68,7 @@ impl<'a> Query<'a> {
         match self.raw(name).map(str::parse) {
             None => Ok(None),
             Some(Ok(number)) if range.contains(&number) => Ok(Some(number)),
-            Some(_) => Err(out_of_range(name, range)),
+            Some(_) => Err(ApiError::out_of_range(name, range)),
         }
     }
 
@@ -71,17 +83,10 @@ impl<'a> Query<'a> {
     }
 
     pub(super) fn quorum(&self) -> ApiResult<Quorum> {
-        let replicas = |name| self.number(name, 1..=REPLICAS_MAX as u32);
-        Ok(Quorum {
-            r: replicas("r")?,
-            w: replicas("w")?,
-        })
+        let params = QuorumParams {
+            r: self.number("r", Quorum::RANGE)?,
+            w: self.number("w", Quorum::RANGE)?,
+        };
+        Quorum::new(params.r, params.w)
     }
-}
-
-pub(super) fn out_of_range(name: &str, range: RangeInclusive<u32>) -> ApiError {
-    let (min, max) = range.into_inner();
-    ApiError::bad_request(format!(
-        "`{name}` must be a whole number from {min} to {max}"
-    ))
 }

@@ -3,11 +3,11 @@
 //! All of them together have a fixed number of slots, so a single request never queues behind more
 //! than that many operations. Each batch asks for one slot at a time, so batches take turns.
 
-use std::collections::BTreeMap;
 use std::pin::pin;
 
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
+use ringlab::store::api::batch::group_by_key;
 use tokio::sync::{Semaphore, SemaphorePermit};
 use tokio::time::{Instant, timeout_at};
 
@@ -38,7 +38,7 @@ impl Scheduler {
         let operation = &operation;
         let mut running = FuturesUnordered::new();
         let mut results = Vec::with_capacity(keys.len());
-        for indexes in group_by_key(keys) {
+        for indexes in group_by_key(keys.iter().copied()) {
             let mut acquiring = pin!(self.acquire(deadline));
             let mut first_slot = loop {
                 tokio::select! {
@@ -81,20 +81,6 @@ impl Scheduler {
                 .error("the batch ran out of time before this operation started; send it again")
         })
     }
-}
-
-/// Returns the indexes of each distinct key, in the order in which the keys first appear.
-fn group_by_key(keys: &[&[u8]]) -> Vec<Vec<usize>> {
-    let mut groups: Vec<Vec<usize>> = Vec::with_capacity(keys.len());
-    let mut positions = BTreeMap::new();
-    for (index, key) in keys.iter().enumerate() {
-        let position = *positions.entry(key).or_insert(groups.len());
-        match groups.get_mut(position) {
-            Some(group) => group.push(index),
-            None => groups.push(vec![index]),
-        }
-    }
-    groups
 }
 
 #[cfg(test)]

@@ -16,8 +16,8 @@ use tokio::time::timeout;
 use tokio_rustls::TlsAcceptor;
 
 use super::timeouts::{HeadTimer, Socket, Timeouts};
-use crate::api_error::{ApiError, Code};
-use crate::http::Gate;
+use crate::api_error::{ApiError, Code, ErrorBody, status_code};
+use crate::gate::Gate;
 
 /// Maximum size of a request line and its headers. The longest key fits when fully escaped.
 const HEAD_BYTES_MAX: usize = 64 << 10;
@@ -112,7 +112,8 @@ async fn discard_input(stream: &mut impl Stream) -> bool {
 
 /// Responds on a connection that has no parsed request.
 async fn write_error(stream: &mut impl Stream, error: ApiError) -> io::Result<()> {
-    let (status, body) = (error.code.status(), error.into_json());
+    let status = status_code(error.code.status());
+    let body = ErrorBody::from(error).to_json();
     let response = format!(
         "HTTP/1.1 {status}\r\ncontent-type: application/json\r\ncontent-length: {}\r\n\
          retry-after: 1\r\nconnection: close\r\n\r\n{body}",

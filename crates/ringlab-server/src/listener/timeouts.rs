@@ -16,12 +16,10 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpStream;
 use tokio::time::{Sleep, sleep};
 
+use crate::gate::Download;
+
 /// How long the reader of a [`Download`] may pause.
 const DOWNLOAD_PAUSE_MAX: Duration = Duration::from_secs(60 * 60);
-
-/// The extension of a response that is read at the pace of some other program, such as an export.
-#[derive(Clone, Copy)]
-pub(crate) struct Download;
 
 /// One connection's limits, and what its socket, timer and service know of each other.
 pub(super) struct Timeouts {

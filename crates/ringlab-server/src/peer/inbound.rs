@@ -17,7 +17,7 @@ use tokio_rustls::rustls::server::Acceptor;
 
 use super::connection::{Connection, Reader, SendQueue, invalid, promptly, unexpected_frame};
 use super::{CALLS_MAX, Network, lock};
-use crate::api_error::{ApiResult, Code};
+use crate::api_error::{ApiResult, Code, ErrorJson};
 use crate::config::NODES_MAX;
 use crate::driver::Job;
 
@@ -193,6 +193,8 @@ impl Network {
 fn respond(queue: &SendQueue, number: u64, result: Option<ApiResult<Response>>) {
     let response = result
         .unwrap_or_else(|| Err(Code::Overloaded.error("a peer is busy; try again later")))
-        .unwrap_or_else(|error| Response::Failed(serde_json::json!(error).to_string()));
+        .unwrap_or_else(|error| {
+            Response::Failed(serde_json::json!(ErrorJson::from(error)).to_string())
+        });
     queue.push([Frame::Response(number, response.into())]);
 }

@@ -18,7 +18,7 @@ use tokio_rustls::rustls;
 use super::connection::{Connection, Reader, SendQueue, invalid, promptly, unexpected_frame};
 use super::secret::server_name;
 use super::{Network, lock};
-use crate::api_error::{ApiError, ApiResult, Code};
+use crate::api_error::{ApiError, ApiResult, Code, ErrorJson};
 
 /// Outlasts the deadlines that the receiver applies to an operator's request.
 const CALL_TIME_MAX: Duration = Duration::from_secs(50);
@@ -123,7 +123,8 @@ impl Session {
         }
         match timeout(CALL_TIME_MAX, response).await {
             Ok(Ok(Response::Failed(error))) => {
-                Err(serde_json::from_str(&error).unwrap_or_else(|_| unexpected_response()))
+                let error = serde_json::from_str::<ErrorJson>(&error);
+                Err(error.map_or_else(|_| unexpected_response(), ApiError::from))
             }
             Ok(Ok(response)) => Ok(response),
             _ => {

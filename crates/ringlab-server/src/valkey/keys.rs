@@ -1,11 +1,12 @@
 //! The key operations of a gateway.
 
 use futures_util::future::BoxFuture;
+use ringlab::store::api::{Page, Quorum, Scan, Versions, Write, Written};
 
 use super::Gateway;
 use super::read::Found;
 use crate::api_error::{ApiResult, Code};
-use crate::backend::{Backend, KeySizes, Page, Quorum, Scan, Versions, Write, Written};
+use crate::backend::{Backend, KeySizes};
 
 /// The context of every read. A client that relies on siblings sends it back and gets an error,
 /// instead of silently overwriting a concurrent write.
@@ -25,7 +26,7 @@ impl Backend for Gateway {
         })
     }
 
-    fn write<'a>(&'a self, write: Write<'a>) -> BoxFuture<'a, ApiResult<Written>> {
+    fn write<'a>(&'a self, write: &'a Write) -> BoxFuture<'a, ApiResult<Written>> {
         Box::pin(async move {
             check_read_quorum(write.quorum)?;
             if write.context.is_some() {
@@ -36,7 +37,7 @@ impl Backend for Gateway {
             }
             Ok(Written {
                 context: None,
-                etag: self.apply(&write).await?,
+                etag: self.apply(write).await?,
             })
         })
     }

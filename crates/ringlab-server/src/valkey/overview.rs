@@ -4,10 +4,10 @@ use futures_util::future::join_all;
 use redis::{RedisResult, cmd, pipe};
 use ringlab_client::{Migration, SlotOverview};
 
-use super::Gateway;
 use super::scan::check_ready;
 use super::survey::measure;
 use super::topology::Node;
+use super::{Gateway, api_error};
 use crate::api_error::ApiResult;
 use crate::backend::KeySizes;
 
@@ -45,11 +45,12 @@ impl Gateway {
         let (mut sample, total) = (KeySizes::new(), topology.keys());
         for node in topology.primaries() {
             let keys = if total <= limit {
-                self.all_keys(node).await?
+                self.all_keys(node).await
             } else {
-                self.random_keys(node, limit * node.keys / total).await?
+                self.random_keys(node, limit * node.keys / total).await
             };
-            sample.extend(measure(&self.monitor, &node.address, keys).await?);
+            let sizes = measure(&self.monitor, &node.address, keys.map_err(api_error)?).await;
+            sample.extend(sizes.map_err(api_error)?);
         }
         Ok(sample)
     }

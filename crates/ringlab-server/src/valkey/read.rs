@@ -3,13 +3,13 @@
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use redis::{Value, pipe};
+use ringlab::store::api::Object;
 use ringlab::store::model::pair::VALUE_BYTES_MAX;
 
 use super::routing::{Access, Request};
 use super::stamp::{HEADER_BYTES, Stored};
-use super::{Gateway, parse};
+use super::{Gateway, api_error, parse};
 use crate::api_error::{ApiResult, Code};
-use crate::backend::{Object, envelope};
 
 /// What `PTTL` and `PEXPIRETIME` answer for a missing key. For one that never expires, it is -1.
 const MISSING: i64 = -2;
@@ -24,10 +24,7 @@ pub(super) struct Found {
 
 impl Found {
     pub(super) fn decode(self) -> ApiResult<Object> {
-        Ok(Object {
-            expires_at: self.expires_at,
-            ..envelope::decode(self.stored.value)?
-        })
+        Object::decode(self.stored.value, self.expires_at)
     }
 }
 
@@ -44,7 +41,10 @@ impl Gateway {
         commands.cmd(expiry).arg(key);
         let mut request = Request::new(self, key);
         let (bytes, millis) = loop {
-            let replies = request.execute(|| commands.clone(), Access::Read).await?;
+            let replies = request
+                .execute(|| commands.clone(), Access::Read)
+                .await
+                .map_err(api_error)?;
             let (before, bytes, after): (i64, Vec<u8>, i64) = parse(Some(Value::Array(replies)))?;
             let has_counted_down = !is_absolute
                 && after >= 0

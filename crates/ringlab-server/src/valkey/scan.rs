@@ -8,13 +8,13 @@ use std::sync::Arc;
 use futures_util::future::try_join_all;
 use redis::cmd;
 use ringlab::ring::hash::token;
+use ringlab::store::api::{Entry, Page, Scan};
 
-use super::Gateway;
 use super::monitor::Monitor;
 use super::read::Found;
 use super::topology::Topology;
+use super::{Gateway, api_error};
 use crate::api_error::{ApiError, ApiResult, Code};
-use crate::backend::{Entry, Page, Scan};
 
 /// Keys to examine per page. It bounds the values held in memory.
 const BATCH_KEYS: usize = 64;
@@ -49,7 +49,12 @@ impl Gateway {
         if scan.keys_only {
             command.arg(("TYPE", "string"));
         }
-        let (end, mut keys) = self.monitor.connections.query(address, &command).await?;
+        let (end, mut keys) = self
+            .monitor
+            .connections
+            .query(address, &command)
+            .await
+            .map_err(api_error)?;
         let mut next = Some(cursor.advance(&mut keys, end, scan.limit));
         if next.is_some_and(|next| next.node == topology.primaries().count() as u64) {
             check_unchanged(&self.monitor, &topology).await?;
@@ -110,7 +115,9 @@ async fn resume(monitor: &Monitor, cursor: Option<Cursor>) -> ApiResult<(Arc<Top
 /// Checks that the primaries and their slots are still those of `topology`, with none migrating.
 pub(super) async fn check_unchanged(monitor: &Monitor, topology: &Topology) -> ApiResult<()> {
     let sources = topology.primaries().filter(|_| topology.clustered);
-    let migrations = try_join_all(sources.map(|node| monitor.migrations(node))).await?;
+    let migrations = try_join_all(sources.map(|node| monitor.migrations(node)))
+        .await
+        .map_err(api_error)?;
     let current = monitor.refresh().await;
     check_ready(&current)?;
     if migrations.iter().all(Vec::is_empty) && fingerprint(&current) == fingerprint(topology) {

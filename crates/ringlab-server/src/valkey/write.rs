@@ -6,13 +6,13 @@
 use std::sync::LazyLock;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use redis::{Pipeline, RedisError, RedisResult, Value, pipe};
+use redis::{ErrorKind, Pipeline, RedisError, RedisResult, Value, pipe};
+use ringlab::store::api::{Object, Precondition, Write};
 
 use super::routing::{Access, Request};
 use super::wait::Wait;
-use super::{Gateway, parse, stamp};
+use super::{Gateway, api_error, parse, stamp};
 use crate::api_error::{ApiResult, Code};
-use crate::backend::{Precondition, Write, envelope};
 
 const SCRIPT: &str = include_str!("write.lua");
 static SCRIPT_SHA1: LazyLock<String> = LazyLock::new(|| stamp::sha1_hex(SCRIPT.as_bytes()));
@@ -28,7 +28,7 @@ const DELETE_SCRIPT: &str = "redis.call('GETDEL', KEYS[1]) redis.call('SET', KEY
 /// One write in progress.
 struct Writer<'a> {
     request: Request<'a>,
-    write: &'a Write<'a>,
+    write: &'a Write,
     wait: Option<Wait>,
     has_run_script: &'a AtomicBool,
 }
@@ -43,13 +43,13 @@ struct Replies {
 
 impl Gateway {
     /// Applies a write, and returns the new value's ETag.
-    pub(super) async fn apply(&self, write: &Write<'_>) -> ApiResult<Option<String>> {
-        let value = write.object.map(envelope::encode).transpose()?;
+    pub(super) async fn apply(&self, write: &Write) -> ApiResult<Option<String>> {
+        let value = write.object.as_ref().map(Object::encode).transpose()?;
         let copies = write.quorum.w.unwrap_or(self.options.w);
         let mut writer = Writer {
-            request: Request::new(self, write.key),
+            request: Request::new(self, &write.key),
             write,
-            wait: self.wait_for(write.key, copies)?,
+            wait: self.wait_for(&write.key, copies)?,
             has_run_script: &self.has_run_script,
         };
         writer.request.may_resend = write.condition.is_none();
@@ -80,7 +80,7 @@ impl Writer<'_> {
                      EVALSHA ({error})"
                 )));
             }
-            (result, ..) => result?,
+            (result, ..) => result.map_err(api_error)?,
         };
         if replies.last == Some(CONDITION_FAILED) {
             // A conditional write runs only once, so this run was the only one.
@@ -125,13 +125,17 @@ impl Writer<'_> {
             Some(Precondition::Exists) => ("exists", &[][..]),
             Some(Precondition::Absent) => ("absent", &[][..]),
             Some(Precondition::Matches(etags)) => ("matches", etags.as_slice()),
+            Some(_) => {
+                let problem = "the gateway cannot check this condition";
+                return Err((ErrorKind::Client, problem).into());
+            }
         };
         let mut stamp = String::new();
         let commands = || {
             // A write that is applied twice must not restore an ETag, so each attempt has its own.
             stamp = value.map(|_| stamp::generate()).unwrap_or_default();
             let mut commands = pipe();
-            commands.cmd(command).arg((script, 1, write.key));
+            commands.cmd(command).arg((script, 1, &write.key));
             commands.arg((condition, &stamp, value.unwrap_or_default()));
             commands.arg(expiry(write).unwrap_or(("", 0))).arg(etags);
             commands
@@ -148,16 +152,16 @@ impl Writer<'_> {
             let stored;
             (stored, etag) = stamp::attach(value);
             let mut commands = pipe();
-            commands.cmd("SET").arg((write.key, stored, expiry(write)));
+            commands.cmd("SET").arg((&write.key, stored, expiry(write)));
             commands.arg((!has_content).then_some("GET"));
             commands
         };
-        self.send(commands).await?.confirmation?;
+        self.send(commands).await.map_err(api_error)?.confirmation?;
         Ok(etag)
     }
 
     async fn delete(&mut self) -> ApiResult<()> {
-        let key = self.write.key;
+        let key = &self.write.key;
         if self.has_content().await? && self.store(pipe().unlink(key)).await? == Some(Value::Int(1))
         {
             return Ok(());
@@ -188,15 +192,20 @@ impl Writer<'_> {
     /// The commands that check the type as they write also return the old value, so they are used
     /// only when this finds none.
     async fn has_content(&mut self) -> ApiResult<bool> {
-        let key = self.write.key;
+        let key = &self.write.key;
         let commands = || pipe().getrange(key, 0, 0).clone();
-        let mut replies = self.request.execute(commands, Access::Read).await?;
+        let mut replies = self
+            .request
+            .execute(commands, Access::Read)
+            .await
+            .map_err(api_error)?;
         Ok(!parse::<Vec<u8>>(replies.pop())?.is_empty())
     }
 
     /// Runs a write and requires its copies. Returns the write's last reply.
     async fn store(&mut self, commands: &Pipeline) -> ApiResult<Option<Value>> {
-        let Replies { last, confirmation } = self.send(|| commands.clone()).await?;
+        let Replies { last, confirmation } =
+            self.send(|| commands.clone()).await.map_err(api_error)?;
         confirmation.map(|()| last)
     }
 
@@ -213,9 +222,9 @@ impl Writer<'_> {
 }
 
 /// Returns the option of `SET` that gives the value its deadline. Without one, `SET` clears it.
-fn expiry(write: &Write<'_>) -> Option<(&'static str, i64)> {
+fn expiry(write: &Write) -> Option<(&'static str, i64)> {
     let relative = write.ttl.map(|ttl| ("PX", ttl.as_millis()));
-    let absolute = || Some(("PXAT", write.object?.expires_at?.into()));
+    let absolute = || Some(("PXAT", write.object.as_ref()?.expires_at?.into()));
     let (option, millis) = relative.or_else(absolute)?;
     // Valkey takes only a positive 64-bit number.
     Some((option, i64::try_from(millis).unwrap_or(i64::MAX).max(1)))

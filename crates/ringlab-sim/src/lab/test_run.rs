@@ -19,8 +19,8 @@ use super::protocol::{
 };
 use super::run::Rejection;
 use super::timeline::Timeline;
+use crate::engine::Engine;
 use crate::engine::protocol::{ClusterSpec, Fault, KeySource, Setting};
-use crate::engine::{COORDINATOR, Engine};
 
 /// Lets replicas converge within seconds of a fault.
 const REPAIR_SETTINGS: [(Setting, u64); 3] = [
@@ -160,17 +160,13 @@ impl TestRun {
         Ok(())
     }
 
-    /// Returns whether the calls made before [`heal`](Self::heal) have ended, the coordinator
-    /// considers every node up, and the replicas of every key agree.
+    /// Returns whether the calls made before [`heal`](Self::heal) have ended, the nodes
+    /// consider each other up, and the replicas of every key agree.
     #[must_use]
     pub fn is_settled(&self) -> bool {
         let (application, engine) = (&self.timeline.run.application, self.engine());
         let cluster = engine.cluster();
-        let is_up = |id| {
-            cluster
-                .node(COORDINATOR)
-                .is_some_and(|node| node.health(id) == Health::Up)
-        };
+        let is_up = |id| cluster.nodes().all(|node| node.health(id) == Health::Up);
         let agrees = |key| {
             engine
                 .reachable_copies(key)

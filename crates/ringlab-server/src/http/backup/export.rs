@@ -10,15 +10,15 @@ use axum::http::{Uri, header};
 use axum::response::{IntoResponse, Response};
 use bytes::Bytes;
 use futures_util::{StreamExt, stream};
+use ringlab::store::api::{Entry, KEY_BYTES_MAX, Object, Scan, check_key};
 use serde::Serialize;
 
 use super::{FORMAT, Header, LINE_BYTES_MAX, Record, Trailer, VERSION, with_retries};
-use crate::api_error::{ApiResult, Code};
-use crate::backend::{Entry, KEY_BYTES_MAX, Scan};
-use crate::http::encoding::{content_type, encode_key, encode_sibling, encoded_bytes, to_json};
+use crate::api_error::{ApiResult, Code, ErrorBody, HttpResult};
+use crate::gate::Download;
+use crate::http::encoding::{encode_key, encode_sibling, to_json};
 use crate::http::query::Query;
 use crate::http::{App, AppState};
-use crate::listener::Download;
 
 struct Export {
     app: Arc<App>,
@@ -36,15 +36,9 @@ struct Export {
     responses((status = 200, description = "The backup", body = String,
         content_type = "application/x-ndjson")),
 )]
-pub(super) async fn export_keys(State(app): AppState, uri: Uri) -> ApiResult<Response> {
+pub(super) async fn export_keys(State(app): AppState, uri: Uri) -> HttpResult<Response> {
     let query = Query::parse(&uri, &["prefix", "r"])?;
-    let scan = Scan {
-        prefix: query.bytes("prefix")?.unwrap_or_default(),
-        cursor: None,
-        limit: usize::MAX,
-        keys_only: false,
-        quorum: query.quorum()?,
-    };
+    let scan = Scan::new(query.bytes("prefix")?.unwrap_or_default(), query.quorum()?);
     let header = line(&Header {
         format: FORMAT.to_owned(),
         version: VERSION,
@@ -54,7 +48,7 @@ pub(super) async fn export_keys(State(app): AppState, uri: Uri) -> ApiResult<Res
     let (first, rest) = Export { app, scan, keys: 0 }.next_page().await?;
     let rest = stream::unfold(rest, |export| async {
         let page = export?.next_page().await;
-        Some(page.unwrap_or_else(|error| ((error.into_json() + "\n").into(), None)))
+        Some(page.unwrap_or_else(|error| ((ErrorBody::from(error).to_json() + "\n").into(), None)))
     });
     let chunks = stream::iter([header.into(), first]).chain(rest);
     let body = Body::from_stream(chunks.map(Ok::<Bytes, Infallible>));
@@ -67,7 +61,7 @@ impl Export {
     async fn next_page(mut self) -> ApiResult<(Bytes, Option<Self>)> {
         let (page, reservation) = with_retries(|| async {
             let page = self.app.backend.scan(&self.scan).await?;
-            let bytes = |entry: &Entry| entry.key.len() + encoded_bytes(&entry.objects);
+            let bytes = |entry: &Entry| entry.key.len() + Object::json_bytes(&entry.objects);
             let reservation = self
                 .app
                 .buffers
@@ -99,13 +93,9 @@ fn record(entry: &Entry) -> ApiResult<Vec<u8>> {
         key: key.clone(),
         siblings: entry.objects.iter().map(encode_sibling).collect(),
     });
-    let mut types = entry
-        .objects
-        .iter()
-        .map(|object| object.content_type.as_bytes());
-    let problem = if !entry.is_addressable() {
+    let problem = if check_key(&entry.key).is_err() {
         format!("an import takes keys of 1 to {KEY_BYTES_MAX} bytes; rename it with its own client")
-    } else if types.any(|given| content_type(given).is_err()) {
+    } else if !entry.objects.iter().all(Object::has_printable_type) {
         "its content type is not printable ASCII; write it again".to_owned()
     } else if line.len() > LINE_BYTES_MAX {
         format!("its siblings exceed the {LINE_BYTES_MAX} bytes of a line; merge them")

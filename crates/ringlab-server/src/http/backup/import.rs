@@ -8,15 +8,15 @@ use axum::Json;
 use axum::body::Body;
 use axum::extract::State;
 use axum::http::Uri;
+use ringlab::store::api::{Object, Quorum, Write};
 use ringlab_client::Imported;
 use serde::Deserialize;
 use tokio::time::Instant;
 
 use super::{FORMAT, Header, LINE_BYTES_MAX, Record, Trailer, VERSION, with_retries};
-use crate::api_error::{ApiError, ApiResult, Code};
-use crate::backend::{Object, Quorum, Write};
+use crate::api_error::{ApiError, ApiResult, Code, HttpResult};
 use crate::http::body::Reservation;
-use crate::http::encoding::{decode_key, decode_object};
+use crate::http::encoding::{decode_key, decode_value};
 use crate::http::query::Query;
 use crate::http::{App, AppState};
 
@@ -77,7 +77,7 @@ pub(super) async fn import_keys(
     State(app): AppState,
     uri: Uri,
     body: Body,
-) -> ApiResult<Json<Imported>> {
+) -> HttpResult<Json<Imported>> {
     let query = Query::parse(&uri, &["w", "skip_siblings"])?;
     let mut import = Import {
         app: &app,
@@ -247,18 +247,14 @@ impl Import<'_> {
     /// Writes all values with the same context, so they replace the old ones but not each other.
     async fn store(&self, Pending { key, objects, .. }: &Pending) -> ApiResult<()> {
         let (backend, quorum) = (&self.app.backend, self.quorum);
+        let mut write = Write::replacing(key.clone(), objects.first().cloned(), quorum);
         if objects.len() <= 1 {
-            let write = Write::replacing(key, objects.first(), quorum);
-            return backend.write(write).await.map(drop);
+            return backend.write(&write).await.map(drop);
         }
-        let context = backend.read(key, quorum).await?.context;
+        write.context = Some(backend.read(key, quorum).await?.context);
         for object in objects {
-            backend
-                .write(Write {
-                    context: Some(&context),
-                    ..Write::replacing(key, Some(object), quorum)
-                })
-                .await?;
+            write.object = Some(object.clone());
+            backend.write(&write).await?;
         }
         Ok(())
     }
@@ -270,7 +266,8 @@ fn live_objects(siblings: &[StrictSibling]) -> ApiResult<Vec<Object>> {
     let mut objects = Vec::new();
     for sibling in siblings {
         let expires_at = sibling.expires_at_ms;
-        let object = decode_object(&sibling.content_type, &sibling.value, expires_at)?;
+        let bytes = decode_value(&sibling.value)?;
+        let object = Object::new(sibling.content_type.clone(), bytes, expires_at)?;
         if expires_at.is_none_or(|deadline| u128::from(deadline) > now.as_millis()) {
             objects.push(object);
         }

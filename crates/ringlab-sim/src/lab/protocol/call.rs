@@ -1,12 +1,13 @@
 //! The requests of an application under test, and their results. They mirror the server's HTTP API.
 
+use ringlab::store::api::batch;
 use serde::{Deserialize, Serialize};
 
 use super::LabError;
 use super::action::check_range;
 
 /// Maximum number of operations in a call.
-pub const OPERATIONS_MAX: usize = 1_000;
+pub const OPERATIONS_MAX: usize = batch::OPERATIONS_MAX;
 /// Maximum length of a client's name.
 pub const CLIENT_BYTES_MAX: usize = 64;
 /// Maximum length of [`TestFailure::message`].

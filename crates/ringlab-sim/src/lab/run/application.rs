@@ -1,11 +1,14 @@
-//! Serves the calls of an application under test, in the place of the HTTP server.
+//! Serves the calls of an application under test, in the place of the HTTP server and by the same
+//! rules, those of [`ringlab::store::api`].
 //!
-//! A call travels to the server, its operations go to the coordinator, and the response travels
-//! back. Faults spare the coordinator, which answers by its deadline, so every call ends.
+//! A call travels to the server, its operations go to their coordinators, and the response travels
+//! back. A coordinator answers by its deadline unless it crashes, which fails its operations. So every
+//! call ends.
 
-mod api;
+mod encoding;
 mod history;
 mod listing;
+mod nodes;
 mod report;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -13,25 +16,24 @@ use std::ops::Range;
 use std::rc::Rc;
 use std::time::Duration;
 
+use ringlab::ring::NodeId;
+use ringlab::store::api::batch::{ResponseSize, group_by_key};
+use ringlab::store::api::{ApiResult, Code, Deployment, Operation, REQUESTS_MAX, Reply, record_of};
 use ringlab::store::model::pair::Key;
+use ringlab::store::model::version::{ClusterId, Siblings};
 use ringlab::store::protocol::message::{Command, Event, Message};
 use ringlab::store::{Request, RequestId, Sequencer};
 use ringlab::time::Instant;
 
-use self::api::Success;
-use self::history::History;
+use self::history::{History, Success};
 use super::metrics::Metrics;
 use super::tracer::Tracer;
-use crate::engine::{COORDINATOR, Engine};
-use crate::lab::protocol::{
-    Call, Disconnect, OperationError, OperationKind, Response, TestFailure,
-};
+use crate::engine::Engine;
+use crate::lab::protocol::{Call, Disconnect, OperationKind, Response, TestFailure};
 use crate::world::cluster::tap::{Packet, Payload, Tapped};
 
 /// Added to an operation's number to make a request number that users and traffic never reach.
 const REQUEST_BASE: u64 = 1 << 61;
-/// Maximum number of operations in the cluster at once, as in the server.
-const RUNNING_MAX: usize = 384;
 /// The number of latest operations whose messages are kept.
 const TRACES_MAX: usize = 32;
 
@@ -41,16 +43,18 @@ pub(crate) struct Application {
     history: History,
     /// The requests and responses between clients and the server, by arrival time and call.
     in_transit: BTreeMap<(Instant, u32), Direction>,
-    /// The calls that have not ended, each with the number of operations that have no outcome.
-    open_calls: BTreeMap<u32, usize>,
+    /// The calls that have not ended.
+    open_calls: BTreeMap<u32, OpenCall>,
     /// For an operation of a batch, the next one on the same key.
     successors: BTreeMap<u32, u32>,
     /// The operations that may be validated and queued.
     unblocked: VecDeque<u32>,
-    sequencer: Sequencer<(u32, Request)>,
+    sequencer: Sequencer<(u32, Pending)>,
     /// The operations that wait for room in `running`.
-    admitted: VecDeque<(u32, Request)>,
-    running: BTreeMap<u32, Request>,
+    admitted: VecDeque<(u32, Pending)>,
+    running: BTreeMap<u32, (NodeId, Pending)>,
+    /// The nodes that have been sent a request since they last crashed.
+    coordinators: BTreeSet<NodeId>,
     /// Every key that a write was sent for, in token order.
     written: BTreeSet<Key>,
     /// The calls in the order in which they ended.
@@ -58,6 +62,20 @@ pub(crate) struct Application {
     tracers: VecDeque<(u32, Tracer)>,
     failure: Option<TestFailure>,
     has_diverged: bool,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct OpenCall {
+    /// The number of operations that have no outcome.
+    unfinished: usize,
+    response: ResponseSize,
+}
+
+/// A valid operation and its request to the coordinator.
+#[derive(Clone, Debug)]
+struct Pending {
+    operation: Operation,
+    request: Request,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -90,14 +108,11 @@ impl Application {
         let number = *self.ended.get(index)?;
         let disconnect = self.history.entry(number).call.transit.disconnect;
         let received = self.operations_of(number).filter(|_| disconnect.is_none());
-        let results = received.filter_map(|number| {
-            let entry = self.history.entry(number);
-            Some(api::to_result(entry.operation(), entry.outcome.as_ref()?))
-        });
+        let outcomes = received.filter_map(|number| self.history.entry(number).outcome.as_ref());
         Some(Response {
             number,
             disconnect,
-            results: results.collect(),
+            results: outcomes.map(encoding::encode).collect(),
         })
     }
 
@@ -109,7 +124,11 @@ impl Application {
     pub(super) fn send(&mut self, call: &Call, now: Instant) {
         let number = self.next_number();
         self.history.record_sent(&Rc::new(call.clone()), now);
-        self.open_calls.insert(number, call.operations.len());
+        let open = OpenCall {
+            unfinished: call.operations.len(),
+            response: ResponseSize::default(),
+        };
+        self.open_calls.insert(number, open);
         let direction = match call.transit.disconnect {
             None | Some(Disconnect::ResponseLost) => Direction::ToServer,
             Some(Disconnect::Refused | Disconnect::RequestLost) => Direction::ToClient,
@@ -133,13 +152,11 @@ impl Application {
     pub(super) fn deliver_next(&mut self, engine: &mut Engine, metrics: &mut Metrics) {
         match self.in_transit.pop_first() {
             Some(((_, call), Direction::ToServer)) => {
-                let mut latest_by_key = BTreeMap::new();
-                for number in self.operations_of(call) {
-                    let key = &self.history.entry(number).operation().key;
-                    match latest_by_key.insert(key, number) {
-                        Some(previous) => drop(self.successors.insert(previous, number)),
-                        None => self.unblocked.push_back(number),
-                    }
+                let operations = &self.history.entry(call).call.operations;
+                for group in group_by_key(operations.iter().map(|operation| &operation.key[..])) {
+                    let numbers = group.iter().map(|&index| call + index as u32);
+                    self.unblocked.extend(numbers.clone().next());
+                    self.successors.extend(numbers.clone().zip(numbers.skip(1)));
                 }
                 self.start_operations(engine);
             }
@@ -164,7 +181,7 @@ impl Application {
         for (_, tracer) in &mut self.tracers {
             tracer.observe(tapped, engine);
         }
-        let mut has_finished = false;
+        let mut has_finished = self.fail_crashed_coordinators(engine);
         for entry in tapped {
             match entry {
                 Tapped::Event(_, Event::Named { request, dot }) => {
@@ -173,7 +190,13 @@ impl Application {
                     }
                 }
                 Tapped::Sent(Packet {
-                    payload: Payload::Message(Message::Written { request, siblings }),
+                    payload:
+                        Payload::Message(
+                            Message::Written { request, siblings }
+                            | Message::Replicate {
+                                request, siblings, ..
+                            },
+                        ),
                     ..
                 }) => {
                     if let Some(number) = operation_of(*request) {
@@ -184,7 +207,7 @@ impl Application {
                     if let Some(number) = operation_of(id)
                         && let Some(outcome) = engine.cluster_mut().take_outcome(id)
                     {
-                        self.complete(number, api::from_outcome(outcome), engine);
+                        self.complete(number, record_of(outcome), engine);
                         has_finished = true;
                     }
                 }
@@ -199,15 +222,35 @@ impl Application {
 
     /// Fails the operations that were sent to a cluster that has been replaced.
     pub(super) fn abandon_requests(&mut self, engine: &mut Engine) {
-        let running: Vec<u32> = self.running.keys().copied().collect();
-        for number in running {
-            let error = OperationError {
-                may_be_stored: self.history.entry(number).operation().op.is_write(),
-                ..api::error(api::TIMEOUT, "the cluster was rebuilt")
-            };
+        self.fail_running(|_| true, "the cluster was rebuilt", engine);
+        self.start_operations(engine);
+    }
+
+    /// Returns whether a coordinator has just crashed.
+    fn fail_crashed_coordinators(&mut self, engine: &mut Engine) -> bool {
+        let is_down = |&id: &NodeId| !engine.cluster().is_up(id);
+        let crashed: Vec<NodeId> = self.coordinators.extract_if(.., is_down).collect();
+        for &id in &crashed {
+            let message = format!("node {} did not answer", id.0);
+            self.fail_running(|coordinator| coordinator == id, &message, engine);
+        }
+        !crashed.is_empty()
+    }
+
+    fn fail_running(
+        &mut self,
+        is_gone: impl Fn(NodeId) -> bool,
+        message: &str,
+        engine: &mut Engine,
+    ) {
+        let running = self.running.iter();
+        let failed = running.filter_map(|(&number, &(id, _))| is_gone(id).then_some(number));
+        for number in Vec::from_iter(failed) {
+            engine.cluster_mut().abandon_request(request_id(number));
+            let is_write = self.history.entry(number).operation().op.is_write();
+            let error = Code::Timeout.error(message).uncertain_if(is_write);
             self.complete(number, Err(error), engine);
         }
-        self.start_operations(engine);
     }
 
     fn operations_of(&self, call: u32) -> Range<u32> {
@@ -216,52 +259,60 @@ impl Application {
 
     fn start_operations(&mut self, engine: &mut Engine) {
         while let Some(number) = self.unblocked.pop_front() {
-            self.admit(number, engine);
+            if let Some(outcome) = self.admit(number, engine).transpose() {
+                self.finish(number, outcome, engine.now());
+            }
         }
-        while self.running.len() < RUNNING_MAX
-            && let Some((number, request)) = self.admitted.pop_front()
+        while self.running.len() < REQUESTS_MAX
+            && let Some((number, pending)) = self.admitted.pop_front()
         {
-            let id = RequestId {
-                number: REQUEST_BASE + u64::from(number),
-                leg: 0,
-            };
+            let id = request_id(number);
             if self.tracers.len() == TRACES_MAX {
                 self.tracers.pop_front();
             }
             self.tracers
                 .push_back((number, Tracer::following(id.number)));
-            self.running.insert(number, request.clone());
-            engine.cluster_mut().send_exact(COORDINATOR, id, request);
+            let request = pending.request.clone();
+            let processes = self.history.entry(number).call.processes;
+            let coordinator = nodes::coordinator(request.command().key(), processes, engine);
+            self.coordinators.insert(coordinator);
+            self.running.insert(number, (coordinator, pending));
+            engine.cluster_mut().send_exact(coordinator, id, request);
         }
     }
 
-    /// Queues an operation for the coordinator, or finishes it if it needs none.
-    fn admit(&mut self, number: u32, engine: &Engine) {
-        let entry = self.history.entry(number);
-        let operation = entry.operation();
-        if operation.op == OperationKind::List {
-            let page = listing::page(operation, self.written.iter(), engine);
-            return self.finish(number, page, engine.now());
+    /// Queues an operation for the coordinator, or returns its outcome if it needs none.
+    fn admit(&mut self, number: u32, engine: &Engine) -> ApiResult<Option<Success>> {
+        let sent = self.history.entry(number).operation();
+        if sent.op == OperationKind::List {
+            return listing::page(sent, engine).map(Some);
         }
-        match api::to_request(operation, entry.call.processes) {
-            Err(error) => self.finish(number, Err(error), engine.now()),
-            Ok(write) if operation.op.is_write() => {
-                self.written.insert(write.command().key().clone());
-                let admitted = self.sequencer.admit(&write, (number, write.clone()));
+        let operation = encoding::decode(sent, engine)?;
+        self.open_call(number).1.response.admit(&operation)?;
+        let deployment = self.deployment(number);
+        match &operation {
+            Operation::Read(key, quorum) => {
+                let request = deployment.read_request(key, *quorum)?;
+                self.admitted
+                    .push_back((number, Pending { operation, request }));
+            }
+            Operation::Write(write) => {
+                let request = deployment.write_request(write)?;
+                self.written.insert(request.command().key().clone());
+                let pending = Pending {
+                    operation,
+                    request: request.clone(),
+                };
+                let admitted = self.sequencer.admit(&request, (number, pending));
                 self.admitted.extend(admitted);
             }
-            Ok(read) => self.admitted.push_back((number, read)),
         }
+        Ok(None)
     }
 
     /// Finishes an operation that was sent to the coordinator.
-    fn complete(
-        &mut self,
-        number: u32,
-        outcome: Result<Success, OperationError>,
-        engine: &mut Engine,
-    ) {
-        let Some(request) = self.running.remove(&number) else {
+    fn complete(&mut self, number: u32, record: ApiResult<Siblings>, engine: &mut Engine) {
+        let Some((_, Pending { operation, request })) = self.running.remove(&number) else {
             return;
         };
         let written = match request.command() {
@@ -271,24 +322,56 @@ impl Application {
         };
         if let Some((key, value)) = written {
             self.admitted.extend(self.sequencer.finish(key));
-            if let Ok(Success::Record(record)) = &outcome {
+            if let Ok(record) = &record {
+                self.history.record_stored(number, record);
                 engine.record_direct_write(key, value, record.clone());
             }
         }
+        let outcome = record.and_then(|record| {
+            let deployment = self.deployment(number);
+            let mut reply: Reply = match &operation {
+                Operation::Read(key, _) => deployment.versions(key, &record)?.into(),
+                Operation::Write(write) => deployment.written(write, &record).into(),
+            };
+            self.open_call(number)
+                .1
+                .response
+                .add(&reply.objects, |_| Ok(()))?;
+            encoding::to_simulated_time(&mut reply, engine);
+            Ok(Success::Record(record, reply))
+        });
         self.finish(number, outcome, engine.now());
     }
 
-    fn finish(&mut self, number: u32, outcome: Result<Success, OperationError>, now: Instant) {
+    fn finish(&mut self, number: u32, outcome: ApiResult<Success>, now: Instant) {
         self.history.record_outcome(number, outcome);
         self.unblocked.extend(self.successors.remove(&number));
-        let entry = self.history.entry(number);
-        let call = number - entry.index;
-        let unfinished = self.open_calls.entry(call).or_insert(1);
-        *unfinished -= 1;
-        if *unfinished == 0 {
-            let arrival = now + Duration::from_micros(entry.call.transit.response_micros.into());
+        let delay = self.history.entry(number).call.transit.response_micros;
+        let (call, open) = self.open_call(number);
+        open.unfinished -= 1;
+        if open.unfinished == 0 {
+            let arrival = now + Duration::from_micros(delay.into());
             self.in_transit.insert((arrival, call), Direction::ToClient);
         }
+    }
+
+    /// Returns the call of an unfinished operation.
+    fn open_call(&mut self, number: u32) -> (u32, &mut OpenCall) {
+        let call = number - self.history.entry(number).index;
+        let open = self.open_calls.get_mut(&call);
+        (call, open.expect("a call ends after its operations"))
+    }
+
+    fn deployment(&self, number: u32) -> Deployment {
+        let has_sequencer = !self.history.entry(number).call.processes;
+        Deployment::new(ClusterId::default(), has_sequencer)
+    }
+}
+
+const fn request_id(operation: u32) -> RequestId {
+    RequestId {
+        number: REQUEST_BASE + operation as u64,
+        leg: 0,
     }
 }
 

@@ -163,6 +163,52 @@ fn a_rebuild_ends_the_calls_in_flight_and_frees_their_keys() {
 }
 
 #[test]
+fn racing_plain_puts_leave_siblings_only_in_a_cluster_of_processes() {
+    let most_siblings = |processes| {
+        let counts = (0..30).map(|seed| {
+            let mut options = TestOptions::new(seed, 5, Vec::new());
+            options.processes = processes;
+            let mut run = TestRun::new(options).unwrap();
+            run.send("ada", vec![write("tea")]).unwrap();
+            call(&mut run, "ben", write("milk"));
+            run.advance(TIME_MAX).unwrap();
+            call(&mut run, "ada", read()).siblings.len()
+        });
+        counts.max()
+    };
+    assert_eq!([false, true].map(most_siblings), [Some(1), Some(2)]);
+}
+
+#[test]
+fn a_coordinator_that_crashes_fails_its_write_and_frees_the_key() {
+    let mut run = start_run(1, &[]);
+    let exclusive = Operation {
+        if_none_match: Some("*".to_owned()),
+        ..write("tea")
+    };
+    run.send("ada", vec![exclusive, write("milk"), read()])
+        .unwrap();
+    let mut lab = replay(&run);
+    let first = Watch {
+        operation: Some(1),
+        ..Watch::default()
+    };
+    let Party::Node(coordinator) = (loop {
+        match lab.frame(&first).test.unwrap().sequence {
+            Some(sequence) => break sequence.messages[0].to,
+            None => lab.control(Control::Step),
+        };
+    }) else {
+        panic!("a request goes to a node");
+    };
+    let frame = lab.then(Fault::Crash(coordinator), 1);
+    let operations = frame.test.unwrap().operations;
+    let error = operations[0].error.as_ref().unwrap();
+    assert_eq!((error.status, error.may_be_stored), (504, true));
+    assert_eq!(operations[2].found[0].0, "milk");
+}
+
+#[test]
 fn a_full_run_still_fits_in_a_file() {
     let mut run = start_run(1, &[]);
     let error = std::iter::repeat_with(|| run.send("ada", vec![read()])).find_map(Result::err);

@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
+use ringlab::store::api::{ApiResult, Reply};
 use ringlab::store::model::version::{Dot, Siblings};
 use ringlab::time::Instant;
 
-use super::api::Success;
-use crate::lab::protocol::{Call, Operation, OperationError, OperationKind};
+use crate::lab::protocol::{Call, Operation, OperationKind};
 
 /// How many of a key's latest writes are searched for those that a new one replaces.
 const WRITES_SEARCHED: usize = 64;
@@ -29,7 +29,7 @@ pub(super) struct Entry {
     pub(super) sent: Instant,
     /// When the client received the response, or saw the connection fail.
     pub(super) ended: Option<Instant>,
-    pub(super) outcome: Option<Result<Success, OperationError>>,
+    pub(super) outcome: Option<ApiResult<Success>>,
     /// The last get of the key that the client had completed when it sent this operation.
     pub(super) last_read: Option<u32>,
     /// The dot that a replica gave to this write.
@@ -38,6 +38,14 @@ pub(super) struct Entry {
     pub(super) replaced: Vec<u32>,
     /// Those of them that the client did not know of.
     pub(super) lost: Vec<u32>,
+}
+
+/// What a successful operation found or stored.
+#[derive(Clone, Debug)]
+pub(super) enum Success {
+    Record(Siblings, Reply),
+    /// Keys, and the cursor of the next page.
+    Page(Vec<Vec<u8>>, Option<String>),
 }
 
 #[derive(Clone, Debug, Default)]
@@ -58,7 +66,7 @@ impl Entry {
     /// Returns the record in the server's response, if the operation succeeded.
     pub(super) const fn record(&self) -> Option<&Siblings> {
         match &self.outcome {
-            Some(Ok(Success::Record(record))) => Some(record),
+            Some(Ok(Success::Record(record, _))) => Some(record),
             _ => None,
         }
     }
@@ -153,7 +161,7 @@ impl History {
         (write.replaced, write.lost) = (replaced, lost);
     }
 
-    pub(super) fn record_outcome(&mut self, number: u32, outcome: Result<Success, OperationError>) {
+    pub(super) fn record_outcome(&mut self, number: u32, outcome: ApiResult<Success>) {
         self.entry_mut(number).outcome = Some(outcome);
     }
 

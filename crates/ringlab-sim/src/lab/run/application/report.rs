@@ -1,8 +1,8 @@
 //! Summarizes the operations on one key for the dashboard.
 
 use super::Application;
-use super::api::Success;
-use super::history::KeyHistory;
+use super::encoding::encode_error;
+use super::history::{KeyHistory, Success};
 use crate::lab::protocol::{LostUpdate, OperationSummary, TestReport, TestedKey};
 use crate::lab::run::content::content;
 use crate::lab::run::labels::shorten_to;
@@ -46,6 +46,14 @@ impl Application {
         report.lost_updates = overwrites.take(LOST_UPDATES_MAX).collect();
         let tracer = self.tracers.iter().find(|(number, _)| *number == selected);
         report.sequence = tracer.and_then(|(_, tracer)| tracer.sequence().cloned());
+        if let Some(sequence) = &mut report.sequence
+            && let [request, messages @ ..] = &mut sequence.messages[..]
+        {
+            // Any node may have been the coordinator.
+            for message in messages {
+                message.is_reply |= message.to == request.to;
+            }
+        }
         Some(report)
     }
 
@@ -101,7 +109,7 @@ impl Application {
             error: entry
                 .outcome
                 .as_ref()
-                .and_then(|outcome| outcome.as_ref().err().cloned()),
+                .and_then(|outcome| outcome.as_ref().err().map(encode_error)),
             found: found.collect(),
             listed: match &entry.outcome {
                 Some(Ok(Success::Page(keys, _))) => keys.len() as u32,

@@ -1,11 +1,22 @@
 //! Entity tags, and the `If-Match` and `If-None-Match` fields of RFC 9110, section 13.1.
 
-use axum::http::{HeaderMap, HeaderName};
-
-use crate::api_error::{ApiError, ApiResult};
-use crate::backend::Precondition;
+use super::{ApiError, ApiResult};
+use crate::store::model::condition::Condition;
 
 const WHITESPACE: [char; 2] = [' ', '\t'];
+
+/// What must be true of a key for a write to be stored.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Precondition {
+    /// The key's entity tag is one of these, which have no quotes. The list may be empty, and may
+    /// hold text that the store never issued, which is no error but matches nothing.
+    Matches(Vec<String>),
+    /// The key has a value.
+    Exists,
+    /// The key has no value.
+    Absent,
+}
 
 struct EntityTag<'a> {
     is_weak: bool,
@@ -13,21 +24,20 @@ struct EntityTag<'a> {
     text: &'a str,
 }
 
-/// Formats a backend's tag as a strong entity tag.
-pub(super) fn quote(etag: &str) -> String {
-    format!("\"{etag}\"")
-}
-
-/// Returns all lines of a header as one list.
-pub(super) fn field(headers: &HeaderMap, name: &HeaderName) -> Option<String> {
-    let lines = headers.get_all(name).iter();
-    lines
-        .map(|line| String::from_utf8_lossy(line.as_bytes()).into_owned())
-        .reduce(|list, line| list + "," + &line)
+impl From<&Precondition> for Condition {
+    fn from(precondition: &Precondition) -> Self {
+        match precondition {
+            Precondition::Matches(tags) => {
+                Self::Matches(tags.iter().filter_map(|tag| tag.parse().ok()).collect())
+            }
+            Precondition::Exists => Self::Exists,
+            Precondition::Absent => Self::Absent,
+        }
+    }
 }
 
 /// Parses the condition of a write.
-pub(super) fn precondition(
+pub(super) fn parse(
     if_match: Option<&str>,
     if_none_match: Option<&str>,
     context: Option<&str>,
@@ -61,8 +71,10 @@ pub(super) fn precondition(
     Err(ApiError::bad_request(problem))
 }
 
-/// Returns whether a read's `If-None-Match` lists `etag`, as a weak or a strong tag.
-pub(super) fn lists(if_none_match: &str, etag: &str) -> bool {
+/// Returns whether a read's `If-None-Match` lists `etag`, which has no quotes, as a weak or a
+/// strong tag.
+#[must_use]
+pub fn lists_etag(if_none_match: &str, etag: &str) -> bool {
     parse_list(if_none_match).is_some_and(|tags| tags.iter().any(|tag| tag.text == etag))
 }
 
@@ -102,7 +114,7 @@ mod tests {
             ("", &[]),
         ] {
             let expected = expected.iter().map(ToString::to_string).collect();
-            let parsed = precondition(Some(field), None, None).ok().flatten();
+            let parsed = parse(Some(field), None, None).ok().flatten();
             assert_eq!(parsed, Some(Precondition::Matches(expected)), "{field}");
         }
         for field in [
@@ -113,7 +125,7 @@ mod tests {
             r#"w/"a""#,
             r#"*, "a""#,
         ] {
-            assert!(precondition(Some(field), None, None).is_err(), "{field}");
+            assert!(parse(Some(field), None, None).is_err(), "{field}");
         }
     }
 }

@@ -11,11 +11,15 @@ use hyper::body::Incoming;
 use tokio::sync::watch;
 use tower_service::Service;
 
-use super::access::Access;
 use crate::Config;
-use crate::api_error::Code;
+use crate::access::Access;
+use crate::api_error::{Code, ErrorBody};
 
 const STOPPING: &str = "this process is shutting down; use another node";
+
+/// The extension of a response that is read at the pace of some other program, such as an export.
+#[derive(Clone, Copy)]
+pub(crate) struct Download;
 
 #[derive(Clone)]
 pub(crate) struct Gate {
@@ -75,7 +79,10 @@ impl Gate {
                 let site = self
                     .access
                     .check_site(request.uri().path(), request.headers());
-                site.map(|()| response).into_response()
+                site.map_or_else(
+                    |error| ErrorBody::from(error).into_response(),
+                    |()| response,
+                )
             }
             None => self.dispatch(request).await?,
         };
@@ -107,12 +114,11 @@ impl Gate {
             Phase::Waiting(reason) if !is_readiness => reason,
             _ => "this process has not joined its cluster yet; see its log",
         };
-        Ok(
-            match self.access.check(request.method(), path, request.headers()) {
-                Err(error) => error.into_response(),
-                Ok(_) if path == "/healthz" => "ok".into_response(),
-                Ok(_) => Code::Unavailable.error(reason).into_response(),
-            },
-        )
+        let error = match self.access.check(request.method(), path, request.headers()) {
+            Err(error) => error,
+            Ok(_) if path == "/healthz" => return Ok("ok".into_response()),
+            Ok(_) => Code::Unavailable.error(reason),
+        };
+        Ok(ErrorBody::from(error).into_response())
     }
 }

@@ -1,33 +1,35 @@
 //! Bearer tokens, and the checks that keep foreign web pages away from a loopback server.
 
+mod cors;
+
 use std::net::IpAddr;
 
 use axum::http::uri::Authority;
 use axum::http::{HeaderMap, Method, header};
 use subtle::ConstantTimeEq;
 
-use super::cors::{Cors, is_key_route};
+use self::cors::{Cors, is_key_route};
 use crate::Config;
 use crate::api_error::{ApiError, ApiResult, Code};
 
-pub(super) struct Access {
+pub(crate) struct Access {
     token: Option<String>,
     admin_token: Option<String>,
     read_token: Option<String>,
     allowed_hosts: Vec<String>,
-    pub(super) cors: Cors,
+    pub(crate) cors: Cors,
 }
 
 /// What an admitted request may do on its route. Only a batch needs to know, because its method
 /// does not say whether it writes.
 #[derive(Clone, Copy)]
-pub(super) enum Permission {
+pub(crate) enum Permission {
     Full,
     ReadOnly,
 }
 
 impl Permission {
-    pub(super) fn check_write(self) -> ApiResult<()> {
+    pub(crate) fn check_write(self) -> ApiResult<()> {
         match self {
             Self::Full => Ok(()),
             Self::ReadOnly => Err(read_only()),
@@ -36,7 +38,7 @@ impl Permission {
 }
 
 impl Access {
-    pub(super) fn new(config: &Config) -> Self {
+    pub(crate) fn new(config: &Config) -> Self {
         Self {
             token: config.token.clone(),
             admin_token: config.admin_token.clone().or_else(|| config.token.clone()),
@@ -47,7 +49,7 @@ impl Access {
     }
 
     /// Checks a request for `route`, the pattern that its path matched.
-    pub(super) fn check(
+    pub(crate) fn check(
         &self,
         method: &Method,
         route: &str,
@@ -83,7 +85,7 @@ impl Access {
 
     /// A cross-site write carries a foreign `Origin`. A page that points its own domain at this
     /// machine (DNS rebinding) has a matching origin, but a foreign `Host` and no token.
-    pub(super) fn check_site(&self, route: &str, headers: &HeaderMap) -> ApiResult<()> {
+    pub(crate) fn check_site(&self, route: &str, headers: &HeaderMap) -> ApiResult<()> {
         let text = |name| {
             headers
                 .get(name)

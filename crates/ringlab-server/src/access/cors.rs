@@ -10,13 +10,13 @@ const EXPOSED_HEADERS: &str = "ETag, Ringlab-Context, Ringlab-Expires-At, Retry-
 /// How long a browser may reuse a preflight. The origin of each request is checked regardless.
 const PREFLIGHT_SECONDS: &str = "7200";
 
-pub(super) struct Cors {
+pub(crate) struct Cors {
     /// Exact origins, or `*`.
     origins: Vec<String>,
 }
 
 /// The CORS headers for the response to one request.
-pub(super) struct Grant {
+pub(crate) struct Grant {
     /// The request's origin, if it is allowed.
     origin: Option<HeaderValue>,
 }
@@ -36,7 +36,7 @@ impl Cors {
     }
 
     /// Returns `None` if no origin may use the request's route.
-    pub(super) fn grant<B>(&self, request: &Request<B>) -> Option<Grant> {
+    pub(crate) fn grant<B>(&self, request: &Request<B>) -> Option<Grant> {
         let path = request.uri().path();
         (!self.origins.is_empty() && is_key_route(path)).then(|| {
             let origin = request.headers().get(header::ORIGIN);
@@ -51,7 +51,7 @@ impl Cors {
 impl Grant {
     /// Answers the request if it is the preflight of an allowed origin. A browser sends no token
     /// with it.
-    pub(super) fn preflight<B>(&self, request: &Request<B>) -> Option<Response> {
+    pub(crate) fn preflight<B>(&self, request: &Request<B>) -> Option<Response> {
         let headers = request.headers();
         let is_preflight = request.method() == Method::OPTIONS
             && headers.contains_key(header::ACCESS_CONTROL_REQUEST_METHOD);
@@ -67,7 +67,7 @@ impl Grant {
         })
     }
 
-    pub(super) fn apply(self, headers: &mut HeaderMap) {
+    pub(crate) fn apply(self, headers: &mut HeaderMap) {
         // Also without an allowed origin, so that a cache does not serve this response to one.
         headers.append(header::VARY, HeaderValue::from_static("Origin"));
         if let Some(origin) = self.origin {

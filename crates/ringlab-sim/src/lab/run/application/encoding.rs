@@ -1,0 +1,86 @@
+//! Converts between the operations and results of a call and those of the core's API.
+//!
+//! A call has its deadlines in simulated time, so that a link does not depend on the date at which
+//! the simulated wall clock starts.
+
+use ringlab::store::api::{self, ApiError, ApiResult, Arguments, Object, Quorum, Reply};
+use ringlab::store::protocol::RequestKind;
+use ringlab::time::Instant;
+
+use super::history::Success;
+use crate::engine::Engine;
+use crate::lab::protocol::{Operation, OperationError, OperationKind, OperationResult, Sibling};
+
+/// Decodes and validates a get, put or delete.
+pub(super) fn decode(operation: &Operation, engine: &Engine) -> ApiResult<api::Operation> {
+    let kind = match operation.op {
+        OperationKind::Get | OperationKind::List => RequestKind::Get,
+        OperationKind::Put => RequestKind::Put,
+        OperationKind::Delete => RequestKind::Delete,
+    };
+    let quorum = Quorum::new(operation.r, operation.w)?;
+    let mut arguments = Arguments::new(kind, operation.key.clone(), quorum);
+    if kind == RequestKind::Put {
+        arguments.value = Some(operation.value.clone().into());
+        arguments.content_type.clone_from(&operation.content_type);
+    }
+    arguments.ttl = operation.ttl;
+    let to_unix = |deadline: u64| deadline.saturating_add(start_millis(engine));
+    arguments.expires_at_ms = operation.expires_at_ms.map(to_unix);
+    arguments.context.clone_from(&operation.context);
+    arguments.if_match.clone_from(&operation.if_match);
+    arguments.if_none_match.clone_from(&operation.if_none_match);
+    arguments.validate()
+}
+
+pub(super) fn to_simulated_time(reply: &mut Reply, engine: &Engine) {
+    let objects = reply.objects.iter_mut();
+    for deadline in objects.filter_map(|object| object.expires_at.as_mut()) {
+        *deadline = deadline.saturating_sub(start_millis(engine));
+    }
+}
+
+pub(super) fn encode(outcome: &ApiResult<Success>) -> OperationResult {
+    match outcome {
+        Ok(Success::Record(_, reply)) => OperationResult {
+            status: reply.status,
+            context: reply.context.clone(),
+            etag: reply.etag.clone(),
+            siblings: reply.objects.iter().map(encode_sibling).collect(),
+            ..OperationResult::default()
+        },
+        Ok(Success::Page(keys, cursor)) => OperationResult {
+            status: 200,
+            keys: keys.iter().cloned().map(Into::into).collect(),
+            cursor: cursor.clone(),
+            ..OperationResult::default()
+        },
+        Err(error) => OperationResult {
+            status: error.code.status(),
+            error: Some(encode_error(error)),
+            ..OperationResult::default()
+        },
+    }
+}
+
+pub(super) fn encode_error(error: &ApiError) -> OperationError {
+    OperationError {
+        status: error.code.status(),
+        code: error.code.name().to_owned(),
+        message: error.message.clone(),
+        may_be_stored: error.may_be_stored,
+    }
+}
+
+fn encode_sibling(object: &Object) -> Sibling {
+    Sibling {
+        value: object.bytes.to_vec(),
+        content_type: object.content_type_or_default().to_owned(),
+        expires_at_ms: object.expires_at,
+    }
+}
+
+/// Returns the Unix time at which the simulation started.
+fn start_millis(engine: &Engine) -> u64 {
+    engine.unix_millis() - engine.now().since(Instant::ZERO).as_millis() as u64
+}

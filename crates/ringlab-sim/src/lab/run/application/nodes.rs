@@ -1,0 +1,28 @@
+//! The nodes that the simulated server can reach, and its choice of a coordinator among them.
+
+use ringlab::ring::NodeId;
+use ringlab::store::api::pick_coordinator;
+use ringlab::store::model::pair::Key;
+use ringlab::store::protocol::NodeState;
+
+use crate::engine::{COORDINATOR, Engine};
+
+/// A paused node counts, because it would answer late.
+pub(super) fn is_reachable(id: NodeId, engine: &Engine) -> bool {
+    engine.cluster().is_up(id) && !engine.is_partitioned(id)
+}
+
+/// In a cluster of `processes`, the one that a client calls coordinates whatever the key. The
+/// engine's coordinator stands for it, because it stores no key and faults spare it.
+pub(super) fn coordinator(key: &Key, processes: bool, engine: &Engine) -> NodeId {
+    let is_serving = |id| !processes && is_reachable(id, engine);
+    let is_healthy = |id| {
+        engine.cluster().node(id).is_some_and(|node| {
+            matches!(node.state(), NodeState::Live | NodeState::Leaving)
+                && node.corrupt_ranges().is_empty()
+                && !node.is_verifying()
+        })
+    };
+    let (placement, others) = (engine.layout().placement(), [COORDINATOR].into_iter());
+    pick_coordinator(placement, key.token(), others, is_serving, is_healthy).unwrap_or(COORDINATOR)
+}

@@ -1,0 +1,132 @@
+//! The errors that clients see, with their codes and HTTP statuses.
+
+use std::ops::RangeInclusive;
+
+/// Maximum length of a message, which may quote the client's input.
+const MESSAGE_BYTES_MAX: usize = 2048;
+
+/// The result of a client's request.
+pub type ApiResult<T> = Result<T, ApiError>;
+
+/// The reason that a request failed.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{message}")]
+#[non_exhaustive]
+pub struct ApiError {
+    /// The kind of error.
+    pub code: Code,
+    /// An explanation for people. Its wording may change.
+    pub message: String,
+    /// Whether the request may have taken effect, or still may. If false, it is safe to repeat.
+    pub may_be_stored: bool,
+}
+
+/// Declares [`Code`] from a table of variants, names and statuses.
+macro_rules! codes {
+    ($($variant:ident $name:literal $status:literal,)*) => {
+        /// The kind of an error.
+        #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+        #[non_exhaustive]
+        pub enum Code {
+            $(#[doc = concat!("`", $name, "`, with status ", $status, ".")] $variant,)*
+        }
+
+        impl Code {
+            /// Every code.
+            pub const ALL: &[Self] = &[$(Self::$variant),*];
+
+            /// Returns the name that clients see.
+            #[must_use]
+            pub const fn name(self) -> &'static str {
+                match self {
+                    $(Self::$variant => $name,)*
+                }
+            }
+
+            /// Returns the HTTP status.
+            #[must_use]
+            pub const fn status(self) -> u16 {
+                match self {
+                    $(Self::$variant => $status,)*
+                }
+            }
+        }
+    };
+}
+
+codes! {
+    BadRequest "bad_request" 400,
+    Unauthorized "unauthorized" 401,
+    Forbidden "forbidden" 403,
+    NotFound "not_found" 404,
+    MethodNotAllowed "method_not_allowed" 405,
+    RequestTimeout "request_timeout" 408,
+    Conflict "conflict" 409,
+    TooManySiblings "too_many_siblings" 409,
+    ChangeBlocked "change_blocked" 409,
+    PreconditionFailed "precondition_failed" 412,
+    TooLarge "too_large" 413,
+    KeyTooLong "key_too_long" 414,
+    Internal "internal" 500,
+    Unsupported "unsupported" 501,
+    Unavailable "unavailable" 503,
+    Overloaded "overloaded" 503,
+    QuorumUnreachable "quorum_unreachable" 503,
+    Timeout "timeout" 504,
+    DiskFull "disk_full" 507,
+}
+
+impl Code {
+    /// Creates an error for a request that had no effect.
+    pub fn error(self, message: impl ToString) -> ApiError {
+        let mut message = message.to_string();
+        message.truncate(message.floor_char_boundary(MESSAGE_BYTES_MAX));
+        ApiError {
+            code: self,
+            message,
+            may_be_stored: false,
+        }
+    }
+
+    /// Returns whether the same request may succeed shortly.
+    #[must_use]
+    pub const fn is_transient(self) -> bool {
+        self.status() == Self::Unavailable.status()
+    }
+}
+
+impl ApiError {
+    /// Creates the error for invalid input.
+    pub fn bad_request(message: impl ToString) -> Self {
+        Code::BadRequest.error(message)
+    }
+
+    /// Creates the error for a parameter that is not a number in `range`.
+    #[must_use]
+    pub fn out_of_range(name: &str, range: RangeInclusive<u32>) -> Self {
+        let (min, max) = range.into_inner();
+        Self::bad_request(format!(
+            "`{name}` must be a whole number from {min} to {max}"
+        ))
+    }
+
+    /// Marks the request as one that may have taken effect.
+    #[must_use]
+    pub const fn uncertain_if(mut self, condition: bool) -> Self {
+        self.may_be_stored |= condition;
+        self
+    }
+}
+
+/// Checks an optional numeric parameter.
+pub(super) fn in_range(
+    name: &str,
+    number: Option<impl TryInto<u32>>,
+    range: RangeInclusive<u32>,
+) -> ApiResult<Option<u32>> {
+    match number.map(TryInto::try_into) {
+        None => Ok(None),
+        Some(Ok(number)) if range.contains(&number) => Ok(Some(number)),
+        Some(_) => Err(ApiError::out_of_range(name, range)),
+    }
+}

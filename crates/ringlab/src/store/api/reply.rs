@@ -1,0 +1,68 @@
+//! What a store answers to a read or a write, and the response that a client gets for it.
+
+use super::Object;
+
+/// The result of a read.
+#[derive(Debug)]
+pub struct Versions {
+    /// The key's distinct current values.
+    pub objects: Vec<Object>,
+    /// The context of a write that replaces them.
+    pub context: String,
+    /// The entity tag of all of `objects`, without quotes. `None` if there are no objects.
+    pub etag: Option<String>,
+}
+
+/// What a further write of the key can send. Both are `None` if siblings remain, which that write
+/// would replace without the writer having seen them.
+#[derive(Debug, Default)]
+pub struct Written {
+    /// The context of a write that replaces this one.
+    pub context: Option<String>,
+    /// Without quotes. `None` after a delete.
+    pub etag: Option<String>,
+}
+
+/// The response to an operation that did not fail.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Reply {
+    /// The HTTP status. A read of a missing key has 404.
+    pub status: u16,
+    /// The values that a read found.
+    pub objects: Vec<Object>,
+    /// The context for the next write.
+    pub context: Option<String>,
+    /// The entity tag, with its quotes.
+    pub etag: Option<String>,
+}
+
+impl From<Versions> for Reply {
+    fn from(versions: Versions) -> Self {
+        Self {
+            status: match versions.objects.len() {
+                0 => 404,
+                1 => 200,
+                _ => 300,
+            },
+            objects: versions.objects,
+            context: Some(versions.context),
+            etag: versions.etag.map(quote),
+        }
+    }
+}
+
+impl From<Written> for Reply {
+    fn from(written: Written) -> Self {
+        Self {
+            status: 204,
+            objects: Vec::new(),
+            context: written.context,
+            etag: written.etag.map(quote),
+        }
+    }
+}
+
+fn quote(etag: String) -> String {
+    format!("\"{etag}\"")
+}

@@ -1,0 +1,28 @@
+//! Decides which node coordinates a request, and how many requests run at once.
+
+use crate::ring::NodeId;
+use crate::ring::hash::Token;
+use crate::store::protocol::layout::Placement;
+
+/// Maximum number of requests in the nodes at once, which bounds the records they hold in memory.
+/// It leaves room for single requests beside those of batches and imports.
+pub const REQUESTS_MAX: usize = 384;
+
+/// Picks the first healthy replica of `token`, or else one of the driver's `nodes`. An unhealthy
+/// node is picked only if no healthy one is serving.
+///
+/// Besides saving a hop, this gives all writes of a key one coordinator that stores it. That is why
+/// racing [replacing](crate::store::Request::replacing) writes leave no siblings.
+pub fn pick_coordinator(
+    placement: &Placement,
+    token: Token,
+    nodes: impl Iterator<Item = NodeId> + Clone,
+    is_serving: impl Fn(NodeId) -> bool,
+    is_healthy: impl Fn(NodeId) -> bool,
+) -> Option<NodeId> {
+    let replicas = placement.replicas(token);
+    let candidates = replicas.iter().copied().chain(nodes);
+    let mut serving = candidates.filter(|&id| is_serving(id));
+    let healthy = serving.clone().find(|&id| is_healthy(id));
+    healthy.or_else(|| serving.next())
+}
