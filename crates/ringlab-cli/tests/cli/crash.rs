@@ -5,7 +5,7 @@
 //! for the simulator to find.
 
 mod writer;
-mod linearizability;
+pub(crate) mod linearizability;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;

@@ -14,6 +14,7 @@ mod planning;
 mod reshard;
 mod directories;
 mod crash;
+mod differential;
 mod peers;
 #[cfg(target_os = "linux")]
 mod exhaustion;

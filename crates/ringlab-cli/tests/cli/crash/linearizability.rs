@@ -1,7 +1,7 @@
 //! Records what concurrent clients see of conditional writes, across kills and membership changes,
 //! and checks that the history is linearizable.
 
-mod history;
+pub(crate) mod history;
 mod user;
 
 use std::sync::atomic::{AtomicBool, Ordering::SeqCst};

@@ -11,17 +11,17 @@ use std::sync::atomic::{AtomicU64, Ordering::SeqCst};
 use stateright::semantics::{ConsistencyTester, LinearizabilityTester, SequentialSpec};
 
 /// What a key holds.
-pub(super) type Values = BTreeSet<u64>;
+pub(crate) type Values = BTreeSet<u64>;
 
 /// The read that a conditional write depends on.
 #[derive(Clone, Debug)]
-pub(super) struct Expected {
-    pub(super) values: Values,
-    pub(super) etag: Option<String>,
+pub(crate) struct Expected {
+    pub(crate) values: Values,
+    pub(crate) etag: Option<String>,
 }
 
 #[derive(Clone, Debug)]
-pub(super) enum Action {
+pub(crate) enum Action {
     Read,
     /// A put, or without a value, a delete.
     Write {
@@ -33,7 +33,7 @@ pub(super) enum Action {
 }
 
 #[derive(Clone, Debug, PartialEq)]
-pub(super) enum Outcome {
+pub(crate) enum Outcome {
     Values(Values),
     Stored,
     ConditionFailed,
@@ -41,46 +41,46 @@ pub(super) enum Outcome {
 }
 
 #[derive(Debug)]
-pub(super) struct Record {
-    pub(super) user: usize,
-    pub(super) called: u64,
-    pub(super) returned: u64,
-    pub(super) action: Action,
-    pub(super) outcome: Outcome,
+pub(crate) struct Record {
+    pub(crate) user: usize,
+    pub(crate) called: u64,
+    pub(crate) returned: u64,
+    pub(crate) action: Action,
+    pub(crate) outcome: Outcome,
 }
 
 #[derive(Default)]
-pub(super) struct History {
+pub(crate) struct History {
     /// The number of updates that have begun.
-    pub(super) updates: AtomicU64,
+    pub(crate) updates: AtomicU64,
     clock: AtomicU64,
     keys: Mutex<BTreeMap<String, Vec<Record>>>,
 }
 
 impl History {
     /// Returns a unique time, later than all before it.
-    pub(super) fn tick(&self) -> u64 {
+    pub(crate) fn tick(&self) -> u64 {
         self.clock.fetch_add(1, SeqCst)
     }
 
-    pub(super) fn add(&self, key: &str, record: Record) {
+    pub(crate) fn add(&self, key: &str, record: Record) {
         let mut keys = self.keys.lock().unwrap();
         keys.entry(key.to_owned()).or_default().push(record);
     }
 
-    pub(super) fn count(&self, outcome: &Outcome) -> usize {
+    pub(crate) fn count(&self, outcome: &Outcome) -> usize {
         let keys = self.keys.lock().unwrap();
         let records = keys.values().flatten();
         records.filter(|record| record.outcome == *outcome).count()
     }
 
     /// Describes a key on which two writes with the same ETag succeeded.
-    pub(super) fn reused_etag(&self) -> Option<String> {
+    pub(crate) fn reused_etag(&self) -> Option<String> {
         self.describe_violation(has_unique_successes)
     }
 
     /// Describes a key whose history is not linearizable.
-    pub(super) fn nonlinearizable_key(&self) -> Option<String> {
+    pub(crate) fn nonlinearizable_key(&self) -> Option<String> {
         self.describe_violation(is_linearizable)
     }
 
