@@ -27,6 +27,11 @@ export interface SimulateOptions {
   settings?: Settings;
   /** Simulates a cluster of processes, where conditional writes fail with `unsupported`. */
   processes?: boolean;
+  /**
+   * Makes the global `setTimeout`, `setInterval`, `AbortSignal.timeout`, `Date` and `performance.now` follow virtual
+   * time while the test runs. The clock then starts at a fixed present-day date instead of 0. Default: `false`.
+   */
+  virtualTimers?: boolean;
   /** The most virtual milliseconds that one run may take, up to 30 days. Default: one day. */
   timeLimit?: number;
   /** The dashboard's address, for the link. Default: `http://127.0.0.1:8080/`. */
@@ -40,9 +45,9 @@ export interface Simulation {
   readonly seed: number;
   /** Creates a client. The dashboard shows its `name`, which is `client-1`, `client-2` and so on by default. */
   connect(this: void, options?: ClientOptions & { name?: string }): Client;
-  /** Waits for virtual milliseconds. Use it in place of `setTimeout`. */
+  /** Waits for virtual milliseconds. Without `virtualTimers`, use it in place of `setTimeout`. */
   sleep(this: void, ms: number): Promise<void>;
-  /** Gives the virtual milliseconds since the start, which is the cluster's Unix time. Use it in place of `Date.now`. */
+  /** Gives the virtual time in milliseconds, on the clock of `expiresAt`. It starts at 0, or under `virtualTimers` equals `Date.now()`. */
   now(this: void): number;
   /** Gives a number in [0, 1) that depends on the seed. Use it in place of `Math.random`. */
   random(this: void): number;
@@ -57,7 +62,7 @@ export interface Simulation {
  * Runs `test` once for each seed, and rejects with a `SimulationError` at the first that fails. That seed
  * is run a second time, to check that it replays.
  *
- * The test may await only the simulation's clients and functions, and promises built from them.
+ * The test may await only the simulation's clients and functions, virtual timers, and promises built from them.
  */
 export function simulate(test: (simulation: Simulation) => unknown, options?: SimulateOptions): Promise<void>;
 

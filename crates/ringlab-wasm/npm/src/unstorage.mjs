@@ -1,6 +1,7 @@
 // The entry `ringlab/unstorage`: a driver of unstorage.
 
 import { Scope } from './adapters/scope.mjs';
+import { clientTime } from './client/clock.mjs';
 
 /** @typedef {{ ttl?: number }} ItemOptions */
 
@@ -34,7 +35,7 @@ export function ringlabDriver(options) {
       if (!entry) return null;
       const { bytes, expiresAt } = entry;
       if (expiresAt === undefined) return { size: bytes.length };
-      return { size: bytes.length, ttl: Math.max(Math.ceil((expiresAt - Date.now()) / 1000), 0) };
+      return { size: bytes.length, ttl: Math.max(Math.ceil((expiresAt - clientTime(scope.client)) / 1000), 0) };
     },
     setItem: put,
     /** @type {(key: string, value: any, options?: ItemOptions) => Promise<void>} */

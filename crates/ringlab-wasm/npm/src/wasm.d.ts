@@ -75,6 +75,7 @@ declare module '#wasm' {
     heal(): void;
     isSettled(): boolean;
     now(): number;
+    unixMillis(): number;
     random(): number;
     record(operation: number | undefined, message: string): Recording;
     free(): void;

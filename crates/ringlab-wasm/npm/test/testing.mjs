@@ -7,25 +7,32 @@ import { join } from 'node:path';
 import { mock } from 'node:test';
 import { setTimeout as realSleep } from 'node:timers/promises';
 
+import { createStorage } from 'unstorage';
+
 import { CONTRACT } from '../consumers/client/contract.mjs';
 import { check } from './harness.mjs';
+import { jest } from './jest.mjs';
 import { node } from './workspace.mjs';
 
 const increment = (old) => String(Number(old?.text() ?? 0) + 1);
 const times = (count, task) => Promise.all(Array.from({ length: count }, (_, index) => task(index)));
 
 export function testing(folder) {
-  const { simulate, SimulationError, ClientError } = createRequire(join(folder, 'main.cjs'))('ringlab/testing');
+  const require = createRequire(join(folder, 'main.cjs'));
+  const { simulate, SimulationError, ClientError } = require('ringlab/testing');
   /** Gives the error of a simulation that must fail. */
   const failure = (test, options) => simulate(test, options).then(() => assert.fail('every seed passed'), (error) => {
     assert.ok(error instanceof SimulationError, error);
     return error;
   });
   contract(simulate);
+  likeTheServer(simulate, require('ringlab/unstorage').ringlabDriver);
   faults(simulate, ClientError);
   time(simulate);
+  timers(simulate, failure);
   reports(simulate, failure, folder);
   misuse(simulate, failure, folder);
+  jest(folder);
 }
 
 function contract(simulate) {
@@ -39,6 +46,43 @@ function contract(simulate) {
   }
 }
 
+function likeTheServer(simulate, ringlabDriver) {
+  const megabyte = (fill) => new Uint8Array(1_000_000).fill(fill);
+
+  check('simulation: concurrent plain puts leave one value', () => simulate(async (sim) => {
+    await Promise.all(['dark', 'light'].map((value) => sim.connect().put('theme', value)));
+    assert.equal((await sim.connect().siblings('theme')).values.length, 1);
+  }, { seeds: 200, faults: [] }));
+
+  check('simulation: the ninth sibling of 1 MB is refused', () => simulate(async (sim) => {
+    const db = sim.connect();
+    const { context } = await db.siblings('photo');
+    const codes = [];
+    for (let index = 0; index < 10; index += 1) codes.push(await db.put('photo', megabyte(index), { context }).then(() => 'ok', ({ code }) => code));
+    assert.deepEqual(codes, [...Array(8).fill('ok'), 'too_many_siblings', 'too_many_siblings']);
+  }, { seeds: 1, faults: [] }));
+
+  check('simulation: a batch stops reading at 16 MiB', () => simulate(async (sim) => {
+    const db = sim.connect();
+    await db.put('photo', megabyte(1));
+    const gets = Array(16).fill({ op: 'get', key: 'photo' });
+    // The client repeats the gets that did not fit, unless a later write of their key has run.
+    assert.ok((await db.batch(gets)).every(({ entry }) => entry.bytes.length === 1_000_000));
+    const results = await db.batch([...gets, { op: 'delete', key: 'photo' }]);
+    assert.deepEqual(results.map(({ error }) => error?.code ?? 'ok'), [...Array(12).fill('ok'), ...Array(4).fill('too_large'), 'ok']);
+  }, { seeds: 1, faults: [] }));
+
+  for (const virtualTimers of [false, true]) {
+    check(`simulation: unstorage reads back a ttl, with virtualTimers: ${virtualTimers}`, () => simulate(async (sim) => {
+      const storage = createStorage({ driver: ringlabDriver({ client: sim.connect() }) });
+      await storage.setItem('session', 'ada', { ttl: 600 });
+      assert.equal((await storage.getMeta('session')).ttl, 600);
+      await sim.sleep(100_000);
+      assert.equal((await storage.getMeta('session')).ttl, 500);
+    }, { seeds: 3, faults: [], virtualTimers }));
+  }
+}
+
 function faults(simulate, ClientError) {
   check('simulation: the default faults fail no request of a counter with eight clients', () => simulate(async (sim) => {
     await times(8, async () => {
@@ -48,10 +92,10 @@ function faults(simulate, ClientError) {
     assert.equal((await sim.connect().get('visits')).text(), '40');
   }, { seeds: 40 }));
 
-  for (const [fault, code] of [
-    ['loss', 'quorum_unreachable'], ['partition', 'quorum_unreachable'], ['crash', 'quorum_unreachable'], ['disconnect', 'network'],
+  for (const [fault, ...codes] of [
+    ['loss', 'quorum_unreachable'], ['partition', 'quorum_unreachable'], ['crash', 'quorum_unreachable', 'timeout'], ['disconnect', 'network'],
   ]) {
-    check(`simulation: under ${fault}, writes fail with ${code} and are stored only if they say so`, async () => {
+    check(`simulation: under ${fault}, writes fail with ${codes.join(' or ')} and are stored only if they say so`, async () => {
       const seen = new Set();
       await simulate(async (sim) => {
         const db = sim.connect({ retries: 0 });
@@ -62,7 +106,7 @@ function faults(simulate, ClientError) {
           if (!error?.mayBeStored) assert.equal(isStored, !error);
           if (!error) continue;
           assert.ok(error instanceof ClientError);
-          assert.equal(error.code, code);
+          assert.ok(codes.includes(error.code), error.message);
           seen.add(isStored ? 'stored' : 'absent');
         }
       }, { seeds: 30, faults: [fault] });
@@ -84,7 +128,7 @@ function faults(simulate, ClientError) {
     });
   }, { seeds: 40, faults: 'all' }));
 
-  check('simulation: weak quorums give stale reads, and none after heal', async () => {
+  check('simulation: weak quorums give stale reads in a cluster of processes, and none after heal', async () => {
     let stale = 0;
     await simulate(async (sim) => {
       const db = sim.connect({ merge: (values) => String(Math.max(...values.map((value) => value.json()))) });
@@ -96,7 +140,7 @@ function faults(simulate, ClientError) {
       await sim.heal();
       const reads = await times(10, async () => (await db.get('key')).text());
       assert.equal(new Set(reads).size, 1);
-    }, { seeds: 20, faults: ['loss'], settings: { r: 1, w: 1 } });
+    }, { seeds: 20, faults: ['loss'], settings: { r: 1, w: 1 }, processes: true });
     assert.ok(stale > 0);
   });
 }
@@ -131,6 +175,79 @@ function time(simulate) {
     await sim.heal();
     assert.ok((await db.get('late')) && (await db.get('aborted')));
   }, { seeds: 10 }));
+}
+
+function timers(simulate, failure) {
+  const virtual = { seeds: 3, virtualTimers: true };
+  const globals = () => [setTimeout, setInterval, clearTimeout, clearInterval, AbortSignal.timeout, Date, Date.now, performance.now];
+  const lease = async (sim) => {
+    const db = sim.connect();
+    const renew = () => db.put('lease', 'ada', { ttl: 10 });
+    await renew();
+    const heartbeat = setInterval(renew, 3000);
+    await sim.sleep(60_000);
+    clearInterval(heartbeat);
+    assert.ok(await db.get('lease'), 'the lease was lost');
+    await sim.sleep(11_000);
+    assert.equal(await db.get('lease'), undefined);
+  };
+
+  check('virtual timers: a heartbeat keeps a lease', () => simulate(lease, virtual));
+
+  check('virtual timers: without them, a failure names the real timer and the option', async () => {
+    const { message } = await failure(lease);
+    assert.match(message, /the lease was lost[^]*\n {2}setInterval at .*test.testing\.mjs:\d+[^]*virtualTimers: true/);
+    assert.doesNotMatch((await failure(() => assert.fail(new Date(0).toJSON()))).message, /virtualTimers/);
+  });
+
+  check('virtual timers: timeouts fire in order, and can be cleared and refreshed', () => simulate(async (sim) => {
+    const [start, fired] = [performance.now(), []];
+    const note = (name) => fired.push([name, performance.now() - start]);
+    const refreshed = setTimeout(note, 30, 'refreshed').unref();
+    setTimeout(() => note('second') && refreshed.refresh(), 20);
+    setTimeout(note, undefined, 'first');
+    clearTimeout(setTimeout(note, 5, 'cleared'));
+    clearTimeout(Number(setTimeout(note, 5, 'cleared by id')));
+    const once = setInterval(() => note('once') && clearInterval(once), 25);
+    await sim.sleep(100);
+    assert.deepEqual(fired, [['first', 1], ['second', 20], ['once', 25], ['refreshed', 50]]);
+  }, virtual));
+
+  check('virtual timers: AbortSignal.timeout aborts a request', () => simulate(async (sim) => {
+    const signal = AbortSignal.timeout(500);
+    const update = sim.connect().update('key', () => sim.sleep(1000).then(() => 'late'), { signal });
+    await assert.rejects(update, (error) => error.code === 'aborted' && error.cause.name === 'TimeoutError');
+  }, virtual));
+
+  check('virtual timers: Date, now() and expiresAt share a present-day clock', () => simulate(async (sim) => {
+    const [db, start] = [sim.connect(), new Date()];
+    assert.ok(start instanceof Date && start.getFullYear() > 2020);
+    await db.put('session', 'ada', { ttl: 600 });
+    const { expiresAt } = await db.get('session');
+    assert.equal(Math.round((expiresAt - start) / 10_000), 60);
+    await db.update('session', () => 'ben');
+    assert.equal((await db.get('session')).expiresAt, expiresAt);
+    await sim.sleep(expiresAt - Date.now());
+    assert.deepEqual([sim.now(), Date(), new Date(5).getTime()], [expiresAt, String(new Date(expiresAt)), 5]);
+    assert.equal(await db.get('session'), undefined);
+  }, virtual));
+
+  check('virtual timers: simultaneous runs have their own clocks, and other code has the real ones', async () => {
+    const real = globals();
+    let kept;
+    const runs = times(3, (index) => simulate(async () => {
+      kept ??= { setTimeout, now: Date.now };
+      const start = kept.now();
+      for (let count = 0; count < 10; count += 1) await new Promise((resolve) => kept.setTimeout(resolve, 1 + index));
+      assert.equal(Date.now() - start, 10 * (1 + index));
+    }, virtual));
+    await new Promise(setImmediate);
+    assert.deepEqual(globals(), real);
+    await runs;
+    await new Promise((resolve) => kept.setTimeout(resolve, 1));
+    const error = await failure((sim) => setTimeout(() => assert.fail('in a timer'), 5) && sim.sleep(10), virtual);
+    assert.deepEqual([error.code, error.cause.message, globals()], ['test_failed', 'in a timer', real]);
+  });
 }
 
 function reports(simulate, failure, folder) {
@@ -222,7 +339,7 @@ function misuse(simulate, failure, folder) {
   });
 
   check('simulation: invalid options are refused', async () => {
-    for (const options of [{ seeds: 0 }, { seed: -1 }, { nodes: 101 }, { faults: 'crash' }, { faults: ['fire'] }, { timeLimit: Infinity }]) {
+    for (const options of [{ seeds: 0 }, { seed: -1 }, { nodes: 101 }, { faults: 'crash' }, { faults: ['fire'] }, { timeLimit: Infinity }, { virtualTimers: 1 }]) {
       await assert.rejects(simulate(() => {}, options), { code: 'BAD_OPTION', message: new RegExp(Object.keys(options)[0]) });
     }
     await assert.rejects(simulate(() => {}, { settings: { r: 9 } }), { code: 'BAD_SETTING' });

@@ -100,6 +100,13 @@ impl TestRun {
         self.run.engine().now().0 as f64
     }
 
+    /// Returns the time of the cluster's wall clock, in Unix milliseconds.
+    #[must_use]
+    #[wasm_bindgen(js_name = unixMillis)]
+    pub fn unix_millis(&self) -> f64 {
+        self.run.engine().unix_millis() as f64
+    }
+
     /// Returns a number in [0, 1).
     pub fn random(&mut self) -> f64 {
         f64::from(self.rng.up_to(u32::MAX)) / (f64::from(u32::MAX) + 1.0)

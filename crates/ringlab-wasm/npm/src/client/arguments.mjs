@@ -1,6 +1,7 @@
 // Validates the application's arguments, and turns them into operations.
 
 import { ClientError, invalidArgument } from './errors.mjs';
+import { encoder } from './text.mjs';
 
 /** @import { Precondition, ValueOptions } from '../client.js' */
 /** @import { Operation } from './transport.js' */
@@ -11,8 +12,6 @@ const TTL_MAX = 315_360_000;
 /** The longest delay that `setTimeout` takes. */
 const TIMEOUT_MAX = 2 ** 31 - 1;
 const LONE_SURROGATE = /\p{Surrogate}/u;
-
-const encoder = new TextEncoder();
 
 /** @typedef {{ expected: string, accepts: (value: any) => boolean }} Rule */
 

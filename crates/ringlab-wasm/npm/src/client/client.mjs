@@ -2,6 +2,7 @@
 // number of its own, so that a simulation can replay it exactly.
 
 import { batchOperation, checkOptions, deleteOperation, getOperation, keyBytes, putOperation, toBytes } from './arguments.mjs';
+import { NOW } from './clock.mjs';
 import { ClientError, invalidArgument, quoteKey, requestError } from './errors.mjs';
 import { Sender } from './sender.mjs';
 import { Entry, Value, decodeKey } from './value.mjs';
@@ -18,6 +19,7 @@ const UPDATE_BACKOFF_MS = 10;
 
 /** @implements {api.Client} */
 export class Client {
+  #transport;
   #sender;
   #merge;
 
@@ -27,6 +29,7 @@ export class Client {
    */
   constructor(transport, options = {}) {
     checkOptions('client', options);
+    this.#transport = transport;
     this.#sender = new Sender(transport, { ...options });
     this.#merge = options.merge;
   }
@@ -109,6 +112,10 @@ export class Client {
       for (const [index, operation] of part.entries()) outcomes.push(await this.#toOutcome(operation, results[index], options));
     }
     return outcomes;
+  }
+
+  [NOW]() {
+    return this.#transport.now();
   }
 
   /**

@@ -57,6 +57,10 @@ export class HttpTransport {
     });
   }
 
+  now() {
+    return Date.now();
+  }
+
   random() {
     return Math.random();
   }

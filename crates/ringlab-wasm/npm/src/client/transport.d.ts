@@ -15,6 +15,8 @@ export interface Transport {
   sleep(ms: number, signal: AbortSignal | undefined): Promise<void>;
   /** Gives a number in [0, 1). */
   random(): number;
+  /** The time in milliseconds, on the clock of `expiresAt`. */
+  now(): number;
 }
 
 export interface Request {

@@ -1,11 +1,9 @@
 // Values and keys as the application receives them.
 
+import { lenientDecoder, strictDecoder } from './text.mjs';
+
 /** @import { Key } from '../client.js' */
 /** @import { Sibling } from './transport.js' */
-
-// By default a decoder drops a leading U+FEFF, which would turn a key into a different one.
-const lenient = new TextDecoder('utf-8', { ignoreBOM: true });
-const strict = new TextDecoder('utf-8', { ignoreBOM: true, fatal: true });
 
 export class Value {
   /** @param {Sibling} sibling */
@@ -16,7 +14,7 @@ export class Value {
   }
 
   text() {
-    return lenient.decode(this.bytes);
+    return lenientDecoder.decode(this.bytes);
   }
 
   json() {
@@ -43,7 +41,7 @@ export class Entry extends Value {
  */
 export function decodeKey(bytes) {
   try {
-    return strict.decode(bytes);
+    return strictDecoder.decode(bytes);
   } catch {
     return bytes;
   }

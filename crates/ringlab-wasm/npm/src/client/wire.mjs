@@ -1,6 +1,7 @@
 // Translates operations into HTTP requests, and responses into results.
 
 import { batchFields } from './fields.mjs';
+import { lenientDecoder } from './text.mjs';
 
 /** @import { Failed, ListQuery, Operation, Page, Request, Result, Sibling } from './transport.js' */
 
@@ -23,8 +24,6 @@ const ESCAPES = Array.from({ length: 256 }, (_, byte) => {
   const character = String.fromCharCode(byte);
   return /[\w.~:-]/.test(character) ? character : `%${byte.toString(16).toUpperCase().padStart(2, '0')}`;
 });
-
-const decoder = new TextDecoder();
 
 /**
  * Uses the key's own URL, or gives undefined if only a batch can express the operation.
@@ -163,7 +162,7 @@ function toSibling({ value, content_type, expires_at_ms }) {
 
 /** @param {Uint8Array} body */
 function parseJson(body) {
-  return JSON.parse(decoder.decode(body));
+  return JSON.parse(lenientDecoder.decode(body));
 }
 
 /** @param {Record<string, string | number | undefined>} parameters Already escaped. */

@@ -1,11 +1,12 @@
 // The wasm inside the script: ready as soon as this is imported.
 
+// First, because it may supply the TextDecoder that the glue needs as it loads.
+export * from '#package';
+
 import bytes from '#file';
 import { initSync } from '#wasm';
 
 import { ignoreFailure, start } from '../instance.mjs';
-
-export * from '#package';
 
 start(initSync({ module: bytes }));
 

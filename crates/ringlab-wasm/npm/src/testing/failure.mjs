@@ -5,6 +5,7 @@ import { builtin } from './host.mjs';
 /** @import { Recording } from '#wasm' */
 /** @import { Options } from './options.mjs' */
 /** @import { Failure } from './scheduler.mjs' */
+/** @import { RealTimeUses } from './timers.mjs' */
 
 /** The longest link to print if the run can be saved instead. The dashboard opens up to 64 KiB. */
 const PRINTED_LINK_MAX = 8000;
@@ -55,15 +56,15 @@ export function describe(failure) {
 }
 
 /**
- * @param {{ failure: Failure, recording: Recording }} run
+ * @param {{ failure: Failure, realTimeUses: RealTimeUses, recording: Recording }} run
  * @param {{ seed: number, replays: boolean | undefined }} replay `replays` is undefined if that was not checked.
  * @param {Options} options
  */
-export function simulationError({ failure, recording }, { seed, replays }, { dashboard, directory }) {
+export function simulationError({ failure, realTimeUses, recording }, { seed, replays }, { dashboard, directory }) {
   const link = recording.fragment && `${dashboard}#${recording.fragment}`;
   const isShort = link !== undefined && link.length <= PRINTED_LINK_MAX;
   const { file, problem } = isShort ? {} : save(recording, seed, directory);
-  const lines = [`Seed ${seed} failed: ${describe(failure)}`, ''];
+  const lines = [`Seed ${seed} failed: ${describe(failure)}`, '', ...describeRealTime(realTimeUses)];
   if (replays) {
     lines.push(`To replay it, set RINGLAB_SEED=${seed} or pass { seed: ${seed} } to simulate().`);
   } else if (replays === false) {
@@ -78,6 +79,17 @@ export function simulationError({ failure, recording }, { seed, replays }, { das
     lines.push(`The run is too long for a dashboard link, and ${problem}.`);
   }
   return new SimulationError(lines.join('\n'), { failure, seed, recording, link, file });
+}
+
+/** @param {RealTimeUses} uses */
+function describeRealTime(uses) {
+  if (uses.size === 0) return [];
+  return [
+    'This may be the cause: the test used timers or clocks that ignore the simulation\'s virtual time.',
+    ...Array.from(uses, ([name, { stack = '' }]) => `  ${name} ${/^\s*(at .*)/m.exec(stack)?.[1] ?? ''}`.trimEnd()),
+    'To make them follow it, pass { virtualTimers: true } to simulate().',
+    '',
+  ];
 }
 
 /**

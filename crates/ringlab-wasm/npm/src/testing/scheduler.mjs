@@ -2,9 +2,11 @@
 // until all of them wait again. Only then does the clock move, so real time never decides an order.
 
 import { RingError, attempt } from '../errors.mjs';
+import { intercept } from './globals.mjs';
 import { inAdjacentTasks } from './host.mjs';
 
 /** @import { RawOperation, RawResponse, TestRun } from '#wasm' */
+/** @import { Interceptor } from './globals.mjs' */
 
 /**
  * Why a run failed.
@@ -16,7 +18,8 @@ import { inAdjacentTasks } from './host.mjs';
 /** Ends a loop that sleeps without a request. The cluster limits the number of requests. */
 const TIMERS_FIRED_MAX = 100_000;
 
-const ADVICE = 'Use the simulation\'s sleep() in place of timers, and do file and network I/O before simulate()';
+const ADVICE = 'Wait with the simulation\'s sleep(), or with the global timers under the option `virtualTimers`, '
+  + 'and do file and network I/O before simulate()';
 const STUCK = 'The test waits for a promise that no request or sleep of the simulation will settle. '
   + `It is either deadlocked or waiting for something outside the simulation. ${ADVICE}`;
 const OUTSIDE = `The test was resumed by something outside the simulation, which a seed cannot replay. ${ADVICE}`;
@@ -40,25 +43,27 @@ export class Scheduler {
 
   /**
    * @param {TestRun} cluster
-   * @param {number} timeLimit In milliseconds.
+   * @param {{ timeLimit: number, startTime: number }} times In milliseconds. `now` counts from `startTime`.
    */
-  constructor(cluster, timeLimit) {
+  constructor(cluster, { timeLimit, startTime }) {
     this.#cluster = cluster;
     this.#timeLimit = timeLimit;
+    this.startTime = startTime;
   }
 
   /**
    * Runs a test to its end. Whatever it has left running never continues.
    * @param {() => unknown} test
+   * @param {Interceptor} interceptor Answers its calls of the global timers and clocks.
    * @returns {Promise<Failure | undefined>}
    */
-  async run(test) {
+  async run(test, interceptor) {
     /** @type {(() => void) | undefined} */
     let next = () => {
       (async () => test())().then(() => this.#finish(undefined), (cause) => this.#finish({ code: 'test_failed', cause }));
     };
     while (next) {
-      await this.#turn(next);
+      await this.#turn(next, interceptor);
       next = this.#hasEnded ? undefined : this.#guard(() => this.#nextEvent());
     }
     this.#isClosed = true;
@@ -77,6 +82,11 @@ export class Scheduler {
     }
     this.checkTurn();
     return action(this.#cluster);
+  }
+
+  /** Gives the virtual time in whole milliseconds. */
+  now() {
+    return this.startTime + Math.floor(this.use((cluster) => cluster.now()) / 1000);
   }
 
   /** Ends the faults. */
@@ -130,14 +140,23 @@ export class Scheduler {
 
   /**
    * @param {() => void} event
+   * @param {Interceptor} interceptor
    * @returns {Promise<void>}
    */
-  #turn(event) {
+  #turn(event, interceptor) {
     return new Promise((resolve) => {
+      let restoreGlobals = () => {};
       inAdjacentTasks(() => {
         this.#isInTurn = true;
-        if (!this.#hasEnded) event();
+        restoreGlobals = intercept(interceptor);
+        try {
+          if (!this.#hasEnded) event();
+        } catch (cause) {
+          // The callback of a timer threw.
+          this.#finish({ code: 'test_failed', cause });
+        }
       }, () => {
+        restoreGlobals();
         this.#isInTurn = false;
         resolve();
       });
@@ -163,7 +182,7 @@ export class Scheduler {
     }
     this.#timersFired += 1;
     if (this.#timersFired > TIMERS_FIRED_MAX) {
-      const reason = 'The test slept more than 100,000 times. Look for a loop that never ends, or sleep for longer';
+      const reason = 'The test slept more than 100,000 times, counting its timers. Look for a loop or an interval that never ends, or sleep for longer';
       return this.#end({ code: 'limit_exceeded', reason });
     }
     return this.#timers.pop()?.fire;

@@ -4,16 +4,19 @@ import { TestRun } from '#wasm';
 
 import { Client } from '../client/client.mjs';
 import { ClientError, invalidArgument } from '../client/errors.mjs';
+import { encoder } from '../client/text.mjs';
 import { attempt, wrong } from '../errors.mjs';
 import { ready } from '../instance.mjs';
 import { describe, simulationError } from './failure.mjs';
 import { parseOptions } from './options.mjs';
 import { Scheduler } from './scheduler.mjs';
+import { realTime, virtualTime } from './timers.mjs';
 import { SimulatedTransport } from './transport.mjs';
 
 /** @import * as api from '../testing.js' */
 /** @import { Failure } from '../client/transport.js' */
 /** @import { Options } from './options.mjs' */
+/** @import { RealTimeUses } from './timers.mjs' */
 
 const NAME_BYTES_MAX = 64;
 const SETTLE_POLL_MS = 100;
@@ -41,10 +44,10 @@ export async function simulate(test, given) {
  * @param {number} seed
  * @param {Options} options
  */
-async function runSeed(test, seed, { nodes, faults, processes, settings, timeLimit }) {
+async function runSeed(test, seed, { nodes, faults, processes, settings, virtualTimers, timeLimit }) {
   const cluster = attempt(() => new TestRun(seed, nodes, faults, processes, ...settings));
   try {
-    const scheduler = new Scheduler(cluster, timeLimit);
+    const scheduler = new Scheduler(cluster, { timeLimit, startTime: virtualTimers ? cluster.unixMillis() : 0 });
     /** @type {number | undefined} */
     let latest;
     /** @type {Map<string, number>} The latest operation that failed with each code. */
@@ -53,10 +56,12 @@ async function runSeed(test, seed, { nodes, faults, processes, settings, timeLim
       latest = operation;
       if (failure) failures.set(failure.code, operation);
     });
-    const failure = await scheduler.run(() => test(simulation));
+    /** @type {RealTimeUses} */
+    const realTimeUses = new Map();
+    const failure = await scheduler.run(() => test(simulation), virtualTimers ? virtualTime(scheduler) : realTime(realTimeUses));
     if (!failure) return undefined;
     const thrown = failure.code === 'test_failed' && failure.cause instanceof ClientError ? failures.get(failure.cause.code) : undefined;
-    return { failure, recording: cluster.record(thrown ?? latest, describe(failure)) };
+    return { failure, realTimeUses, recording: cluster.record(thrown ?? latest, describe(failure)) };
   } finally {
     cluster.free();
   }
@@ -78,7 +83,7 @@ function createSimulation(scheduler, seed, onRequestEnd) {
   return {
     seed,
     sleep,
-    now: () => Math.floor(scheduler.use((cluster) => cluster.now()) / 1000),
+    now: () => scheduler.now(),
     random: () => scheduler.use((cluster) => cluster.random()),
     connect(given = {}) {
       if (typeof given !== 'object' || given === null) {
@@ -86,7 +91,7 @@ function createSimulation(scheduler, seed, onRequestEnd) {
       }
       clients += 1;
       const { name = `client-${clients}`, ...options } = given;
-      if (typeof name !== 'string' || name === '' || new TextEncoder().encode(name).length > NAME_BYTES_MAX) {
+      if (typeof name !== 'string' || name === '' || encoder.encode(name).length > NAME_BYTES_MAX) {
         throw invalidArgument('name', `a string of 1 to ${NAME_BYTES_MAX} bytes`, name);
       }
       return new Client(new SimulatedTransport(scheduler, name, onRequestEnd), options);

@@ -32,8 +32,9 @@ export class SimulatedTransport {
 
   /** @type {Transport['execute']} */
   async execute(operations, request) {
-    const results = await this.#call(operations.map(toRawOperation), request);
-    return Array.isArray(results) ? results.map((result, index) => toResult(operations[index], result)) : results;
+    const { startTime } = this.#scheduler;
+    const results = await this.#call(operations.map((operation) => toRawOperation(operation, startTime)), request);
+    return Array.isArray(results) ? results.map((result, index) => toResult(operations[index], result, startTime)) : results;
   }
 
   /** @type {Transport['list']} */
@@ -47,6 +48,10 @@ export class SimulatedTransport {
   /** @type {Transport['sleep']} */
   async sleep(ms, signal) {
     if (!signal?.aborted) await new Promise((resolve) => this.#expire(ms, signal, () => resolve(undefined)));
+  }
+
+  now() {
+    return this.#scheduler.now();
   }
 
   random() {
@@ -106,22 +111,35 @@ export class SimulatedTransport {
 /**
  * The bytes are copied because the bindings reject arrays of another realm, which some test runners make.
  * @param {Operation} operation
+ * @param {number} startTime The wasm counts deadlines from the start of the run.
  * @returns {RawOperation}
  */
-function toRawOperation(operation) {
-  return { ...batchFields(operation), key: new Uint8Array(operation.key), value: new Uint8Array(operation.value ?? []) };
+function toRawOperation(operation, startTime) {
+  const fields = batchFields({ ...operation, expiresAt: shift(operation.expiresAt, -startTime) });
+  return { ...fields, key: new Uint8Array(operation.key), value: new Uint8Array(operation.value ?? []) };
 }
 
 /**
  * @param {Operation} operation
  * @param {RawResult} result
+ * @param {number} startTime
  * @returns {Result}
  */
-function toResult({ op }, { error, siblings, context, etag }) {
+function toResult({ op }, { error, siblings, context, etag }, startTime) {
   if (error) return { error: toFailure(error) };
   if (op !== 'get') return { context, etag };
-  const values = siblings.map(({ value, content_type, expires_at_ms }) => ({ value, contentType: content_type, expiresAt: expires_at_ms }));
+  const values = siblings.map(({ value, content_type, expires_at_ms }) => (
+    { value, contentType: content_type, expiresAt: shift(expires_at_ms, startTime) }
+  ));
   return { siblings: values, context, etag };
+}
+
+/**
+ * @param {number | undefined} deadline
+ * @param {number} ms
+ */
+function shift(deadline, ms) {
+  return deadline === undefined ? undefined : deadline + ms;
 }
 
 /**
