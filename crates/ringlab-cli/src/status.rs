@@ -9,7 +9,7 @@ use anyhow::{Result, bail, ensure};
 use clap::Args;
 use indicatif::HumanBytes;
 use ringlab_client::http::{Client, Method};
-use ringlab_client::{ApiError, ChangeStatus, NodeStatus, Status, StoreStatus};
+use ringlab_client::{ApiError, ChangeStatus, Health, NodeStatus, Status, StoreStatus};
 use serde::Deserialize;
 use serde_json::Value;
 
@@ -27,7 +27,11 @@ impl ClientCommand for Show {
     fn run(self, client: &Client, output: Output) -> Result<()> {
         let document = fetch(client)?;
         let lines = match StoreStatus::deserialize(&document)? {
-            StoreStatus::Ringlab(status) => lines(&status),
+            StoreStatus::Ringlab(status) => {
+                // Servers of earlier releases lack this route.
+                let health = client.request(Method::GET, "/v1/admin/health").fetch();
+                lines(&status, health.ok().as_ref())
+            }
             StoreStatus::Valkey(status) => valkey::lines(&status),
         };
         output.print(&document, &lines)
@@ -41,16 +45,13 @@ pub(crate) fn check_applied(status: &Status, layout: u64) -> Result<()> {
     Ok(())
 }
 
-fn lines(status: &Status) -> Vec<String> {
-    let Status {
-        cluster,
-        layout,
-        n,
-        r,
-        w,
-        ..
-    } = status;
-    let ready = if status.ready { "ready" } else { "not ready" };
+fn lines(status: &Status, health: Option<&Health>) -> Vec<String> {
+    let (cluster, layout) = (&status.cluster, status.layout);
+    let (is_ready, n, r, w) = match health {
+        Some(health) => (health.ready, health.n, health.r, health.w),
+        None => (status.ready, status.n, status.r, status.w),
+    };
+    let ready = if is_ready { "ready" } else { "not ready" };
     let mut lines = vec![format!(
         "cluster {cluster}: {ready}, layout {layout}, N={n} R={r} W={w}"
     )];
@@ -66,6 +67,11 @@ fn lines(status: &Status) -> Vec<String> {
             .standby
             .iter()
             .map(|address| format!("standby: {address}")),
+    );
+    lines.extend(
+        health
+            .into_iter()
+            .flat_map(|health| health.problems.clone()),
     );
     for node in &status.nodes {
         lines.extend(

@@ -10,6 +10,7 @@
 mod batch;
 mod listing;
 mod status;
+mod health;
 mod change;
 mod settings;
 mod backup;
@@ -22,6 +23,7 @@ pub use backup::Imported;
 pub use batch::{Batch, BatchResults, Operation, OperationKind, OperationResult, Sibling};
 pub use change::{NewNode, NodeUpdate, Plan, Progress, Transfer};
 pub use error::ApiError;
+pub use health::Health;
 pub use listing::KeyPage;
 pub use overview::{
     Migration, Overview, Placement, RingOverview, Sample, SampledKey, SlotOverview, Traffic,

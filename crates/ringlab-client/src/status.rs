@@ -24,7 +24,7 @@ pub struct Status {
     pub cluster: String,
     /// The server's release.
     pub version: String,
-    /// Whether every key has a read and a write quorum.
+    /// Whether every key has a read and a write quorum. `/v1/admin/health` has the details.
     pub ready: bool,
     /// The version of the last settled membership.
     pub layout: u64,

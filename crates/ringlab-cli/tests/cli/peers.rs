@@ -5,6 +5,7 @@ mod processes;
 mod client;
 mod chaos;
 mod formation;
+mod health;
 mod restarts;
 mod remedies;
 mod repair;

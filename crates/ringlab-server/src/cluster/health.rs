@@ -1,8 +1,11 @@
-//! Decides whether the cluster is ready.
+//! Presents the core's assessment of the cluster: as readiness, as figures and in words.
 
+use ringlab::store::health::Health;
 use ringlab::store::protocol::NodeState;
+use ringlab::store::storage::RangeSet;
 
 use super::Cluster;
+use super::view::share;
 use crate::api_error::{ApiResult, Code};
 
 impl Cluster {
@@ -24,9 +27,83 @@ impl Cluster {
                 return Err(Code::Unavailable.error(message));
             }
         }
-        if self.view().is_ready() {
+        if self.view().health().has_quorums() {
             return Ok(());
         }
         Err(Code::Unavailable.error("some keys have no quorum; see /v1/admin/status"))
     }
+
+    pub(crate) fn health(&self) -> ringlab_client::Health {
+        let view = self.view();
+        let health = view.health();
+        let mut document = ringlab_client::Health::default();
+        document.ready = health.has_quorums();
+        document.n = health.quorum.replication.n;
+        document.r = health.quorum.r;
+        document.w = health.quorum.w;
+        document.copies = health.copies;
+        document.under_replicated = share(&health.under_replicated);
+        document.no_quorum = share(&health.no_read_quorum.union(&health.no_write_quorum));
+        document.unreadable = share(&health.unreadable);
+        document.unwritable = share(&health.unwritable);
+        document.low_on_space = share(&health.low_on_space);
+        document.possibly_lost = share(&health.possibly_lost);
+        document.problems = problems(&health, view.layout.placement().sizes.replication.n);
+        document
+    }
+}
+
+/// Lists what is wrong, most serious first. `wanted` is the setting `n`.
+fn problems(health: &Health, wanted: u32) -> Vec<String> {
+    let Health {
+        unreadable,
+        unwritable,
+        ..
+    } = health;
+    let no_quorum = health.no_read_quorum.union(&health.no_write_quorum);
+    let replicas = health.quorum.replication.n;
+    let too_few = format!("fewer than {} available", copies(replicas));
+    let effects = [
+        (unreadable.intersection(unwritable), "reads and writes fail"),
+        (unreadable.difference(unwritable), "reads fail"),
+        (unwritable.difference(unreadable), "writes fail"),
+        (health.low_on_space.clone(), "puts fail for lack of space"),
+        (
+            no_quorum.difference(&unreadable.union(unwritable)),
+            "requests need fallback nodes, and reads may be stale,",
+        ),
+        (
+            health.possibly_lost.clone(),
+            "acknowledged writes may have been lost",
+        ),
+        (health.under_replicated.difference(&no_quorum), &too_few),
+    ];
+    let mut problems: Vec<String> = effects
+        .iter()
+        .filter(|(ranges, _)| !ranges.is_empty())
+        .map(|(ranges, effect)| format!("{effect} for {}", part(ranges)))
+        .collect();
+    if (1..wanted).contains(&replicas) {
+        problems.push(format!(
+            "only {} kept of each key, although n is {wanted}; add nodes, or lower n",
+            copies(replicas)
+        ));
+    }
+    problems
+}
+
+fn copies(count: u32) -> String {
+    match count {
+        1 => "1 copy is".to_owned(),
+        _ => format!("{count} copies are"),
+    }
+}
+
+/// Describes a part of the ring that is not empty.
+fn part(ranges: &RangeSet) -> String {
+    if ranges.complement().is_empty() {
+        return "all keys".to_owned();
+    }
+    let percent = (share(ranges) * 100.0).clamp(0.1, 99.9);
+    format!("about {percent:.1}% of the keys")
 }

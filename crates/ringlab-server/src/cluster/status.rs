@@ -29,7 +29,7 @@ impl Cluster {
         Status {
             cluster: format!("{:016x}", self.id.0),
             version: env!("CARGO_PKG_VERSION").to_owned(),
-            ready: view.is_ready(),
+            ready: view.health().has_quorums(),
             layout: view.layout.last_settled().0,
             n: placement.sizes.replication.n,
             r: placement.sizes.r,

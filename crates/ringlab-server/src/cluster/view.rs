@@ -5,8 +5,10 @@ use std::sync::Arc;
 
 use ringlab::ring::{NodeId, NodeSpec, TokenRange};
 use ringlab::store::Config;
+use ringlab::store::health::{Health, NodeHealth};
 use ringlab::store::model::settings::Settings;
 use ringlab::store::node::held_ranges;
+use ringlab::store::protocol::NodeState;
 use ringlab::store::protocol::layout::{Change, Layout, Placement};
 use ringlab::store::storage::RangeSet;
 
@@ -146,36 +148,36 @@ impl View {
     /// Returns the ranges in which giving up the `lost` nodes may lose an acknowledged write: those
     /// where they and the incomplete replicas may have been its only holders.
     pub(super) fn at_risk(&self, placement: &Placement, lost: &[NodeId]) -> RangeSet {
-        let on_lost =
-            owners(placement).filter_map(|(id, ranges)| lost.contains(&id).then_some(ranges));
-        let unsure = owners(placement).map(|(id, ranges)| {
+        let layout = Layout::settled(0, placement.ring.clone(), placement.sizes);
+        let health = Health::assess(&layout, &self.config(), |id| {
             if lost.contains(&id) {
-                ranges
+                NodeHealth::default()
             } else {
-                ranges.intersection(&self.missing(id))
+                self.node_health(id)
             }
         });
-        // Not W, which may have been lower at the time of a write.
-        let quorum = placement.effective_quorum();
-        let copies = if quorum.intersect() {
-            quorum.replication.n - quorum.r + 1
-        } else {
-            1
-        };
-        covered(unsure, copies).intersection(&covered(on_lost, 1))
+        let on_lost =
+            owners(placement).filter_map(|(id, ranges)| lost.contains(&id).then_some(ranges));
+        health.at_risk.intersection(&covered(on_lost, 1))
     }
 
-    /// Returns whether every token has enough healthy replicas for both quorums.
-    pub(super) fn is_ready(&self) -> bool {
-        let quorum = self.layout.placement().effective_quorum();
-        let healthy = owners(self.layout.placement()).filter_map(|(id, ranges)| {
-            let report = self.reports.get(&id)?;
-            (report.is_serving() && !report.is_disk_full)
-                .then(|| ranges.difference(&report.incomplete))
-        });
-        covered(healthy, quorum.r.max(quorum.w))
-            .complement()
-            .is_empty()
+    pub(super) fn health(&self) -> Health {
+        Health::assess(&self.layout, &self.config(), |id| self.node_health(id))
+    }
+
+    fn node_health(&self, id: NodeId) -> NodeHealth {
+        let mut health = NodeHealth::default();
+        // A verifying node reports all its ranges as incomplete, but is not known to have lost any.
+        if let Some(report) = self.reports.get(&id)
+            && !report.details.is_verifying
+        {
+            health.is_up = report.is_running() && report.state != NodeState::Removed;
+            health.has_layout = report.layout.is_some();
+            health.is_full = report.is_disk_full;
+            health.is_low_on_space = report.details.is_low_on_space;
+            health.missing = report.incomplete.clone();
+        }
+        health
     }
 }
 

@@ -1,6 +1,8 @@
-//! Liveness and readiness checks, which need no token.
+//! Liveness and readiness checks, which need no token, and the report behind them.
 
+use axum::Json;
 use axum::extract::State;
+use ringlab_client::Health;
 use utoipa_axum::routes;
 
 use super::{AppState, Routes};
@@ -11,6 +13,7 @@ pub(super) fn routes() -> Routes {
         .routes(routes!(healthz))
         .routes(routes!(readyz))
         .routes(routes!(node_readyz))
+        .routes(routes!(health))
 }
 
 /// Check that the process is running
@@ -45,4 +48,13 @@ async fn node_readyz(State(app): AppState) -> HttpResult<&'static str> {
         Err(_) => app.backend.check_ready()?,
     }
     Ok("ok")
+}
+
+/// Show which shares of the ring can be read and written, and their copies
+#[utoipa::path(
+    get, path = "/v1/admin/health", tag = "admin",
+    responses((status = 200, description = "The health", body = Health)),
+)]
+async fn health(State(app): AppState) -> HttpResult<Json<Health>> {
+    Ok(Json(app.store.cluster()?.health()))
 }

@@ -1,5 +1,6 @@
 //! Prometheus metrics. Node metrics are read at each scrape, so a removed node leaves no series.
 
+use std::sync::atomic::AtomicU64;
 use std::time::{Duration, Instant};
 
 use axum::extract::State;
@@ -11,7 +12,7 @@ use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::{ConstGauge, Gauge};
 use prometheus_client::metrics::histogram::{Histogram, exponential_buckets};
 use prometheus_client::registry::Registry;
-use ringlab_client::{NodeCondition, NodeStatus, OperationKind, Traffic};
+use ringlab_client::{Health, NodeCondition, NodeStatus, OperationKind, Traffic};
 use ringlab_wire::{Counters, Details};
 use utoipa_axum::routes;
 
@@ -225,14 +226,29 @@ async fn metrics(State(app): AppState) -> impl IntoResponse {
     ([(header::CONTENT_TYPE, CONTENT_TYPE)], body)
 }
 
+fn register_health(registry: &mut Registry, health: &Health) {
+    let ready = ConstGauge::<i64>::new(health.ready.into());
+    registry.register("ready", "Whether every key has a quorum", ready);
+    let copies = ConstGauge::<i64>::new(health.copies.into());
+    registry.register("copies", "The fewest available copies of any key", copies);
+    let shares = Family::<[(&str, &str); 1], Gauge<f64, AtomicU64>>::default();
+    for (condition, share) in [
+        ("under_replicated", health.under_replicated),
+        ("no_quorum", health.no_quorum),
+        ("unreadable", health.unreadable),
+        ("unwritable", health.unwritable),
+        ("low_on_space", health.low_on_space),
+        ("possibly_lost", health.possibly_lost),
+    ] {
+        shares.get_or_create(&[("condition", condition)]).set(share);
+    }
+    registry.register("ring_ratio", "The share of the ring in a condition", shares);
+}
+
 fn register_cluster(registry: &mut Registry, cluster: &Cluster) {
     let (status, counters) = (cluster.status(), cluster.counters());
+    register_health(registry, &cluster.health());
     for (name, help, value) in [
-        (
-            "ready",
-            "Whether every key has a quorum",
-            status.ready.into(),
-        ),
         (
             "layout_version",
             "The version of the membership",

@@ -1,4 +1,4 @@
-//! Metrics, the OpenAPI document and shutdown.
+//! Health, metrics, the OpenAPI document and shutdown.
 
 use std::io::{Read, Write};
 
@@ -25,6 +25,47 @@ fn metrics_count_requests_without_naming_keys() {
         assert!(text.contains(sample), "{sample} is not in {text}");
     }
     assert!(!text.contains("secret"));
+}
+
+#[test]
+fn health_counts_the_copies_that_remain_after_shrinking() {
+    let server = TestServer::new(3);
+    let health = || server.call("GET /v1/admin/health").assert(200).json();
+    assert_eq!(health()["problems"], json!([]));
+    for id in [3, 2] {
+        let target = format!("DELETE /v1/admin/nodes/{id}?wait=80");
+        server.call(&target).assert(200);
+    }
+    let health = health();
+    assert_eq!(health["ready"], true);
+    for field in ["n", "r", "w", "copies"] {
+        assert_eq!(health[field], 1, "{field}");
+    }
+    let problem = "only 1 copy is kept of each key, although n is 3; add nodes, or lower n";
+    assert_eq!(health["problems"], json!([problem]));
+    let metrics = server.call("GET /metrics").text();
+    assert!(metrics.contains("ringlab_copies 1\n"), "{metrics}");
+}
+
+#[test]
+fn readiness_status_and_metrics_agree_with_requests() {
+    let mut server = TestServer::new(3);
+    for (stopped, is_ready, problem) in [
+        (1, true, "fewer than 3 copies are available for all keys"),
+        (2, false, "reads and writes fail for all keys"),
+    ] {
+        server.restart_without(&[stopped]);
+        let health = || server.call("GET /v1/admin/health").json();
+        server.wait_for(|| health()["copies"] == 3 - stopped);
+        assert_eq!(health()["problems"], json!([problem]));
+        assert_eq!(server.status()["ready"], is_ready);
+        assert_eq!(server.call("GET /readyz").status == 200, is_ready);
+        assert_eq!(server.put("cart", "tea").status == 204, is_ready);
+        let metrics = server.call("GET /metrics").text();
+        let share = u8::from(!is_ready);
+        let sample = format!(r#"ringlab_ring_ratio{{condition="unwritable"}} {share}.0"#);
+        assert!(metrics.contains(&sample), "{sample} is not in {metrics}");
+    }
 }
 
 #[test]
