@@ -87,6 +87,15 @@ test('adds and removes nodes only after confirmation', async ({ servers, ui, pag
   expect((await (await fetch(`${url}/v1/keys`)).json()).keys).toHaveLength(KEYS);
 });
 
+test('the headline counts the copies that really exist', async ({ servers, ui, page }) => {
+  const { url } = await servers.ringlab();
+  await page.goto(`${url}/ui`);
+  for (const id of [3, 2]) await fetch(`${url}/v1/admin/nodes/${id}?wait=60`, { method: 'DELETE' });
+  await expect(health(ui)).toContainText('Only 1 copy is kept of each key, although n is 3');
+  await expect(page.getByText('with N=1, R=1 and W=1 in effect')).toBeVisible();
+  await review(page, 'live-shrunk');
+});
+
 test('a simulated copy predicts the real change', async ({ servers, ui, page }) => {
   const { url } = await servers.ringlab('--nodes=4', '--set=n=2,r=1');
   await fill(url);

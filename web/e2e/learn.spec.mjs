@@ -84,7 +84,7 @@ test('a quorum survives the loss of the primary, but not of two replicas', async
   await expect(learn.result).toHaveText(`The read returned “blue”. It also repaired ${first}.`);
   await expect(learn.itemsOn(first)).toHaveText(['blue']);
   await learn.press(`Crash ${third} and read`);
-  await expect(learn.result).toContainText('needed 2 replies and got 1');
+  await expect(learn.result).toContainText('failed: it needed 2 replies');
 });
 
 test('concurrent writes become siblings until they are merged', async ({ learn }) => {

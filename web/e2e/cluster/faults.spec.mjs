@@ -15,7 +15,8 @@ test('the cost of a crash matches an independent count', async ({ cluster }) => 
   await cluster.click('Crash node-5');
   await expect(cluster.summary).toContainText(`2 of 8 nodes are down. ${keysOn('node-3', 'node-5')} keys`);
   await cluster.click('Heal all');
-  await expect(cluster.summary).toContainText('All 8 nodes are up.');
+  await expect(cluster.summary).toContainText('All 8 nodes are up, but 2 are still starting.');
+  await cluster.playUntil(cluster.summary, 'All 8 nodes are up.');
   expect(await cluster.rows()).toEqual(before);
 });
 

@@ -37,8 +37,26 @@ test('a setting reaches a crashed node after its restart, and can be undone', as
   await expect(cluster.role('combobox', 'merge')).toHaveValue('siblings');
 });
 
+test('a setting above level 1 can be changed, and a link keeps it', async ({ cluster }) => {
+  await cluster.enter('sibling-bytes-max', '2 MiB');
+  await cluster.playUntil(cluster.controls, 'epoch 1 has reached 5 of 5 nodes');
+  const link = await cluster.copyLink();
+  expect(link).toContain('#v5.');
+  await cluster.click('Undo');
+  await expect(cluster.field('sibling-bytes-max')).toHaveValue('8 MiB');
+  await cluster.open(link);
+  await cluster.tab('Settings');
+  await expect(cluster.field('sibling-bytes-max')).toHaveValue('2 MiB');
+});
+
+test('a cluster with fewer nodes than N says how many copies it keeps', async ({ cluster }) => {
+  await cluster.enter('n', '8');
+  await cluster.finish();
+  await expect(cluster.summary).toContainText('each key has at most 5 copies.');
+});
+
 test('settings state their bounds and refuse other values', async ({ cluster, page }) => {
-  await expect(page.locator('.setting')).toHaveCount(30);
+  await expect(page.locator('.setting')).toHaveCount(31);
   await expect(cluster.role('group', 'hint-lifetime')).toContainText('1 ms – 365 d. Default: 3 h (Cassandra');
   for (const [name, value, reason] of [
     ['Virtual nodes per node', '1025', /from 1 to 1,024/],

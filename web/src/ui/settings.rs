@@ -1,6 +1,7 @@
 //! Formats the values of settings.
 
-use ringlab::store::model::settings::{Setting, Unit};
+use ringlab::store::Parameter;
+use ringlab::store::model::settings::Unit;
 
 /// Duration units in milliseconds, largest first.
 const DURATION_UNITS: [(u64, &str); 5] = [
@@ -21,9 +22,9 @@ const SIZE_UNITS: [(u64, &str); 4] = [
 /// Formats `value` in the largest unit that divides it, so that the text parses back to the same
 /// value.
 #[must_use]
-pub fn value_text(setting: Setting, value: u64) -> String {
-    let row = setting.row();
-    let multiples: &[(u64, &str)] = match row.unit {
+pub fn value_text(parameter: impl Into<Parameter>, value: u64) -> String {
+    let unit = parameter.into().unit();
+    let multiples: &[(u64, &str)] = match unit {
         Unit::Milliseconds => &DURATION_UNITS,
         Unit::Bytes => &SIZE_UNITS,
         _ => &[],
@@ -31,6 +32,6 @@ pub fn value_text(setting: Setting, value: u64) -> String {
     let fits = |&&(factor, _): &&(u64, &str)| value > 0 && value.is_multiple_of(factor);
     match multiples.iter().find(fits) {
         Some(&(factor, unit)) => format!("{} {unit}", value / factor),
-        None => row.text(value),
+        None => unit.text(value),
     }
 }

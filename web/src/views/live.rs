@@ -18,7 +18,7 @@ use self::api::Api;
 use self::charts::{KeysPerNode, Ownership, Traffic, Transfers};
 use self::form::{Input, submit, value_of};
 use self::keys::Keys;
-use self::model::Cluster;
+use self::model::{Cluster, Node};
 use self::nodes::Nodes;
 use self::polling::use_cluster;
 use self::simulate::Simulate;
@@ -92,24 +92,25 @@ fn overview(props: ClusterProps, is_stale: bool, traffic: Html) -> Html {
 
 fn headline(cluster: &Cluster, is_stale: bool) -> Html {
     let nodes = plural(cluster.nodes.len() as u64, "node", "nodes");
-    let troubled = cluster
-        .nodes
-        .iter()
-        .filter(|node| node.problem.is_some())
-        .count() as u64;
+    let is_troubled = |node: &&Node| node.problem.is_some() || node.state == "down";
+    let troubled = cluster.nodes.iter().filter(is_troubled).count() as u64;
+    let current = cluster.problems.iter().filter(|_| !is_stale);
+    let mut problems = current.map(|problem| format!("{} ", reason(problem)));
     let health = match (cluster.ready, troubled) {
         _ if is_stale => "The cluster's health is unknown.".to_owned(),
-        (true, 0) => format!("Healthy: {nodes} up."),
+        (true, 0) => problems.next().unwrap_or(format!("Healthy: {nodes} up.")),
         (true, _) => format!(
             "Every key is available, with problems on {} of {nodes}.",
             count(troubled)
         ),
-        (false, _) => "Some keys are unavailable.".to_owned(),
+        (false, _) => problems
+            .next()
+            .unwrap_or("Some keys are unavailable.".into()),
     };
     html! {
         <div>
             <p class="headline" role="status">{ health }</p>
-            <p class="muted">{ &cluster.description }</p>
+            <p class="muted">{ for problems }{ &cluster.description }</p>
         </div>
     }
 }

@@ -1,6 +1,6 @@
 //! Copies a live cluster into the simulation.
 
-use ringlab_sim::spec::ClusterSpec;
+use ringlab_sim::lab::protocol::Link;
 use serde::{Deserialize, Serialize};
 
 use super::Channel;
@@ -16,6 +16,6 @@ impl Channel for LiveChannel {
 /// A valid cluster, and its keys with their sizes.
 #[derive(Serialize, Deserialize)]
 pub(crate) struct Rehearsal {
-    pub spec: ClusterSpec,
+    pub link: Link,
     pub keys: Vec<(Vec<u8>, u64)>,
 }

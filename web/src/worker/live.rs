@@ -4,7 +4,6 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use ringlab::keyspace::KeyspaceBuilder;
-use ringlab_sim::lab::protocol::Link;
 use web_sys::File;
 
 use super::service::Service;
@@ -20,7 +19,7 @@ impl Service for Rehearsals {
     fn handle(
         self: Rc<Self>,
         worker: &Rc<WorkerState>,
-        Rehearsal { spec, keys }: Rehearsal,
+        Rehearsal { link, keys }: Rehearsal,
         _: Option<File>,
     ) {
         let mut keyspace = KeyspaceBuilder::new(keys.len() as u64);
@@ -28,8 +27,7 @@ impl Service for Rehearsals {
             // Valkey allows empty and huge keys, which a sample can do without.
             keyspace.push(&key, 1, Some(bytes)).ok();
         }
-        let (mut link, source) = (Link::fresh(spec.seed), spec.keys.clone());
-        link.spec = spec;
+        let source = link.spec.keys.clone();
         worker.cancel();
         worker.install_keys(
             &Purpose::Open(Rc::new(link)),

@@ -38,8 +38,7 @@ pub(super) fn Settings(PanelProps { state, .. }: &PanelProps) -> Html {
             />
             <Notice>{ status(current, table.effective) }</Notice>
             <SettingsTable
-                spec={state.spec.clone()}
-                settings={state.settings.clone()}
+                settings={state.frame.settings.clone()}
                 effective={table.effective}
                 pending={state.pending.clone()}
                 refusals={state.refusals.clone()}

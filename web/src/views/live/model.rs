@@ -2,7 +2,7 @@
 
 use ringlab::ring::{NodeId, NodeSpec, RingError};
 use ringlab_client::{
-    ChangeStatus, NodeStatus, Overview, Placement, StoreStatus, ValkeyNode, ValkeyStatus,
+    ChangeStatus, Health, NodeStatus, Overview, Placement, StoreStatus, ValkeyNode, ValkeyStatus,
 };
 
 use crate::charts::Transfer;
@@ -12,7 +12,10 @@ pub(super) const SLOTS: f64 = 16_384.0;
 #[derive(PartialEq)]
 pub(super) struct Cluster {
     pub description: String,
+    /// Whether every key can be read and written.
     pub ready: bool,
+    /// What is wrong with the cluster as a whole, most serious first.
+    pub problems: Vec<String>,
     pub nodes: Vec<Node>,
     pub placement: Placement,
     pub change: Option<ChangeStatus>,
@@ -34,20 +37,21 @@ pub(super) struct Node {
     pub slots: Vec<[u16; 2]>,
 }
 
-impl From<Overview> for Cluster {
-    fn from(
-        Overview {
+impl Cluster {
+    /// Combines the server's answers. A gateway reports no `health`.
+    pub(super) fn new(overview: Overview, health: Option<Health>) -> Self {
+        let Overview {
             status, placement, ..
-        }: Overview,
-    ) -> Self {
+        } = overview;
+        let health = health.unwrap_or_default();
         let transfers = transfers(&status, &placement);
         let (description, ready, nodes, change) = match status {
             StoreStatus::Ringlab(status) => (
                 format!(
-                    "Ringlab's own nodes, with N={}, R={} and W={}.",
-                    status.n, status.r, status.w
+                    "Ringlab's own nodes, with N={}, R={} and W={} in effect.",
+                    health.n, health.r, health.w
                 ),
-                status.ready,
+                health.ready && health.low_on_space == 0.0,
                 status.nodes.into_iter().map(Node::from).collect(),
                 status.change,
             ),
@@ -71,6 +75,7 @@ impl From<Overview> for Cluster {
         Self {
             description,
             ready,
+            problems: health.problems,
             nodes,
             placement,
             change,

@@ -5,7 +5,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use gloo::utils::document;
-use ringlab_client::{Overview, Traffic};
+use ringlab_client::{Health, Overview, StoreStatus, Traffic};
 use wasm_bindgen_futures::spawn_local;
 use yew::platform::time::sleep;
 use yew::prelude::*;
@@ -28,14 +28,14 @@ pub(super) struct Live {
 }
 
 impl Reducible for Live {
-    type Action = Result<Overview, Error>;
+    type Action = Result<(Overview, Option<Health>), Error>;
 
     fn reduce(self: Rc<Self>, answer: Self::Action) -> Rc<Self> {
         let mut next = Rc::unwrap_or_clone(self);
         match answer {
-            Ok(overview) => {
+            Ok((overview, health)) => {
                 next.record(overview.traffic);
-                next.cluster = Some(Rc::new(overview.into()));
+                next.cluster = Some(Rc::new(Cluster::new(overview, health)));
                 next.error = None;
             }
             Err(error) => next.error = Some(error),
@@ -79,7 +79,7 @@ pub(super) fn use_cluster(api: &Api) -> UseReducerHandle<Live> {
 async fn poll(api: Api, answers: UseReducerDispatcher<Live>, is_active: Rc<Cell<bool>>) {
     while is_active.get() {
         if !document().hidden() {
-            let answer = api.get("admin/overview").await;
+            let answer = fetch(&api).await;
             if is_active.get() {
                 is_active.set(!answer.as_ref().is_err_and(Error::needs_token));
                 answers.dispatch(answer);
@@ -87,4 +87,13 @@ async fn poll(api: Api, answers: UseReducerDispatcher<Live>, is_active: Rc<Cell<
         }
         sleep(INTERVAL).await;
     }
+}
+
+async fn fetch(api: &Api) -> Result<(Overview, Option<Health>), Error> {
+    let overview: Overview = api.get("admin/overview").await?;
+    let health = match overview.status {
+        StoreStatus::Ringlab(_) => Some(api.get("admin/health").await?),
+        StoreStatus::Valkey(_) => None,
+    };
+    Ok((overview, health))
 }

@@ -1,8 +1,9 @@
 //! "Simulate this cluster": copies the nodes, the settings and a key sample into the other views.
 
 use percent_encoding::percent_decode_str;
-use ringlab::store::model::settings::{Setting, SettingError};
-use ringlab_client::{Placement, RingOverview, Sample, SettingEntry, SettingList};
+use ringlab::store::{Config, ConfigError, Parameter};
+use ringlab_client::{Placement, Sample, SettingEntry, SettingList};
+use ringlab_sim::lab::protocol::Link;
 use ringlab_sim::spec::{ClusterSpec, KeySource, Settings};
 use yew::prelude::*;
 
@@ -32,7 +33,7 @@ pub(super) fn Simulate(props: &ClusterProps) -> Html {
                 let sample: Sample = api.get("admin/sample").await?;
                 worker.send(&rehearsal(
                     &cluster,
-                    settings(&api, &cluster).await?,
+                    &config(&api, &cluster).await?,
                     &sample,
                 )?);
                 draft.dispatch(DraftAction::Open(match &cluster.placement {
@@ -61,43 +62,37 @@ pub(super) fn Simulate(props: &ClusterProps) -> Html {
     }
 }
 
-async fn settings(api: &Api, cluster: &Cluster) -> Result<Settings, Error> {
-    let Placement::Ring(RingOverview { virtual_nodes, .. }) = cluster.placement else {
+async fn config(api: &Api, cluster: &Cluster) -> Result<Config, Error> {
+    let defaults = Config::from(Settings::default().store().map_err(Error::new)?);
+    if !cluster.is_ringlab() {
         // As many copies as a shard has nodes, of which one must answer.
         let copies = (cluster.nodes.len() / cluster.owners().count().max(1)) as u64;
         let values = [
-            (Setting::N, copies.min(Setting::N.row().most)),
-            (Setting::R, 1),
-            (Setting::W, 1),
+            (Parameter::N, copies.min(Parameter::N.max())),
+            (Parameter::R, 1),
+            (Parameter::W, 1),
         ];
-        return Settings::default().with(&values).map_err(Error::new);
-    };
+        return defaults.with(&values).map_err(Error::new);
+    }
     let SettingList { settings } = api.get("admin/settings").await?;
     let parse = |entry: &SettingEntry| {
-        let setting = Setting::from_name(&entry.name)?;
-        Ok((setting, setting.parse(&entry.value)?))
+        let parameter = Parameter::from_name(&entry.name)?;
+        Ok((parameter, parameter.parse(&entry.value)?))
     };
-    // The simulated cluster has only the settings of protocol level 1.
-    let is_simulated = |entry: &&SettingEntry| Setting::from_name(&entry.name).is_ok();
-    let simulated = settings.iter().filter(is_simulated);
-    let values: Result<Vec<_>, SettingError> = simulated.map(parse).collect();
-    let defaults = Settings {
-        virtual_nodes,
-        ..Settings::default()
-    };
+    let values: Result<Vec<_>, ConfigError> = settings.iter().map(parse).collect();
     values
         .and_then(|values| defaults.with(&values))
         .map_err(Error::new)
 }
 
-fn rehearsal(cluster: &Cluster, settings: Settings, sample: &Sample) -> Result<Rehearsal, Error> {
+fn rehearsal(cluster: &Cluster, config: &Config, sample: &Sample) -> Result<Rehearsal, Error> {
     if sample.keys.is_empty() {
         return Err(Error::new(
             "the cluster has no keys to copy; put some first",
         ));
     }
-    let spec = ClusterSpec {
-        settings,
+    let mut link = Link::fresh(1);
+    link.spec = ClusterSpec {
         keys: KeySource::Own {
             label: "the live cluster".into(),
             keys: sample.keys.len() as u64,
@@ -110,13 +105,16 @@ fn rehearsal(cluster: &Cluster, settings: Settings, sample: &Sample) -> Result<R
             .fold(1, u32::max),
         ..ClusterSpec::fresh(1)
     };
-    spec.check().map_err(Error::new)?;
+    if let Placement::Ring(ring) = &cluster.placement {
+        link.spec.settings.virtual_nodes = ring.virtual_nodes;
+    }
+    link.spec.check().map_err(Error::new)?;
     let keys = sample
         .keys
         .iter()
         .map(|row| (percent_decode_str(&row.key).collect(), row.bytes));
     Ok(Rehearsal {
-        spec,
+        link: link.with_config(config),
         keys: keys.collect(),
     })
 }

@@ -147,6 +147,11 @@ fn describe(answer: &Answer) -> String {
             plural((*beside).into(), "other version", "other versions")
         ),
         Answer::Values(_) => format!("returned “{}”", values(answer).join("” and “")),
+        // The coordinator does not wait for a reply once it knows that it cannot get enough.
+        Answer::QuorumUnreachable {
+            needed,
+            answered: 0,
+        } => format!("failed: it needed {needed} replies, and too few replicas are running"),
         Answer::QuorumUnreachable { needed, answered } => {
             format!("failed: it needed {needed} replies and got {answered}")
         }

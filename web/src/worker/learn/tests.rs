@@ -30,7 +30,7 @@ fn every_path_shows_what_its_lesson_teaches() {
             Lesson::Quorums => &[
                 "“blue” succeeded. 2 of 3",
                 "returned “blue”. It also repaired",
-                "needed 2 replies and got 1",
+                "failed: it needed 2 replies",
             ],
             Lesson::Siblings => &[
                 "beside 1 other version",

@@ -1,6 +1,7 @@
 //! View model of the settings panel: groups the settings and formats their values.
 
-use ringlab::store::model::settings::{Row, Setting, TABLE, Unit};
+use ringlab::store::Parameter;
+use ringlab::store::model::settings::Unit;
 
 use super::text::GROUPS;
 pub use crate::ui::settings::value_text;
@@ -10,27 +11,30 @@ mod tests;
 
 /// Formats a setting's allowed range or its choices.
 #[must_use]
-pub fn bounds_text(row: &Row) -> String {
-    match row.unit {
+pub fn bounds_text(parameter: Parameter) -> String {
+    match parameter.unit() {
         Unit::Choice(choices) => choices.join(", "),
         // R and W cannot exceed the number of replicas.
-        _ if matches!(row.setting, Setting::R | Setting::W) => "1 – N".to_owned(),
+        _ if matches!(parameter, Parameter::R | Parameter::W) => "1 – N".to_owned(),
         _ => format!(
             "{} – {}",
-            value_text(row.setting, row.least),
-            value_text(row.setting, row.most)
+            value_text(parameter, parameter.min()),
+            value_text(parameter, parameter.max())
         ),
     }
 }
 
-/// Returns each group's heading and settings. A new setting joins the group of the one before it.
-pub fn groups() -> impl Iterator<Item = (&'static str, &'static [Row])> {
-    let end = |index: usize| {
-        let next = GROUPS.get(index + 1);
-        next.map_or(TABLE.len(), |(first, _)| *first as usize)
-    };
-    let rows = move |(index, &(first, name)): (usize, &(Setting, &'static str))| {
-        (name, &TABLE[first as usize..end(index)])
-    };
-    GROUPS.iter().enumerate().map(rows)
+/// Returns each group's heading, and its settings with their positions in the settings table.
+#[must_use]
+pub fn groups() -> Vec<(&'static str, Vec<(usize, Parameter)>)> {
+    let mut groups: Vec<_> = GROUPS.iter().map(|&(name, _)| (name, Vec::new())).collect();
+    let mut group = 0;
+    for (position, parameter) in Parameter::all().enumerate() {
+        let begun = GROUPS
+            .iter()
+            .position(|(_, runs)| runs.contains(&parameter));
+        group = begun.unwrap_or(group);
+        groups[group].1.push((position, parameter));
+    }
+    groups
 }

@@ -1,10 +1,8 @@
 //! The table of store settings, which can be edited while the cluster runs.
 
-use std::sync::Arc;
-
-use ringlab_sim::engine::protocol::{
-    ClusterSpec, Command, CurrentSetting, CurrentSettings, Setting, Subject, Unit,
-};
+use ringlab::store::Parameter;
+use ringlab_sim::engine::protocol::{Subject, Unit};
+use ringlab_sim::lab::protocol::{Action, SettingState};
 use web_sys::{Event, HtmlSelectElement};
 use yew::{
     AttrValue, Callback, Html, Properties, TargetCast, component, html, use_effect_with,
@@ -13,7 +11,7 @@ use yew::{
 
 use super::model::{bounds_text, groups, value_text};
 use super::text;
-use crate::engine::state::{PendingEdits, Refusals, Section};
+use crate::engine::state::{PendingEdits, Refusals};
 use crate::hooks::use_engine;
 use crate::ui::field::Field;
 use crate::ui::text as ui_text;
@@ -22,10 +20,8 @@ use crate::ui::text_field::{inline_error, pending_indicator};
 /// Properties of [`SettingsTable`].
 #[derive(Clone, Debug, PartialEq, Properties)]
 pub struct Props {
-    /// The current cluster spec.
-    pub spec: Section<Arc<ClusterSpec>>,
-    /// The settings that the nodes currently use.
-    pub settings: Section<CurrentSettings>,
+    /// Every setting, in the order of the settings table.
+    pub settings: Vec<SettingState>,
     /// N, R and W, capped by the number of nodes.
     pub effective: Option<(u32, u32, u32)>,
     /// Edits that the engine has not applied yet.
@@ -37,47 +33,42 @@ pub struct Props {
 /// Renders one row per setting, in groups.
 #[component]
 pub fn SettingsTable(props: &Props) -> Html {
-    let (Some(spec), Some(current)) = (props.spec.get(), props.settings.get()) else {
-        return Html::default();
-    };
-    let row = |current: &CurrentSetting| {
-        let setting = current.setting;
-        let subject = Subject::Setting(setting);
-        html! {
+    let row = |(position, parameter): (usize, Parameter)| {
+        // A later setting has no subject. It is never queued, and the headline shows its refusal.
+        let subject = parameter.setting().map(Subject::Setting);
+        Some(html! {
             <SettingRow
-                key={setting.row().name}
-                current={*current}
-                value={spec.settings.get(setting)}
-                effective={effective(props.effective, setting)}
-                pending_value={props.pending.get(&subject)}
-                refusal={props.refusals.reason(&subject)}
+                key={parameter.name()}
+                {parameter}
+                state={*props.settings.get(position)?}
+                effective={effective(props.effective, parameter)}
+                pending_value={subject.as_ref().and_then(|subject| props.pending.get(subject))}
+                refusal={subject.as_ref().and_then(|subject| props.refusals.reason(subject))}
             />
-        }
+        })
     };
     html! {
         for (name, rows) in groups() {
             <h3 class="divided">{ name }</h3>
-            { for rows.iter().filter_map(|entry| current.all.get(entry.setting as usize)).map(row) }
+            { for rows.into_iter().filter_map(row) }
         }
     }
 }
 
 /// Returns the capped value of N, R or W, and `None` for any other setting.
-const fn effective(quorum: Option<(u32, u32, u32)>, setting: Setting) -> Option<u32> {
-    match (quorum, setting) {
-        (Some((n, _, _)), Setting::N) => Some(n),
-        (Some((_, r, _)), Setting::R) => Some(r),
-        (Some((_, _, w)), Setting::W) => Some(w),
+const fn effective(quorum: Option<(u32, u32, u32)>, parameter: Parameter) -> Option<u32> {
+    match (quorum, parameter) {
+        (Some((n, _, _)), Parameter::N) => Some(n),
+        (Some((_, r, _)), Parameter::R) => Some(r),
+        (Some((_, _, w)), Parameter::W) => Some(w),
         _ => None,
     }
 }
 
 #[derive(Clone, PartialEq, Properties)]
 struct RowProps {
-    /// The value that the nodes currently use.
-    current: CurrentSetting,
-    /// The requested value.
-    value: u64,
+    parameter: Parameter,
+    state: SettingState,
     effective: Option<u32>,
     pending_value: Option<AttrValue>,
     refusal: Option<AttrValue>,
@@ -85,20 +76,20 @@ struct RowProps {
 
 #[component]
 fn SettingRow(props: &RowProps) -> Html {
-    let row = props.current.setting.row();
-    let default = value_text(row.setting, row.default());
+    let parameter = props.parameter;
+    let default = value_text(parameter, parameter.default());
     html! {
-        <div class="setting" role="group" aria-label={row.name}>
+        <div class="setting" role="group" aria-label={parameter.name()}>
             <details>
                 <summary>
-                    <strong>{ row.name }</strong>{ " " }{ state(props) }
-                    <span class="setting-about">{ ui_text::reason(&row.setting.description()) }</span>
+                    <strong>{ parameter.name() }</strong>{ " " }{ state(props) }
+                    <span class="setting-about">{ ui_text::reason(&parameter.description()) }</span>
                 </summary>
                 <p class="muted small">
-                    { format!("Allowed: {}. Default: {default} ({}).", bounds_text(row), row.setting.source()) }
+                    { format!("Allowed: {}. Default: {default} ({}).", bounds_text(parameter), parameter.source()) }
                 </p>
             </details>
-            if let Unit::Choice(choices) = row.unit {
+            if let Unit::Choice(choices) = parameter.unit() {
                 <Choice {choices} row={props.clone()} />
             } else {
                 <Number ..props.clone() />
@@ -109,20 +100,19 @@ fn SettingRow(props: &RowProps) -> Html {
 
 /// Renders the value in use if it differs from the requested one, or else when it took effect.
 fn state(props: &RowProps) -> Html {
-    let CurrentSetting {
-        setting,
+    let SettingState {
+        requested,
         value,
         since,
-    } = props.current;
-    let capped = props.effective;
-    let capped = capped.filter(|&size| value == props.value && u64::from(size) < value);
+        ..
+    } = props.state;
     html! {
-        if value != props.value {
-            <span class="badge warn">{ text::still(&value_text(setting, value)) }</span>
-        } else if let Some(size) = capped {
+        if value != requested {
+            <span class="badge warn">{ text::still(&value_text(props.parameter, value)) }</span>
+        } else if let Some(size) = props.effective.filter(|&size| u64::from(size) < value) {
             <span class="badge warn">{ text::effective(size) }</span>
         } else {
-            { text::since(setting, since) }
+            { text::since(props.parameter, since) }
         }
     }
 }
@@ -132,11 +122,11 @@ fn state(props: &RowProps) -> Html {
 #[component]
 fn Number(props: &RowProps) -> Html {
     let engine = use_engine();
-    let setting = props.current.setting;
-    let name = setting.row().name;
+    let setting = props.parameter;
+    let name = setting.name();
     let displayed = match &props.pending_value {
         Some(pending_value) => pending_value.clone(),
-        None => AttrValue::from(value_text(setting, props.value)),
+        None => AttrValue::from(value_text(setting, props.state.requested)),
     };
     let on_commit = {
         let (engine, displayed) = (engine.clone(), displayed.clone());
@@ -145,7 +135,7 @@ fn Number(props: &RowProps) -> Html {
                 .parse(&text)
                 .map_err(|error| ui_text::reason(&error))?;
             if value_text(setting, requested) != *displayed {
-                engine.send(Command::Set(vec![(setting, requested)]));
+                engine.send(Action::set(setting, requested));
             }
             Ok(())
         })
@@ -158,7 +148,7 @@ fn Number(props: &RowProps) -> Html {
             is_pending={props.pending_value.is_some()}
             {on_commit}
             refusal={props.refusal.clone()}
-            on_edit={engine.on_edit(Subject::Setting(setting))}
+            on_edit={setting.setting().map(|setting| engine.on_edit(Subject::Setting(setting))).unwrap_or_default()}
             hide_label={true}
         />
     }
@@ -175,8 +165,8 @@ struct ChoiceProps {
 fn Choice(props: &ChoiceProps) -> Html {
     let engine = use_engine();
     let RowProps {
-        current: CurrentSetting { setting, .. },
-        value,
+        parameter: setting,
+        state,
         pending_value,
         refusal,
         ..
@@ -185,14 +175,14 @@ fn Choice(props: &ChoiceProps) -> Html {
     let waiting = pending_value
         .as_ref()
         .and_then(|choice| setting.parse(choice).ok());
-    let displayed = waiting.unwrap_or(*value);
+    let displayed = waiting.unwrap_or(state.requested);
     let onchange = Callback::from(move |event: Event| {
         let select = event.target_dyn_into::<HtmlSelectElement>();
         if let Some(value) = select.and_then(|select| setting.parse(&select.value()).ok()) {
-            engine.send(Command::Set(vec![(setting, value)]));
+            engine.send(Action::set(setting, value));
         }
     });
-    let id = format!("setting-{}", setting.row().name);
+    let id = format!("setting-{setting}");
     let error_id = format!("{id}-error");
     let select = use_node_ref();
     let select_ref = select.clone();
@@ -208,7 +198,7 @@ fn Choice(props: &ChoiceProps) -> Html {
                 ref={select}
                 {id}
                 class="input"
-                aria-label={setting.row().name}
+                aria-label={setting.name()}
                 aria-invalid={refusal.is_some().then_some("true")}
                 aria-describedby={refusal.is_some().then(|| error_id.clone())}
                 {onchange}

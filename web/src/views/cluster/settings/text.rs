@@ -1,22 +1,30 @@
 //! User-facing text of the settings panel.
 
+use ringlab::store::Parameter;
 use ringlab::store::model::settings::Setting;
 
-/// The first setting and the heading of each group.
-pub static GROUPS: [(Setting, &str); 7] = [
-    (Setting::N, "Replication"),
-    (Setting::Strictness, "Requests"),
-    (Setting::Gossip, "Gossip"),
-    (Setting::AntiEntropy, "Anti-entropy"),
-    (Setting::ClockPairs, "Versions"),
-    (Setting::HintsMax, "Hints and tombstones"),
-    (Setting::FilterOneIn, "Disk"),
+/// The heading of each group, and the first setting of each run of the table that belongs to it. A
+/// new setting joins the run before it.
+pub static GROUPS: [(&str, &[Parameter]); 7] = [
+    ("Replication", &[Parameter::N]),
+    ("Requests", &[Parameter::STRICTNESS]),
+    ("Gossip", &[Parameter::GOSSIP]),
+    ("Anti-entropy", &[Parameter::ANTI_ENTROPY]),
+    (
+        "Versions",
+        &[Parameter::CLOCK_PAIRS, Parameter::SIBLING_BYTES_MAX],
+    ),
+    ("Hints and tombstones", &[Parameter::HINTS_MAX]),
+    ("Disk", &[Parameter::FILTER_ONE_IN]),
 ];
 
 /// Formats the layout version or epoch in which a setting took effect.
 #[must_use]
-pub fn since(setting: Setting, since: u64) -> String {
-    match (setting.is_layout_setting(), since) {
+pub fn since(parameter: Parameter, since: u64) -> String {
+    match (
+        parameter.setting().is_some_and(Setting::is_layout_setting),
+        since,
+    ) {
         (_, 0) => String::new(),
         (true, version) => format!("since layout {version}"),
         (false, epoch) => format!("since epoch {epoch}"),

@@ -14,12 +14,15 @@ pub(crate) fn tone(health: &ClusterHealth, impairments: &Impairments) -> Tone {
     let is_wrong = health.recent_errors + health.recent_wrong_reads > 0;
     if has_loss(health) || below_quorum(health) > 0 || is_wrong {
         Tone::Bad
-    } else if !health.down.is_empty() || *impairments != Impairments::default() || health.hints > 0
-    {
+    } else if has_faults(health) || *impairments != Impairments::default() || health.hints > 0 {
         Tone::Warn
     } else {
         Tone::Good
     }
+}
+
+fn has_faults(health: &ClusterHealth) -> bool {
+    !health.down.is_empty() || !health.starting.is_empty() || health.under_replicated > 0
 }
 
 /// Says which nodes cannot serve and why, or else what is wrong with the network.
@@ -35,7 +38,7 @@ pub(crate) fn status(
                 1 => "The only node is up".to_owned(),
                 _ => format!("All {nodes} nodes are up"),
             };
-            match impairment(table, impairments) {
+            match starting(table, health).or_else(|| impairment(table, impairments)) {
                 Some(problem) => format!("{up}, but {problem}."),
                 None => format!("{up}."),
             }
@@ -89,6 +92,14 @@ fn loss(health: &ClusterHealth) -> String {
     keys.into_iter().chain(writes).collect::<Vec<_>>().join(" ")
 }
 
+fn starting(table: &NodeTable, health: &ClusterHealth) -> Option<String> {
+    match *health.starting {
+        [] => None,
+        [node] => Some(format!("{} is still starting", name_of(table, node))),
+        _ => Some(format!("{} are still starting", health.starting.len())),
+    }
+}
+
 fn impairment(table: &NodeTable, impairments: &Impairments) -> Option<String> {
     Some(
         match (
@@ -135,7 +146,7 @@ fn availability(health: &ClusterHealth) -> String {
             "{} of recent reads were stale or missing.",
             percent_of(health.recent_wrong_reads, health.recent_reads)
         )
-    } else if !health.down.is_empty() && health.keys > 0 {
+    } else if has_faults(health) && health.keys > 0 {
         "Every key still has a quorum.".to_owned()
     } else {
         String::new()
@@ -159,8 +170,28 @@ pub(crate) fn details(health: &ClusterHealth) -> Vec<String> {
             keys_have(health.under_replicated, health)
         ));
     }
-    if health.is_sloppy && below_quorum(health) > 0 && health.down.len() < health.nodes as usize {
-        details.push("Other nodes may stand in, so reads can be stale.".to_owned());
+    if health.unavailable < below_quorum(health) {
+        details.push(match health.unavailable {
+            0 => "Other nodes stand in, so reads can be stale.".to_owned(),
+            keys => format!(
+                "Other nodes stand in for all but {}, so reads can be stale.",
+                count(keys)
+            ),
+        });
+    }
+    if !health.starting.is_empty() && !health.down.is_empty() {
+        let nodes = plural(
+            health.starting.len() as u64,
+            "other node is",
+            "other nodes are",
+        );
+        details.push(format!("{nodes} still starting."));
+    }
+    if let Some(replicas) = health.replicas_limit {
+        let copies = plural(replicas.into(), "copy", "copies");
+        details.push(format!(
+            "With fewer nodes than N, each key has at most {copies}."
+        ));
     }
     if health.hints > 0 {
         let writes = plural(health.hints, "missed write is", "missed writes are");

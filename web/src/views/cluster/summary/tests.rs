@@ -184,6 +184,22 @@ fn impact_names_the_quorum_that_is_lost() {
 }
 
 #[test]
+fn details_mention_fallbacks_only_where_they_help() {
+    let mut cluster = ClusterHealth::default();
+    (cluster.keys, cluster.is_sloppy) = (10, true);
+    (cluster.below_write_quorum, cluster.unavailable) = (4, 4);
+    assert_eq!(health::details(&cluster), [""; 0]);
+    (cluster.unavailable, cluster.replicas_limit) = (0, Some(2));
+    assert_eq!(
+        health::details(&cluster),
+        [
+            "Other nodes stand in, so reads can be stale.",
+            "With fewer nodes than N, each key has at most 2 copies."
+        ]
+    );
+}
+
+#[test]
 fn cost_distinguishes_primaries_from_copies_and_planned_from_done() {
     let mut report = report();
     assert_eq!(

@@ -3,30 +3,24 @@
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
+use ringlab::store::model::settings::Setting;
+
 use super::*;
 
 #[test]
-fn groups_cover_all_settings_in_order() {
-    let listed: Vec<Setting> = groups()
-        .flat_map(|(_, rows)| rows)
-        .map(|row| row.setting)
-        .collect();
-    let all: Vec<Setting> = TABLE.iter().map(|row| row.setting).collect();
-    assert_eq!(listed, all);
-    assert!(groups().all(|(name, rows)| !name.is_empty() && !rows.is_empty()));
+fn groups_list_every_setting_once() {
+    let mut listed: Vec<_> = groups().into_iter().flat_map(|(_, rows)| rows).collect();
+    listed.sort_by_key(|&(position, _)| position);
+    assert!(listed.into_iter().eq(Parameter::all().enumerate()));
+    assert!(groups().iter().all(|(_, rows)| !rows.is_empty()));
 }
 
 #[test]
 fn formatted_values_round_trip() {
-    for row in &TABLE {
-        for value in [row.least, row.default(), row.most] {
-            let shown = value_text(row.setting, value);
-            assert_eq!(
-                row.setting.parse(&shown),
-                Ok(value),
-                "{}: {shown}",
-                row.name
-            );
+    for parameter in Parameter::all() {
+        for value in [parameter.min(), parameter.default(), parameter.max()] {
+            let shown = value_text(parameter, value);
+            assert_eq!(parameter.parse(&shown), Ok(value), "{parameter}: {shown}");
         }
     }
 }
@@ -46,7 +40,7 @@ fn uses_largest_exact_unit() {
     ] {
         assert_eq!(value_text(setting, value), expected);
     }
-    assert_eq!(bounds_text(Setting::N.row()), "1 – 8");
-    assert_eq!(bounds_text(Setting::Gossip.row()), "off, on");
-    assert_eq!(bounds_text(Setting::RequestDeadline.row()), "10 ms – 1 h");
+    assert_eq!(bounds_text(Parameter::N), "1 – 8");
+    assert_eq!(bounds_text(Parameter::GOSSIP), "off, on");
+    assert_eq!(bounds_text(Parameter::REQUEST_DEADLINE), "10 ms – 1 h");
 }
