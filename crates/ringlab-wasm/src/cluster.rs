@@ -8,8 +8,9 @@ mod test_run;
 use std::time::Duration;
 
 use ringlab::ring::NodeId;
+use ringlab::store::Parameter;
 use ringlab::store::model::pair::{Key, VALUE_BYTES_MAX};
-use ringlab::store::model::settings::TABLE;
+use ringlab::store::model::settings::Setting;
 use ringlab::store::protocol::message;
 use ringlab::time::Instant;
 use ringlab_sim::engine::protocol::{
@@ -22,7 +23,7 @@ use serde::Serialize;
 use wasm_bindgen::prelude::*;
 
 pub use self::options::NewNodes;
-use self::options::{Options, ScenarioResult};
+use self::options::{AllSettings, Options, ScenarioResult};
 pub use self::test_run::TestRun;
 use crate::errors::{error, key_error};
 use crate::keyspace::Keyspace;
@@ -63,12 +64,33 @@ impl Cluster {
             settings: options::settings(&names, &values)?,
         };
         let spec = options.into_spec(keys.keys.len().into())?;
-        let engine = Engine::new(spec, keys.keys.clone());
-        Ok(Self {
-            engine: engine.map_err(|reason| refused::to_error(&reason))?,
-            clients: vec![User::Ada.into(), User::Ben.into()],
-            refusals: Vec::new(),
-        })
+        Self::with_engine(Engine::new(spec, keys.keys.clone()))
+    }
+
+    /// Creates a cluster like the constructor, whose nodes start as the server's do.
+    ///
+    /// # Errors
+    ///
+    /// Fails if a node, setting or option is invalid.
+    #[wasm_bindgen(js_name = likeServer)]
+    pub fn like_server(
+        seed: u32,
+        virtual_nodes: u32,
+        nodes: NewNodes,
+        names: Vec<String>,
+        values: Vec<String>,
+        keys: &Keyspace,
+    ) -> Result<Self, JsValue> {
+        let settings = AllSettings::parse(&names, &values, Parameter::all())?;
+        let config = settings.later_config()?;
+        let options = Options {
+            seed,
+            virtual_nodes,
+            nodes,
+            settings: [vec![(Setting::AntiEntropy, 1)], settings.level_1].concat(),
+        };
+        let spec = options.into_spec(keys.keys.len().into())?;
+        Self::with_engine(Engine::like_server(spec, &config, keys.keys.clone()))
     }
 
     /// Returns a number for the client with this name, for use in requests.
@@ -134,7 +156,13 @@ impl Cluster {
     ///
     /// Fails if a setting is unknown or its value is invalid.
     pub fn set(&mut self, names: Vec<String>, values: Vec<String>) -> Result<(), JsValue> {
-        self.handle(Command::Set(options::settings(&names, &values)?))
+        let settings = AllSettings::parse(&names, &values, self.engine.parameters())?;
+        self.handle(Command::Set(settings.level_1))?;
+        for (parameter, value) in settings.later {
+            let changed = self.engine.configure(parameter, value);
+            changed.map_err(|error| refused::setting(&error))?;
+        }
+        Ok(())
     }
 
     /// Rebuilds the ring with `virtual_nodes` per unit of weight.
@@ -344,7 +372,9 @@ impl Cluster {
 #[must_use]
 #[wasm_bindgen(js_name = settingNames)]
 pub fn setting_names() -> Vec<String> {
-    TABLE.iter().map(|row| row.name.to_owned()).collect()
+    Parameter::all()
+        .map(|parameter| parameter.to_string())
+        .collect()
 }
 
 /// Runs a scenario script and reports the steps whose output differs from the expected text.
@@ -360,6 +390,14 @@ pub fn play_scenario(text: &str) -> Result<JsValue, JsValue> {
 }
 
 impl Cluster {
+    fn with_engine(engine: Result<Engine, CommandError>) -> Result<Self, JsValue> {
+        Ok(Self {
+            engine: engine.map_err(|reason| refused::to_error(&reason))?,
+            clients: vec![User::Ada.into(), User::Ben.into()],
+            refusals: Vec::new(),
+        })
+    }
+
     fn handle(&mut self, command: Command) -> Result<(), JsValue> {
         // Set earlier rejections aside so that they are not attributed to this command.
         self.refusals.append(&mut self.engine.take_refusals());

@@ -37,6 +37,11 @@ export interface Settings {
   logSegmentBytes?: number | string;
 }
 
+/** The settings of a cluster that was created with `likeServer`. */
+export interface ServerSettings extends Settings {
+  siblingBytesMax?: number | string;
+}
+
 export interface ClusterOptions {
   /** The nodes, or how many; eight unless told. */
   readonly nodes?: number | ReadonlyArray<string | NodeSpec>;
@@ -44,7 +49,12 @@ export interface ClusterOptions {
   readonly virtualNodes?: number;
   /** Feeds every random choice: the same seed and calls give the same history. 0 to 4,294,967,295. */
   readonly seed?: number;
-  readonly settings?: Settings;
+  readonly settings?: ServerSettings;
+  /**
+   * Whether the nodes start as a server's do, with its limits, anti-entropy and recovery.
+   * Defaults to `false`, which keeps the histories of earlier releases.
+   */
+  readonly likeServer?: boolean;
   /** What it holds at first; nothing unless told. */
   readonly keys?: Keyspace;
 }
@@ -146,7 +156,7 @@ export interface Snapshot {
   /** Spans in milliseconds, sizes in bytes. */
   readonly settings: {
     readonly [Name in keyof Settings]-?: number extends Settings[Name] ? number : Exclude<Settings[Name], boolean>;
-  };
+  } & { readonly siblingBytesMax?: number };
   /** The last membership change. */
   readonly change:
     | {
@@ -200,7 +210,7 @@ export class Cluster implements Disposable {
   reweight(name: string, weight: number): this;
   rezone(name: string, zone: string): this;
   /** Settings of the store, all at once, while it runs. */
-  set(settings: Settings): this;
+  set(settings: ServerSettings): this;
   /** A new ring; not counted as a move. Data, contexts and faults are kept. */
   setVirtualNodes(count: number): this;
 

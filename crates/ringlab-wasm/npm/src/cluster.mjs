@@ -21,17 +21,19 @@ export class Cluster extends Handle {
   #clients = new Map();
 
   constructor(options) {
-    const { nodes = NODES, virtualNodes = 256, seed = 1, settings, keys } = named(options);
+    const { nodes = NODES, virtualNodes = 256, seed = 1, settings, keys, likeServer = false } = named(options);
     ready();
-    checkOptions('Cluster', options, ['nodes', 'virtualNodes', 'seed', 'settings', 'keys'], asSetting);
+    checkOptions('Cluster', options, ['nodes', 'virtualNodes', 'seed', 'settings', 'keys', 'likeServer'], asSetting);
     checkVirtualNodes(virtualNodes);
     whole(seed, 'BAD_OPTION', 'the seed to be an unsigned 32-bit integer');
+    if (typeof likeServer !== 'boolean') throw wrong('BAD_OPTION', 'likeServer to be true or false', likeServer);
     const specs = nodesOf(nodes);
     const chosen = settingsOf(settings);
     const none = keys === undefined ? Keyspace.from([]) : undefined;
     try {
       const loaded = rawOf(keys ?? none, Keyspace);
-      super(attempt(() => new RawCluster(seed, virtualNodes, rawNodes(specs), ...chosen, loaded)));
+      const create = likeServer ? RawCluster.likeServer : (...given) => new RawCluster(...given);
+      super(attempt(() => create(seed, virtualNodes, rawNodes(specs), ...chosen, loaded)));
     } finally {
       none?.free();
     }

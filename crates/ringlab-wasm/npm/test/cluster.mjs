@@ -47,6 +47,26 @@ export function recovery(folder) {
     cluster.wipe('node-2').restart('node-2').settle();
     assert.deepEqual(nodeOf(cluster, 'node-2').held, held);
   });
+  check('replacing wiped nodes reports the written keys that were lost', () => {
+    const names = ['node-1', 'node-2', 'node-3'];
+    const cluster = filled(200).wipe(...names).replace(...names).settle();
+    const gone = Array.from({ length: 200 }, (_, key) => cluster.get(`key-${key}`)).filter(({ texts }) => texts.length === 0);
+    assert.ok(gone.length > 0);
+    assert.equal(cluster.snapshot().change.lost.keys, gone.length);
+  });
+  check("`likeServer` adds the server's settings and limits", () => {
+    assert.throws(() => new Cluster({ settings: { siblingBytesMax: 6 } }), { code: 'BAD_SETTING' });
+    assert.throws(() => new Cluster({ likeServer: 'yes' }), { code: 'BAD_OPTION' });
+    const cluster = new Cluster({ likeServer: true, settings: { siblingBytesMax: 6 } });
+    const { antiEntropy, siblingBytesMax } = cluster.snapshot().settings;
+    assert.deepEqual([antiEntropy, siblingBytesMax], ['on', 6]);
+    const ben = cluster.client('ben');
+    ben.get('cart');
+    cluster.put('cart', 'green tea');
+    assert.equal(ben.put('cart', 'milk').outcome, 'refused');
+    cluster.set({ siblingBytesMax: '1 KiB' }).advance(100);
+    assert.equal(ben.put('cart', 'milk').outcome, 'stored');
+  });
   for (const giveUp of ['remove', 'replace']) {
     check(`${giveUp} unblocks a join that waits for a crashed node`, () => {
       const cluster = filled(50).crash('node-2').add('new').advance(1000);

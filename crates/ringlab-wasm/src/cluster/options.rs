@@ -2,6 +2,7 @@
 
 use ringlab::ring::{NodeId, NodeSpec, RingError, Weight, Zone};
 use ringlab::store::model::settings::{Setting, SettingError};
+use ringlab::store::{Config, Parameter};
 use ringlab_sim::engine::protocol::{self, ClusterSpec, KeySource};
 use ringlab_sim::scenario;
 use serde::Serialize;
@@ -129,20 +130,58 @@ pub(super) fn ring<T>(result: Result<T, RingError>) -> Result<T, JsValue> {
     result.map_err(|error| ring_error(&error))
 }
 
-/// Parses parallel lists of setting names and values.
+/// Settings from JavaScript, by whether protocol level 1 has them.
+pub(super) struct AllSettings {
+    pub(super) level_1: Vec<(Setting, u64)>,
+    pub(super) later: Vec<(Parameter, u64)>,
+}
+
+impl AllSettings {
+    /// Parses parallel lists of names and values. Only the `known` settings are accepted.
+    pub(super) fn parse(
+        names: &[String],
+        values: &[String],
+        known: impl Iterator<Item = Parameter>,
+    ) -> Result<Self, JsValue> {
+        let known: Vec<Parameter> = known.filter(|known| known.setting().is_none()).collect();
+        let (mut level_1, mut later) = (Vec::new(), Vec::new());
+        for (name, value) in names.iter().zip(values) {
+            match known.iter().find(|parameter| parameter.name() == name) {
+                Some(&parameter) => {
+                    let value = parameter.parse(value);
+                    later.push((parameter, value.map_err(|error| refused::setting(&error))?));
+                }
+                None => level_1.push(setting(name, value)?),
+            }
+        }
+        Ok(Self { level_1, later })
+    }
+
+    /// Returns the defaults with the later settings applied.
+    pub(super) fn later_config(&self) -> Result<Config, JsValue> {
+        let config = Config::default().with(&self.later);
+        config.map_err(|error| refused::setting(&error))
+    }
+}
+
+/// Parses parallel lists of the names and values of level 1 settings.
 pub(super) fn settings(
     names: &[String],
     values: &[String],
 ) -> Result<Vec<(Setting, u64)>, JsValue> {
-    let value = |(name, value): (&String, &String)| {
-        let setting = Setting::from_name(name)?;
-        let parsed = setting.parse(value).or_else(|error| match value.as_str() {
+    let pairs = names.iter().zip(values);
+    pairs.map(|(name, value)| setting(name, value)).collect()
+}
+
+fn setting(name: &str, value: &str) -> Result<(Setting, u64), JsValue> {
+    let parse = |setting: Setting| {
+        let parsed = setting.parse(value).or_else(|error| match value {
             "true" => setting.parse("on").or(Err(error)),
             "false" => setting.parse("off").or(Err(error)),
             _ => Err(error),
         });
         Ok((setting, parsed?))
     };
-    let values: Result<_, SettingError> = names.iter().zip(values).map(value).collect();
-    values.map_err(|error| refused::setting(&error))
+    let parsed: Result<_, SettingError> = Setting::from_name(name).and_then(parse);
+    parsed.map_err(|error| refused::setting(&error))
 }

@@ -1,13 +1,12 @@
 //! Maps the simulator's rejections to JavaScript error codes.
 
-use ringlab::store::model::settings::SettingError;
 use ringlab_sim::engine::protocol::{CommandError, SpecError};
 use ringlab_sim::spec::{NODE_POINTS, VIRTUAL_NODES};
 use wasm_bindgen::JsValue;
 
 use crate::errors::{error, key_error, ring_error};
 
-pub(super) fn setting(cause: &SettingError) -> JsValue {
+pub(super) fn setting(cause: &impl std::error::Error) -> JsValue {
     error("BAD_SETTING", &cause.to_string())
 }
 

@@ -7,10 +7,11 @@ use std::time::Duration;
 
 use ringlab::keyspace;
 use ringlab::ring::NodeId;
-use ringlab::store::model::settings::{TABLE, Unit};
+use ringlab::store::Parameter;
+use ringlab::store::model::settings::Unit;
 use ringlab::time::Instant;
 use ringlab_sim::engine::protocol::{
-    self, Answer, ChangeReport, CurrentSetting, NodeRow, Refusal, StepKind, Trace, TransferProgress,
+    self, Answer, ChangeReport, NodeRow, Refusal, StepKind, Trace, TransferProgress,
 };
 use ringlab_sim::engine::{COORDINATOR, COORDINATOR_NAME, Engine};
 use serde::Serialize;
@@ -117,11 +118,19 @@ pub(super) fn convert(
 ) -> Snapshot {
     let rows = snapshot.nodes.map(|table| table.rows).unwrap_or_default();
     let settings = snapshot.settings.map(|all| all.all).unwrap_or_default();
+    let level_1 = settings
+        .iter()
+        .map(|current| (current.setting.into(), current.value));
+    // Later settings are never queued, so the coordinator has the requested values.
+    let later = engine
+        .parameters()
+        .filter(|later| later.setting().is_none());
+    let later = later.map(|parameter| (parameter, engine.config().get(parameter)));
     Snapshot {
         now: millis_at(snapshot.now),
         events: snapshot.events as f64,
         nodes: rows.iter().map(Node::new).collect(),
-        settings: settings.iter().map(setting).collect(),
+        settings: level_1.chain(later).map(setting).collect(),
         change: snapshot.change.as_ref().map(Change::new),
         transfer: snapshot
             .transfer
@@ -265,18 +274,14 @@ impl Serialize for Bytes {
     }
 }
 
-fn setting(current: &CurrentSetting) -> (&'static str, Value) {
-    let row = &TABLE[current.setting as usize];
-    let value = match row.unit {
-        Unit::Choice(choices) => choices
-            .get(current.value as usize)
-            .copied()
-            .map(Value::Choice),
+fn setting((parameter, value): (Parameter, u64)) -> (&'static str, Value) {
+    let choice = match parameter.unit() {
+        Unit::Choice(choices) => choices.get(value as usize).copied().map(Value::Choice),
         _ => None,
     };
     (
-        row.name,
-        value.unwrap_or(Value::Number(current.value as f64)),
+        parameter.name(),
+        choice.unwrap_or(Value::Number(value as f64)),
     )
 }
 
