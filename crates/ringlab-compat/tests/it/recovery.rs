@@ -44,6 +44,26 @@ fn copy_known_to_be_stale_serves_only_after_a_resync() {
 }
 
 #[test]
+fn a_lost_journal_does_not_hide_an_earlier_loss() {
+    let mut dirs = Directories::create(3, &[]);
+    dirs.put(1, "cart", "tea");
+    for suffix in [".wal", ".journal"] {
+        let mut files = files(dirs.path(1));
+        let logs = files
+            .iter_mut()
+            .filter(|(name, _)| name.to_string_lossy().ends_with(suffix));
+        logs.for_each(|(_, bytes)| bytes.truncate(bytes.len() / 4));
+        dirs.restore(1, &files);
+        // The process is stopped again before its first commit.
+        let node = Node::recover(&dirs.options(1), Settings::DEFAULT, dirs.disk(1)).unwrap();
+        assert!(node.corrupt_ranges().complement().is_empty(), "{suffix}");
+    }
+    dirs.restart(1);
+    dirs.settle();
+    assert_eq!(dirs.node(1).load().keys, 1);
+}
+
+#[test]
 fn last_writer_wins_on_a_replica_that_missed_earlier_writes() {
     let mut dirs = Directories::create(3, &[(Setting::Merge, 1)]);
     dirs.stop(1);

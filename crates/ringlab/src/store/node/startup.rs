@@ -364,7 +364,13 @@ impl<D: Disk> Node<D> {
         let mut record_corruption = |corrupt: RangeSet, disk: &mut D| {
             recovered.corrupt_ranges = recovered.corrupt_ranges.union(&corrupt);
             journal.write(&Entry::Corrupt(corrupt));
-            journal.sync(disk)
+            journal.sync(disk)?;
+            // Recovery is about to remove the damage, and this entry will be its only trace.
+            safeguards.map_or(Ok(()), |safeguards| {
+                let wal = safeguards.watermark.unwrap_or_default();
+                let journal = journal.watermark();
+                Watermarks { wal, journal }.write(disk)
+            })
         };
         if options.is_some_and(|options| options.stale) {
             let everything = RangeSet::default().complement();

@@ -7,7 +7,7 @@
 use crate::codec::Reader;
 use crate::store::storage::disk::checksum::{Address, CHECKSUM_BYTES, seal, unseal};
 use crate::store::storage::disk::log::LogPosition;
-use crate::store::storage::disk::{Disk, DiskError, replace_file};
+use crate::store::storage::disk::{Disk, DiskError, ignore_full, replace_file};
 
 const FILE: &str = "watermarks";
 /// The file's number in checksums, distinct from that of any other file.
@@ -41,6 +41,11 @@ impl Watermarks {
         };
         let mut records = bytes.chunks_exact(RECORD_BYTES).enumerate().rev();
         Ok(records.find_map(|(index, record)| Self::decode(record, (index * RECORD_BYTES) as u64)))
+    }
+
+    /// Starts the file over with these watermarks, unless the disk is full.
+    pub(crate) fn write(self, disk: &mut impl Disk) -> Result<(), DiskError> {
+        ignore_full(replace_file(disk, FILE, &self.encode(0)))
     }
 
     fn encode(self, offset: u64) -> Vec<u8> {
