@@ -121,7 +121,14 @@ impl Request {
             Self::Discover
             | Self::Stopping(_)
             | Self::Admin(AdminRequest::Compact(_) | AdminRequest::Repair(_)) => Level::V2,
-            _ => Level::V1,
+            Self::Report(_)
+            | Self::Slice(_)
+            | Self::Standby(_)
+            | Self::Join(_)
+            | Self::Assign(..)
+            | Self::Admin(
+                AdminRequest::Change(_) | AdminRequest::Cancel | AdminRequest::AcceptLoss(_),
+            ) => Level::V1,
         }
     }
 }

@@ -33,3 +33,13 @@ pub use self::request::{Command, Options, Request, RequestId, RequestKind};
 pub use self::timer::Timer;
 pub(crate) use self::timer::TimerId;
 pub use self::v1::{event, message};
+
+/// The contents of a [`PeerMessage`], for the simulator's checkers and views. These types grow with
+/// the protocol, and are not part of the stable API.
+#[doc(hidden)]
+pub mod contents {
+    pub use super::messages::{
+        AntiEntropyMessage, MembershipMessage, Message, Probe, SettingsMessage, TombstoneGcMessage,
+    };
+    pub use crate::store::model::checkpoint::Checkpoint;
+}

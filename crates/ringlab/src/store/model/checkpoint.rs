@@ -10,7 +10,7 @@ const RUNS_MAX: usize = 32;
 /// A durable point in a node's history.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[cfg_attr(feature = "wire", derive(serde::Serialize, serde::Deserialize))]
-pub(crate) struct Checkpoint {
+pub struct Checkpoint {
     pub(crate) number: u64,
     /// The random ID of the run that took it.
     pub(crate) run: u64,

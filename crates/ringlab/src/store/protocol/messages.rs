@@ -1,12 +1,13 @@
 //! The messages between nodes.
 //!
 //! The wire format identifies variants and fields by position. Append new variants, leave existing
-//! ones unchanged, and give each new one its level in [`Message::for_level`].
+//! ones unchanged, and give each new one its level in `levels.rs`.
 //!
 //! A transfer batch shares preloaded rows by reference, so a browser holds five million keys once
 //! instead of once per replica. The `wire` feature makes messages serializable, without those rows.
 
 mod anti_entropy;
+mod levels;
 mod membership;
 mod probe;
 mod settings;
@@ -18,7 +19,6 @@ use std::time::Duration;
 use crate::ring::NodeId;
 use crate::store::model::checkpoint::Checkpoint;
 use crate::store::model::health::GossipUpdate;
-use crate::store::model::level::Level;
 use crate::store::model::pair::{Key, Value};
 use crate::store::model::settings::{Epoch, Merge};
 use crate::store::model::version::{Siblings, VersionVector};
@@ -26,12 +26,11 @@ use crate::store::model::version::{Siblings, VersionVector};
 use super::RequestId;
 use super::layout::Stage;
 
-pub(crate) use self::anti_entropy::AntiEntropyMessage;
-pub use self::anti_entropy::{Difference, ExchangeHeader};
-pub(crate) use self::membership::MembershipMessage;
-pub(crate) use self::probe::Probe;
-pub(crate) use self::settings::SettingsMessage;
-pub(crate) use self::tombstone_gc::TombstoneGcMessage;
+pub use self::anti_entropy::{AntiEntropyMessage, Difference, ExchangeHeader};
+pub use self::membership::MembershipMessage;
+pub use self::probe::Probe;
+pub use self::settings::SettingsMessage;
+pub use self::tombstone_gc::TombstoneGcMessage;
 
 /// Estimated size of a message excluding keys and values, in bytes.
 const ENVELOPE_BYTES: u64 = 64;
@@ -44,17 +43,11 @@ const GOSSIP_UPDATE_BYTES: u64 = 16;
 pub struct PeerMessage(pub(crate) Message);
 
 impl PeerMessage {
-    /// Returns the message in a form that a peer at `level` understands, or `None` if it must be
-    /// dropped.
+    /// Returns the contents, for the simulator. They are not part of the stable API.
+    #[doc(hidden)]
     #[must_use]
-    pub fn for_level(self, level: Level) -> Option<Self> {
-        if level < Level::V2 && self.0.has_deadline() {
-            return match self.0 {
-                Message::ReadReply { request, .. } => Some(Self(Message::Declined { request })),
-                _ => None,
-            };
-        }
-        self.0.for_level(level).map(Self)
+    pub const fn contents(&self) -> &Message {
+        &self.0
     }
 
     /// Estimates the size on the wire in bytes.
@@ -95,7 +88,7 @@ impl PeerMessage {
 /// A message between nodes.
 #[derive(Clone, Debug)]
 #[cfg_attr(feature = "wire", derive(serde::Serialize, serde::Deserialize))]
-pub(crate) enum Message {
+pub enum Message {
     /// A coordinator's request for a key's versions.
     Read {
         /// The request ID.
@@ -287,64 +280,6 @@ pub struct NewVersion {
 pub struct HintId(pub u64);
 
 impl Message {
-    /// Returns the message in a form that a peer at `level` understands, or `None` if it has none.
-    ///
-    /// Every message that was added after level 1 needs an arm here.
-    pub(crate) fn for_level(self, level: Level) -> Option<Self> {
-        match self {
-            Self::Settings(SettingsMessage::ChangeRequest(ref change))
-                if change
-                    .iter()
-                    .any(|(parameter, _)| parameter.level() > level) =>
-            {
-                None
-            }
-            Self::Settings(SettingsMessage::Update(mut update)) => {
-                update.config = update.config.for_level(level);
-                Some(Self::Settings(SettingsMessage::Update(update)))
-            }
-            Self::SiblingsTooLarge {
-                request, siblings, ..
-            } if level < Level::V2 => Some(Self::TooManySiblings {
-                request,
-                siblings,
-                limit: siblings.saturating_sub(1),
-            }),
-            Self::Checkpoint { .. }
-            | Self::CheckpointReply { .. }
-            | Self::MissedWrites { .. }
-            | Self::MissedWritesAck { .. }
-                if level < Level::V2 =>
-            {
-                None
-            }
-            message => Some(message),
-        }
-    }
-
-    /// Returns whether the message carries a value with a deadline, which level 1 cannot decode.
-    fn has_deadline(&self) -> bool {
-        let records: &[(Key, Siblings)] = match self {
-            Self::Write { write, .. } => {
-                return write.value.as_ref().and_then(Value::expires_at).is_some();
-            }
-            Self::ReadReply { siblings, .. }
-            | Self::Written { siblings, .. }
-            | Self::Replicate { siblings, .. }
-            | Self::Repair { siblings, .. }
-            | Self::Hint { siblings, .. } => return siblings.next_expiry().is_some(),
-            Self::Membership(MembershipMessage::Batch(batch)) => &batch.cells,
-            Self::AntiEntropy(AntiEntropyMessage::Records { difference, .. }) => &difference.cells,
-            Self::AntiEntropy(
-                AntiEntropyMessage::Push { records, .. }
-                | AntiEntropyMessage::Fetched { records, .. },
-            ) => records,
-            _ => &[],
-        };
-        let mut records = records.iter();
-        records.any(|(_, record)| record.next_expiry().is_some())
-    }
-
     /// Returns the sender's membership stage if this is a request to a replica.
     pub(crate) const fn stage(&self) -> Option<Stage> {
         match self {

@@ -118,6 +118,12 @@ impl Request {
         self.condition.as_ref()
     }
 
+    /// Returns the time to live of a put.
+    #[must_use]
+    pub const fn ttl(&self) -> Option<Duration> {
+        self.ttl
+    }
+
     /// Returns whether this is a write that [reads first](Self::replacing).
     #[must_use]
     pub const fn is_replacing(&self) -> bool {

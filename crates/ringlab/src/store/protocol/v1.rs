@@ -124,6 +124,32 @@ impl Event {
     }
 }
 
+impl Outcome {
+    /// Converts from the released type, or returns `None` for a client's timeout. That type does
+    /// not say whether a failed write may have been stored, so the result assumes so.
+    #[must_use]
+    pub fn from_v1(outcome: v1::Outcome) -> Option<Self> {
+        Some(match outcome {
+            v1::Outcome::Stored(answer) => Self::Stored(answer),
+            v1::Outcome::Values(answer) => Self::Values(answer),
+            v1::Outcome::QuorumUnreachable {
+                needed,
+                answered,
+                replicas,
+                fallbacks,
+            } => Self::QuorumUnreachable {
+                needed,
+                answered,
+                replicas,
+                fallbacks,
+                may_be_stored: true,
+            },
+            v1::Outcome::Refused(refusal) => Self::Refused(Refusal::from_v1(refusal)),
+            v1::Outcome::NoAnswer => return None,
+        })
+    }
+}
+
 impl From<Outcome> for v1::Outcome {
     fn from(outcome: Outcome) -> Self {
         match outcome {

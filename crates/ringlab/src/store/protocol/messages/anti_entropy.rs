@@ -13,7 +13,7 @@ use crate::store::storage::RangeSet;
 /// exchange state between them.
 #[derive(Clone, Debug)]
 #[cfg_attr(feature = "wire", derive(serde::Serialize, serde::Deserialize))]
-pub(crate) enum AntiEntropyMessage {
+pub enum AntiEntropyMessage {
     /// Asks the responder to compare Merkle digests at one level of the tree.
     Digests {
         /// The request header.
@@ -107,6 +107,21 @@ pub struct Difference {
 }
 
 impl AntiEntropyMessage {
+    /// Returns the records that the message carries.
+    #[must_use]
+    pub fn records(&self) -> &[(Key, Siblings)] {
+        match self {
+            Self::Records { difference, .. } => &difference.cells,
+            Self::Push { records, .. } | Self::Fetched { records, .. } => records,
+            Self::Digests { .. }
+            | Self::Differing { .. }
+            | Self::Keys { .. }
+            | Self::Pushed { .. }
+            | Self::Fetch { .. }
+            | Self::Refused { .. } => &[],
+        }
+    }
+
     /// Estimates the payload size in bytes.
     pub(super) fn bytes(&self) -> u64 {
         match self {

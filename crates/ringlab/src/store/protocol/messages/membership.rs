@@ -11,7 +11,7 @@ use crate::store::storage::Batch;
 /// A message of the membership protocol.
 #[derive(Clone, Debug)]
 #[cfg_attr(feature = "wire", derive(serde::Serialize, serde::Deserialize))]
-pub(crate) enum MembershipMessage {
+pub enum MembershipMessage {
     /// Forwards an operator's change request to the claimant.
     ChangeRequest(Arc<MembershipChange>),
     /// The claimant's rejection of a change request.

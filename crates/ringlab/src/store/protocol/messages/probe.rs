@@ -5,7 +5,7 @@ use crate::ring::NodeId;
 /// A SWIM failure-detection message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "wire", derive(serde::Serialize, serde::Deserialize))]
-pub(crate) enum Probe {
+pub enum Probe {
     /// A ping.
     Ping {
         /// The node that started the probe. Differs from the sender in an indirect probe.

@@ -6,7 +6,7 @@ use crate::store::model::settings::Epoch;
 /// A message of the settings broadcast.
 #[derive(Clone, Debug)]
 #[cfg_attr(feature = "wire", derive(serde::Serialize, serde::Deserialize))]
-pub(crate) enum SettingsMessage {
+pub enum SettingsMessage {
     /// Forwards an operator's request to the node that decides on settings.
     ChangeRequest(ConfigChange),
     /// Distributes settings. The receiver applies them unless it has a newer epoch.

@@ -9,7 +9,7 @@ use crate::store::protocol::layout::Stage;
 /// A message of the [tombstone GC](crate::store::tombstone_gc) protocol.
 #[derive(Clone, Debug)]
 #[cfg_attr(feature = "wire", derive(serde::Serialize, serde::Deserialize))]
-pub(crate) enum TombstoneGcMessage {
+pub enum TombstoneGcMessage {
     /// The primary's request that every node confirm it holds no other version of these keys.
     Check {
         /// The primary's sequence number for this check.

@@ -1,0 +1,148 @@
+//! Adapts messages to peers at a lower protocol level.
+//!
+//! A peer closes the connection if it cannot decode a frame. So these matches have no wildcards: a
+//! new message does not compile until it has a level.
+
+use crate::store::model::level::Level;
+use crate::store::model::pair::{Key, Value};
+use crate::store::model::version::Siblings;
+
+use super::{
+    AntiEntropyMessage, MembershipMessage, Message, PeerMessage, Probe, SettingsMessage,
+    TombstoneGcMessage,
+};
+
+impl PeerMessage {
+    /// Returns the message in a form that a peer at `level` understands, or `None` if it must be
+    /// dropped.
+    #[must_use]
+    pub fn for_level(self, level: Level) -> Option<Self> {
+        if level < Level::V2 && self.0.has_deadline() {
+            let Message::ReadReply { request, .. } = self.0 else {
+                return None;
+            };
+            return Some(Self(Message::Declined { request }));
+        }
+        self.0.for_level(level).map(Self)
+    }
+}
+
+impl Message {
+    /// Returns the message, or its closest equivalent, if `level` has one. Ignores deadlines.
+    pub(crate) fn for_level(self, level: Level) -> Option<Self> {
+        match self {
+            Self::Settings(SettingsMessage::Update(mut update)) => {
+                update.config = update.config.for_level(level);
+                Some(Self::Settings(SettingsMessage::Update(update)))
+            }
+            message if message.level() <= level => Some(message),
+            Self::SiblingsTooLarge {
+                request, siblings, ..
+            } => Some(Self::TooManySiblings {
+                request,
+                siblings,
+                limit: siblings.saturating_sub(1),
+            }),
+            _ => None,
+        }
+    }
+
+    /// Returns the level that introduced the message.
+    fn level(&self) -> Level {
+        use {AntiEntropyMessage as A, MembershipMessage as M, TombstoneGcMessage as T};
+        match self {
+            Self::Read { .. }
+            | Self::ReadReply { .. }
+            | Self::Write { .. }
+            | Self::WrongGeneration { .. }
+            | Self::Written { .. }
+            | Self::Replicate { .. }
+            | Self::Replicated { .. }
+            | Self::Declined { .. }
+            | Self::TooManySiblings { .. }
+            | Self::Repair { .. }
+            | Self::Hint { .. }
+            | Self::HintStored { .. }
+            | Self::Gossip {
+                probe: Probe::Ping { .. } | Probe::PingRequest { .. } | Probe::Ack { .. },
+                ..
+            }
+            | Self::Settings(SettingsMessage::Update(_) | SettingsMessage::Ack(_))
+            | Self::TombstoneGc(T::Check { .. } | T::Confirm { .. } | T::Purge { .. })
+            | Self::Membership(
+                M::ChangeRequest(_)
+                | M::Refused(_)
+                | M::AbortRequest(_)
+                | M::Abort(..)
+                | M::Takeover(..)
+                | M::TakeoverAck { .. }
+                | M::Layout { .. }
+                | M::Announce(_)
+                | M::AnnounceAck(_)
+                | M::Advance(_)
+                | M::AdvanceAck(_)
+                | M::Stream { .. }
+                | M::Streaming { .. }
+                | M::Streamed { .. }
+                | M::Batch(_)
+                | M::BatchStored { .. }
+                | M::Poll { .. }
+                | M::PollReply { .. },
+            )
+            | Self::AntiEntropy(
+                A::Digests { .. }
+                | A::Differing { .. }
+                | A::Keys { .. }
+                | A::Records { .. }
+                | A::Push { .. }
+                | A::Pushed { .. }
+                | A::Fetch { .. }
+                | A::Fetched { .. }
+                | A::Refused { .. },
+            ) => Level::V1,
+            Self::SiblingsTooLarge { .. }
+            | Self::Checkpoint { .. }
+            | Self::CheckpointReply { .. }
+            | Self::MissedWrites { .. }
+            | Self::MissedWritesAck { .. } => Level::V2,
+            Self::Settings(SettingsMessage::ChangeRequest(change)) => {
+                let levels = change.iter().map(|(parameter, _)| parameter.level());
+                levels.fold(Level::V1, Level::max)
+            }
+        }
+    }
+
+    /// Returns whether the message carries a value with a deadline, which level 1 cannot decode.
+    fn has_deadline(&self) -> bool {
+        let expires = |record: &Siblings| record.next_expiry().is_some();
+        let any_expires =
+            |records: &[(Key, Siblings)]| records.iter().any(|(_, record)| expires(record));
+        match self {
+            Self::Write { write, .. } => write.value.as_ref().and_then(Value::expires_at).is_some(),
+            Self::ReadReply { siblings, .. }
+            | Self::Written { siblings, .. }
+            | Self::Replicate { siblings, .. }
+            | Self::Repair { siblings, .. }
+            | Self::Hint { siblings, .. } => expires(siblings),
+            Self::Membership(MembershipMessage::Batch(batch)) => any_expires(&batch.cells),
+            Self::AntiEntropy(message) => any_expires(message.records()),
+            // Nested messages that are added later have a higher level, so they are never sent to
+            // a peer without deadlines.
+            Self::Membership(_)
+            | Self::Read { .. }
+            | Self::WrongGeneration { .. }
+            | Self::Replicated { .. }
+            | Self::Declined { .. }
+            | Self::TooManySiblings { .. }
+            | Self::HintStored { .. }
+            | Self::Gossip { .. }
+            | Self::Settings(_)
+            | Self::TombstoneGc(_)
+            | Self::SiblingsTooLarge { .. }
+            | Self::Checkpoint { .. }
+            | Self::CheckpointReply { .. }
+            | Self::MissedWrites { .. }
+            | Self::MissedWritesAck { .. } => false,
+        }
+    }
+}
