@@ -5,6 +5,7 @@ import { gzipSync } from 'node:zlib';
 
 import { expect, file, test } from './support/plan.mjs';
 import { expectWrong } from './support/test.mjs';
+import { holdJobs } from './support/workers.mjs';
 
 const UNCHANGED = 'Using 1,000 keys from the generator.';
 const rows = (length, row) => Array.from({ length }, (_, index) => row(index)).join('\n');
@@ -87,12 +88,15 @@ test('an unreadable file is refused, and the keys stay', async ({ plan }, info) 
   }
 });
 
-test('loading can be cancelled', async ({ plan }, info) => {
-  const path = info.outputPath('large.txt');
-  writeFileSync(path, 'a\nb\n'.repeat(20_000_000));
-  await plan.load(path);
+test('loading can be cancelled', async ({ page, plan }) => {
+  const release = await holdJobs(page);
+  await plan.load(file('keys.txt', 'a\nb\n'));
   await plan.click('Cancel', plan.keys);
   await expect(plan.keys).toContainText(`${UNCHANGED}Cancelled.`);
+  await release();
+  await plan.addNode('extra');
+  await plan.answered();
+  await expect(plan.keys).toContainText(UNCHANGED);
 });
 
 test('keys are generated once every field is valid', async ({ plan }) => {

@@ -2,6 +2,7 @@
 
 import { expect, file, test } from '../support/plan.mjs';
 import { expectAccessible } from '../support/test.mjs';
+import { holdJobs } from '../support/workers.mjs';
 
 const NGINX = `upstream one { hash $uri consistent; server a:80; server b:80; }
 upstream two { hash $uri consistent; server c:80 weight=10; server d:80 weight=10; server e:80 weight=30; }`;
@@ -78,11 +79,13 @@ test('names stay text in the page and in exports', async ({ plan }) => {
   await expect(plan.results.locator('b')).toHaveCount(0);
 });
 
-test('a long comparison can be cancelled and started again', async ({ plan }) => {
-  await plan.text.fill(JSON.stringify(Array.from({ length: 1_000 }, (_, index) => `node-${index}`)));
+test('a long comparison can be cancelled and started again', async ({ page, plan }) => {
+  const release = await holdJobs(page);
   await plan.role('link', 'Compare').click();
   await expect(plan.results.getByRole('progressbar')).toHaveAttribute('value');
   await plan.click('Cancel');
+  await expect(plan.role('button', 'Run again')).toBeVisible();
+  await release();
   await plan.click('Run again');
   await plan.choose('Example', 'nginx');
   expect((await plan.json()).placement).toContain('nginx');

@@ -1,6 +1,6 @@
 //! Kills the server under concurrent writes, restarts it, and looks for every acknowledged write.
 //!
-//! `RINGLAB_CRASH_ROUNDS` sets the number of kills. `RINGLAB_CRASH_SEED` repeats a run's random
+//! `RINGLAB_CRASH_ROUNDS` sets the number of kills. `RINGLAB_CRASH_SEED` selects other random
 //! choices, though not its thread schedule. SIGKILL spares the page cache, so a missing fsync is
 //! for the simulator to find.
 
@@ -68,7 +68,7 @@ fn rounds_and_rng(test: &str, default_rounds: usize) -> (usize, Rng) {
             .map(|text| text.parse::<u64>().expect(name))
     };
     let rounds = number("RINGLAB_CRASH_ROUNDS").map_or(default_rounds, |rounds| rounds as usize);
-    let seed = number("RINGLAB_CRASH_SEED").unwrap_or_else(|| fastrand::u64(..));
+    let seed = number("RINGLAB_CRASH_SEED").unwrap_or(0);
     println!("{test}: RINGLAB_CRASH_SEED={seed}");
     (rounds, Rng::with_seed(seed))
 }

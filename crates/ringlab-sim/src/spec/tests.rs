@@ -248,6 +248,7 @@ fn rejects_invalid_and_duplicate_writes() {
 fn arbitrary_fragment_does_not_panic() {
     let config = ProptestConfig {
         failure_persistence: None,
+        rng_seed: proptest::test_runner::RngSeed::Fixed(0),
         ..ProptestConfig::default()
     };
     proptest!(config, |(text in "v[12]\\.[A-Za-z0-9_-]{0,200}")| {

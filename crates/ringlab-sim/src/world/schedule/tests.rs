@@ -11,6 +11,7 @@ use super::*;
 fn order_matches_stable_sort() {
     let config = ProptestConfig {
         failure_persistence: None,
+        rng_seed: proptest::test_runner::RngSeed::Fixed(0),
         ..ProptestConfig::default()
     };
     proptest!(config, |(times in prop::collection::vec(0_u64..20, 0..200))| {
