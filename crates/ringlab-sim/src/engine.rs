@@ -64,7 +64,7 @@ use crate::engine::protocol::{
     ChangeReport, ClusterSpec, Command, CommandError, Flight, Inspect, PollRequest, Refusal,
     Revisions, Snapshot, Trace,
 };
-use crate::world::cluster::{Cluster, Node, Startup, TimedEvent};
+use crate::world::cluster::{Cluster, Node, NodeEvent, Startup};
 
 #[cfg(test)]
 mod tests;
@@ -110,7 +110,7 @@ pub struct Engine {
     departed: Vec<NodeSpec>,
     cluster: Cluster,
     /// Reusable buffer for the cluster's events.
-    event_buffer: Vec<TimedEvent>,
+    event_buffer: Vec<NodeEvent>,
     faults: Faults,
     settings_tracker: SettingsTracker,
     change: Option<ChangeReport>,

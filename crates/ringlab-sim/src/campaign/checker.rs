@@ -18,6 +18,7 @@ mod regular_reads;
 mod sets;
 mod siblings;
 mod targets;
+mod v1;
 mod versions;
 
 use std::fmt;
@@ -30,12 +31,13 @@ use ringlab::time::Instant;
 use crate::campaign::oracle::Oracle;
 use crate::campaign::settings_bounds::SettingsBounds;
 use crate::campaign::workload::Users;
-use crate::world::cluster::{Cluster, Observation};
+use crate::world::cluster::{Cluster, Observed};
 
 #[doc(hidden)]
 pub use lost_updates::PAIRS_MAX;
 #[doc(hidden)]
 pub use ownership::ownership_violation;
+pub use v1::{Checker, all};
 
 /// Maximum number of violations recorded per invariant and run. More would be repetitive.
 const VIOLATIONS_MAX: usize = 5;
@@ -170,23 +172,23 @@ pub struct CheckContext<'a> {
 }
 
 /// Checks one invariant, or several that depend on the same observations.
-pub trait Checker {
+pub(crate) trait Invariant {
     /// Handles an observation. The context shows the state after the step that produced it.
-    fn saw(
+    fn observe(
         &mut self,
-        _observation: &Observation,
+        _observation: &Observed,
         _context: &CheckContext<'_>,
         _violations: &mut Violations,
     ) {
     }
 
     /// Checks the final state, once the cluster is quiescent.
-    fn at_the_end(&mut self, _context: &CheckContext<'_>, _violations: &mut Violations) {}
+    fn finish(&mut self, _context: &CheckContext<'_>, _violations: &mut Violations) {}
 }
 
-/// Creates one instance of every checker.
-#[must_use]
-pub fn all() -> Vec<Box<dyn Checker>> {
+/// Creates one instance of every checker. Deadlines can be checked only if the nodes have exact
+/// clocks throughout the run.
+pub(crate) fn invariants(has_exact_clocks: bool) -> Vec<Box<dyn Invariant>> {
     vec![
         Box::new(acknowledged::Acknowledged::default()),
         Box::new(bounds::Bounds),
@@ -204,7 +206,7 @@ pub fn all() -> Vec<Box<dyn Checker>> {
         Box::new(sets::Sets),
         Box::new(siblings::SiblingsBound),
         Box::new(targets::Targets),
-        Box::new(versions::Versions::default()),
+        Box::new(versions::Versions::new(has_exact_clocks)),
     ]
 }
 

@@ -10,7 +10,8 @@ use std::time::Duration;
 use ringlab::ring::NodeId;
 use ringlab::store::model::pair::Value;
 use ringlab::store::model::version::Siblings;
-use ringlab::store::protocol::message::{Event, Message, Outcome, Refusal, RequestId};
+use ringlab::store::protocol::message::{self, Message};
+use ringlab::store::{Event, Outcome, Refusal, RequestId};
 
 use crate::campaign::checker::Check;
 use crate::world::cluster::{Cluster, Interceptor};
@@ -122,32 +123,10 @@ impl InjectedBug {
 
     /// Applies the bug to a coordinator's reply to request `number`.
     #[must_use]
-    pub fn tamper_reply(self, number: u64, mut outcome: Outcome) -> Outcome {
-        if let Outcome::Stored(answer) | Outcome::Values(answer) = &mut outcome {
-            match self {
-                Self::CountsOne => {
-                    answer.replicas.truncate(1);
-                    answer.fallbacks.clear();
-                }
-                Self::CountsTwice => answer
-                    .replicas
-                    .extend_from_within(..1.min(answer.replicas.len())),
-                Self::ValueInvented => {
-                    let invented = Value::new(b"invented").ok();
-                    answer.siblings = with_values(&answer.siblings, |_| invented.clone());
-                }
-                Self::ContextsSwapped => {
-                    let versions = answer.siblings.versions();
-                    let next = |index: usize| versions[(index + 1) % versions.len()].value.clone();
-                    answer.siblings = with_values(&answer.siblings, next);
-                }
-                Self::RefusesAtRandom if number.is_multiple_of(20) => {
-                    return Outcome::Refused(Refusal::Overloaded);
-                }
-                _ => {}
-            }
-        }
-        outcome
+    pub fn tamper_reply(self, number: u64, outcome: message::Outcome) -> message::Outcome {
+        let id = RequestId { number, leg: 0 };
+        let tampered = Outcome::from_v1(outcome).map(|outcome| self.on_reply(id, outcome));
+        tampered.map_or(message::Outcome::NoAnswer, Into::into)
     }
 
     /// Applies the bug to a message between nodes.
@@ -169,12 +148,36 @@ impl Interceptor for InjectedBug {
         self.tamper(from, to, message)
     }
 
-    fn on_reply(&self, id: RequestId, outcome: Outcome) -> Outcome {
-        self.tamper_reply(id.number, outcome)
+    fn on_reply(&self, id: RequestId, mut outcome: Outcome) -> Outcome {
+        if let Outcome::Stored(answer) | Outcome::Values(answer) = &mut outcome {
+            match self {
+                Self::CountsOne => {
+                    answer.replicas.truncate(1);
+                    answer.fallbacks.clear();
+                }
+                Self::CountsTwice => answer
+                    .replicas
+                    .extend_from_within(..1.min(answer.replicas.len())),
+                Self::ValueInvented => {
+                    let invented = Value::new(b"invented").ok();
+                    answer.siblings = with_values(&answer.siblings, |_| invented.clone());
+                }
+                Self::ContextsSwapped => {
+                    let versions = answer.siblings.versions();
+                    let next = |index: usize| versions[(index + 1) % versions.len()].value.clone();
+                    answer.siblings = with_values(&answer.siblings, next);
+                }
+                Self::RefusesAtRandom if id.number.is_multiple_of(20) => {
+                    return Outcome::Refused(Refusal::Overloaded);
+                }
+                _ => {}
+            }
+        }
+        outcome
     }
 
     fn on_event(&self, event: &mut Event) {
-        if let Event::Named { dot, .. } = event
+        if let Event::DotAssigned { dot, .. } = event
             && self.reuses_dots()
         {
             dot.counter = dot.counter.div_ceil(2);

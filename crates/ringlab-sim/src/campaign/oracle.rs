@@ -9,10 +9,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use ringlab::store::model::pair::Key;
 use ringlab::store::model::version::{Dot, Siblings};
-use ringlab::store::protocol::message::{Answer, Event, Outcome, Record, RequestId, RequestKind};
+use ringlab::store::protocol::{Answer, Event, Outcome, Record, RequestId, RequestKind};
 use ringlab::time::Instant;
 
-use crate::world::cluster::Observation;
+use crate::world::cluster::{Observation, Observed};
 
 pub use writes::Writes;
 
@@ -23,6 +23,8 @@ pub struct Oracle {
     requests: BTreeMap<RequestId, Request>,
     /// The writes whose context their coordinator read.
     replacing: BTreeSet<RequestId>,
+    /// The puts with a time to live.
+    expiring: BTreeSet<RequestId>,
 }
 
 /// A request and the model's state when it was sent.
@@ -63,7 +65,7 @@ pub struct KeyHistory {
 pub struct Write {
     /// The originating request, or `None` for a preloaded row.
     pub request: Option<RequestId>,
-    /// Whether the write is a delete.
+    /// Whether the write is a delete, or becomes one when its value expires.
     pub deletes: bool,
     /// The writes it supersedes, transitively.
     pub replaced: Writes,
@@ -156,7 +158,7 @@ impl Oracle {
                 history.dots.insert(dot, index);
             }
             None => {
-                let deletes = request.kind == RequestKind::Delete;
+                let deletes = request.kind == RequestKind::Delete || self.expiring.contains(&id);
                 history.add(dot, Some(id), deletes, request.read.clone());
             }
         }
@@ -205,19 +207,27 @@ impl Oracle {
     ///
     /// Fails like [`Self::record_dot`].
     pub fn observe(&mut self, observation: &Observation) -> Result<(), String> {
+        Observed::from_v1(observation.clone()).map_or(Ok(()), |observed| self.record(&observed))
+    }
+
+    /// Like [`Self::observe`], for the simulator's own observations.
+    pub(crate) fn record(&mut self, observation: &Observed) -> Result<(), String> {
         match observation {
-            Observation::Event(_, Event::Named { request, dot }) => {
+            Observed::Requested(_, id, request) if request.ttl().is_some() => {
+                self.expiring.insert(*id);
+            }
+            Observed::Event(_, Event::DotAssigned { request, dot }) => {
                 self.record_dot(*request, *dot)?
             }
-            Observation::Event(_, Event::Dropped { request, versions }) => {
+            Observed::Event(_, Event::Dropped { request, versions }) => {
                 self.record_drop(*request, versions);
             }
-            Observation::Appended(_, _, Record::Forgotten(records)) => {
+            Observed::Appended(_, _, Record::Forgotten(records)) => {
                 for (key, record) in records.iter() {
                     self.record_purge(key, record);
                 }
             }
-            Observation::Replied(_, id, Outcome::Stored(answer)) => {
+            Observed::Replied(_, id, Outcome::Stored(answer)) => {
                 self.record_ack(*id, answer);
             }
             _ => {}

@@ -3,7 +3,6 @@
 //! As in TigerBeetle's `vopr`, a run has two phases. The safety phase injects faults while users
 //! issue requests. The liveness phase ends all faults and requires the cluster to converge.
 
-mod conditional;
 mod disks;
 mod fault_limits;
 mod liveness;
@@ -21,20 +20,19 @@ use ringlab::ring::{NodeId, NodeSpec, Ring, Weight};
 use ringlab::store::model::pair::{Key, Value};
 use ringlab::store::model::settings::Setting;
 use ringlab::store::model::version::Siblings;
-use ringlab::store::protocol::message::Event;
+use ringlab::store::protocol::Event;
 use ringlab::time::Instant;
 
-use self::conditional::ConditionalWrites;
 use self::operator::Operator;
-use crate::campaign::checker::{self, Check, CheckContext, Checker, Violation, Violations};
+use crate::campaign::checker::{self, Check, CheckContext, Invariant, Violation, Violations};
 use crate::campaign::fault::{ActiveFault, Fault};
 use crate::campaign::operation_history::{Guarantees, OperationHistory};
 use crate::campaign::oracle::{KeyHistory, Oracle};
 use crate::campaign::script::{Action, Choice, Keep, Recipients, Script};
 use crate::campaign::settings_bounds::SettingsBounds;
 use crate::campaign::trial::{Trial, TrialAction};
-use crate::campaign::workload::{Users, key_name};
-use crate::world::cluster::{Cluster, InitialState, Node, Observation, Startup, WorldOptions};
+use crate::campaign::workload::{ConditionalWrites, Users, key_name};
+use crate::world::cluster::{Cluster, InitialState, Node, Observed, Startup, WorldOptions};
 use crate::world::fault::Fault as WorldFault;
 use crate::world::network::NetworkFaultCounts;
 
@@ -65,10 +63,11 @@ struct Run<'a> {
     cluster: Cluster,
     oracle: Oracle,
     users: Users,
-    checkers: Vec<Box<dyn Checker>>,
+    conditional: ConditionalWrites,
+    checkers: Vec<Box<dyn Invariant>>,
     findings: Violations,
     /// A reusable buffer for observations.
-    observations: Vec<Observation>,
+    observations: Vec<Observed>,
     /// Active faults, keyed by the time of their next transition and their step index.
     ongoing: BTreeMap<(Instant, usize), ActiveFault>,
     operator: Operator,
@@ -78,8 +77,6 @@ struct Run<'a> {
     /// The only node whose disk may lose or corrupt data in this run.
     victim: Option<NodeId>,
     replacing: replacing::ReplacingWrites,
-    /// Takes the place of the users, the oracle and the checkers, if present.
-    conditional: Option<ConditionalWrites>,
     backup: Option<restores::Backup>,
     /// When to check for a stuck change. `None` until a disk has been wiped or restored.
     next_supervision: Option<Instant>,
@@ -189,9 +186,6 @@ impl<'a> Run<'a> {
         if setup.has_patron {
             users = users.with_managed_client(seed ^ 2);
         }
-        let conditional = trial
-            .has_conditional_writes
-            .then(|| ConditionalWrites::new(seed ^ 3, trial.has_exact_clocks()));
         Self {
             trial,
             users,
@@ -199,12 +193,8 @@ impl<'a> Run<'a> {
             settings_bounds: SettingsBounds::new(&setup.settings),
             cluster,
             oracle,
-            checkers: if conditional.is_some() {
-                Vec::new()
-            } else {
-                checker::all()
-            },
-            conditional,
+            checkers: checker::invariants(trial.has_exact_clocks()),
+            conditional: ConditionalWrites::new(seed ^ 3),
             findings: Violations::default(),
             observations: Vec::new(),
             ongoing: BTreeMap::new(),
@@ -234,9 +224,7 @@ impl<'a> Run<'a> {
 
     fn execute(mut self, keep: &Keep) -> Verdict {
         self.run_safety_phase(keep);
-        if self.conditional.is_none() {
-            self.run_liveness_phase();
-        }
+        self.run_liveness_phase();
         self.verdict()
     }
 
@@ -288,9 +276,8 @@ impl<'a> Run<'a> {
                 self.fill_disk(index, node, free, duration);
             }
             TrialAction::RaceWrites => {
-                if let Some(writes) = &mut self.conditional {
-                    writes.start_operation(&mut self.cluster);
-                }
+                self.conditional
+                    .start_operation(&mut self.cluster, &mut self.oracle);
             }
             TrialAction::RestartProcess => self.restart_process(),
             TrialAction::Rezone(node, zone) => {
@@ -308,9 +295,7 @@ impl<'a> Run<'a> {
                 self.cluster.inject(fault(node));
             }
         }
-        if let Some(writes) = &mut self.conditional {
-            writes.restart();
-        }
+        self.conditional.restart();
     }
 
     fn act_as_scripted(&mut self, index: usize, act: Action) {
@@ -372,11 +357,12 @@ impl<'a> Run<'a> {
         self.process_observations();
         loop {
             let fault = self.ongoing.keys().next().map(|(at, _)| *at);
-            let timeout = match &self.conditional {
-                Some(writes) => writes.next_timeout(),
-                None => self.users.next_at(),
-            };
-            let due = [fault, timeout, self.next_supervision];
+            let due = [
+                fault,
+                self.users.next_at(),
+                self.conditional.next_timeout(),
+                self.next_supervision,
+            ];
             let earliest = due.into_iter().flatten().min();
             let next = earliest.map_or(until, |earliest| earliest.min(until));
             while self.cluster.step(next) {
@@ -384,9 +370,8 @@ impl<'a> Run<'a> {
             }
             self.users
                 .handle_timeout(&mut self.cluster, &mut self.oracle);
-            if let Some(writes) = &mut self.conditional {
-                writes.handle_timeouts(&mut self.cluster);
-            }
+            self.conditional
+                .handle_timeouts(&mut self.cluster, &mut self.oracle);
             while let Some(entry) = self.ongoing.first_entry()
                 && entry.key().0 <= self.cluster.now()
             {
@@ -411,10 +396,10 @@ impl<'a> Run<'a> {
     fn process_observations(&mut self) {
         let mut observations = std::mem::take(&mut self.observations);
         while self.cluster.swap_observations(&mut observations) {
-            for observation in &observations {
-                self.observe(observation);
+            for observation in observations.drain(..) {
+                let observation = self.split_replacing(observation);
+                self.observe(&observation);
             }
-            observations.clear();
         }
         self.observations = observations;
     }
@@ -429,29 +414,19 @@ impl<'a> Run<'a> {
         self.durability_violations = self.durability_violations.max(count);
     }
 
-    fn observe(&mut self, observation: &Observation) {
+    fn observe(&mut self, observation: &Observed) {
         self.emit_trace(|now| trace::observation(now, observation));
         self.detect_data_loss();
         match observation {
-            Observation::Event(node, Event::DiskFailed { .. }) => {
+            Observed::Event(node, Event::DiskFailed { .. }) => {
                 self.failed.insert(*node);
             }
-            Observation::Crashed(node) => {
+            Observed::Crashed(node) => {
                 self.failed.remove(node);
             }
             _ => {}
         }
-        if let Some(writes) = &mut self.conditional {
-            // A disk that silently loses synced data breaks every quorum that includes it.
-            if let (Observation::Told(id, outcome), false) = (observation, self.ever_lost) {
-                writes.handle_response(id.number, outcome, &mut self.cluster, &mut self.findings);
-            }
-            return;
-        }
-        if let Observation::Asked(_, id, command) = observation {
-            self.track_write(*id, command);
-        }
-        if let Err(message) = self.oracle.observe(observation) {
+        if let Err(message) = self.oracle.record(observation) {
             let now = self.cluster.now();
             self.findings.report(Check::DotsAreUnique, now, message);
         }
@@ -466,11 +441,18 @@ impl<'a> Run<'a> {
             is_equal: self.is_equal,
         };
         for checker in &mut self.checkers {
-            checker.saw(observation, &context, &mut self.findings);
+            checker.observe(observation, &context, &mut self.findings);
         }
-        if let Observation::Told(id, outcome) = observation {
-            self.users
-                .handle_response(*id, outcome, &mut self.cluster, &mut self.oracle);
+        if let Observed::Received(id, outcome) = observation {
+            let (cluster, oracle) = (&mut self.cluster, &mut self.oracle);
+            self.users.receive(*id, Some(outcome), cluster, oracle);
+            // A disk that silently loses synced data breaks every quorum that includes it.
+            if let Err(message) = self.conditional.receive(*id, outcome, cluster, oracle)
+                && !self.ever_lost
+            {
+                self.findings
+                    .report(Check::NoLostUpdate, cluster.now(), message);
+            }
         }
     }
 
@@ -503,7 +485,7 @@ impl<'a> Run<'a> {
             is_equal: self.is_equal,
         };
         for checker in &mut self.checkers {
-            checker.at_the_end(&context, &mut self.findings);
+            checker.finish(&context, &mut self.findings);
         }
         let dropped = dropped(&context);
         let history = self.cluster.history();

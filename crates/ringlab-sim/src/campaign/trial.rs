@@ -44,8 +44,6 @@ pub struct Trial {
     pub(super) zones: u32,
     /// Whether restores may be unflagged even if peers cannot notice them.
     pub(super) has_unsafe_restores: bool,
-    /// Whether the operations are conditional writes, which have checks of their own.
-    pub(super) has_conditional_writes: bool,
     /// In chronological order.
     pub(super) steps: Vec<(Duration, TrialAction)>,
 }
@@ -96,6 +94,9 @@ impl Trial {
         trial.add_lost_logs(&mut rng);
         trial.add_filling_disks(&mut rng);
         trial.steps.sort_by_key(|(at, _)| *at);
+        if seed % 4 == 2 {
+            return trial.with_conditional_writes();
+        }
         trial
     }
 
@@ -107,12 +108,19 @@ impl Trial {
         self
     }
 
-    /// Replaces the operations with racing conditional writes and values that expire, under the same
-    /// faults and membership changes. Quorums stay strict and overlapping, and all nodes run the
-    /// latest release. The run checks only what those writes guarantee, and has no liveness phase.
+    /// Replaces half of the operations with racing conditional writes and values that expire, and
+    /// adds restarts of all nodes at once. Quorums stay strict and overlapping, and all nodes run the
+    /// latest release. Every fourth seed's trial is like this already.
     #[must_use]
     pub fn with_conditional_writes(mut self) -> Self {
-        self.has_conditional_writes = true;
+        if self
+            .steps
+            .iter()
+            .any(|&(_, action)| action == TrialAction::RaceWrites)
+        {
+            return self;
+        }
+        let mut rng = SimRng::new(self.seed ^ !SALT);
         let old_releases = SortedMap::new();
         self.startup = Startup::Server { old_releases };
         let settings = &mut self.setup.settings;
@@ -122,7 +130,9 @@ impl Trial {
             (settings.replication.n, settings.r, settings.w) = (3, 2, 2);
         }
         self.steps.retain_mut(|(_, action)| match *action {
-            TrialAction::Script(Action::Operate(..)) | TrialAction::Replace(..) => {
+            TrialAction::Script(Action::Operate(..)) | TrialAction::Replace(..)
+                if rng.up_to(1) == 0 =>
+            {
                 *action = TrialAction::RaceWrites;
                 true
             }
@@ -130,7 +140,6 @@ impl Trial {
             TrialAction::Upgrade(..) => false,
             _ => true,
         });
-        let mut rng = SimRng::new(self.seed ^ !SALT);
         for _ in 0..rng.up_to(3) {
             let at = self.draw_time(&mut rng);
             self.steps.push((at, TrialAction::RestartProcess));
@@ -289,7 +298,6 @@ impl From<&Script> for Trial {
             startup: Startup::Legacy,
             zones: 0,
             has_unsafe_restores: false,
-            has_conditional_writes: false,
             steps: steps.collect(),
         }
     }

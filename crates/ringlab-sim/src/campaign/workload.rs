@@ -1,5 +1,6 @@
 //! The client workload of a campaign: operations, key distributions and simulated users.
 
+mod conditional;
 mod mix;
 mod managed_client;
 mod record;
@@ -11,6 +12,7 @@ use std::fmt;
 
 use ringlab::store::model::pair::Key;
 
+pub(crate) use conditional::ConditionalWrites;
 pub use mix::{Keys, Mix};
 pub use record::{OperationData, OperationRecord, OperationStatus};
 pub(crate) use user::value_name;

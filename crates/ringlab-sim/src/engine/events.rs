@@ -1,22 +1,23 @@
 //! Updates the request trace, change progress and write overlay from cluster events and replies.
 
 use ringlab::keyspace::Load;
+use ringlab::store::Event;
 use ringlab::store::model::pair::{Key, Value};
 use ringlab::store::model::version::Siblings;
-use ringlab::store::protocol::message::{Event, Outcome};
+use ringlab::store::protocol::message::Outcome;
 
 use super::checkpoint::{Checkpoint, Data};
 use super::contents::Written;
 use super::{Engine, trace};
 use crate::engine::protocol::{Flight, PossibleDataLoss, UndoAction};
-use crate::world::cluster::{CompletedRequest, TimedEvent};
+use crate::world::cluster::{CompletedRequest, NodeEvent};
 
 impl Engine {
     /// Drains the cluster's events and client replies, then starts the next queued change if the
     /// previous one has ended.
     pub(super) fn process_events(&mut self) {
         let mut events = std::mem::take(&mut self.event_buffer);
-        self.cluster.take_events(&mut events);
+        self.cluster.swap_events(&mut events);
         for observed in events.drain(..) {
             self.handle_event(&observed);
         }
@@ -30,7 +31,7 @@ impl Engine {
         self.begin_next();
     }
 
-    fn handle_event(&mut self, observed: &TimedEvent) {
+    fn handle_event(&mut self, observed: &NodeEvent) {
         if let Some(trace) = &mut self.trace
             && trace::record_event(trace, observed)
         {
@@ -42,18 +43,18 @@ impl Engine {
                 self.check_for_loss(&[]);
                 self.revisions.nodes += 1;
             }
-            Event::HintKept { .. }
-            | Event::HintGone { .. }
+            Event::HintStored { .. }
+            | Event::HintRemoved { .. }
             | Event::Suspected { .. }
             | Event::Cleared { .. }
             | Event::Down { .. } => self.revisions.nodes += 1,
-            Event::Whole => {
+            Event::Resynced => {
                 self.faults.record_refill(observed.node);
                 self.revisions.nodes += 1;
             }
-            Event::ExchangeEnded { tally, end, .. } => {
+            Event::ExchangeEnded { stats, end, .. } => {
                 self.faults
-                    .record_exchange(observed.node, *end, tally.differing);
+                    .record_exchange(observed.node, *end, stats.differing);
                 self.revisions.nodes += 1;
             }
             &Event::RangesLost {

@@ -6,7 +6,7 @@ use ringlab::sorted::{SortedMap, SortedSet};
 use ringlab::store::health::NodeHealth;
 use ringlab::store::model::health::Health;
 use ringlab::store::model::settings::Setting;
-use ringlab::store::protocol::message::ExchangeEnd;
+use ringlab::store::protocol::ExchangeEnd;
 use ringlab::store::storage::RangeSet;
 
 use super::{COORDINATOR, Engine};

@@ -5,12 +5,12 @@ use std::time::Duration;
 use ringlab::keyspace::Load;
 use ringlab::ring::NodeId;
 use ringlab::sorted::SortedSet;
-use ringlab::store::protocol::message::Event;
+use ringlab::store::protocol::Event;
 use ringlab::time::Instant;
 
 use super::COORDINATOR;
 use crate::engine::protocol::{Phase, TransferProgress};
-use crate::world::cluster::TimedEvent;
+use crate::world::cluster::NodeEvent;
 
 /// Estimated duration of a phase that copies no data: a round trip and a sync, plus a margin.
 const PHASE_ESTIMATE: Duration = Duration::from_millis(2);
@@ -69,7 +69,7 @@ impl Progress {
     }
 
     /// Updates the progress from an event.
-    pub(super) fn handle_event(&mut self, observed: &TimedEvent) {
+    pub(super) fn handle_event(&mut self, observed: &NodeEvent) {
         match &observed.event {
             Event::ChangeBegan { .. }
             | Event::PhaseBegan { .. }

@@ -1,13 +1,14 @@
 //! Builds a request trace from node events.
 
-use ringlab::store::protocol::message::{Event, Outcome, RequestKind};
+use ringlab::store::protocol::message::Outcome;
+use ringlab::store::protocol::{Event, RequestKind};
 use ringlab::time::Instant;
 
 use crate::engine::protocol::{Answer, Request, Step, StepKind, Trace};
-use crate::world::cluster::TimedEvent;
+use crate::world::cluster::NodeEvent;
 
 /// Appends a step if the event belongs to the traced request, and returns whether it did.
-pub(super) fn record_event(trace: &mut Trace, observed: &TimedEvent) -> bool {
+pub(super) fn record_event(trace: &mut Trace, observed: &NodeEvent) -> bool {
     let (request, step_kind) = match &observed.event {
         Event::RequestBegan { request, kind, .. } => (
             request,

@@ -14,8 +14,7 @@ mod traffic;
 
 use std::rc::Rc;
 
-use ringlab::store::Parameter;
-use ringlab::store::protocol::message::{Event, Outcome, RequestId};
+use ringlab::store::{Event, Outcome, Parameter, RequestId};
 use ringlab::time::Instant;
 
 use self::activity::Activity;

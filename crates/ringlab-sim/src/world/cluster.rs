@@ -9,7 +9,6 @@ mod founding;
 mod interceptor;
 mod messages;
 mod operator;
-mod outcomes;
 mod settings;
 mod startup;
 mod successor;
@@ -19,9 +18,10 @@ pub(crate) mod tap;
 #[doc(hidden)]
 pub mod testing;
 mod timers;
+mod v1;
 
 use std::cell::RefCell;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
@@ -32,10 +32,10 @@ use ringlab::sorted::SortedMap;
 use ringlab::store::client::Client;
 use ringlab::store::model::pair::Key;
 use ringlab::store::model::settings::Settings;
-use ringlab::store::model::version::{Dot, Siblings};
-use ringlab::store::protocol::message::{self, AppendId, Command, Outcome, RequestId, TimerId};
+use ringlab::store::model::version::Siblings;
+use ringlab::store::protocol::{AppendId, message};
 use ringlab::store::storage::{LsmSettings, RangeSet};
-use ringlab::store::{AdminCommand, Effect, Event, Input, Timer};
+use ringlab::store::{AdminCommand, Effect, Event, Input, Outcome, RequestId, Timer};
 use ringlab::time::Instant;
 
 use crate::world::clock::Clock;
@@ -52,7 +52,8 @@ pub(crate) use self::startup::Startup;
 use self::tap::Tapped;
 use self::timers::Timers;
 pub use clients::USERS;
-pub use observation::{Observation, TimedEvent};
+pub(crate) use observation::{NodeEvent, Observed};
+pub use v1::{Observation, TimedEvent};
 
 /// A shared handle to a node's disk, which survives restarts of the node.
 pub type NodeDisk = Rc<RefCell<SimulatedDisk>>;
@@ -117,22 +118,14 @@ pub struct Cluster {
     clients: Vec<Client>,
     /// Pending requests that bypass the client library.
     direct: BTreeSet<RequestId>,
-    /// The writes of pending replacing requests that are still reading.
-    unwritten: BTreeMap<RequestId, Command>,
-    /// The replacing requests whose write has begun.
-    writing: BTreeSet<RequestId>,
-    /// The versions that each such write supersedes, until they are taken.
-    replaced: BTreeMap<RequestId, Vec<Dot>>,
-    /// The requests made with `send_exact`, each with its outcome once the coordinator has replied.
-    outcomes: BTreeMap<RequestId, Option<ringlab::store::Outcome>>,
     schedule: Schedule<ScheduledEvent>,
     timers: Timers,
     rng: SimRng,
     history: History,
-    events: Vec<TimedEvent>,
+    events: Vec<NodeEvent>,
     replies: Vec<CompletedRequest>,
-    /// Buffered observations, or `None` until [`watch`](Self::watch) is called.
-    observations: Option<Vec<Observation>>,
+    /// Buffered observations, or `None` until `record_observations` is called.
+    observations: Option<Vec<Observed>>,
     /// Buffered activity, or `None` until `take_tapped` is called.
     tapped: Option<Vec<Tapped>>,
     interceptor: Option<Rc<dyn Interceptor>>,
@@ -147,7 +140,7 @@ pub struct CompletedRequest {
     /// The request number.
     pub number: u64,
     /// The result of the request.
-    pub outcome: Outcome,
+    pub outcome: message::Outcome,
 }
 
 /// An entry in the event queue.
@@ -200,7 +193,7 @@ impl Cluster {
             ScheduledEvent::Input(node, input) => self.handle(node, input),
             ScheduledEvent::Reply { id, outcome } => self.handle_reply(id, outcome),
             ScheduledEvent::ClientRetry(number) => self.retry_request(number),
-            ScheduledEvent::ClientTimeout(id) => self.notify_client(id, Outcome::NoAnswer),
+            ScheduledEvent::ClientTimeout(id) => self.notify_client(id, message::Outcome::NoAnswer),
             ScheduledEvent::Stored(node, last) => self.mark_durable(node, last),
         }
     }
@@ -260,8 +253,8 @@ impl Cluster {
     /// whose clock was ahead and has been reset.
     #[must_use]
     pub fn last_probe_deadline(&self) -> Instant {
-        let is_detector_timer =
-            |id: Timer| matches!(id.into_v1(), Some(TimerId::Gossip | TimerId::Probe));
+        let detector_timers = [message::TimerId::Gossip, message::TimerId::Probe].map(Timer::from);
+        let is_detector_timer = |id| detector_timers.contains(&id);
         self.timers.last(is_detector_timer).unwrap_or(self.now)
     }
 
@@ -274,13 +267,6 @@ impl Cluster {
     /// Continues the digest of an earlier cluster.
     pub const fn continue_history(&mut self, history: History) {
         self.history = history;
-    }
-
-    /// Replaces the contents of `events` with the events emitted since the last call, reusing its
-    /// allocation. Events emitted after [`watch`](Self::watch) are not included.
-    pub fn take_events(&mut self, events: &mut Vec<TimedEvent>) {
-        events.clear();
-        std::mem::swap(&mut self.events, events);
     }
 
     /// Takes the requests that clients have completed since the last call.
@@ -332,10 +318,7 @@ impl Cluster {
     fn apply_effect(&mut self, node: NodeId, effect: Effect) {
         match effect {
             Effect::Send { to, message } => self.send(node, to, message),
-            Effect::Reply { id, outcome } => {
-                self.keep_outcome(id, &outcome);
-                self.send_reply(node, id, outcome.into());
-            }
+            Effect::Reply { id, outcome } => self.send_reply(node, id, outcome),
             Effect::SetTimer { id, at } => self.set_timer(node, id, at),
             Effect::CancelTimer(id) => self.timers.cancel(node, id),
             Effect::Append { id, record } => self.handle_append(node, id, record),
@@ -385,24 +368,18 @@ impl Cluster {
         }
     }
 
-    fn observe(&mut self, node: NodeId, event: Event) {
+    fn observe(&mut self, node: NodeId, mut event: Event) {
         self.history.push(self.now, node, &event);
-        if let Event::Replacing { request, versions } = event {
-            return self.observe_replacing_write(node, request, versions);
-        }
-        let Some(mut event) = event.into_v1() else {
-            return;
-        };
         if let Some(interceptor) = &self.interceptor {
             interceptor.on_event(&mut event);
         }
         self.tap(|| Tapped::Event(node, event.clone()));
-        if matches!(event, message::Event::ChangeEnded { .. }) {
+        if matches!(event, Event::ChangeEnded { .. }) {
             self.shut_down_removed();
         }
         match &mut self.observations {
-            Some(observations) => observations.push(Observation::Event(node, event)),
-            None => self.events.push(TimedEvent {
+            Some(observations) => observations.push(Observed::Event(node, event)),
+            None => self.events.push(NodeEvent {
                 at: self.now,
                 node,
                 event,

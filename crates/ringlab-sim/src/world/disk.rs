@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use ringlab::store::model::pair::Key;
 use ringlab::store::model::version::Siblings;
-use ringlab::store::protocol::message::Record;
+use ringlab::store::protocol::Record;
 
 pub use simulated::{DiskFaultCounts, DiskFaults, MILLION, SimulatedDisk};
 pub(crate) use simulated::{IDENTITY_FILE, LogLoss};

@@ -78,7 +78,7 @@ mod tests {
     #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
     use wasm_bindgen_test::wasm_bindgen_test as test;
 
-    use ringlab::store::protocol::message::RequestId;
+    use ringlab::store::protocol::RequestId;
 
     use super::*;
 

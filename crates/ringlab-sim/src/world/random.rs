@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use rand_chacha::ChaCha8Rng;
 use rand_core::{RngCore, SeedableRng};
-use ringlab::store::protocol::message::Random;
+use ringlab::store::protocol::Random;
 use ringlab::time::micros;
 
 /// A deterministic random number generator (ChaCha8).

@@ -6,11 +6,11 @@ use ringlab::ring::NodeId;
 use ringlab::store::model::pair::Key;
 use ringlab::store::model::version::Siblings;
 use ringlab::store::protocol::layout::{Layout, Placement, Step};
-use ringlab::store::protocol::message::{AppendId, Event, Outcome, Record, Refusal, RequestId};
+use ringlab::store::protocol::{AppendId, Event, Outcome, Record, Refusal, RequestId};
 
-use super::{Check, CheckContext, Checker, Violations};
+use super::{Check, CheckContext, Invariant, Violations};
 use crate::campaign::oracle::{Write, Writes};
-use crate::world::cluster::{Node, Observation};
+use crate::world::cluster::{Node, Observed};
 
 #[derive(Default)]
 pub(super) struct Acknowledged {
@@ -25,35 +25,35 @@ pub(super) struct Acknowledged {
     needed: BTreeMap<(NodeId, RequestId), u32>,
 }
 
-impl Checker for Acknowledged {
-    fn saw(
+impl Invariant for Acknowledged {
+    fn observe(
         &mut self,
-        observation: &Observation,
+        observation: &Observed,
         context: &CheckContext<'_>,
         violations: &mut Violations,
     ) {
         match observation {
-            Observation::Appended(node, id, record) => {
+            Observed::Appended(node, id, record) => {
                 self.appended.insert((*node, *id), record.clone());
             }
-            Observation::Stored(node, id) => {
+            Observed::Stored(node, id) => {
                 if let Some(record) = self.appended.remove(&(*node, *id)) {
                     self.store(*node, &record, context);
                 }
             }
-            Observation::Crashed(node) => {
+            Observed::Crashed(node) => {
                 self.appended.retain(|(owner, _), _| owner != node);
                 self.needed
                     .retain(|(coordinator, _), _| coordinator != node);
             }
-            Observation::Event(node, Event::RequestBegan { request, .. }) => {
+            Observed::Event(node, Event::RequestBegan { request, .. }) => {
                 let layout = context.cluster.node(*node).and_then(Node::layout);
                 let needed = layout.map_or(0, write_quorum);
                 // A duplicated request keeps the quorum of its first arrival.
                 self.needed.entry((*node, *request)).or_insert(needed);
             }
-            Observation::Replied(_, _, Outcome::Refused(Refusal::RepeatedId)) => {}
-            Observation::Replied(coordinator, id, outcome) => {
+            Observed::Replied(_, _, Outcome::Refused(Refusal::RepeatedId)) => {}
+            Observed::Replied(coordinator, id, outcome) => {
                 let needed = self.needed.remove(&(*coordinator, *id));
                 let needed = needed.unwrap_or_default();
                 let (Outcome::Stored(answer), Some(request)) =

@@ -3,10 +3,10 @@
 use std::collections::BTreeSet;
 
 use ringlab::ring::NodeId;
-use ringlab::store::protocol::message::Event;
+use ringlab::store::protocol::Event;
 
-use super::{Check, CheckContext, Checker, Violations};
-use crate::world::cluster::Observation;
+use super::{Check, CheckContext, Invariant, Violations};
+use crate::world::cluster::Observed;
 
 #[derive(Default)]
 pub(super) struct AntiEntropy {
@@ -14,27 +14,27 @@ pub(super) struct AntiEntropy {
     after_convergence: BTreeSet<(NodeId, u64)>,
 }
 
-impl Checker for AntiEntropy {
-    fn saw(
+impl Invariant for AntiEntropy {
+    fn observe(
         &mut self,
-        observation: &Observation,
+        observation: &Observed,
         context: &CheckContext<'_>,
         violations: &mut Violations,
     ) {
         match observation {
-            Observation::Event(node, Event::ExchangeBegan { number, .. }) if context.is_equal => {
+            Observed::Event(node, Event::ExchangeBegan { number, .. }) if context.is_equal => {
                 self.after_convergence.insert((*node, *number));
             }
-            Observation::Event(
+            Observed::Event(
                 node,
                 Event::ExchangeEnded {
                     number,
                     with,
-                    tally,
+                    stats,
                     ..
                 },
-            ) if tally.differing > 0 && self.after_convergence.contains(&(*node, *number)) => {
-                let differing = tally.differing;
+            ) if stats.differing > 0 && self.after_convergence.contains(&(*node, *number)) => {
+                let differing = stats.differing;
                 let message = format!("{node:?} and {with:?} differ in {differing} buckets");
                 violations.report(Check::RepairsEnd, context.now(), message);
             }

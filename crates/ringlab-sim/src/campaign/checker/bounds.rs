@@ -3,22 +3,22 @@
 use ringlab::store::coordinator::REQUESTS_IN_FLIGHT_MAX;
 use ringlab::store::model::settings::Setting;
 
-use super::{Check, CheckContext, Checker, Violations};
-use crate::world::cluster::Observation;
+use super::{Check, CheckContext, Invariant, Violations};
+use crate::world::cluster::Observed;
 
 /// Limit on scheduled events, far above what a correct small cluster reaches.
 const WAITING_MAX: usize = 100_000;
 
 pub(super) struct Bounds;
 
-impl Checker for Bounds {
-    fn saw(
+impl Invariant for Bounds {
+    fn observe(
         &mut self,
-        observation: &Observation,
+        observation: &Observed,
         context: &CheckContext<'_>,
         violations: &mut Violations,
     ) {
-        let Observation::Event(id, _) = observation else {
+        let Observed::Event(id, _) = observation else {
             return;
         };
         let Some(node) = context.cluster.node(*id) else {

@@ -4,11 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use ringlab::ring::NodeId;
 use ringlab::store::model::version::Siblings;
-use ringlab::store::protocol::message::{Event, Message, RequestId, RequestKind};
+use ringlab::store::protocol::contents::Message;
+use ringlab::store::protocol::{Event, RequestId, RequestKind};
 use ringlab::time::Instant;
 
-use super::{Check, CheckContext, Checker, Violations};
-use crate::world::cluster::Observation;
+use super::{Check, CheckContext, Invariant, Violations};
+use crate::world::cluster::Observed;
 
 #[derive(Default)]
 pub(super) struct CleanReads {
@@ -20,15 +21,15 @@ pub(super) struct CleanReads {
     local_reads: Vec<(NodeId, RequestId, Instant)>,
 }
 
-impl Checker for CleanReads {
-    fn saw(
+impl Invariant for CleanReads {
+    fn observe(
         &mut self,
-        observation: &Observation,
+        observation: &Observed,
         context: &CheckContext<'_>,
         violations: &mut Violations,
     ) {
         match observation {
-            Observation::Event(
+            Observed::Event(
                 node,
                 Event::Asked {
                     request, replicas, ..
@@ -49,26 +50,28 @@ impl Checker for CleanReads {
             }
             // The local record is read after the step, so it includes the writes that followed the
             // read in that step: that of a replacing request, or inputs held during startup.
-            Observation::Appended(node, ..) => {
+            Observed::Appended(node, ..) => {
                 let reads = self.local_reads.iter();
                 let reads =
                     reads.filter(|&&(reader, _, at)| (reader, at) == (*node, context.now()));
                 self.exempt.extend(reads.map(|&(_, read, _)| read));
             }
-            Observation::Sent(_, _, Message::ReadReply { request, siblings }) => {
-                let replies = self.replies.entry(*request).or_default();
-                replies.push(siblings.clone());
+            Observed::Sent(_, _, message) => {
+                if let Message::ReadReply { request, siblings } = message.contents() {
+                    let replies = self.replies.entry(*request).or_default();
+                    replies.push(siblings.clone());
+                }
             }
             // Skip these reads. A fallback's hints differ from a replica's record, and a hedged
             // read collects further replies, possibly from the coordinator itself.
-            Observation::Event(
+            Observed::Event(
                 _,
                 Event::FallbacksAsked { request, .. } | Event::Hedged { request },
             ) => {
                 self.replies.remove(request);
                 self.exempt.insert(*request);
             }
-            Observation::Event(_, Event::Repaired { request, .. }) => {
+            Observed::Event(_, Event::Repaired { request, .. }) => {
                 let replies = self.replies.get(request);
                 let Some(replies) = replies.filter(|_| !self.exempt.contains(request)) else {
                     return;

@@ -6,11 +6,11 @@ use std::time::Duration;
 
 use ringlab::ring::NodeId;
 use ringlab::store::model::settings::Setting;
-use ringlab::store::protocol::message::Event;
+use ringlab::store::protocol::Event;
 use ringlab::time::Instant;
 
-use super::{Check, CheckContext, Checker, Violations};
-use crate::world::cluster::Observation;
+use super::{Check, CheckContext, Invariant, Violations};
+use crate::world::cluster::Observed;
 
 /// Shorter than any probe timeout, so an accusation this soon after a pause cannot be based on a
 /// probe.
@@ -22,32 +22,30 @@ pub(super) struct Detector {
     resumed: BTreeMap<NodeId, (Instant, u128)>,
 }
 
-impl Checker for Detector {
-    fn saw(
+impl Invariant for Detector {
+    fn observe(
         &mut self,
-        observation: &Observation,
+        observation: &Observed,
         context: &CheckContext<'_>,
         violations: &mut Violations,
     ) {
         match observation {
-            Observation::Resumed(node, paused) => {
+            Observed::Resumed(node, paused) => {
                 let period = context.chosen.max(Setting::GossipInterval);
                 let periods = paused.as_millis() / u128::from(period.max(1));
                 if context.cluster.is_clock_accurate(*node) {
                     self.resumed.insert(*node, (context.now(), periods));
                 }
             }
-            Observation::Event(_, Event::ChangeBegan { version, .. })
-                if !context.layout_changes =>
-            {
+            Observed::Event(_, Event::ChangeBegan { version, .. }) if !context.layout_changes => {
                 let message = format!("no operator requested the change to layout {version}");
                 violations.report(Check::BeliefsChangeNothing, context.now(), message);
             }
-            Observation::Event(node, Event::Suspected { node: suspect, by }) if node == by => {
+            Observed::Event(node, Event::Suspected { node: suspect, by }) if node == by => {
                 self.check_accusation(*node, *suspect, 1, context, violations);
             }
             // A pause of less than two intervals cannot have caused a down verdict.
-            Observation::Event(node, Event::Down { node: suspect, by }) if node == by => {
+            Observed::Event(node, Event::Down { node: suspect, by }) if node == by => {
                 self.check_accusation(*node, *suspect, 2, context, violations);
             }
             _ => {}

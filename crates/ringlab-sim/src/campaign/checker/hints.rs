@@ -6,12 +6,13 @@ use std::collections::BTreeMap;
 use ringlab::ring::NodeId;
 use ringlab::store::model::pair::Key;
 use ringlab::store::model::version::Siblings;
-use ringlab::store::protocol::message::{HintId, Message};
+use ringlab::store::protocol::HintId;
+use ringlab::store::protocol::contents::Message;
 use ringlab::time::Instant;
 
-use super::{Check, CheckContext, Checker, Violations};
+use super::{Check, CheckContext, Invariant, Violations};
 use crate::campaign::oracle::KeyHistory;
-use crate::world::cluster::Observation;
+use crate::world::cluster::Observed;
 
 #[derive(Default)]
 pub(super) struct HintsStored {
@@ -24,30 +25,31 @@ pub(super) struct HintsStored {
 /// A hint's key and siblings, and its intended replica if that is not the receiver.
 type Sent = (Key, Siblings, Option<NodeId>);
 
-impl Checker for HintsStored {
-    fn saw(
+impl Invariant for HintsStored {
+    fn observe(
         &mut self,
-        observation: &Observation,
+        observation: &Observed,
         context: &CheckContext<'_>,
         violations: &mut Violations,
     ) {
-        match observation {
-            Observation::Sent(
-                holder,
-                receiver,
-                Message::HandOver {
-                    hint,
-                    key,
-                    siblings,
-                    place: replica,
-                    ..
-                },
-            ) => {
+        let Observed::Sent(from, to, message) = observation else {
+            return;
+        };
+        match message.contents() {
+            Message::Hint {
+                hint,
+                key,
+                siblings,
+                intended: replica,
+                ..
+            } => {
+                let (holder, receiver) = (from, to);
                 let record = (key.clone(), siblings.clone(), *replica);
                 self.sent.insert((*holder, *receiver, *hint), record);
                 self.check_rate(*holder, *receiver, context, violations);
             }
-            Observation::Sent(receiver, holder, Message::HandedOver { hint }) => {
+            Message::HintStored { hint } => {
+                let (holder, receiver) = (to, from);
                 let sent = self.sent.get(&(*holder, *receiver, *hint));
                 let (Some((key, siblings, replica)), Some(node)) =
                     (sent, context.cluster.node(*receiver))
@@ -84,7 +86,7 @@ impl Checker for HintsStored {
         }
     }
 
-    fn at_the_end(&mut self, context: &CheckContext<'_>, violations: &mut Violations) {
+    fn finish(&mut self, context: &CheckContext<'_>, violations: &mut Violations) {
         for node in context.cluster.nodes().filter(|node| node.hints() > 0) {
             let message = format!("{:?} still keeps {} hints", node.id(), node.hints());
             violations.report(Check::HintsEnd, context.now(), message);

@@ -5,11 +5,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use ringlab::ring::NodeId;
+use ringlab::store::protocol::contents::{MembershipMessage, Message};
 use ringlab::store::protocol::layout::{Change, Layout, Stage, Step};
-use ringlab::store::protocol::message::{Event, MembershipMessage, Message, NodeState};
+use ringlab::store::protocol::{Event, NodeState};
 
-use super::{Check, CheckContext, Checker, Violations};
-use crate::world::cluster::{Node, Observation};
+use super::{Check, CheckContext, Invariant, Violations};
+use crate::world::cluster::{Node, Observed};
 
 #[derive(Default)]
 pub(super) struct Layouts {
@@ -147,19 +148,19 @@ impl Layouts {
     }
 }
 
-impl Checker for Layouts {
-    fn saw(
+impl Invariant for Layouts {
+    fn observe(
         &mut self,
-        observation: &Observation,
+        observation: &Observed,
         context: &CheckContext<'_>,
         violations: &mut Violations,
     ) {
         match observation {
-            Observation::Event(leader, Event::ChangeBegan { version, .. }) => {
+            Observed::Event(leader, Event::ChangeBegan { version, .. }) => {
                 self.check_start(*leader, *version, context, violations);
             }
             // After a crash, a node may repeat steps that were not synced.
-            Observation::Crashed(node) => {
+            Observed::Crashed(node) => {
                 self.stages.remove(node);
                 for nodes in self.decided.values_mut() {
                     nodes.remove(node);
@@ -171,7 +172,7 @@ impl Checker for Layouts {
                 }
             }
             // A change ceases to exist if its leader is wiped before any other node has stored it.
-            Observation::Wiped(node) => {
+            Observed::Wiped(node) => {
                 let knows = |other: &Node| {
                     let change = other.layout().and_then(Layout::change);
                     other.id() != *node && change.is_some_and(|change| change.leader == *node)
@@ -184,15 +185,17 @@ impl Checker for Layouts {
                     self.begun.remove(&change.version);
                 }
             }
-            Observation::Sent(_, _, Message::Membership(MembershipMessage::Announce(_))) => {
-                if let Some(change) = &mut self.active {
+            Observed::Sent(_, _, message) => {
+                if let Message::Membership(MembershipMessage::Announce(_)) = message.contents()
+                    && let Some(change) = &mut self.active
+                {
                     change.is_announced = true;
                 }
             }
-            Observation::Event(_, Event::ChangeEnded { version }) => {
+            Observed::Event(_, Event::ChangeEnded { version }) => {
                 self.active.take_if(|change| change.version <= *version);
             }
-            Observation::Event(id, Event::StepTaken { .. }) => {
+            Observed::Event(id, Event::StepTaken { .. }) => {
                 let layout = context.cluster.node(*id).and_then(|node| node.layout());
                 if let Some(layout) = layout {
                     self.check_stage(*id, layout, context, violations);
@@ -203,7 +206,7 @@ impl Checker for Layouts {
         }
     }
 
-    fn at_the_end(&mut self, context: &CheckContext<'_>, violations: &mut Violations) {
+    fn finish(&mut self, context: &CheckContext<'_>, violations: &mut Violations) {
         let is_over = |layout: &Layout| layout.change().is_none();
         let open = self.active.as_ref();
         if let Some(ActiveChange { version, .. }) = open.filter(|_| !context.layouts().all(is_over))

@@ -1,12 +1,12 @@
 //! Checks that every request succeeds once all faults are healed (L1).
 
-use super::{Check, CheckContext, Checker, Violations};
+use super::{Check, CheckContext, Invariant, Violations};
 use crate::campaign::workload::OperationStatus;
 
 pub(super) struct Liveness;
 
-impl Checker for Liveness {
-    fn at_the_end(&mut self, context: &CheckContext<'_>, violations: &mut Violations) {
+impl Invariant for Liveness {
+    fn finish(&mut self, context: &CheckContext<'_>, violations: &mut Violations) {
         let Some(healed) = context.healed else {
             return;
         };

@@ -6,25 +6,25 @@
 
 use ringlab::ring::NodeId;
 use ringlab::store::model::pair::Key;
-use ringlab::store::protocol::message::{Outcome, RequestId};
+use ringlab::store::protocol::{Outcome, RequestId};
 
-use super::{Check, CheckContext, Checker, Violations};
+use super::{Check, CheckContext, Invariant, Violations};
 use crate::campaign::oracle::{Flaw, KeyHistory, Write};
-use crate::world::cluster::Observation;
+use crate::world::cluster::Observed;
 
 /// Upper bound on the entries in a run's contexts, across all nodes and generations.
 pub const PAIRS_MAX: u64 = 32;
 
 pub(super) struct LostUpdates;
 
-impl Checker for LostUpdates {
-    fn saw(
+impl Invariant for LostUpdates {
+    fn observe(
         &mut self,
-        observation: &Observation,
+        observation: &Observed,
         context: &CheckContext<'_>,
         violations: &mut Violations,
     ) {
-        let Observation::Replied(_, id, Outcome::Values(answer)) = observation else {
+        let Observed::Replied(_, id, Outcome::Values(answer)) = observation else {
             return;
         };
         let request = context.oracle.request(*id);
@@ -45,7 +45,7 @@ impl Checker for LostUpdates {
         }
     }
 
-    fn at_the_end(&mut self, context: &CheckContext<'_>, violations: &mut Violations) {
+    fn finish(&mut self, context: &CheckContext<'_>, violations: &mut Violations) {
         let Some(placement) = context.placement() else {
             return;
         };

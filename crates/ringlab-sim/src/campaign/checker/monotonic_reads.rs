@@ -5,11 +5,11 @@
 use std::collections::BTreeMap;
 
 use ringlab::store::model::pair::Key;
-use ringlab::store::protocol::message::{Outcome, RequestId};
+use ringlab::store::protocol::{Outcome, RequestId};
 
-use super::{Check, CheckContext, Checker, Violations};
+use super::{Check, CheckContext, Invariant, Violations};
 use crate::campaign::oracle::Writes;
-use crate::world::cluster::Observation;
+use crate::world::cluster::Observed;
 
 #[derive(Default)]
 pub(super) struct MonotonicReads {
@@ -19,10 +19,10 @@ pub(super) struct MonotonicReads {
     at_request_start: BTreeMap<RequestId, Writes>,
 }
 
-impl Checker for MonotonicReads {
-    fn saw(
+impl Invariant for MonotonicReads {
+    fn observe(
         &mut self,
-        observation: &Observation,
+        observation: &Observed,
         context: &CheckContext<'_>,
         violations: &mut Violations,
     ) {
@@ -37,15 +37,15 @@ impl Checker for MonotonicReads {
             return;
         }
         match observation {
-            Observation::Asked(_, id, command) => {
+            Observed::Requested(_, id, request) => {
                 let returned = self
                     .returned
-                    .get(command.key())
+                    .get(request.command().key())
                     .cloned()
                     .unwrap_or_default();
                 self.at_request_start.insert(*id, returned);
             }
-            Observation::Replied(_, id, Outcome::Values(answer)) => {
+            Observed::Replied(_, id, Outcome::Values(answer)) => {
                 let (Some(required), Some(request)) = (
                     self.at_request_start.remove(id),
                     context.oracle.request(*id),

@@ -9,12 +9,12 @@ use ringlab::store::model::pair::Key;
 use ringlab::store::node::held_ranges;
 use ringlab::store::storage::RangeSet;
 
-use super::{Check, CheckContext, Checker, Violations};
+use super::{Check, CheckContext, Invariant, Violations};
 
 pub(super) struct Ownership;
 
-impl Checker for Ownership {
-    fn at_the_end(&mut self, context: &CheckContext<'_>, violations: &mut Violations) {
+impl Invariant for Ownership {
+    fn finish(&mut self, context: &CheckContext<'_>, violations: &mut Violations) {
         let Some(placement) = context.placement() else {
             return;
         };

@@ -2,37 +2,34 @@
 
 use std::collections::BTreeSet;
 
-use ringlab::store::protocol::message::{Outcome, Refusal, RequestId};
+use ringlab::store::protocol::{Outcome, Refusal, RequestId};
 
-use super::{Check, CheckContext, Checker, Violations};
+use super::{Check, CheckContext, Invariant, Violations};
 use crate::campaign::oracle::{KeyHistory, Write};
-use crate::campaign::trial::SIBLING_BYTES_LIMIT;
-use crate::world::cluster::{Node, Observation};
+use crate::world::cluster::{Node, Observed};
 
 #[derive(Default)]
 pub(super) struct Refusals {
     refused: BTreeSet<RequestId>,
 }
 
-impl Checker for Refusals {
-    fn saw(
+impl Invariant for Refusals {
+    fn observe(
         &mut self,
-        observation: &Observation,
+        observation: &Observed,
         context: &CheckContext<'_>,
         _violations: &mut Violations,
     ) {
-        let Observation::Replied(_, id, Outcome::Refused(refusal)) = observation else {
+        let Observed::Replied(_, id, Outcome::Refused(refusal)) = observation else {
             return;
         };
         let is_exempt = match refusal {
             // Only the duplicate is rejected; the original request continues.
             Refusal::RepeatedId => true,
             // A replica may have assigned the write a dot, then crashed and lost track of it.
-            Refusal::TooManySiblings { .. }
-            | Refusal::ValueTooLarge {
-                limit: SIBLING_BYTES_LIMIT,
-                ..
-            } => find_write(context, *id).is_some(),
+            Refusal::TooManySiblings { .. } | Refusal::SiblingsTooLarge { .. } => {
+                find_write(context, *id).is_some()
+            }
             _ => false,
         };
         if !is_exempt {
@@ -40,7 +37,7 @@ impl Checker for Refusals {
         }
     }
 
-    fn at_the_end(&mut self, context: &CheckContext<'_>, violations: &mut Violations) {
+    fn finish(&mut self, context: &CheckContext<'_>, violations: &mut Violations) {
         for &id in &self.refused {
             let Some((history, index)) = find_write(context, id) else {
                 continue;

@@ -6,10 +6,10 @@
 
 use std::collections::BTreeSet;
 
-use ringlab::store::protocol::message::{Event, Outcome, RequestId};
+use ringlab::store::protocol::{Event, Outcome, RequestId};
 
-use super::{Check, CheckContext, Checker, Violations};
-use crate::world::cluster::Observation;
+use super::{Check, CheckContext, Invariant, Violations};
+use crate::world::cluster::Observed;
 
 #[derive(Default)]
 pub(super) struct RegularReads {
@@ -17,26 +17,26 @@ pub(super) struct RegularReads {
     overlapping: BTreeSet<RequestId>,
 }
 
-impl Checker for RegularReads {
-    fn saw(
+impl Invariant for RegularReads {
+    fn observe(
         &mut self,
-        observation: &Observation,
+        observation: &Observed,
         context: &CheckContext<'_>,
         violations: &mut Violations,
     ) {
-        if let Observation::Event(node, Event::RequestBegan { request, .. }) = observation {
+        if let Observed::Event(node, Event::RequestBegan { request, .. }) = observation {
             let layout = context.cluster.node(*node).and_then(|node| node.layout());
             if layout.is_some_and(|layout| layout.placement().effective_quorum().intersect()) {
                 self.overlapping.insert(*request);
             }
         }
-        if let Observation::Asked(_, write, _) = observation
+        if let Observed::Requested(_, write, _) = observation
             && let Some(read) = context.oracle.read_before(*write)
             && self.overlapping.remove(&read)
         {
             check_replacing_write(read, *write, context, violations);
         }
-        let Observation::Replied(coordinator, id, Outcome::Values(answer)) = observation else {
+        let Observed::Replied(coordinator, id, Outcome::Values(answer)) = observation else {
             return;
         };
         let is_guaranteed = self.overlapping.remove(id) && !context.chosen.may_drop_writes();

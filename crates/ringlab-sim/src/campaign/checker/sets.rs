@@ -3,13 +3,13 @@
 
 use ringlab::store::model::pair::{Key, Value};
 
-use super::{Check, CheckContext, Checker, Violations};
+use super::{Check, CheckContext, Invariant, Violations};
 use crate::campaign::workload::{OperationData, OperationRecord, OperationStatus};
 
 pub(super) struct Sets;
 
-impl Checker for Sets {
-    fn at_the_end(&mut self, context: &CheckContext<'_>, violations: &mut Violations) {
+impl Invariant for Sets {
+    fn finish(&mut self, context: &CheckContext<'_>, violations: &mut Violations) {
         let Some(placement) = context.placement() else {
             return;
         };

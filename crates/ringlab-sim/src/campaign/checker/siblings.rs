@@ -2,22 +2,22 @@
 //!
 //! Each blind write, write with an unknown outcome, or extra dot for one write may add another.
 
-use ringlab::store::protocol::message::Outcome;
+use ringlab::store::protocol::Outcome;
 
-use super::{Check, CheckContext, Checker, PAIRS_MAX, Violations};
+use super::{Check, CheckContext, Invariant, PAIRS_MAX, Violations};
 use crate::campaign::oracle::Writes;
-use crate::world::cluster::Observation;
+use crate::world::cluster::Observed;
 
 pub(super) struct SiblingsBound;
 
-impl Checker for SiblingsBound {
-    fn saw(
+impl Invariant for SiblingsBound {
+    fn observe(
         &mut self,
-        observation: &Observation,
+        observation: &Observed,
         context: &CheckContext<'_>,
         violations: &mut Violations,
     ) {
-        let Observation::Replied(_, id, Outcome::Values(answer)) = observation else {
+        let Observed::Replied(_, id, Outcome::Values(answer)) = observation else {
             return;
         };
         let Some(request) = context.oracle.request(*id) else {

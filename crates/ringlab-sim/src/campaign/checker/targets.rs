@@ -5,21 +5,21 @@ use std::collections::BTreeSet;
 
 use ringlab::ring::NodeId;
 use ringlab::store::model::quorum::Fallback;
-use ringlab::store::protocol::message::{Answer, Outcome};
+use ringlab::store::protocol::{Answer, Outcome};
 
-use super::{Check, CheckContext, Checker, Violations};
-use crate::world::cluster::Observation;
+use super::{Check, CheckContext, Invariant, Violations};
+use crate::world::cluster::Observed;
 
 pub(super) struct Targets;
 
-impl Checker for Targets {
-    fn saw(
+impl Invariant for Targets {
+    fn observe(
         &mut self,
-        observation: &Observation,
+        observation: &Observed,
         context: &CheckContext<'_>,
         violations: &mut Violations,
     ) {
-        let Observation::Replied(_, id, Outcome::Values(answer) | Outcome::Stored(answer)) =
+        let Observed::Replied(_, id, Outcome::Values(answer) | Outcome::Stored(answer)) =
             observation
         else {
             return;

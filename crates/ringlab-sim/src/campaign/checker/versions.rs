@@ -1,47 +1,58 @@
 //! Checks that every returned version has the value and context that a client wrote, for any R and
-//! W (Q4 and Q6).
+//! W (Q4 and Q6), and that a value with a time to live is returned until then and no longer (C9).
 //!
 //! If a value came with another version's context, the client's next write would supersede data it
 //! never saw.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
-use ringlab::store::model::pair::Key;
+use ringlab::store::model::pair::{Key, Value};
 use ringlab::store::model::version::{Dot, Version};
-use ringlab::store::protocol::message::{Command, Event, Outcome, RequestId};
+use ringlab::store::protocol::Command;
+use ringlab::store::{Event, Outcome, Request, RequestId};
+use ringlab::time::Instant;
 
-use super::{Check, CheckContext, Checker, Violations};
-use crate::world::cluster::Observation;
+use super::{Check, CheckContext, Invariant, Violations};
+use crate::world::cluster::Observed;
 
-#[derive(Default)]
+/// How much earlier a value may expire, because the clock and the time to live are both rounded
+/// down to milliseconds.
+const ROUNDING: Duration = Duration::from_millis(2);
+
 pub(super) struct Versions {
-    commands: BTreeMap<RequestId, Command>,
-    writers: BTreeMap<(Key, Dot), RequestId>,
+    has_exact_clocks: bool,
+    /// Every request, and when it was sent.
+    requests: BTreeMap<RequestId, (Request, Instant)>,
+    /// The request that wrote each version, and when it got its dot.
+    writers: BTreeMap<(Key, Dot), (RequestId, Instant)>,
 }
 
-impl Checker for Versions {
-    fn saw(
+impl Invariant for Versions {
+    fn observe(
         &mut self,
-        observation: &Observation,
+        observation: &Observed,
         context: &CheckContext<'_>,
         violations: &mut Violations,
     ) {
         match observation {
-            Observation::Asked(_, id, command) => {
-                self.commands.insert(*id, command.clone());
+            Observed::Requested(_, id, request) => {
+                self.requests.insert(*id, (request.clone(), context.now()));
             }
-            Observation::Event(_, Event::Named { request, dot }) => {
-                if let Some(command) = self.commands.get(request) {
-                    self.writers.insert((command.key().clone(), *dot), *request);
+            Observed::Event(_, Event::DotAssigned { request: id, dot }) => {
+                if let Some((request, _)) = self.requests.get(id) {
+                    let key = request.command().key().clone();
+                    self.writers.insert((key, *dot), (*id, context.now()));
                 }
             }
-            Observation::Replied(_, id, Outcome::Values(answer) | Outcome::Stored(answer)) => {
-                let Some(key) = self.commands.get(id).map(Command::key) else {
+            Observed::Replied(_, id, Outcome::Values(answer) | Outcome::Stored(answer)) => {
+                let Some((request, sent_at)) = self.requests.get(id) else {
                     return;
                 };
+                let key = request.command().key();
                 let versions = answer.siblings.versions().iter();
                 for version in versions.filter(|version| version.dot != Dot::PRELOADED) {
-                    if let Some(reason) = self.find_violation(key, version, context) {
+                    if let Some(reason) = self.find_violation(key, version, *sent_at, context) {
                         let message = format!("{key:?}: {id:?} returned {version:?}, {reason}");
                         violations.report(Check::ToldAsWritten, context.now(), message);
                     }
@@ -53,25 +64,49 @@ impl Checker for Versions {
 }
 
 impl Versions {
+    pub(super) const fn new(has_exact_clocks: bool) -> Self {
+        Self {
+            has_exact_clocks,
+            requests: BTreeMap::new(),
+            writers: BTreeMap::new(),
+        }
+    }
+
+    /// Checks a version in the reply to a request that was sent at `read_at`.
     fn find_violation(
         &self,
         key: &Key,
         version: &Version,
+        read_at: Instant,
         run: &CheckContext<'_>,
     ) -> Option<&'static str> {
-        let writer = self.writers.get(&(key.clone(), version.dot));
-        let (context, value) = match writer.and_then(|writer| self.commands.get(writer)) {
-            Some(Command::Put { context, value, .. }) => (context, Some(value)),
-            Some(Command::Delete { context, .. }) => (context, None),
-            Some(Command::Get { .. }) | None => return Some("which was never written"),
+        let Some((writer, written_at)) = self.writers.get(&(key.clone(), version.dot)) else {
+            return Some("which was never written");
         };
-        if version.value.as_ref() != value {
-            return Some("which was written with a different value");
+        let (write, sent_at) = &self.requests[writer];
+        let (context, value) = match write.command() {
+            Command::Put { context, value, .. } => (context, Some(value)),
+            Command::Delete { context, .. } => (context, None),
+            Command::Get { .. } => return Some("which was never written"),
+        };
+        let returned = version.value.as_ref();
+        match (write.ttl().filter(|_| value.is_some()), returned) {
+            (None, _) if returned == value => {}
+            (Some(ttl), None) => {
+                if self.has_exact_clocks && run.now() + ROUNDING < *sent_at + ttl {
+                    return Some("which has expired early");
+                }
+            }
+            (Some(ttl), Some(found)) if Some(found.bytes()) == value.map(Value::bytes) => {
+                if self.has_exact_clocks && read_at >= *written_at + ttl {
+                    return Some("which should have expired");
+                }
+            }
+            _ => return Some("which was written with a different value"),
         }
         // Under last-writer-wins, a version's context also covers the versions it dropped. That of a
         // replacing write is not the client's.
-        let is_replacing = writer.is_some_and(|&id| run.oracle.read_before(id).is_some());
-        let covers_more = run.chosen.may_drop_writes() || is_replacing;
+        let covers_more = run.chosen.may_drop_writes() || write.is_replacing();
         // A context may be truncated, but never covers more than its writer had read.
         (!covers_more && !context.covers(&version.context))
             .then_some("whose context exceeds its writer's")

@@ -32,7 +32,7 @@ const DOCUMENT: &str = include_str!("../../../../../docs/invariants.md");
 /// The number of invariants in each lettered group.
 const INVARIANTS: [(char, u32); 10] = [
     ('A', 7),
-    ('C', 8),
+    ('C', 9),
     ('D', 4),
     ('H', 5),
     ('L', 3),

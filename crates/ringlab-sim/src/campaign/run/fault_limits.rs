@@ -2,8 +2,8 @@
 
 use ringlab::ring::{NodeId, NodeSpec, Ring, Weight};
 use ringlab::store::model::settings::{Setting, TOMBSTONE_GRACE};
+use ringlab::store::protocol::NodeState;
 use ringlab::store::protocol::layout::Layout;
-use ringlab::store::protocol::message::NodeState;
 
 use super::Run;
 use crate::campaign::fault::{Fault, NodeIndex};

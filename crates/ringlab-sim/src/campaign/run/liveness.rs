@@ -7,8 +7,8 @@ use std::time::Duration;
 use ringlab::ring::{NodeId, NodeSpec, Ring};
 use ringlab::store::model::health::Health;
 use ringlab::store::model::settings::{AntiEntropy, Epoch, Setting, TABLE, TOMBSTONE_GRACE};
+use ringlab::store::protocol::NodeState;
 use ringlab::store::protocol::layout::{Layout, Lead, Stage};
-use ringlab::store::protocol::message::NodeState;
 use ringlab::time::Instant;
 
 use super::{Run, trace};
@@ -259,7 +259,7 @@ impl Run<'_> {
 
     /// Describes some unfinished work, or returns `None` if the cluster has settled.
     fn pending_work(&self) -> Option<String> {
-        if !self.users.are_idle() {
+        if !self.users.are_idle() || self.conditional.next_timeout().is_some() {
             return Some("user requests are pending".to_owned());
         }
         if self.cluster.now() <= self.in_flight_until {

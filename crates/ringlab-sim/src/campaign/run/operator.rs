@@ -2,8 +2,8 @@
 
 use ringlab::ring::{NodeId, NodeSpec, Weight, Zone};
 use ringlab::store::model::settings::Setting;
+use ringlab::store::protocol::NodeState;
 use ringlab::store::protocol::layout::MembershipChange;
-use ringlab::store::protocol::message::NodeState;
 use ringlab::store::{AdminCommand, Parameter};
 
 use crate::campaign::fault::NodeIndex;

@@ -1,18 +1,26 @@
 //! Follows the writes that supersede whatever their coordinator reads first.
 //!
-//! Their users never learn what that was. The oracle and the operation history take it from the
-//! coordinator's report, which the checkers treat as a read.
+//! The oracle and the checkers see such a request as the two that it amounts to: a get with its ID,
+//! and then a write with the next leg. Its user never learns what was superseded, so the operation
+//! history takes that from the coordinator's event.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use ringlab::store::protocol::message::{Command, RequestId};
+use ringlab::store::model::version::Dot;
+use ringlab::store::protocol::Command;
+use ringlab::store::{Event, Request, RequestId};
 use ringlab::time::Instant;
 
 use super::{Run, row_record, row_value};
 use crate::campaign::workload::{OperationData, OperationRecord, value_name};
+use crate::world::cluster::Observed;
 
 #[derive(Default)]
 pub(super) struct ReplacingWrites {
+    /// The requests that are still reading.
+    reading: BTreeMap<RequestId, Request>,
+    /// The requests whose write has begun and not ended.
+    writing: BTreeSet<RequestId>,
     /// The value of every put.
     values: BTreeMap<RequestId, String>,
     /// When the write of each request began and the values that it superseded, by request number.
@@ -20,19 +28,49 @@ pub(super) struct ReplacingWrites {
 }
 
 impl Run<'_> {
-    /// Handles a request as it is sent, or the write of a replacing request as it begins.
-    pub(super) fn track_write(&mut self, id: RequestId, command: &Command) {
-        if let Command::Put { value, .. } = command {
-            self.replacing.values.insert(id, value_name(value));
-        }
-        let Some(versions) = self.cluster.take_replaced(id) else {
-            return;
+    /// Rewrites the observations of a replacing request as those of its read and its write.
+    pub(super) fn split_replacing(&mut self, observation: Observed) -> Observed {
+        let observation = match observation {
+            Observed::Requested(node, id, request) if request.is_replacing() => {
+                let read = Request::get(request.command().key().clone());
+                self.replacing.reading.insert(id, request);
+                Observed::Requested(node, id, read)
+            }
+            Observed::Event(
+                node,
+                Event::Replacing {
+                    request: id,
+                    ref versions,
+                },
+            ) => {
+                let Some(write) = self.replacing.reading.remove(&id) else {
+                    return observation;
+                };
+                self.replacing.writing.insert(id);
+                self.record_replaced(next_leg(id), write.command(), versions);
+                Observed::Requested(node, next_leg(id), write)
+            }
+            Observed::Replied(node, id, outcome) => {
+                self.replacing.reading.remove(&id);
+                let is_write = self.replacing.writing.remove(&id);
+                Observed::Replied(node, if is_write { next_leg(id) } else { id }, outcome)
+            }
+            other => other,
         };
+        if let Observed::Requested(_, id, request) = &observation
+            && let Command::Put { value, .. } = request.command()
+        {
+            self.replacing.values.insert(*id, value_name(value));
+        }
+        observation
+    }
+
+    fn record_replaced(&mut self, id: RequestId, write: &Command, versions: &[Dot]) {
         let now = self.cluster.now();
         let writers = self
             .oracle
-            .record_replacing_write(id, command.kind(), now, &versions);
-        let row = (0..self.trial.setup.rows).find(|&row| row_record(row).0 == *command.key());
+            .record_replacing_write(id, write.kind(), now, versions);
+        let row = (0..self.trial.setup.rows).find(|&row| row_record(row).0 == *write.key());
         let value = |writer: Option<RequestId>| match writer {
             Some(writer) => self.replacing.values.get(&writer).cloned(),
             None => row.map(|row| row_value(row).to_string()),
@@ -56,5 +94,12 @@ impl Run<'_> {
             }
         }
         operations
+    }
+}
+
+const fn next_leg(id: RequestId) -> RequestId {
+    RequestId {
+        leg: id.leg + 1,
+        ..id
     }
 }

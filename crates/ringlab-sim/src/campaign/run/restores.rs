@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use ringlab::ring::NodeId;
+use ringlab::store::protocol::NodeState;
 use ringlab::store::protocol::layout::Layout;
-use ringlab::store::protocol::message::NodeState;
 use ringlab::time::Instant;
 
 use super::Run;

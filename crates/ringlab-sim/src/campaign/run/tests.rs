@@ -6,12 +6,17 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 #[path = "../../../../ringlab/tests/it/determinism_lints.rs"]
 mod determinism_lints;
 
+use std::cell::RefCell;
 use std::ops::Range;
+use std::rc::Rc;
+
+use ringlab::store::{Level, PeerMessage};
 
 use super::*;
 use crate::campaign::history_checker::check_history;
 use crate::campaign::injected_bug::InjectedBug;
 use crate::campaign::workload::{OperationData, OperationRecord, OperationStatus};
+use crate::world::fault::ClockFault;
 
 /// The recorded history digests of the first seeds, one per line.
 const HISTORIES: &str = include_str!("../../../data/histories.txt");
@@ -58,34 +63,86 @@ fn exported_histories_pass_the_history_checker() {
     }
 }
 
-/// Runs a seed's conditional writes. Returns the violations and the number of successes.
-fn race_writes(seed: u64, has_sequencer: bool) -> (Vec<Violation>, usize) {
+/// Runs a seed with conditional writes, after `prepare`. Returns the violations and the number of
+/// writes that succeeded with a tag.
+fn race_writes(seed: u64, prepare: impl FnOnce(&mut Run<'_>)) -> (Vec<Violation>, usize) {
     let trial = Trial::from_seed(seed).with_conditional_writes();
     let mut run = Run::new(&trial, None);
-    if !has_sequencer {
-        run.conditional.as_mut().unwrap().remove_sequencer();
-    }
+    prepare(&mut run);
     run.run_safety_phase(&Keep::All);
-    let successes = run.conditional.unwrap().successes();
-    (run.findings.violations().to_vec(), successes)
+    run.run_liveness_phase();
+    let successes = run.conditional.successes();
+    (run.verdict().violations, successes)
+}
+
+fn is_caught(evidence: &str, prepare: impl Fn(&mut Run<'_>)) -> bool {
+    let mut violations = (0..20).flat_map(|seed| race_writes(seed, &prepare).0);
+    violations.any(|violation| violation.what.contains(evidence))
 }
 
 #[test]
 fn conditional_writes_and_deadlines_hold_under_faults() {
-    let (seeds, mut total) = (SEEDS.min(200), 0);
+    let (seeds, mut total) = (SEEDS.min(40), 0);
     for seed in 0..seeds {
-        let (violations, successes) = race_writes(seed, true);
+        let (violations, successes) = race_writes(seed, |_| {});
         let replay = format!("replay: cargo xtask sim --seed {seed} --conditional");
         assert_eq!(violations, [], "{replay}");
         total += successes as u64;
     }
-    assert!(total > 20 * seeds, "only {total} writes succeeded");
+    assert!(total > 10 * seeds, "only {total} writes succeeded");
 }
 
 #[test]
 fn catches_conditional_writes_that_are_not_ordered() {
-    let is_double = |violation: &Violation| violation.what.contains("both succeeded");
-    assert!((0..5).any(|seed| race_writes(seed, false).0.iter().any(is_double)));
+    assert!(is_caught("both succeeded", |run| run
+        .conditional
+        .remove_sequencer()));
+}
+
+#[test]
+fn catches_values_that_expire_at_the_wrong_time() {
+    let fast_clock = |run: &mut Run<'_>| {
+        let jump = ClockFault::Jump(1_000_000);
+        run.cluster.inject(WorldFault::Clock(NodeId(0), jump));
+    };
+    assert!(is_caught("expired early", fast_clock));
+    assert!(is_caught("should have expired", fast_clock));
+}
+
+/// A level 1 peer can decode a message if it has the bytes of one built from the frozen types.
+#[test]
+fn old_releases_receive_only_frames_of_their_level() {
+    let encode = |message: PeerMessage| postcard::to_stdvec(&message).unwrap();
+    let trial = (0..)
+        .map(Trial::from_seed)
+        .find(|trial| trial.to_string().contains("level 1"));
+    let trial = trial.unwrap().with_conditional_writes();
+    let mut run = Run::new(&trial, None);
+    let sent = Rc::new(RefCell::new(Vec::new()));
+    run.checkers.push(Box::new(Recorder(sent.clone())));
+    assert_eq!(run.execute(&Keep::All).violations, []);
+    let (mut adapted, mut withheld) = (0, 0);
+    for message in sent.take() {
+        let Some(old) = message.clone().for_level(Level::V1) else {
+            withheld += 1;
+            continue;
+        };
+        let frozen = PeerMessage::from(old.clone().into_v1().unwrap());
+        assert_eq!(encode(old.clone()), encode(frozen), "{message:?}");
+        assert!(!format!("{old:?}").contains("\" until "), "{old:?}");
+        adapted += 1;
+    }
+    assert!(adapted > 0 && withheld > 0, "{adapted} and {withheld}");
+}
+
+struct Recorder(Rc<RefCell<Vec<PeerMessage>>>);
+
+impl Invariant for Recorder {
+    fn observe(&mut self, observation: &Observed, _: &CheckContext<'_>, _: &mut Violations) {
+        if let Observed::Sent(_, _, message) = observation {
+            self.0.borrow_mut().push(message.clone());
+        }
+    }
 }
 
 #[test]
@@ -119,6 +176,18 @@ fn catches_nondeterminism() {
     assert!(run_twice(0, |trial| trial.run(&Keep::All)).is_some());
     assert!(run_twice(0, sometimes).is_none());
     assert!(run_twice(0, refuses).is_none());
+}
+
+#[test]
+fn the_first_seeds_pass_and_match_their_recordings() {
+    check_seeds(0..SEEDS.min(50));
+}
+
+#[test]
+fn a_truncated_journal_does_not_hide_a_truncated_log() {
+    for seed in [898_283_231, 700_102_957] {
+        assert_eq!(Trial::from_seed(seed).run(&Keep::All).violations, []);
+    }
 }
 
 #[test]

@@ -1,12 +1,13 @@
 //! Formats a run as a readable trace.
 
 use ringlab::ring::NodeId;
-use ringlab::store::protocol::message::{Event, ExchangeEnd, Message, Outcome};
+use ringlab::store::protocol::contents::Message;
+use ringlab::store::protocol::{Event, ExchangeEnd, Outcome, Request};
 use ringlab::time::Instant;
 
 use super::START_TIME;
 use crate::campaign::trial::TrialAction;
-use crate::world::cluster::Observation;
+use crate::world::cluster::Observed;
 
 /// Formats the start of a script step.
 pub(super) fn step(now: Instant, index: usize, action: TrialAction) -> String {
@@ -24,43 +25,47 @@ pub(super) fn healed(now: Instant) -> String {
 }
 
 /// Formats an observation, or returns `None` for routine activity.
-pub(super) fn observation(now: Instant, observation: &Observation) -> Option<String> {
+pub(super) fn observation(now: Instant, observation: &Observed) -> Option<String> {
     let text = match observation {
-        Observation::Event(_, Event::ExchangeBegan { .. }) => return None,
-        Observation::Event(_, Event::ExchangeEnded { end, tally, .. })
-            if *end == ExchangeEnd::Done && tally.differing == 0 =>
+        Observed::Event(_, Event::ExchangeBegan { .. }) => return None,
+        Observed::Event(_, Event::ExchangeEnded { end, stats, .. })
+            if *end == ExchangeEnd::Done && stats.differing == 0 =>
         {
             return None;
         }
-        Observation::Event(NodeId(node), event) => format!("node {node}: {event:?}"),
-        Observation::Asked(NodeId(node), id, command) => {
-            format!("request {} to node {node}: {command:?}", id.number)
+        Observed::Event(NodeId(node), event) => format!("node {node}: {event:?}"),
+        Observed::Requested(NodeId(node), id, request) => {
+            format!(
+                "request {} to node {node}: {}",
+                id.number,
+                describe(request)
+            )
         }
-        Observation::Told(id, outcome) => {
+        Observed::Received(id, outcome) => {
             format!("request {} returns {}", id.number, summarize(outcome))
         }
-        Observation::Sent(NodeId(from), NodeId(to), message) => match message {
+        Observed::Sent(NodeId(from), NodeId(to), message) => match message.contents() {
             Message::Gossip { .. } | Message::AntiEntropy(_) => return None,
             message => format!(
                 "node {from} to node {to}: {}",
                 truncate(&format!("{message:?}"))
             ),
         },
-        Observation::Wished(change) => {
+        Observed::ChangeRequested(change) => {
             format!("change requested: {}", truncate(&format!("{change:?}")))
         }
-        Observation::Resumed(NodeId(node), pause) => format!("node {node} resumes after {pause:?}"),
-        Observation::Crashed(NodeId(node)) => format!("node {node} crashes"),
-        Observation::Wiped(NodeId(node)) => format!("node {node} loses its data"),
-        Observation::Stored(NodeId(node), append) => format!("node {node} has stored {}", append.0),
-        Observation::Appended(NodeId(node), append, record) => {
+        Observed::Resumed(NodeId(node), pause) => format!("node {node} resumes after {pause:?}"),
+        Observed::Crashed(NodeId(node)) => format!("node {node} crashes"),
+        Observed::Wiped(NodeId(node)) => format!("node {node} loses its data"),
+        Observed::Stored(NodeId(node), append) => format!("node {node} has stored {}", append.0),
+        Observed::Appended(NodeId(node), append, record) => {
             format!(
                 "node {node} stores {}: {}",
                 append.0,
                 truncate(&format!("{record:?}"))
             )
         }
-        Observation::Replied(..) => return None,
+        Observed::Replied(..) => return None,
     };
     Some(line(now, &text))
 }
@@ -74,6 +79,17 @@ fn truncate(text: &str) -> String {
         shortened.push_str(" ...");
     }
     shortened
+}
+
+fn describe(request: &Request) -> String {
+    let mut text = truncate(&format!("{:?}", request.command()));
+    if let Some(condition) = request.condition() {
+        text += &format!(" if {condition:?}");
+    }
+    if let Some(ttl) = request.ttl() {
+        text += &format!(" for {ttl:?}");
+    }
+    text
 }
 
 fn summarize(outcome: &Outcome) -> String {

@@ -7,9 +7,7 @@ use std::time::Duration;
 use ringlab::store::model::pair::{Key, Value};
 use ringlab::store::model::settings::{Merge, ReadRepair, Strictness};
 use ringlab::store::model::version::VersionVector;
-use ringlab::store::protocol::message::{
-    Answer, Certainty, Command, Options, Outcome, RequestId, RequestKind,
-};
+use ringlab::store::protocol::{Answer, Command, Options, Outcome, Refusal, RequestId};
 use ringlab::time::Instant;
 
 use super::{HUGE_BYTES, Operation, OperationData, OperationRecord, OperationStatus, Size};
@@ -161,22 +159,15 @@ impl User {
                 self.save_context(Context::new(answer, read));
                 Some(self.complete(OperationStatus::Done, now))
             }
-            Outcome::QuorumUnreachable { .. } | Outcome::NoAnswer => {
-                Some(self.handle_failure(OperationStatus::Unknown, now))
-            }
-            Outcome::Refused(_) => {
-                let kind = match active.write {
-                    Some(_) => RequestKind::Put,
-                    None => RequestKind::Get,
-                };
-                let is_sure = outcome.certainty(kind) == Certainty::Failed;
-                let end = if is_sure {
-                    OperationStatus::Refused
-                } else {
-                    OperationStatus::Unknown
-                };
-                Some(self.handle_failure(end, now))
-            }
+            // These refusals can hit a duplicate whose original is still in flight, or was stored by
+            // a replica that has since crashed.
+            Outcome::Refused(
+                Refusal::RepeatedId
+                | Refusal::TooManySiblings { .. }
+                | Refusal::SiblingsTooLarge { .. },
+            ) if active.write.is_some() => Some(self.handle_failure(OperationStatus::Unknown, now)),
+            Outcome::Refused(_) => Some(self.handle_failure(OperationStatus::Refused, now)),
+            _ => Some(self.handle_failure(OperationStatus::Unknown, now)),
         }
     }
 

@@ -2,7 +2,7 @@
 
 use crate::world::cluster::Node;
 use ringlab::ring::NodeId;
-use ringlab::store::protocol::message::{Outcome, RequestId, RequestKind};
+use ringlab::store::protocol::{Outcome, Request, RequestId, RequestKind, message};
 use ringlab::time::Instant;
 
 use super::managed_client::{Action, ManagedClient};
@@ -119,26 +119,45 @@ impl Users {
     pub fn handle_response(
         &mut self,
         id: RequestId,
-        outcome: &Outcome,
+        outcome: &message::Outcome,
+        cluster: &mut Cluster,
+        oracle: &mut Oracle,
+    ) {
+        let outcome = Outcome::from_v1(outcome.clone());
+        self.receive(id, outcome.as_ref(), cluster, oracle);
+    }
+
+    /// Delivers a coordinator's reply, or `None` for a timeout.
+    pub(crate) fn receive(
+        &mut self,
+        id: RequestId,
+        outcome: Option<&Outcome>,
         cluster: &mut Cluster,
         oracle: &mut Oracle,
     ) {
         let read = match (outcome, oracle.request(id)) {
-            (Outcome::Values(answer) | Outcome::Stored(answer), Some(request)) => {
+            (Some(Outcome::Values(answer) | Outcome::Stored(answer)), Some(request)) => {
                 oracle.read(&request.key, &answer.siblings)
             }
             _ => Default::default(),
         };
         let is_recipient = |client: &&mut ManagedClient| client.awaits(id);
         if let Some(client) = self.client.as_mut().filter(is_recipient) {
-            let next = client.handle_response(id, outcome, read, &node_ids(cluster), cluster.now());
+            // The library's client takes the released type.
+            let outcome = outcome.map_or(message::Outcome::NoAnswer, |reply| reply.clone().into());
+            let next =
+                client.handle_response(id, &outcome, read, &node_ids(cluster), cluster.now());
             return self.apply_client_actions(next, cluster, oracle);
         }
         let is_waiting = |user: &User| user.active.as_ref().is_some_and(|active| active.id == id);
         let Some(user) = self.users.iter().position(is_waiting) else {
             return;
         };
-        let next = self.users[user].handle_response(outcome, read, cluster.now());
+        let now = cluster.now();
+        let next = match outcome {
+            Some(outcome) => self.users[user].handle_response(outcome, read, now),
+            None => Some(self.users[user].handle_failure(OperationStatus::Unknown, now)),
+        };
         self.next(user, next, cluster, oracle);
     }
 
@@ -265,7 +284,8 @@ impl Users {
             user.replacing_request = Some(number);
             let target = (command.key(), RequestKind::Get);
             oracle.record_request(active.id, (user.number, now), target, read);
-            return cluster.request_replacing(options, coordinator, active.id, command);
+            let request = Request::from(command).with_options(options).replacing();
+            return cluster.send_direct(coordinator, active.id, request);
         }
         let target = (command.key(), command.kind());
         oracle.record_request(active.id, (user.number, now), target, read);

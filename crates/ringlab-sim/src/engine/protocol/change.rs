@@ -5,7 +5,7 @@ use std::time::Duration;
 use ringlab::keyspace::{Imbalance, Load};
 use ringlab::ring::NodeId;
 use ringlab::ring::hash::Token;
-use ringlab::store::protocol::message::Phase;
+use ringlab::store::protocol::Phase;
 use ringlab::time::Instant;
 use serde::{Deserialize, Serialize};
 

@@ -7,7 +7,7 @@ use ringlab::ring::hash::Token;
 use ringlab::ring::{NodeId, NodeName, Weight, Zone};
 use ringlab::store::model::health::Health;
 use ringlab::store::model::settings::Setting;
-use ringlab::store::protocol::message::NodeState;
+use ringlab::store::protocol::NodeState;
 use ringlab::time::Instant;
 use serde::{Deserialize, Serialize};
 

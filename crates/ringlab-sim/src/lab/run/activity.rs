@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 
 use ringlab::ring::NodeId;
 use ringlab::sorted::SortedMap;
-use ringlab::store::protocol::message::Message;
+use ringlab::store::protocol::contents::Message;
 
 use crate::lab::protocol::{MessageKind, MessageSample, RequestSample};
 
@@ -32,7 +32,7 @@ impl Activity {
                 return;
             }
             Message::Gossip { .. } => (&mut self.gossip, MessageKind::Gossip),
-            Message::HandOver { .. } => (&mut self.repairs, MessageKind::Hint),
+            Message::Hint { .. } => (&mut self.repairs, MessageKind::Hint),
             Message::Repair { .. } | Message::AntiEntropy(_) => {
                 (&mut self.repairs, MessageKind::Repair)
             }

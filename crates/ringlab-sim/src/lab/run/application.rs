@@ -21,7 +21,8 @@ use ringlab::store::api::batch::{ResponseSize, group_by_key};
 use ringlab::store::api::{ApiResult, Code, Deployment, Operation, REQUESTS_MAX, Reply, record_of};
 use ringlab::store::model::pair::Key;
 use ringlab::store::model::version::{ClusterId, Siblings};
-use ringlab::store::protocol::message::{Command, Event, Message};
+use ringlab::store::protocol::contents::Message;
+use ringlab::store::protocol::{Command, Event};
 use ringlab::store::{Request, RequestId, Sequencer};
 use ringlab::time::Instant;
 
@@ -184,7 +185,7 @@ impl Application {
         let mut has_finished = self.fail_crashed_coordinators(engine);
         for entry in tapped {
             match entry {
-                Tapped::Event(_, Event::Named { request, dot }) => {
+                Tapped::Event(_, Event::DotAssigned { request, dot }) => {
                     if let Some(number) = operation_of(*request) {
                         self.history.record_dot(number, *dot);
                     }
@@ -203,11 +204,9 @@ impl Application {
                         self.history.record_stored(number, siblings);
                     }
                 }
-                &Tapped::Completed(id, _) => {
-                    if let Some(number) = operation_of(id)
-                        && let Some(outcome) = engine.cluster_mut().take_outcome(id)
-                    {
-                        self.complete(number, record_of(outcome), engine);
+                Tapped::Completed(id, outcome) => {
+                    if let Some(number) = operation_of(*id) {
+                        self.complete(number, record_of(outcome.clone()), engine);
                         has_finished = true;
                     }
                 }
@@ -277,7 +276,7 @@ impl Application {
             let coordinator = nodes::coordinator(request.command().key(), processes, engine);
             self.coordinators.insert(coordinator);
             self.running.insert(number, (coordinator, pending));
-            engine.cluster_mut().send_exact(coordinator, id, request);
+            engine.cluster_mut().send_direct(coordinator, id, request);
         }
     }
 

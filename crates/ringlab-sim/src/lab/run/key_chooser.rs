@@ -6,7 +6,7 @@ use ringlab::keyspace::Keyspace;
 use ringlab::ring::TokenRange;
 use ringlab::ring::hash::Token;
 use ringlab::store::model::pair::Key;
-use ringlab::store::protocol::message::Random;
+use ringlab::store::protocol::Random;
 
 use crate::lab::protocol::Skew;
 use crate::world::random::SimRng;

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use ringlab::store::model::pair::Key;
 use ringlab::store::model::version::Siblings;
-use ringlab::store::protocol::message::{AntiEntropyMessage, Message};
+use ringlab::store::protocol::contents::Message;
 use ringlab::time::Instant;
 
 use super::histogram::Histogram;
@@ -70,7 +70,6 @@ impl Metrics {
     }
 
     pub(super) fn count_message(&mut self, message: &Message) {
-        use AntiEntropyMessage::{Cells, Fetched, Push};
         let size = |key: &Key, record: &Siblings| key.bytes().len() as u64 + record.bytes();
         let total = |records: &[(Key, Siblings)]| {
             records
@@ -79,11 +78,10 @@ impl Metrics {
                 .sum::<u64>()
         };
         self.open.sample.bytes_repaired += match message {
-            Message::Repair { key, siblings, .. } | Message::HandOver { key, siblings, .. } => {
+            Message::Repair { key, siblings, .. } | Message::Hint { key, siblings, .. } => {
                 size(key, siblings)
             }
-            Message::AntiEntropy(Push { cells, .. } | Fetched { cells, .. }) => total(cells),
-            Message::AntiEntropy(Cells { difference, .. }) => total(&difference.cells),
+            Message::AntiEntropy(message) => total(message.records()),
             _ => 0,
         };
     }

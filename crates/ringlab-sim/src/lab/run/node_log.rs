@@ -5,7 +5,7 @@ use std::collections::VecDeque;
 use ringlab::ring::NodeId;
 use ringlab::sorted::SortedMap;
 use ringlab::store::model::pair::Key;
-use ringlab::store::protocol::message::{Event, ExchangeEnd, Record};
+use ringlab::store::protocol::{Event, ExchangeEnd, Record};
 use ringlab::time::Instant;
 
 use super::activity::push_bounded;
@@ -72,23 +72,23 @@ impl NodeLogs {
     pub(super) fn record_event(&mut self, node: NodeId, at: Instant, event: Event) {
         match event {
             Event::ExchangeEnded {
-                with, end, tally, ..
+                with, end, stats, ..
             } => {
                 let exchange = Exchange {
                     at,
                     peer: with,
                     completed: end == ExchangeEnd::Done,
-                    digests: tally.digests,
-                    differing: tally.differing,
-                    received: tally.received,
-                    sent: tally.sent,
+                    digests: stats.digests,
+                    differing: stats.differing,
+                    received: stats.received,
+                    sent: stats.sent,
                 };
                 push_bounded(&mut self.of(node).exchanges, exchange, ENTRIES_MAX);
                 if exchange.completed {
                     let mirrored = Exchange {
                         peer: node,
-                        received: tally.sent,
-                        sent: tally.received,
+                        received: stats.sent,
+                        sent: stats.received,
                         ..exchange
                     };
                     push_bounded(&mut self.of(with).exchanges, mirrored, ENTRIES_MAX);
@@ -100,11 +100,11 @@ impl NodeLogs {
             | Event::State(_)
             | Event::SettingsAdopted { .. }
             | Event::Released { .. }
-            | Event::HintGone { hints: 0, .. }
-            | Event::HintKept { hints: 1, .. }
+            | Event::HintRemoved { hints: 0, .. }
+            | Event::HintStored { hints: 1, .. }
             | Event::HintsExpired { .. }
-            | Event::Damaged { .. }
-            | Event::Whole => push_bounded(&mut self.of(node).events, (at, event), ENTRIES_MAX),
+            | Event::DataLost { .. }
+            | Event::Resynced => push_bounded(&mut self.of(node).events, (at, event), ENTRIES_MAX),
             _ => {}
         }
     }

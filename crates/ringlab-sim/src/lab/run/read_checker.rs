@@ -7,7 +7,8 @@ use ringlab::ring::NodeId;
 use ringlab::ring::hash::Token;
 use ringlab::store::model::pair::Key;
 use ringlab::store::model::version::Siblings;
-use ringlab::store::protocol::message::{Answer, Message, Outcome, RequestId};
+use ringlab::store::protocol::contents::Message;
+use ringlab::store::protocol::{Answer, Outcome, RequestId};
 use ringlab::time::Instant;
 
 use super::tracer::{delivery, to_message, versions};

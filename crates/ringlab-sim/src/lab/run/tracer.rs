@@ -2,7 +2,8 @@
 
 use ringlab::ring::NodeId;
 use ringlab::store::model::version::{Dot, Siblings, Version};
-use ringlab::store::protocol::message::{Event, Message, Outcome, RequestId, RequestKind};
+use ringlab::store::protocol::contents::Message;
+use ringlab::store::protocol::{Event, Outcome, Refusal, RequestId, RequestKind};
 use ringlab::time::Instant;
 
 use super::content::content;
@@ -133,8 +134,9 @@ fn request_of(payload: &Payload, tapped: &[Tapped]) -> Option<RequestId> {
             | Message::Replicate { request, .. }
             | Message::Replicated { request }
             | Message::Declined { request }
-            | Message::OtherLife { request, .. }
-            | Message::TooManySiblings { request, .. },
+            | Message::WrongGeneration { request, .. }
+            | Message::TooManySiblings { request, .. }
+            | Message::SiblingsTooLarge { request, .. },
         ) => Some(*request),
         // A repair does not name its request, but the event that accompanies it does.
         Payload::Message(Message::Repair { .. }) => tapped.iter().find_map(|entry| match entry {
@@ -178,14 +180,15 @@ fn message_label(message: &Message, engine: &Engine) -> String {
         None => plain.to_owned(),
     };
     match message {
-        Message::Read { place, .. } => or_fallback("read", "read", place),
-        Message::Write { place, .. } => or_fallback("write", "hint", place),
-        Message::Replicate { place, .. } => or_fallback("replicate", "hint", place),
+        Message::Read { intended, .. } => or_fallback("read", "read", intended),
+        Message::Write { intended, .. } => or_fallback("write", "hint", intended),
+        Message::Replicate { intended, .. } => or_fallback("replicate", "hint", intended),
         Message::ReadReply { siblings, .. } => record_label(siblings),
         Message::Written { .. } | Message::Replicated { .. } => "stored".to_owned(),
         Message::Repair { .. } => "read repair".to_owned(),
-        Message::OtherLife { .. } => "restarted, resend".to_owned(),
+        Message::WrongGeneration { .. } => "restarted, resend".to_owned(),
         Message::TooManySiblings { .. } => "too many siblings".to_owned(),
+        Message::SiblingsTooLarge { .. } => "siblings too large".to_owned(),
         _ => "declined".to_owned(),
     }
 }
@@ -197,8 +200,8 @@ fn outcome_label(outcome: &Outcome) -> String {
         Outcome::QuorumUnreachable {
             needed, answered, ..
         } => format!("failed: {answered} of {needed} replies"),
-        Outcome::Refused(_) => "refused".to_owned(),
-        Outcome::NoAnswer => "timed out".to_owned(),
+        Outcome::Refused(Refusal::ConditionFailed) => "condition failed".to_owned(),
+        _ => "refused".to_owned(),
     }
 }
 

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use ringlab::keyspace::Keyspace;
 use ringlab::store::model::pair::Key;
-use ringlab::store::protocol::message::{Answer, Command, Outcome, RequestId};
+use ringlab::store::protocol::{Answer, Command, Outcome, RequestId};
 use ringlab::time::Instant;
 
 use super::key_chooser::KeyChooser;
@@ -125,7 +125,7 @@ impl Traffic {
                 fallbacks,
                 ..
             } => (false, replicas, fallbacks),
-            Outcome::Refused(_) | Outcome::NoAnswer => (false, Vec::new(), Vec::new()),
+            _ => (false, Vec::new(), Vec::new()),
         };
         replicas.extend(fallbacks.iter().map(|fallback| fallback.node));
         let sample = RequestSample {

@@ -2,7 +2,7 @@
 
 use ringlab::ring::NodeId;
 use ringlab::sorted::SortedMap;
-use ringlab::store::protocol::message::{Event, NodeState};
+use ringlab::store::protocol::{Event, NodeState};
 
 use super::{hint_holders, intact, members};
 use crate::engine::Engine;
@@ -109,11 +109,13 @@ fn event_text(event: &Event, local: NodeId, engine: &Engine) -> Option<String> {
         Event::Released { load, .. } => {
             format!("Deleted {} that moved away", count(load.keys, "key"))
         }
-        Event::HintKept { place, .. } => format!("Holding hints for {}", engine.name_of(place)),
-        Event::HintGone { .. } => "Delivered its last hint".to_owned(),
+        Event::HintStored { intended, .. } => {
+            format!("Holding hints for {}", engine.name_of(intended))
+        }
+        Event::HintRemoved { .. } => "Delivered its last hint".to_owned(),
         Event::HintsExpired { expired } => format!("Dropped {}", count(expired, "expired hint")),
-        Event::Damaged { .. } => "Started fetching lost data from its peers".to_owned(),
-        Event::Whole => "Finished fetching lost data".to_owned(),
+        Event::DataLost { .. } => "Started fetching lost data from its peers".to_owned(),
+        Event::Resynced => "Finished fetching lost data".to_owned(),
         _ => return None,
     })
 }

@@ -4,11 +4,10 @@ use std::time::Duration;
 
 use ringlab::ring::NodeId;
 use ringlab::store::client::{Client, ClientEffect, ClientRequest, DEFAULT_TIMEOUT};
-use ringlab::store::model::version::Dot;
-use ringlab::store::protocol::message::{Command, Options, Outcome, RequestId};
-use ringlab::store::{Input, Request};
+use ringlab::store::protocol::{Command, Options, message};
+use ringlab::store::{Input, Outcome, Request, RequestId};
 
-use super::{Cluster, CompletedRequest, Observation, ScheduledEvent, Tapped};
+use super::{Cluster, CompletedRequest, Observed, ScheduledEvent, Tapped};
 use crate::world::network::Endpoint;
 
 /// The client timeout as a multiple of the coordinator's deadline, to allow for the round trip.
@@ -35,7 +34,7 @@ impl Cluster {
     }
 
     /// Sends a request directly to a coordinator, without retries or a timeout. The reply, if any,
-    /// is observed as [`Observation::Told`]. `id` must not reuse a number passed to
+    /// is observed as [`Observation::Told`](super::Observation::Told). `id` must not reuse a number passed to
     /// [`submit`](Self::submit).
     pub fn request(&mut self, coordinator: NodeId, id: RequestId, command: Command) {
         self.request_with(Options::default(), coordinator, id, command);
@@ -53,47 +52,10 @@ impl Cluster {
         self.send_request(options, coordinator, id, command);
     }
 
-    /// Sends a direct write that supersedes whatever its coordinator reads first.
-    ///
-    /// It is observed as the two requests that it amounts to: a get with this ID, and then a write
-    /// with the next leg. [`take_replaced`](Self::take_replaced) stands in for the write's context.
-    pub(crate) fn request_replacing(
-        &mut self,
-        options: Options,
-        coordinator: NodeId,
-        id: RequestId,
-        command: Command,
-    ) {
-        let key = command.key().clone();
-        self.record(|| Observation::Asked(coordinator, id, Command::Get { key }));
-        self.direct.insert(id);
-        self.unwritten.insert(id, command.clone());
-        let request = Request::from(command).with_options(options).replacing();
-        self.transmit_request(coordinator, id, request);
-    }
-
-    /// Sends a direct request with any options. Only its reply is observed.
+    /// Sends a direct [`request`](Self::request) with any options.
     pub(crate) fn send_direct(&mut self, coordinator: NodeId, id: RequestId, request: Request) {
         self.direct.insert(id);
         self.transmit_request(coordinator, id, request);
-    }
-
-    /// Takes the dots of the versions that `write` supersedes, if it is part of a replacing request.
-    pub(crate) fn take_replaced(&mut self, write: RequestId) -> Option<Vec<Dot>> {
-        self.replaced.remove(&write)
-    }
-
-    pub(super) fn observe_replacing_write(
-        &mut self,
-        node: NodeId,
-        read: RequestId,
-        versions: Vec<Dot>,
-    ) {
-        if let Some(command) = self.unwritten.remove(&read) {
-            self.writing.insert(read);
-            self.replaced.insert(next_leg(read), versions);
-            self.record(|| Observation::Asked(node, next_leg(read), command));
-        }
     }
 
     pub(super) fn send_reply(&mut self, node: NodeId, id: RequestId, outcome: Outcome) {
@@ -101,17 +63,9 @@ impl Cluster {
             Some(interceptor) => interceptor.on_reply(id, outcome),
             None => outcome,
         };
-        self.unwritten.remove(&id);
-        let leg = if self.writing.remove(&id) {
-            next_leg(id)
-        } else {
-            id
-        };
-        self.record(|| Observation::Replied(node, leg, outcome.clone()));
-        let (link, bytes) = (
-            (Endpoint::Node(node), Endpoint::Clients),
-            reply_bytes(&outcome),
-        );
+        self.record(|| Observed::Replied(node, id, outcome.clone()));
+        let link = (Endpoint::Node(node), Endpoint::Clients);
+        let bytes = reply_bytes(&outcome);
         self.transmit(link, bytes, ScheduledEvent::Reply { id, outcome });
     }
 
@@ -121,12 +75,12 @@ impl Cluster {
     }
 
     pub(super) fn handle_reply(&mut self, id: RequestId, outcome: Outcome) {
+        self.record(|| Observed::Received(id, outcome.clone()));
         if self.direct.remove(&id) {
-            self.tap(|| Tapped::Completed(id, outcome.clone()));
-            return self.record(|| Observation::Told(id, outcome));
+            self.tap(|| Tapped::Completed(id, outcome));
+        } else {
+            self.notify_client(id, outcome.into());
         }
-        self.record(|| Observation::Told(id, outcome.clone()));
-        self.notify_client(id, outcome);
     }
 
     /// Returns a timeout longer than the request deadline of any node.
@@ -143,7 +97,7 @@ impl Cluster {
     }
 
     /// Passes a reply or a timeout to the client that waits for it.
-    pub(super) fn notify_client(&mut self, id: RequestId, outcome: Outcome) {
+    pub(super) fn notify_client(&mut self, id: RequestId, outcome: message::Outcome) {
         let mut effects = Vec::new();
         let is_waiting = |client: &&mut Client| client.is_pending(id.number);
         if let Some(client) = self.clients.iter_mut().find(is_waiting) {
@@ -201,7 +155,6 @@ impl Cluster {
             Some(interceptor) => interceptor.on_request(&command, options),
             None => options,
         };
-        self.record(|| Observation::Asked(coordinator, id, command.clone()));
         self.transmit_request(
             coordinator,
             id,
@@ -210,17 +163,11 @@ impl Cluster {
     }
 
     fn transmit_request(&mut self, coordinator: NodeId, id: RequestId, request: Request) {
+        self.record(|| Observed::Requested(coordinator, id, request.clone()));
         let bytes = request_bytes(request.command());
         let input = Input::Request { id, request };
         let link = (Endpoint::Clients, Endpoint::Node(coordinator));
         self.transmit(link, bytes, ScheduledEvent::Input(coordinator, input));
-    }
-}
-
-const fn next_leg(id: RequestId) -> RequestId {
-    RequestId {
-        leg: id.leg + 1,
-        ..id
     }
 }
 
@@ -237,7 +184,7 @@ fn request_bytes(command: &Command) -> u64 {
 fn reply_bytes(outcome: &Outcome) -> u64 {
     match outcome {
         Outcome::Values(answer) | Outcome::Stored(answer) => answer.siblings.bytes(),
-        Outcome::QuorumUnreachable { .. } | Outcome::Refused(_) | Outcome::NoAnswer => 0,
+        _ => 0,
     }
 }
 

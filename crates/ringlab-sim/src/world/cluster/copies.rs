@@ -3,7 +3,7 @@
 use ringlab::store::Input;
 use ringlab::store::model::pair::Key;
 use ringlab::store::model::version::Siblings;
-use ringlab::store::protocol::message::Message;
+use ringlab::store::protocol::contents::Message;
 use ringlab::store::storage::RangeSet;
 
 use super::hosts::Host;
@@ -35,10 +35,10 @@ impl Cluster {
             let Input::Message { message, .. } = input else {
                 return None;
             };
-            match message.clone().into_v1()? {
+            match message.contents() {
                 Message::Replicate { key, siblings, .. }
                 | Message::Repair { key, siblings, .. }
-                | Message::HandOver { key, siblings, .. } => Some((key, siblings)),
+                | Message::Hint { key, siblings, .. } => Some((key.clone(), siblings.clone())),
                 _ => None,
             }
         })

@@ -3,7 +3,7 @@
 use ringlab::ring::NodeId;
 use ringlab::store::Input;
 
-use super::{Cluster, Observation, ScheduledEvent};
+use super::{Cluster, Observed, ScheduledEvent};
 use crate::world::clock::Clock;
 use crate::world::network::Network;
 
@@ -47,7 +47,7 @@ impl Cluster {
             return;
         };
         let duration = self.now.since(since);
-        self.record(|| Observation::Resumed(node, duration));
+        self.record(|| Observed::Resumed(node, duration));
         for input in queued {
             self.schedule
                 .push(self.now, ScheduledEvent::Input(node, input));

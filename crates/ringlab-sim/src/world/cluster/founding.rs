@@ -1,6 +1,6 @@
 //! Builds a cluster from its initial state.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use ringlab::ring::NodeId;
@@ -151,10 +151,6 @@ impl Cluster {
             slow_disks: SortedMap::new(),
             clients: vec![Client::default(); USERS],
             direct: BTreeSet::new(),
-            unwritten: BTreeMap::new(),
-            writing: BTreeSet::new(),
-            replaced: BTreeMap::new(),
-            outcomes: BTreeMap::new(),
             observations: None,
             tapped: None,
             interceptor: None,

@@ -12,9 +12,9 @@ use ringlab::store::model::pair::Key;
 use ringlab::store::model::settings::Settings;
 use ringlab::store::model::version::Siblings;
 use ringlab::store::protocol::layout::Layout;
-use ringlab::store::protocol::message::{AppendId, Record};
+use ringlab::store::protocol::{AppendId, Record};
 
-use super::{Cluster, Node, NodeDisk, Observation, ScheduledEvent, Tapped};
+use super::{Cluster, Node, NodeDisk, Observed, ScheduledEvent, Tapped};
 use crate::world::disk::{DiskOptions, SimulatedDisk};
 
 /// Estimated memory per point of a ring, allowing for the driver's own copy.
@@ -98,7 +98,7 @@ impl Cluster {
         host.disk.borrow_mut().crash();
         self.paused.remove(&node);
         self.timers.retain(|owner| owner != node);
-        self.record(|| Observation::Crashed(node));
+        self.record(|| Observed::Crashed(node));
     }
 
     /// Crashes a node and erases its disk. After a restart it has no layout, although the other
@@ -108,7 +108,7 @@ impl Cluster {
         if let Some(host) = self.hosts.get_mut(&node) {
             host.disk.borrow_mut().wipe();
             host.is_stale = true;
-            self.record(|| Observation::Wiped(node));
+            self.record(|| Observed::Wiped(node));
         }
     }
 
@@ -128,7 +128,7 @@ impl Cluster {
         if let Some(host) = self.hosts.get_mut(&node) {
             host.disk.borrow_mut().restore_files(copy);
             host.is_stale = is_flagged;
-            self.record(|| Observation::Wiped(node));
+            self.record(|| Observed::Wiped(node));
         }
     }
 
@@ -161,7 +161,7 @@ impl Cluster {
             host.unsynced.appends.push_back(id);
         }
         self.tap(|| Tapped::Appended(node, record.clone()));
-        self.record(|| Observation::Appended(node, id, record));
+        self.record(|| Observed::Appended(node, id, record));
     }
 
     /// Schedules a sync for when the disk will have written the pending bytes.
@@ -204,7 +204,7 @@ impl Cluster {
         };
         while let Some(id) = host.unsynced.appends.pop_front_if(|id| *id <= last) {
             if let Some(observations) = &mut self.observations {
-                observations.push(Observation::Stored(node, id));
+                observations.push(Observed::Stored(node, id));
             }
         }
     }

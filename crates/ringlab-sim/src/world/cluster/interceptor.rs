@@ -4,7 +4,9 @@ use std::fmt::Debug;
 use std::time::Duration;
 
 use ringlab::ring::NodeId;
-use ringlab::store::protocol::message::{Command, Event, Message, Options, Outcome, RequestId};
+use ringlab::store::protocol::message::Message;
+use ringlab::store::protocol::{Command, Options};
+use ringlab::store::{Event, Outcome, RequestId};
 
 use super::Cluster;
 
@@ -14,7 +16,8 @@ use super::Cluster;
     expect(unreachable_pub, reason = "exported only for integration tests")
 )]
 pub trait Interceptor: Debug {
-    /// Drops, alters or adds to a message before it enters the network.
+    /// Drops, alters or adds to a message before it enters the network. The released [`Tampered`]
+    /// fixes the message type, so those that level 1 lacks are not intercepted.
     fn on_message(&self, cluster: &Cluster, from: NodeId, to: NodeId, message: Message)
     -> Tampered;
 

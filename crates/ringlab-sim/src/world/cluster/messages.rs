@@ -1,33 +1,27 @@
 //! Carries messages between nodes.
-//!
-//! Nodes exchange opaque messages. Observers and interceptors see them in the released form, and do
-//! not see those that have none.
 
 use ringlab::ring::NodeId;
-use ringlab::store::protocol::message::AppendId;
+use ringlab::store::protocol::AppendId;
 use ringlab::store::{Input, PeerMessage};
 
-use super::{Cluster, Node, Observation, ScheduledEvent, Tampered};
+use super::{Cluster, Node, Observed, ScheduledEvent, Tampered};
 use crate::world::network::Endpoint;
 
 impl Cluster {
     pub(super) fn send(&mut self, from: NodeId, to: NodeId, message: PeerMessage) {
-        if self.observations.is_none() && self.interceptor.is_none() {
-            return self.deliver(from, to, message);
-        }
-        let Some(released) = message.clone().into_v1() else {
-            return self.deliver(from, to, message);
-        };
-        let Some(interceptor) = self.interceptor.clone() else {
-            self.record(|| Observation::Sent(from, to, released));
-            return self.deliver(from, to, message);
-        };
-        self.record(|| Observation::Sent(from, to, released.clone()));
-        let Tampered {
+        self.record(|| Observed::Sent(from, to, message.clone()));
+        let intercepted = self.interceptor.clone().and_then(|interceptor| {
+            let released = message.clone().into_v1()?;
+            Some(interceptor.on_message(self, from, to, released))
+        });
+        let Some(Tampered {
             delivered,
             forged,
             waste,
-        } = interceptor.on_message(self, from, to, released);
+        }) = intercepted
+        else {
+            return self.deliver(from, to, message);
+        };
         if let Some((copies, delay)) = waste {
             for _ in 0..copies {
                 let filler = ScheduledEvent::Stored(from, AppendId(u64::MAX));
@@ -35,8 +29,9 @@ impl Cluster {
             }
         }
         for (from, to, message) in forged {
-            self.record(|| Observation::Sent(from, to, message.clone()));
-            self.deliver(from, to, message.into());
+            let message = PeerMessage::from(message);
+            self.record(|| Observed::Sent(from, to, message.clone()));
+            self.deliver(from, to, message);
         }
         if let Some(message) = delivered {
             self.deliver(from, to, message.into());

@@ -5,43 +5,39 @@ use std::time::Duration;
 
 use ringlab::ring::NodeId;
 use ringlab::store::protocol::layout::MembershipChange;
-use ringlab::store::protocol::message::{
-    AppendId, Command, Event, Message, Outcome, Record, RequestId,
-};
+use ringlab::store::protocol::{AppendId, Record};
+use ringlab::store::{Event, Outcome, PeerMessage, Request, RequestId};
 use ringlab::time::Instant;
 
 use super::Cluster;
 
 /// An event with its time and source.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct TimedEvent {
-    /// When the event was emitted.
-    pub at: Instant,
-    /// The node that emitted it.
-    pub node: NodeId,
-    /// The event itself.
-    pub event: Event,
+#[derive(Clone, Debug)]
+pub(crate) struct NodeEvent {
+    pub(crate) at: Instant,
+    pub(crate) node: NodeId,
+    pub(crate) event: Event,
 }
 
 /// An entry in the ordered record of cluster activity that checkers consume.
 #[derive(Clone, Debug)]
-pub enum Observation {
+pub(crate) enum Observed {
     /// A node emitted an event.
     Event(NodeId, Event),
     /// A client sent a request to a coordinator.
-    Asked(NodeId, RequestId, Command),
+    Requested(NodeId, RequestId, Request),
     /// A coordinator sent a reply, which the client has not received yet.
     Replied(NodeId, RequestId, Outcome),
     /// A reply reached its client.
-    Told(RequestId, Outcome),
+    Received(RequestId, Outcome),
     /// The first node sent a message to the second.
-    Sent(NodeId, NodeId, Message),
+    Sent(NodeId, NodeId, PeerMessage),
     /// A node appended a record to its disk.
     Appended(NodeId, AppendId, Record),
     /// An append became durable.
     Stored(NodeId, AppendId),
     /// An operator requested a membership change.
-    Wished(MembershipChange),
+    ChangeRequested(MembershipChange),
     /// A node resumed after a pause of this length, which its own clock may not reflect.
     Resumed(NodeId, Duration),
     /// A node crashed, possibly losing unsynced data.
@@ -57,17 +53,9 @@ impl Cluster {
         self.observations.get_or_insert_default();
     }
 
-    /// Takes the observations recorded since the last call.
-    pub fn take_observations(&mut self) -> Vec<Observation> {
-        self.observations
-            .as_mut()
-            .map(std::mem::take)
-            .unwrap_or_default()
-    }
-
     /// Moves the recorded observations into `buffer`, which must be empty, and returns whether
     /// there were any.
-    pub(crate) fn swap_observations(&mut self, buffer: &mut Vec<Observation>) -> bool {
+    pub(crate) fn swap_observations(&mut self, buffer: &mut Vec<Observed>) -> bool {
         debug_assert!(buffer.is_empty(), "leftover observations would be repeated");
         if let Some(observations) = &mut self.observations {
             std::mem::swap(observations, buffer);
@@ -75,8 +63,14 @@ impl Cluster {
         !buffer.is_empty()
     }
 
+    /// Replaces the contents of `buffer` with the events emitted since the last call.
+    pub(crate) fn swap_events(&mut self, buffer: &mut Vec<NodeEvent>) {
+        buffer.clear();
+        std::mem::swap(&mut self.events, buffer);
+    }
+
     /// Records an observation if recording is enabled.
-    pub(super) fn record(&mut self, observation: impl FnOnce() -> Observation) {
+    pub(super) fn record(&mut self, observation: impl FnOnce() -> Observed) {
         if let Some(observations) = &mut self.observations {
             observations.push(observation());
         }

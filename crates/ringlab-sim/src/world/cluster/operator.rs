@@ -3,11 +3,11 @@
 use std::sync::Arc;
 
 use ringlab::ring::{NodeId, NodeSpec};
+use ringlab::store::protocol::NodeState;
 use ringlab::store::protocol::layout::{Layout, MembershipChange};
-use ringlab::store::protocol::message::NodeState;
 use ringlab::store::{AdminCommand, Input};
 
-use super::{Cluster, Node, Observation};
+use super::{Cluster, Node, Observed};
 
 impl Cluster {
     /// Submits a membership change to a node, after starting any nodes that it adds.
@@ -15,7 +15,7 @@ impl Cluster {
         for node in &change.add {
             self.start_joining_node(node.id);
         }
-        self.record(|| Observation::Wished(change.clone()));
+        self.record(|| Observed::ChangeRequested(change.clone()));
         self.command(leader, AdminCommand::Change(Arc::new(change)));
     }
 

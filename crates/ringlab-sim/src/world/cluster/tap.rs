@@ -3,7 +3,9 @@
 //! Unlike observations, it says when each message arrives and leaves the event stream alone.
 
 use ringlab::ring::NodeId;
-use ringlab::store::protocol::message::{Event, Message, Outcome, Record, RequestId, RequestKind};
+use ringlab::store::protocol::contents::Message;
+use ringlab::store::protocol::{Record, RequestKind};
+use ringlab::store::{Event, Outcome, RequestId};
 use ringlab::time::Instant;
 
 use super::{Cluster, Input, ScheduledEvent};
@@ -61,10 +63,7 @@ impl Cluster {
         };
         let payload = match event {
             ScheduledEvent::Input(_, Input::Message { message, .. }) => {
-                let Some(message) = message.clone().into_v1() else {
-                    return;
-                };
-                Payload::Message(message)
+                Payload::Message(message.contents().clone())
             }
             ScheduledEvent::Input(_, Input::Request { id, request }) => {
                 Payload::Request(*id, request.command().kind())

@@ -10,7 +10,7 @@ use ringlab::ring::{NodeSpec, Ring, Weight, Zone};
 use ringlab::store::model::pair::{Key, Value};
 use ringlab::store::model::settings::Settings;
 use ringlab::store::model::version::{Siblings, VersionVector};
-use ringlab::store::protocol::message::Answer;
+use ringlab::store::protocol::Answer;
 use ringlab::time::Instant;
 
 use super::*;
@@ -44,9 +44,7 @@ fn wire_size_includes_value() {
         assert_eq!(reply_bytes(&outcome), 100_000);
     }
     assert_eq!(
-        reply_bytes(&Outcome::Refused(
-            ringlab::store::protocol::message::Refusal::Overloaded
-        )),
+        reply_bytes(&Outcome::Refused(ringlab::store::Refusal::Overloaded)),
         0
     );
 }
@@ -78,7 +76,7 @@ fn request_times_out_when_coordinator_crashes() {
         &replies[..],
         [CompletedRequest {
             number: 1,
-            outcome: Outcome::NoAnswer,
+            outcome: message::Outcome::NoAnswer,
             ..
         }]
     ));
@@ -90,7 +88,7 @@ fn request_times_out_when_coordinator_crashes() {
         &replies[..],
         [CompletedRequest {
             number: 2,
-            outcome: Outcome::Values(_),
+            outcome: message::Outcome::Values(_),
             ..
         }]
     ));
