@@ -110,25 +110,6 @@ pub(crate) fn stdout(command: &mut Command) -> Option<String> {
         .then(|| String::from_utf8_lossy(&output.stdout).trim().to_owned())
 }
 
-/// Runs a command and prints its stdout afterwards. A failure passes if `is_acceptable` says so of
-/// that output.
-pub(crate) fn run_unless(
-    command: &mut Command,
-    is_acceptable: impl FnOnce(&str) -> bool,
-) -> Result<(), Failure> {
-    output::print(prompt_line(command));
-    let finished = command
-        .stderr(Stdio::inherit())
-        .output()
-        .map_err(|error| not_started(command, error))?;
-    let stdout = String::from_utf8_lossy(&finished.stdout);
-    output::print(&stdout);
-    match check_status(command, finished.status) {
-        Err(_) if is_acceptable(&stdout) => Ok(()),
-        result => result,
-    }
-}
-
 fn prompt_line(command: &Command) -> String {
     format!("$ {}", describe(command))
 }

@@ -93,3 +93,29 @@ fn v5_link_keeps_a_setting_above_level_1() {
     lab.frame(&Watch::default());
     assert_eq!(limit(&lab), 1 << 10);
 }
+
+#[test]
+fn a_file_replays_a_long_test_with_faults() {
+    let link = Link::from_file(include_str!("../../fixtures/83ff498e/run.ringlab")).unwrap();
+    let calls = link.actions.iter().filter_map(|timed| match &timed.action {
+        Action::Call(call) => Some(&call.operations[0]),
+        _ => None,
+    });
+    let operations: Vec<_> = calls.cloned().collect();
+    let lease = &operations[0];
+    assert_eq!(
+        (&lease.key[..], lease.ttl, lease.if_none_match.as_deref()),
+        (&b"lease"[..], Some(600), Some("*"))
+    );
+    assert!(operations.len() > 30 && link.actions.len() > operations.len() + 1);
+
+    let mut lab = Lab::open(link, Arc::new(KeyspaceBuilder::new(0).finish())).unwrap();
+    let report = lab.frame(&Watch::default()).test.unwrap();
+    assert_eq!(
+        report.failure.unwrap().message,
+        "the lease was not released"
+    );
+    let mut keys: Vec<_> = report.keys.iter().map(|key| &*key.label).collect();
+    keys.sort_unstable();
+    assert_eq!(keys, ["lease", "noise"]);
+}

@@ -1,6 +1,6 @@
 //! Released formats keep opening. Never regenerate `tests/fixtures`; add a directory instead.
 
-mod b63fe00;
+mod releases;
 
 use std::path::Path;
 

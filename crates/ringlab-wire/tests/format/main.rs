@@ -15,6 +15,9 @@ const VERSION_1: &[u8] = include_bytes!("../fixtures/v1.bin");
 /// What three b63fe00 processes sent while they formed a cluster, served requests and shrank.
 const CONVERSATION_1: &[u8] = include_bytes!("../fixtures/v1-conversation.bin");
 
+/// Frames of each kind that 83ff498e processes exchanged at level 2.
+const CONVERSATION_2: &[u8] = include_bytes!("../fixtures/v2-conversation.bin");
+
 fn encode(frame: &Frame) -> Vec<u8> {
     let mut bytes = Vec::new();
     frame.encode(&mut bytes).unwrap();
@@ -41,6 +44,42 @@ fn a_recorded_conversation_is_understood_and_could_be_repeated_at_level_1() {
         (rest, frames) = (&rest[length..], frames + 1);
     }
     assert!(rest.is_empty() && frames > 100, "{frames} frames");
+}
+
+#[test]
+fn a_recorded_conversation_is_understood_and_could_be_repeated_at_level_2() {
+    let (mut rest, mut decoded) = (CONVERSATION_2, Vec::new());
+    while let Some((frame, length)) = Frame::decode(rest).unwrap() {
+        let text = format!("{frame:?}");
+        // These two carry JSON, which may gain fields.
+        if !text.contains("DetailedReport(") && !text.contains("Discovery(") {
+            assert_eq!(encode(&frame.for_level(Level::V2).unwrap()), rest[..length]);
+        }
+        decoded.push(text);
+        rest = &rest[length..];
+    }
+    assert!(rest.is_empty());
+    let deadline = r#""ada" until 7258118400000"#;
+    for parts in [
+        ["(Write {", deadline],
+        ["(Replicate {", deadline],
+        ["(ReadReply {", deadline],
+        ["Slice(Some(", deadline],
+        ["(SiblingsTooLarge {", "siblings: 2, bytes: 12, limit: 10"],
+        ["(Checkpoint {", "latest: Some("],
+        ["(CheckpointReply {", "remembered: Some("],
+        ["(MissedWrites {", "number:"],
+        ["(MissedWritesAck {", "number:"],
+        ["Request(", "Discover)"],
+        ["Discovery(", "127.0.0.1:21011"],
+        ["Stopping(", "127.0.0.1:21013"],
+        ["Admin(", "Compact(NodeId(2))"],
+        ["Admin(", "Repair(NodeId(2))"],
+        ["DetailedReport(", "level: 2"],
+    ] {
+        let has_parts = |text: &String| parts.iter().all(|part| text.contains(part));
+        assert!(decoded.iter().any(has_parts), "{parts:?}");
+    }
 }
 
 #[test]
