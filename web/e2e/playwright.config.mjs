@@ -61,7 +61,8 @@ export default defineConfig({
     },
   },
   projects: [
-    { name: 'page', testMatch: '**/*.spec.mjs', fullyParallel: true },
+    { name: 'page', testMatch: '**/*.spec.mjs', grepInvert: /@long/, fullyParallel: true },
+    { name: 'long', testMatch: '**/*.spec.mjs', grep: /@long/, fullyParallel: true },
     { name: 'live', testMatch: '*.live.mjs', fullyParallel: true },
     { name: 'screenshots', testMatch: '*.screenshots.mjs', timeout: 900_000, workers: 1 },
     { name: 'bench', testMatch: 'bench/*.bench.mjs', timeout: 900_000, workers: 1 },

@@ -3,10 +3,13 @@
 use std::ffi::OsString;
 use std::fmt::Write as _;
 
-use lexopt::{Arg, Parser};
+use lexopt::{Arg, Parser, ValueExt as _};
 
-use crate::checks::{STEPS, Step, Suite};
 use crate::process::Failure;
+use crate::steps::{STEPS, Step, Suite};
+
+/// How long `test` takes. `docs/tests.md` has the measurement.
+const TEST_MINUTES: u32 = 14;
 
 /// The task selected on the command line.
 #[derive(Debug)]
@@ -15,8 +18,13 @@ pub(crate) enum Task {
     Help,
     /// Serve the dashboard, passing the arguments to `trunk serve`.
     Serve { trunk: Vec<OsString> },
-    /// Run test steps and total their results.
-    Check { steps: Vec<&'static Step> },
+    /// Run test steps and total their results, after saying how long that takes if it is known.
+    Check {
+        steps: Vec<&'static Step>,
+        minutes: Option<u32>,
+    },
+    /// Build incrementally, and run the native tests of these packages or else of all.
+    Quick { packages: Vec<String> },
     /// Run benchmarks.
     Bench { rest: Vec<OsString> },
     /// Run the simulator.
@@ -69,7 +77,13 @@ pub(crate) fn parse(mut parser: Parser) -> Result<Task, Failure> {
         "pack" => without_options(parser, Task::Pack),
         "release-check" => {
             let steps = steps_of(&[Suite::Release]);
-            without_options(parser, Task::Check { steps })
+            without_options(
+                parser,
+                Task::Check {
+                    steps,
+                    minutes: None,
+                },
+            )
         }
         "test" => parse_test(parser, Vec::new()),
         other => parse_test(parser, vec![step(other)?]),
@@ -84,8 +98,9 @@ pub(crate) fn help() -> String {
 Usage: cargo xtask TASK
 
   serve [TRUNK OPTIONS]   Install missing tools and serve the dashboard
-  test                    Run every step not marked R, and print `N passed, N failed`
-  test --quick            Run the steps marked *, which need neither Node nor a browser
+  test                    Run the steps marked *, and print `N passed, N failed`
+  test --all              Also run those marked +; --extended runs only those
+  test --quick [-p NAME]  Rebuild incrementally and run `native`, or only these packages' part of it
   release-check           Run the steps marked R, which build and test the optimized artefacts
   [test] STEP...          Run only the named steps
   bench [NAME] [OPTIONS]  Run benchmarks and write JSON to target/bench/. NAME is one of
@@ -102,7 +117,7 @@ Usage: cargo xtask TASK
       --keep 3,7-9          Run only these steps of its script
       --export FILE         Write its operation history
       --legacy              Start its nodes with the released constructors
-      --conditional         Run conditional writes and expiry under its faults
+      --conditional         Add conditional writes and expiry, which every fourth seed has
   sim --check FILE        Check an exported history
   fuzz [TARGET...]        Fuzz the parsers; --minutes M sets the time per target
   semver [REVISION]       Check the public Rust API against the last release, or REVISION
@@ -116,38 +131,42 @@ Steps:
     );
     for step in STEPS {
         let mark = match step.suite {
-            Suite::Quick => '*',
-            Suite::Full => ' ',
+            Suite::Default => '*',
+            Suite::Extended => '+',
             Suite::Release => 'R',
         };
-        writeln!(text, "  {:<12} {mark} {}", step.name, step.about)
+        writeln!(text, "  {:<13} {mark} {}", step.name, step.about)
             .expect("writing to a String cannot fail");
     }
     text
 }
 
 fn parse_test(mut parser: Parser, mut steps: Vec<&'static Step>) -> Result<Task, Failure> {
-    let mut quick = false;
+    let (mut modes, mut packages) = (Vec::new(), Vec::new());
     while let Some(argument) = parser.next().map_err(usage)? {
         match argument {
-            Arg::Long("quick") => quick = true,
+            Arg::Long(mode @ ("quick" | "all" | "extended")) => modes.push(mode.to_owned()),
+            Arg::Short('p') | Arg::Long("package") => {
+                packages.push(parser.value().and_then(OsString::string).map_err(usage)?);
+            }
             Arg::Short('h') | Arg::Long("help") => return Ok(Task::Help),
             Arg::Value(name) => steps.push(step(&name.to_string_lossy())?),
             other => return Err(usage(other.unexpected())),
         }
     }
-    if steps.is_empty() {
-        steps = steps_of(if quick {
-            &[Suite::Quick]
-        } else {
-            &[Suite::Quick, Suite::Full]
-        });
-    } else if quick {
-        return Err(Failure::Usage(
-            "--quick cannot be combined with step names".into(),
-        ));
+    if modes.len() + usize::from(!steps.is_empty()) > 1 {
+        let message = "choose one of --quick, --all, --extended and step names";
+        return Err(Failure::Usage(message.into()));
     }
-    Ok(Task::Check { steps })
+    let check = |steps, minutes| Ok(Task::Check { steps, minutes });
+    match modes.first().map(String::as_str) {
+        Some("quick") => Ok(Task::Quick { packages }),
+        _ if !packages.is_empty() => Err(Failure::Usage("--package needs --quick".into())),
+        Some("all") => check(steps_of(&[Suite::Default, Suite::Extended]), None),
+        Some(_) => check(steps_of(&[Suite::Extended]), None),
+        None if steps.is_empty() => check(steps_of(&[Suite::Default]), Some(TEST_MINUTES)),
+        None => check(steps, None),
+    }
 }
 
 fn without_options(mut parser: Parser, task: Task) -> Result<Task, Failure> {

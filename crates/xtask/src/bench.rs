@@ -132,7 +132,7 @@ fn npm(checkout: &Checkout) -> Result<(), Failure> {
 /// Measures the dashboard. `baseline` is another build's `dist`, to compare startup times with.
 fn page(checkout: &Checkout, baseline: Option<&Path>) -> Result<(), Failure> {
     node::packages(checkout)?;
-    let mut playwright = dashboard::playwright(checkout, &browser::browser(checkout)?, "bench");
+    let mut playwright = dashboard::playwright(checkout, &browser::browser(checkout)?, &["bench"]);
     if let Some(baseline) = baseline {
         let path = baseline.join("index.html");
         let mut folder = fs::canonicalize(&path).map_err(|error| Failure::File { path, error })?;
@@ -148,5 +148,7 @@ fn crowd_worker(checkout: &Checkout) -> Result<(), Failure> {
     let browser = browser::browser(checkout)?;
     dashboard::build(checkout, Profile::Release)?;
     crowd::for_worker(checkout)?;
-    process::run(dashboard::playwright(checkout, &browser, "bench").args(["--grep", "crowd.bench"]))
+    process::run(
+        dashboard::playwright(checkout, &browser, &["bench"]).args(["--grep", "crowd.bench"]),
+    )
 }

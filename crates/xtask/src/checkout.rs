@@ -8,6 +8,8 @@ use std::process::Command;
 /// The repository that xtask operates on.
 pub(crate) struct Checkout {
     root: PathBuf,
+    /// Whether debug builds are set up for the least total work, instead of for quick rebuilds.
+    builds_once: bool,
 }
 
 impl Checkout {
@@ -26,6 +28,16 @@ impl Checkout {
     pub(crate) fn at(root: &Path) -> Checkout {
         Checkout {
             root: root.to_path_buf(),
+            builds_once: false,
+        }
+    }
+
+    /// Makes debug builds use one codegen unit per crate and no incremental cache, which saves CPU
+    /// time when everything is built. Cargo keeps their artefacts apart from the incremental ones.
+    pub(crate) fn building_once(self) -> Checkout {
+        Checkout {
+            builds_once: true,
+            ..self
         }
     }
 
@@ -48,6 +60,11 @@ impl Checkout {
         command
             .current_dir(&self.root)
             .env("PATH", self.search_path());
+        if self.builds_once {
+            command
+                .env("CARGO_PROFILE_DEV_INCREMENTAL", "false")
+                .env("CARGO_PROFILE_DEV_CODEGEN_UNITS", "1");
+        }
         // `cargo run` describes xtask in these. The build script of `ring` watches them, so passing
         // them on would rebuild it, and its dependents, after every plain `cargo` command.
         for (name, _) in env::vars_os() {

@@ -1,208 +1,26 @@
-//! The steps of `cargo xtask test` and `cargo xtask release-check`.
+//! What each of the test [steps](crate::steps) does.
 
 use std::process::Command;
 
-use crate::browser::{self, Browser};
+use crate::browser;
 use crate::checkout::Checkout;
 use crate::process::{self, Failure};
 use crate::profile::{self, Profile};
 use crate::tally::Tally;
 use crate::{dashboard, dist, node, output, services, tidy, tools};
 
-/// A test step. Steps are independent, so each can run alone.
-#[derive(Debug)]
-pub(crate) struct Step {
-    pub(crate) name: &'static str,
-    pub(crate) about: &'static str,
-    pub(crate) suite: Suite,
-    pub(crate) lane: Lane,
-    pub(crate) run: fn(&Checkout) -> Result<Tally, Failure>,
-}
-
-/// The commands that run a step.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Suite {
-    /// `test --quick` and `test`. Needs neither Node nor a browser nor the wasm32 target.
-    Quick,
-    /// `test`.
-    Full,
-    /// `release-check`.
-    Release,
-}
-
-/// When a step runs. The steps of one lane run in turn.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Lane {
-    /// Builds with the `dev` profile.
-    Native,
-    /// Builds with other profiles, so it can run beside [`Lane::Native`] without waiting for Cargo's lock.
-    Wasm,
-    /// Runs after both, because it uses their builds and keeps two cores busy.
-    Last,
-}
-
-/// All steps. Within a lane, the quickest to fail come first.
-pub(crate) const STEPS: &[Step] = &[
-    Step {
-        name: "fmt",
-        about: "formatting of every crate",
-        suite: Suite::Quick,
-        lane: Lane::Native,
-        run: fmt,
-    },
-    Step {
-        name: "tidy",
-        about: "layering and version pins",
-        suite: Suite::Quick,
-        lane: Lane::Native,
-        run: tidy,
-    },
-    Step {
-        name: "lint",
-        about: "clippy on every crate",
-        suite: Suite::Quick,
-        lane: Lane::Native,
-        run: lint,
-    },
-    Step {
-        name: "native",
-        about: "native tests, except the slow ones",
-        suite: Suite::Quick,
-        lane: Lane::Native,
-        run: native,
-    },
-    Step {
-        name: "native-slow",
-        about: "the model checker, 2,000 seeds, processes under faults, Valkey and twemproxy",
-        suite: Suite::Full,
-        lane: Lane::Native,
-        run: native_slow,
-    },
-    Step {
-        name: "doctests",
-        about: "the examples in the libraries' documentation",
-        suite: Suite::Full,
-        lane: Lane::Native,
-        run: doctests,
-    },
-    Step {
-        name: "package",
-        about: "library documentation and the packaged core crate",
-        suite: Suite::Full,
-        lane: Lane::Native,
-        run: package,
-    },
-    Step {
-        name: "native-bench",
-        about: "tests of the benchmarks",
-        suite: Suite::Full,
-        lane: Lane::Native,
-        run: native_bench,
-    },
-    Step {
-        name: "lint-js",
-        about: "ESLint and tsc on JavaScript",
-        suite: Suite::Full,
-        lane: Lane::Wasm,
-        run: lint_js,
-    },
-    Step {
-        name: "dashboard",
-        about: "the dashboard's test build",
-        suite: Suite::Full,
-        lane: Lane::Wasm,
-        run: test_dashboard,
-    },
-    Step {
-        name: "npm",
-        about: "the packed npm package in runtimes, bundlers and browsers",
-        suite: Suite::Full,
-        lane: Lane::Wasm,
-        run: |checkout| npm(checkout, Profile::Test),
-    },
-    Step {
-        name: "wasm",
-        about: "library tests as wasm32, in Node and Chromium",
-        suite: Suite::Full,
-        lane: Lane::Wasm,
-        run: wasm,
-    },
-    Step {
-        name: "lint-wasm",
-        about: "clippy on the libraries as wasm32",
-        suite: Suite::Full,
-        lane: Lane::Wasm,
-        run: lint_wasm,
-    },
-    Step {
-        name: "npm-client",
-        about: "the JavaScript client and its adapters on real servers",
-        suite: Suite::Full,
-        lane: Lane::Last,
-        run: npm_client,
-    },
-    Step {
-        name: "e2e",
-        about: "the dashboard in headless Chromium",
-        suite: Suite::Full,
-        lane: Lane::Last,
-        run: |checkout| e2e(checkout, Profile::Test),
-    },
-    Step {
-        name: "live",
-        about: "the archive, unpacked, and its Live view in Chromium",
-        suite: Suite::Full,
-        lane: Lane::Last,
-        run: |checkout| live(checkout, Profile::Test),
-    },
-    Step {
-        name: "lint-bench",
-        about: "clippy on the benchmarks",
-        suite: Suite::Release,
-        lane: Lane::Native,
-        run: lint_bench,
-    },
-    Step {
-        name: "build",
-        about: "the dashboard's release build and its size",
-        suite: Suite::Release,
-        lane: Lane::Wasm,
-        run: release_dashboard,
-    },
-    Step {
-        name: "npm-release",
-        about: "`npm` on the optimized modules, and their sizes",
-        suite: Suite::Release,
-        lane: Lane::Wasm,
-        run: |checkout| npm(checkout, Profile::Release),
-    },
-    Step {
-        name: "e2e-release",
-        about: "`e2e` on the release build",
-        suite: Suite::Release,
-        lane: Lane::Last,
-        run: |checkout| e2e(checkout, Profile::Release),
-    },
-    Step {
-        name: "live-release",
-        about: "`live` on the release archive",
-        suite: Suite::Release,
-        lane: Lane::Last,
-        run: |checkout| live(checkout, Profile::Release),
-    },
-];
-
 /// Crates in separate workspaces, which `--workspace` does not reach.
 const TOOLS_CRATE: &str = "crates/xtask/tools/Cargo.toml";
 const BENCH_CRATE: &str = "crates/ringlab-bench/Cargo.toml";
 
 /// Name filters for the tests that `native` leaves to `native-slow`. Only that step installs Valkey.
-const SLOW_TESTS: [&str; 7] = [
+const SLOW_TESTS: [&str; 8] = [
     "crash::",
     "exhaustion::",
     "peers::",
     "real_services::",
     "reshard::",
+    "timeouts::",
     "model_checker::",
     "seeds_are_deterministic",
 ];
@@ -247,7 +65,7 @@ pub(crate) fn build_beside_tests(checkout: &Checkout, binary: &str) -> Command {
     cargo
 }
 
-fn fmt(checkout: &Checkout) -> Result<Tally, Failure> {
+pub(crate) fn fmt(checkout: &Checkout) -> Result<Tally, Failure> {
     let mut clean = true;
     for manifest in ["Cargo.toml", TOOLS_CRATE, BENCH_CRATE] {
         let args = ["fmt", "--all", "--check", "--manifest-path", manifest];
@@ -259,7 +77,7 @@ fn fmt(checkout: &Checkout) -> Result<Tally, Failure> {
     Ok(Tally::one(clean))
 }
 
-fn tidy(checkout: &Checkout) -> Result<Tally, Failure> {
+pub(crate) fn tidy(checkout: &Checkout) -> Result<Tally, Failure> {
     let violations = tidy::check(checkout.root())?;
     for violation in &violations {
         output::print(violation);
@@ -267,20 +85,29 @@ fn tidy(checkout: &Checkout) -> Result<Tally, Failure> {
     Ok(Tally::one(violations.is_empty()))
 }
 
-fn lint(checkout: &Checkout) -> Result<Tally, Failure> {
+pub(crate) fn lint(checkout: &Checkout) -> Result<Tally, Failure> {
     Ok(clippy(checkout, &["--workspace", "--all-targets"]))
 }
 
-fn native(checkout: &Checkout) -> Result<Tally, Failure> {
-    process::count(
-        checkout
-            .cargo()
-            .args(["test", "--workspace", "--tests", "--no-fail-fast", "--"])
-            .args(SLOW_TESTS.map(|filter| format!("--skip={filter}"))),
-    )
+pub(crate) fn native(checkout: &Checkout) -> Result<Tally, Failure> {
+    quick(checkout, &[])
 }
 
-fn native_slow(checkout: &Checkout) -> Result<Tally, Failure> {
+/// Runs the native tests of `packages`, or of all if there are none, except the slow ones.
+pub(crate) fn quick(checkout: &Checkout, packages: &[String]) -> Result<Tally, Failure> {
+    let mut cargo = checkout.cargo();
+    cargo.args(["test", "--tests", "--no-fail-fast"]);
+    if packages.is_empty() {
+        cargo.arg("--workspace");
+    }
+    cargo.args(packages.iter().map(|name| format!("--package={name}")));
+    cargo
+        .arg("--")
+        .args(SLOW_TESTS.map(|filter| format!("--skip={filter}")));
+    process::count(&mut cargo)
+}
+
+pub(crate) fn native_slow(checkout: &Checkout) -> Result<Tally, Failure> {
     services::install(checkout)?;
     process::count(
         checkout
@@ -290,12 +117,12 @@ fn native_slow(checkout: &Checkout) -> Result<Tally, Failure> {
     )
 }
 
-fn doctests(checkout: &Checkout) -> Result<Tally, Failure> {
+pub(crate) fn doctests(checkout: &Checkout) -> Result<Tally, Failure> {
     let args = ["test", "--workspace", "--doc", "--no-fail-fast"];
     process::count(checkout.cargo().args(args))
 }
 
-fn lint_js(checkout: &Checkout) -> Result<Tally, Failure> {
+pub(crate) fn lint_js(checkout: &Checkout) -> Result<Tally, Failure> {
     node::packages(checkout)?;
     let mut tally = Tally::default();
     for script in [
@@ -307,7 +134,7 @@ fn lint_js(checkout: &Checkout) -> Result<Tally, Failure> {
     Ok(tally)
 }
 
-fn package(checkout: &Checkout) -> Result<Tally, Failure> {
+pub(crate) fn package(checkout: &Checkout) -> Result<Tally, Failure> {
     // Selecting the examples activates the features that `lint` checked the dependencies with.
     let args = ["doc", "--workspace", "--no-deps", "--lib", "--examples"];
     let mut tally = check(
@@ -322,7 +149,7 @@ fn package(checkout: &Checkout) -> Result<Tally, Failure> {
     Ok(tally)
 }
 
-fn lint_wasm(checkout: &Checkout) -> Result<Tally, Failure> {
+pub(crate) fn lint_wasm(checkout: &Checkout) -> Result<Tally, Failure> {
     tools::wasm_target(checkout)?;
     let mut args = vec!["--lib", "--target", tools::WASM_TARGET];
     args.extend(["--profile", profile::WASM_TEST]);
@@ -331,7 +158,7 @@ fn lint_wasm(checkout: &Checkout) -> Result<Tally, Failure> {
     Ok(clippy(checkout, &args))
 }
 
-fn lint_bench(checkout: &Checkout) -> Result<Tally, Failure> {
+pub(crate) fn lint_bench(checkout: &Checkout) -> Result<Tally, Failure> {
     let target = checkout.path("target");
     let target = target.to_string_lossy();
     Ok(clippy(
@@ -346,7 +173,7 @@ fn lint_bench(checkout: &Checkout) -> Result<Tally, Failure> {
     ))
 }
 
-fn native_bench(checkout: &Checkout) -> Result<Tally, Failure> {
+pub(crate) fn native_bench(checkout: &Checkout) -> Result<Tally, Failure> {
     process::count(
         checkout
             .cargo()
@@ -355,27 +182,31 @@ fn native_bench(checkout: &Checkout) -> Result<Tally, Failure> {
     )
 }
 
-fn wasm(checkout: &Checkout) -> Result<Tally, Failure> {
-    tools::wasm_target(checkout)?;
-    tools::wasm_bindgen(checkout)?;
-    node::node(checkout)?;
-    let browser = browser::browser(checkout)?;
-    let mut in_node = wasm_tests(checkout, &browser);
-    in_node.arg("--lib").env("WASM_BINDGEN_TEST_ONLY_NODE", "1");
+pub(crate) fn bindings(checkout: &Checkout) -> Result<Tally, Failure> {
+    process::count(binding_tests(checkout)?.env("WASM_BINDGEN_TEST_ONLY_NODE", "1"))
+}
+
+pub(crate) fn wasm(checkout: &Checkout) -> Result<Tally, Failure> {
+    let mut in_node = wasm_tests(checkout)?;
+    in_node.args(LIBRARIES).arg("--lib");
+    let mut tally = process::count(in_node.env("WASM_BINDGEN_TEST_ONLY_NODE", "1"))?;
     // Node and Chromium share a wasm engine, so only the tests that call JavaScript run in both.
-    let mut in_chromium = wasm_tests(checkout, &browser);
-    in_chromium.env("WASM_BINDGEN_USE_DEDICATED_WORKER", "1");
-    let mut tally = process::count(&mut in_node)?;
-    tally += process::count(&mut in_chromium)?;
+    let browser = browser::browser(checkout)?;
+    tally += process::count(
+        binding_tests(checkout)?
+            .env("WASM_BINDGEN_USE_DEDICATED_WORKER", "1")
+            .env("WASM_BINDGEN_TEST_WEBDRIVER_JSON", &browser.settings)
+            .env("CHROMEDRIVER", &browser.driver),
+    )?;
     Ok(tally)
 }
 
-fn test_dashboard(checkout: &Checkout) -> Result<Tally, Failure> {
+pub(crate) fn test_dashboard(checkout: &Checkout) -> Result<Tally, Failure> {
     dashboard::build(checkout, Profile::Test)?;
     Ok(Tally::one(true))
 }
 
-fn release_dashboard(checkout: &Checkout) -> Result<Tally, Failure> {
+pub(crate) fn release_dashboard(checkout: &Checkout) -> Result<Tally, Failure> {
     dashboard::build(checkout, Profile::Release)?;
     let args = [
         "web/e2e/support/sizes.mjs",
@@ -386,75 +217,108 @@ fn release_dashboard(checkout: &Checkout) -> Result<Tally, Failure> {
     Ok(tally)
 }
 
-fn e2e(checkout: &Checkout, profile: Profile) -> Result<Tally, Failure> {
-    let mut playwright = playwright(checkout, profile, "page")?;
+pub(crate) fn e2e(
+    checkout: &Checkout,
+    profile: Profile,
+    projects: &[&str],
+) -> Result<Tally, Failure> {
+    let mut playwright = playwright(checkout, profile, projects)?;
     // A test replays a link natively.
     process::run(&mut build_beside_tests(checkout, "sim"))?;
     // Others open the failed runs of `ringlab/testing`.
-    let mut package = checkout.command("node");
-    package.arg(format!("{}/build.mjs", node::PACKAGE));
-    if profile == Profile::Test {
-        package.env("RINGLAB_NPM_PROFILE", profile::WASM_TEST);
-    }
-    process::run(&mut package)?;
+    process::run(&mut npm_script(checkout, profile, "build.mjs")?)?;
     process::count(&mut playwright)
 }
 
-fn live(checkout: &Checkout, profile: Profile) -> Result<Tally, Failure> {
+pub(crate) fn live(checkout: &Checkout, profile: Profile) -> Result<Tally, Failure> {
     services::install(checkout)?;
-    let mut playwright = playwright(checkout, profile, "live")?;
+    let mut playwright = playwright(checkout, profile, &["live"])?;
     process::count(playwright.env("RINGLAB_ARCHIVE", dist::build(checkout, profile)?))
 }
 
-fn npm(checkout: &Checkout, profile: Profile) -> Result<Tally, Failure> {
-    process::count(&mut npm_tests(checkout, profile, "test/run.mjs")?)
+pub(crate) fn npm(checkout: &Checkout, profile: Profile) -> Result<Tally, Failure> {
+    process::count(&mut npm_script(checkout, profile, "test/run.mjs")?)
 }
 
-fn npm_client(checkout: &Checkout) -> Result<Tally, Failure> {
+pub(crate) fn npm_consumers(checkout: &Checkout, profile: Profile) -> Result<Tally, Failure> {
+    process::count(&mut consumer_script(
+        checkout,
+        profile,
+        "test/consumers.mjs",
+    )?)
+}
+
+pub(crate) fn npm_release(checkout: &Checkout) -> Result<Tally, Failure> {
+    let mut tally = npm(checkout, Profile::Release)?;
+    tally += npm_consumers(checkout, Profile::Release)?;
+    Ok(tally)
+}
+
+pub(crate) fn npm_client(checkout: &Checkout) -> Result<Tally, Failure> {
     services::install(checkout)?;
-    let mut tests = npm_tests(checkout, Profile::Test, "test/client/run.mjs")?;
+    let mut tests = consumer_script(checkout, Profile::Test, "test/client/run.mjs")?;
     process::run(&mut build_beside_tests(checkout, "ringlab"))?;
     process::count(tests.arg("target/debug/ringlab"))
 }
 
-/// Creates the command that runs a test script of the npm package. Each script builds the package,
-/// but reuses wasm modules whose sources have not changed.
-fn npm_tests(checkout: &Checkout, profile: Profile, script: &str) -> Result<Command, Failure> {
+/// Creates the command that runs a script of the npm package. Each script builds the package, but
+/// reuses wasm modules whose sources have not changed.
+fn npm_script(checkout: &Checkout, profile: Profile, script: &str) -> Result<Command, Failure> {
     tools::wasm_target(checkout)?;
     tools::wasm_bindgen(checkout)?;
     node::packages(checkout)?;
-    node::consumers(checkout)?;
-    let mut tests = checkout.command("node");
-    tests
-        .arg(format!("{}/{script}", node::PACKAGE))
-        .env("CHROME", browser::browser(checkout)?.chromium);
+    let mut command = checkout.command("node");
+    command.arg(format!("{}/{script}", node::PACKAGE));
     if profile == Profile::Test {
-        tests.env("RINGLAB_NPM_PROFILE", profile::WASM_TEST);
+        command.env("RINGLAB_NPM_PROFILE", profile::WASM_TEST);
     }
-    Ok(tests)
+    Ok(command)
 }
 
-/// Builds the dashboard, and creates the command that runs a Playwright project on that build.
-fn playwright(checkout: &Checkout, profile: Profile, project: &str) -> Result<Command, Failure> {
+/// Like [`npm_script`], for one that also needs other runtimes, libraries and a browser.
+fn consumer_script(
+    checkout: &Checkout,
+    profile: Profile,
+    script: &str,
+) -> Result<Command, Failure> {
+    let mut command = npm_script(checkout, profile, script)?;
+    node::consumers(checkout)?;
+    command.env("CHROME", browser::browser(checkout)?.chromium);
+    Ok(command)
+}
+
+/// Builds the dashboard, and creates the command that runs Playwright projects on that build.
+fn playwright(
+    checkout: &Checkout,
+    profile: Profile,
+    projects: &[&str],
+) -> Result<Command, Failure> {
     node::packages(checkout)?;
     let browser = browser::browser(checkout)?;
     dashboard::build(checkout, profile)?;
-    let mut command = dashboard::playwright(checkout, &browser, project);
+    let mut command = dashboard::playwright(checkout, &browser, projects);
     command.env("RINGLAB_DIST", dashboard::directory(profile));
     Ok(command)
 }
 
-fn wasm_tests(checkout: &Checkout, browser: &Browser) -> Command {
+fn binding_tests(checkout: &Checkout) -> Result<Command, Failure> {
+    let mut command = wasm_tests(checkout)?;
+    // Selecting the dashboard too gives the core and the simulator the same features as there.
+    command.args(["--package=ringlab-wasm", "--package=ringlab-web"]);
+    command.args(BINDING_TESTS);
+    Ok(command)
+}
+
+fn wasm_tests(checkout: &Checkout) -> Result<Command, Failure> {
+    tools::wasm_target(checkout)?;
+    tools::wasm_bindgen(checkout)?;
+    node::node(checkout)?;
     let mut command = checkout.cargo();
     command
         .args(["test", "--no-fail-fast", "--target", tools::WASM_TARGET])
         .args(["--profile", profile::WASM_TEST])
-        .args(LIBRARIES)
-        .args(BINDING_TESTS)
-        .env("WASM_BINDGEN_TEST_TIMEOUT", WASM_TIMEOUT_SECONDS)
-        .env("WASM_BINDGEN_TEST_WEBDRIVER_JSON", &browser.settings)
-        .env("CHROMEDRIVER", &browser.driver);
-    command
+        .env("WASM_BINDGEN_TEST_TIMEOUT", WASM_TIMEOUT_SECONDS);
+    Ok(command)
 }
 
 fn clippy(checkout: &Checkout, args: &[&str]) -> Tally {

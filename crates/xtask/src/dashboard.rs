@@ -54,13 +54,13 @@ pub(crate) fn build(checkout: &Checkout, profile: Profile) -> Result<(), Failure
     Ok(())
 }
 
-/// Creates the command that runs one Playwright project.
-pub(crate) fn playwright(checkout: &Checkout, browser: &Browser, project: &str) -> Command {
+/// Creates the command that runs Playwright projects.
+pub(crate) fn playwright(checkout: &Checkout, browser: &Browser, projects: &[&str]) -> Command {
     let mut command = checkout.command("node");
     command
         .args(["node_modules/@playwright/test/cli.js", "test"])
         .args(["--config", "web/e2e/playwright.config.mjs"])
-        .args(["--project", project])
+        .args(projects.iter().map(|name| format!("--project={name}")))
         .env("CHROME", &browser.chromium);
     command
 }

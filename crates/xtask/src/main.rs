@@ -19,6 +19,7 @@ mod semver;
 mod serve;
 mod services;
 mod sim;
+mod steps;
 mod tally;
 mod tidy;
 mod tools;
@@ -37,7 +38,15 @@ fn main() -> ExitCode {
             Ok(true)
         }
         Ok(Task::Serve { trunk }) => serve::run(&checkout, &trunk).map(|()| true),
-        Ok(Task::Check { steps }) => runner::run(&checkout, &steps),
+        Ok(Task::Check { steps, minutes }) => {
+            if let Some(minutes) = minutes {
+                println!(
+                    "In a fresh clone with the tools installed, this takes about {minutes} minutes on two cores."
+                );
+            }
+            runner::run(&checkout.building_once(), &steps)
+        }
+        Ok(Task::Quick { packages }) => checks::quick(&checkout, &packages).map(runner::conclude),
         Ok(Task::Bench { rest }) => bench::run(&checkout, &rest).map(|()| true),
         Ok(Task::Sim { rest }) => sim::run(&checkout, &rest),
         Ok(Task::Fuzz { rest }) => fuzz::run(&checkout, &rest),

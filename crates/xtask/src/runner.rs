@@ -6,9 +6,9 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use crate::checkout::Checkout;
-use crate::checks::{Lane, Step};
 use crate::output;
 use crate::process::Failure;
+use crate::steps::{Lane, Step};
 use crate::tally::Tally;
 
 /// Holds the output of the wasm lane while the native lane has the terminal.
@@ -41,13 +41,18 @@ pub(crate) fn run(checkout: &Checkout, steps: &[&Step]) -> Result<bool, Failure>
     if outcomes.len() > 1 {
         println!();
         outcomes.iter().for_each(print_summary);
-        println!("-- {:<12} {:>6.1} s", "all", start.elapsed().as_secs_f64());
+        println!("-- {:<13} {:>6.1} s", "all", start.elapsed().as_secs_f64());
     }
+    Ok(conclude(total))
+}
+
+/// Prints the failed tests and the total. Returns `true` if all passed.
+pub(crate) fn conclude(total: Tally) -> bool {
     for line in &*crate::process::failed_tests() {
         println!("{line}");
     }
     println!("{total}");
-    Ok(total.failed == 0)
+    total.failed == 0
 }
 
 fn run_side_by_side(
@@ -111,7 +116,7 @@ fn run_step(checkout: &Checkout, step: &Step) -> Outcome {
 /// Prints a step's result. The prefix distinguishes it from the final total.
 fn print_summary(Outcome { step, took, tally }: &Outcome) {
     let seconds = took.as_secs_f64();
-    output::print(format_args!("-- {step:<12} {seconds:>6.1} s   {tally}"));
+    output::print(format_args!("-- {step:<13} {seconds:>6.1} s   {tally}"));
 }
 
 #[cfg(all(test, unix))]

@@ -4,26 +4,29 @@ use super::*;
 
 fn steps(line: &[&str]) -> Vec<&'static str> {
     match parse(Parser::from_args(line)) {
-        Ok(Task::Check { steps }) => steps.iter().map(|step| step.name).collect(),
+        Ok(Task::Check { steps, .. }) => steps.iter().map(|step| step.name).collect(),
         other => panic!("{line:?} is {other:?}"),
     }
 }
 
 #[test]
-fn test_and_release_check_run_every_step_once() {
+fn the_suites_run_every_step_once() {
     let every: Vec<_> = STEPS.iter().map(|step| step.name).collect();
+    let all = steps(&["test", "--all"]);
     assert_eq!(
-        [steps(&["test"]), steps(&["release-check"])].concat(),
-        every
+        [steps(&["test"]), steps(&["test", "--extended"])].concat(),
+        all
     );
+    assert_eq!([all, steps(&["release-check"])].concat(), every);
 }
 
 #[test]
-fn quick_skips_node_and_browser_steps() {
-    assert_eq!(
-        steps(&["test", "--quick"]),
-        ["fmt", "tidy", "lint", "native"]
-    );
+fn quick_takes_packages() {
+    let line = ["test", "--quick", "-p", "ringlab", "--package=xtask"];
+    match parse(Parser::from_args(line)) {
+        Ok(Task::Quick { packages }) => assert_eq!(packages, ["ringlab", "xtask"]),
+        other => panic!("{other:?}"),
+    }
 }
 
 #[test]
@@ -48,6 +51,8 @@ fn errors_name_the_invalid_argument() {
         (vec!["test", "nonsense"], "`nonsense`"),
         (vec!["test", "--fast"], "--fast"),
         (vec!["test", "--quick", "tidy"], "--quick"),
+        (vec!["test", "--all", "--quick"], "--all"),
+        (vec!["test", "-p", "ringlab"], "--quick"),
         (vec!["tidy", "nonsense"], "`nonsense`"),
         (vec!["setup", "native"], "native"),
     ] {

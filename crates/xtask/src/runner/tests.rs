@@ -3,14 +3,14 @@
 use std::sync::Barrier;
 
 use super::*;
-use crate::checks::Suite;
 use crate::process;
+use crate::steps::Suite;
 
 fn step(lane: Lane, run: fn(&Checkout) -> Result<Tally, Failure>) -> Step {
     Step {
         name: "example",
         about: "an example",
-        suite: Suite::Full,
+        suite: Suite::Default,
         lane,
         run,
     }

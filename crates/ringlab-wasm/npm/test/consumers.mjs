@@ -1,0 +1,100 @@
+// Builds and packs the package, and uses it from other runtimes, bundlers, TypeScript and a git URL.
+// Usage: node test/consumers.mjs [--built], which takes what is in dist/ already.
+
+import assert from 'node:assert/strict';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+
+import { Miniflare } from 'miniflare';
+
+import { buildPackage, sizes } from '../build.mjs';
+import { told } from './browser.mjs';
+import { examples } from './examples.mjs';
+import { expected, isExpected } from './expected.mjs';
+import { gitInstall } from './git.mjs';
+import { check, report } from './harness.mjs';
+import { home, otherRuntimes, packed, run, tool } from './workspace.mjs';
+
+if (!process.argv.includes('--built')) await buildPackage();
+const { tarball, project, install } = await packed();
+
+if (!process.env.RINGLAB_NPM_PROFILE) {
+  for (const { file, packed: bytes } of sizes()) console.log(`${file}: ${bytes} bytes as gzip`);
+}
+check('publint finds nothing', async () => {
+  const script = 'publint/src/cli.js';
+  await tool(home, script, 'run', tarball, '--strict');
+});
+check('the types resolve everywhere', () => tool(
+  home, '@arethetypeswrong/cli/dist/index.js', tarball,
+  '--exclude-entrypoints', 'ring.wasm', 'cluster.wasm', 'placement.wasm', 'import.wasm', 'plan.wasm',
+  '--profile', 'node16',
+));
+
+const plain = await install('node', 'consumers/node');
+gitInstall(project('git', 'consumers/node', 'consumers/typescript'), plain, isExpected);
+for (const { name, command } of otherRuntimes('--allow-read')) {
+  check(name, async () => isExpected(await run(plain, ...command, 'main.mjs')));
+}
+
+const typescript = await install('typescript', 'consumers/typescript');
+for (const [module, resolution] of [['nodenext', 'nodenext'], ['esnext', 'bundler']]) {
+  check(`TypeScript, ${resolution}`, () => tool(
+    typescript, 'typescript/bin/tsc', '--module', module, '--moduleResolution', resolution,
+  ));
+}
+
+const vite = await install('vite', 'consumers/vite');
+check('Vite, opened in Chromium', async () => {
+  await tool(vite, 'vite/bin/vite.js', 'build', '--target', 'es2022', '--logLevel', 'warn');
+  assert.deepEqual(await told(join(vite, 'dist')), expected);
+});
+
+const webpack = await install('webpack', 'consumers/webpack');
+check('webpack, opened in Chromium', async () => {
+  await tool(webpack, 'webpack-cli/bin/cli.js', 'build', '--config', 'webpack.config.mjs');
+  writeFileSync(join(webpack, 'dist/index.html'), readFileSync(join(webpack, 'index.html')));
+  assert.deepEqual(await told(join(webpack, 'dist')), expected);
+});
+
+const page = await install('page', 'consumers/page');
+check('a plain page, and what a failed load says', async () => {
+  const { early, failures, loaded, ...rest } = await told(page);
+  assert.deepEqual(rest, expected);
+  assert.equal(early, 'NOT_READY');
+  const [lost, notWasm, offline, other] = failures;
+  assert.match(lost, /^LOAD_FAILED: .*nowhere\.wasm: HTTP 404/);
+  assert.match(notWasm, /^LOAD_FAILED: .*index\.html: it is not WebAssembly/);
+  assert.match(offline, /^LOAD_FAILED: .*the argument of init\(\): offline/);
+  assert.match(other, /^LOAD_FAILED: .*the argument of init\(\): .*import/i);
+  for (const once of ['ring.wasm', 'cluster.wasm', 'placement.wasm', 'import.wasm']) {
+    assert.equal(loaded.filter((name) => name === once).length, 1, `${once} of ${loaded}`);
+  }
+});
+
+const worker = await install('worker', 'consumers/worker');
+check('a web worker', async () => assert.deepEqual(await told(worker), expected));
+
+const workerd = await install('workerd', 'consumers/workerd');
+check('workerd', async () => {
+  const edge = new Miniflare({
+    modules: true,
+    modulesRoot: workerd,
+    scriptPath: join(workerd, 'main.mjs'),
+    modulesRules: [
+      { type: 'ESModule', include: ['**/*.js', '**/*.mjs'] },
+      { type: 'CompiledWasm', include: ['**/*.wasm'] },
+    ],
+    compatibilityDate: '2026-01-01',
+  });
+  try {
+    const response = await edge.dispatchFetch('http://any/');
+    isExpected(await response.text());
+  } finally {
+    await edge.dispose();
+  }
+});
+
+await examples(await install('examples', 'examples'));
+
+process.exit(await report() ? 0 : 1);

@@ -1,0 +1,211 @@
+//! The table of test steps, and the commands that run each.
+
+use crate::checkout::Checkout;
+use crate::checks;
+use crate::process::Failure;
+use crate::profile::Profile;
+use crate::tally::Tally;
+
+/// A test step. Steps are independent, so each can run alone.
+#[derive(Debug)]
+pub(crate) struct Step {
+    pub(crate) name: &'static str,
+    pub(crate) about: &'static str,
+    pub(crate) suite: Suite,
+    pub(crate) lane: Lane,
+    pub(crate) run: fn(&Checkout) -> Result<Tally, Failure>,
+}
+
+/// The commands that run a step.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Suite {
+    /// `test` and `test --all`. Shows that the product works.
+    Default,
+    /// `test --all` and `test --extended`.
+    Extended,
+    /// `release-check`.
+    Release,
+}
+
+/// When a step runs. The steps of one lane run in turn.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Lane {
+    /// Builds with the `dev` profile.
+    Native,
+    /// Builds with other profiles, so it can run beside [`Lane::Native`] without waiting for Cargo's lock.
+    Wasm,
+    /// Runs after both, because it uses their builds or has timeouts that a compiler would disturb.
+    Last,
+}
+
+/// All steps. Within a suite and a lane, the quickest to fail come first.
+pub(crate) const STEPS: &[Step] = &[
+    Step {
+        name: "native",
+        about: "native tests, except the slow ones",
+        suite: Suite::Default,
+        lane: Lane::Native,
+        run: checks::native,
+    },
+    Step {
+        name: "dashboard",
+        about: "the dashboard's test build",
+        suite: Suite::Default,
+        lane: Lane::Wasm,
+        run: checks::test_dashboard,
+    },
+    Step {
+        name: "bindings",
+        about: "the JavaScript bindings under wasm-bindgen-test, in Node",
+        suite: Suite::Default,
+        lane: Lane::Wasm,
+        run: checks::bindings,
+    },
+    Step {
+        name: "npm",
+        about: "the packed npm package in Node",
+        suite: Suite::Default,
+        lane: Lane::Wasm,
+        run: |checkout| checks::npm(checkout, Profile::Test),
+    },
+    Step {
+        name: "e2e",
+        about: "the dashboard in headless Chromium",
+        suite: Suite::Default,
+        lane: Lane::Last,
+        run: |checkout| checks::e2e(checkout, Profile::Test, &["page"]),
+    },
+    Step {
+        name: "fmt",
+        about: "formatting of every crate",
+        suite: Suite::Extended,
+        lane: Lane::Native,
+        run: checks::fmt,
+    },
+    Step {
+        name: "tidy",
+        about: "layering and version pins",
+        suite: Suite::Extended,
+        lane: Lane::Native,
+        run: checks::tidy,
+    },
+    Step {
+        name: "lint",
+        about: "clippy on every crate",
+        suite: Suite::Extended,
+        lane: Lane::Native,
+        run: checks::lint,
+    },
+    Step {
+        name: "doctests",
+        about: "the examples in the libraries' documentation",
+        suite: Suite::Extended,
+        lane: Lane::Native,
+        run: checks::doctests,
+    },
+    Step {
+        name: "package",
+        about: "library documentation and the packaged core crate",
+        suite: Suite::Extended,
+        lane: Lane::Native,
+        run: checks::package,
+    },
+    Step {
+        name: "lint-bench",
+        about: "clippy on the benchmarks",
+        suite: Suite::Extended,
+        lane: Lane::Native,
+        run: checks::lint_bench,
+    },
+    Step {
+        name: "native-bench",
+        about: "tests of the benchmarks",
+        suite: Suite::Extended,
+        lane: Lane::Native,
+        run: checks::native_bench,
+    },
+    Step {
+        name: "lint-js",
+        about: "ESLint and tsc on JavaScript",
+        suite: Suite::Extended,
+        lane: Lane::Wasm,
+        run: checks::lint_js,
+    },
+    Step {
+        name: "npm-consumers",
+        about: "the packed npm package in other runtimes, bundlers and browsers",
+        suite: Suite::Extended,
+        lane: Lane::Wasm,
+        run: |checkout| checks::npm_consumers(checkout, Profile::Test),
+    },
+    Step {
+        name: "wasm",
+        about: "library tests as wasm32 in Node, and the bindings in Chromium",
+        suite: Suite::Extended,
+        lane: Lane::Wasm,
+        run: checks::wasm,
+    },
+    Step {
+        name: "lint-wasm",
+        about: "clippy on the libraries as wasm32",
+        suite: Suite::Extended,
+        lane: Lane::Wasm,
+        run: checks::lint_wasm,
+    },
+    Step {
+        name: "native-slow",
+        about: "the model checker, 2,000 seeds, processes under faults, Valkey and twemproxy",
+        suite: Suite::Extended,
+        lane: Lane::Last,
+        run: checks::native_slow,
+    },
+    Step {
+        name: "npm-client",
+        about: "the JavaScript client and its adapters on real servers",
+        suite: Suite::Extended,
+        lane: Lane::Last,
+        run: checks::npm_client,
+    },
+    Step {
+        name: "e2e-long",
+        about: "the dashboard's accessibility and random clicks",
+        suite: Suite::Extended,
+        lane: Lane::Last,
+        run: |checkout| checks::e2e(checkout, Profile::Test, &["long"]),
+    },
+    Step {
+        name: "live",
+        about: "the archive, unpacked, and its Live view in Chromium",
+        suite: Suite::Extended,
+        lane: Lane::Last,
+        run: |checkout| checks::live(checkout, Profile::Test),
+    },
+    Step {
+        name: "build",
+        about: "the dashboard's release build and its size",
+        suite: Suite::Release,
+        lane: Lane::Wasm,
+        run: checks::release_dashboard,
+    },
+    Step {
+        name: "npm-release",
+        about: "`npm` and `npm-consumers` on the optimized modules, and their sizes",
+        suite: Suite::Release,
+        lane: Lane::Wasm,
+        run: checks::npm_release,
+    },
+    Step {
+        name: "e2e-release",
+        about: "`e2e` and `e2e-long` on the release build",
+        suite: Suite::Release,
+        lane: Lane::Last,
+        run: |checkout| checks::e2e(checkout, Profile::Release, &["page", "long"]),
+    },
+    Step {
+        name: "live-release",
+        about: "`live` on the release archive",
+        suite: Suite::Release,
+        lane: Lane::Last,
+        run: |checkout| checks::live(checkout, Profile::Release),
+    },
+];
