@@ -282,11 +282,17 @@ impl Cluster {
 
     fn handle(&mut self, id: NodeId, input: Input) {
         let now = self.local_time(id);
+        // A server reads the wall clock as it runs, so a pause before its start does not set it back.
+        let epoch = (self.is_server() && matches!(input, Input::Start))
+            .then(|| self.unix_time() - self.now.since(Instant::ZERO));
         // Inputs for a removed or crashed node are dropped.
         let host = self.hosts.get_mut_near(&id, id.index());
         let Some(host) = host.filter(|host| !host.is_down) else {
             return;
         };
+        if let Some(epoch) = epoch {
+            host.node.set_wall_clock(Instant::ZERO, epoch);
+        }
         if let Some((_, queued)) = self.paused.get_mut(&id) {
             if queued.len() < faults::PAUSED_INPUTS_MAX {
                 queued.push(input);

@@ -6,7 +6,7 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 use std::collections::BTreeMap;
 
 use ringlab::store::model::pair::{Key, Value};
-use ringlab::store::protocol::message::{Command as StoreCommand, Outcome, RequestId};
+use ringlab::store::protocol::{Command as StoreCommand, Outcome, RequestId};
 
 use super::*;
 use crate::engine::COORDINATOR;
