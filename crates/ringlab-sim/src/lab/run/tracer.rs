@@ -8,8 +8,8 @@ use ringlab::time::Instant;
 
 use super::content::content;
 use super::labels::shorten;
+use crate::engine::Engine;
 use crate::engine::protocol::Trace;
-use crate::engine::{COORDINATOR, Engine};
 use crate::lab::protocol::{Delivery, KeyVersion, Party, Sequence, SequenceMessage, VectorEntry};
 use crate::world::cluster::tap::{Packet, Payload, Tapped};
 use crate::world::network::Endpoint;
@@ -159,7 +159,13 @@ pub(super) fn to_message(packet: &Packet, engine: &Engine) -> SequenceMessage {
         Payload::Reply(_, outcome) => (outcome_label(outcome), true),
         Payload::Message(message) => (
             message_label(message, engine),
-            packet.to == Endpoint::Node(COORDINATOR),
+            !matches!(
+                message,
+                Message::Read { .. }
+                    | Message::Write { .. }
+                    | Message::Replicate { .. }
+                    | Message::Repair { .. }
+            ),
         ),
     };
     SequenceMessage {

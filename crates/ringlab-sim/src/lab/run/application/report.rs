@@ -46,14 +46,6 @@ impl Application {
         report.lost_updates = overwrites.take(LOST_UPDATES_MAX).collect();
         let tracer = self.tracers.iter().find(|(number, _)| *number == selected);
         report.sequence = tracer.and_then(|(_, tracer)| tracer.sequence().cloned());
-        if let Some(sequence) = &mut report.sequence
-            && let [request, messages @ ..] = &mut sequence.messages[..]
-        {
-            // Any node may have been the coordinator.
-            for message in messages {
-                message.is_reply |= message.to == request.to;
-            }
-        }
         Some(report)
     }
 
