@@ -13,16 +13,24 @@ use crate::{dashboard, dist, node, output, services, tidy, tools};
 const TOOLS_CRATE: &str = "crates/xtask/tools/Cargo.toml";
 const BENCH_CRATE: &str = "crates/ringlab-bench/Cargo.toml";
 
-/// Name filters for the tests that `native` leaves to `native-slow`. Only that step installs Valkey.
-const SLOW_TESTS: [&str; 8] = [
+/// Name filters for the tests that `native` leaves to `native-slow`.
+const SLOW_TESTS: &[&str] = &[
+    // These need other programs or real timeouts.
     "crash::",
     "exhaustion::",
     "peers::",
     "real_services::",
     "reshard::",
     "timeouts::",
+    // These take more than about ten seconds each.
+    "accepts_simulated_histories",
+    "changes_all_settings_under_load",
+    "every_bug_is_caught",
+    "incremental_changes_match_rebuild",
     "model_checker::",
     "seeds_are_deterministic",
+    "stops_at_run_limit",
+    "toggling_any_setting",
 ];
 
 /// Selects the library crates. Using one list everywhere keeps their features, and so their builds,
@@ -103,7 +111,7 @@ pub(crate) fn quick(checkout: &Checkout, packages: &[String]) -> Result<Tally, F
     cargo.args(packages.iter().map(|name| format!("--package={name}")));
     cargo
         .arg("--")
-        .args(SLOW_TESTS.map(|filter| format!("--skip={filter}")));
+        .args(SLOW_TESTS.iter().map(|filter| format!("--skip={filter}")));
     process::count(&mut cargo)
 }
 

@@ -17,6 +17,7 @@ mod formats;
 mod access;
 mod cors;
 mod limits;
+mod timeouts;
 mod operations;
 mod dashboard;
 mod real_services;

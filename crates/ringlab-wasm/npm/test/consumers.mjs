@@ -1,4 +1,4 @@
-// Builds and packs the package, and uses it from other runtimes, bundlers, TypeScript and a git URL.
+// Builds and packs the package, and uses it from other runtimes, bundlers, libraries, TypeScript and a git URL.
 // Usage: node test/consumers.mjs [--built], which takes what is in dist/ already.
 
 import assert from 'node:assert/strict';
@@ -13,6 +13,7 @@ import { examples } from './examples.mjs';
 import { expected, isExpected } from './expected.mjs';
 import { gitInstall } from './git.mjs';
 import { check, report } from './harness.mjs';
+import { testingWithLibraries } from './testing-libraries.mjs';
 import { home, otherRuntimes, packed, run, tool } from './workspace.mjs';
 
 if (!process.argv.includes('--built')) await buildPackage();
@@ -36,6 +37,8 @@ gitInstall(project('git', 'consumers/node', 'consumers/typescript'), plain, isEx
 for (const { name, command } of otherRuntimes('--allow-read')) {
   check(name, async () => isExpected(await run(plain, ...command, 'main.mjs')));
 }
+
+testingWithLibraries(await install('libraries'));
 
 const typescript = await install('typescript', 'consumers/typescript');
 for (const [module, resolution] of [['nodenext', 'nodenext'], ['esnext', 'bundler']]) {

@@ -7,32 +7,27 @@ import { join } from 'node:path';
 import { mock } from 'node:test';
 import { setTimeout as realSleep } from 'node:timers/promises';
 
-import { createStorage } from 'unstorage';
-
 import { CONTRACT } from '../consumers/client/contract.mjs';
 import { check } from './harness.mjs';
-import { jest } from './jest.mjs';
 import { node } from './workspace.mjs';
 
 const increment = (old) => String(Number(old?.text() ?? 0) + 1);
 const times = (count, task) => Promise.all(Array.from({ length: count }, (_, index) => task(index)));
 
 export function testing(folder) {
-  const require = createRequire(join(folder, 'main.cjs'));
-  const { simulate, SimulationError, ClientError } = require('ringlab/testing');
+  const { simulate, SimulationError, ClientError } = createRequire(join(folder, 'main.cjs'))('ringlab/testing');
   /** Gives the error of a simulation that must fail. */
   const failure = (test, options) => simulate(test, options).then(() => assert.fail('every seed passed'), (error) => {
     assert.ok(error instanceof SimulationError, error);
     return error;
   });
   contract(simulate);
-  likeTheServer(simulate, require('ringlab/unstorage').ringlabDriver);
+  likeTheServer(simulate);
   faults(simulate, ClientError);
   time(simulate);
   timers(simulate, failure);
   reports(simulate, failure, folder);
   misuse(simulate, failure, folder);
-  jest(folder);
 }
 
 function contract(simulate) {
@@ -46,7 +41,7 @@ function contract(simulate) {
   }
 }
 
-function likeTheServer(simulate, ringlabDriver) {
+function likeTheServer(simulate) {
   const megabyte = (fill) => new Uint8Array(1_000_000).fill(fill);
 
   check('simulation: concurrent plain puts leave one value', () => simulate(async (sim) => {
@@ -71,16 +66,6 @@ function likeTheServer(simulate, ringlabDriver) {
     const results = await db.batch([...gets, { op: 'delete', key: 'photo' }]);
     assert.deepEqual(results.map(({ error }) => error?.code ?? 'ok'), [...Array(12).fill('ok'), ...Array(4).fill('too_large'), 'ok']);
   }, { seeds: 1, faults: [] }));
-
-  for (const virtualTimers of [false, true]) {
-    check(`simulation: unstorage reads back a ttl, with virtualTimers: ${virtualTimers}`, () => simulate(async (sim) => {
-      const storage = createStorage({ driver: ringlabDriver({ client: sim.connect() }) });
-      await storage.setItem('session', 'ada', { ttl: 600 });
-      assert.equal((await storage.getMeta('session')).ttl, 600);
-      await sim.sleep(100_000);
-      assert.equal((await storage.getMeta('session')).ttl, 500);
-    }, { seeds: 3, faults: [], virtualTimers }));
-  }
 }
 
 function faults(simulate, ClientError) {
