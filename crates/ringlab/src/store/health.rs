@@ -74,9 +74,9 @@ impl NodeHealth {
 impl Health {
     /// Assesses a cluster, calling `describe` once for each member.
     ///
-    /// Takes O(nodes log nodes) if nothing is wrong, and O(ranges log ranges) otherwise. Any node that is up
-    /// counts as a fallback, although a coordinator tries only the nearest, and only while they have
-    /// room for hints.
+    /// Takes O(nodes log nodes) if nothing is wrong, and O(ranges log ranges) otherwise. Any node
+    /// that is up counts as a fallback, although a coordinator tries only the nearest, and only while
+    /// they have room for hints.
     ///
     /// ```
     /// use ringlab::store::Config;
@@ -107,7 +107,9 @@ impl Health {
             let selected = faulty.iter().filter(|range| applies(range));
             selected.map(|range| range.range).collect()
         };
-        let (n, fewest_holders) = (quorum.replication.n, quorum.min_copies());
+        let n = quorum.replication.n;
+        // The ring is empty on a node that has yet to learn the layout.
+        let fewest_holders = if n == 0 { 1 } else { quorum.min_copies() };
         let copies = faulty.iter().map(|range| range.copies);
         Self {
             quorum,
