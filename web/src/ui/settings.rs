@@ -1,6 +1,6 @@
 //! Formats the values of settings.
 
-use ringlab::store::Parameter;
+use ringlab::store::model::config::Parameter;
 use ringlab::store::model::settings::Unit;
 
 /// Duration units in milliseconds, largest first.

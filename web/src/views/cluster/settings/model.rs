@@ -1,6 +1,6 @@
 //! View model of the settings panel: groups the settings and formats their values.
 
-use ringlab::store::Parameter;
+use ringlab::store::model::config::Parameter;
 use ringlab::store::model::settings::Unit;
 
 use super::text::GROUPS;

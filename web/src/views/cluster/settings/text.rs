@@ -1,6 +1,6 @@
 //! User-facing text of the settings panel.
 
-use ringlab::store::Parameter;
+use ringlab::store::model::config::Parameter;
 use ringlab::store::model::settings::Setting;
 
 /// The heading of each group, and the first setting of each run of the table that belongs to it. A
