@@ -4,6 +4,8 @@
 //! their frozen predecessors.
 
 mod admin;
+#[doc(hidden)]
+pub mod contents;
 mod effect;
 mod events;
 mod input;
@@ -33,13 +35,3 @@ pub use self::request::{Command, Options, Request, RequestId, RequestKind};
 pub use self::timer::Timer;
 pub(crate) use self::timer::TimerId;
 pub use self::v1::{event, message};
-
-/// The contents of a [`PeerMessage`], for the simulator's checkers and views. These types grow with
-/// the protocol, and are not part of the stable API.
-#[doc(hidden)]
-pub mod contents {
-    pub use super::messages::{
-        AntiEntropyMessage, MembershipMessage, Message, Probe, SettingsMessage, TombstoneGcMessage,
-    };
-    pub use crate::store::model::checkpoint::Checkpoint;
-}
