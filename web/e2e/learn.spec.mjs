@@ -189,7 +189,7 @@ for (const [colorScheme, width] of [
   ['light', 390],
   ['dark', 1440],
 ]) {
-  test(`the Enter key completes every lesson accessibly, ${colorScheme} at ${width} px`, async ({ learn, page }) => {
+  test(`the Enter key completes every lesson accessibly, ${colorScheme} at ${width} px`, { tag: '@long' }, async ({ learn, page }) => {
     test.slow();
     await page.emulateMedia({ colorScheme });
     await page.setViewportSize({ width, height: 844 });

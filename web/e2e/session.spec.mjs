@@ -100,7 +100,7 @@ test('the focus stays in the table when a node leaves', async ({ cluster, page }
   await expect(page.locator('#node-table')).toBeFocused();
 });
 
-test('a speed that is not reached is reported', async ({ cluster }) => {
+test('a speed that is not reached is reported', { tag: '@long' }, async ({ cluster }) => {
   await cluster.open({ rate: 10_000, paused: false });
   await cluster.choose('Speed', '60×');
   await expect(cluster.timeline).toContainText(/reaching [\d.]+×/);
@@ -108,7 +108,7 @@ test('a speed that is not reached is reported', async ({ cluster }) => {
   await expect(cluster.timeline).not.toContainText('reaching');
 });
 
-test('a long replay can stop at the last action', async ({ cluster }) => {
+test('a long replay can stop at the last action', { tag: '@long' }, async ({ cluster }) => {
   const actions = [{ at: 200_000, action: { Command: { Fault: { Crash: 3 } } } }];
   const opened = cluster.open({ rate: 1_000, seconds: 30_000, actions });
   await cluster.click('Stop at the last action');

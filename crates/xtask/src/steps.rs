@@ -168,7 +168,7 @@ pub(crate) const STEPS: &[Step] = &[
     },
     Step {
         name: "e2e-long",
-        about: "the dashboard's accessibility and random clicks",
+        about: "the dashboard's long tests: accessibility, random clicks and large inputs",
         suite: Suite::Extended,
         lane: Lane::Last,
         run: |checkout| checks::e2e(checkout, Profile::Test, &["long"]),

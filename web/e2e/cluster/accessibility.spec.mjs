@@ -7,7 +7,7 @@ for (const [colorScheme, width] of [
   ['light', 1440],
   ['dark', 390],
 ]) {
-  test(`every tab fits and passes axe at ${width} px, ${colorScheme}`, async ({ cluster, page }) => {
+  test(`every tab fits and passes axe at ${width} px, ${colorScheme}`, { tag: '@long' }, async ({ cluster, page }) => {
     test.slow();
     const check = async () => {
       await page.evaluate(() => window.scrollTo(0, 0));
@@ -45,7 +45,7 @@ test('the ring keeps its place on a laptop screen', async ({ cluster, page }) =>
   expect(await page.evaluate(() => document.documentElement.scrollHeight)).toBe(900);
 });
 
-test('the keyboard reaches the controls and never loses the focus', async ({ cluster, page }) => {
+test('the keyboard reaches the controls and never loses the focus', { tag: '@long' }, async ({ cluster, page }) => {
   const press = async (...keys) => {
     for (const key of keys) await page.keyboard.press(key);
     await cluster.idle();

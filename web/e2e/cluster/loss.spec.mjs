@@ -37,7 +37,7 @@ test('a link records a dismissed loss', async ({ cluster }) => {
   expect(await expectTruthful(cluster)).toEqual({ keys: 0, lost: 0 });
 });
 
-test('random wipes and repairs lose exactly the keys whose replicas were all empty', async ({ cluster }) => {
+test('random wipes and repairs lose exactly the keys whose replicas were all empty', { tag: '@long' }, async ({ cluster }) => {
   test.slow();
   const placed = place(equalNodes(5));
   /** @type {Set<string>} */

@@ -103,7 +103,7 @@ test('invalid edits are refused beside their field, and names stay text', async 
   await expect(cluster.summary).toContainText('Adding <b>bold</b>');
 });
 
-test('the table scrolls through 1,000 nodes, and one more is refused', async ({ cluster, page }) => {
+test('the table scrolls through 1,000 nodes, and one more is refused', { tag: '@long' }, async ({ cluster, page }) => {
   await cluster.open({ nodes: 1_000, virtualNodes: 3 });
   await expect(cluster.table).toHaveAttribute('aria-rowcount', '1001');
   await page.locator('#node-table').evaluate((list) => list.scrollTo(0, list.scrollHeight));
@@ -113,7 +113,7 @@ test('the table scrolls through 1,000 nodes, and one more is refused', async ({ 
   await expect(cluster.controls.getByRole('alert')).toContainText('expected 1 to 1000');
 });
 
-test('a full queue of changes is explained', async ({ cluster, page }) => {
+test('a full queue of changes is explained', { tag: '@long' }, async ({ cluster, page }) => {
   await cluster.open({ virtualNodes: 3 });
   await page.keyboard.type('a'.repeat(65));
   await expect(cluster.controls.getByRole('alert')).toContainText('64 changes are already queued');

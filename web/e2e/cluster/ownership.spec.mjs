@@ -53,7 +53,7 @@ test('a change highlights only the ranges that moved', async ({ page, cluster })
 });
 
 for (const [nodes, name] of [[3, 'node-2'], [50, 'node-10']]) {
-  test(`one of ${nodes} nodes can be selected, and shows its fault in words`, async ({ page, cluster }) => {
+  test(`one of ${nodes} nodes can be selected, and shows its fault in words`, { tag: '@long' }, async ({ page, cluster }) => {
     await cluster.open({ nodes });
     const node = part(page, `[data-node=${name}]`);
     await page.mouse.click(...(await centreOf(node)));

@@ -55,7 +55,7 @@ test('a link opens at the failing request and explains the lost update', async (
   await expect(cluster.table).toBeVisible();
 });
 
-test('a file replays what the clients saw under faults', async ({ cluster }, testInfo) => {
+test('a file replays what the clients saw under faults', { tag: '@long' }, async ({ cluster }, testInfo) => {
   const seen = [];
   const { file, digest } = await failure(async (sim) => {
     const db = sim.connect({ retries: 0 });

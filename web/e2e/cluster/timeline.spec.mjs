@@ -43,7 +43,7 @@ test('acting in the past starts a branch and keeps the original', async ({ clust
   await expect(cluster.clock).toHaveText('0.000 s');
 });
 
-test('typing and dragging are not disturbed while time runs', async ({ cluster, page }) => {
+test('typing and dragging are not disturbed while time runs', { tag: '@long' }, async ({ cluster, page }) => {
   const drag = async (name, fraction) => {
     const { x, y, width, height } = await cluster.role('slider', name).boundingBox();
     await page.mouse.move(x + width / 2, y + height / 2);
@@ -64,7 +64,7 @@ test('typing and dragging are not disturbed while time runs', async ({ cluster, 
   await expect(cluster.summary).toContainText('All 8 nodes are up.');
 });
 
-test('a long replay can be cancelled', async ({ cluster }) => {
+test('a long replay can be cancelled', { tag: '@long' }, async ({ cluster }) => {
   const opened = cluster.open({ rate: 5_000, seconds: 3_000 });
   await cluster.click('Cancel', cluster.timeline);
   await opened;
@@ -88,7 +88,7 @@ test('time stands still in another view and without animation frames', async ({ 
   await expectStill();
 });
 
-test('seeded random clicks leave a run that its link reproduces', async ({ cluster, page }) => {
+test('seeded random clicks leave a run that its link reproduces', { tag: '@long' }, async ({ cluster, page }) => {
   let seed = Number(process.env.RINGLAB_SEED ?? 31);
   await cluster.open({ rate: 5, seconds: 2, virtualNodes: 10 });
   // Loading other keys takes too long, and so may playing.

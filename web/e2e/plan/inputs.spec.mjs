@@ -9,7 +9,7 @@ upstream two { hash $uri consistent; server c:80 weight=10; server d:80 weight=1
 
 test.beforeEach(({ plan }) => plan.open());
 
-test('every example is drawn, and takes two suggested nodes', async ({ plan }) => {
+test('every example is drawn, and takes two suggested nodes', { tag: '@long' }, async ({ plan }) => {
   for (const example of ['nginx', 'HAProxy', 'Envoy', 'twemproxy', 'Redis Cluster', 'Cassandra', 'Node list']) {
     await test.step(example, async () => {
       await plan.choose('Example', example);
@@ -95,7 +95,7 @@ for (const [width, colorScheme] of [
   [1440, 'light'],
   [390, 'dark'],
 ]) {
-  test(`every result fits and passes axe at ${width} px, ${colorScheme}`, async ({ page, plan }) => {
+  test(`every result fits and passes axe at ${width} px, ${colorScheme}`, { tag: '@long' }, async ({ page, plan }) => {
     test.slow();
     await page.setViewportSize({ width, height: 900 });
     await page.emulateMedia({ colorScheme });
@@ -112,7 +112,7 @@ for (const [width, colorScheme] of [
   });
 }
 
-test('Compare gives each algorithm its catch and its code', async ({ plan }) => {
+test('Compare gives each algorithm its catch and its code', { tag: '@long' }, async ({ plan }) => {
   await plan.role('link', 'Compare').click();
   await expect(plan.results).toContainText('The catch with');
   await plan.results.getByRole('radio', { name: /^jump .*Only the last node can leave/ }).check();
