@@ -16,7 +16,6 @@ mod body;
 mod encoding;
 mod query;
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -43,7 +42,7 @@ struct App {
     backend: Arc<dyn Backend>,
     /// For administration and metrics. Keys are reached only through `backend`.
     store: Store,
-    dashboard: BTreeMap<String, &'static [u8]>,
+    dashboard: dashboard::Files,
     access: Access,
     recent_requests: RecentRequests,
     buffers: Buffers,
@@ -73,7 +72,7 @@ pub(crate) fn router(config: &Config, store: Store) -> Router {
     let app = Arc::new(App {
         backend: store.backend(),
         store,
-        dashboard: config.dashboard.clone(),
+        dashboard: dashboard::files(&config.dashboard),
         access: Access::new(config),
         recent_requests: RecentRequests::default(),
         buffers: Buffers::new(config),

@@ -1,5 +1,8 @@
 //! `/ui` and the overview behind it.
 
+use std::io::read_to_string;
+
+use flate2::read::GzDecoder;
 use serde_json::json;
 
 use crate::harness::TestServer;
@@ -35,6 +38,30 @@ fn the_files_need_no_token_but_the_data_does() {
     );
     server.call("GET /ui/../v1/admin/overview").assert(404);
     server.call("GET /v1/admin/overview").assert(401);
+}
+
+#[test]
+fn the_files_are_compressed_on_request_and_can_be_revalidated() {
+    let server = TestServer::with(1, |config| {
+        config.dashboard.insert("a.js".into(), b"let a;");
+        config.dashboard.insert("b.js".into(), b"let b;");
+    });
+    let get = |path: &str, header: &str| server.send(&format!("GET /ui/{path}"), &[header], "");
+    for encodings in ["gzip, deflate, br", "br, GZIP ; q=0.5"] {
+        let response = get("a.js", &format!("Accept-Encoding: {encodings}"));
+        assert_eq!(response.header("content-encoding"), Some("gzip"));
+        assert_eq!(response.header("vary"), Some("Accept-Encoding"));
+        let text = read_to_string(GzDecoder::new(&*response.body)).unwrap();
+        assert_eq!(text, "let a;");
+    }
+    for encodings in ["identity", "br, gzip;q=0"] {
+        let response = get("a.js", &format!("Accept-Encoding: {encodings}"));
+        assert_eq!(response.text(), "let a;");
+    }
+    let first = server.call("GET /ui/a.js");
+    let condition = format!("If-None-Match: {}", first.header("etag").unwrap());
+    get("a.js", &condition).assert(304);
+    get("b.js", &condition).assert(200);
 }
 
 #[test]
