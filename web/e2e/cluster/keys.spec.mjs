@@ -16,7 +16,7 @@ const pictureOf = (page) => page.locator('.ownership');
 const deserved = (placed, predicate) =>
   (placed.filter(({ replicas }, index) => predicate(replicas, index)).length * DOTS) / placed.length;
 
-test('the share of dots that move is the share of keys, and the others stay still', async ({ page, cluster }) => {
+test('the share of dots that move is the share of keys, and the others stay still', { tag: '@long' }, async ({ page, cluster }) => {
   const [before, after] = [8, 9].map((nodes) => place(equalNodes(nodes)));
   const moving = Math.round(deserved(after, ([primary]) => primary === 'node-9'));
   const picture = pictureOf(page);
@@ -51,6 +51,37 @@ test('the share of dots that move is the share of keys, and the others stay stil
   await expectAccessible(page);
 });
 
+test('dots that have landed stay put when the user points at one or visits another view', { tag: '@long' }, async ({ page, cluster }) => {
+  const picture = pictureOf(page);
+  await cluster.open({ keys: 'sample' });
+  await cluster.click('Add node');
+  await cluster.finish();
+  await landed(picture);
+  const settled = await dots(picture, 'column');
+  const layer = await picture.locator('[data-layer=dots]').elementHandle();
+  await page.mouse.move(...settled.at(-1));
+  await expect(picture.locator('[data-layer=trace]')).toHaveCount(1);
+  await cluster.role('link', 'Learn').click();
+  await cluster.role('link', 'Cluster').click();
+  await expect(picture.first()).toBeVisible();
+  expect(await layer.evaluate((element) => [element.isConnected, element.dataset.moving])).toEqual([true, 'false']);
+});
+
+test('the keys of a replaced node move to its replacement', { tag: '@long' }, async ({ page, cluster }) => {
+  const picture = pictureOf(page);
+  await cluster.open({ keys: 'sample' });
+  await landed(picture);
+  const before = await inColumn(picture, 'node-3');
+  await cluster.click('Crash node-3');
+  await cluster.select('node-3');
+  await cluster.click('Replace');
+  await cluster.finish();
+  await expect(picture).toContainText('With a new primary');
+  await landed(picture);
+  expect(await dots(picture, 'column')).toHaveLength(DOTS);
+  expect(Math.abs((await inColumn(picture, 'node-3')) - before)).toBeLessThan(2);
+});
+
 test('a dot names its key and traces it to its replicas', async ({ page, cluster }) => {
   const picture = pictureOf(page);
   await cluster.open({ keys: 'sample' });
@@ -67,7 +98,7 @@ test('a dot names its key and traces it to its replicas', async ({ page, cluster
   }
 });
 
-test('more virtual nodes level the columns while the slider is dragged', async ({ page, cluster }) => {
+test('more virtual nodes level the columns while the slider is dragged', { tag: '@long' }, async ({ page, cluster }) => {
   const picture = pictureOf(page);
   const spread = async () => {
     const heights = await Promise.all(Object.keys(equalNodes(3)).map((node) => inColumn(picture, node)));
@@ -103,7 +134,7 @@ test('a fault replaces the last change, and keys without a quorum are red', asyn
   await expect(cluster.summary).toContainText(new RegExp(`\\b${red}\\b`));
 });
 
-test('lost keys leave the picture', async ({ page, cluster }) => {
+test('lost keys leave the picture', { tag: '@long' }, async ({ page, cluster }) => {
   const drawn = async () => (await dots(pictureOf(page), 'ring')).length;
   await cluster.open({ nodes: 3, keys: 100 });
   await expect.poll(drawn).toBe(100);
@@ -114,7 +145,7 @@ test('lost keys leave the picture', async ({ page, cluster }) => {
   await expect.poll(drawn).toBe(0);
 });
 
-test('a small change paints its own share of the rim', async ({ page, cluster }) => {
+test('a small change paints its own share of the rim', { tag: '@long' }, async ({ page, cluster }) => {
   await cluster.open({ nodes: 999, virtualNodes: 16 });
   await cluster.click('Add node');
   const lengthOf = (selector) => pictureOf(page).locator(selector).evaluate((path) => {
@@ -125,7 +156,7 @@ test('a small change paints its own share of the rim', async ({ page, cluster })
   expect((await lengthOf('[data-layer=highlight] path')) / (Math.PI * width)).toBeLessThan(0.003);
 });
 
-test('on a phone with reduced motion, the ring stays in view and nothing flies', async ({ page, cluster }) => {
+test('on a phone with reduced motion, the ring stays in view and nothing flies', { tag: '@long' }, async ({ page, cluster }) => {
   const picture = pictureOf(page);
   await page.setViewportSize({ width: 390, height: 844 });
   await page.emulateMedia({ reducedMotion: 'reduce' });

@@ -52,8 +52,9 @@ pub(super) fn Picture(props: &Props) -> Html {
             <Rim scene={without_dots} layout={rim} />
             <Interior scene={scene.clone()} {layout} />
             <DotLayer scene={scene.clone()} {layout} />
-            { pin(scene, layout) }
-            { traced.and_then(|index| trace(scene, layout, index)) }
+            // Yew pairs children from the end, so an optional sibling would remount the layers above.
+            <g>{ pin(scene, layout) }</g>
+            <g>{ traced.and_then(|index| trace(scene, layout, index)) }</g>
         </svg>
     }
 }

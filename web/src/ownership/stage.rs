@@ -61,7 +61,7 @@ impl Props {
 #[component]
 pub(super) fn Stage(props: &Props) -> Html {
     let (node, canvas) = (use_node_ref(), use_node_ref());
-    let size = use_size(&node);
+    let size = use_visible_size(&node);
     let hover: Hover = use_state_eq(|| None);
     let layout = use_memo((props.scene.clone(), size), |(scene, size)| {
         Layout::new(scene, *size)
@@ -109,6 +109,16 @@ pub(super) fn Stage(props: &Props) -> Html {
             <p class="ownership-caption">{ caption(&scene) }</p>
         </div>
     }
+}
+
+/// Keeps the last size while the view is hidden. Unmounting the picture would replay its flights.
+#[hook]
+fn use_visible_size(node: &NodeRef) -> (f64, f64) {
+    let (size, last) = (use_size(node), use_mut_ref(|| (0.0, 0.0)));
+    if size.0 > 0.0 {
+        last.replace(size);
+    }
+    *last.borrow()
 }
 
 #[hook]

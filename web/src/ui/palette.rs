@@ -2,9 +2,10 @@
 //! nodes.
 //!
 //! Consecutive ids have distant hues. Lightness varies too, for users with a colour vision
-//! deficiency.
+//! deficiency. No node is red, which marks keys without a quorum.
 
 use std::fmt;
+use std::ops::Range;
 
 use ringlab::ring::NodeId;
 
@@ -42,7 +43,7 @@ const CHROMA: f64 = 0.16;
 /// The Oklch hue in degrees, and the lightness on a light and on a dark background. The first entry
 /// is for id 0, so node 1 is blue.
 const COLOURS: [(f64, f64, f64); 12] = [
-    (35.0, 0.50, 0.62),
+    (105.0, 0.46, 0.62),
     (258.0, 0.555, 0.70),
     (55.0, 0.66, 0.77),
     (172.0, 0.62, 0.80),
@@ -57,6 +58,8 @@ const COLOURS: [(f64, f64, f64); 12] = [
 ];
 /// How far the hues turn each time the ids have used up [`COLOURS`].
 const GOLDEN_ANGLE_DEGREES: f64 = 137.508;
+/// The hues near that of `--bad` in `styles/tokens.css`. A node whose turn lands there gets the opposite.
+const RED_HUES: Range<f64> = 0.0..52.0;
 /// Above this lightness, some hues have too little contrast with white.
 const ANY_HUE_LIGHTNESS_MAX: f64 = 0.63;
 
@@ -70,7 +73,12 @@ pub fn node_colour(node: NodeId, scheme: ColourScheme) -> Rgb {
         ColourScheme::Light => on_light.min(ANY_HUE_LIGHTNESS_MAX),
         ColourScheme::Dark => on_dark,
     };
-    let hue = hue + GOLDEN_ANGLE_DEGREES * round as f64;
+    let hue = (hue + GOLDEN_ANGLE_DEGREES * round as f64) % 360.0;
+    let hue = if RED_HUES.contains(&hue) {
+        hue + 180.0
+    } else {
+        hue
+    };
     fit_to_gamut(lightness, CHROMA, hue.to_radians())
 }
 

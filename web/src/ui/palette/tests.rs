@@ -39,6 +39,21 @@ fn colours_contrast_with_background() {
 }
 
 #[test]
+fn no_node_is_red() {
+    for id in 0..1_000 {
+        for scheme in [ColourScheme::Light, ColourScheme::Dark] {
+            let colour = node_colour(NodeId(id), scheme);
+            let [red, green, blue] = [colour.red, colour.green, colour.blue].map(f64::from);
+            let hsv_hue = (3_f64.sqrt() * (green - blue)).atan2(2.0 * red - green - blue);
+            assert!(
+                hsv_hue.to_degrees().abs() > 15.0,
+                "node {id} {scheme:?} {colour}"
+            );
+        }
+    }
+}
+
+#[test]
 fn first_eight_colours_differ_under_deuteranopia() {
     for scheme in [ColourScheme::Light, ColourScheme::Dark] {
         let seen: Vec<[f64; 3]> = (0..8)

@@ -155,7 +155,31 @@ fn nodes(state: &EngineState, tags: &Tags) -> Vec<Node> {
             fair: row.fair,
         }
     });
-    nodes.collect()
+    let mut nodes: Vec<Node> = nodes.collect();
+    // The table leaves out a node that has passed its name on, but its keys come from somewhere.
+    let sampled = state
+        .sample
+        .get()
+        .into_iter()
+        .flat_map(|sample| &sample.keys);
+    for id in sampled.map(|key| key.from) {
+        if let Err(index) = nodes.binary_search_by_key(&id, |node| node.id) {
+            nodes.insert(index, replaced_node(id));
+        }
+    }
+    nodes
+}
+
+fn replaced_node(id: NodeId) -> Node {
+    Node {
+        id,
+        name: "the old node".to_owned(),
+        tag: "×".to_owned(),
+        status: Some("replaced"),
+        presence: Presence::Removed,
+        share: 0.0,
+        fair: 0.0,
+    }
 }
 
 /// Marks the selected token, or else the key of the request in the side panel.
