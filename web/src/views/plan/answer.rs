@@ -34,6 +34,9 @@ pub(crate) fn AnswerPanel(props: &Props) -> Html {
         .get(&question)
         .map(|(_, answer)| answer.clone());
     let is_stale = !planner.is_current(question);
+    // The inputs are valid but have no answer, so the one for other inputs would mislead.
+    let is_refused = matches!(planner.results.status, Status::Failed(Problem::Other(_)));
+    let answer = answer.filter(|_| !(is_stale && is_refused));
     let uses_hash_space = draft.inputs.assumptions.uses_hash_space;
     let status = match &planner.results.status {
         Status::Working(fraction) => {
