@@ -15,7 +15,7 @@ async function fill(url) {
 
 const status = async (url) => (await fetch(`${url}/v1/admin/status`)).json();
 const health = (ui) => ui.page.locator('#view-live .headline');
-const keyCard = (ui) => ui.role('region', 'Read or write a key');
+const keyCard = (ui) => ui.role('region', 'Keys', ui.page.locator('#view-live'));
 
 async function keysShown(ui, name) {
   const row = ui.page.locator('#view-live tr').filter({ has: ui.role('rowheader', name) });
@@ -34,6 +34,11 @@ async function review(page, name) {
   }
 }
 
+async function save(ui, text) {
+  await ui.field('Value').fill(text);
+  await ui.click('Save');
+}
+
 test('reads and writes real keys, and says when the server is gone', async ({ servers, ui, page }) => {
   const { url, child } = await servers.ringlab();
   await page.goto(`${url}/ui`);
@@ -41,9 +46,10 @@ test('reads and writes real keys, and says when the server is gone', async ({ se
   await expect(health(ui)).toHaveText('Healthy: 3 nodes up.');
 
   const key = 'a/b ?#%é';
-  await ui.enter('Key', key);
+  await ui.enter('Key or prefix', key);
   await expect(keyCard(ui)).toContainText('This key has no value.');
-  await ui.enter('Value', MARKUP);
+  await expect(keyCard(ui)).toContainText(/Replicas: node-\d, node-\d, node-\d/);
+  await save(ui, MARKUP);
   await expect(keyCard(ui)).toContainText('Stored.');
   const address = `${url}/v1/keys/${encodeURIComponent(key)}`;
   const stored = await fetch(address);
@@ -51,13 +57,91 @@ test('reads and writes real keys, and says when the server is gone', async ({ se
 
   const headers = { 'ringlab-context': stored.headers.get('ringlab-context') };
   for (const body of [MARKUP, 'other']) await fetch(address, { method: 'PUT', headers, body });
-  await ui.click('Get');
+  await ui.click('Open');
   await expect(keyCard(ui)).toContainText('2 concurrent values.');
-  expect((await page.locator('.live-value').allTextContents()).sort()).toEqual([MARKUP, 'other']);
+  const siblings = await page.locator('.live-value').allTextContents();
+  expect(siblings.toSorted()).toEqual([MARKUP, 'other']);
+  await ui.role('button', 'Keep this value').last().click();
+  await expect(keyCard(ui)).toContainText('Stored.');
+  expect(await (await fetch(address)).text()).toBe(siblings[1]);
+
+  await ui.click('Delete');
+  await ui.click('Delete it for good');
+  await expect(keyCard(ui)).toContainText('Deleted.');
+  expect((await fetch(address)).status).toBe(404);
 
   child.kill('SIGKILL');
   await expect(page.getByText('The figures here are out of date.')).toBeVisible();
   await expect(health(ui)).not.toContainText('Healthy');
+  await expect(ui.role('table', 'Live nodes').locator('.badge')).toHaveText(['unknown', 'unknown', 'unknown']);
+});
+
+for (const [name, options] of [['with conditions', []], ['without conditions', ['--set=strictness=sloppy']]]) {
+  test(`an edit keeps the type and the deadline, and overwrites no other change, ${name}`, async ({ servers, ui, page }) => {
+    const { url } = await servers.ringlab(...options);
+    const address = `${url}/v1/keys/user:ada`;
+    const put = (body) => fetch(`${address}?ttl=3600`, { method: 'PUT', headers: { 'content-type': 'application/json' }, body });
+    const stored = async () => {
+      const response = await fetch(address);
+      return [await response.text(), ...['content-type', 'ringlab-expires-at'].map((header) => response.headers.get(header))];
+    };
+    await put('{"age":36}');
+    await fetch(`${url}/v1/keys/other`, { method: 'PUT', body: 'line\r\n' });
+    const [, type, deadline] = await stored();
+    await page.goto(`${url}/ui`);
+    await ui.field('Key or prefix').fill('user:');
+    await ui.click('Search');
+    await expect(keyCard(ui)).toContainText('Found 1 key.');
+    await ui.click('user:ada');
+    await ui.click('JSON');
+    await expect(page.locator('.live-value')).toHaveText('{ "age": 36 }');
+    await expect(ui.field('Value')).toHaveValue('{"age":36}');
+    if (options.length === 0) await review(page, 'live-key');
+    await save(ui, '{"age":37}');
+    await expect(keyCard(ui)).toContainText('Stored.');
+    expect(await stored()).toEqual(['{"age":37}', type, deadline]);
+
+    await put('{"age":38}');
+    await save(ui, '{"age":0}');
+    await expect(keyCard(ui)).toContainText('The key has changed since you opened it');
+    await expect(ui.field('Value')).toHaveValue('{"age":0}');
+    expect((await stored())[0]).toBe('{"age":38}');
+
+    await ui.enter('Key or prefix', 'other');
+    await expect(keyCard(ui)).toContainText('A text field would alter these bytes.');
+    await ui.enter('Expires in (seconds, or never)', '600');
+    await expect(keyCard(ui)).toContainText(/Stored.*expires/);
+    expect(await (await fetch(`${url}/v1/keys/other`)).text()).toBe('line\r\n');
+  });
+}
+
+test('giving up a copy of every key needs an explicit confirmation', async ({ servers, ui, page }) => {
+  const { url } = await servers.ringlab();
+  await page.goto(`${url}/ui`);
+  const dialog = ui.role('dialog', 'Remove node-3');
+  await ui.click('Remove node-3');
+  await expect(dialog).toContainText('Afterwards, each key has 2 copies.');
+  await page.keyboard.press('Escape');
+  await expect(dialog).toBeHidden();
+  await ui.click('Remove node-3');
+  await expect(ui.role('button', 'Remove node-3', dialog)).toBeDisabled();
+  await picture(page, 'live-confirm');
+  await ui.role('checkbox', 'Keep 2 copies of each key instead of 3').check();
+  await ui.click('Remove node-3', dialog);
+  await expect(health(ui)).toContainText('Only 2 copies are kept of each key');
+});
+
+test('shows a standby, and replaces a dead node with it', async ({ servers, ui, page }) => {
+  const { url, kill, addStandby } = await servers.processes();
+  await fill(url);
+  await page.goto(`${url}/ui`);
+  await expect(page.getByText(`Waiting as standby: ${await addStandby()}.`)).toBeVisible();
+  kill();
+  await ui.click('Replace node-3');
+  await expect(ui.role('dialog', 'Replace node-3')).toContainText('Afterwards, each key has 3 copies.');
+  await ui.click('Replace node-3', ui.role('dialog', 'Replace node-3'));
+  await expect.poll(async () => (await status(url)).nodes.map(({ id, keys }) => [id, keys])).toEqual([1, 2, 4].map((id) => [id, KEYS]));
+  await expect(health(ui)).toHaveText('Healthy: 3 nodes up.');
 });
 
 test('adds and removes nodes only after confirmation', async ({ servers, ui, page }) => {
@@ -126,8 +210,8 @@ test('each token grants only its own access, and is not saved', async ({ servers
   await expect(ui.role('region', 'Sign in')).toContainText('The token is missing or wrong');
 
   await signIn(token);
-  await ui.field('Key').fill('cart');
-  await ui.enter('Value', 'tea');
+  await ui.enter('Key or prefix', 'cart');
+  await save(ui, 'tea');
   await expect(keyCard(ui)).toContainText('Stored.');
   await expect(health(ui)).toHaveCount(0);
 
@@ -146,7 +230,7 @@ test('shows a Valkey cluster, and plans with its slots', async ({ servers, ui, p
   await expect(health(ui)).toHaveText('Healthy: 3 nodes up.');
   for (const address of addresses) await expect.poll(() => keysShown(ui, address)).toBe(keysOn(address));
   await expect(ui.role('button', 'Add node')).toHaveCount(0);
-  await ui.enter('Key', 'user:7');
+  await ui.enter('Key or prefix', 'user:7');
   await expect(page.locator('.live-value')).toHaveText('value 7');
 
   await ui.click('Simulate this cluster');

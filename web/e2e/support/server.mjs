@@ -2,7 +2,7 @@
 
 import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -44,12 +44,36 @@ class Servers {
     return child;
   }
 
+  #serve(options) {
+    if (!existsSync(join(this.#folder, 'ringlab'))) {
+      execFileSync('tar', ['-xzf', process.env.RINGLAB_ARCHIVE, '--strip-components=1', '-C', this.#folder]);
+    }
+    return this.#spawn('./ringlab', ['serve', '--listen=127.0.0.1:0', '--log=error', ...options], 'pipe');
+  }
+
   /** Starts `ringlab serve` and returns its URL and process. */
   async ringlab(...options) {
-    execFileSync('tar', ['-xzf', process.env.RINGLAB_ARCHIVE, '--strip-components=1', '-C', this.#folder]);
-    const child = this.#spawn('./ringlab', ['serve', '--listen=127.0.0.1:0', '--log=error', ...options], 'pipe');
+    const child = this.#serve(options);
     for await (const line of createInterface(child.stdout)) return { url: line.replace('listening on ', ''), child };
     throw new Error('ringlab exited before it listened');
+  }
+
+  /** Starts a cluster of three processes. `kill` stops the last, and `addStandby` returns a standby's address. */
+  async processes() {
+    const founder = `127.0.0.1:${await freePort()}`;
+    const { url } = await this.ringlab('--data=1', `--peer-listen=${founder}`);
+    const states = async () => (await (await fetch(`${url}/v1/admin/status`)).json()).nodes.map(({ state }) => state);
+    let last;
+    for (const count of [2, 3]) {
+      last = await this.ringlab(`--data=${count}`, `--join=${founder}`);
+      await expect.poll(states).toEqual(Array(count).fill('live'));
+    }
+    const addStandby = async () => {
+      const address = `127.0.0.1:${await freePort()}`;
+      this.#serve(['--data=standby', `--peer-listen=${address}`, `--join=${founder}`, '--standby']);
+      return address;
+    };
+    return { url, kill: () => last.child.kill('SIGKILL'), addStandby };
   }
 
   /** Starts three primaries and returns their addresses, and a function that counts one's keys. */

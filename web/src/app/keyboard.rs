@@ -59,6 +59,10 @@ fn handle_key(event: &KeyboardEvent, engine: &EngineHandle, view: &Handle) -> bo
         return false;
     }
     if key == "Escape" {
+        // A dialog closes by itself, unless the key's default action is prevented.
+        if has_focus_within("dialog") {
+            return false;
+        }
         view.dispatch(Action::Escape);
         return true;
     }

@@ -2,6 +2,8 @@
 
 mod api;
 mod charts;
+mod editor;
+mod entry;
 mod form;
 mod keys;
 mod membership;
@@ -44,7 +46,7 @@ pub fn LiveView() -> Html {
         (Some(error), _) if error.needs_token() => html! {
             <div class="grid">
                 <SignIn problem={api.has_token().then(|| reason(error))} {on_token} />
-                <Keys {api} />
+                <Keys {api} cluster={None} />
             </div>
         },
         (error, cluster) => html! {
@@ -78,7 +80,7 @@ fn overview(props: ClusterProps, is_stale: bool, traffic: Html) -> Html {
             <div class="live-columns">
                 <div class="stack">
                     <Ownership ..props.clone() />
-                    <Keys api={props.api.clone()} />
+                    <Keys api={props.api.clone()} cluster={props.cluster.clone()} />
                 </div>
                 <div class="stack">
                     <Nodes ..props.clone() />

@@ -3,6 +3,7 @@
 use std::fmt;
 
 use gloo::net::http::{Method, RequestBuilder, Response};
+use ringlab_client::ApiError;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use web_sys::AbortSignal;
@@ -99,8 +100,24 @@ impl Error {
         }
     }
 
+    /// Withdraws the warning that the request may take effect, unless it was a write.
+    pub(super) fn uncertain_only_if(mut self, is_write: bool) -> Self {
+        self.may_be_stored &= is_write;
+        self
+    }
+
     pub(super) fn needs_token(&self) -> bool {
         matches!(self.code.as_str(), "unauthorized" | "forbidden")
+    }
+}
+
+impl From<ApiError> for Error {
+    fn from(error: ApiError) -> Self {
+        Self {
+            code: error.code,
+            message: error.message,
+            may_be_stored: error.may_be_stored,
+        }
     }
 }
 

@@ -1,126 +1,172 @@
-//! Reads and writes one key of the real store.
+//! Finds keys of the real store, and opens one in the editor.
 
-use base64::prelude::{BASE64_STANDARD, Engine};
-use gloo::net::http::Method;
-use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
-use serde::Deserialize;
+use std::rc::Rc;
+
+use percent_encoding::{NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
+use ringlab::ring::Ring;
+use ringlab::ring::hash::token;
+use ringlab_client::{KeyPage, Placement};
 use yew::prelude::*;
 
 use super::api::{Api, Error};
+use super::editor::Editor;
+use super::entry::Entry;
 use super::form::{Input, submit, use_task, value_of};
-use crate::ui::numbers::bytes;
+use super::model::Cluster;
+use super::simulate::config;
+use crate::ui::text::{self, plural};
 use crate::ui::widgets::Card;
 
-const PREVIEW_CHARS: usize = 2_000;
+/// The most keys that a search shows.
+const RESULTS_MAX: usize = 30;
+/// The most pages that a search reads. A listing scans the store, and its pages can be empty.
+const PAGES_MAX: usize = 20;
 
 #[derive(PartialEq, Properties)]
 pub(super) struct Props {
     pub api: Api,
+    /// `None` if the token does not allow seeing it.
+    pub cluster: Option<Rc<Cluster>>,
 }
 
-enum Outcome {
-    Stored,
-    Values(Vec<Vec<u8>>),
+struct Found {
+    /// Percent-encoded.
+    keys: Vec<String>,
+    is_complete: bool,
 }
 
-#[derive(Deserialize)]
-struct Conflict {
-    siblings: Vec<Sibling>,
-}
-
-#[derive(Deserialize)]
-struct Sibling {
-    value: String,
+struct Opened {
+    entry: Rc<Entry>,
+    replicas: Option<Vec<String>>,
+    /// What the last write did, or nothing.
+    news: &'static str,
 }
 
 #[component]
-pub(super) fn Keys(Props { api }: &Props) -> Html {
-    let (key, value, task) = (use_node_ref(), use_node_ref(), use_task());
-    let on_get = submit({
-        let (api, key, task) = (api.clone(), key.clone(), task.clone());
-        move || task.run(get(api.clone(), value_of(&key)))
+pub(super) fn Keys(Props { api, cluster }: &Props) -> Html {
+    let (field, search, opened) = (use_node_ref(), use_task(), use_task());
+    let on_open = {
+        let (api, cluster, opened) = (api.clone(), cluster.clone(), opened.clone());
+        Callback::from(move |(key, news)| opened.run(open(api.clone(), cluster.clone(), key, news)))
+    };
+    let typed = {
+        let field = field.clone();
+        move || utf8_percent_encode(&value_of(&field), NON_ALPHANUMERIC).to_string()
+    };
+    let onsubmit = submit({
+        let (on_open, typed) = (on_open.clone(), typed.clone());
+        move || on_open.emit((typed(), ""))
     });
-    let on_put = submit({
-        let (api, key, value, task) = (api.clone(), key.clone(), value.clone(), task.clone());
-        move || task.run(put(api.clone(), value_of(&key), value_of(&value)))
+    let on_search = {
+        let (api, search) = (api.clone(), search.clone());
+        move |_| search.run(find(api.clone(), typed()))
+    };
+    let editor = opened.view(|Opened { entry, replicas, news }| {
+        let (key, search, on_open) = (entry.key.clone(), search.clone(), on_open.clone());
+        let on_written = move |news| {
+            // The write may have added or removed a key.
+            search.reset();
+            on_open.emit((key.clone(), news));
+        };
+        html! {
+            <>
+                <p class="live-problem"><strong>{ label(&entry.key) }</strong>{ " " }<span role="status">{ *news }</span></p>
+                if let Some(replicas) = replicas {
+                    <p class="muted small">{ format!("Replicas: {}", replicas.join(", ")) }</p>
+                }
+                <Editor api={api.clone()} entry={entry.clone()} {on_written} />
+            </>
+        }
     });
     html! {
-        <Card title="Read or write a key">
-            <form class="live-fields" onsubmit={on_get}>
-                <Input label="Key" node={key} />
-                <button class="button">{ "Get" }</button>
+        <Card title="Keys">
+            <form class="live-fields" {onsubmit}>
+                <Input label="Key or prefix" node={field} />
+                <button class="button">{ "Open" }</button>
+                <button class="button" type="button" onclick={on_search}>{ "Search" }</button>
             </form>
-            <form class="live-fields" onsubmit={on_put}>
-                <Input label="Value" node={value} />
-                <button class="button">{ "Put" }</button>
-            </form>
-            <div class="stack" aria-live="polite">{ task.view(show) }</div>
+            <div class="stack" aria-live="polite">{ search.view(|found| results(found, &on_open)) }</div>
+            <div class="stack">{ editor }</div>
         </Card>
     }
 }
 
-fn path(key: &str) -> Result<String, Error> {
-    match key {
-        "" => Err(Error::new("enter a key")),
-        // Browsers resolve these as path segments, however they are encoded.
-        "." | ".." => Err(Error::new(
-            "a browser cannot send this key; use the ringlab command",
-        )),
-        _ => Ok(format!(
-            "keys/{}",
-            utf8_percent_encode(key, NON_ALPHANUMERIC)
-        )),
-    }
-}
-
-async fn get(api: Api, key: String) -> Result<Outcome, Error> {
-    let values = match api.send(Method::GET, &path(&key)?, None).await {
-        Err(error) if error.code == "not_found" => Vec::new(),
-        Err(error) => return Err(error),
-        Ok(response) if response.ok() => vec![response.binary().await?],
-        Ok(response) => {
-            let Conflict { siblings } = response.json().await?;
-            let values = siblings
-                .iter()
-                .map(|sibling| BASE64_STANDARD.decode(&sibling.value));
-            values.collect::<Result<_, _>>().map_err(Error::new)?
-        }
+fn results(found: &Found, on_open: &Callback<(String, &'static str)>) -> Html {
+    let keys = plural(found.keys.len() as u64, "key", "keys");
+    let summary = if found.is_complete {
+        format!("Found {keys}.")
+    } else {
+        format!("Stopped after finding {keys}. To list them all, use the ringlab command.")
     };
-    Ok(Outcome::Values(values))
-}
-
-async fn put(api: Api, key: String, value: String) -> Result<Outcome, Error> {
-    api.send(Method::PUT, &path(&key)?, Some(&value)).await?;
-    Ok(Outcome::Stored)
-}
-
-fn show(outcome: &Outcome) -> Html {
-    let Outcome::Values(values) = outcome else {
-        return html! { <p>{ "Stored." }</p> };
-    };
-    let summary = match values.as_slice() {
-        [] => "This key has no value.".to_owned(),
-        [value] => format!("One value of {}:", bytes(value.len() as u64)),
-        _ => format!(
-            "{} concurrent values. A put replaces them all.",
-            values.len()
-        ),
+    let button = |key: &String| {
+        let (text, key) = (text::key(&label(key)), key.clone());
+        html! { <button class="link" onclick={on_open.reform(move |_| (key.clone(), ""))}>{ text }</button> }
     };
     html! {
         <>
             <p>{ summary }</p>
-            for value in values {
-                <pre class="live-value">{ preview(value) }</pre>
-            }
+            <div class="live-keys">{ for found.keys.iter().map(button) }</div>
         </>
     }
 }
 
-fn preview(value: &[u8]) -> String {
-    let text =
-        str::from_utf8(value).map_or_else(|_| value.escape_ascii().to_string(), str::to_owned);
-    match text.char_indices().nth(PREVIEW_CHARS) {
-        Some((end, _)) => format!("{}…", &text[..end]),
-        None => text,
+/// Decodes a key for display, unless it is not text.
+fn label(key: &str) -> String {
+    let decoded = percent_decode_str(key).decode_utf8();
+    decoded.map_or_else(|_| key.to_owned(), Into::into)
+}
+
+async fn find(api: Api, prefix: String) -> Result<Found, Error> {
+    let query = format!("keys?prefix={prefix}&limit={}", RESULTS_MAX + 1);
+    let mut page: KeyPage = api.get(&query).await?;
+    let mut keys = std::mem::take(&mut page.keys);
+    for _ in 1..PAGES_MAX {
+        let Some(cursor) = page.cursor.as_ref().filter(|_| keys.len() <= RESULTS_MAX) else {
+            break;
+        };
+        page = api.get(&format!("{query}&cursor={cursor}")).await?;
+        keys.append(&mut page.keys);
     }
+    // Valkey's scan can return a key twice.
+    keys.sort();
+    keys.dedup();
+    let is_complete = page.cursor.is_none() && keys.len() <= RESULTS_MAX;
+    keys.truncate(RESULTS_MAX);
+    Ok(Found { keys, is_complete })
+}
+
+async fn open(
+    api: Api,
+    cluster: Option<Rc<Cluster>>,
+    key: String,
+    news: &'static str,
+) -> Result<Opened, Error> {
+    if key.is_empty() {
+        return Err(Error::new("enter a key, or search to see some"));
+    }
+    let entry = Entry::read(&api, key).await.map_err(|error| match news {
+        "" => error,
+        _ => Error::new(format!(
+            "the write succeeded, but the key cannot be read back: {error}"
+        )),
+    })?;
+    Ok(Opened {
+        replicas: replicas(&api, cluster.as_deref(), &entry.key).await,
+        entry: Rc::new(entry),
+        news,
+    })
+}
+
+/// Names the nodes that serve a key, primary first, if the cluster has a ring.
+async fn replicas(api: &Api, cluster: Option<&Cluster>, key: &str) -> Option<Vec<String>> {
+    let cluster = cluster?;
+    let Placement::Ring(overview) = &cluster.placement else {
+        return None;
+    };
+    let ring = Ring::with_nodes(overview.virtual_nodes, cluster.node_specs().ok()?).ok()?;
+    let replication = config(api, cluster).await.ok()?.settings().replication;
+    let key: Vec<u8> = percent_decode_str(key).collect();
+    let replicas = ring.preference_list(token(&key), replication);
+    let name = |&id| Some(ring.node(id)?.name.to_string());
+    replicas.iter().map(name).collect()
 }

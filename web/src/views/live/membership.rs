@@ -1,5 +1,7 @@
 //! Previews a membership change and asks for confirmation.
 
+use std::rc::Rc;
+
 use gloo::net::http::Method;
 use ringlab_client::{NewNode, Plan};
 use web_sys::HtmlDialogElement;
@@ -7,16 +9,18 @@ use yew::prelude::*;
 
 use super::api::{Api, Error};
 use super::form::use_task;
-use super::model::Node;
+use super::model::{Cluster, Node};
 use crate::ui::text::plural;
 
-/// A request that adds or removes a node.
+/// A request that adds, removes or replaces a node.
 #[derive(Clone, PartialEq)]
 pub(super) struct Edit {
     title: String,
     method: Method,
     path: String,
     body: Option<String>,
+    /// The weight of the node that it adds, or 0.
+    added_weight: f64,
 }
 
 impl Edit {
@@ -38,6 +42,7 @@ impl Edit {
             method: Method::POST,
             path: "admin/nodes".to_owned(),
             body: Some(serde_json::to_string(&node).map_err(Error::new)?),
+            added_weight: node.weight.unwrap_or(1.0),
         })
     }
 
@@ -47,6 +52,17 @@ impl Edit {
             method: Method::DELETE,
             path: format!("admin/nodes/{}", node.id),
             body: None,
+            added_weight: 0.0,
+        }
+    }
+
+    pub(super) fn replace(node: &Node) -> Self {
+        Self {
+            title: format!("Replace {}", node.name),
+            method: Method::POST,
+            path: format!("admin/nodes/{}/replace", node.id),
+            body: None,
+            added_weight: node.weight,
         }
     }
 
@@ -65,6 +81,7 @@ impl Edit {
 #[derive(Clone, PartialEq, Properties)]
 pub(super) struct Props {
     pub api: Api,
+    pub cluster: Rc<Cluster>,
     pub edit: Edit,
     pub preview: Plan,
     pub on_close: Callback<()>,
@@ -72,7 +89,7 @@ pub(super) struct Props {
 
 #[component]
 pub(super) fn Confirm(props: &Props) -> Html {
-    let (dialog, task) = (use_node_ref(), use_task());
+    let (dialog, task, is_accepted) = (use_node_ref(), use_task(), use_state(|| false));
     use_effect_with(dialog.clone(), |dialog| {
         // This fails only if the dialog is already open.
         dialog
@@ -97,17 +114,27 @@ pub(super) fn Confirm(props: &Props) -> Html {
         on_close,
         ..
     } = props;
+    let (before, after) = props.cluster.copies(preview, edit.added_weight);
+    let copies = |count: u32| plural(count.into(), "copy", "copies");
+    let is_blocked = after < before && !*is_accepted;
     html! {
         <dialog ref={dialog} class="card live-dialog" aria-label={edit.title.clone()} onclose={on_close.reform(drop)}>
             <h3>{ format!("{}?", edit.title) }</h3>
             <p>{ format!("This changes the real cluster, and copies about {}.", plural(preview.keys_estimated, "key", "keys")) }</p>
+            <p>{ format!("Afterwards, each key has {}.", copies(after)) }</p>
+            if after < before {
+                <label class="switch">
+                    <input type="checkbox" onchange={move |_| is_accepted.set(!*is_accepted)} />
+                    { format!("Keep {} of each key instead of {before}", copies(after)) }
+                </label>
+            }
             if !preview.lost.is_empty() {
                 <p>{ "The node is down, so its keys will be copied from their other replicas." }</p>
             }
             { task.view(|()| Html::default()) }
             <div class="row">
                 <button class="button push" onclick={on_close.reform(drop)} disabled={task.is_running()}>{ "Cancel" }</button>
-                <button class="button danger" onclick={confirm}>{ &edit.title }</button>
+                <button class="button danger" onclick={confirm} disabled={is_blocked}>{ &edit.title }</button>
             </div>
         </dialog>
     }

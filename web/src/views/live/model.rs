@@ -2,14 +2,15 @@
 
 use ringlab::ring::{NodeId, NodeSpec, RingError};
 use ringlab_client::{
-    ChangeStatus, Health, NodeStatus, Overview, Placement, StoreStatus, ValkeyNode, ValkeyStatus,
+    ChangeStatus, Health, NodeStatus, Overview, Placement, Plan, StoreStatus, ValkeyNode,
+    ValkeyStatus,
 };
 
 use crate::charts::Transfer;
 
 pub(super) const SLOTS: f64 = 16_384.0;
 
-#[derive(PartialEq)]
+#[derive(Clone, PartialEq)]
 pub(super) struct Cluster {
     pub description: String,
     /// Whether every key can be read and written.
@@ -17,6 +18,10 @@ pub(super) struct Cluster {
     /// What is wrong with the cluster as a whole, most serious first.
     pub problems: Vec<String>,
     pub nodes: Vec<Node>,
+    /// The setting `n`, or 0 for Valkey.
+    pub replicas: u32,
+    /// The addresses of the processes that wait to become nodes.
+    pub standby: Vec<String>,
     pub placement: Placement,
     pub change: Option<ChangeStatus>,
     /// Shares of the ring or of the slots, between indices into `nodes`.
@@ -45,6 +50,10 @@ impl Cluster {
         } = overview;
         let health = health.unwrap_or_default();
         let transfers = transfers(&status, &placement);
+        let (replicas, standby) = match &status {
+            StoreStatus::Ringlab(status) => (status.n, status.standby.clone()),
+            StoreStatus::Valkey(_) => (0, Vec::new()),
+        };
         let (description, ready, nodes, change) = match status {
             StoreStatus::Ringlab(status) => (
                 format!(
@@ -77,6 +86,8 @@ impl Cluster {
             ready,
             problems: health.problems,
             nodes,
+            replicas,
+            standby,
             placement,
             change,
             transfers,
@@ -113,6 +124,33 @@ fn transfers(status: &StoreStatus, placement: &Placement) -> Vec<Transfer> {
 }
 
 impl Cluster {
+    /// Returns what can still be shown once the server has stopped answering.
+    pub(super) fn without_states(&self) -> Self {
+        let mut cluster = self.clone();
+        for node in &mut cluster.nodes {
+            (node.state, node.problem) = ("unknown".to_owned(), None);
+        }
+        cluster.standby.clear();
+        cluster
+    }
+
+    /// Returns how many copies of each key are kept now, and how many after `plan`.
+    pub(super) fn copies(&self, plan: &Plan, added_weight: f64) -> (u32, u32) {
+        let storing = || self.owners().filter(|node| node.weight > 0.0);
+        let stays =
+            |node: &&Node| !plan.removed.contains(&node.id) && !plan.lost.contains(&node.id);
+        let added = if added_weight > 0.0 {
+            plan.added.len()
+        } else {
+            0
+        };
+        let limit = |nodes: usize| self.replicas.min(nodes as u32);
+        (
+            limit(storing().count()),
+            limit(storing().filter(stays).count() + added),
+        )
+    }
+
     pub(super) fn is_ringlab(&self) -> bool {
         matches!(self.placement, Placement::Ring(_))
     }

@@ -1,4 +1,4 @@
-//! The table of live nodes, with the controls that add and remove them.
+//! The table of live nodes, with the controls that add, remove and replace them.
 
 use yew::prelude::*;
 
@@ -25,7 +25,7 @@ pub(super) fn Nodes(ClusterProps { api, cluster }: &ClusterProps) -> Html {
     });
     let confirmation = task.view(|(edit, preview)| {
         let task = task.clone();
-        html! { <Confirm api={api.clone()} edit={edit.clone()} preview={preview.clone()} on_close={move |()| task.reset()} /> }
+        html! { <Confirm api={api.clone()} cluster={cluster.clone()} edit={edit.clone()} preview={preview.clone()} on_close={move |()| task.reset()} /> }
     });
     html! {
         <Card title="Nodes">
@@ -45,6 +45,9 @@ pub(super) fn Nodes(ClusterProps { api, cluster }: &ClusterProps) -> Html {
                 </thead>
                 <tbody>{ for cluster.nodes.iter().map(|node| row(node, on_edit.as_ref())) }</tbody>
             </Table>
+            if !cluster.standby.is_empty() {
+                <p>{ format!("Waiting as standby: {}.", cluster.standby.join(", ")) }</p>
+            }
             if let Some(on_edit) = on_edit.clone() {
                 <AddNode {on_edit} />
             }
@@ -60,8 +63,10 @@ fn row(node: &Node, on_edit: Option<&OnEdit>) -> Html {
         "live" | "primary" => Tone::Good,
         _ => Tone::Neutral,
     };
-    let removal = Edit::remove(node);
-    let on_remove = on_edit.map(|on_edit| on_edit.reform(move |_| Ok(removal.clone())));
+    let button = |label: &str, edit: Edit| {
+        let onclick = on_edit.map(|on_edit| on_edit.reform(move |_| Ok(edit.clone())));
+        html! { <button class="button small" aria-label={format!("{label} {}", node.name)} {onclick}>{ label }</button> }
+    };
     html! {
         <tr key={node.id}>
             <th scope="row">{ &node.name }</th>
@@ -73,11 +78,12 @@ fn row(node: &Node, on_edit: Option<&OnEdit>) -> Html {
             </td>
             <td class="number">{ count(node.keys) }</td>
             <td class="number">{ bytes(node.bytes) }</td>
-            if let Some(onclick) = on_remove {
+            if on_edit.is_some() {
                 <td class="number">{ node.weight }</td>
                 <td>{ &node.zone }</td>
                 <td class="number">
-                    <button class="button small" aria-label={format!("Remove {}", node.name)} {onclick}>{ "Remove" }</button>
+                    if node.state == "down" { { button("Replace", Edit::replace(node)) }{ " " } }
+                    { button("Remove", Edit::remove(node)) }
                 </td>
             }
         </tr>

@@ -38,7 +38,12 @@ impl Reducible for Live {
                 next.cluster = Some(Rc::new(Cluster::new(overview, health)));
                 next.error = None;
             }
-            Err(error) => next.error = Some(error),
+            Err(error) => {
+                next.cluster = next
+                    .cluster
+                    .map(|cluster| Rc::new(cluster.without_states()));
+                next.error = Some(error);
+            }
         }
         Rc::new(next)
     }

@@ -62,7 +62,7 @@ pub(super) fn Simulate(props: &ClusterProps) -> Html {
     }
 }
 
-async fn config(api: &Api, cluster: &Cluster) -> Result<Config, Error> {
+pub(super) async fn config(api: &Api, cluster: &Cluster) -> Result<Config, Error> {
     let defaults = Config::from(Settings::default().store().map_err(Error::new)?);
     if !cluster.is_ringlab() {
         // As many copies as a shard has nodes, of which one must answer.
