@@ -31,7 +31,7 @@ test('each format gives the same keys, and nothing is uploaded', async ({ page, 
   expect(requests).toEqual([]);
 });
 
-test('columns and format can be corrected', async ({ plan }) => {
+test('columns and format can be corrected', { tag: '@long' }, async ({ plan }) => {
   await plan.field('Keys to load').fill('key,tenant,hits,stored\na,x,1,100\nb,x,2,200\nc,y,4,400\n');
   await plan.click('Load pasted keys');
   await expect(plan.role('table', 'First rows of Pasted text')).toContainText('tenant');
@@ -45,14 +45,14 @@ test('columns and format can be corrected', async ({ plan }) => {
   await expect(plan.keys).toContainText('Using 4 keys');
 });
 
-test('an ambiguous file is previewed until the user settles it', async ({ plan }) => {
+test('an ambiguous file is previewed until the user settles it', { tag: '@long' }, async ({ plan }) => {
   await plan.load(file('odd.csv', 'left,right,hits\na,x,1\nb,y,2\nc,y,3\n'));
   await expect(plan.keys.getByRole('alert')).toContainText('set the key column option');
   await plan.choose('Key column', 'right');
   await expect(plan.keys).toContainText('Using 2 keys from odd.csv');
 });
 
-test('dropped keys reach the Cluster view, and the sample can be brought back', async ({ plan }) => {
+test('dropped keys reach the Cluster view, and the sample can be brought back', { tag: '@long' }, async ({ plan }) => {
   await plan.drop(plan.results, 'alpha,7\nbeta,9\n');
   await expect(plan.keys).toContainText('2 keys from dropped.txt');
   await plan.role('link', 'Cluster').click();
@@ -88,7 +88,7 @@ test('an unreadable file is refused, and the keys stay', { tag: '@long' }, async
   }
 });
 
-test('loading can be cancelled', async ({ page, plan }) => {
+test('loading can be cancelled', { tag: '@long' }, async ({ page, plan }) => {
   const release = await holdJobs(page);
   await plan.load(file('keys.txt', 'a\nb\n'));
   await plan.click('Cancel', plan.keys);
@@ -99,7 +99,7 @@ test('loading can be cancelled', async ({ page, plan }) => {
   await expect(plan.keys).toContainText(UNCHANGED);
 });
 
-test('keys are generated once every field is valid', async ({ plan }) => {
+test('keys are generated once every field is valid', { tag: '@long' }, async ({ plan }) => {
   await plan.click('Generated');
   await plan.choose('Requests', 'One hot key');
   await plan.field('Percent').fill('60');

@@ -58,7 +58,7 @@ test('virtual nodes even out the keys', async ({ learn }) => {
   }
 });
 
-test('the dials run the store again', async ({ learn, page }) => {
+test('the dials run the store again', { tag: '@long' }, async ({ learn, page }) => {
   const dials = page.getByRole('region', { name: 'Experiment' });
   const turn = (name, stop) => dials.getByRole('slider', { name }).fill(String(stop));
   await learn.open('virtual-nodes');
@@ -113,7 +113,7 @@ test('hints wait on the next node and are handed off', async ({ learn }) => {
   await expect(learn.view.locator('.lesson-node li')).toHaveCount(3 * keys.length);
 });
 
-test('gossip takes every peer from up to suspect to down and back', async ({ learn }) => {
+test('gossip takes every peer from up to suspect to down and back', { tag: '@long' }, async ({ learn }) => {
   const beliefs = learn.view.locator('.peer-row .badge');
   await learn.open('gossip');
   await learn.press('Crash node-h');
@@ -130,7 +130,7 @@ test('gossip takes every peer from up to suspect to down and back', async ({ lea
   await expect(beliefs).toHaveText(Array(7).fill('Up'));
 });
 
-test('Merkle repair descends only into the branches that differ', async ({ learn }) => {
+test('Merkle repair descends only into the branches that differ', { tag: '@long' }, async ({ learn }) => {
   await learn.open('merkle-repair');
   for (const writes of [3, 20]) {
     const prefixes = (bits) => new Set(numberedKeys(writes).map((key) => Number(seahash(key) >> (64n - bits))));
@@ -148,7 +148,7 @@ test('Merkle repair descends only into the branches that differ', async ({ learn
   }
 });
 
-test('splitting a hot key helps where more nodes do not', async ({ learn }) => {
+test('splitting a hot key helps where more nodes do not', { tag: '@long' }, async ({ learn }) => {
   const reads = (hotKey) => [...range(200, hotKey), ...numberedKeys(200)];
   await learn.open('hot-key');
   await expect(learn.result).toContainText(busiest('abcd', 64, numberedKeys(400), 'reads'));
@@ -162,7 +162,7 @@ test('splitting a hot key helps where more nodes do not', async ({ learn }) => {
   }
 });
 
-test('lessons keep their place and leave the user’s cluster alone', async ({ learn, page }) => {
+test('lessons keep their place and leave the user’s cluster alone', { tag: '@long' }, async ({ learn, page }) => {
   const follow = (name) => page.getByRole('navigation').getByRole('link', { name }).click();
   const nodes = page.getByRole('table', { name: 'Nodes', exact: true });
   await learn.open('no-such-lesson');

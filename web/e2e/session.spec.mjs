@@ -37,7 +37,7 @@ test('Back and Forward move between views and keep the run', async ({ cluster, p
   await expect(cluster.summary).toContainText('node-3 is down.');
 });
 
-test('a reload keeps the plan', async ({ plan, page }) => {
+test('a reload keeps the plan', { tag: '@long' }, async ({ plan, page }) => {
   await plan.open();
   await plan.text.fill(TWEMPROXY);
   await plan.addNode();
@@ -47,7 +47,7 @@ test('a reload keeps the plan', async ({ plan, page }) => {
   expect(await plan.json()).toEqual(before);
 });
 
-test('a reload keeps the progress of a lesson', async ({ cluster, page }) => {
+test('a reload keeps the progress of a lesson', { tag: '@long' }, async ({ cluster, page }) => {
   const guide = cluster.role('region', 'Guide');
   await cluster.open({ view: 'learn/quorums' });
   await guide.getByRole('button').first().click();
@@ -56,7 +56,7 @@ test('a reload keeps the progress of a lesson', async ({ cluster, page }) => {
   await expect(guide).toContainText('Step 2');
 });
 
-test('a reload keeps the time', async ({ cluster, page }) => {
+test('a reload keeps the time', { tag: '@long' }, async ({ cluster, page }) => {
   const seconds = async () => Number.parseFloat((await cluster.clock.textContent()) ?? '');
   await cluster.open({ paused: false });
   await cluster.choose('Speed', '60×');
@@ -67,7 +67,7 @@ test('a reload keeps the time', async ({ cluster, page }) => {
   expect(await seconds()).toBeGreaterThan(100);
 });
 
-test('a link to a plan holds the topology and the changes, but not the pasted text', async ({ plan, page }) => {
+test('a link to a plan holds the topology and the changes, but not the pasted text', { tag: '@long' }, async ({ plan, page }) => {
   await plan.open();
   await plan.text.fill(TWEMPROXY);
   await plan.addNode();
@@ -85,7 +85,7 @@ test('a link to a plan holds the topology and the changes, but not the pasted te
   expect(await plan.json()).toEqual(before);
 });
 
-test('a topology dropped on Cluster opens in Plan', async ({ plan }) => {
+test('a topology dropped on Cluster opens in Plan', { tag: '@long' }, async ({ plan }) => {
   await plan.open();
   await plan.role('link', 'Cluster').click();
   await plan.drop(plan.summary, TWEMPROXY);
@@ -93,7 +93,7 @@ test('a topology dropped on Cluster opens in Plan', async ({ plan }) => {
   await expect(plan.results).toContainText('Using 1,000 keys');
 });
 
-test('the focus stays in the table when a node leaves', async ({ cluster, page }) => {
+test('the focus stays in the table when a node leaves', { tag: '@long' }, async ({ cluster, page }) => {
   await cluster.open({ paused: false });
   await cluster.role('button', 'Remove node-3').press('Enter');
   await expect(cluster.row('node-3')).toContainText('removed');

@@ -1,6 +1,7 @@
 //! What each of the test [steps](crate::steps) does.
 
 use std::process::Command;
+use std::thread;
 
 use crate::browser;
 use crate::checkout::Checkout;
@@ -13,7 +14,7 @@ use crate::{dashboard, dist, node, output, services, tidy, tools};
 const TOOLS_CRATE: &str = "crates/xtask/tools/Cargo.toml";
 const BENCH_CRATE: &str = "crates/ringlab-bench/Cargo.toml";
 
-/// Name filters for the tests that `native` leaves to `native-slow`.
+/// Name filters for the tests that `native` and `--quick` leave to `native-all`.
 const SLOW_TESTS: &[&str] = &[
     // These need other programs or real timeouts.
     "crash::",
@@ -98,31 +99,50 @@ pub(crate) fn lint(checkout: &Checkout) -> Result<Tally, Failure> {
 }
 
 pub(crate) fn native(checkout: &Checkout) -> Result<Tally, Failure> {
-    quick(checkout, &[])
+    // The simulator's own tests take minutes to build and run. With their
+    // feature enabled here, `native-all` reuses everything else.
+    let packages = [
+        "--workspace",
+        "--exclude=ringlab-sim",
+        "--features=ringlab-sim/testing",
+    ];
+    fast_tests(checkout, &packages.map(String::from))
+}
+
+pub(crate) fn seeds(checkout: &Checkout) -> Result<Tally, Failure> {
+    process::run(&mut build_beside_tests(checkout, "sim"))?;
+    let mut sim = checkout.command("target/debug/sim");
+    Ok(check(sim.args(["--seeds", "0..100"])))
 }
 
 /// Runs the native tests of `packages`, or of all if there are none, except the slow ones.
 pub(crate) fn quick(checkout: &Checkout, packages: &[String]) -> Result<Tally, Failure> {
-    let mut cargo = checkout.cargo();
-    cargo.args(["test", "--tests", "--no-fail-fast"]);
+    let mut flags: Vec<_> = packages
+        .iter()
+        .map(|name| format!("--package={name}"))
+        .collect();
     if packages.is_empty() {
-        cargo.arg("--workspace");
+        flags.push("--workspace".into());
     }
-    cargo.args(packages.iter().map(|name| format!("--package={name}")));
+    fast_tests(checkout, &flags)
+}
+
+fn fast_tests(checkout: &Checkout, package_flags: &[String]) -> Result<Tally, Failure> {
+    // The server's tests mostly wait for timers and disks, so they need more threads than cores.
+    let threads = 2 * thread::available_parallelism().map_or(1, usize::from);
+    let mut cargo = checkout.cargo();
     cargo
-        .arg("--")
+        .args(["test", "--tests", "--no-fail-fast"])
+        .args(package_flags)
+        .args(["--", &format!("--test-threads={threads}")])
         .args(SLOW_TESTS.iter().map(|filter| format!("--skip={filter}")));
     process::count(&mut cargo)
 }
 
-pub(crate) fn native_slow(checkout: &Checkout) -> Result<Tally, Failure> {
+pub(crate) fn native_all(checkout: &Checkout) -> Result<Tally, Failure> {
     services::install(checkout)?;
-    process::count(
-        checkout
-            .cargo()
-            .args(["test", "--workspace", "--tests", "--no-fail-fast", "--"])
-            .args(SLOW_TESTS),
-    )
+    let args = ["test", "--workspace", "--tests", "--no-fail-fast"];
+    process::count(checkout.cargo().args(args))
 }
 
 pub(crate) fn doctests(checkout: &Checkout) -> Result<Tally, Failure> {

@@ -42,10 +42,17 @@ pub(crate) enum Lane {
 pub(crate) const STEPS: &[Step] = &[
     Step {
         name: "native",
-        about: "native tests, except the slow ones",
+        about: "native tests, except the slow ones and the simulator's",
         suite: Suite::Default,
         lane: Lane::Native,
         run: checks::native,
+    },
+    Step {
+        name: "seeds",
+        about: "100 simulated runs with random faults",
+        suite: Suite::Default,
+        lane: Lane::Native,
+        run: checks::seeds,
     },
     Step {
         name: "dashboard",
@@ -70,7 +77,7 @@ pub(crate) const STEPS: &[Step] = &[
     },
     Step {
         name: "e2e",
-        about: "the dashboard in headless Chromium",
+        about: "the dashboard's main paths in headless Chromium",
         suite: Suite::Default,
         lane: Lane::Last,
         run: |checkout| checks::e2e(checkout, Profile::Test, &["page"]),
@@ -153,11 +160,11 @@ pub(crate) const STEPS: &[Step] = &[
         run: checks::lint_wasm,
     },
     Step {
-        name: "native-slow",
-        about: "the model checker, 2,000 seeds, processes under faults, Valkey and twemproxy",
+        name: "native-all",
+        about: "every native test, including the simulator's, faulty processes and Valkey",
         suite: Suite::Extended,
         lane: Lane::Last,
-        run: checks::native_slow,
+        run: checks::native_all,
     },
     Step {
         name: "npm-client",
@@ -168,7 +175,7 @@ pub(crate) const STEPS: &[Step] = &[
     },
     Step {
         name: "e2e-long",
-        about: "the dashboard's long tests: accessibility, random clicks and large inputs",
+        about: "the dashboard's other tests: details, accessibility, random clicks and large inputs",
         suite: Suite::Extended,
         lane: Lane::Last,
         run: |checkout| checks::e2e(checkout, Profile::Test, &["long"]),

@@ -33,7 +33,7 @@ for (const [colorScheme, width] of [
   });
 }
 
-test('the ring keeps its place on a laptop screen', async ({ cluster, page }) => {
+test('the ring keeps its place on a laptop screen', { tag: '@long' }, async ({ cluster, page }) => {
   await page.setViewportSize({ width: 1440, height: 900 });
   await cluster.open();
   const box = await page.locator('.cluster-ring').boundingBox();
@@ -73,7 +73,7 @@ test('the keyboard reaches the controls and never loses the focus', { tag: '@lon
   await expect(cluster.answer).toHaveText('Get a → Not found');
 });
 
-test('preferences follow the system until chosen, and then persist', async ({ cluster, page }) => {
+test('preferences follow the system until chosen, and then persist', { tag: '@long' }, async ({ cluster, page }) => {
   await page.emulateMedia({ colorScheme: 'dark', reducedMotion: 'reduce' });
   await cluster.open();
   await expect(page.locator('html')).toHaveCSS('color-scheme', 'dark');

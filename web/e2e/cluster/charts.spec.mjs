@@ -21,7 +21,7 @@ test('time charts show the workload, rewind, and overlay a branch', async ({ clu
   await expect(requests.locator('[data-series="Succeeded (branch 1)"] .c-dashed')).toHaveCount(1);
 });
 
-test('a sequence diagram shows the replicas and a lost message', async ({ cluster }) => {
+test('a sequence diagram shows the replicas and a lost message', { tag: '@long' }, async ({ cluster }) => {
   const replicas = replicasOf('react');
   await cluster.open();
   await cluster.click(`Crash ${replicas[1]}`);
@@ -31,7 +31,7 @@ test('a sequence diagram shows the replicas and a lost message', async ({ cluste
   await expect(diagram.getByRole('img')).toHaveAccessibleName(new RegExp(`Coordinator to ${replicas[1]}, lost`));
 });
 
-test('the version vectors of siblings name the write that both replaced', async ({ cluster }) => {
+test('the version vectors of siblings name the write that both replaced', { tag: '@long' }, async ({ cluster }) => {
   const column = (number) => cluster.role('table', 'Versions').locator(`td:nth-child(${number})`);
   await cluster.open();
   await cluster.request('Put', 'cart', 'eggs');
@@ -46,7 +46,7 @@ test('the version vectors of siblings name the write that both replaced', async 
   await expect(column(3)).toHaveText([`{${ancestor}}`, `{${ancestor}}`]);
 });
 
-test('exported images stand alone and keep names as text', async ({ page, cluster }) => {
+test('exported images stand alone and keep names as text', { tag: '@long' }, async ({ page, cluster }) => {
   const name = '<a>&"é';
   await cluster.open({ nodes: 3 });
   await cluster.add({ name });

@@ -3,7 +3,7 @@
 import { expect, test } from '../support/cluster.mjs';
 import { countKeys, equalNodes, place } from '../support/oracle.mjs';
 
-test('the cost of a crash matches an independent count', async ({ cluster }) => {
+test('the cost of a crash matches an independent count', { tag: '@long' }, async ({ cluster }) => {
   const placed = place(equalNodes(8));
   const keysOn = (...nodes) => countKeys(placed, (replicas) => nodes.every((node) => replicas.includes(node)));
   await cluster.open({ keys: 'sample' });
@@ -35,7 +35,7 @@ test('each fault shows in the headline and has a button that ends it', async ({ 
   }
 });
 
-test('peers detect a crash, keep hints and hand them back', async ({ cluster }) => {
+test('peers detect a crash, keep hints and hand them back', { tag: '@long' }, async ({ cluster }) => {
   await cluster.open({ rate: 20 });
   await cluster.select('node-3');
   await cluster.click('Crash');
@@ -53,7 +53,7 @@ test('peers detect a crash, keep hints and hand them back', async ({ cluster }) 
   await expect(cluster.selected).toContainText(/Memtable[1-9]|#\d/);
 });
 
-test('a blocked change names the node and offers the remedy', async ({ cluster }) => {
+test('a blocked change names the node and offers the remedy', { tag: '@long' }, async ({ cluster }) => {
   await cluster.open();
   await cluster.click('Crash node-3');
   await cluster.click('Add node');
@@ -65,7 +65,7 @@ test('a blocked change names the node and offers the remedy', async ({ cluster }
   await cluster.playUntil(cluster.summary, 'All 9 nodes are up. Adding node-9 changed the primary');
 });
 
-test('replacement refills a wiped node, and reports possible loss', async ({ cluster }) => {
+test('replacement refills a wiped node, and reports possible loss', { tag: '@long' }, async ({ cluster }) => {
   await cluster.open();
   await cluster.select('node-3');
   await cluster.click('Wipe disk');
@@ -82,7 +82,7 @@ test('replacement refills a wiped node, and reports possible loss', async ({ clu
   await expect(cluster.summary).toContainText('Recent writes may be lost');
 });
 
-test('the workload and network controls change what clients see', async ({ cluster }) => {
+test('the workload and network controls change what clients see', { tag: '@long' }, async ({ cluster }) => {
   await cluster.open();
   await cluster.tab('Traffic');
   await cluster.slide('Request rate', 'ArrowRight');

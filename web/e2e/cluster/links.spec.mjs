@@ -46,7 +46,7 @@ for (const [version, encode] of Object.entries({ v1: firstFragment, v2: fragment
   });
 }
 
-test('a broken link is explained and keeps the open cluster', async ({ cluster, page }) => {
+test('a broken link is explained and keeps the open cluster', { tag: '@long' }, async ({ cluster, page }) => {
   await cluster.open('#hello');
   await expect(page.getByRole('alert')).toContainText('Showing the default cluster.');
   await cluster.paste(runLink({ nodes: 3 }));
@@ -73,7 +73,7 @@ test('a broken link is explained and keeps the open cluster', async ({ cluster, 
   await expect(cluster.summary).toContainText('All 3 nodes');
 });
 
-test('a link omits a key file, and is restored when the file is loaded', async ({ cluster, page }) => {
+test('a link omits a key file, and is restored when the file is loaded', { tag: '@long' }, async ({ cluster, page }) => {
   const dropKeys = () =>
     page.evaluate(() => {
       const dataTransfer = new DataTransfer();

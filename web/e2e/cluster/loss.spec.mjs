@@ -31,7 +31,7 @@ test('wiping every disk loses every key, and the headline says so until it is di
   await expect(page.locator('.summary-text.good')).toContainText('All 4 nodes are up.');
 });
 
-test('a link records a dismissed loss', async ({ cluster }) => {
+test('a link records a dismissed loss', { tag: '@long' }, async ({ cluster }) => {
   const actions = [{ Command: { Fault: { Wipe: 1 } } }, 'AcceptLoss'].map((action) => ({ at: 0, action }));
   await cluster.open({ nodes: 1, actions });
   expect(await expectTruthful(cluster)).toEqual({ keys: 0, lost: 0 });
@@ -73,7 +73,7 @@ test('random wipes and repairs lose exactly the keys whose replicas were all emp
   expect(lost.size).toBeGreaterThan(0);
 });
 
-test('with R and W of 1, a stale read is counted and explained', async ({ cluster, page }) => {
+test('with R and W of 1, a stale read is counted and explained', { tag: '@long' }, async ({ cluster, page }) => {
   // The link fixes the time, because the last wrong read depends on it.
   const actions = [{ at: 0, action: { PacketLoss: 10 } }];
   await cluster.open({ rate: 50, keys: 10, seconds: 20, settings: { R: 1, W: 1 }, actions });

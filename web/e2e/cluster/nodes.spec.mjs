@@ -63,7 +63,7 @@ test('changes queue, finish in order, and can be undone and redone', async ({ cl
   await expect(cluster.report).toContainText('10 nodes');
 });
 
-test('sorting and removal leave every node its colour', async ({ cluster }) => {
+test('sorting and removal leave every node its colour', { tag: '@long' }, async ({ cluster }) => {
   await cluster.open();
   const colour = await cluster.row('node-5').getAttribute('style');
   const ascending = (await cluster.column('Keys')).sort((one, other) => one - other);
@@ -77,7 +77,7 @@ test('sorting and removal leave every node its colour', async ({ cluster }) => {
   await expect(cluster.row('node-5')).toHaveAttribute('style', colour);
 });
 
-test('invalid edits are refused beside their field, and names stay text', async ({ cluster }) => {
+test('invalid edits are refused beside their field, and names stay text', { tag: '@long' }, async ({ cluster }) => {
   await cluster.open({ nodes: 1 });
   for (const [label, node, reason] of [
     ['Name', { name: 'node-1' }, /already exists/],

@@ -42,7 +42,7 @@ test('finding a key shows its replicas and exactly its neighbours', async ({ pag
   for (const { key } of [placed[0], placed.at(-1)]) await expect(part(page, `[data-key="${key}"]`)).toBeVisible();
 });
 
-test('a change highlights only the ranges that moved', async ({ page, cluster }) => {
+test('a change highlights only the ranges that moved', { tag: '@long' }, async ({ page, cluster }) => {
   await cluster.open({ keys: 'sample', nodes: 3 });
   const highlighted = part(page, '[data-layer=highlight] [data-owner]');
   await expect(highlighted).toHaveCount(0);
@@ -62,7 +62,7 @@ for (const [nodes, name] of [[3, 'node-2'], [50, 'node-10']]) {
   });
 }
 
-test('the keyboard zooms, pans and selects', async ({ page, cluster }) => {
+test('the keyboard zooms, pans and selects', { tag: '@long' }, async ({ page, cluster }) => {
   await cluster.open();
   await surface(page).press('+');
   await expect(zoom(page)).toHaveText('Zoom 4× at 0x800');
@@ -79,7 +79,7 @@ test('the keyboard zooms, pans and selects', async ({ page, cluster }) => {
   await expect(cluster.selected).toContainText('node-2');
 });
 
-test('the wheel zooms at the pointer, dragging pans and pinching zooms', async ({ page, cluster }) => {
+test('the wheel zooms at the pointer, dragging pans and pinching zooms', { tag: '@long' }, async ({ page, cluster }) => {
   await cluster.open();
   const [x, y] = await centreOf(surface(page));
   await page.mouse.move(x + 170, y);
@@ -100,7 +100,7 @@ test('the wheel zooms at the pointer, dragging pans and pinching zooms', async (
   await expect(zoom(page)).toContainText('Zoom 3×');
 });
 
-test('traffic moves unless motion is reduced', async ({ page, cluster }) => {
+test('traffic moves unless motion is reduced', { tag: '@long' }, async ({ page, cluster }) => {
   const isPainted = () =>
     part(page, 'canvas').evaluate((canvas) =>
       canvas.getContext('2d').getImageData(0, 0, canvas.width, canvas.height).data.some(Boolean),

@@ -22,7 +22,7 @@ test('a request asks the preference list and needs a quorum or fallbacks', async
   await expect(cluster.answer).toHaveText(/Failed: 1 of 2 replicas|Refused: too few/);
 });
 
-test('a value survives a removal, and its deletion can be undone', async ({ cluster }) => {
+test('a value survives a removal, and its deletion can be undone', { tag: '@long' }, async ({ cluster }) => {
   await cluster.open();
   await cluster.request('Put', 'semver', '<i>blue</i>');
   await cluster.tab('Nodes');
@@ -47,7 +47,7 @@ for (const [button, result] of [
   ['Keep bread', /→ bread$/],
   ['Put merged', /→ milk, bread$/],
 ]) {
-  test(`concurrent writes leave siblings, which "${button}" resolves`, async ({ cluster }) => {
+  test(`concurrent writes leave siblings, which "${button}" resolves`, { tag: '@long' }, async ({ cluster }) => {
     await cluster.open();
     await cluster.request('Get', 'cart');
     await cluster.click('Ben');

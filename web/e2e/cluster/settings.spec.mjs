@@ -18,14 +18,14 @@ test('raising N makes copies, up to the number of nodes', async ({ cluster }) =>
   expect(await cluster.total('Copies')).toBe(5_000);
 });
 
-test('a rebuild is not reported as a move', async ({ cluster }) => {
+test('a rebuild is not reported as a move', { tag: '@long' }, async ({ cluster }) => {
   await cluster.click('150');
   await cluster.tab('Nodes');
   await expect(cluster.report).toContainText('750 virtual nodes');
   await expect(cluster.summary).toContainText('over its fair share');
 });
 
-test('a setting reaches a crashed node after its restart, and can be undone', async ({ cluster }) => {
+test('a setting reaches a crashed node after its restart, and can be undone', { tag: '@long' }, async ({ cluster }) => {
   await cluster.tab('Nodes');
   await cluster.click('Crash node-3');
   await cluster.tab('Settings');
@@ -55,7 +55,7 @@ test('a cluster with fewer nodes than N says how many copies it keeps', async ({
   await expect(cluster.summary).toContainText('each key has at most 5 copies.');
 });
 
-test('settings state their bounds and refuse other values', async ({ cluster, page }) => {
+test('settings state their bounds and refuse other values', { tag: '@long' }, async ({ cluster, page }) => {
   await expect(page.locator('.setting')).toHaveCount(31);
   await expect(cluster.role('group', 'hint-lifetime')).toContainText('1 ms – 365 d. Default: 3 h (Cassandra');
   for (const [name, value, reason] of [

@@ -83,7 +83,7 @@ test('a file replays what the clients saw under faults', { tag: '@long' }, async
   await expect(cluster.role('region', 'Failure')).toBeHidden();
 });
 
-test('a replay that differs says so, and a damaged file is refused', async ({ cluster, page }) => {
+test('a replay that differs says so, and a damaged file is refused', { tag: '@long' }, async ({ cluster, page }) => {
   const { recording } = await failure(lostUpdate);
   const json = inflateSync(Buffer.from(recording.slice('v4.'.length), 'base64url')).toString();
   await cluster.open(`#v4.${deflateSync(json.replace('"seed":1', '"seed":2')).toString('base64url')}`);

@@ -71,7 +71,7 @@ test('a long replay can be cancelled', { tag: '@long' }, async ({ cluster }) => 
   await expect(cluster.clock).toHaveText(/^\d{1,3}\./);
 });
 
-test('time stands still in another view and without animation frames', async ({ cluster, page }) => {
+test('time stands still in another view and without animation frames', { tag: '@long' }, async ({ cluster, page }) => {
   const expectStill = () =>
     expect(async () => {
       const before = await page.locator('.playback .clock').textContent();

@@ -65,7 +65,7 @@ for (const [config, ...names] of [
   });
 }
 
-test('keys without sizes count as the size that the user gives', async ({ plan }) => {
+test('keys without sizes count as the size that the user gives', { tag: '@long' }, async ({ plan }) => {
   await plan.open();
   await plan.choose('Example', 'nginx');
   await plan.addNode();
@@ -75,7 +75,7 @@ test('keys without sizes count as the size that the user gives', async ({ plan }
   await expect(plan.results).toContainText(/assuming 4.*kB a key/);
 });
 
-test('the simulated cluster gets the plan, failures and comparison of an independent ring', async ({ plan }) => {
+test('the simulated cluster gets the plan, failures and comparison of an independent ring', { tag: '@long' }, async ({ plan }) => {
   test.slow();
   const after = place(equalNodes(9));
   const count = (predicate) => Number(countKeys(after, predicate).replaceAll(',', ''));
@@ -98,7 +98,7 @@ test('the simulated cluster gets the plan, failures and comparison of an indepen
   expect(contenders.find(({ name }) => name === 'modulo').movedShare).toBeCloseTo(8 / 9, 1);
 });
 
-test('staging the suggested weights gives the promised loads', async ({ plan }) => {
+test('staging the suggested weights gives the promised loads', { tag: '@long' }, async ({ plan }) => {
   await plan.open({ virtualNodes: 16 });
   await plan.tab('Suggested weights');
   const loads = ({ nodes }) => nodes.map((node) => node.after.keys);

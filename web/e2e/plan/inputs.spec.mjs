@@ -25,7 +25,7 @@ test('every example is drawn, and takes two suggested nodes', { tag: '@long' }, 
   }
 });
 
-test('work survives mistakes, other views and a look at an example', async ({ plan }) => {
+test('work survives mistakes, other views and a look at an example', { tag: '@long' }, async ({ plan }) => {
   await plan.text.fill(NGINX);
   await plan.addNode('z:80 weight=x');
   await expect(plan.changes.getByRole('alert')).toContainText('"x"');
@@ -43,7 +43,7 @@ test('work survives mistakes, other views and a look at an example', async ({ pl
   expect(await plan.json()).toEqual(original);
 });
 
-test('the nodes of a chosen pool can be simulated, and that can be undone', async ({ plan }) => {
+test('the nodes of a chosen pool can be simulated, and that can be undone', { tag: '@long' }, async ({ plan }) => {
   await plan.drop(plan.text, NGINX);
   await plan.choose('Pool', 'two');
   await plan.answered();
@@ -55,7 +55,7 @@ test('the nodes of a chosen pool can be simulated, and that can be undone', asyn
   await expect.poll(() => plan.column('Keys')).toHaveLength(8);
 });
 
-test('a config file may be UTF-16 or long, but not oversized', async ({ plan }) => {
+test('a config file may be UTF-16 or long, but not oversized', { tag: '@long' }, async ({ plan }) => {
   const open = (contents) => plan.topology.getByLabel('Open a config').setInputFiles(file('a.conf', contents));
   await open(Buffer.from(`\ufeff${NGINX}`, 'utf16le'));
   await expect(plan.text).toHaveValue(NGINX);
@@ -79,7 +79,7 @@ test('names stay text in the page and in exports', async ({ plan }) => {
   await expect(plan.results.locator('b')).toHaveCount(0);
 });
 
-test('a long comparison can be cancelled and started again', async ({ page, plan }) => {
+test('a long comparison can be cancelled and started again', { tag: '@long' }, async ({ page, plan }) => {
   const release = await holdJobs(page);
   await plan.role('link', 'Compare').click();
   await expect(plan.results.getByRole('progressbar')).toHaveAttribute('value');

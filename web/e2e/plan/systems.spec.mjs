@@ -19,7 +19,7 @@ test('the Kafka example loses brokers and gains a partition', async ({ plan }) =
   await expect(plan.results).toContainText('lose their order across the change');
 });
 
-test('the Graphite example is answered in shares of the hash space', async ({ plan }) => {
+test('the Graphite example is answered in shares of the hash space', { tag: '@long' }, async ({ plan }) => {
   await plan.choose('Example', 'Graphite');
   await plan.results.getByText('Hash space', { exact: true }).click();
   await expect(plan.results).toContainText(/The busiest of 5 nodes is .* of the hash space/);
@@ -28,7 +28,7 @@ test('the Graphite example is answered in shares of the hash space', async ({ pl
   await expect(plan.results).not.toContainText('Keys to migrate');
 });
 
-test("a log's column can follow the topology", async ({ plan }) => {
+test("a log's column can follow the topology", { tag: '@long' }, async ({ plan }) => {
   await plan.text.fill(upstream('$remote_addr'));
   await plan.use(file('access.log', LOG));
   await expect(plan.results).toContainText('No owner is known for 30 of 30 keys');
