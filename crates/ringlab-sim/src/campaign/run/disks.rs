@@ -37,7 +37,8 @@ impl Run<'_> {
             } = disk.borrow().fault_counts();
             flipped_bits + misdirected + lying_syncs + full == 0
         });
-        if is_reliable && self.cluster.is_up(node) {
+        // After a power failure they lag until the next commit, which a failed disk never completes.
+        if is_reliable && self.cluster.is_up(node) && !self.failed.contains(&node) {
             self.cluster.inject(Fault::LoseLog(node, loss));
             self.restart_after(step, node, downtime);
         }

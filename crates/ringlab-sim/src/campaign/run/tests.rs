@@ -191,6 +191,11 @@ fn a_truncated_journal_does_not_hide_a_truncated_log() {
 }
 
 #[test]
+fn a_log_is_not_truncated_while_its_watermarks_lag() {
+    assert_eq!(Trial::from_seed(431_007_704).run(&Keep::All).violations, []);
+}
+
+#[test]
 fn lower_seeds_are_deterministic_and_pass() {
     check_seeds(0..SEEDS / 2);
 }
