@@ -251,9 +251,11 @@ pub(crate) fn e2e(
     projects: &[&str],
 ) -> Result<Tally, Failure> {
     let mut playwright = playwright(checkout, profile, projects)?;
-    // A test replays a link natively.
-    process::run(&mut build_beside_tests(checkout, "sim"))?;
-    // Others open the failed runs of `ringlab/testing`.
+    if projects.contains(&"long") {
+        // A test replays a link natively.
+        process::run(&mut build_beside_tests(checkout, "sim"))?;
+    }
+    // Some tests open the failed runs of `ringlab/testing`.
     process::run(&mut npm_script(checkout, profile, "build.mjs")?)?;
     process::count(&mut playwright)
 }

@@ -79,7 +79,8 @@ pub(crate) const STEPS: &[Step] = &[
         name: "e2e",
         about: "the dashboard's main paths in headless Chromium",
         suite: Suite::Default,
-        lane: Lane::Last,
+        // Its waits are long, and it uses the core that the last native compiler leaves idle.
+        lane: Lane::Wasm,
         run: |checkout| checks::e2e(checkout, Profile::Test, &["page"]),
     },
     Step {

@@ -11,7 +11,7 @@ import { linkText, runLink } from '../support/run-link.mjs';
 // `cargo xtask e2e` builds it, as does `cargo build`.
 const SIMULATOR = fileURLToPath(new URL('../../../target/debug/sim', import.meta.url));
 
-test('a link replays to the same digest in the browser and natively', async ({ cluster, page }) => {
+test('a link replays to the same digest in the browser and natively', { tag: '@long' }, async ({ cluster, page }) => {
   test.slow();
   await cluster.open({ rate: 20, seconds: 1 });
   await cluster.click('Add node');
