@@ -27,7 +27,7 @@ impl Cluster {
     ///
     /// # Panics
     ///
-    /// Panics if the settings fail [`Settings::check`].
+    /// Panics if the settings are invalid.
     #[must_use]
     pub fn new(origin: InitialState, world: WorldOptions, now: Instant, seed: u64) -> Self {
         let store = LsmSettings::SMALL;
