@@ -48,7 +48,7 @@ pub struct Health {
     pub no_write_quorum: RangeSet,
     /// Ranges in which reads fail: those of `no_read_quorum` that fallbacks do not make up for.
     pub unreadable: RangeSet,
-    /// Ranges in which writes fail: those of `no_write_quorum` that fallbacks do not make up for.
+    /// Ranges in which writes fail, because even with fallback nodes there is no write quorum.
     pub unwritable: RangeSet,
     /// Ranges that have a write quorum only with replicas that are short of space, and so refuse puts.
     pub low_on_space: RangeSet,

@@ -64,7 +64,7 @@ impl Scan {
         }
     }
 
-    /// Moves past `page`. Returns whether more entries are wanted, and may exist.
+    /// Advances the cursor past `page`. Returns whether to fetch another page.
     pub fn advance(&mut self, page: &Page) -> bool {
         self.cursor.clone_from(&page.cursor);
         self.limit = self.limit.saturating_sub(page.entries.len());
@@ -125,7 +125,7 @@ impl Listing {
         self.bytes
     }
 
-    /// Returns the keys, and the cursor of the next response unless this is the last.
+    /// Returns the keys, and a cursor if the listing continues on another page.
     #[must_use]
     pub fn finish(self) -> (Vec<Vec<u8>>, Option<String>) {
         (self.keys, self.scan.cursor)

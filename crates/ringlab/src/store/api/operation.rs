@@ -180,7 +180,7 @@ impl Quorum {
     /// The values that some cluster accepts. The coordinator checks them against its own N.
     pub const RANGE: RangeInclusive<u32> = 1..=REPLICAS_MAX as u32;
 
-    /// Creates overrides from a client's input.
+    /// Validates the per-request overrides that a client sent.
     ///
     /// # Errors
     ///

@@ -17,7 +17,7 @@ pub struct Versions {
 /// would replace without the writer having seen them.
 #[derive(Debug, Default)]
 pub struct Written {
-    /// The context of a write that replaces this one.
+    /// The causal context that a later write sends to replace this one.
     pub context: Option<String>,
     /// Without quotes. `None` after a delete.
     pub etag: Option<String>,

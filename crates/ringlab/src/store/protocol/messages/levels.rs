@@ -28,7 +28,8 @@ impl PeerMessage {
 }
 
 impl Message {
-    /// Returns the message, or its closest equivalent, if `level` has one. Ignores deadlines.
+    /// Converts the message for a peer at protocol `level`, or returns `None` if that level has no
+    /// equivalent. Expiry deadlines in its values are not checked.
     pub(crate) fn for_level(self, level: Level) -> Option<Self> {
         match self {
             Self::Settings(SettingsMessage::Update(mut update)) => {
