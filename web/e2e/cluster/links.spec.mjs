@@ -74,12 +74,15 @@ test('a broken link is explained and keeps the open cluster', { tag: '@long' }, 
 });
 
 test('a link omits a key file, and is restored when the file is loaded', { tag: '@long' }, async ({ cluster, page }) => {
-  const dropKeys = () =>
-    page.evaluate(() => {
+  const dropKeys = async () => {
+    await page.evaluate(() => {
       const dataTransfer = new DataTransfer();
       dataTransfer.items.add(new File(['alpha\nbeta\n'], 'mine.txt'));
       window.dispatchEvent(new DragEvent('drop', { dataTransfer }));
     });
+    // The page opens this tab once it has identified the file, which would hide the node table mid-read.
+    await expect(cluster.role('tab', 'Keys')).toHaveAttribute('aria-selected', 'true');
+  };
   await cluster.open();
   await dropKeys();
   await expect.poll(() => cluster.total('Keys')).toBe(2);
