@@ -20,14 +20,25 @@ const TIMEOUT: Duration = Duration::from_secs(90);
 
 /// Finds Valkey's `server` or `cli` program, or else that of Redis.
 pub fn program(kind: &str) -> PathBuf {
-    let tools = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../target/tools/valkey/bin");
+    find(&format!("valkey-{kind}")).unwrap_or_else(|| tool(&format!("redis-{kind}")))
+}
+
+/// Finds a program on `PATH`, or among those that `cargo xtask setup` has installed.
+pub fn tool(name: &str) -> PathBuf {
+    find(name).unwrap_or_else(|| panic!("this test needs {name}; run `cargo xtask setup`"))
+}
+
+fn find(name: &str) -> Option<PathBuf> {
     let path = env::var_os("PATH").unwrap_or_default();
-    let folders: Vec<_> = env::split_paths(&path).chain([tools]).collect();
-    [format!("valkey-{kind}"), format!("redis-{kind}")]
-        .iter()
-        .flat_map(|name| folders.iter().map(move |folder| folder.join(name)))
-        .find(|file| file.is_file())
-        .expect("these tests need Valkey or Redis; run `cargo xtask setup`")
+    let folders = env::split_paths(&path).chain(["bin", "valkey/bin"].map(installed));
+    let mut files = folders.map(|folder| folder.join(name));
+    files.find(|file| file.is_file())
+}
+
+/// Returns a path in the directory that `cargo xtask setup` installs to.
+fn installed(path: &str) -> PathBuf {
+    let tools = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../target/tools");
+    tools.join(path)
 }
 
 /// Returns an unused port. It is below the ephemeral range, so no outgoing connection can take it.

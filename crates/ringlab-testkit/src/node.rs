@@ -1,12 +1,13 @@
 //! One server process.
 
 use std::fs::{self, File};
+use std::path::Path;
 use std::process::{Child, Command};
 
 use redis::{Client, Connection, FromRedisValue, InfoDict, RedisResult, ToRedisArgs, cmd};
 use tempfile::TempDir;
 
-use crate::{free_port, program, wait_until};
+use crate::{free_port, installed, program, wait_until};
 
 /// The password of every node. It needs escaping in URLs, shells and `valkey-cli`.
 pub const PASSWORD: &str = "open \"sesame\"/$1";
@@ -24,9 +25,21 @@ pub struct Node {
 impl Node {
     /// Starts a server with extra command-line `options`.
     pub fn start(options: &[&str]) -> Self {
+        Self::start_program(&program("server"), options)
+    }
+
+    /// Starts Redis 6.2.6, or the usual server where conda-forge's build of that is not available.
+    pub fn start_oldest(options: &[&str]) -> Self {
+        match installed("redis-6.2/bin/redis-server") {
+            oldest if oldest.is_file() => Self::start_program(&oldest, options),
+            _ => Self::start(options),
+        }
+    }
+
+    fn start_program(program: &Path, options: &[&str]) -> Self {
         let directory = tempfile::tempdir().expect("a temporary directory");
         let port = free_port();
-        let mut command = Command::new(program("server"));
+        let mut command = Command::new(program);
         command
             .args(["--bind", "127.0.0.1", "--port", &port.to_string()])
             .args(["--requirepass", PASSWORD, "--masterauth", PASSWORD])

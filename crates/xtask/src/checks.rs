@@ -55,7 +55,7 @@ pub(crate) fn setup(checkout: &Checkout) -> Result<(), Failure> {
     tools::trunk(checkout)?;
     node::packages(checkout)?;
     node::consumers(checkout)?;
-    services::install(checkout)?;
+    services::install_all(checkout)?;
     browser::browser(checkout).map(|_| ())
 }
 
@@ -140,7 +140,7 @@ fn fast_tests(checkout: &Checkout, package_flags: &[String]) -> Result<Tally, Fa
 }
 
 pub(crate) fn native_all(checkout: &Checkout) -> Result<Tally, Failure> {
-    services::install(checkout)?;
+    services::install_all(checkout)?;
     let args = ["test", "--workspace", "--tests", "--no-fail-fast"];
     process::count(checkout.cargo().args(args))
 }

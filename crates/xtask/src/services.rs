@@ -1,23 +1,16 @@
-//! Installs the servers that tests start on loopback: Valkey or Redis, and twemproxy.
+//! Installs the servers that tests start on loopback, and the programs that the manual uses.
 
-use crate::apt;
 use crate::checkout::Checkout;
 use crate::process::{self, Failure};
 use crate::tools::installing;
+use crate::{apt, node};
 
-/// Prefers conda-forge's Valkey, because the Redis in Debian 12 has no `WAITAOF`.
+/// Installs Valkey or Redis, and twemproxy. Prefers conda-forge's Valkey, because the Redis in
+/// Debian 12 has no `WAITAOF`.
 pub(crate) fn install(checkout: &Checkout) -> Result<(), Failure> {
     let has = |program| checkout.find(program).is_some();
     if !has("valkey-server") && has("micromamba") {
-        installing("Valkey", "20 seconds", || {
-            process::run(
-                checkout
-                    .command("micromamba")
-                    .args(["create", "--yes", "--quiet", "--override-channels"])
-                    .args(["--channel", "conda-forge", "valkey-server", "--prefix"])
-                    .arg(checkout.tools().join("valkey")),
-            )
-        })?;
+        install_from_conda(checkout, "valkey-server", "valkey")?;
     }
     let mut packages = Vec::new();
     if !has("valkey-server") && !has("redis-server") {
@@ -34,5 +27,41 @@ pub(crate) fn install(checkout: &Checkout) -> Result<(), Failure> {
     }
     apt::install(checkout, &packages, || {
         Failure::Missing("install Valkey (or Redis 7) and twemproxy (nutcracker) on PATH".into())
+    })
+}
+
+/// Installs what [`install`] does, and the programs that only the native tests run.
+pub(crate) fn install_all(checkout: &Checkout) -> Result<(), Failure> {
+    install(checkout)?;
+    node::node(checkout)?;
+    let has = |program| checkout.find(program).is_some();
+    // Scripts in this Redis ignore `min-replicas-to-write`. Without it, tests use the usual server.
+    let has_build = cfg!(all(target_os = "linux", target_arch = "x86_64"));
+    if has_build && has("micromamba") && !checkout.tools().join("redis-6.2/bin").is_dir() {
+        install_from_conda(checkout, "redis-server=6.2.6", "redis-6.2")?;
+    }
+    let missing = || Failure::Missing("install curl, openssl and promtool on PATH".into());
+    let mut packages = vec!["curl", "openssl"];
+    packages.retain(|program| !has(program));
+    if !packages.is_empty() {
+        apt::install(checkout, &packages, missing)?;
+    }
+    if !has("promtool") {
+        // Debian 12 has it only in the package of the Prometheus server.
+        apt::extract(checkout, "promtool", &["promtool", "prometheus"], missing)?;
+    }
+    Ok(())
+}
+
+/// Installs a package of conda-forge in `folder`, among the tools.
+fn install_from_conda(checkout: &Checkout, package: &str, folder: &str) -> Result<(), Failure> {
+    installing(package, "20 seconds", || {
+        process::run(
+            checkout
+                .command("micromamba")
+                .args(["create", "--yes", "--quiet", "--override-channels"])
+                .args(["--channel", "conda-forge", package, "--prefix"])
+                .arg(checkout.tools().join(folder)),
+        )
     })
 }
