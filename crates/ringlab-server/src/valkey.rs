@@ -7,6 +7,7 @@ mod endpoint;
 mod topology;
 mod connections;
 mod monitor;
+mod failure;
 mod routing;
 mod keys;
 mod read;
@@ -18,7 +19,7 @@ mod overview;
 mod survey;
 
 use std::sync::Arc;
-use std::sync::atomic::AtomicBool;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use redis::{FromRedisValue, RedisError, Value};
@@ -27,11 +28,12 @@ use tokio::time::sleep;
 
 use self::endpoint::Endpoint;
 pub use self::endpoint::Options;
+use self::failure::api_error;
 use self::monitor::Monitor;
 pub use self::survey::Survey;
 use self::topology::Topology;
 use crate::Error;
-use crate::api_error::{ApiError, ApiResult, Code};
+use crate::api_error::ApiResult;
 
 const REFRESH_INTERVAL: Duration = Duration::from_secs(1);
 /// How often a new connection checks where a single server's address leads.
@@ -44,6 +46,8 @@ pub(crate) struct Gateway {
     waits: Semaphore,
     /// Whether the last attempt to run the write script succeeded.
     has_run_script: AtomicBool,
+    /// Whether transactions were refused since the last refresh.
+    lacks_transactions: AtomicBool,
 }
 
 impl Gateway {
@@ -59,6 +63,7 @@ impl Gateway {
             monitor,
             waits: Semaphore::new(routing::WAITS_MAX),
             has_run_script: AtomicBool::new(false),
+            lacks_transactions: AtomicBool::new(false),
         })
     }
 
@@ -72,6 +77,7 @@ impl Gateway {
             loop {
                 sleep(REFRESH_INTERVAL).await;
                 self.monitor.refresh().await;
+                self.lacks_transactions.store(false, Ordering::Relaxed);
             }
         };
         let redial = async {
@@ -89,32 +95,6 @@ impl Gateway {
 }
 
 fn parse<T: FromRedisValue>(reply: Option<Value>) -> ApiResult<T> {
-    T::from_redis_value(reply.unwrap_or(Value::Nil)).map_err(|error| api_error(error.into()))
-}
-
-/// Translates a failure of Valkey for the gateway's client.
-fn api_error(error: RedisError) -> ApiError {
-    let (code, explanation) = match error.code() {
-        Some("WRONGTYPE") => (
-            Code::Conflict,
-            "the key is not a string in Valkey; use another key or a Valkey client",
-        ),
-        Some("OOM") => (
-            Code::DiskFull,
-            "Valkey is full; delete keys or raise maxmemory",
-        ),
-        Some("MISCONF") => (Code::DiskFull, "Valkey cannot save; check its disk"),
-        Some("NOREPLICAS") => (Code::QuorumUnreachable, "too few replicas are connected"),
-        Some("NOPERM") => (Code::Forbidden, "the gateway's Valkey user lacks access"),
-        Some("ERR") => (Code::Internal, "Valkey refused the command"),
-        _ if error.is_timeout() => (
-            Code::Timeout,
-            "Valkey did not answer in time; see /v1/admin/status",
-        ),
-        _ => (
-            Code::Unavailable,
-            "Valkey is unavailable; see /v1/admin/status",
-        ),
-    };
-    code.error(format!("{explanation} ({error})"))
+    T::from_redis_value(reply.unwrap_or(Value::Nil))
+        .map_err(|error| api_error(RedisError::from(error)))
 }

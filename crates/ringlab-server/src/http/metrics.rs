@@ -218,7 +218,11 @@ async fn metrics(State(app): AppState) -> impl IntoResponse {
         Store::Ringlab(cluster) => register_cluster(&mut registry, cluster),
         Store::Valkey(_) => {
             let ready = ConstGauge::<i64>::new(app.backend.check_ready().is_ok().into());
-            registry.register("ready", "Whether every slot accepts writes", ready);
+            registry.register(
+                "ready",
+                "Whether every slot has a primary and enough replicas",
+                ready,
+            );
         }
     }
     let mut body = String::new();

@@ -1,8 +1,12 @@
 //! Reads a key's value and deadline.
+//!
+//! They take two commands, which run in a transaction. If the server refuses that, as a full Redis
+//! does, the deadline is read before and after the value, until it is the same.
 
+use std::sync::atomic::Ordering;
 use std::time::{SystemTime, UNIX_EPOCH};
 
-use redis::{Value, pipe};
+use redis::{Cmd, Value, cmd, pipe};
 use ringlab::store::api::Object;
 use ringlab::store::model::pair::VALUE_BYTES_MAX;
 
@@ -28,34 +32,26 @@ impl Found {
     }
 }
 
+/// One read in progress.
+struct Reader<'a> {
+    gateway: &'a Gateway,
+    request: Request<'a>,
+    /// Whether the server reports a key's deadline, and not its remaining time.
+    is_absolute: bool,
+}
+
 impl Gateway {
     pub(super) async fn get(&self, key: &[u8]) -> ApiResult<Option<Found>> {
         let is_absolute = self.topology().has_expire_time();
-        let expiry = if is_absolute { "PEXPIRETIME" } else { "PTTL" };
-        // A full server refuses every command in a transaction. So the expiry is read before and
-        // after the value, and the read is repeated if a write has changed it in between.
-        let mut commands = pipe();
-        commands.cmd(expiry).arg(key);
-        // Other clients can store up to 512 MB, so fetch at most one byte more than the limit.
-        commands.getrange(key, 0, (HEADER_BYTES + VALUE_BYTES_MAX) as isize);
-        commands.cmd(expiry).arg(key);
-        let mut request = Request::new(self, key);
-        let (bytes, millis) = loop {
-            let replies = request
-                .execute(|| commands.clone(), Access::Read)
-                .await
-                .map_err(api_error)?;
-            let (before, bytes, after): (i64, Vec<u8>, i64) = parse(Some(Value::Array(replies)))?;
-            let has_counted_down = !is_absolute
-                && after >= 0
-                && (0..=COUNTDOWN_MILLIS_MAX).contains(&(before - after));
-            if before == after || has_counted_down {
-                break (bytes, after);
-            }
+        let mut reader = Reader {
+            gateway: self,
+            request: Request::new(self, key),
+            is_absolute,
         };
-        if millis == MISSING {
+        let (bytes, millis) = reader.read().await?;
+        let Some(bytes) = bytes.filter(|_| millis != MISSING) else {
             return Ok(None);
-        }
+        };
         let stored = Stored::parse(bytes.into());
         if stored.value.len() > VALUE_BYTES_MAX {
             return Err(Code::Conflict.error(format!(
@@ -65,6 +61,65 @@ impl Gateway {
         let origin = if is_absolute { 0 } else { unix_millis() };
         let expires_at = u64::try_from(millis).ok().map(|millis| origin + millis);
         Ok(Some(Found { stored, expires_at }))
+    }
+}
+
+impl Reader<'_> {
+    /// Returns the stored string and its expiry.
+    async fn read(&mut self) -> ApiResult<(Option<Vec<u8>>, i64)> {
+        let key = self.request.key;
+        // Other clients can store up to 512 MB, so fetch at most one byte more than the limit.
+        let fetch = Cmd::getrange(key, 0, (HEADER_BYTES + VALUE_BYTES_MAX) as isize);
+        let lacks_transactions = &self.gateway.lacks_transactions;
+        if !lacks_transactions.load(Ordering::Relaxed) {
+            let mut commands = pipe();
+            commands.cmd("MULTI").add_command(fetch.clone());
+            commands.add_command(self.expiry()).cmd("EXEC");
+            let (commands, access) = (|| commands.clone(), Access::ReadTransaction);
+            match self.request.execute(commands, access).await {
+                Ok(mut replies) => return parse(replies.pop()),
+                Err(failure) if failure.has_code("OOM") => {}
+                Err(failure) if failure.lacks_transactions() => {
+                    lacks_transactions.store(true, Ordering::Relaxed);
+                }
+                Err(failure) => return Err(api_error(failure)),
+            }
+        }
+        match self.read_between_expiries(fetch).await? {
+            // `GETRANGE` also answers this for a key that was missing for only that instant.
+            (Some(bytes), millis) if bytes.is_empty() && millis != MISSING => {
+                self.read_between_expiries(Cmd::get(key)).await
+            }
+            found => Ok(found),
+        }
+    }
+
+    async fn read_between_expiries(&mut self, fetch: Cmd) -> ApiResult<(Option<Vec<u8>>, i64)> {
+        let mut commands = pipe();
+        for command in [self.expiry(), fetch, self.expiry()] {
+            commands.add_command(command);
+        }
+        loop {
+            let replies = self.request.execute(|| commands.clone(), Access::Read);
+            let replies = replies.await.map_err(api_error)?;
+            let (before, bytes, after): (i64, _, i64) = parse(Some(Value::Array(replies)))?;
+            let has_counted_down = !self.is_absolute
+                && after >= 0
+                && (0..=COUNTDOWN_MILLIS_MAX).contains(&(before - after));
+            if before == after || has_counted_down {
+                return Ok((bytes, after));
+            }
+        }
+    }
+
+    fn expiry(&self) -> Cmd {
+        let mut command = cmd(if self.is_absolute {
+            "PEXPIRETIME"
+        } else {
+            "PTTL"
+        });
+        command.arg(self.request.key);
+        command
     }
 }
 

@@ -3,11 +3,12 @@
 use std::io::{self, ErrorKind};
 use std::time::Duration;
 
-use redis::{Cmd, Pipeline, RedisError, RedisResult, RetryMethod, Value};
+use redis::{Cmd, Pipeline, RedisError, RetryMethod, Value};
 use tokio::time::{Instant, sleep, timeout_at};
 
 use super::Gateway;
 use super::endpoint::Address;
+use super::failure::Failure;
 
 /// How long a request keeps trying.
 const DEADLINE: Duration = Duration::from_secs(10);
@@ -32,6 +33,8 @@ pub(super) struct Request<'a> {
 #[derive(Clone, Copy)]
 pub(super) enum Access<'a> {
     Read,
+    /// Reads between `MULTI` and `EXEC`.
+    ReadTransaction,
     Write,
     /// A write, followed on the same connection by this `WAIT` or `WAITAOF`.
     WriteAndWait(&'a Cmd),
@@ -61,19 +64,19 @@ impl<'a> Request<'a> {
         &mut self,
         commands: impl FnMut() -> Pipeline,
         access: Access<'_>,
-    ) -> RedisResult<Vec<Value>> {
+    ) -> Result<Vec<Value>, Failure> {
         let result = timeout_at(self.deadline, self.retry(commands, access)).await;
-        result.map_err(|_| io::Error::from(ErrorKind::TimedOut))?
+        result.map_err(|_| RedisError::from(io::Error::from(ErrorKind::TimedOut)))?
     }
 
     async fn retry(
         &mut self,
         mut commands: impl FnMut() -> Pipeline,
         access: Access<'_>,
-    ) -> RedisResult<Vec<Value>> {
+    ) -> Result<Vec<Value>, Failure> {
         let _permit = match access {
             Access::WriteAndWait(_) => Some(self.gateway.waits.acquire().await),
-            Access::Read | Access::Write => None,
+            Access::Read | Access::ReadTransaction | Access::Write => None,
         };
         let (mut redirect, mut redirects) = (None, 0);
         loop {
@@ -81,21 +84,21 @@ impl<'a> Request<'a> {
                 Some(Redirect { address, is_ask }) => (address, is_ask),
                 None => (self.gateway.topology().route(self.key), false),
             };
-            let error = match self.attempt(&address, is_ask, commands(), access).await {
+            let failure = match self.attempt(&address, is_ask, commands(), access).await {
                 Ok(replies) => return Ok(replies),
-                Err(error) => error,
+                Err(failure) => failure,
             };
-            if !is_transient(&error)
+            if !is_transient(&failure.error)
                 || (self.may_have_written && !self.may_resend)
                 || Instant::now() + 2 * RETRY_PAUSE >= self.deadline
             {
-                return Err(error);
+                return Err(failure);
             }
             if redirects < REDIRECTS_MAX
-                && let Some((target, _)) = error.redirect_node()
+                && let Some((target, _)) = failure.error.redirect_node()
             {
                 let address = self.gateway.topology().resolve(target, &address);
-                let is_ask = error.code() == Some("ASK");
+                let is_ask = failure.has_code("ASK");
                 redirect = address.map(|address| Redirect { address, is_ask });
             }
             redirects += 1;
@@ -112,12 +115,12 @@ impl<'a> Request<'a> {
         is_ask: bool,
         mut pipeline: Pipeline,
         access: Access<'_>,
-    ) -> RedisResult<Vec<Value>> {
+    ) -> Result<Vec<Value>, Failure> {
         // `ASKING` covers the next command or transaction, so each read needs its own.
         let asks = match access {
             _ if !is_ask => 0,
             Access::Read => pipeline.len(),
-            Access::Write | Access::WriteAndWait(_) => 1,
+            Access::ReadTransaction | Access::Write | Access::WriteAndWait(_) => 1,
         };
         if is_ask {
             pipeline = with_asking(&pipeline, asks);
@@ -130,18 +133,24 @@ impl<'a> Request<'a> {
             connections.shared(address).await?
         };
         let had_written = self.may_have_written;
-        self.may_have_written |= !matches!(access, Access::Read);
+        self.may_have_written |= matches!(access, Access::Write | Access::WriteAndWait(_));
         let replies = connection.send(&pipeline).await?;
-        let is_error = |reply: &Value| matches!(reply, Value::ServerError(_));
-        if replies.iter().take(before_wait).any(is_error) {
-            self.may_have_written = had_written;
+        let (mut values, mut refused_asking) = (Vec::new(), None);
+        for (index, (command, reply)) in pipeline.cmd_iter().zip(replies).enumerate() {
+            let reply = reply.extract_error();
+            let reply = reply.map_err(|error| Failure::new(command, error));
+            match reply {
+                _ if index < 2 * asks && index.is_multiple_of(2) => refused_asking = reply.err(),
+                Ok(value) => values.push(value),
+                Err(failure) if index < before_wait => {
+                    self.may_have_written = had_written;
+                    // Without `ASKING`, the node redirects the command back to where it came from.
+                    return Err(refused_asking.unwrap_or(failure));
+                }
+                Err(failure) => return Err(failure),
+            }
         }
-        let answers_asking = |index: usize| index < 2 * asks && index.is_multiple_of(2);
-        let replies = replies.into_iter().enumerate();
-        replies
-            .filter(|&(index, _)| !answers_asking(index))
-            .map(|(_, reply)| reply.extract_error())
-            .collect()
+        Ok(values)
     }
 }
 

@@ -130,6 +130,13 @@ impl Topology {
         majors.min().is_some_and(|&major| major >= 7)
     }
 
+    /// Returns whether a node is a Redis before 6.2.7, whose scripts write even with fewer replicas
+    /// than `min-replicas-to-write`.
+    pub(super) fn scripts_ignore_min_replicas(&self) -> bool {
+        let mut versions = self.nodes.iter().map(|node| node.version.as_slice());
+        versions.any(|version| matches!(version, [6, 2, ..=6]))
+    }
+
     /// Checks that the nodes can be reached, and have the commands and settings a gateway needs.
     pub(super) fn check_supports(&self, options: &Options) -> Result<(), String> {
         if self.clustered

@@ -4,7 +4,7 @@
 -- stamp:     the new stamp, or empty to delete the key
 -- expiry:    'PX' or 'PXAT' with its milliseconds, or empty
 --
--- The write is the last command, so an error reply means that nothing changed.
+-- An error reply ends with the command that drew it, as in ' [SET]', and means that nothing changed.
 local key = KEYS[1]
 local condition, stamp, value, expiry, milliseconds = unpack(ARGV, 1, 5)
 
@@ -13,26 +13,32 @@ local MAGIC = '\245RL'
 local HEADER_BYTES = 21
 local VALUE_BYTES_MAX = 1048576
 
--- Redis 6.2 puts the script's position before codes such as OOM and READONLY.
-local function failure(reply)
-  return redis.error_reply(reply.err:match('^@user_script: %d+: %-(.-)%s*$') or reply.err)
+-- Returns an error as it would read outside a script, starting with its code.
+local function normalize(message)
+  -- Redis 6.2 puts the script's position first, and has no code for some errors.
+  message = message:match('^@user_script: %d+: %-?(.-)%s*$') or message
+  if message:find('ACL failure') or message:find('user executing the script') then
+    return 'NOPERM ' .. message:gsub('^ERR ', '')
+  end
+  return message:find('^%u%u+ ') and message or 'ERR ' .. message
 end
 
--- This fails if the key is not a string.
-local header = redis.pcall('GETRANGE', key, 0, HEADER_BYTES - 1)
-if type(header) == 'table' then
-  return failure(header)
-end
-local pinned, old_stamp = header:match('^' .. MAGIC .. '\2(.)(%x+)$')
-
-local function exists()
-  return header ~= '' or redis.call('EXISTS', key) == 1
+-- Runs a command on the key, and ends the script if it fails.
+local function call(command, ...)
+  local reply = redis.pcall(command, key, ...)
+  if type(reply) == 'table' and reply.err then
+    error(normalize(reply.err) .. ' [' .. command .. ']', 0)
+  end
+  return reply
 end
 
-local function matches()
-  local etag = old_stamp
-  if not etag and exists() and redis.call('STRLEN', key) <= VALUE_BYTES_MAX then
-    etag = redis.sha1hex(redis.call('GET', key))
+local function holds(header, etag)
+  local exists = header ~= '' or call('EXISTS') == 1
+  if condition ~= 'matches' then
+    return exists == (condition == 'exists')
+  end
+  if not etag and exists and call('STRLEN') <= VALUE_BYTES_MAX then
+    etag = redis.sha1hex(call('GET'))
   end
   for index = 6, #ARGV do
     if ARGV[index] == etag then
@@ -42,23 +48,36 @@ local function matches()
   return false
 end
 
-if (condition == 'exists' and not exists())
-  or (condition == 'absent' and exists())
-  or (condition == 'matches' and not matches()) then
-  return CONDITION_FAILED
+local function delete()
+  if call('UNLINK') == 0 then
+    -- WAIT needs a write that replicates. After UNLINK, even a full server lets the script go on.
+    call('SET', '')
+    call('UNLINK')
+  end
+  return WRITTEN
 end
 
-local command, outcome = { 'UNLINK', key }, WRITTEN
-if stamp ~= '' then
-  local pin = condition ~= 'none' or pinned == '\1'
+local function put(pin)
+  local outcome = WRITTEN
   if pin or value:sub(1, #MAGIC) == MAGIC then
     value = MAGIC .. '\2' .. (pin and '\1' or '\0') .. stamp .. value
     outcome = WRITTEN_WITH_STAMP
   end
-  command = expiry == '' and { 'SET', key, value } or { 'SET', key, value, expiry, milliseconds }
+  if expiry == '' then
+    call('SET', value)
+  else
+    call('SET', value, expiry, milliseconds)
+  end
+  return outcome
 end
-local reply = redis.pcall(unpack(command))
-if type(reply) == 'table' and reply.err then
-  return failure(reply)
-end
-return outcome
+
+local succeeded, result = pcall(function()
+  -- This fails if the key is not a string.
+  local header = call('GETRANGE', 0, HEADER_BYTES - 1)
+  local pinned, old_stamp = header:match('^' .. MAGIC .. '\2(.)(%x+)$')
+  if condition ~= 'none' and not holds(header, old_stamp) then
+    return CONDITION_FAILED
+  end
+  return stamp == '' and delete() or put(condition ~= 'none' or pinned == '\1')
+end)
+return succeeded and result or redis.error_reply(result)

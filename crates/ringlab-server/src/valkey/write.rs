@@ -1,14 +1,16 @@
 //! Sets and deletes keys.
 //!
-//! Puts and conditional deletes run `write.lua`. A plain write is sent again if its connection
-//! breaks. A conditional one is not, because its own first run would make the condition fail.
+//! Puts and conditional deletes run `write.lua`, and plain writes fall back to ordinary commands if
+//! the server runs no scripts. A plain write is sent again if its connection breaks. A conditional
+//! one is not, because its own first run would make the condition fail.
 
 use std::sync::LazyLock;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::Ordering;
 
-use redis::{ErrorKind, Pipeline, RedisError, RedisResult, Value, pipe};
+use redis::{ErrorKind, Pipeline, RedisError, Value, pipe};
 use ringlab::store::api::{Object, Precondition, Write};
 
+use super::failure::Failure;
 use super::routing::{Access, Request};
 use super::wait::Wait;
 use super::{Gateway, api_error, parse, stamp};
@@ -20,17 +22,12 @@ static SCRIPT_SHA1: LazyLock<String> = LazyLock::new(|| stamp::sha1_hex(SCRIPT.a
 const CONDITION_FAILED: Value = Value::Int(0);
 const WRITTEN_WITH_STAMP: Value = Value::Int(2);
 
-/// Deletes a key with a write that replicates even if the key is missing. A full server refuses the
-/// same in a transaction, but lets a script that has begun with a delete finish.
-const DELETE_SCRIPT: &str = "redis.call('GETDEL', KEYS[1]) redis.call('SET', KEYS[1], '') \
-                             return redis.call('GETDEL', KEYS[1])";
-
 /// One write in progress.
 struct Writer<'a> {
+    gateway: &'a Gateway,
     request: Request<'a>,
     write: &'a Write,
     wait: Option<Wait>,
-    has_run_script: &'a AtomicBool,
 }
 
 /// The answer to a write that the primary did not refuse.
@@ -47,10 +44,10 @@ impl Gateway {
         let value = write.object.as_ref().map(Object::encode).transpose()?;
         let copies = write.quorum.w.unwrap_or(self.options.w);
         let mut writer = Writer {
+            gateway: self,
             request: Request::new(self, &write.key),
             write,
             wait: self.wait_for(&write.key, copies)?,
-            has_run_script: &self.has_run_script,
         };
         writer.request.may_resend = write.condition.is_none();
         let result = match (&value, &write.condition) {
@@ -68,19 +65,25 @@ impl Gateway {
 impl Writer<'_> {
     /// Stores `value`, or deletes the key, if the condition holds. Returns the value's ETag.
     async fn script(&mut self, value: Option<&[u8]>) -> ApiResult<Option<String>> {
+        if self.gateway.topology().scripts_ignore_min_replicas() {
+            self.check_min_replicas().await.map_err(api_error)?;
+        }
         let result = self.load_and_evaluate(value).await;
-        self.has_run_script.store(result.is_ok(), Ordering::Relaxed);
-        let (replies, stamp) = match (result, value, &self.write.condition) {
-            (Err(error), Some(value), None) if forbids_scripts(&error) => {
-                return self.put_without_script(value).await.map(Some);
+        let has_run_script = &self.gateway.has_run_script;
+        has_run_script.store(result.is_ok(), Ordering::Relaxed);
+        let (replies, stamp) = match result {
+            Err(failure) if failure.lacks_scripts() => {
+                return match (&self.write.condition, value) {
+                    (None, Some(value)) => self.put_without_script(value).await.map(Some),
+                    (None, None) => self.delete_without_script().await.map(|()| None),
+                    (Some(_), _) => Err(Code::Unsupported.error(format!(
+                        "conditional writes need Lua scripts; check that Valkey has them, and \
+                         allows the gateway's user EVAL and EVALSHA ({})",
+                        failure.error
+                    ))),
+                };
             }
-            (Err(error), ..) if forbids_scripts(&error) => {
-                return Err(Code::Unsupported.error(format!(
-                    "conditional writes need scripts; allow the gateway's Valkey user EVAL and \
-                     EVALSHA ({error})"
-                )));
-            }
-            (result, ..) => result.map_err(api_error)?,
+            result => result.map_err(api_error)?,
         };
         if replies.last == Some(CONDITION_FAILED) {
             // A conditional write runs only once, so this run was the only one.
@@ -98,14 +101,37 @@ impl Writer<'_> {
         })
     }
 
+    /// Fails if the primary would refuse a write outside a script. This sends a write with an invalid
+    /// option, which changes nothing. The server counts its replicas before it parses options.
+    async fn check_min_replicas(&mut self) -> Result<(), Failure> {
+        let key = &self.write.key;
+        let set = || pipe().set(key, "").arg("PROBE").clone();
+        let mut result = self.request.execute(set, Access::Read).await;
+        // A full server refuses `SET` before it counts replicas, but it takes deletes.
+        let is_full = result
+            .as_ref()
+            .is_err_and(|failure| failure.has_code("OOM"));
+        if is_full && self.write.object.is_none() {
+            let getex = || pipe().cmd("GETEX").arg((key, "PROBE")).clone();
+            result = self.request.execute(getex, Access::Read).await;
+        }
+        match result {
+            Err(failure) if !failure.has_code("ERR") => Err(failure),
+            _ => Ok(()),
+        }
+    }
+
     /// Runs the script by its digest if the node probably has it, and otherwise sends its text.
-    async fn load_and_evaluate(&mut self, value: Option<&[u8]>) -> RedisResult<(Replies, String)> {
+    async fn load_and_evaluate(
+        &mut self,
+        value: Option<&[u8]>,
+    ) -> Result<(Replies, String), Failure> {
         // A server with scripts disabled quotes the first arguments in its error. Those of EVALSHA
         // include the key and the value, and an error that is not UTF-8 breaks the connection.
-        if self.has_run_script.load(Ordering::Relaxed) {
+        if self.gateway.has_run_script.load(Ordering::Relaxed) {
             let result = self.evaluate("EVALSHA", &SCRIPT_SHA1, value).await;
             match &result {
-                Err(error) if error.code() == Some("NOSCRIPT") || forbids_scripts(error) => {}
+                Err(failure) if failure.has_code("NOSCRIPT") || failure.lacks_scripts() => {}
                 _ => return result,
             }
         }
@@ -118,7 +144,7 @@ impl Writer<'_> {
         command: &str,
         script: &str,
         value: Option<&[u8]>,
-    ) -> RedisResult<(Replies, String)> {
+    ) -> Result<(Replies, String), Failure> {
         let write = self.write;
         let (condition, etags) = match &write.condition {
             None => ("none", &[][..]),
@@ -127,7 +153,7 @@ impl Writer<'_> {
             Some(Precondition::Matches(etags)) => ("matches", etags.as_slice()),
             Some(_) => {
                 let problem = "the gateway cannot check this condition";
-                return Err((ErrorKind::Client, problem).into());
+                return Err(RedisError::from((ErrorKind::Client, problem)).into());
             }
         };
         let mut stamp = String::new();
@@ -144,7 +170,7 @@ impl Writer<'_> {
         Ok((replies, stamp))
     }
 
-    /// Stores a value if the Valkey user may not run scripts. Such a write unpins the key.
+    /// Stores a value on a server that runs no scripts. Such a write unpins the key.
     async fn put_without_script(&mut self, value: &[u8]) -> ApiResult<String> {
         let (write, has_content) = (self.write, self.has_content().await?);
         let mut etag = String::new();
@@ -171,20 +197,20 @@ impl Writer<'_> {
         }
         // Deleting a missing key replicates nothing. Without a write to wait for, repeating a
         // failed delete would succeed while the replicas still hold the value.
-        let mut transaction = pipe();
-        transaction
-            .cmd("MULTI")
-            .set_nx(key, "")
-            .get_del(key)
-            .cmd("EXEC");
-        match self.store(&transaction).await {
-            Err(error) if error.code == Code::DiskFull => {
-                self.store(pipe().cmd("EVAL").arg((DELETE_SCRIPT, 1, key)))
-                    .await
-            }
-            result => result,
-        }
-        .map(drop)
+        self.script(None).await.map(drop)
+    }
+
+    /// Deletes a key with a write that replicates even if the key is missing.
+    async fn delete_without_script(&mut self) -> ApiResult<()> {
+        // If `MULTI` were refused below, the rest would still run, and expose the empty value.
+        let empty = || pipe().cmd("MULTI").cmd("EXEC").clone();
+        let checked = self.request.execute(empty, Access::ReadTransaction).await;
+        checked.map_err(api_error)?;
+        let (key, mut commands) = (&self.write.key, pipe());
+        commands.cmd("MULTI").set(key, "").arg("NX");
+        self.store(commands.get_del(key).cmd("EXEC"))
+            .await
+            .map(drop)
     }
 
     /// Returns whether the key holds a string that is not empty, and fails if it has another type.
@@ -209,7 +235,7 @@ impl Writer<'_> {
         confirmation.map(|()| last)
     }
 
-    async fn send(&mut self, commands: impl FnMut() -> Pipeline) -> RedisResult<Replies> {
+    async fn send(&mut self, commands: impl FnMut() -> Pipeline) -> Result<Replies, Failure> {
         let wait = self.wait.map(Wait::command);
         let access = wait.as_ref().map_or(Access::Write, Access::WriteAndWait);
         let mut replies = self.request.execute(commands, access).await?;
@@ -228,14 +254,4 @@ fn expiry(write: &Write) -> Option<(&'static str, i64)> {
     let (option, millis) = relative.or_else(absolute)?;
     // Valkey takes only a positive 64-bit number.
     Some((option, i64::try_from(millis).unwrap_or(i64::MAX).max(1)))
-}
-
-/// Returns whether an ACL forbids `EVAL` or `EVALSHA`, or the server has them disabled.
-fn forbids_scripts(error: &RedisError) -> bool {
-    let detail = error.detail().unwrap_or_default().to_ascii_lowercase();
-    match error.code() {
-        Some("NOPERM") => detail.contains("run the 'eval"),
-        Some("ERR") => detail.starts_with("unknown command"),
-        _ => false,
-    }
 }

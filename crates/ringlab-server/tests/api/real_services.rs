@@ -5,6 +5,8 @@ mod single;
 mod network;
 mod expiry;
 mod conditions;
+mod reads;
+mod acl;
 
 use std::fs;
 use std::path::Path;
@@ -39,7 +41,10 @@ fn put_if(server: &TestServer, key: &str, condition: &str, value: &str) -> Respo
 }
 
 fn primary_and_replica() -> (Node, Node) {
-    let primary = Node::start(&[]);
+    with_replica(Node::start(&[]))
+}
+
+fn with_replica(primary: Node) -> (Node, Node) {
     let replica = Node::start(&["--replicaof", "127.0.0.1", &primary.port.to_string()]);
     wait_until("the replica is in sync", || {
         primary.info("slave0").contains("state=online")

@@ -7,6 +7,7 @@ use ringlab_server::valkey::Options;
 use ringlab_testkit::{Cluster, Node, PASSWORD, free_port, wait_until};
 use serde_json::Value;
 
+use super::acl::{assert_nothing_denied, create_documented_user};
 use super::conditions::increment;
 use super::{gateway, put_if};
 use crate::client::Response;
@@ -17,9 +18,11 @@ use crate::harness::TestServer;
 const TAG: &str = "%7Bb%7D";
 
 #[test]
-fn meets_the_contract() {
+fn meets_the_contract_as_the_documented_user() {
     let cluster = Cluster::start();
-    contract::check(&gateway(cluster.url()));
+    let urls: Vec<_> = cluster.nodes.iter().map(create_documented_user).collect();
+    contract::check(&gateway(urls[0].clone()));
+    cluster.nodes.iter().for_each(assert_nothing_denied);
 }
 
 /// Follows a listing from `page` to its last response, and counts the keys after that page. On a
@@ -149,6 +152,10 @@ fn no_request_fails_while_a_slot_moves() {
     migration.begin();
     migration.move_keys(40);
     exercise_slot(&server, "during");
+    target.run(("ACL", "SETUSER", "default", "-asking"));
+    let message = server.put(TAG, "tea").assert_refused(403, "forbidden");
+    assert!(message.contains("run ASKING"), "{message}");
+    target.run(("ACL", "SETUSER", "default", "+asking"));
     finish_listing().assert_refused(409, "conflict");
 
     // While it cannot read the topology, the gateway learns of the new owner only from `MOVED`.
@@ -174,7 +181,8 @@ fn no_request_fails_while_a_slot_moves() {
 fn conditions_and_deadlines_hold_while_a_slot_moves() {
     const KEYS: usize = 6;
     let cluster = Cluster::start();
-    let servers = [0, 1].map(|node| gateway(cluster.nodes[node].url()));
+    let urls: Vec<_> = cluster.nodes.iter().map(create_documented_user).collect();
+    let servers = [0, 1].map(|node| gateway(urls[node].clone()));
     let migration = Migration::new(&cluster);
     let key = |n: usize| format!("{TAG}{}", n % KEYS);
     let expiring = format!("{TAG}expiring");

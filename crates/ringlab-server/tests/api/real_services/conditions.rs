@@ -147,7 +147,15 @@ fn without_scripts_only_conditional_writes_are_refused() {
     let forbidden = Node::start(&[]);
     forbidden.run(("ACL", "SETUSER", "default", "-@scripting"));
     let disabled = ["EVAL", "EVALSHA"].map(|name| ["--rename-command", name, ""]);
-    for node in [forbidden, Node::start(disabled.as_flattened())] {
+    let mut nodes = vec![forbidden, Node::start(disabled.as_flattened())];
+    // Since Valkey 9.1, Lua is a module.
+    let modular = Node::start(&["--enable-module-command", "local"]);
+    let modules: redis::Value = modular.query(("MODULE", "LIST"));
+    if format!("{modules:?}").contains("lua") {
+        modular.run(("MODULE", "UNLOAD", "lua"));
+        nodes.push(modular);
+    }
+    for node in nodes {
         let server = gateway(node.url());
         for headers in [&[TEXT][..], &[]] {
             let condition = server
@@ -161,6 +169,32 @@ fn without_scripts_only_conditional_writes_are_refused() {
         assert_eq!(node.query::<String>(("GET", "a")), "tea");
         node.run(("RPUSH", "queue", "job"));
         server.put("queue", "x").assert_refused(409, "conflict");
+    }
+}
+
+#[test]
+fn shares_keys_with_the_script_of_83ff498e() {
+    const SCRIPT: &str = include_str!("../../fixtures/83ff498e/write.lua");
+    let node = Node::start(&[]);
+    let server = gateway(node.url());
+    let put_as_released = |condition: &str, stamp: u8, etag: &str| -> u8 {
+        let arguments = (condition, format!("{stamp:016x}"), "old", "", 0, etag);
+        node.query(("EVAL", SCRIPT, 1, "a", arguments))
+    };
+    for headers in [&[][..], &[TEXT], &[ABSENT]] {
+        let written = server.send("PUT /v1/keys/a", headers, "new").assert(204);
+        let etag = written.header("etag").unwrap().trim_matches('"');
+        assert_ne!(put_as_released("matches", 1, etag), 0, "{headers:?}");
+        assert_failed(put_if(&server, "a", &written.if_match(), "new"));
+        let read = server.get("a");
+        assert_eq!(read.text(), "old");
+        assert_eq!(read.header("etag"), Some("\"0000000000000001\""));
+
+        // A plain put of either release keeps the key pinned.
+        server.put("a", "new").assert(204);
+        assert_eq!(put_as_released("matches", 2, "0000000000000001"), 0);
+        put_as_released("none", 3, "");
+        delete_if(&server, "a", "if-match: \"0000000000000003\"").assert(204);
     }
 }
 

@@ -7,15 +7,17 @@ use ringlab_server::valkey::Options;
 use ringlab_testkit::{Node, free_port};
 use serde_json::json;
 
-use super::gateway;
+use super::acl::{assert_nothing_denied, create_documented_user};
+use super::{gateway, put_if};
 use crate::contract;
 use crate::harness::TestServer;
 
 #[test]
-fn meets_the_contract() {
+fn meets_the_contract_as_the_documented_user() {
     let node = Node::start(&[]);
-    let server = gateway(node.url() + "/2");
+    let server = gateway(create_documented_user(&node) + "/2");
     contract::check(&server);
+    assert_nothing_denied(&node);
     assert!(!server.config.data.exists());
 }
 
@@ -95,6 +97,33 @@ fn deletes_from_a_full_server_with_any_w() {
 }
 
 #[test]
+fn every_write_obeys_min_replicas_to_write() {
+    for node in [Node::start(&[]), Node::start_oldest(&[])] {
+        let server = gateway(node.url());
+        let condition = server.put("a", "tea").assert(204).if_match();
+        let delete_if = || server.send("DELETE /v1/keys/a", &[&condition], "");
+        node.run(("CONFIG", "SET", "min-replicas-to-write", 1));
+        for response in [
+            server.put("a", "jam"),
+            server.put("b", "jam"),
+            put_if(&server, "a", &condition, "jam"),
+            server.call("DELETE /v1/keys/a"),
+            delete_if(),
+        ] {
+            response.assert_refused(503, "quorum_unreachable");
+        }
+        node.run(("CONFIG", "SET", "maxmemory", 1));
+        delete_if().assert_refused(503, "quorum_unreachable");
+        assert_eq!(server.get("a").text(), "tea");
+
+        node.run(("CONFIG", "SET", "min-replicas-to-write", 0));
+        server.put("a", "jam").assert_refused(507, "disk_full");
+        delete_if().assert(204);
+        assert_eq!(node.query::<u32>("DBSIZE"), 0);
+    }
+}
+
+#[test]
 fn a_write_does_not_fetch_the_old_value() {
     let (primary, _replica) = super::primary_and_replica();
     let server = gateway(primary.url());
@@ -170,7 +199,8 @@ fn recovers_when_the_server_restarts() {
 fn waits_for_fsync_where_the_server_can() {
     let node = Node::start(&["--appendonly", "yes", "--appendfsync", "always"]);
     let mut server = TestServer::stopped(1);
-    server.config.backend.insert(Options::new(node.url())).fsync = true;
+    let options = Options::new(create_documented_user(&node));
+    server.config.backend.insert(options).fsync = true;
     // This is the release in Debian 12.
     if node.info("redis_version").starts_with("7.0") {
         return server.assert_cannot_start("has no WAITAOF");
