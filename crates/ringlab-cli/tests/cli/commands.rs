@@ -71,6 +71,13 @@ fn invalid_input_is_explained() {
         ("node add --weight NaN", 2, "expected a number"),
         ("node cancel", 1, "change"),
         ("settings siblings-max=7 typo", 1, "unknown setting"),
+        (
+            "settings --load missing.json",
+            1,
+            "cannot read missing.json",
+        ),
+        ("settings --load -", 1, "not the output of"),
+        ("settings --load - w=3", 2, "cannot be used with"),
         ("serve --set w", 2, "NAME=VALUE"),
         ("serve --tls-cert cert.pem", 2, "--tls-key"),
     ] {
@@ -185,6 +192,25 @@ fn help_hides_tokens() {
         .unwrap();
         assert!(help.contains("RINGLAB_TOKEN") && !help.contains("s3cret"));
     }
+}
+
+#[test]
+fn saved_settings_load_together_or_not_at_all() {
+    let server = Server::start(&[]);
+    let saved = server.ok(&["settings", "--json"]);
+    let listing = server.json(&["settings"]);
+    // Every value must be in a form that a change accepts, even those that a load would skip.
+    for entry in listing["settings"].as_array().unwrap() {
+        let [name, value] = ["name", "value"].map(|field| entry[field].as_str().unwrap());
+        server.ok(&["settings", &format!("{name}={value}")]);
+    }
+    server.ok(&["settings", "siblings-max=7"]);
+    let load = |text: &str| server.run(&["settings", "--load=-"], text.as_bytes());
+    let refused = load(&saved.replace("hints-max", "hints-typo"));
+    assert!(String::from_utf8_lossy(&refused.stderr).contains("hints-typo"));
+    assert_ne!(server.json(&["settings"]), listing);
+    assert!(load(&format!("\u{feff}{saved}")).status.success());
+    assert_eq!(server.json(&["settings"]), listing);
 }
 
 #[test]
