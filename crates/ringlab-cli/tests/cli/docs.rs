@@ -1,5 +1,7 @@
 //! Runs the `console` blocks of a manual page, in order, in one shell. Requires curl.
 
+mod real_services;
+
 use std::fs;
 use std::path::Path;
 
@@ -29,25 +31,37 @@ fn operations_examples_print_what_the_page_shows() {
 }
 
 #[test]
-fn every_alert_names_metrics_that_exist() {
-    let server = Server::start(&[]);
-    server.ok(&["put", "key", "value"]);
-    let (_, metrics) = server.http().send("GET", "/metrics", "").unwrap();
-    let words = block(OPERATIONS, "- alert:").split(|c: char| !c.is_alphanumeric() && c != '_');
-    let names: Vec<_> = words.filter(|word| word.starts_with("ringlab_")).collect();
-    assert!(!names.is_empty());
-    for name in names {
-        let mut series = metrics
-            .lines()
-            .filter_map(|line| line.split_once([' ', '{']));
-        assert!(series.any(|(found, _)| found == name), "{name}");
+fn the_documented_backup_restores_keys_and_settings_in_a_new_cluster() {
+    let old = Server::start(&[]);
+    old.fill(0..10, "value");
+    let changes = [
+        "n=2",
+        "hint-lifetime=90min",
+        "filter-one-in=7",
+        "hedge-percentile=95",
+    ];
+    old.ok(&[&["settings"][..], &changes].concat());
+    old.shell(&commands(block(OPERATIONS, "> settings.json")));
+    let new = Server::start(&["--set=siblings-max=7,merge=last-writer-wins"]);
+    for name in ["settings.json", "backup.ndjson"] {
+        fs::copy(old.path(name), new.path(name)).unwrap();
     }
+    new.shell(&commands(block(OPERATIONS, "--load")));
+    assert_eq!(new.ok(&["settings"]), old.ok(&["settings"]));
+    assert_eq!(new.contents(), old.contents());
 }
 
-/// Returns the code block that contains `text`.
+/// Returns the contents of the code block that contains `text`.
 pub(crate) fn block<'a>(page: &'a str, text: &str) -> &'a str {
     let mut blocks = page.split("```").skip(1).step_by(2);
-    blocks.find(|block| block.contains(text)).expect(text)
+    let block = blocks.find(|block| block.contains(text)).expect(text);
+    block.split_once('\n').unwrap().1
+}
+
+/// Returns the commands of a `console` block as a script.
+fn commands(block: &str) -> String {
+    let commands = block.lines().filter_map(|line| line.strip_prefix("$ "));
+    commands.collect::<Vec<_>>().join("\n")
 }
 
 fn check_examples(page: &str, server: &Server) {

@@ -29,6 +29,8 @@ pub(crate) fn binary() -> PathBuf {
 pub(crate) struct Server {
     directory: TempDir,
     pub(crate) args: Vec<String>,
+    /// The server's environment variables.
+    pub(crate) environment: Vec<(String, String)>,
     child: Option<Child>,
     pub(crate) url: String,
 }
@@ -39,6 +41,7 @@ impl Server {
         Self {
             directory: tempfile::tempdir().unwrap(),
             args: args.iter().map(ToString::to_string).collect(),
+            environment: Vec::new(),
             child: None,
             url: String::new(),
         }
@@ -69,7 +72,7 @@ impl Server {
         if !self.args.iter().any(|arg| arg == "--backend") {
             command.arg("--set=request-deadline=20s");
         }
-        command.args(&self.args);
+        command.args(&self.args).envs(self.environment.clone());
         self.child = Some(command.stdout(Stdio::piped()).stderr(log).spawn().unwrap());
     }
 
@@ -147,6 +150,14 @@ impl Server {
             .stdin(stdin)
             .output()
             .unwrap()
+    }
+
+    /// Runs a shell script in which every command must succeed, and returns its stdout.
+    #[track_caller]
+    pub(crate) fn shell(&self, script: &str) -> String {
+        let output = self.command("sh").args(["-ec", script]).output().unwrap();
+        assert!(output.status.success(), "{script}: {output:?}");
+        String::from_utf8(output.stdout).unwrap()
     }
 
     /// Runs a subcommand that must succeed, and returns its stdout.

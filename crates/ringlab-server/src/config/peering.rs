@@ -85,7 +85,9 @@ impl Peering {
                 listed.len()
             ))
         } else if self.standby && self.expect.is_some() {
-            Some("a standby does not form a cluster; omit --standby or --expect".to_owned())
+            let problem = "a standby does not form a cluster; omit --standby, or replace --expect \
+                           (RINGLAB_EXPECT) with --advertise HOST:PORT";
+            Some(problem.to_owned())
         } else if self.listen.ip().is_unspecified()
             && self.advertise.is_none()
             && self.expect.is_none()

@@ -1,4 +1,4 @@
-//! Processes that share one command line, which is the one in the manual.
+//! Processes that share one environment file, which is the one in the manual.
 
 use std::fs;
 
@@ -18,28 +18,49 @@ impl Machines {
     fn new() -> Self {
         let mut proxies = [(); 3].map(|()| Proxy::start());
         proxies.sort_by_key(|proxy| proxy.address.to_string());
-        let mut environment = block(OPERATIONS, "RINGLAB_EXPECT=").to_owned();
-        for (index, proxy) in proxies.iter().enumerate() {
-            let host = format!("db{}:7100", index + 1);
-            environment = environment.replace(&host, &proxy.address.to_string());
-        }
-        let environment = environment
-            .replace(":7100", ":0")
-            .replace("/etc/ringlab/cluster.secret", "ringlab-data/secret");
-        let flags: Vec<_> = environment
-            .lines()
-            .filter_map(|line| line.strip_prefix("RINGLAB_")?.split_once('='))
-            .filter(|(name, _)| !["LISTEN", "TOKEN"].contains(name))
-            .map(|(name, value)| format!("--{}={value}", name.to_lowercase().replace('_', "-")))
-            .collect();
-        let flags: Vec<_> = flags.iter().map(String::as_str).collect();
         let operator = Server::new(&[]);
         operator.ok(&["init"]);
-        let nodes = proxies.map(|proxy| (Server::new(&flags), proxy));
-        Self {
+        let nodes = proxies.map(|proxy| (Server::new(&[]), proxy));
+        let mut machines = Self {
             nodes: nodes.into(),
             operator,
+        };
+        (0..3).for_each(|index| machines.configure(index, shared_file()));
+        machines
+    }
+
+    /// Gives a machine an environment file, with `db1` and so on standing for the machines.
+    fn configure(&mut self, index: usize, file: &str) {
+        let mut file = file.replace("/etc/ringlab/cluster.secret", "ringlab-data/secret");
+        for (number, (_, proxy)) in (1..).zip(&self.nodes) {
+            file = file.replace(&format!("db{number}:7100"), &proxy.address.to_string());
         }
+        self.nodes[index].0.environment = file
+            .replace("0.0.0.0:7100", "0.0.0.0:0")
+            .lines()
+            .filter_map(|line| line.split_once('='))
+            .filter(|(name, _)| !["RINGLAB_LISTEN", "RINGLAB_TOKEN"].contains(name))
+            .map(|(name, value)| (name.to_owned(), value.to_owned()))
+            .collect();
+    }
+
+    /// Starts three machines and waits until they are one cluster.
+    fn start() -> Self {
+        let mut machines = Self::new();
+        for index in 0..3 {
+            machines.install_secret(index);
+            machines.spawn(index);
+        }
+        machines.await_one_cluster();
+        machines
+    }
+
+    /// Prepares `db4`, and starts it with an environment file.
+    fn add(&mut self, file: &str) {
+        self.nodes.push((Server::new(&[]), Proxy::start()));
+        self.configure(3, file);
+        self.install_secret(3);
+        self.spawn(3);
     }
 
     fn install_secret(&self, index: usize) {
@@ -72,16 +93,24 @@ impl Machines {
     fn await_one_cluster(&self) {
         let mut ids = Vec::new();
         for (server, _) in &self.nodes {
-            let http = server.http();
-            wait_until("the node is ready", || {
-                http.status("GET", "/readyz", "") == Some(200)
-            });
+            await_ready(server);
             assert_eq!(server.settle().len(), 3);
-            ids.extend(http.cluster()["local_node"].as_u64());
+            ids.extend(server.http().cluster()["local_node"].as_u64());
         }
         ids.sort_unstable();
         assert_eq!(ids, [1, 2, 3]);
     }
+}
+
+fn shared_file() -> &'static str {
+    block(OPERATIONS, "RINGLAB_EXPECT=3")
+}
+
+fn await_ready(server: &Server) {
+    let http = server.http();
+    wait_until("the node is ready", || {
+        http.status("GET", "/readyz", "") == Some(200)
+    });
 }
 
 /// Waits until the process gives `reason` for not serving, and checks that it counts as alive.
@@ -110,12 +139,7 @@ fn one_cluster_forms_whether_the_founder_starts_first_or_last() {
 
 #[test]
 fn processes_that_lose_their_disks_refill_and_never_found() {
-    let mut machines = Machines::new();
-    for index in 0..3 {
-        machines.install_secret(index);
-        machines.spawn(index);
-    }
-    machines.await_one_cluster();
+    let mut machines = Machines::start();
     let contents = machines.nodes[0].0.fill(0..30, "value");
     await_keys_per_node(&machines.nodes[0].0, 30);
 
@@ -138,12 +162,55 @@ fn processes_that_lose_their_disks_refill_and_never_found() {
 }
 
 #[test]
+fn the_documented_steps_replace_a_machine_with_one_at_another_address() {
+    let mut machines = Machines::start();
+    let contents = machines.nodes[0].0.fill(0..30, "value");
+    await_keys_per_node(&machines.nodes[0].0, 30);
+    let dead = machines.nodes[2].0.http().cluster()["local_node"].take();
+    machines.kill(2);
+
+    let path = machines.operator.path("env");
+    fs::write(&path, shared_file()).unwrap();
+    let steps = block(OPERATIONS, "RINGLAB_STANDBY").replace("/etc/ringlab/", "");
+    let (edit, _) = steps.split_once("systemctl restart").unwrap();
+    machines.operator.shell(edit);
+    machines.add(&fs::read_to_string(path).unwrap());
+    let member = &machines.nodes[0].0;
+    wait_until("the status lists the standby and the dead node", || {
+        let status = member.ok(&["status"]);
+        status.contains("standby: ") && status.contains(" down ")
+    });
+    member.ok(&["node", "replace", &dead.to_string()]);
+    await_keys_per_node(member, 30);
+
+    // With the shared file, the new machine recovers from a lost disk like any other.
+    machines.lose_disk(3);
+    machines.configure(3, &shared_file().replace("db3", "db4"));
+    let new = machines.spawn(3);
+    await_ready(new);
+    await_keys_per_node(new, 30);
+    assert_eq!(new.contents(), contents);
+}
+
+#[test]
+fn the_documented_steps_add_a_machine() {
+    let mut machines = Machines::start();
+    let contents = machines.nodes[0].0.fill(0..30, "value");
+    let file = shared_file().replace("db3:7100", "db3:7100,db4:7100");
+    machines.add(&file.replace("EXPECT=3", "EXPECT=4"));
+    let new = &machines.nodes[3].0;
+    await_ready(new);
+    assert_eq!(new.settle().len(), 4);
+    assert_eq!(new.contents(), contents);
+}
+
+#[test]
 fn different_lists_form_no_cluster() {
     let mut machines = Machines::new();
     let [kept, dropped] = [1, 2].map(|index| machines.nodes[index].1.address);
     let elsewhere = Proxy::start();
-    for flag in &mut machines.nodes[1].0.args {
-        *flag = flag.replace(&dropped.to_string(), &elsewhere.address.to_string());
+    for (_, value) in &mut machines.nodes[1].0.environment {
+        *value = value.replace(&dropped.to_string(), &elsewhere.address.to_string());
     }
     for index in 0..3 {
         machines.install_secret(index);
