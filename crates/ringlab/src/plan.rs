@@ -43,7 +43,7 @@ mod tests;
 pub use self::analysis::{Analysis, HotKey, Input, Step};
 pub use self::balance::{Balance, WeightChange, balance};
 pub use self::change::Change;
-pub use self::compare::{Comparison, Contender, CurvePoint, compare};
+pub use self::compare::{Comparison, Contender, CurvePoint, KeyTrace, compare};
 pub use self::document::{Cell, Document, Report, Table};
 pub use self::failures::{Failures, Heir, Outage, failures};
 pub use self::locate::{Location, Locations, locate};

@@ -5,7 +5,7 @@ mod report;
 mod trial;
 
 use self::curve::Curve;
-pub use self::report::{Comparison, Contender, CurvePoint};
+pub use self::report::{Comparison, Contender, CurvePoint, KeyTrace};
 use self::trial::{Trial, members};
 use super::analysis::{Context, Task};
 use super::options::invalid;

@@ -57,6 +57,9 @@ pub struct Options {
     pub sample_keys: usize,
     /// The ring points or buckets that `balance` may build, over all the weights that it tries.
     pub search_points: usize,
+    /// The number of keys whose owners `compare` lists for each algorithm, in [`KeyTrace`](super::KeyTrace).
+    #[cfg_attr(feature = "serde", serde(skip))]
+    pub traced_keys: usize,
 }
 
 /// The reason that an analysis cannot run.
@@ -150,6 +153,7 @@ impl Default for Options {
             tracked_keys: 14_000_000,
             sample_keys: 500_000,
             search_points: 24_000_000,
+            traced_keys: 0,
         }
     }
 }

@@ -3,6 +3,7 @@
 use super::curve::RINGS;
 use crate::plan::format::{factor, percent};
 use crate::plan::{Cell, Document, Input, Measure, Report, Table};
+use crate::ring::hash::Token;
 
 /// The same keys and change under several algorithms.
 #[derive(Clone, Debug, PartialEq)]
@@ -49,6 +50,20 @@ pub struct Contender {
     pub disputed_share: Option<f64>,
     /// A caveat, or the reason that there are no figures.
     pub note: Option<String>,
+    /// The owners of some keys. Reports leave them out.
+    #[cfg_attr(feature = "serde", serde(skip))]
+    pub trace: KeyTrace,
+}
+
+/// Where an algorithm puts a random sample of the keys, before and after the change. Its size is
+/// [`Options::traced_keys`](crate::plan::Options::traced_keys).
+#[derive(Clone, Debug, Default, PartialEq)]
+#[non_exhaustive]
+pub struct KeyTrace {
+    /// The nodes before the change and then the added ones, each with its weight after the change.
+    pub nodes: Vec<(String, f64)>,
+    /// Each key's token, and the indices in `nodes` of its old and its new owner.
+    pub keys: Vec<(Token, usize, usize)>,
 }
 
 /// The peak load of many rings with the same number of virtual nodes.

@@ -1,6 +1,6 @@
 //! Runs the keys through one algorithm, before and after the change.
 
-use super::{Contender, is_rival};
+use super::{Contender, KeyTrace, is_rival};
 use crate::keyspace::Load;
 use crate::placement::registry::Descriptor;
 use crate::placement::topology::{Node, Topology};
@@ -9,6 +9,7 @@ use crate::plan::Measure;
 use crate::plan::analysis::{Context, STEP_KEYS};
 use crate::plan::diff::match_nodes;
 use crate::plan::shares::{fair_shares, peak, serving_weight};
+use crate::ring::hash::token;
 
 /// The largest factor used to turn relative weights into whole numbers.
 const SCALE_MAX: u32 = 10;
@@ -17,8 +18,8 @@ pub(super) struct Trial {
     contender: Contender,
     before: Side,
     after: Side,
-    /// The index before the change of each node after it.
-    previous: Vec<Option<usize>>,
+    /// For each node after the change, its index before it. Added nodes get the next free indices.
+    indices: Vec<usize>,
     next_row: usize,
     moved: Load,
     /// The keys whose owner today is another than the topology's, if this is a rival client.
@@ -81,10 +82,21 @@ impl Trial {
         })
     }
 
-    fn new(contender: Contender, before: Side, after: Side) -> Self {
+    fn new(mut contender: Contender, before: Side, after: Side) -> Self {
+        let nodes = &mut contender.trace.nodes;
+        nodes.extend(before.nodes.iter().map(|node| (node.name.clone(), 0.0)));
+        let matches = match_nodes(&before.nodes, &after.nodes).into_iter();
+        let indices = matches.zip(&after.nodes).map(|(previous, node)| {
+            let index = previous.unwrap_or_else(|| {
+                nodes.push((node.name.clone(), 0.0));
+                nodes.len() - 1
+            });
+            nodes[index].1 = serving_weight(node);
+            index
+        });
         Self {
+            indices: indices.collect(),
             contender,
-            previous: match_nodes(&before.nodes, &after.nodes),
             before,
             after,
             next_row: 0,
@@ -100,8 +112,15 @@ impl Trial {
                 self.before.place(&row.key, row.load),
                 self.after.place(&row.key, row.load),
             );
-            if old != new.and_then(|node| self.previous[node]) {
+            let new = new.map(|node| self.indices[node]);
+            if old != new.filter(|&node| node < self.before.nodes.len()) {
                 self.moved += row.load;
+            }
+            let traced = &mut self.contender.trace.keys;
+            if let (Some(old), Some(new)) = (old, new)
+                && traced.len() < context.options.traced_keys
+            {
+                traced.push((token(&row.key), old, new));
             }
             if let Some(disputed) = &mut self.disputed {
                 let current = context
@@ -123,6 +142,10 @@ impl Trial {
             }),
             peak_before: Some(self.before.peak(context.options.measure())),
             peak_after: Some(self.after.peak(context.options.measure())),
+            trace: match context.options.traced_keys {
+                0 => KeyTrace::default(),
+                _ => std::mem::take(&mut self.contender.trace),
+            },
             ..self.contender.clone()
         })
     }

@@ -91,10 +91,15 @@ impl Plan {
         } else {
             Vec::from_iter(self.busiest())
         };
-        if self.nodes.iter().map(|node| node.before.keys).sum::<u64>() > total.keys {
+        if self.has_replicas() {
             sentences.push("Replicas are included.".to_owned());
         }
         sentences.join(" ")
+    }
+
+    /// Returns whether keys have several copies, so that the nodes' loads add up to more than the input.
+    fn has_replicas(&self) -> bool {
+        self.nodes.iter().map(|node| node.before.keys).sum::<u64>() > self.input.total.keys
     }
 
     fn busiest(&self) -> Option<String> {
@@ -110,8 +115,13 @@ impl Plan {
         } else {
             by.to_string()
         };
+        let copy = if by != Measure::Requests && self.has_replicas() {
+            "a copy of "
+        } else {
+            ""
+        };
         Some(format!(
-            "The busiest of {} is {}, with {} of the {whole}.",
+            "The busiest of {} is {}, with {copy}{} of the {whole}.",
             plural(self.nodes.len() as u64, noun),
             busiest.name,
             percent(by.share(busiest.before, self.input.total))

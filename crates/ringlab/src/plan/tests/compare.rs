@@ -46,6 +46,23 @@ fn each_algorithm_and_the_band_match_a_count() {
 }
 
 #[test]
+fn a_trace_of_every_key_moves_the_reported_share() {
+    let (keys, change) = (keys(200), Change::Edits(vec![add()]));
+    let options = Options {
+        traced_keys: 200,
+        ..Options::default()
+    };
+    for row in run(compare(&cluster("nginx"), &change, &options), &keys).contenders {
+        let KeyTrace { nodes, keys } = row.trace;
+        let moved = keys.iter().filter(|(_, old, new)| old != new).count();
+        assert_close(moved as f64 / 200.0, row.moved_share.unwrap());
+        let added = nodes.len() - 1;
+        assert!(keys.iter().all(|&(_, old, _)| old != added), "{}", row.name);
+        assert!(keys.iter().any(|&(.., new)| new == added), "{}", row.name);
+    }
+}
+
+#[test]
 fn says_when_an_algorithm_cannot_make_the_change() {
     let change = Change::Edits(vec![Edit::Remove("192.0.2.1:80".into())]);
     let options = Options {
