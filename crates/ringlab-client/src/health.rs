@@ -21,6 +21,9 @@ pub struct Health {
     pub under_replicated: f64,
     /// The share whose own replicas lack a read or a write quorum.
     pub no_quorum: f64,
+    /// The parts of the ring that `no_quorum` adds up, each as its start and end from 0 to 1.
+    #[serde(default)]
+    pub no_quorum_ranges: Vec<[f64; 2]>,
     /// The share in which reads fail. With sloppy quorums, it can be less than `no_quorum`.
     pub unreadable: f64,
     /// The share in which writes fail. During a change, they need a quorum in both layouts.

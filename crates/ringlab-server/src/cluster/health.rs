@@ -1,5 +1,6 @@
 //! Presents the core's assessment of the cluster: as readiness, as figures and in words.
 
+use ringlab::ring::TokenRange;
 use ringlab::store::health::Health;
 use ringlab::store::protocol::NodeState;
 use ringlab::store::storage::RangeSet;
@@ -43,7 +44,9 @@ impl Cluster {
         document.w = health.quorum.w;
         document.copies = health.copies;
         document.under_replicated = share(&health.under_replicated);
-        document.no_quorum = share(&health.no_read_quorum.union(&health.no_write_quorum));
+        let no_quorum = health.no_read_quorum.union(&health.no_write_quorum);
+        document.no_quorum = share(&no_quorum);
+        document.no_quorum_ranges = no_quorum.ranges().map(bounds).collect();
         document.unreadable = share(&health.unreadable);
         document.unwritable = share(&health.unwritable);
         document.low_on_space = share(&health.low_on_space);
@@ -90,6 +93,12 @@ fn problems(health: &Health, wanted: u32) -> Vec<String> {
         ));
     }
     problems
+}
+
+/// Returns where a range that does not wrap starts and ends, as fractions of the ring.
+fn bounds(range: TokenRange) -> [f64; 2] {
+    let first = range.after.0.wrapping_add(1);
+    [u128::from(first), u128::from(range.to.0) + 1].map(TokenRange::share_of)
 }
 
 fn copies(count: u32) -> String {

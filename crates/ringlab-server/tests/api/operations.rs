@@ -58,6 +58,8 @@ fn readiness_status_and_metrics_agree_with_requests() {
         let health = || server.call("GET /v1/admin/health").json();
         server.wait_for(|| health()["copies"] == 3 - stopped);
         assert_eq!(health()["problems"], json!([problem]));
+        let without_quorum = Vec::from_iter((!is_ready).then_some([0.0, 1.0]));
+        assert_eq!(health()["no_quorum_ranges"], json!(without_quorum));
         assert_eq!(server.status()["ready"], is_ready);
         assert_eq!(server.call("GET /readyz").status == 200, is_ready);
         assert_eq!(server.put("cart", "tea").status == 204, is_ready);
