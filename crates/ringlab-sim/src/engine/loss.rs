@@ -83,6 +83,28 @@ impl Engine {
         Some(loss.is_accepted)
     }
 
+    /// Iterates over the token of every `stride`th key that is lost, unless the loss was accepted.
+    pub(crate) fn lost_by_stride(&self, stride: usize) -> impl Iterator<Item = Token> {
+        let (contents, keyspace) = (&self.contents, self.contents.keyspace());
+        let losses = || contents.losses.0.iter().filter(|loss| !loss.is_accepted);
+        let ranges: RangeSet = losses().flat_map(|loss| loss.rows.ranges()).collect();
+        let rows: Vec<_> = ranges
+            .intersection(contents.lost())
+            .ranges()
+            .flat_map(|range| keyspace.rows(range).runs())
+            .collect();
+        let loaded = rows.into_iter().flatten();
+        let added = losses()
+            .flat_map(|loss| &loss.entries)
+            .map(|(key, _)| (key.bytes(), key.token()))
+            .filter(|(key, _)| keyspace.find(key).is_none());
+        loaded
+            .map(|row| (keyspace.key(row), keyspace.token(row)))
+            .chain(added)
+            .step_by(stride)
+            .filter_map(|(key, token)| (!contents.is_written(key)).then_some(token))
+    }
+
     /// Returns whether the preloaded key at `token` has no copy left.
     pub(crate) fn is_row_lost(&self, token: Token) -> bool {
         self.contents.is_lost(token)

@@ -39,5 +39,5 @@ pub use self::request::{
     VectorEntry,
 };
 pub use self::sample::{KeySample, KeyState, SampledKey};
-pub use self::test_report::{LostUpdate, OperationSummary, TestReport, TestedKey};
+pub use self::test_report::{LostUpdate, OperationSummary, TestReport, TestedKey, WriteCondition};
 pub use self::wrong_read::{MissedWrite, WrongRead, WrongReadCause};

@@ -35,6 +35,9 @@ use crate::world::cluster::tap::{Payload, Tapped};
 use crate::world::fault::Fault as WorldFault;
 use crate::world::network::{Degradation, Endpoint};
 
+/// How often the read checker drops the writes that it no longer needs.
+const FORGET_INTERVAL_MICROS: u64 = 30_000_000;
+
 /// An engine, its background traffic and the instruments that watch them.
 #[derive(Clone, Debug)]
 pub(super) struct Run {
@@ -97,6 +100,12 @@ impl Run {
             + self.application.memory_bytes()
     }
 
+    /// Returns the number of keys whose latest write the read checker remembers.
+    #[cfg(test)]
+    pub(super) fn checked_keys(&self) -> usize {
+        self.reads.len()
+    }
+
     /// Processes the next event and returns `true`. If none is due by `until`, advances the clock
     /// to `until` and returns `false`.
     pub(super) fn step(&mut self, until: Instant) -> bool {
@@ -109,6 +118,9 @@ impl Run {
             if self.now() == sample_at {
                 self.metrics.close_interval(&self.engine);
                 self.engine.refresh_nodes();
+                if sample_at.0.is_multiple_of(FORGET_INTERVAL_MICROS) {
+                    self.reads.forget_replicated_writes(&self.engine);
+                }
             } else if self.now() == request_at {
                 if let Some((number, key)) = self.traffic.send_next(self.engine.cluster_mut()) {
                     self.reads.begin_read(number, key, &self.engine);

@@ -17,8 +17,8 @@ use self::branch::Position;
 use self::checkpoints::Checkpoints;
 use super::protocol::{Action, BranchId, LabError, Link, TIME_MAX, TimedAction};
 use super::run::{Rejection, Run, describe};
-use crate::engine::Engine;
-use crate::engine::protocol::CommandError;
+use crate::engine::protocol::{Command, CommandError};
+use crate::engine::{Engine, Hidden};
 
 const BRANCHES_MAX: usize = 8;
 /// Number of events between checks of the caller's time budget.
@@ -99,8 +99,11 @@ impl Timeline {
     }
 
     /// Takes an action and records it, on a new branch if the current one continues past now.
-    pub(super) fn act(&mut self, action: Action) -> Result<(), Rejection> {
+    pub(super) fn act(&mut self, mut action: Action) -> Result<(), Rejection> {
         action.check()?;
+        if let Action::Command(command) = &mut action {
+            self.prepare(command)?;
+        }
         self.branch.check_room(self.applied, &action)?;
         let (label, _) = describe(&action, &self.run.engine);
         let result = self.run.apply(&action);
@@ -115,6 +118,18 @@ impl Timeline {
         self.applied += 1;
         self.branch.extend_to(&self.run, self.applied);
         result
+    }
+
+    fn prepare(&self, command: &mut Command) -> Result<(), LabError> {
+        let engine = &self.run.engine;
+        if let Command::Add(nodes) = command {
+            engine.continue_names(nodes);
+        }
+        match engine.hidden_by(command) {
+            Some(Hidden::Change) => Err(LabError::RebuildDuringChange),
+            Some(Hidden::WipedDisk(name)) => Err(LabError::RebuildOntoWipedDisk(name)),
+            None => Ok(()),
+        }
     }
 
     /// Runs until `until` or until `is_done` holds, replaying the recorded actions on the way.

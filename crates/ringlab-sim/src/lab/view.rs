@@ -100,7 +100,10 @@ impl View {
             sample,
             key_states,
             settings: settings(engine),
-            test: run.application.report(watch.operation),
+            hints: hint_holders(engine)
+                .map(|node| (node.id(), node.hints() as u64))
+                .collect(),
+            test: run.application.report(watch, engine),
             snapshot,
         }
     }

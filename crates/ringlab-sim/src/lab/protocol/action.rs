@@ -109,6 +109,14 @@ pub enum LabError {
     /// A setting is unknown or has an invalid value, as this message explains.
     #[error("{0}")]
     Setting(String),
+    /// The action would rebuild the cluster, and so complete a change without transferring its data.
+    #[error("this rebuilds the cluster, so it must wait until the current change has finished")]
+    RebuildDuringChange,
+    /// The action would rebuild the cluster, and so put data on the wiped disk of this node.
+    #[error(
+        "this would leave some keys only on wiped disks, such as that of {0}: restart or replace the wiped nodes first"
+    )]
+    RebuildOntoWipedDisk(String),
 }
 
 impl Workload {

@@ -75,6 +75,9 @@ pub struct Frame {
     /// Every setting, in the order of [`Parameter::all`](ringlab::store::Parameter::all).
     #[serde(default)]
     pub settings: Vec<SettingState>,
+    /// The nodes that hold hints and how many each holds, in id order.
+    #[serde(default)]
+    pub hints: Vec<(NodeId, u64)>,
 }
 
 /// The value of one setting, in its unit.
@@ -173,6 +176,10 @@ pub struct ClusterHealth {
     /// The number of replicas of each key, if there are too few nodes for N of them.
     #[serde(default)]
     pub replicas_limit: Option<u32>,
+    /// The nodes that were removed or replaced while down, with their names. They count as replicas
+    /// until the change is committed, but are not in `nodes` or `down`.
+    #[serde(default)]
+    pub dead: Vec<(NodeId, String)>,
 }
 
 /// A node that a membership change is waiting for.

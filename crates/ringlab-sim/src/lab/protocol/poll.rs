@@ -65,6 +65,9 @@ pub struct Watch {
     /// the latest one.
     #[serde(default)]
     pub operation: Option<u32>,
+    /// Operations whose keys [`Frame::test`](super::Frame::test) lists beside the selected one's.
+    #[serde(default)]
+    pub followed: Vec<u32>,
 }
 
 impl Poll {

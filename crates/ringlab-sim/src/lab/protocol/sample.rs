@@ -15,6 +15,9 @@ pub struct KeySample {
     /// The owner of each remainder under `hash mod n`, before and after the last change. `None`
     /// unless that change added or removed a node.
     pub modulo: Option<[Vec<NodeId>; 2]>,
+    /// The tokens of the keys whose loss has not been accepted, sampled at the same rate as `keys`.
+    #[serde(default)]
+    pub lost: Vec<Token>,
 }
 
 /// A key, and what the last membership change does to it.

@@ -1,11 +1,11 @@
-//! The report in the dashboard's Test tab: the reads and writes of one key in a `ringlab/testing` run.
+//! The report in the dashboard's Test tab: the reads and writes of some keys in a `ringlab/testing` run.
 
 use ringlab::time::Instant;
 use serde::{Deserialize, Serialize};
 
 use super::{Disconnect, OperationError, OperationKind, Sequence, TestFailure};
 
-/// All operations that use the same key as the selected one.
+/// The operations on the key of the selected one, and on the keys that are followed.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct TestReport {
@@ -15,13 +15,13 @@ pub struct TestReport {
     pub has_diverged: bool,
     /// The number of the selected operation, or 0 if there is none yet.
     pub selected: u32,
-    /// Up to 100 keys: the selected one, then those with lost updates, then the others.
+    /// Up to 100 keys: the selected one, the followed ones, those with lost updates, then the others.
     pub keys: Vec<TestedKey>,
-    /// Up to 100 operations on the key, around the selected one, in the order they were sent.
+    /// Up to 100 operations on those keys, around the selected one, in the order they were sent.
     pub operations: Vec<OperationSummary>,
-    /// The number of operations on the key.
+    /// The number of operations on those keys.
     pub total_operations: u32,
-    /// The first three lost updates of the key.
+    /// The first three lost updates of those keys.
     pub lost_updates: Vec<LostUpdate>,
     /// The messages of the selected operation, if it is one of the latest.
     pub sequence: Option<Sequence>,
@@ -37,6 +37,21 @@ pub struct TestedKey {
     pub latest: u32,
     /// Whether it has a [`LostUpdate`].
     pub has_lost_update: bool,
+    /// The watched operation that makes the report follow this key, if there is one.
+    #[serde(default)]
+    pub followed_by: Option<u32>,
+}
+
+/// What must hold for a conditional write to be stored.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum WriteCondition {
+    /// The key has no value: `If-None-Match: *`.
+    Absent,
+    /// The key has a value: `If-Match: *`.
+    Present,
+    /// The key still has the value that the client saw: `If-Match` with an ETag.
+    Unchanged,
 }
 
 /// An operation and what has become of it so far.
@@ -73,6 +88,21 @@ pub struct OperationSummary {
     pub replaced: Vec<u32>,
     /// Those of them that are lost updates.
     pub lost: Vec<u32>,
+    /// The start of the key or prefix, as text.
+    #[serde(default)]
+    pub key: String,
+    /// The condition of a write.
+    #[serde(default)]
+    pub condition: Option<WriteCondition>,
+    /// The time to live that a put asked for, in seconds.
+    #[serde(default)]
+    pub ttl: Option<u64>,
+    /// The deadline of the value that a put stored.
+    #[serde(default)]
+    pub expires_at: Option<Instant>,
+    /// Whether that deadline has passed, and no write replaced the value before it.
+    #[serde(default)]
+    pub has_expired: bool,
 }
 
 /// A plain write that replaced a version which its client's last read of the key did not include.

@@ -201,7 +201,7 @@ impl Application {
                     ..
                 }) => {
                     if let Some(number) = operation_of(*request) {
-                        self.history.record_stored(number, siblings);
+                        self.history.record_stored(number, siblings, engine.now());
                     }
                 }
                 Tapped::Completed(id, outcome) => {
@@ -322,7 +322,7 @@ impl Application {
         if let Some((key, value)) = written {
             self.admitted.extend(self.sequencer.finish(key));
             if let Ok(record) = &record {
-                self.history.record_stored(number, record);
+                self.history.record_stored(number, record, engine.now());
                 engine.record_direct_write(key, value, record.clone());
             }
         }

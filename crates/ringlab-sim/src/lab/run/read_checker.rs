@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
+use std::time::Duration;
 
 use ringlab::ring::NodeId;
 use ringlab::ring::hash::Token;
@@ -20,6 +21,8 @@ use crate::world::cluster::tap::{Packet, Payload};
 
 /// Estimated memory per written key that copies of a checker do not share.
 const ENTRY_BYTES: u64 = 32;
+/// The age from which a write that a replica has is assumed to be on its disk, even after delays.
+const SYNCED_AFTER: Duration = Duration::from_secs(30);
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct ReadChecker {
@@ -31,6 +34,7 @@ pub(super) struct ReadChecker {
 /// The latest acknowledged background write to a key.
 #[derive(Debug)]
 struct Acknowledged {
+    key: Key,
     at: Instant,
     /// Its versions, merged with those of concurrent acknowledged writes.
     record: Siblings,
@@ -50,8 +54,12 @@ struct Read {
 }
 
 impl ReadChecker {
+    pub(super) fn len(&self) -> usize {
+        self.writes.len()
+    }
+
     pub(super) fn memory_bytes(&self) -> u64 {
-        self.writes.len() as u64 * ENTRY_BYTES
+        self.len() as u64 * ENTRY_BYTES
     }
 
     pub(super) fn begin_read(&mut self, number: u64, key: Key, engine: &Engine) {
@@ -85,6 +93,7 @@ impl ReadChecker {
             record.join(&earlier.record);
         }
         let write = Acknowledged {
+            key: key.clone(),
             at: now,
             record,
             stored_by: responders(answer).collect(),
@@ -113,6 +122,25 @@ impl ReadChecker {
         let is_wrong =
             lacks_row && is_loss_accepted != Some(true) || misses(&answer.siblings, &expected);
         is_wrong.then(|| read.explain(id, answer, &expected, engine))
+    }
+
+    /// Forgets the old writes that every replica has, since no read can miss those. Otherwise the
+    /// checker, and each checkpoint's copy of it, would grow until every key had been written.
+    pub(super) fn forget_replicated_writes(&mut self, engine: &Engine) {
+        // A hint may hold an older version, and a change adds replicas that have none yet.
+        let has_hints = engine.cluster().nodes().any(|node| node.hints() > 0);
+        if has_hints || !engine.is_settled() {
+            return;
+        }
+        let replicas = engine.layout().placement().effective_quorum().replication.n;
+        self.writes.retain(|_, write| {
+            if engine.now().since(write.at) < SYNCED_AFTER {
+                return true;
+            }
+            let copies = engine.reachable_copies(&write.key);
+            copies.len() < replicas as usize
+                || copies.iter().any(|copy| misses(copy, &write.record))
+        });
     }
 
     /// Stops expecting the writes that have no copy left.

@@ -144,3 +144,32 @@ fn a_change_reports_its_ranges_bytes_and_marker() {
         assert_eq!(has_moved, lab.owners(&key)[0] == NodeId(9), "{key}");
     }
 }
+
+#[test]
+fn a_rebuild_cannot_complete_a_blocked_join_but_undo_cancels_it() {
+    let mut lab = lab(0);
+    lab.control(Fault::Crash(NodeId(3)));
+    lab.then(add_node(), 1);
+    lab.then(put(User::Ada, "cart", "tea"), 1);
+    for command in [Command::VirtualNodes(4), Command::Undo] {
+        let frame = lab.then(command, 1);
+        assert_eq!(frame.errors, [LabError::RebuildDuringChange]);
+        assert_eq!(frame.blockers.len(), 1);
+    }
+
+    let mut lab = super::lab(0);
+    lab.control(Fault::Crash(NodeId(3)));
+    lab.then(add_node(), 1);
+    let frame = lab.then(Command::Undo, 1);
+    assert_eq!((frame.errors.len(), frame.health.nodes), (0, 8));
+}
+
+#[test]
+fn a_node_that_was_removed_while_down_is_dead_until_the_change_commits() {
+    let mut lab = lab(0);
+    lab.control(Fault::Crash(NodeId(3)));
+    lab.control(Fault::Crash(NodeId(5)));
+    let health = lab.then(Command::Remove(vec![NodeId(5)]), 5).health;
+    assert_eq!(health.dead, [(NodeId(5), "node-5".to_owned())]);
+    assert_eq!(lab.then(Fault::Heal, 60).health.dead, []);
+}

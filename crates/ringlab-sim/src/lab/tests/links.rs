@@ -88,3 +88,21 @@ fn oversized_links_are_neither_read_nor_written() {
     link.actions[0].action = put(User::Ada, "cart", &"z".repeat(1 << 20)).into();
     assert_eq!(link.to_fragment(), Err(LinkError::TooLong));
 }
+
+#[test]
+fn new_nodes_are_named_like_the_others_even_while_queued() {
+    let mut link = start(0, &[]);
+    link.spec.nodes.truncate(2);
+    for (node, name) in link.spec.nodes.iter_mut().zip(["db1", "db10"]) {
+        node.name = name.parse().unwrap();
+    }
+    let mut lab = open(link);
+    (0..3).for_each(|_| lab.control(add_node()));
+    lab.wait(5);
+    let names = lab.engine().nodes().map(|node| node.name.as_str());
+    assert!(names.eq(["db1", "db10", "db9", "db11", "db12"]));
+    assert_eq!(
+        open(lab.link()).wait(0).snapshot.situation,
+        Some(lab.spec())
+    );
+}

@@ -174,3 +174,23 @@ fn random_faults_leave_totals_that_match_the_disks() {
     }
     assert!(seeds_with_loss >= 3, "{seeds_with_loss}");
 }
+
+#[test]
+fn a_rebuild_never_refills_a_wiped_disk() {
+    let mut refusals = 0;
+    for virtual_nodes in [1, 2, 4, 16, 64] {
+        let mut lab = lab(0);
+        (1..=3).for_each(|node| lab.control(Fault::Wipe(NodeId(node))));
+        let frame = lab.then(Command::VirtualNodes(virtual_nodes), 0);
+        if let [error] = &frame.errors[..] {
+            assert!(matches!(error, LabError::RebuildOntoWipedDisk(_)));
+            refusals += 1;
+        }
+        for row in &frame.snapshot.nodes.unwrap().rows[..3] {
+            assert_eq!((row.condition, row.held.keys), (Condition::Wiped, 0));
+        }
+        lab.then(Fault::Heal, 30);
+        assert_eq!(lab.then(Command::VirtualNodes(virtual_nodes), 0).errors, []);
+    }
+    assert!(refusals > 0);
+}

@@ -62,3 +62,18 @@ fn lost_keys_are_missing_until_the_loss_is_accepted() {
     let health = lab.then(Action::AcceptLoss, 6).health;
     assert_eq!((health.recent_reads, health.recent_wrong_reads), (250, 0));
 }
+
+#[test]
+fn old_writes_are_forgotten_only_once_every_replica_has_them() {
+    let settings = [(Setting::Strictness, 0), (Setting::AntiEntropy, 0)];
+    let mut lab = open(start(10, &settings));
+    lab.wait(20);
+    lab.then(Workload::OFF, 45);
+    assert_eq!(lab.timeline.run.checked_keys(), 0);
+
+    lab.control(Fault::Crash(NodeId(3)));
+    lab.then(Workload::new(10, 100, Skew::Uniform), 20);
+    lab.control(Workload::OFF);
+    lab.then(Fault::Heal, 70);
+    assert!(lab.timeline.run.checked_keys() > 20);
+}

@@ -96,3 +96,17 @@ fn few_keys_are_all_sampled_with_their_availability() {
         frame.health.below_read_quorum
     );
 }
+
+#[test]
+fn lost_keys_stay_in_the_sample_until_the_loss_is_accepted() {
+    let mut lab = large_lab();
+    for node in lab.owners("key-7") {
+        lab.control(Fault::Wipe(node));
+    }
+    let (sample, frame) = watch(&mut lab);
+    assert_eq!(sample.keys.len() + sample.lost.len(), SAMPLE_KEYS);
+    assert!(frame.health.lost_keys > 100);
+    assert!((sample.lost.len() as f64 - in_sample(frame.health.lost_keys)).abs() <= 1.0);
+    lab.control(Action::AcceptLoss);
+    assert_eq!(watch(&mut lab).0.lost, []);
+}

@@ -226,3 +226,57 @@ fn a_call_over_a_limit_is_refused() {
         assert!(matches!(sent, Err(LabError::OutOfRange { .. })));
     }
 }
+
+#[test]
+fn the_report_shows_conditions_and_the_values_that_expired() {
+    let mut run = start_run(1, &[]);
+    let lease = |owner| Operation {
+        if_none_match: Some("*".to_owned()),
+        ttl: Some(2),
+        ..write(owner)
+    };
+    call(&mut run, "ada", lease("ada"));
+    assert_eq!(call(&mut run, "ben", lease("ben")).status, 412);
+    run.advance(at(3)).unwrap();
+    let etag = call(&mut run, "ben", lease("ben")).etag;
+    let renewal = Operation {
+        if_match: etag,
+        ..write("ben")
+    };
+    call(&mut run, "ben", renewal);
+    run.advance(at(9)).unwrap();
+
+    let operations = report(&mut replay(&run)).operations;
+    let facts = operations.iter().map(|operation| {
+        let deadline = operation.expires_at.map(|at| at.0 / 1_000_000);
+        (operation.condition, deadline, operation.has_expired)
+    });
+    let absent = Some(WriteCondition::Absent);
+    assert_eq!(
+        facts.collect::<Vec<_>>(),
+        [
+            (absent, Some(2), true),
+            (absent, None, false),
+            (absent, Some(5), false),
+            (Some(WriteCondition::Unchanged), None, false),
+        ]
+    );
+}
+
+#[test]
+fn the_report_interleaves_the_followed_keys() {
+    let mut run = start_run(1, &[]);
+    for key in ["lock", "cart", "theme", "lock", "cart"] {
+        let key = key.into();
+        call(&mut run, "ada", Operation { key, ..read() });
+    }
+    let watch = Watch {
+        followed: vec![1, 99],
+        ..Watch::default()
+    };
+    let report = replay(&run).frame(&watch).test.unwrap();
+    let keys = report.operations.iter().map(|operation| &operation.key);
+    assert!(keys.eq(["lock", "cart", "lock", "cart"]));
+    let followed = report.keys.iter().map(|key| key.followed_by);
+    assert!(followed.eq([None, Some(1), None]));
+}

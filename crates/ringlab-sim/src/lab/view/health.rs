@@ -57,6 +57,7 @@ impl HealthCache {
                 .filter(|&(_, condition)| condition != Condition::Well)
                 .collect(),
             starting: conditions().filter(is_starting).map(|(id, _)| id).collect(),
+            dead: dead_replicas(engine),
             hints: hint_holders(engine).map(|node| node.hints() as u64).sum(),
             recent_requests: recent().map(|sample| sample.ok + sample.errors).sum(),
             recent_errors: recent().map(|sample| sample.errors).sum(),
@@ -84,6 +85,12 @@ impl HealthCache {
             }
         })
     }
+}
+
+fn dead_replicas(engine: &Engine) -> Vec<(NodeId, String)> {
+    let members = engine.layout().reads().nodes();
+    let dead = members.filter(|node| engine.cluster().node(node.id).is_none());
+    dead.map(|node| (node.id, node.name.to_string())).collect()
 }
 
 fn count_keys(engine: &Engine, health: &Health) -> ClusterHealth {

@@ -6,8 +6,8 @@ use ringlab::store::health::Health;
 use ringlab::store::model::pair::Key;
 
 use super::intact;
-use crate::engine::Engine;
 use crate::engine::protocol::Snapshot;
+use crate::engine::{COORDINATOR, Engine};
 use crate::lab::protocol::{KeySample, KeyState, SampledKey};
 use crate::lab::sampling::{select, stride};
 
@@ -16,6 +16,8 @@ use crate::lab::sampling::{select, stride};
 pub(super) struct SampleCache {
     sample: Option<KeySample>,
     states: Vec<KeyState>,
+    /// The number of lost keys when the sample was drawn.
+    lost_keys: u64,
 }
 
 impl SampleCache {
@@ -26,7 +28,10 @@ impl SampleCache {
         snapshot: &Snapshot,
         health: &Health,
     ) -> (Option<KeySample>, Vec<KeyState>) {
-        self.sample.take_if(|_| snapshot.ring.is_some());
+        let (lost_keys, _) = engine.unaccepted_loss();
+        let has_loss_changed = std::mem::replace(&mut self.lost_keys, lost_keys) != lost_keys;
+        self.sample
+            .take_if(|_| snapshot.ring.is_some() || has_loss_changed);
         let is_new = self.sample.is_none();
         let sample = self.sample.get_or_insert_with(|| draw(engine));
         // Transfers, faults and repairs all change the node table.
@@ -53,23 +58,26 @@ fn draw(engine: &Engine) -> KeySample {
         let from = before.and_then(|ring| ring.primary(token));
         Some((key, SampledKey::new(token, from.unwrap_or(to), to)))
     };
-    let (names, candidates): (Vec<&[u8]>, Vec<_>) = engine
-        .keys_by_stride(stride(engine.keyspace().len()))
-        .filter_map(locate)
-        .unzip();
+    let stride = stride(engine.keyspace().len());
+    let (names, mut candidates): (Vec<&[u8]>, Vec<_>) =
+        engine.keys_by_stride(stride).filter_map(locate).unzip();
+    // The coordinator owns no keys, so its id makes the lost ones a stratum of their own.
+    let lost = engine.lost_by_stride(stride);
+    candidates.extend(lost.map(|token| SampledKey::new(token, COORDINATOR, COORDINATOR)));
     let modulo = before.and_then(|before| modulo_owners(before, after));
     let divisors: Vec<_> = modulo.iter().flatten().map(Vec::len).collect();
-    let keys = select(&candidates, &divisors)
-        .into_iter()
-        .map(|index| SampledKey {
-            key: names[index].to_vec(),
-            replicas: engine.planned_replicas(candidates[index].token),
-            ..candidates[index]
-        });
+    let chosen = select(&candidates, &divisors);
+    let (stored, lost) = chosen.split_at(chosen.partition_point(|&index| index < names.len()));
+    let keys = stored.iter().map(|&index| SampledKey {
+        key: names[index].to_vec(),
+        replicas: engine.planned_replicas(candidates[index].token),
+        ..candidates[index]
+    });
     KeySample {
         total_keys: engine.load_in(TokenRange::whole(Token(0))).keys,
         keys: keys.collect(),
         modulo,
+        lost: lost.iter().map(|&index| candidates[index].token).collect(),
     }
 }
 

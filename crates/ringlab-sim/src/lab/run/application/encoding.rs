@@ -81,6 +81,6 @@ fn encode_sibling(object: &Object) -> Sibling {
 }
 
 /// Returns the Unix time at which the simulation started.
-fn start_millis(engine: &Engine) -> u64 {
+pub(super) fn start_millis(engine: &Engine) -> u64 {
     engine.unix_millis() - engine.now().since(Instant::ZERO).as_millis() as u64
 }

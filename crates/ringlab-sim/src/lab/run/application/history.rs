@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use ringlab::store::api::{ApiResult, Reply};
+use ringlab::store::model::pair::Value;
 use ringlab::store::model::version::{Dot, Siblings};
 use ringlab::time::Instant;
 
@@ -38,6 +39,10 @@ pub(super) struct Entry {
     pub(super) replaced: Vec<u32>,
     /// Those of them that the client did not know of.
     pub(super) lost: Vec<u32>,
+    /// The deadline of the value that this write stored, in milliseconds since the Unix epoch.
+    pub(super) deadline: Option<u64>,
+    /// When a replica first stored a write that superseded this one.
+    pub(super) replaced_at: Option<Instant>,
 }
 
 /// What a successful operation found or stored.
@@ -119,6 +124,8 @@ impl History {
                 dot: None,
                 replaced: Vec::new(),
                 lost: Vec::new(),
+                deadline: None,
+                replaced_at: None,
             }));
         }
     }
@@ -129,7 +136,7 @@ impl History {
     }
 
     /// Notes what a write superseded, given the record that a replica holds after storing it.
-    pub(super) fn record_stored(&mut self, number: u32, record: &Siblings) {
+    pub(super) fn record_stored(&mut self, number: u32, record: &Siblings, now: Instant) {
         let write = self.entry(number);
         let mut versions = record.versions().iter();
         let Some(version) = versions.find(|version| Some(version.dot) == write.dot) else {
@@ -157,7 +164,11 @@ impl History {
         if !lost.is_empty() && write.lost.is_empty() {
             self.key_mut(number).overwrites.push(number);
         }
+        for &other in &replaced {
+            self.entry_mut(other).replaced_at.get_or_insert(now);
+        }
         let write = self.entry_mut(number);
+        write.deadline = version.value.as_ref().and_then(Value::expires_at);
         (write.replaced, write.lost) = (replaced, lost);
     }
 

@@ -1,0 +1,73 @@
+//! Rules for the commands that a user gives a lab. They are applied before a command is recorded,
+//! so the commands in a link replay as they are.
+
+use super::Engine;
+use crate::engine::protocol::{Command, Condition, NewNode};
+
+/// What a rebuild would hide.
+pub(crate) enum Hidden {
+    /// The change in progress, which it would complete.
+    Change,
+    /// The empty disk of the node with this name, which it would refill.
+    WipedDisk(String),
+}
+
+impl Engine {
+    /// Returns what `command` would hide by rebuilding the cluster, which moves all data at once.
+    pub(crate) fn hidden_by(&self, command: &Command) -> Option<Hidden> {
+        let wiped = || {
+            let nodes = self.nodes();
+            nodes.filter(|node| self.condition(node.id) == Condition::Wiped)
+        };
+        let is_changing = self.progress.is_some();
+        let may_rebuild = matches!(
+            command,
+            Command::VirtualNodes(_) | Command::Undo | Command::Redo
+        );
+        if !may_rebuild || !(is_changing || wiped().next().is_some()) {
+            return None;
+        }
+        let mut trial = self.clone();
+        if trial.execute(command.clone()).is_err() || trial.rebuilds == self.rebuilds {
+            return None;
+        }
+        // Undoing the change itself is a way to cancel it.
+        let keeps_change = trial.spec.nodes == self.spec.nodes
+            && trial.spec.settings.quorum_config() == self.spec.settings.quorum_config();
+        if is_changing && keeps_change {
+            return Some(Hidden::Change);
+        }
+        let refilled = wiped().find(|node| trial.condition(node.id) == Condition::Crashed)?;
+        Some(Hidden::WipedDisk(refilled.name.to_string()))
+    }
+
+    /// Names new nodes like the existing ones, if those are all one prefix and a number.
+    pub(crate) fn continue_names(&self, nodes: &mut [NewNode]) {
+        let mut prefixes = self.spec.nodes.iter().map(|node| {
+            let name = node.name.as_str();
+            let prefix = name.trim_end_matches(|character: char| character.is_ascii_digit());
+            (prefix != name).then_some(prefix)
+        });
+        let first = prefixes.next().flatten();
+        // The engine gives `node-` names by itself, which keeps links short.
+        let Some(prefix) = first.filter(|&prefix| prefix != "node-") else {
+            return;
+        };
+        if !prefixes.all(|other| other == first) {
+            return;
+        }
+        let queued = self.waiting.iter().flat_map(|command| match command {
+            Command::Add(nodes) => nodes.as_slice(),
+            _ => &[],
+        });
+        let chosen = queued.chain(&*nodes).filter_map(|node| node.name.clone());
+        let existing = self.spec.nodes.iter().map(|node| node.name.clone());
+        let taken: Vec<_> = existing.chain(chosen).collect();
+        let mut free = (self.spec.next_id..)
+            .map_while(|number| format!("{prefix}{number}").parse().ok())
+            .filter(|name| !taken.contains(name));
+        for node in nodes.iter_mut().filter(|node| node.name.is_none()) {
+            node.name = free.next();
+        }
+    }
+}
