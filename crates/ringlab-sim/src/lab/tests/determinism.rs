@@ -53,6 +53,7 @@ fn watch_everything(node: NodeId) -> Watch {
         window: Some(TokenRange::whole(token(b""))),
         overlay: Some(1),
         sample: true,
+        followed: Vec::new(),
     }
 }
 
