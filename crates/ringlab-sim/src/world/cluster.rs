@@ -393,3 +393,6 @@ impl Cluster {
         }
     }
 }
+
+#[cfg(test)]
+mod tests;

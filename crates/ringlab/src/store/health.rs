@@ -27,6 +27,8 @@ pub struct NodeHealth {
     pub is_low_on_space: bool,
     /// The ranges in which it has lost data and not yet restored it.
     pub missing: RangeSet,
+    /// The ranges of its [possible loss](crate::store::Node::possible_loss).
+    pub possibly_lost: RangeSet,
 }
 
 /// The health of a cluster, as parts of the ring.
@@ -55,7 +57,8 @@ pub struct Health {
     /// Ranges in which an acknowledged write may have no complete copy on a node that is up.
     pub at_risk: RangeSet,
     /// The part of `at_risk` in which every copy of such a write may be gone for good, because the
-    /// replicas have lost their data or were declared lost.
+    /// replicas have lost their data or were declared lost. It also has the ranges that were refilled
+    /// after such a loss, until an operator accepts it.
     pub possibly_lost: RangeSet,
 }
 
@@ -111,6 +114,8 @@ impl Health {
         // The ring is empty on a node that has yet to learn the layout.
         let fewest_holders = if n == 0 { 1 } else { quorum.min_copies() };
         let copies = faulty.iter().map(|range| range.copies);
+        let destroyed = select(&|range| range.destroyed >= fewest_holders);
+        let refilled = members.nodes.values().map(|node| &node.possibly_lost);
         Self {
             quorum,
             copies: copies.min().unwrap_or(n),
@@ -122,7 +127,7 @@ impl Health {
             unwritable: select(&|range| range.writes == Service::None),
             low_on_space: select(&|range| range.writes != Service::None && !range.has_space),
             at_risk: select(&|range| n - range.copies >= fewest_holders),
-            possibly_lost: select(&|range| range.destroyed >= fewest_holders),
+            possibly_lost: refilled.fold(destroyed, |all, ranges| all.union(ranges)),
         }
     }
 

@@ -5,6 +5,7 @@
 mod admin;
 mod anti_entropy;
 mod checkpoints;
+mod clock;
 mod downtime;
 mod expiry;
 mod fork;
@@ -12,12 +13,14 @@ mod gossip;
 mod hints;
 mod identity;
 mod options;
+mod possible_loss;
 mod rejoin;
 mod repair;
 mod replication;
 mod requests;
 mod resync;
 mod rollback;
+mod scrub;
 mod settings;
 mod space;
 mod startup;
@@ -26,7 +29,6 @@ mod tombstone_gc;
 mod v1;
 
 use std::collections::BTreeMap;
-use std::time::Duration;
 
 use crate::ring::NodeId;
 use crate::store::anti_entropy::AntiEntropyState;
@@ -48,13 +50,17 @@ use crate::time::Instant;
 
 use self::admin::PendingCommand;
 use self::checkpoints::Checkpoints;
+use self::clock::Reading;
 use self::downtime::Downtime;
 pub use self::identity::Identity;
 pub use self::options::{StartError, StartOptions};
+use self::possible_loss::LossRecord;
+pub use self::possible_loss::PossibleLoss;
 use self::repair::Repair;
 pub use self::repair::RepairStatus;
 use self::resync::Resync;
-use self::rollback::Verification;
+use self::rollback::{Trust, Verification};
+use self::scrub::Scrub;
 pub use self::space::DiskUsage;
 pub use self::startup::{NodeResources, OpenError, format};
 pub use crate::store::membership::ownership::held_ranges;
@@ -110,16 +116,22 @@ pub struct Node<D = MemoryDisk> {
     anti_entropy: AntiEntropyState,
     tombstone_gc: Collector,
     resync: Resync,
+    loss_record: LossRecord,
     repair: Repair,
+    /// Present while an operator's repair verifies the tables, and restores what is corrupt.
+    scrub: Option<Scrub>,
     checkpoints: Checkpoints,
     /// Present while a restarted member waits for its witnesses.
     verification: Option<Verification>,
+    trust: Trust,
     /// Present if the node was started by [`Node::create`] or [`Node::recover`].
     options: Option<StartOptions>,
     /// When [`Input::Start`] was handled.
     started_at: Instant,
     /// The last arguments of [`Node::set_wall_clock`].
-    wall_clock: Option<(Instant, Duration)>,
+    wall_clock: Option<Reading>,
+    /// The last reading of each peer's wall clock, or `None` while the driver waits for the first.
+    peer_clocks: BTreeMap<NodeId, Option<Reading>>,
     /// Present while hints from before the restart may remain.
     downtime: Option<Downtime>,
     /// The first loss of data that recovery found, until it is reported.
@@ -152,12 +164,16 @@ impl<D: Disk> Node<D> {
             anti_entropy: AntiEntropyState::default(),
             tombstone_gc: Collector::default(),
             resync: Resync::default(),
+            loss_record: LossRecord::default(),
             repair: Repair::default(),
+            scrub: None,
             checkpoints: Checkpoints::default(),
             verification: None,
+            trust: Trust::None,
             options: None,
             started_at: Instant::ZERO,
             wall_clock: None,
+            peer_clocks: BTreeMap::new(),
             downtime: None,
             recovery_loss: None,
         }
@@ -177,6 +193,7 @@ impl<D: Disk> Node<D> {
     /// - If a peer may run an older release, agree on a [`Level`] for each connection. Report it as
     ///   [`Input::PeerLevel`], and pass what you send through
     ///   [`PeerMessage::for_level`](crate::store::PeerMessage::for_level).
+    /// - If peers have clocks of their own, report them regularly as [`Input::PeerClock`].
     /// - Return each [`Effect::Reply`] to the client that made the request, and each
     ///   [`Effect::AdminReply`] to the operator.
     /// - Pass [`Input::Timer`] when a timer from [`Effect::SetTimer`] expires. Setting the same
@@ -245,12 +262,6 @@ impl<D: Disk> Node<D> {
         self.level >= level && known.is_none_or(|known| known >= level)
     }
 
-    /// Converts `now` to the time since the Unix epoch, if the driver supplied that at startup.
-    fn unix_time(&self, now: Instant) -> Option<Duration> {
-        let at_start = self.options.as_ref()?.unix_time;
-        Some(at_start.saturating_add(now.since(self.started_at)))
-    }
-
     /// Lends the other components to the membership state machine for one call.
     fn with_membership<T>(
         &mut self,
@@ -280,6 +291,7 @@ impl<D: Disk> Node<D> {
                 self.requery_witness(peer, out);
             }
             Input::PeerUnreached(peer) => drop(self.peer_levels.insert(peer, None)),
+            Input::PeerClock { peer, unix_time } => self.set_peer_clock(peer, unix_time, out.now),
         }
     }
 
@@ -302,7 +314,12 @@ impl<D: Disk> Node<D> {
                 }
             }
             TimerId::Hints => self.deliver_hints(out),
-            TimerId::Step => self.membership.handle_step_timeout(out),
+            TimerId::Step => {
+                if self.level >= Level::V2 {
+                    self.with_membership(|membership, cx| membership.skip_departed(cx, out));
+                }
+                self.membership.handle_step_timeout(out);
+            }
             TimerId::Batch(target) => {
                 self.membership
                     .handle_batch_timeout(target, &mut self.replica, out)
@@ -328,6 +345,7 @@ impl<D: Disk> Node<D> {
     fn run_background_work(&mut self, out: &mut Outbox<'_>) {
         self.replica.run_background_work(out);
         self.resume_exchanges(out);
+        self.continue_scrub(out);
         for (from, message) in self.membership.take_held_messages() {
             self.receive(from, Message::Membership(message), out);
         }

@@ -34,7 +34,8 @@ use crate::store::replica::handoff::Hints;
 use crate::store::replica::journal::{Entry, Journal};
 use crate::store::storage::disk::Disk;
 use crate::store::storage::{
-    Batch, Lsm, LsmError, RangeSet, SLICE_BYTES, Storage, TombstoneScan, Tombstones, Work,
+    Batch, Lsm, LsmError, RangeSet, SLICE_BYTES, Storage, StorageEngine, TombstoneScan, Tombstones,
+    Work,
 };
 use crate::time::Instant;
 
@@ -73,6 +74,8 @@ pub(crate) struct Replica<D> {
     /// keep their actors when the node's own actor changes.
     counter: u64,
     sibling_bytes_max: u64,
+    /// See [`Self::skip_duplicates`].
+    skips_duplicates: bool,
     dedup: WriteDedup,
     /// Messages to send after the next successful sync.
     pending_replies: VecDeque<(NodeId, Message)>,
@@ -124,6 +127,7 @@ impl<D: Disk> Replica<D> {
             actor_salt: 0,
             counter: 0,
             sibling_bytes_max: u64::MAX,
+            skips_duplicates: false,
             dedup: WriteDedup::default(),
             pending_replies: VecDeque::new(),
             unsynced: BTreeSet::new(),
@@ -361,7 +365,13 @@ impl<D: Disk> Replica<D> {
     }
 
     /// Stores a transfer batch from an old owner. Idempotent.
-    pub(crate) fn receive_batch(&mut self, from: NodeId, batch: Arc<Batch>, out: &mut Outbox<'_>) {
+    pub(crate) fn receive_batch(
+        &mut self,
+        from: NodeId,
+        batch: Arc<Batch>,
+        has_several_sources: bool,
+        out: &mut Outbox<'_>,
+    ) {
         if let Some((keyspace, held)) = &batch.loaded {
             let hold = self.storage.try_hold(keyspace, held);
             if self.ok_or_queue_error(hold).is_none() {
@@ -370,6 +380,9 @@ impl<D: Disk> Replica<D> {
             self.journal.write(&Entry::Received(held.clone()));
         }
         for (key, siblings) in &batch.cells {
+            if has_several_sources && self.is_duplicate(key, siblings) {
+                continue;
+            }
             if !self.admits(key, siblings) || self.join(key, siblings).is_none() {
                 return;
             }
@@ -389,8 +402,43 @@ impl<D: Disk> Replica<D> {
         ack: Option<(NodeId, Message)>,
         out: &mut Outbox<'_>,
     ) -> bool {
+        let is_complete = self.join_all(&records, out);
+        if is_complete {
+            self.append(Record::Cells(records), ack, out);
+        }
+        is_complete
+    }
+
+    /// Like [`Self::repair`], for records that every other replica sends.
+    pub(crate) fn refill(&mut self, records: Arc<[(Key, Siblings)]>, out: &mut Outbox<'_>) -> bool {
+        let mut new = records.to_vec();
+        new.retain(|(key, siblings)| !self.is_duplicate(key, siblings));
+        let is_complete = self.join_all(&new, out);
+        if is_complete {
+            self.append(Record::Cells(records), None, out);
+        }
+        is_complete
+    }
+
+    /// Makes the replica store a record only once when several peers send it. It would otherwise
+    /// need room for all the copies.
+    pub(crate) const fn skip_duplicates(&mut self, is_on: bool) {
+        self.skips_duplicates = is_on;
+    }
+
+    /// Returns whether `siblings` is the stored record of `key`, and need not be written again.
+    fn is_duplicate(&self, key: &Key, siblings: &Siblings) -> bool {
+        let stored = || self.storage.engine().get(key).ok().flatten();
+        // A record in a table that awaits its salvage may be dropped with its block.
+        self.skips_duplicates
+            && !self.has_files_to_salvage()
+            && stored().as_deref() == Some(siblings)
+    }
+
+    /// Merges the records that there is space for, and returns whether that was all of them.
+    fn join_all(&mut self, records: &[(Key, Siblings)], out: &mut Outbox<'_>) -> bool {
         let mut is_complete = true;
-        for (key, siblings) in &*records {
+        for (key, siblings) in records {
             if !self.admits(key, siblings) {
                 // The tombstones among the other records are what frees space.
                 is_complete = false;
@@ -398,9 +446,7 @@ impl<D: Disk> Replica<D> {
                 return false;
             }
         }
-        if is_complete {
-            self.append(Record::Cells(records), ack, out);
-        } else {
+        if !is_complete {
             self.request_sync(out);
         }
         is_complete

@@ -41,7 +41,7 @@ pub use lsm::{
     BLOCK_BYTES, CACHE_BYTES, Corruption, FILTER_ONE_IN, LOG_SEGMENT_BYTES, Lsm, LsmError,
     LsmSettings, MEMTABLE_BYTES, MERGE_WIDTH, OutOfBounds, Part, Recovery, TABLES_MAX, TornTail,
 };
-pub(crate) use lsm::{Safeguards, ballast, is_engine_file};
+pub(crate) use lsm::{Safeguards, ScrubCursor, ballast, is_engine_file};
 pub use memory::MemoryEngine;
 pub use ranges::RangeSet;
 pub(crate) use scan::{PAGE_BYTES, SLICE_BYTES};

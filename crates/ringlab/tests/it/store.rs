@@ -4,6 +4,8 @@ mod admin;
 mod cluster;
 mod conditions;
 mod expiry;
+mod membership;
+mod possible_loss;
 mod repair;
 mod requests;
 mod rollback;

@@ -80,7 +80,9 @@ impl<'a> ScanPlan<'a> {
         let mut next = slices.iter().filter_map(|slice| slice.next).min();
         let unread = next.map(tokens_from).unwrap_or_default();
         let tokens = self.remaining.difference(&unread);
-        if !tokens.difference(&covered(&slices, self.needed)).is_empty() {
+        let complete = slices.iter().map(|slice| slice.complete.clone());
+        let covered = RangeSet::in_at_least(self.needed, complete);
+        if !tokens.difference(&covered).is_empty() {
             let message = "too few replicas answered for some keys; see /v1/admin/status";
             return Err(Code::QuorumUnreachable.error(message));
         }
@@ -153,18 +155,6 @@ impl Slice {
             next: unread.first(),
         }))
     }
-}
-
-/// Returns the tokens that are complete in at least `times` of the slices.
-fn covered(slices: &[Slice], times: u32) -> RangeSet {
-    let mut at_least = vec![RangeSet::default(); times as usize + 1];
-    at_least[0] = RangeSet::default().complement();
-    for Slice { complete, .. } in slices {
-        for count in (1..at_least.len()).rev() {
-            at_least[count] = at_least[count].union(&at_least[count - 1].intersection(complete));
-        }
-    }
-    at_least.pop().unwrap_or_default()
 }
 
 /// Returns `first` and all higher tokens.

@@ -4,6 +4,7 @@
 use std::sync::Arc;
 
 use crate::ring::NodeId;
+use crate::store::model::health::Health;
 use crate::store::model::quorum::QuorumConfig;
 use crate::store::protocol::LOST_RANGES_REPORTED_MAX;
 use crate::store::protocol::layout::{
@@ -226,6 +227,18 @@ impl MembershipState {
         out.observe(Event::ChangeRefused { reason });
         if was_removed {
             self.with_leader(out, |leader, out| leader.handle_removed_node(from, out));
+        }
+    }
+
+    /// Carries out [`Leader::skip_departed`] if this node is the leader.
+    pub(crate) fn skip_departed(&mut self, cx: &Context<'_, impl Disk>, out: &mut Outbox<'_>) {
+        let is_down = |node| cx.gossip.health(node) == Health::Down;
+        let mut members = Vec::new();
+        self.with_leader(out, |leader, out| {
+            members = leader.skip_departed(is_down, out)
+        });
+        for member in members {
+            self.inquire(member, cx.replica, out);
         }
     }
 

@@ -336,6 +336,37 @@ impl Leader {
         }
     }
 
+    /// Stops waiting for nodes that are down and no part of the outcome, once only `Released`
+    /// remains. Such a node has nothing left to hand over, and may have been switched off for good.
+    /// If it returns, gossip brings it the layout.
+    ///
+    /// A restarted leader repeats the step before `Released`. So if only such nodes hold that step
+    /// up, this returns the members to ask whether they have already released.
+    pub(crate) fn skip_departed(
+        &mut self,
+        is_down: impl Fn(NodeId) -> bool,
+        out: &mut Outbox<'_>,
+    ) -> Vec<NodeId> {
+        let outcome = if self.is_aborted {
+            &self.change.before
+        } else {
+            &self.change.after
+        };
+        let is_needed = |node: &NodeId| outcome.ring.node(*node).is_some() || !is_down(*node);
+        match (self.state, self.furthest) {
+            (State::Release, _) | (State::Gather, Step::Released) => {
+                self.waiting.retain(is_needed);
+                self.advance(out);
+            }
+            (State::Abort | State::Retire, _) if !self.waiting.iter().any(is_needed) => {
+                let members = outcome.ring.nodes().map(|node| node.id);
+                return members.filter(|&node| node != out.id).collect();
+            }
+            _ => {}
+        }
+        Vec::new()
+    }
+
     /// Retries the current request, backing off once the change is stuck. Sources are polled for as
     /// long as they stream, since they may stop or their final report may be lost.
     pub(crate) fn handle_timeout(&mut self, out: &mut Outbox<'_>) {

@@ -123,7 +123,7 @@ impl<D: Disk> Node<D> {
                     .try_for_each(|&(parameter, _)| self.check_supported(parameter))?;
                 self.versioned_config().config.with(values)?;
             }
-            AdminCommand::AcceptDataLoss if self.unrecoverable_ranges().is_empty() => {
+            AdminCommand::AcceptDataLoss if !self.has_loss_to_accept() => {
                 return Err(AdminError::NoDataLoss);
             }
             AdminCommand::Repair if !self.config.settings().compares || self.level < Level::V2 => {
@@ -132,6 +132,10 @@ impl<D: Disk> Node<D> {
             _ => {}
         }
         Ok(())
+    }
+
+    fn has_loss_to_accept(&self) -> bool {
+        !self.unrecoverable_ranges().is_empty() || self.possible_loss().is_some()
     }
 
     fn check_supported(&self, parameter: Parameter) -> Result<(), AdminError> {
@@ -171,9 +175,13 @@ impl<D: Disk> Node<D> {
             AdminCommand::Configure(change) => self.request_settings(self.id, change, out),
             AdminCommand::AcceptDataLoss => {
                 self.accept_loss(out);
+                self.forget_possible_loss();
             }
             AdminCommand::Compact => self.replica.request_compaction(out),
-            AdminCommand::Repair => self.request_repair(out),
+            AdminCommand::Repair => {
+                self.start_scrub();
+                self.request_repair(out);
+            }
         }
     }
 
@@ -192,7 +200,7 @@ impl<D: Disk> Node<D> {
                 let config = self.config.with_quorum_config(next_quorum(layout));
                 config.with(values) == Ok(config)
             }
-            AdminCommand::AcceptDataLoss => self.unrecoverable_ranges().is_empty(),
+            AdminCommand::AcceptDataLoss => !self.has_loss_to_accept(),
             AdminCommand::Compact | AdminCommand::Repair => true,
         }
     }

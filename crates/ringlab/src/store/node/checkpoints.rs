@@ -2,8 +2,10 @@
 //!
 //! A disk cannot tell that it is an older copy. So shortly after it stores anything, a node journals
 //! a [`Checkpoint`] and sends it to its *witnesses*, the members that follow it in ID order. Each run
-//! first asks what they remember, and [`rollback`](super::rollback) acts on the answer.
+//! first asks what they remember, and [`rollback`](super::rollback) acts on the answer. It also asks the
+//! peers that its layout does not list, because an older copy may predate their joins.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use crate::ring::NodeId;
@@ -188,10 +190,27 @@ impl<D: Disk> Node<D> {
         if self.level < Level::V2 || self.state() == NodeState::Removed {
             return Vec::new();
         }
-        let mut peers = match (self.layout(), &self.options) {
+        let mut witnesses = self.choose_witnesses(match (self.layout(), &self.options) {
             (None, Some(options)) => options.peers.clone(),
             _ => self.membership.members().to_vec(),
-        };
+        });
+        if self.is_verifying() {
+            witnesses.extend(self.unlisted_witnesses());
+        }
+        witnesses
+    }
+
+    /// Returns the witnesses among the peers that the driver knows but the layout does not list.
+    pub(super) fn unlisted_witnesses(&self) -> Vec<NodeId> {
+        let members = self.membership.members();
+        let configured = self.options.iter().flat_map(|options| &options.peers);
+        let known = configured.chain(self.peer_levels.keys()).copied();
+        let is_unlisted = |peer: &NodeId| self.layout().is_some() && !members.contains(peer);
+        let unlisted: BTreeSet<_> = known.filter(is_unlisted).collect();
+        self.choose_witnesses(unlisted.into_iter().collect())
+    }
+
+    fn choose_witnesses(&self, mut peers: Vec<NodeId>) -> Vec<NodeId> {
         peers.retain(|&peer| peer != self.id && self.may_share_level(peer, Level::V2));
         peers.sort_by_key(|peer| peer.0.wrapping_sub(self.id.0));
         peers.truncate(WITNESSES_MAX);

@@ -27,7 +27,8 @@ pub struct StartOptions {
     /// A random number. It keeps dots distinct from those of runs that the disk does not remember.
     pub entropy: u64,
     /// The nodes to ask for the layout and settings if the disk is empty. Defaults to none, in which
-    /// case a wiped member waits for the next membership change.
+    /// case a wiped member waits for the next membership change. A restarted member also asks them
+    /// whether its disk is an older copy.
     pub peers: Vec<NodeId>,
     /// Whether the disk is known to be an older copy. The node then resyncs its ranges from the
     /// other replicas before it serves them. Defaults to `false`.

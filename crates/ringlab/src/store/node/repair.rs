@@ -30,7 +30,7 @@ pub struct RepairStatus {
     /// When the current or last repair was requested.
     pub requested_at: Option<Duration>,
     /// The node has compared its data with every peer since this time. `None` until it has done so
-    /// in this run.
+    /// in this run. An operator's repair advances it only once the tables are verified too.
     pub completed_through: Option<Duration>,
     /// The number of peers that share a range with the node.
     pub peers: usize,
@@ -88,9 +88,13 @@ impl<D: Disk> Node<D> {
         let peers = repair.peers.iter();
         let remaining =
             peers.filter(|&(_, &last)| last < repair.requested_at && !repair.is_complete());
+        let completed_through = match &self.scrub {
+            Some(scrub) => scrub.completed_through,
+            None => repair.completed_through.and_then(|at| self.unix_time(at)),
+        };
         RepairStatus {
             requested_at: repair.requested_at.and_then(|at| self.unix_time(at)),
-            completed_through: repair.completed_through.and_then(|at| self.unix_time(at)),
+            completed_through,
             peers: repair.peers.len(),
             remaining: remaining.map(|(&peer, _)| peer).collect(),
         }
@@ -136,6 +140,7 @@ impl<D: Disk> Node<D> {
             return;
         }
         self.report_missed_writes(out);
+        self.continue_scrub(out);
         if self.can_repair() {
             self.update_repair_peers();
             let repair = &mut self.repair;
@@ -155,7 +160,7 @@ impl<D: Disk> Node<D> {
         }
         let repair = &mut self.repair;
         let is_running = repair.is_requested || repair.current.is_some() || !repair.due.is_empty();
-        if is_running || !repair.stale_replicas.is_empty() {
+        if is_running || self.scrub.is_some() || !repair.stale_replicas.is_empty() {
             repair.set_timer(RETRY_INTERVAL, out);
         }
     }

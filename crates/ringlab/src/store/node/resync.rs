@@ -2,7 +2,9 @@
 //!
 //! The node cannot tell which records it lost, so it fetches the affected ranges from every other
 //! replica, and serves them again only after all have replied. A range of which no replica has an
-//! intact copy stays unavailable until an operator accepts the loss.
+//! intact copy stays unavailable until an operator accepts the loss. If the damaged replicas may have
+//! been the only holders of a write, the range is served but reported as a
+//! [possible loss](super::possible_loss).
 //!
 //! An older copy of a disk may predate a layout, and then names the wrong ranges and the wrong
 //! replicas. A restored node therefore fetches only from peers that know no later layout.
@@ -20,6 +22,7 @@ use crate::store::membership::ownership::{
     held_ranges, hold_preloaded, owned_ranges, retain_ranges,
 };
 use crate::store::membership::recovery::schedule_resync;
+use crate::store::model::level::Level;
 use crate::store::protocol::layout::{Layout, Placement, Stage, Step};
 use crate::store::protocol::outbox::Outbox;
 use crate::store::protocol::{AntiEntropyMessage, MembershipMessage, Message, NodeState, TimerId};
@@ -47,6 +50,9 @@ pub(super) struct Resync {
     missing: RangeSet,
     /// Owned, corrupt ranges that no source has reported as incomplete.
     undamaged: RangeSet,
+    /// For each replica, including this node, the owned, corrupt ranges in which it should have had a
+    /// full copy but did not.
+    damaged: SortedMap<NodeId, RangeSet>,
     /// What remained of `missing` after all sources had replied.
     unrecoverable: RangeSet,
     /// Ranges whose loss an operator has accepted.
@@ -126,6 +132,10 @@ impl<D: Disk> Node<D> {
                 .into_iter()
                 .filter(|(node, _)| !layout.has_lost(*node));
             let mut complete = complete_copies(layout);
+            let local = complete.remove(&self.id).unwrap_or_default();
+            self.resync.damaged = [(self.id, local.intersection(&missing))]
+                .into_iter()
+                .collect();
             let shared = peers.map(|(node, tokens)| Source {
                 node,
                 tokens: tokens.intersection(&missing),
@@ -213,18 +223,25 @@ impl<D: Disk> Node<D> {
             return;
         };
         source.pending = None;
+        let is_stored = self.replica.refill(cells, out);
+        if !is_stored && self.level >= Level::V2 {
+            // The next attempt starts with this page.
+            return schedule_resync(out);
+        }
         let received = page_tokens(&source.tokens, until);
         source.tokens = source.tokens.difference(&received);
+        let expected = received.intersection(&source.complete);
         if is_intact {
-            let restored = received.intersection(&source.complete);
-            self.resync.missing = self.resync.missing.difference(&restored);
+            self.resync.missing = self.resync.missing.difference(&expected);
         } else {
             self.resync.undamaged = self.resync.undamaged.difference(&received);
+            let damaged = self.resync.damaged.entry(from).or_default();
+            *damaged = damaged.union(&expected);
         }
         self.resync
             .sources
             .retain(|source| !source.tokens.is_empty());
-        if !self.replica.repair(cells, None, out) {
+        if !is_stored {
             // The records could not be written, so start over.
             self.resync.scope = None;
             return schedule_resync(out);
@@ -244,33 +261,7 @@ impl<D: Disk> Node<D> {
                 // More corruption was found in the meantime, or the owners changed.
                 return self.handle_resync_timeout(out);
             }
-            if self.replica.storage().engine().is_salvaging() {
-                // The rewrite is about to drop blocks, which is safe only in corrupt ranges.
-                return schedule_resync(out);
-            }
-            if self.checkpoints.journaled.may_resurrect {
-                return self.discard_replaceable_ranges(out);
-            }
-            if self.membership.sweep_unowned(&mut self.replica, out) == Some(Work::More) {
-                return out.set_timer(TimerId::Resync, out.now + SLICE_INTERVAL);
-            }
-            let owned = owned_ranges(self.id, layout.last_settled().1);
-            if !hold_preloaded(&mut self.replica, &owned) {
-                // This uncovered more corruption.
-                return schedule_resync(out);
-            }
-            self.resync.unrecoverable = self.resync.missing.difference(&self.resync.accepted);
-            if !self.resync.unrecoverable.is_empty() {
-                let remaining = self.resync.unrecoverable.clone();
-                return self.replica.narrow_corrupt_ranges(remaining);
-            }
-            self.resync = Resync {
-                number: self.resync.number,
-                ..Resync::default()
-            };
-            self.membership.delete_unowned(&mut self.replica);
-            self.replica.finish_resync(out);
-            return self.membership.send_batches(&mut self.replica, out);
+            return self.finish_pass(&layout.last_settled().1.clone(), out);
         };
         if !source.is_confirmed {
             self.membership.inquire(source.node, &self.replica, out);
@@ -289,6 +280,62 @@ impl<D: Disk> Node<D> {
         };
         out.send(source.node, Message::AntiEntropy(fetch));
         schedule_resync(out);
+    }
+
+    /// Takes the next step after all sources have replied. `settled` is the last settled placement.
+    fn finish_pass(&mut self, settled: &Placement, out: &mut Outbox<'_>) {
+        if self.replica.storage().engine().is_salvaging() {
+            // The rewrite is about to drop blocks, which is safe only in corrupt ranges.
+            return schedule_resync(out);
+        }
+        if self.level >= Level::V2 {
+            let doubtful = self.take_doubtful_ranges(settled);
+            self.note_possible_loss(&doubtful, out.now);
+        }
+        if !self.save_possible_loss() {
+            return schedule_resync(out);
+        }
+        // A copy from when the node was alone has yet to learn which peers can replace its values.
+        let may_gain_peers = settled.ring.len() == 1 && self.resync.accepted.is_empty();
+        if self.checkpoints.journaled.may_resurrect
+            && (!may_gain_peers || self.resync.missing.is_empty())
+        {
+            return self.discard_replaceable_ranges(out);
+        }
+        if self.membership.sweep_unowned(&mut self.replica, out) == Some(Work::More) {
+            return out.set_timer(TimerId::Resync, out.now + SLICE_INTERVAL);
+        }
+        if !hold_preloaded(&mut self.replica, &owned_ranges(self.id, settled)) {
+            // This uncovered more corruption.
+            return schedule_resync(out);
+        }
+        self.resync.unrecoverable = self.resync.missing.difference(&self.resync.accepted);
+        if !self.resync.unrecoverable.is_empty() {
+            let remaining = self.resync.unrecoverable.clone();
+            return self.replica.narrow_corrupt_ranges(remaining);
+        }
+        self.resync = Resync {
+            number: self.resync.number,
+            ..Resync::default()
+        };
+        self.membership.delete_unowned(&mut self.replica);
+        self.replica.finish_resync(out);
+        self.membership.send_batches(&mut self.replica, out);
+    }
+
+    /// Returns the ranges that this pass restored from a copy which may lack acknowledged writes, or
+    /// in which it must keep values that may have been deleted. A second call returns none.
+    fn take_doubtful_ranges(&mut self, settled: &Placement) -> RangeSet {
+        let replicas = settled.effective_quorum().replication.n;
+        let mut too_many = settled.sizes.min_copies().min(replicas).max(1);
+        if self.checkpoints.journaled.may_resurrect {
+            // Local values are discarded only where no second replica is damaged.
+            too_many = too_many.min(2);
+        }
+        let damaged = std::mem::take(&mut self.resync.damaged);
+        RangeSet::in_at_least(too_many, damaged.values().cloned())
+            .difference(&self.resync.missing)
+            .difference(&self.resync.accepted)
     }
 
     /// Deletes a slice of the ranges that the other replicas have intact, then starts the second pass.

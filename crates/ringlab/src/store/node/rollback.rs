@@ -10,6 +10,7 @@ use crate::store::model::level::Level;
 use crate::store::protocol::outbox::Outbox;
 use crate::store::protocol::{Input, Message, PeerMessage, Timer, TimerId};
 use crate::store::replica::journal::CheckpointEntry;
+use crate::store::storage::RangeSet;
 use crate::store::storage::disk::Disk;
 use crate::time::micros;
 
@@ -33,6 +34,17 @@ pub(super) struct Verification {
     /// The latest checkpoint that a witness remembers.
     latest: Option<Checkpoint>,
     is_rolled_back: bool,
+}
+
+/// How far this run has relied on its disk, and so what a late sign of a rollback means.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Trust {
+    /// The node started empty, or resyncs everything before it serves.
+    None,
+    /// It has served its data, and may have spread deleted values.
+    WithPeers,
+    /// It was the only member, and may have acknowledged writes that the real owners never got.
+    Alone,
 }
 
 impl<D: Disk> Node<D> {
@@ -104,6 +116,16 @@ impl<D: Disk> Node<D> {
         } else if is_lost {
             self.replica.restart_as_restored(CAUSE, out);
             self.record_rollback(Some(remembered), out);
+            let may_have_lost = match std::mem::replace(&mut self.trust, Trust::None) {
+                Trust::None => false,
+                Trust::WithPeers => self.checkpoints.journaled.may_resurrect,
+                Trust::Alone => true,
+            };
+            if may_have_lost {
+                self.note_possible_loss(&RangeSet::default().complement(), out.now);
+                // If this fails, the resync tries again before it ends.
+                self.save_possible_loss();
+            }
             self.membership.resume_change(true, out);
         }
     }
@@ -125,7 +147,16 @@ impl<D: Disk> Node<D> {
         }
         if verification.is_rolled_back || is_flagged {
             self.record_rollback(verification.latest, out);
+            for peer in self.unlisted_witnesses() {
+                self.membership.inquire(peer, &self.replica, out);
+            }
         }
+        self.trust = match self.membership.members().len() {
+            _ if self.corrupt_ranges().complement().is_empty() => Trust::None,
+            0 => Trust::None,
+            1 => Trust::Alone,
+            _ => Trust::WithPeers,
+        };
         self.start(out);
         self.request_repair(out);
         for input in verification.held {
@@ -189,6 +220,7 @@ const fn is_part_of_verification(input: &Input) -> bool {
         input,
         Input::PeerLevel { .. }
             | Input::PeerUnreached(_)
+            | Input::PeerClock { .. }
             | Input::Timer(Timer(TimerId::Checkpoint))
             | Input::Message {
                 message: PeerMessage(Message::Checkpoint { .. } | Message::CheckpointReply { .. }),

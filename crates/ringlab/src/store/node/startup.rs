@@ -8,6 +8,7 @@ use crate::store::membership::MembershipState;
 use crate::store::membership::ownership::{allowed_ranges, owned_ranges};
 use crate::store::membership::recovery::schedule_resync;
 use crate::store::model::config::VersionedConfig;
+use crate::store::model::level::Level;
 use crate::store::model::pair::Key;
 use crate::store::model::settings::{Epoch, SettingError, VersionedSettings};
 use crate::store::model::version::{Actor, Siblings};
@@ -28,6 +29,7 @@ use crate::time::Instant;
 
 use super::checkpoints::Checkpoints;
 use super::identity::{Identity, check_unused, to_open_error};
+use super::possible_loss::LossRecord;
 use super::{Node, StartError, StartOptions};
 
 /// The epoch of stored founding settings. It outranks the settings passed to a later start, and
@@ -416,6 +418,8 @@ impl<D: Disk> Node<D> {
         if let Some(options) = options {
             node.replica.start_upkeep();
             node.recovery_loss = loss;
+            node.loss_record =
+                LossRecord::read(node.storage().engine().disk()).map_err(JournalError::from)?;
             node.measure_downtime(recovered.heartbeat, options.unix_time);
             node.set_options(options);
         }
@@ -432,6 +436,7 @@ impl<D: Disk> Node<D> {
         if self.options.is_some() && self.replica.corrupt_ranges().complement().is_empty() {
             self.replica.mark_restored(out);
         }
+        self.replica.skip_duplicates(self.level >= Level::V2);
         out.observe(Event::State(self.membership.state()));
         self.with_membership(|membership, cx| membership.update_gossip_peers(cx, out));
         self.apply_initial_settings(out);

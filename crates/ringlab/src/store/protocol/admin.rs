@@ -24,16 +24,17 @@ pub enum AdminCommand {
     /// broadcast. Succeeds once this node has stored the values or the announcement.
     Configure(ConfigChange),
     /// Serves this node's [unrecoverable ranges](crate::store::Node::unrecoverable_ranges) again,
-    /// although keys in them may be missing or outdated.
+    /// although keys in them may be missing or outdated, and clears its
+    /// [possible loss](crate::store::Node::possible_loss).
     AcceptDataLoss,
     /// Reclaims the space of this node's overwritten and deleted records, except in tables that
     /// there is no space to rewrite. Succeeds once the work has begun, which
     /// [`Node::is_compacting`](crate::store::Node::is_compacting) then reports. It has no effect
     /// unless the node was started by `Node::create` or `Node::recover`.
     Compact,
-    /// Makes this node compare its data with every peer that shares a range, and reconcile the
-    /// differences. Succeeds at once; [`Node::repair_status`](crate::store::Node::repair_status)
-    /// shows the progress.
+    /// Makes this node verify the checksums of its tables, compare its data with every peer that
+    /// shares a range, and reconcile the differences. Succeeds at once;
+    /// [`Node::repair_status`](crate::store::Node::repair_status) shows the progress.
     Repair,
 }
 
@@ -59,7 +60,7 @@ pub enum AdminError {
         /// The member.
         node: NodeId,
     },
-    /// The node has no unrecoverable ranges.
+    /// The node has neither unrecoverable ranges nor a possible loss.
     #[error("the node has no unrecoverable data")]
     NoDataLoss,
     /// A repair was requested while anti-entropy is off.

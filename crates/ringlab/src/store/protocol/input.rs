@@ -1,5 +1,7 @@
 //! What a driver passes to a node.
 
+use std::time::Duration;
+
 use crate::ring::NodeId;
 use crate::store::model::level::Level;
 
@@ -46,6 +48,15 @@ pub enum Input {
     },
     /// Reports a peer that has not been reached, and so may have any level.
     PeerUnreached(NodeId),
+    /// Reports a peer's wall clock, so that one wrong clock cannot expire values early. Until then,
+    /// it is assumed to equal this node's.
+    PeerClock {
+        /// The peer.
+        peer: NodeId,
+        /// Its time since the Unix epoch. `None` says that a reading will follow, and leaves any
+        /// earlier one in effect.
+        unix_time: Option<Duration>,
+    },
 }
 
 /// A random number source, seeded by the driver. Implemented for every `FnMut() -> u64`.

@@ -22,7 +22,8 @@ use crate::store::protocol::{AppendId, Event, Message, Record, TimerId};
 use crate::store::replica::journal::{Entry, JournalError};
 use crate::store::storage::disk::{Disk, DiskError};
 use crate::store::storage::{
-    Corruption, LsmError, LsmSettings, RangeSet, SLICE_BYTES, StorageEngine, Work,
+    Corruption, LsmError, LsmSettings, Part, RangeSet, SLICE_BYTES, ScrubCursor, StorageEngine,
+    Work,
 };
 use crate::time::{Instant, doubled};
 
@@ -496,9 +497,27 @@ impl<D: Disk> Replica<D> {
 
     /// Requests a sync, and with it another salvage attempt, if any corrupt files remain.
     pub(crate) fn retry_salvage(&mut self, out: &mut Outbox<'_>) {
-        if !self.files_to_salvage.is_empty() {
+        if self.has_files_to_salvage() {
             self.request_sync(out);
         }
+    }
+
+    pub(crate) fn has_files_to_salvage(&self) -> bool {
+        !self.files_to_salvage.is_empty()
+    }
+
+    /// Verifies a slice of the tables, and has what is corrupt restored.
+    pub(crate) fn scrub(&mut self, cursor: &mut ScrubCursor, out: &mut Outbox<'_>) -> Work {
+        match self.storage.engine().scrub_step(cursor, SLICE_BYTES) {
+            Ok(work) => return work,
+            // The table's index and filter are also in memory, so rewriting it loses nothing.
+            Err(LsmError::Damaged(corruption)) if corruption.part != Part::Block => {
+                self.files_to_salvage.insert(corruption.file);
+                self.request_sync(out);
+            }
+            Err(error) => self.queue_error(error),
+        }
+        Work::More
     }
 }
 

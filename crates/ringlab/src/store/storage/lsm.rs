@@ -62,6 +62,7 @@ use sstable::{BlockValue, Table};
 pub use error::{Corruption, LsmError, Part};
 pub use recovery::{Recovery, TornTail};
 pub(crate) use recovery::{Safeguards, is_engine_file};
+pub(crate) use scrub::ScrubCursor;
 pub use settings::{
     BLOCK_BYTES, CACHE_BYTES, FILTER_ONE_IN, LOG_SEGMENT_BYTES, LsmSettings, MEMTABLE_BYTES,
     MERGE_WIDTH, OutOfBounds,

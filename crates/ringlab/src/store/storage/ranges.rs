@@ -136,6 +136,19 @@ impl RangeSet {
         self.intersection(&other.complement())
     }
 
+    /// Returns the tokens that are in at least `times` of the `sets`.
+    #[must_use]
+    pub fn in_at_least(times: u32, sets: impl IntoIterator<Item = Self>) -> Self {
+        let mut at_least = vec![Self::default(); times as usize + 1];
+        at_least[0] = Self::default().complement();
+        for set in sets {
+            for count in (1..at_least.len()).rev() {
+                at_least[count] = at_least[count].union(&at_least[count - 1].intersection(&set));
+            }
+        }
+        at_least.pop().unwrap_or_default()
+    }
+
     /// Sorts `spans` and merges those that overlap or touch. O(n log n).
     fn merged(mut spans: Vec<(u64, u64)>) -> Self {
         // The stable sort merges presorted runs, which keeps `union` linear.

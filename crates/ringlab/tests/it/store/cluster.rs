@@ -11,7 +11,7 @@ use ringlab::store::model::pair::{Key, Value};
 use ringlab::store::model::settings::Settings;
 use ringlab::store::model::version::ClusterId;
 use ringlab::store::node::{NodeResources, StartOptions};
-use ringlab::store::protocol::layout::Layout;
+use ringlab::store::protocol::layout::{Layout, MembershipChange};
 use ringlab::store::storage::disk::MemoryDisk;
 use ringlab::store::{
     AdminCommand, AdminError, Effect, Event, Input, Level, Node, Outcome, Parameter, Request,
@@ -106,10 +106,38 @@ impl Cluster {
         self.start(id);
     }
 
+    /// Starts a node with an empty disk, and returns the command that adds it.
+    pub(super) fn start_joiner(&mut self) -> AdminCommand {
+        let id = self.disks.len() as u32;
+        self.disks.push(SharedDisk::default());
+        let (options, resources) = self.startup(id, Level::LATEST);
+        self.nodes
+            .push(Node::recover(&options, SETTINGS, resources).unwrap());
+        self.start(id);
+        AdminCommand::Change(Arc::new(MembershipChange {
+            add: vec![spec(id)],
+            ..MembershipChange::default()
+        }))
+    }
+
     /// Sets a node's wall clock `ahead` of the cluster's.
     pub(super) fn skew_clock(&mut self, id: u32, ahead: Duration) {
         let unix_time = self.now.since(Instant::ZERO) + ahead;
         self.nodes[id as usize].set_wall_clock(self.now, unix_time);
+    }
+
+    /// Tells each node that the clock of `peer` is `ahead` of the cluster's, or not yet known.
+    pub(super) fn report_clock(&mut self, peer: u32, ahead: Option<Duration>) {
+        let unix_time = ahead.map(|ahead| self.now.since(Instant::ZERO) + ahead);
+        for id in (0..self.nodes.len() as u32).filter(|&id| id != peer) {
+            let peer = NodeId(peer);
+            self.step(id, Input::PeerClock { peer, unix_time });
+        }
+    }
+
+    /// Changes a node's files while it runs.
+    pub(super) fn edit_disk(&self, id: u32, edit: impl FnOnce(&mut MemoryDisk)) {
+        edit(&mut self.disks[id as usize].borrow_mut());
     }
 
     pub(super) fn configure(&mut self, parameter: Parameter, value: u64) {
@@ -132,6 +160,24 @@ impl Cluster {
     /// Returns the number of values of a key on one node.
     pub(super) fn copies(&self, id: u32, name: &str) -> usize {
         self.node(id).cell(&key(name)).unwrap().values().count()
+    }
+
+    /// Carries out a put or delete that replaces what the key has, and must succeed.
+    pub(super) fn write(&mut self, coordinator: u32, request: Request) {
+        let outcome = self.request(coordinator, request.replacing());
+        assert!(matches!(outcome, Outcome::Stored(_)), "{outcome:?}");
+    }
+
+    /// Has tombstones purged within seconds.
+    pub(super) fn shorten_grace(&mut self) {
+        let values = [
+            (Parameter::HINT_LIFETIME, 1_000),
+            (Parameter::TOMBSTONE_GRACE, 2_000),
+        ];
+        assert_eq!(
+            self.admin(0, AdminCommand::Configure(values.into())),
+            Ok(())
+        );
     }
 
     pub(super) fn request(&mut self, coordinator: u32, request: Request) -> Outcome {
@@ -184,7 +230,7 @@ impl Cluster {
         self.now = end;
     }
 
-    fn run_until<T>(&mut self, mut result: impl FnMut(&mut Self) -> Option<T>) -> T {
+    pub(super) fn run_until<T>(&mut self, mut result: impl FnMut(&mut Self) -> Option<T>) -> T {
         let end = self.now + Duration::from_secs(60);
         loop {
             if let Some(result) = result(self) {

@@ -12,6 +12,7 @@ const TTL: Duration = Duration::from_secs(10);
 const MILLISECOND: Duration = Duration::from_millis(1);
 /// Longer than the longest interval between two scans for expired values.
 const SCAN: Duration = Duration::from_secs(80);
+const HOUR: Duration = Duration::from_secs(3600);
 const NONE: [&str; 0] = [];
 
 fn session(value: &str) -> Request {
@@ -92,17 +93,44 @@ fn a_backlog_of_expired_values_does_not_wait_for_one_scan_per_slice() {
 }
 
 #[test]
-fn a_fast_clock_expires_a_value_early_and_for_good() {
+fn a_fast_clock_neither_hides_nor_drops_a_value() {
     let mut cluster = Cluster::new(3);
-    let hour = Duration::from_secs(3600);
-    cluster.request(0, put("session", "ada").with_ttl(hour));
-    cluster.skew_clock(1, hour);
-    assert_eq!(cluster.values(1, "session"), NONE);
-    assert_eq!(cluster.values(0, "session"), ["ada"]);
+    (0..3).for_each(|id| cluster.report_clock(id, Some(Duration::ZERO)));
+    cluster.request(0, put("session", "ada").with_ttl(HOUR));
+    cluster.skew_clock(1, 2 * HOUR);
+    cluster.report_clock(1, Some(2 * HOUR));
     cluster.run_for(SCAN);
-    cluster.skew_clock(1, Duration::ZERO);
-    assert_eq!(cluster.values(1, "session"), NONE);
-    cluster.run_for(MILLISECOND);
+    (0..3).for_each(|id| assert_eq!(cluster.values(id, "session"), ["ada"]));
+    assert_eq!([0, 1, 2].map(|id| cluster.copies(id, "session")), [1; 3]);
+}
+
+#[test]
+fn a_slow_clock_shortens_no_deadline_and_delays_only_the_removal() {
+    let mut cluster = Cluster::new(3);
+    for (id, ahead) in [(0, Duration::ZERO), (1, HOUR), (2, HOUR)] {
+        cluster.skew_clock(id, ahead);
+        cluster.report_clock(id, Some(ahead));
+    }
+    cluster.request(0, session("ada"));
+    assert_eq!(cluster.values(1, "session"), ["ada"]);
+    cluster.run_for(SCAN);
+    (0..3).for_each(|id| assert_eq!(cluster.values(id, "session"), NONE));
+    assert_eq!([0, 1, 2].map(|id| cluster.copies(id, "session")), [1; 3]);
+    cluster.skew_clock(0, HOUR);
+    cluster.report_clock(0, Some(HOUR));
+    cluster.run_for(SCAN);
+    assert_eq!([0, 1, 2].map(|id| cluster.copies(id, "session")), [0; 3]);
+}
+
+#[test]
+fn no_value_is_dropped_until_most_clocks_are_known() {
+    let mut cluster = Cluster::new(3);
+    (0..3).for_each(|id| cluster.report_clock(id, None));
+    cluster.request(0, session("ada"));
+    cluster.run_for(SCAN);
+    assert_eq!([0, 1, 2].map(|id| cluster.copies(id, "session")), [1; 3]);
+    (0..2).for_each(|id| cluster.report_clock(id, Some(Duration::ZERO)));
+    cluster.run_for(SCAN);
     assert_eq!([0, 1, 2].map(|id| cluster.copies(id, "session")), [0; 3]);
 }
 

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use ringlab::ring::NodeId;
+use ringlab::store::storage::disk::Disk;
 use ringlab::store::{AdminCommand, AdminError, Level, Outcome, Parameter};
 
 use super::cluster::{Cluster, put};
@@ -81,4 +82,49 @@ fn repair_needs_anti_entropy() {
     cluster.admin(0, off).unwrap();
     let refused = cluster.admin(0, AdminCommand::Repair);
     assert_eq!(refused, Err(AdminError::RepairDisabled));
+}
+
+/// Flips a bit in one of node 0's tables, which no read or exchange has a reason to touch. Then
+/// repairs that node, and returns as soon as it reports the end.
+fn repair_corrupt_table(nodes: usize, offset: fn(usize) -> usize) -> Cluster {
+    let mut cluster = Cluster::new(nodes);
+    write_all(&mut cluster, 0);
+    cluster.restart(0, Level::LATEST);
+    cluster.run_for(10 * SECOND);
+    cluster.edit_disk(0, |disk| {
+        let names = disk.list().unwrap();
+        let name = names.iter().find(|name| name.ends_with(".table")).unwrap();
+        let mut bytes = disk.read_all(name).unwrap();
+        let offset = offset(bytes.len());
+        bytes[offset] ^= 1;
+        disk.delete(name).unwrap();
+        disk.create(name).unwrap();
+        disk.append(name, &bytes).unwrap();
+    });
+    cluster.admin(0, AdminCommand::Repair).unwrap();
+    cluster.run_until(|cluster| {
+        let status = cluster.node(0).repair_status();
+        (status.completed_through >= status.requested_at).then_some(())
+    });
+    assert_eq!(cluster.node(0).quarantined_files().unwrap().len(), 1);
+    cluster
+}
+
+#[test]
+fn repair_restores_a_corrupt_block_or_shows_that_it_cannot() {
+    let cluster = repair_corrupt_table(3, |length| length / 2);
+    assert!(cluster.node(0).is_storage_healthy());
+    assert_eq!(cluster.node(0).load().keys, KEYS);
+    assert_eq!(cluster.node(0).storage().engine().scrub(), Ok(Vec::new()));
+
+    let alone = repair_corrupt_table(1, |length| length / 2);
+    assert!(!alone.node(0).unrecoverable_ranges().is_empty());
+}
+
+#[test]
+fn repair_rewrites_a_corrupt_footer_without_another_replica() {
+    let mut cluster = repair_corrupt_table(1, |length| length - 1);
+    cluster.restart(0, Level::LATEST);
+    assert!(cluster.node(0).is_storage_healthy());
+    assert_eq!(cluster.node(0).load().keys, KEYS);
 }

@@ -3,36 +3,22 @@
 use std::time::Duration;
 
 use ringlab::store::protocol::Options;
-use ringlab::store::{AdminCommand, Level, Outcome, Parameter, Request};
+use ringlab::store::storage::disk::MemoryDisk;
+use ringlab::store::{Level, Outcome, Request};
 
 use super::cluster::{Cluster, key, put};
 
 const SECOND: Duration = Duration::from_secs(1);
 
-fn write(cluster: &mut Cluster, coordinator: u32, request: Request) {
-    let outcome = cluster.request(coordinator, request.replacing());
-    assert!(matches!(outcome, Outcome::Stored(_)), "{outcome:?}");
-}
-
-fn shorten_grace(cluster: &mut Cluster) {
-    let values = [
-        (Parameter::HINT_LIFETIME, 1_000),
-        (Parameter::TOMBSTONE_GRACE, 2_000),
-    ];
-    cluster
-        .admin(0, AdminCommand::Configure(values.into()))
-        .unwrap();
-}
-
 #[test]
 fn reads_miss_no_write_and_return_no_deleted_key() {
     let mut cluster = Cluster::new(3);
-    write(&mut cluster, 0, put("deleted", "old"));
+    cluster.write(0, put("deleted", "old"));
     cluster.run_for(SECOND);
     let snapshot = cluster.snapshot(2);
     cluster.isolated.insert(1);
-    write(&mut cluster, 0, put("written", "new"));
-    write(&mut cluster, 0, Request::delete(key("deleted")));
+    cluster.write(0, put("written", "new"));
+    cluster.write(0, Request::delete(key("deleted")));
     cluster.run_for(SECOND / 2);
 
     // Nodes 1 and 2 are now both stale, and the first to reply to each other.
@@ -52,18 +38,18 @@ fn values_whose_tombstones_were_purged_stay_deleted() {
     let names: Vec<_> = (0..40).map(|index| format!("key-{index}")).collect();
     let (deleted, kept) = names.split_at(20);
     for name in &names {
-        write(&mut cluster, 0, put(name, "old"));
+        cluster.write(0, put(name, "old"));
     }
     let snapshot = cluster.snapshot(2);
     // The copy does not know that the grace period is short.
-    shorten_grace(&mut cluster);
+    cluster.shorten_grace();
     for name in deleted {
-        write(&mut cluster, 0, Request::delete(key(name)));
+        cluster.write(0, Request::delete(key(name)));
     }
     cluster.run_for(90 * SECOND);
     let has_record = |name: &String| !cluster.node(2).cell(&key(name)).unwrap().is_empty();
     assert!(!deleted.iter().any(has_record), "the tombstones are purged");
-    write(&mut cluster, 0, put(&deleted[0], "new"));
+    cluster.write(0, put(&deleted[0], "new"));
 
     cluster.restore(2, &snapshot);
     cluster.run_for(10 * SECOND);
@@ -89,7 +75,7 @@ fn keeps_its_only_copy_of_a_write_if_nothing_was_purged() {
     assert!(matches!(cluster.request(2, request), Outcome::Stored(_)));
     let snapshot = cluster.snapshot(2);
     cluster.isolated.clear();
-    write(&mut cluster, 0, put("later", "v"));
+    cluster.write(0, put("later", "v"));
     cluster.run_for(SECOND / 2);
     assert_eq!(cluster.copies(0, "lonely") + cluster.copies(1, "lonely"), 0);
 
@@ -104,12 +90,12 @@ fn is_noticed_once_a_witness_returns_however_far_the_node_has_got() {
     let mut cluster = Cluster::new(3);
     let snapshot = cluster.snapshot(2);
     cluster.isolated.insert(1);
-    write(&mut cluster, 0, put("forgotten", "v"));
+    cluster.write(0, put("forgotten", "v"));
     cluster.run_for(SECOND / 2);
     cluster.isolated = [0].into();
     cluster.restore(2, &snapshot);
     for _ in 0..3 {
-        write(&mut cluster, 2, put("later", "v"));
+        cluster.write(2, put("later", "v"));
         cluster.run_for(SECOND);
         cluster.restart(2, Level::LATEST);
     }
@@ -130,7 +116,7 @@ fn each_restore_of_one_copy_causes_one_resync() {
     let snapshot = cluster.snapshot(0);
     for round in 1..=3 {
         for index in 0..10 {
-            write(&mut cluster, 1, put(&format!("key-{index}"), "v"));
+            cluster.write(1, put(&format!("key-{index}"), "v"));
         }
         cluster.run_for(SECOND);
         cluster.restore(0, &snapshot);
@@ -144,13 +130,13 @@ fn each_restore_of_one_copy_causes_one_resync() {
 #[test]
 fn ordinary_restarts_cause_no_resync() {
     let mut cluster = Cluster::new(3);
-    write(&mut cluster, 0, put("key", "v"));
+    cluster.write(0, put("key", "v"));
     cluster.run_for(SECOND);
     // Node 1 misses more runs than node 2 remembers.
     cluster.isolated.insert(1);
     for _ in 0..40 {
         cluster.restart(2, Level::LATEST);
-        write(&mut cluster, 2, put("key", "v"));
+        cluster.write(2, put("key", "v"));
         cluster.run_for(SECOND);
     }
     cluster.isolated.clear();
@@ -172,4 +158,54 @@ fn waits_only_for_witnesses_that_can_answer() {
     assert!(cluster.node(2).is_verifying());
     cluster.run_for(SECOND);
     assert!(!cluster.node(2).is_verifying());
+}
+
+/// Grows a cluster from one node to three, which then changes `kept` and purges `deleted`. Returns it
+/// with a copy of the first node's disk from before.
+fn grown_cluster() -> (Cluster, MemoryDisk) {
+    let mut cluster = Cluster::new(1);
+    cluster.shorten_grace();
+    cluster.write(0, put("kept", "old"));
+    cluster.write(0, put("deleted", "old"));
+    cluster.run_for(SECOND);
+    let snapshot = cluster.snapshot(0);
+    for _ in 0..2 {
+        let join = cluster.start_joiner();
+        cluster.admin(0, join).unwrap();
+        cluster.run_for(SECOND);
+    }
+    cluster.write(0, put("kept", "new"));
+    cluster.write(0, Request::delete(key("deleted")));
+    cluster.run_for(20 * SECOND);
+    assert!(cluster.node(1).cell(&key("deleted")).unwrap().is_empty());
+    (cluster, snapshot)
+}
+
+#[test]
+fn a_copy_from_before_the_cluster_grew_does_not_serve_alone() {
+    let (mut cluster, snapshot) = grown_cluster();
+    cluster.restore(0, &snapshot);
+    let first = cluster.request(0, Request::get(key("deleted")));
+    assert!(
+        matches!(first, Outcome::QuorumUnreachable { .. }),
+        "{first:?}"
+    );
+    cluster.run_for(10 * SECOND);
+    assert_eq!(cluster.values(0, "kept"), ["new"]);
+    assert!((0..3).all(|id| cluster.copies(id, "deleted") == 0));
+    assert!(cluster.node(0).is_storage_healthy());
+    assert_eq!(cluster.node(0).possible_loss(), None);
+}
+
+#[test]
+fn a_copy_that_served_alone_reports_a_possible_loss() {
+    let (mut cluster, snapshot) = grown_cluster();
+    cluster.isolated.insert(0);
+    cluster.restore(0, &snapshot);
+    cluster.write(0, put("alone", "v"));
+    cluster.isolated.clear();
+    cluster.run_for(30 * SECOND);
+    assert!(cluster.node(0).is_storage_healthy());
+    let loss = cluster.node(0).possible_loss().unwrap();
+    assert!(loss.ranges.contains(key("alone").token()));
 }

@@ -1,8 +1,8 @@
 //! Expiry of values.
 //!
 //! An expired version becomes a tombstone with the same dot and context. It therefore still
-//! supersedes the older versions, and is purged like any other tombstone. Each node does this by its
-//! own clock, and a merge prefers the tombstone, so repair cannot bring the value back.
+//! supersedes the older versions, and is purged like any other tombstone. Each replica does this by
+//! itself, and a merge prefers the tombstone, so repair cannot bring the value back.
 
 use std::sync::Arc;
 

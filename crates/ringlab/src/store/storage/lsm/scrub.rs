@@ -1,5 +1,6 @@
 //! Scrubbing: verifies all synced data, to find corruption before a read does.
 
+use crate::store::storage::Work;
 use crate::store::storage::disk::Disk;
 use crate::store::storage::disk::log::segment::Segment;
 
@@ -9,7 +10,55 @@ use super::manifest::Manifest;
 use super::recovery::{synced_length, whole_ring_corruption};
 use super::sstable::Table;
 
+/// The position of a scrub of the tables that is spread over several calls.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct ScrubCursor {
+    table: u64,
+    /// The next block of `table`, or `None` before its footer, index and filter are verified.
+    block: Option<usize>,
+    /// Tables from this number on were written after the scrub began.
+    end: u64,
+}
+
 impl<D: Disk> Lsm<D> {
+    /// Returns a cursor before the first of the current tables.
+    pub(crate) const fn scrub_cursor(&self) -> ScrubCursor {
+        ScrubCursor {
+            table: 0,
+            block: None,
+            end: self.next_table,
+        }
+    }
+
+    /// Verifies about `budget` bytes of tables. After an error, the cursor is past its cause.
+    ///
+    /// Tables that a compaction has replaced in the meantime were verified when it read them.
+    pub(crate) fn scrub_step(
+        &self,
+        cursor: &mut ScrubCursor,
+        mut budget: u64,
+    ) -> Result<Work, LsmError> {
+        while budget > 0 {
+            let remaining = cursor.table..cursor.end;
+            let tables = self.tables.iter();
+            let tables = tables.filter(|table| remaining.contains(&table.number()));
+            let Some(table) = tables.min_by_key(|table| table.number()) else {
+                return Ok(Work::Idle);
+            };
+            let block = cursor.block.filter(|_| cursor.table == table.number());
+            (cursor.table, cursor.block) = match block.map_or(0, |block| block + 1) {
+                next if next < table.blocks() => (table.number(), Some(next)),
+                _ => (table.number() + 1, None),
+            };
+            let bytes = match block {
+                Some(block) => table.read_block(&self.disk, block)?.len() as u64,
+                None => Table::open(&self.disk, table.number()).map(|_| budget)?,
+            };
+            budget = budget.saturating_sub(bytes);
+        }
+        Ok(Work::More)
+    }
+
     /// Verifies the manifest, the log and all tables, and returns the corruption found. O(bytes).
     ///
     /// # Errors
