@@ -57,7 +57,7 @@ enum Command {
     Node(Remote<node::Node>),
     /// Show or change the cluster's settings
     Settings(Remote<settings::Settings>),
-    /// Compare the replicas of every key, and reconcile those that differ
+    /// Verify checksums, compare the replicas of every key, and reconcile those that differ
     Repair(Remote<repair::Repair>),
     /// Reclaim the disk space of overwritten and deleted values
     Compact(Remote<compact::Compact>),

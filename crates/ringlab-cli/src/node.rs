@@ -42,7 +42,7 @@ enum Action {
     Replace(Member),
     /// Cancel the change in progress, unless it is already committed
     Cancel,
-    /// Give up on a node's corrupt data that has no other replica, and serve those ranges again
+    /// Accept that a node may have lost data: serve those ranges again, and clear the warning
     AcceptLoss {
         /// The node's id, as shown by `ringlab status`
         id: u32,

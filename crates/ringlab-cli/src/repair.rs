@@ -46,6 +46,12 @@ impl ClientCommand for Repair {
             let progress = Progress::of(&status, &requested);
             if self.no_wait || progress.involved.is_empty() {
                 drop(bar);
+                let is_damaged = |node: &&NodeStatus| node.state == NodeCondition::Recovering;
+                let damage = self.chosen(&status).filter(is_damaged).find_map(problem);
+                if let Some(damage) = damage.filter(|_| !self.no_wait) {
+                    let message = format!("the repair could not restore everything: {damage}");
+                    bail!(ApiError::new("unavailable", message));
+                }
                 let header = ["ID", "STATE", "KEYS", "REPAIRED"];
                 return output.print(&document, &table(header, self.chosen(&status).map(row)));
             }
@@ -116,8 +122,6 @@ impl Progress {
         if !down.is_empty() {
             return Some(format!("{} must be started or removed", node_list(&down)));
         }
-        let problem =
-            |node: &NodeStatus| Some(format!("node {}: {}", node.id, node.problem.as_ref()?));
         let remedy = status
             .change
             .as_ref()
@@ -128,6 +132,10 @@ impl Progress {
                 .find_map(problem)
         })
     }
+}
+
+fn problem(node: &NodeStatus) -> Option<String> {
+    Some(format!("node {}: {}", node.id, node.problem.as_ref()?))
 }
 
 fn row(node: &NodeStatus) -> [String; 4] {

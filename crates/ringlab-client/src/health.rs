@@ -32,6 +32,9 @@ pub struct Health {
     pub low_on_space: f64,
     /// The share in which every copy of an acknowledged write may be gone.
     pub possibly_lost: f64,
+    /// The parts of the ring that `possibly_lost` adds up, each as its start and end from 0 to 1.
+    #[serde(default)]
+    pub possibly_lost_ranges: Vec<[f64; 2]>,
     /// The same in words, most serious first. Empty if the cluster is healthy.
     pub problems: Vec<String>,
 }

@@ -77,6 +77,7 @@ impl Driver {
     /// Runs until the node is stopped or its disk fails.
     fn run(mut self, inbox: &Inbox) {
         let _span = tracing::error_span!("node", id = self.node.id().0).entered();
+        self.read_wall_clock();
         self.handle(Input::Start);
         self.commit();
         while !self.is_stopping && !self.reporter.has_failed() {
@@ -155,18 +156,24 @@ impl Driver {
     fn commit(&mut self) {
         if std::mem::take(&mut self.needs_sync) {
             // A failed request is explained from the report, so that goes first.
-            self.reporter.publish(&self.node, false);
+            self.publish(false);
             // Peers can work on these while this node waits for its disk.
             self.flush();
             self.handle(Input::Sync);
             self.reporter.count_sync();
         }
-        self.reporter.publish(&self.node, !self.needs_sync);
+        self.publish(!self.needs_sync);
         if !self.needs_sync {
             // An operator reads the report next, so it must show the effect.
             self.requests.reply_to_operators();
         }
         self.flush();
+    }
+
+    fn publish(&mut self, is_synced: bool) {
+        let unix_millis = self.node.expiry_clock(self.now());
+        self.reporter.set_expiry_clock(unix_millis);
+        self.reporter.publish(&self.node, is_synced);
     }
 
     fn handle(&mut self, input: Input) {

@@ -103,23 +103,55 @@ impl Network {
         self.runtime.block_on(future)
     }
 
-    /// Connects to a node that is new or has restarted. Fails if another process has its id.
+    /// Connects to a process that has just introduced itself, as a node that is new or has restarted.
+    /// Fails if another process has its id.
+    ///
+    /// The latest run of a node wins, unless nobody can reach it. It may have been a copy that was
+    /// stopped again, or have started by a clock that was ahead.
     pub(crate) fn learn(self: &Arc<Self>, contact: &Contact) -> Result<(), String> {
+        let is_abandoned = self
+            .link(contact.id)
+            .is_some_and(|link| link.error().is_some() && !self.is_reached_by_peer(&link.contact));
+        self.replace_link(contact, |link| {
+            link.contact.generation < contact.generation || is_abandoned
+        })
+    }
+
+    /// Like [`Self::learn`], for a contact that may be out of date. It never displaces a link that
+    /// works.
+    fn learn_hearsay(self: &Arc<Self>, contact: &Contact) -> Result<(), String> {
+        self.replace_link(contact, |link| {
+            link.contact.generation < contact.generation && link.error().is_some()
+        })
+    }
+
+    fn is_reached_by_peer(&self, contact: &Contact) -> bool {
+        let links = self.links().into_iter().filter(|link| link.is_connected());
+        let mut reports = links.filter_map(|link| link.report());
+        reports
+            .any(|report| report.reaches.contains(&contact.id) && report.contacts.contains(contact))
+    }
+
+    /// Links to `contact`, unless it has a link to another run that `is_outdated` does not give up.
+    fn replace_link(
+        self: &Arc<Self>,
+        contact: &Contact,
+        is_outdated: impl Fn(&Link) -> bool,
+    ) -> Result<(), String> {
         let Some(local) = self.local.get() else {
             return Ok(());
         };
         let mut links = lock(&self.links);
-        let known = match links.get(&contact.id) {
+        let current = links.get(&contact.id).map(|(link, _)| &**link);
+        let known = match current {
             _ if contact.id == local.id => Some(local),
-            link => link.map(|(link, _)| &link.contact),
+            link => link.map(|link| &link.contact),
         };
         if let Some(known) = known {
             if known == contact {
                 return Ok(());
             }
-            let is_restart =
-                known.instance == contact.instance && known.generation < contact.generation;
-            if !is_restart || known == local {
+            if known.instance != contact.instance || !current.is_some_and(is_outdated) {
                 return Err(format!(
                     "node {} is the process at {}; never run a copy of a data directory",
                     known.id.0, known.address
@@ -127,19 +159,27 @@ impl Network {
             }
         }
         let link = Arc::new(Link::new(contact.clone()));
-        self.report_level(contact.id, link.level());
+        self.introduce(&link);
         let tasks = Tasks(watch::Sender::new(()));
         self.spawn(until(tasks.0.subscribe(), link.clone().run(self.clone())));
         links.insert(contact.id, (link, tasks));
         Ok(())
     }
 
+    /// Tells the local node of a peer, whose clock the next poll will read.
+    fn introduce(&self, link: &Link) {
+        let (peer, unix_time) = (link.contact.id, None);
+        self.report_level(peer, link.level());
+        self.tell_node(Input::PeerClock { peer, unix_time });
+    }
+
     /// Tells the local node which level a peer has, or that it has not been reached.
     fn report_level(&self, peer: NodeId, level: Option<Level>) {
-        let input = level.map_or(Input::PeerUnreached(peer), |level| Input::PeerLevel {
-            peer,
-            level,
-        });
+        let unreached = Input::PeerUnreached(peer);
+        self.tell_node(level.map_or(unreached, |level| Input::PeerLevel { peer, level }));
+    }
+
+    fn tell_node(&self, input: Input) {
         if let Some(mailbox) = &*lock(&self.mailbox) {
             // If the node has stopped, its successor is told when it is attached.
             let _ = mailbox.send(Job::Input(input));
@@ -149,7 +189,7 @@ impl Network {
     fn learn_all(self: &Arc<Self>, contacts: &[Contact]) {
         for contact in contacts {
             // Second-hand addresses are often out of date.
-            let _ = self.learn(contact);
+            let _ = self.learn_hearsay(contact);
         }
     }
 
@@ -190,7 +230,7 @@ impl Transport for Network {
     fn attach(&self, _node: NodeId, mailbox: Mailbox) {
         *lock(&self.mailbox) = Some(mailbox);
         for link in self.links() {
-            self.report_level(link.contact.id, link.level());
+            self.introduce(&link);
         }
     }
 

@@ -249,6 +249,10 @@ pub struct Details {
     pub is_verifying: bool,
     /// The progress of its repairs.
     pub repair: Option<RepairDetails>,
+    /// The ranges of its [possible loss](ringlab::store::node::PossibleLoss).
+    pub possibly_lost: RangeSet,
+    /// The time before which those writes were made, in seconds since the Unix epoch.
+    pub lost_before_seconds: Option<u64>,
 }
 
 /// A node's [`RepairStatus`](ringlab::store::node::RepairStatus), with times in milliseconds.

@@ -176,7 +176,7 @@ impl Cluster {
         self.is_stopping.store(true, Ordering::Relaxed);
     }
 
-    /// Makes a node serve the damaged ranges that it cannot restore.
+    /// Makes a node serve the damaged ranges that it cannot restore, and stop warning of a loss.
     pub(crate) async fn accept_loss(self: &Arc<Self>, id: NodeId) -> ApiResult<()> {
         self.administer(AdminRequest::AcceptLoss(id))
             .await
@@ -184,11 +184,12 @@ impl Cluster {
     }
 
     fn submit_loss(&self, id: NodeId) -> ApiResult<()> {
-        let has_loss = || Some(!self.view().reports.get(&id)?.unrecoverable.is_empty());
-        if !has_loss().ok_or(RingError::UnknownNode(id))? {
+        let view = self.view();
+        let report = view.reports.get(&id).ok_or(RingError::UnknownNode(id))?;
+        if report.unrecoverable.is_empty() && report.details.possibly_lost.is_empty() {
             return Err(Code::Conflict.error(format!("node {} has no unrecoverable data", id.0)));
         }
-        self.submit(id, AdminCommand::AcceptDataLoss)
+        self.submit_to_local(id, AdminCommand::AcceptDataLoss)
     }
 }
 

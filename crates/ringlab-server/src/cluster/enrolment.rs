@@ -2,7 +2,8 @@
 //!
 //! | Its directory | The process |
 //! |---|---|
-//! | has a node | runs it, and asks a member for the addresses if the manifest was lost |
+//! | has a node | runs it, and asks a member for the addresses if the manifest was lost or has none |
+//! | has a node that is running elsewhere | is a copy, and fails |
 //! | is empty, and a member has its address | has lost its disk, so it runs that node and refills |
 //! | is empty, like that of every expected process | founds the cluster if its address sorts first |
 //! | has no node otherwise | offers itself until a member assigns it an id |
@@ -31,8 +32,9 @@ use crate::peer::{Call, Calls, Network, unexpected_response};
 use crate::{Config, Error, Peering};
 
 const RETRY_INTERVAL: Duration = Duration::from_millis(500);
-/// How long a process listens before it founds. Members that its list omits dial it meanwhile.
-const FOUNDING_DELAY: Duration = Duration::from_secs(2);
+/// How long a process listens before it founds a cluster or serves as its only node. Members that
+/// its list omits dial it meanwhile.
+const LISTENING_TIME: Duration = Duration::from_secs(2);
 
 pub(super) struct Enrolment<'a> {
     pub(super) network: &'a Arc<Network>,
@@ -69,12 +71,30 @@ impl Enrolment<'_> {
             never = decline_all(calls, &discovery) => match never {},
         };
         if let Some(&id) = data_dir.nodes().first() {
-            let mut contacts = data_dir.contacts();
-            if data_dir.has_lost_contacts() {
-                contacts = tokio::select! {
-                    contacts = self.fetch_contacts() => contacts,
-                    never = decline_all(calls, &discovery) => match never {},
+            let (stored, is_lost) = (data_dir.contacts(), data_dir.has_lost_contacts());
+            let has_run = !stored.is_empty() || data_dir.layout_version() > 0;
+            let preparation = async {
+                let contacts = if is_lost {
+                    self.fetch_contacts().await
+                } else if has_run && stored.iter().all(|contact| contact.id == id) {
+                    self.look_for_members(id, stored).await
+                } else {
+                    stored
                 };
+                let original = self.running_original(id, &address, &contacts).await;
+                (contacts, original)
+            };
+            let (contacts, original) = tokio::select! {
+                prepared = preparation => prepared,
+                never = decline_all(calls, &discovery) => match never {},
+            };
+            if let Some(original) = original {
+                let problem = format!(
+                    "it is a copy of node {}, which is running at {original}; empty it to run \
+                     another node here, or stop that process first to move the node",
+                    id.0
+                );
+                return Err(Error::data(&config.data, problem));
             }
             return data_dir.begin_run(id, &address, contacts);
         }
@@ -131,6 +151,42 @@ impl Enrolment<'_> {
         }
     }
 
+    /// Returns the members that answer within [`LISTENING_TIME`], or else `stored`.
+    ///
+    /// A directory that knows no peer may be a copy from before the cluster grew, and its node `id`
+    /// would form quorums alone.
+    async fn look_for_members(&self, id: NodeId, stored: Vec<Contact>) -> Vec<Contact> {
+        let started = Instant::now();
+        loop {
+            let is_last_try = started.elapsed() >= LISTENING_TIME;
+            if let Some(members) = member_lists(&self.survey().await).next() {
+                tracing::warn!("found members that the data directory does not know");
+                // The node may have been removed since, and then keeps its own contact.
+                let is_listed = members.iter().any(|member| member.id == id);
+                let own = stored.into_iter().filter(|_| !is_listed);
+                return own.chain(members.iter().cloned()).collect();
+            }
+            if is_last_try {
+                return stored;
+            }
+            sleep(RETRY_INTERVAL).await;
+        }
+    }
+
+    /// Returns the previous address of node `id`, if another process still runs it there.
+    async fn running_original(
+        &self,
+        id: NodeId,
+        address: &str,
+        contacts: &[Contact],
+    ) -> Option<String> {
+        let has_moved = |contact: &&Contact| contact.id == id && contact.address != address;
+        let previous = &contacts.iter().find(has_moved)?.address;
+        let found = self.discover(previous).await.ok()?.ok()?;
+        // A member lists itself first.
+        (found.members.first()?.id == id).then(|| previous.clone())
+    }
+
     /// Asks a member for the contacts that were lost with the manifest.
     async fn fetch_contacts(&self) -> Vec<Contact> {
         loop {
@@ -162,7 +218,7 @@ impl Enrolment<'_> {
                     && !survey.values().flatten().any(may_be_member)
                 {
                     match check_founders(self.network.process, &founders, &survey) {
-                        Ok(()) if started.elapsed() >= FOUNDING_DELAY => return Ok(Role::Founder),
+                        Ok(()) if started.elapsed() >= LISTENING_TIME => return Ok(Role::Founder),
                         Ok(()) => sleep(RETRY_INTERVAL).await,
                         Err(problem) => self.pause(format!("waiting for peers: {problem}")).await,
                     }

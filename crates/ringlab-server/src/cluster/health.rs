@@ -51,6 +51,7 @@ impl Cluster {
         document.unwritable = share(&health.unwritable);
         document.low_on_space = share(&health.low_on_space);
         document.possibly_lost = share(&health.possibly_lost);
+        document.possibly_lost_ranges = health.possibly_lost.ranges().map(bounds).collect();
         document.problems = problems(&health, view.layout.placement().sizes.replication.n);
         document
     }
@@ -109,7 +110,7 @@ fn copies(count: u32) -> String {
 }
 
 /// Describes a part of the ring that is not empty.
-fn part(ranges: &RangeSet) -> String {
+pub(super) fn part(ranges: &RangeSet) -> String {
     if ranges.complement().is_empty() {
         return "all keys".to_owned();
     }

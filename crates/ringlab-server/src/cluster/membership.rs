@@ -4,8 +4,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use ringlab::ring::NodeId;
-use ringlab::store::AdminCommand;
 use ringlab::store::protocol::layout::{Change, ChangeError, Placement, Step};
+use ringlab::store::{AdminCommand, Input};
 use ringlab_wire::{AdminRequest, ChangeRequest, Response};
 use utoipa::IntoParams;
 
@@ -15,6 +15,7 @@ use super::view::share;
 use super::{Cluster, DataDir, Edit, Plan, Progress, View};
 use crate::api_error::{ApiError, ApiResult, Code};
 use crate::config::NODES_MAX;
+use crate::driver::{Job, Report};
 use crate::peer::unexpected_response;
 
 #[derive(Clone, Copy, IntoParams)]
@@ -193,6 +194,15 @@ impl Cluster {
         let view = self.view();
         let change = view.change().ok_or(ChangeError::NothingUnderWay)?;
         let (stage, version) = (view.layout.stage(), change.version);
+        if stage.step == Step::Released && view.is_rolled_back(change) {
+            // Only the last acknowledgements are missing, perhaps of a joiner that has been stopped.
+            let is_down = |id: &NodeId| !view.reports.get(id).is_some_and(Report::is_running);
+            let command =
+                AdminCommand::Abort(change.nodes.iter().copied().filter(is_down).collect());
+            let node = self.local_node().map_or_else(|| view.successor(), Ok)?;
+            self.send(node, Job::Input(Input::Admin { id: None, command }))?;
+            return Ok(change.clone());
+        }
         if stage.step >= Step::Committed {
             return Err(ChangeError::Committed { version }.into());
         }

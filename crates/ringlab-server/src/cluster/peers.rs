@@ -111,7 +111,7 @@ impl Cluster {
             join_all(
                 links
                     .iter()
-                    .map(|link| timeout(REFRESH_TIME_MAX, link.poll())),
+                    .map(|link| timeout(REFRESH_TIME_MAX, link.refresh(&peers.network))),
             )
             .await;
         }

@@ -13,7 +13,7 @@ use tokio::time::timeout;
 use super::keys::{QUEUE_TIME_MAX, acquire};
 use super::{Cluster, View};
 use crate::api_error::{ApiResult, Code};
-use crate::driver::{Job, Node};
+use crate::driver::{Job, Node, Report};
 
 /// Maximum number of pages read at once, so that scans cannot crowd out other requests.
 pub(super) const SCANS_MAX: usize = 4;
@@ -32,7 +32,11 @@ impl Cluster {
                 .map(|(id, tokens)| self.request_slice(id, &view, tokens, scan))
                 .collect();
             let slices = join_all(requests).await.into_iter().flatten().collect();
-            let unix_millis = UNIX_EPOCH.elapsed().unwrap_or_default().as_millis() as u64;
+            // A node with peers knows if the clock of this process is wrong.
+            let local = self.local_node().and_then(|id| view.reports.get(&id));
+            let unix_millis = local
+                .and_then(Report::expiry_clock)
+                .unwrap_or_else(|| UNIX_EPOCH.elapsed().unwrap_or_default().as_millis() as u64);
             let error = match plan.merge(slices, view.settings().merge, unix_millis) {
                 Err(error) if error.code == Code::QuorumUnreachable => error,
                 result => return result,

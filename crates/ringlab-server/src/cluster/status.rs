@@ -174,9 +174,9 @@ fn change_status(view: &View, change: &Change) -> ChangeStatus {
         phase: match stage.step {
             Step::Announced if keys_copied == 0 && !waiting.is_empty() => "announce",
             Step::Announced => "transfer",
-            Step::Withdrawn => "cancel",
             Step::Committed => "commit",
-            Step::Retired | Step::Released => "retire",
+            _ if view.is_rolled_back(change) => "cancel",
+            _ => "retire",
         }
         .to_owned(),
         keys_copied,

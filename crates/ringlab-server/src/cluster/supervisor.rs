@@ -119,7 +119,8 @@ impl Cluster {
         let is_spent = |report: &Report| report.layout.is_some() && report.hints == 0;
         if view.layout.last_settled().1.ring.node(id).is_some() {
             data_dir.record_admission()?;
-        } else if view.layout.change().is_none() && view.reports.get(&id).is_some_and(is_spent) {
+        } else if view.change().is_none() && view.reports.get(&id).is_some_and(is_spent) {
+            // The leader no longer waits for this node.
             return Ok(ControlFlow::Break(()));
         }
         Ok(ControlFlow::Continue(()))

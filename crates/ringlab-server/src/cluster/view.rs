@@ -9,7 +9,7 @@ use ringlab::store::health::{Health, NodeHealth};
 use ringlab::store::model::settings::Settings;
 use ringlab::store::node::held_ranges;
 use ringlab::store::protocol::NodeState;
-use ringlab::store::protocol::layout::{Change, Layout, Placement};
+use ringlab::store::protocol::layout::{Change, Layout, Placement, Step};
 use ringlab::store::storage::RangeSet;
 
 use super::settings;
@@ -67,6 +67,14 @@ impl View {
         self.layout
             .change()
             .or_else(|| changes.find(|change| change.version == version))
+    }
+
+    /// Returns whether `change`, which must be the latest, is being rolled back or has been.
+    pub(super) fn is_rolled_back(&self, change: &Change) -> bool {
+        match self.layout.stage().step {
+            Step::Released => *self.layout.placement() != change.after,
+            step => step == Step::Withdrawn,
+        }
     }
 
     pub(super) fn is_settled(&self) -> bool {
@@ -158,7 +166,9 @@ impl View {
         });
         let on_lost =
             owners(placement).filter_map(|(id, ranges)| lost.contains(&id).then_some(ranges));
-        health.at_risk.intersection(&covered(on_lost, 1))
+        health
+            .at_risk
+            .intersection(&RangeSet::in_at_least(1, on_lost))
     }
 
     pub(super) fn health(&self) -> Health {
@@ -176,6 +186,7 @@ impl View {
             health.is_full = report.is_disk_full;
             health.is_low_on_space = report.details.is_low_on_space;
             health.missing = report.incomplete.clone();
+            health.possibly_lost = report.details.possibly_lost.clone();
         }
         health
     }
@@ -192,16 +203,4 @@ pub(super) fn owners(placement: &Placement) -> impl Iterator<Item = (NodeId, Ran
 
 pub(super) fn share(ranges: &RangeSet) -> f64 {
     TokenRange::share_of(ranges.width())
-}
-
-/// Returns the tokens that are in at least `times` of the `sets`.
-pub(super) fn covered(sets: impl Iterator<Item = RangeSet>, times: u32) -> RangeSet {
-    let mut at_least = vec![RangeSet::default(); times as usize + 1];
-    at_least[0] = RangeSet::default().complement();
-    for set in sets {
-        for count in (1..at_least.len()).rev() {
-            at_least[count] = at_least[count].union(&at_least[count - 1].intersection(&set));
-        }
-    }
-    at_least.pop().unwrap_or_default()
 }

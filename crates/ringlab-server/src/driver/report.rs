@@ -49,6 +49,8 @@ pub(crate) struct Report {
     pub(crate) last_cancelled: Option<u64>,
     pub(crate) counters: Counters,
     pub(crate) details: Details,
+    /// The time by which values expire, as of `published`. Only a local node has it.
+    expiry_clock: Option<u64>,
     published: Instant,
 }
 
@@ -81,12 +83,18 @@ impl Report {
             last_cancelled: None,
             counters: Counters::default(),
             details: Details::default(),
+            expiry_clock: None,
             published: Instant::now(),
         }
     }
 
     pub(crate) fn is_running(&self) -> bool {
         self.failure.is_none() && self.published.elapsed() < STALL_MAX
+    }
+
+    /// Returns the time by which a local node expires values, in milliseconds since the Unix epoch.
+    pub(crate) fn expiry_clock(&self) -> Option<u64> {
+        Some(self.expiry_clock? + self.published.elapsed().as_millis() as u64)
     }
 
     /// Returns why the node is not running.
@@ -195,6 +203,10 @@ impl Reporter {
         }
     }
 
+    pub(super) fn set_expiry_clock(&mut self, unix_millis: u64) {
+        self.draft.expiry_clock = Some(unix_millis);
+    }
+
     pub(super) fn publish(&mut self, node: &Node, is_synced: bool) {
         self.measure_disk(node);
         let draft = &mut self.draft;
@@ -223,6 +235,7 @@ impl Reporter {
         }
         draft.details.repair = Some(repair_details(node));
         draft.unrecoverable.clone_from(node.unrecoverable_ranges());
+        record_possible_loss(node, &mut draft.details);
         let members = node
             .layout()
             .into_iter()
@@ -289,6 +302,15 @@ impl Drop for Reporter {
                 .get_or_insert_with(|| "the node has stopped".to_owned());
         });
     }
+}
+
+fn record_possible_loss(node: &Node, details: &mut Details) {
+    let loss = node.possible_loss();
+    let before = loss.and_then(|loss| Some(loss.before?.as_secs()));
+    if std::mem::replace(&mut details.lost_before_seconds, before) < before {
+        tracing::warn!("acknowledged writes may have been lost; see `ringlab status`");
+    }
+    details.possibly_lost = loss.map(|loss| loss.ranges.clone()).unwrap_or_default();
 }
 
 fn repair_details(node: &Node) -> RepairDetails {

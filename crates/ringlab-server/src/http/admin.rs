@@ -100,7 +100,8 @@ async fn replace_node(State(app): AppState, id: IdPath, uri: Uri) -> Reply<Plan>
 
 /// Give up on damaged data that has no other replica
 ///
-/// The node serves the affected ranges again, and reports their lost keys as missing.
+/// The node serves the affected ranges again, and reports their lost keys as missing. This also
+/// clears its warning that acknowledged writes may have been undone.
 #[utoipa::path(
     post, path = "/v1/admin/nodes/{id}/accept-loss", tag = "admin", params(("id" = u32, Path)),
     responses((status = 200, description = "The new status", body = Status)),
@@ -126,9 +127,9 @@ async fn cancel_change(State(app): AppState, uri: Uri) -> Reply<Status> {
     Ok((status_code(progress), Json(app.store.cluster()?.status())))
 }
 
-/// Compare the replicas of every key, and reconcile those that differ
+/// Verify checksums, compare the replicas of every key, and reconcile those that differ
 ///
-/// A node does this by itself when it starts or has missed a write. A repair finishes only once all
+/// A node compares by itself when it starts or has missed a write. A repair finishes only once all
 /// nodes that share its keys are up.
 #[utoipa::path(
     post, path = "/v1/admin/repair", tag = "admin",

@@ -159,7 +159,7 @@ impl Network {
         }
     }
 
-    /// Fails once a later run of the sender has connected.
+    /// Fails once another run of the sender has taken its place.
     fn deliver(
         self: &Arc<Self>,
         from: Option<&Contact>,
@@ -168,7 +168,7 @@ impl Network {
         let Some(from) = from else {
             return Ok(());
         };
-        self.learn(from).map_err(invalid)?;
+        self.learn_hearsay(from).map_err(invalid)?;
         if !messages.is_empty()
             && let Some(mailbox) = &*lock(&self.mailbox)
         {

@@ -3,7 +3,7 @@
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant, UNIX_EPOCH};
 
-use ringlab::store::{Level, PeerMessage};
+use ringlab::store::{Input, Level, PeerMessage};
 use ringlab_wire::{Contact, Frame, PeerReport, Request, Response};
 use tokio::time::sleep;
 
@@ -71,9 +71,7 @@ impl Link {
         let (peer, address) = (self.contact.id.0, &self.contact.address);
         let mut logged = None;
         loop {
-            if let Some(report) = self.poll().await {
-                network.learn_all(&report.contacts);
-            }
+            self.refresh(network).await;
             let error = self.error();
             match &error {
                 _ if error == logged => {}
@@ -82,6 +80,17 @@ impl Link {
             }
             logged = error;
             sleep(POLL_INTERVAL).await;
+        }
+    }
+
+    /// Polls the peer, and passes on the addresses and the time that it reports.
+    pub(crate) async fn refresh(&self, network: &Arc<Network>) {
+        if let Some(report) = self.poll().await {
+            network.learn_all(&report.contacts);
+            network.tell_node(Input::PeerClock {
+                peer: self.contact.id,
+                unix_time: report.node.details.unix_seconds.map(Duration::from_secs),
+            });
         }
     }
 
@@ -127,8 +136,8 @@ impl Link {
         let skew = *lock(&self.skew);
         (skew > SKEW_MAX && self.is_connected()).then(|| {
             format!(
-                "the clocks of node {} and this node differ by {skew} s, which can make \
-                 last-writer-wins keep the older value; synchronize them",
+                "the clocks of node {} and this node differ by {skew} s, which can delay the removal of \
+                 expired values and make last-writer-wins keep the older value; synchronize them",
                 self.contact.id.0
             )
         })

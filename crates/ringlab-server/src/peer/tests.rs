@@ -96,6 +96,29 @@ async fn the_handshake_checks_the_cluster_and_both_node_ids() {
 }
 
 #[tokio::test]
+async fn an_earlier_run_is_accepted_once_the_later_one_is_unreachable() {
+    let secret = Secret::generate(ClusterId(7));
+    let [one, earlier, later] = [(1, 1), (2, 1), (2, 9)]
+        .map(|(id, generation)| Process::start(&secret, id, id.into(), generation));
+    assert_eq!(later.dial(&one, 1).await, Ok(()));
+    let stale = later.contact.clone();
+    drop(later);
+    let accepted = async {
+        while earlier.dial(&one, 1).await.is_err() {
+            tokio::time::sleep(Duration::from_millis(10)).await;
+        }
+    };
+    let patience = Duration::from_secs(60);
+    tokio::time::timeout(patience, accepted).await.unwrap();
+    // Other members may still report the later run.
+    one.network.learn_all(&[stale]);
+    assert_eq!(
+        one.network.link(NodeId(2)).unwrap().contact,
+        earlier.contact
+    );
+}
+
+#[tokio::test]
 async fn a_client_with_a_certificate_from_another_secret_receives_nothing() {
     let node = Process::start(&Secret::generate(ClusterId(7)), 1, 10, 1);
     let other = Secret::generate(ClusterId(7)).credentials().connector;

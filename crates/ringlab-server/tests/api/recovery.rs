@@ -161,3 +161,29 @@ fn rebuilds_a_missing_manifest() {
         .assert(204);
     assert_eq!(server.get("a").text(), "new");
 }
+
+#[test]
+fn two_wiped_replicas_leave_a_warning_until_the_loss_is_accepted() {
+    let mut server = TestServer::new(3);
+    server.fill(5, "v");
+    server.stop();
+    for id in [1, 2] {
+        fs::remove_dir_all(server.node(id)).unwrap();
+    }
+    server.start();
+    server.wait_until_settled();
+    let health = || server.call("GET /v1/admin/health").json();
+    assert_eq!(health()["possibly_lost_ranges"], json!([[0.0, 1.0]]));
+    for warning in server.status()["warnings"].as_array().unwrap() {
+        let (effect, remedy) = warning.as_str().unwrap().split_once(';').unwrap();
+        assert!(
+            effect.ends_with("GMT may have been undone for all keys"),
+            "{effect}"
+        );
+        let id = remedy.trim_end_matches('`').rsplit(' ').next().unwrap();
+        let accept = format!("POST /v1/admin/nodes/{id}/accept-loss");
+        server.call(&accept).assert(200);
+    }
+    assert_eq!(health()["problems"], json!([]));
+    assert_eq!(server.status()["warnings"], json!([]));
+}
