@@ -11,6 +11,7 @@ mod plan;
 mod planner;
 mod scope;
 mod service;
+mod transcoder;
 
 use std::rc::Rc;
 

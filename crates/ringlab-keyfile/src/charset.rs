@@ -2,14 +2,15 @@
 
 use std::borrow::Cow;
 
-use encoding_rs::{Decoder, Encoding, UTF_8, UTF_16BE, UTF_16LE, WINDOWS_1252};
+use encoding_rs::{Encoding, UTF_8, UTF_16BE, UTF_16LE, WINDOWS_1252};
 
 use super::options::needs;
-use super::{Options, ReadError, Report};
+use super::{NewTranscoder, Options, ReadError, Report, Transcoder};
 use crate::ImportError;
 
 pub(super) struct Charset {
-    decoder: Option<Decoder>,
+    encoding: &'static Encoding,
+    transcoder: Option<Box<dyn Transcoder>>,
     buffer: Vec<u8>,
 }
 
@@ -17,6 +18,7 @@ impl Charset {
     pub(super) fn detect(
         head: &[u8],
         options: &Options,
+        new_transcoder: NewTranscoder,
         report: &mut Report,
     ) -> Result<Self, ReadError> {
         let encoding = match &options.encoding {
@@ -32,8 +34,11 @@ impl Charset {
             None => UTF_8,
         };
         report.encoding = encoding.name().to_owned();
+        // A byte order mark overrides the option.
+        let marked = Encoding::for_bom(head).map_or(encoding, |(marked, _)| marked);
         Ok(Self {
-            decoder: (encoding != UTF_8).then(|| encoding.new_decoder()),
+            encoding: marked,
+            transcoder: (encoding != UTF_8).then(|| new_transcoder(marked.name())),
             buffer: Vec::new(),
         })
     }
@@ -43,27 +48,17 @@ impl Charset {
         bytes: &'a [u8],
         is_last: bool,
     ) -> Result<&'a [u8], ReadError> {
-        let Some(decoder) = &mut self.decoder else {
+        let Some(transcoder) = &mut self.transcoder else {
             return Ok(bytes);
         };
-        let room = decoder.max_utf8_buffer_length(bytes.len());
-        self.buffer
-            .resize(room.expect("a chunk is far smaller than memory"), 0);
-        let (_, _, written, is_malformed) =
-            decoder.decode_to_utf8(bytes, &mut self.buffer, is_last);
-        if is_malformed {
-            return Err(needs(
-                "encoding",
-                format!(
-                    "the file is cut off, or is not {}",
-                    decoder.encoding().name()
-                ),
-            ));
+        if !transcoder.decode(bytes, is_last, &mut self.buffer) {
+            let message = format!("the file is cut off, or is not {}", self.encoding.name());
+            return Err(needs("encoding", message));
         }
         if is_last {
-            self.decoder = None;
+            self.transcoder = None;
         }
-        Ok(&self.buffer[..written])
+        Ok(&self.buffer)
     }
 }
 
@@ -84,14 +79,16 @@ fn utf_16(head: &[u8]) -> Option<&'static Encoding> {
 pub(super) struct Fallback {
     is_western: Option<bool>,
     has_reported: bool,
+    western: Box<dyn Transcoder>,
 }
 
 impl Fallback {
-    pub(super) fn new(head: &[u8]) -> Self {
+    pub(super) fn new(head: &[u8], new_transcoder: NewTranscoder) -> Self {
         let is_invalid = str::from_utf8(head).is_err_and(|error| error.error_len().is_some());
         Self {
             is_western: is_invalid.then(|| looks_western(head)),
             has_reported: false,
+            western: new_transcoder(WINDOWS_1252.name()),
         }
     }
 
@@ -114,16 +111,13 @@ impl Fallback {
             .to_owned();
             report.note(format!("Line {line} is not UTF-8, so such keys were read as {}. If that is wrong, set the encoding.", report.encoding));
         }
-        if is_western {
-            WINDOWS_1252
-                .decode_without_bom_handling(key)
-                .0
-                .into_owned()
-                .into_bytes()
-                .into()
-        } else {
-            key.into()
+        if !is_western {
+            return key.into();
         }
+        // Every byte is a character in this encoding, so decoding cannot fail or carry over.
+        let mut text = Vec::new();
+        self.western.decode(key, false, &mut text);
+        text.into()
     }
 }
 

@@ -21,6 +21,7 @@ mod error;
 mod report;
 mod gzip;
 mod charset;
+mod transcoder;
 mod noise;
 mod detect;
 mod split;
@@ -33,7 +34,7 @@ mod tests;
 
 use ringlab::keyspace::KeyError;
 
-use self::charset::Charset;
+use self::charset::{Charset, Fallback};
 pub use self::error::{BAD_ROWS_KEPT_MAX, BadRow, BadRowReason, ImportError};
 pub use self::gzip::GZIP_SLICE_BYTES;
 use self::gzip::Gunzip;
@@ -41,6 +42,7 @@ pub use self::options::{Options, ReadError, Syntax};
 pub use self::report::{Column, Report, Role};
 use self::rows::Rows;
 use self::split::Splitter;
+pub use self::transcoder::{NewTranscoder, Transcoder};
 
 /// Number of bytes at the start of a file that are used to detect its format.
 pub const HEAD_BYTES: usize = 64 * 1024;
@@ -61,6 +63,7 @@ pub struct Reader {
 /// The stages after decompression.
 struct Text {
     options: Options,
+    new_transcoder: NewTranscoder,
     report: Report,
     bytes: u64,
     bytes_max: u64,
@@ -79,8 +82,19 @@ impl Reader {
     /// Creates a reader that refuses more than `bytes_max` bytes after decompression.
     #[must_use]
     pub fn with_limit(options: Options, bytes_max: u64) -> Self {
+        Self::with_transcoder(options, bytes_max, transcoder::built_in)
+    }
+
+    /// Like [`with_limit`](Self::with_limit), with the caller's decoder for text that is not UTF-8.
+    #[must_use]
+    pub fn with_transcoder(
+        options: Options,
+        bytes_max: u64,
+        new_transcoder: NewTranscoder,
+    ) -> Self {
         let text = Text {
             options,
+            new_transcoder,
             report: Report::default(),
             bytes: 0,
             bytes_max,
@@ -184,19 +198,20 @@ impl Text {
     fn detect(&mut self, sink: &mut Sink<'_>) -> Result<(), ReadError> {
         let Self {
             options,
+            new_transcoder,
             report,
             head,
             ..
         } = self;
         let is_whole = head.len() < HEAD_BYTES;
-        let mut charset = Charset::detect(head, options, report)?;
+        let mut charset = Charset::detect(head, options, *new_transcoder, report)?;
         let text = charset.decode(head, false)?.to_vec();
         let body = detect::body(&text, is_whole, options, report)?;
         let sample = split::sample(&body)?;
         let mapping = columns::map(&sample, body.syntax, options, report)?;
         let mut splitter = Splitter::new(&body);
         let mapping = splitter.select(mapping, &sample, options);
-        let mut rows = Rows::new(mapping, body.text, options);
+        let mut rows = Rows::new(mapping, Fallback::new(body.text, *new_transcoder), options);
         splitter.push(body.text, &mut |line, record| {
             rows.add(line, record, report, sink)
         })?;

@@ -38,11 +38,11 @@ struct Row<'a> {
 }
 
 impl Rows {
-    pub(super) fn new(mapping: Mapping, head: &[u8], options: &Options) -> Self {
+    pub(super) fn new(mapping: Mapping, fallback: Fallback, options: &Options) -> Self {
         Self {
             mapping,
             options: options.clone(),
-            fallback: Fallback::new(head),
+            fallback,
             sums: [0; 2],
         }
     }

@@ -4,17 +4,17 @@
 use std::rc::Rc;
 
 use js_sys::{Reflect, Uint8Array};
-use ringlab_sim::dataset::keyfile::KeyFile;
+use ringlab_sim::dataset::keyfile::{FILE_BYTES_MAX, KeyFile};
 use ringlab_sim::dataset::loading::{Loaded, Loader, Loading};
-use ringlab_sim::dataset::reader::{Options, ReadError};
+use ringlab_sim::dataset::reader::{Options, ReadError, Reader};
 use ringlab_sim::engine::protocol::KeySource;
 use wasm_bindgen::{JsCast, JsValue};
 use wasm_bindgen_futures::{JsFuture, spawn_local};
 use web_sys::{File, ReadableStream, ReadableStreamDefaultReader, Response};
 
-use super::scope;
 use super::service::Service;
 use super::state::{Purpose, WorkerState};
+use super::{scope, transcoder};
 use crate::wire::keys::{KeysChannel, KeysRequest, Reading};
 use crate::wire::{FromWorker, LoadOutcome, LoadingState, SAMPLE_NAME};
 
@@ -82,8 +82,7 @@ pub(super) fn load_file(worker: &Rc<WorkerState>, file: File, options: Options) 
     let mut task = Task::new(worker, file.name());
     spawn_local(async move {
         let label = task.label.clone();
-        let mut keys =
-            KeyFile::with_options(label.clone(), Some(file.size() as u64), options.clone());
+        let mut keys = key_file(&label, Some(file.size() as u64), options.clone());
         let loaded = task.read(&file.stream(), &mut keys).await;
         if task.worker.is_current(task.task_id) {
             let reading = Reading {
@@ -124,6 +123,11 @@ pub(super) fn load_source(worker: &Rc<WorkerState>, source: KeySource, purpose: 
     });
 }
 
+fn key_file(label: &str, size: Option<u64>, options: Options) -> KeyFile {
+    let reader = Reader::with_transcoder(options, FILE_BYTES_MAX, transcoder::new);
+    KeyFile::with_reader(label, size, reader)
+}
+
 impl Task {
     fn new(worker: &Rc<WorkerState>, label: String) -> Self {
         let task_id = worker.begin_loading();
@@ -143,7 +147,7 @@ impl Task {
         let response: Response = response.and_then(JsCast::dyn_into).map_err(failed)?;
         let body = response.body().filter(|_| response.ok());
         let body = body.ok_or(JsValue::NULL).map_err(failed)?;
-        self.read(&body, &mut KeyFile::new(self.label.clone(), None))
+        self.read(&body, &mut key_file(&self.label, None, Options::default()))
             .await
     }
 

@@ -52,11 +52,21 @@ impl KeyFile {
         bytes_total: Option<u64>,
         options: Options,
     ) -> Self {
+        Self::with_reader(
+            label,
+            bytes_total,
+            Reader::with_limit(options, FILE_BYTES_MAX),
+        )
+    }
+
+    /// Creates a parser around a new `reader`, whose limit should be [`FILE_BYTES_MAX`].
+    #[must_use]
+    pub fn with_reader(label: impl Into<String>, bytes_total: Option<u64>, reader: Reader) -> Self {
         Self {
             label: label.into(),
             bytes_total,
             bytes_read: 0,
-            reader: Reader::with_limit(options, FILE_BYTES_MAX),
+            reader,
             builder: builder(),
         }
     }
