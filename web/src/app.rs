@@ -7,6 +7,7 @@ mod keyboard;
 mod link;
 mod navigation;
 mod shortcuts;
+mod starting;
 pub mod stopped;
 
 use std::rc::Rc;
@@ -23,7 +24,7 @@ use self::stopped::Stopped;
 use crate::engine::EngineHandle;
 use crate::engine::pace::Playback;
 use crate::engine::state::{CommandCount, EngineState, EngineUpdate};
-use crate::hooks::{Dispatch, Shared, use_focus_recovery, use_preferences};
+use crate::hooks::{Dispatch, Shared, prefers_details, use_focus_recovery, use_preferences};
 use crate::ui::dom::focus;
 use crate::ui::route::{Route, View};
 use crate::ui::state::ViewState;
@@ -44,6 +45,9 @@ pub fn App() -> Html {
             updates.dispatch(update)
         }))
     });
+    starting::use_replacement(
+        state.nodes.get().is_some() || engine.is_err() || state.stopped.is_some(),
+    );
     match (&*engine, &state.stopped) {
         (Err(error), _) => html! { <Stopped reason={format!("{error:?}")} /> },
         (_, Some(reason)) => html! { <Stopped reason={reason.to_string()} /> },
@@ -70,6 +74,8 @@ impl PartialEq for Props {
 fn Dashboard(Props { engine, state }: &Props) -> Html {
     let view = use_reducer(|| ViewState {
         route: initial_route(),
+        // A link says so itself once it is decoded, and most have details.
+        has_details: prefers_details() || is_link(),
         ..ViewState::default()
     });
     use_preferences(&view);
@@ -114,12 +120,12 @@ fn Page(props: &FrameProps) -> Html {
     });
     html! {
         <>
-            if view.route.view == View::Cluster {
+            if view.route.view == View::Cluster && view.has_details {
                 <a class="skip" href={format!("#{PANEL_ID}")} onclick={skip}>{ "Skip to the controls" }</a>
             }
             <Header ..props.throttled() />
             <main data-ready={state.nodes.get().is_some().to_string()} data-busy={state.is_busy().to_string()}>
-                <AddressBar state={props.throttled().state} route={view.route.clone()} paused={view.playback.paused} />
+                <AddressBar ..link::Props::new(props.throttled()) />
                 <ViewSlot view={View::Cluster}><ClusterView ..props.clone() /></ViewSlot>
                 <ViewSlot view={View::Plan}><PlanView /></ViewSlot>
                 <ViewSlot view={View::Compare}><CompareView /></ViewSlot>
@@ -137,6 +143,11 @@ fn initial_route() -> Route {
         "" => Route::new(View::available()[0], ""),
         fragment => Route::parse(fragment).unwrap_or_default(),
     }
+}
+
+fn is_link() -> bool {
+    let fragment = history::fragment();
+    !fragment.is_empty() && Route::parse(&fragment).is_none()
 }
 
 fn shared(state: &EngineState, view: &ViewState, tags: Rc<Tags>) -> Rc<Shared> {

@@ -17,7 +17,7 @@ use crate::ui::state::{Action, ViewState};
 pub use channel::{Sender, use_channel};
 pub use file_drop::{first_file, has_files, use_dropped_file};
 pub use focus::{NODE_TABLE_ID, use_focus_recovery};
-pub use preferences::use_preferences;
+pub use preferences::{prefers_details, remember_details, use_preferences};
 pub use shared::{Shared, use_shared};
 pub use size::use_size;
 pub use validation::{InvalidFields, use_invalid_fields};

@@ -8,5 +8,6 @@ fn main() {
         web_sys::console::error_1(&panic.to_string().into());
         stopped::show_panic(&panic.to_string());
     }));
-    yew::Renderer::<App>::new().render();
+    let root = gloo::utils::document().get_element_by_id("app");
+    yew::Renderer::<App>::with_root(root.expect("index.html has the root element")).render();
 }

@@ -9,23 +9,29 @@ mod details;
 mod dots;
 mod flights;
 mod gestures;
+mod hints;
 mod layout;
 mod legend;
+mod markers;
 mod metrics;
 mod picture;
+mod pin;
 mod request;
 mod scene;
+mod side_by_side;
 mod sidebar;
 mod stage;
 mod standalone;
 #[cfg(test)]
 mod tests;
+mod thumbnail;
 mod traffic;
 mod window;
 
 use std::rc::Rc;
 
-use ringlab::ring::TokenRange;
+use ringlab::ring::hash::token;
+use ringlab::ring::{NodeId, TokenRange};
 use ringlab_sim::engine::protocol::Inspection;
 use ringlab_sim::lab::protocol::{self, KeySample, KeyState, KeyWindow};
 use yew::prelude::*;
@@ -33,17 +39,19 @@ use yew::prelude::*;
 use self::dots::Dots;
 pub(crate) use self::metrics::TimeCharts;
 pub(crate) use self::request::RequestDiagram;
-use self::scene::{Change, Ranges, Scene};
+use self::scene::{Change, Ranges, Scene, drawn_nodes};
 pub(crate) use self::scene::{Node, Pin, Presence};
-use self::sidebar::{Finder, ZoomButtons};
+use self::side_by_side::SideBySide;
+use self::sidebar::{Finder, Found, ZoomButtons};
 use self::stage::Stage;
-pub(crate) use self::standalone::PlacementFigure;
+pub(crate) use self::standalone::{ClusterDrawing, ClusterFigure, Gallery, PlacementFigure};
 pub(crate) use self::traffic::Animator;
 use self::window::{Move, Window};
 use crate::charts::position;
 use crate::engine::state::Section;
 use crate::ui::palette::ColourScheme;
 use crate::ui::state::Focus;
+use crate::ui::widgets::Switch;
 
 /// The expected number of keys in view after zooming to a key.
 const KEYS_IN_CLOSE_UP: f64 = 14.0;
@@ -57,8 +65,17 @@ pub(crate) struct Props {
     pub nodes: Rc<Vec<Node>>,
     pub sample: Section<KeySample>,
     pub key_states: Vec<KeyState>,
+    /// The number of hints that each node holds.
+    pub hints: Vec<(NodeId, u64)>,
     /// Whether a change is in progress.
     pub is_changing: bool,
+    /// The fraction of the keys that the last change moved, and that `hash mod n` would have. `None`
+    /// if there is nothing to compare.
+    pub moved: Option<[f64; 2]>,
+    /// Whether to show those two side by side.
+    pub is_comparing: bool,
+    /// Whether to offer zooming, and the figures of ranges and keys.
+    pub has_details: bool,
     /// The keys in the range that was last passed to `on_window`.
     pub keys: Option<KeyWindow>,
     pub inspection: Section<Inspection>,
@@ -70,6 +87,9 @@ pub(crate) struct Props {
     pub on_focus: Callback<Focus>,
     /// Called with the range in view, or `None` for the whole ring.
     pub on_window: Callback<Option<TokenRange>>,
+    pub on_compare: Callback<bool>,
+    /// Controls that float over the picture.
+    pub overlay: Html,
     /// The controls that change the cluster.
     pub children: Html,
 }
@@ -83,36 +103,62 @@ pub(crate) fn Ownership(props: &Props) -> Html {
     use_effect_with((*window, props.on_window.clone()), |(window, on_window)| {
         on_window.emit(window.tokens())
     });
+    use_effect_with((props.has_details, on_move.clone()), |(_, on_move)| {
+        on_move.emit(Move::Reset)
+    });
     let (change, on_change) = use_change(props);
-    let scene = use_scene(props, *window, change);
+    let scene = use_scene(props, *window, change, found.as_deref());
     let close_up = (KEYS_IN_CLOSE_UP / scene.dots.total_keys as f64).min(0.5);
-    let on_find = {
-        let (on_focus, on_move, found) = (props.on_focus.clone(), on_move.clone(), found.clone());
-        Callback::from(move |(token, key)| {
-            found.set(key);
-            on_focus.emit(Focus::Token(token));
-            on_move.emit(Move::Show {
+    let on_type = props.on_focus.reform({
+        let found = found.setter();
+        move |typed: Option<Found>| {
+            let (token, key) = typed.unzip();
+            found.set(key.flatten());
+            token.map_or(Focus::Ring, Focus::Token)
+        }
+    });
+    let on_find = on_move.reform({
+        let on_type = on_type.clone();
+        move |(token, key)| {
+            on_type.emit(Some((token, key)));
+            Move::Show {
                 centre: position(token),
                 width: close_up,
-            });
-        })
-    };
-    let has_modulo = props
-        .sample
-        .get()
-        .is_some_and(|sample| sample.modulo.is_some());
+            }
+        }
+    });
+    let compared = props.moved.filter(|_| props.is_comparing);
+    let on_show = on_change.reform(|is_on| if is_on { Change::Shown } else { Change::Hidden });
+    let shows_traffic = props.has_details && !props.reduced_motion;
     html! {
         <section class="ownership" aria-label="Ownership">
             <div class="ownership-tools">
                 { props.children.clone() }
-                { sidebar::change_switches(&scene, has_modulo && window.is_whole(), &on_change) }
+                if !scene.ranges.changed.is_empty() && compared.is_none() {
+                    <Switch label="Show the last change" is_on={change == Change::Shown} on_change={on_show} />
+                }
+                if props.moved.is_some() {
+                    <Switch label="Compare with hash mod n" is_on={props.is_comparing} on_change={&props.on_compare} />
+                }
             </div>
-            <Stage scene={scene.clone()} animator={props.animator.clone()} on_focus={&props.on_focus} on_move={on_move.clone()} />
+            <Stage
+                scene={scene.clone()}
+                hints={props.hints.clone()}
+                hidden={compared.is_some()}
+                animator={props.animator.clone()}
+                on_focus={&props.on_focus}
+                on_move={props.has_details.then(|| on_move.clone())}
+            >
+                { props.overlay.clone() }
+            </Stage>
+            if let Some(moved) = compared {
+                <SideBySide ranges={scene.ranges.clone()} nodes={props.nodes.clone()} sample={props.sample.clone()} {moved} reduced_motion={props.reduced_motion} />
+            }
             <div class="ownership-side">
-                <ZoomButtons window={*window} {close_up} on_move={&on_move} />
-                <Finder on_find={&on_find} />
+                if props.has_details { <ZoomButtons window={*window} {close_up} on_move={&on_move} /> }
+                <Finder {on_type} on_find={props.has_details.then(|| on_find.clone())} />
                 { details::details(props, &scene, found.as_deref(), &on_find, &on_move) }
-                if !props.reduced_motion && props.focus == Focus::Ring && window.is_whole() { { traffic::legend() } }
+                if shows_traffic && props.focus == Focus::Ring && window.is_whole() { { traffic::legend() } }
             </div>
         </section>
     }
@@ -144,12 +190,7 @@ fn use_change(props: &Props) -> (Change, Callback<Change>) {
 }
 
 #[hook]
-fn use_scene(props: &Props, window: Window, change: Change) -> Scene {
-    // Modulo has no ring to zoom into.
-    let change = match change {
-        Change::Modulo if !window.is_whole() => Change::Shown,
-        change => change,
-    };
+fn use_scene(props: &Props, window: Window, change: Change, found: Option<&[u8]>) -> Scene {
     let ranges = use_memo(props.ring.clone(), |ring| {
         ring.get().map(Ranges::new).unwrap_or_default()
     });
@@ -162,12 +203,15 @@ fn use_scene(props: &Props, window: Window, change: Change) -> Scene {
             dots.unwrap_or_default()
         },
     );
-    let is_drawn = |node: &&Node| {
-        node.presence != Presence::Removed || dots.all.iter().any(|dot| dot.from == node.id)
-    };
+    let pin = props.pin.clone().map(|pin| Pin {
+        key: found
+            .filter(|key| token(key) == pin.token)
+            .map(|key| String::from_utf8_lossy(key).into_owned()),
+        ..pin
+    });
     Scene {
         ranges,
-        nodes: Rc::new(props.nodes.iter().filter(is_drawn).cloned().collect()),
+        nodes: drawn_nodes(&props.nodes, &dots),
         dots,
         window,
         selected: match props.focus {
@@ -177,8 +221,7 @@ fn use_scene(props: &Props, window: Window, change: Change) -> Scene {
         change,
         replays: 0,
         keys: props.keys.clone().filter(|_| !window.is_whole()),
-        pin: props.pin.clone(),
-        scheme: props.scheme,
+        pin,
         reduced_motion: props.reduced_motion,
         has_tokens: true,
     }

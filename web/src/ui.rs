@@ -4,6 +4,7 @@ pub(crate) mod click;
 pub mod dom;
 pub mod download;
 pub mod field;
+pub(crate) mod headline;
 pub mod numbers;
 pub mod palette;
 pub mod route;

@@ -1,24 +1,30 @@
-//! The header bar: navigation, the offer of a tour, the link and the theme.
+//! The header bar: navigation, the Details switch, the link and the theme.
 
 use yew::prelude::*;
 
-use super::link::CopyLink;
+use super::link::{self, CopyLink};
 use super::navigation::Navigation;
-use crate::hooks::{action, use_dispatch};
+use crate::hooks::{action, remember_details, use_dispatch};
 use crate::ui::route::View;
 use crate::ui::state::{Action, Theme};
-use crate::ui::widgets::Select;
+use crate::ui::widgets::{Select, Switch};
 use crate::views::cluster::PanelProps;
 
 #[component]
-pub(super) fn Header(PanelProps { state, view }: &PanelProps) -> Html {
-    let dispatch = use_dispatch();
+pub(super) fn Header(props: &PanelProps) -> Html {
+    let (dispatch, view) = (use_dispatch(), &props.view);
     let themes = vec![
         (Theme::System, "◐ Auto".into()),
         (Theme::Light, "○ Light".into()),
         (Theme::Dark, "● Dark".into()),
     ];
-    let start_tour = action(&dispatch, Action::Tour(Some(0)));
+    let on_details = Callback::from({
+        let dispatch = dispatch.clone();
+        move |is_on| {
+            remember_details(is_on);
+            dispatch.dispatch(Action::Details(is_on));
+        }
+    });
     let show_shortcuts = action(&dispatch, Action::ToggleShortcuts);
     let on_change = move |theme| dispatch.dispatch(Action::Theme(theme));
     html! {
@@ -26,13 +32,11 @@ pub(super) fn Header(PanelProps { state, view }: &PanelProps) -> Html {
             <h1 class="brand">{ "Ringlab" }</h1>
             <Navigation />
             if view.route.view == View::Cluster {
-                <p class="tagline">
-                    { "A real key-value store on a simulated network. Try to break it. " }
-                    <button class="link" onclick={start_tour}>{ "Take the tour" }</button>
-                </p>
+                <p class="tagline">{ "A real key-value store on a simulated network. Try to break it." }</p>
+                <Switch label="Details" is_on={view.has_details} on_change={on_details} />
             }
             <div class="row push">
-                <CopyLink state={state.clone()} route={view.route.clone()} paused={view.playback.paused} />
+                <CopyLink ..link::Props::new(props.clone()) />
                 <Select<Theme> label="Theme" options={themes} value={view.theme} {on_change} />
                 <button
                     class="button square"

@@ -16,6 +16,7 @@ use crate::ui::session;
 use crate::ui::state::Action;
 use crate::ui::text::{plural, reason as sentence};
 use crate::ui::widgets::{Notice, Tone};
+use crate::views::cluster::PanelProps;
 use crate::views::plan::{Draft, DraftAction, use_draft};
 use crate::wire::link::{LinkChannel, LinkReply, LinkRequest, SharedPlan};
 
@@ -29,7 +30,19 @@ const TIME_KEY: &str = "ringlab-time";
 pub(super) struct Props {
     pub state: Throttled,
     pub route: Route,
+    pub has_details: bool,
     pub paused: bool,
+}
+
+impl Props {
+    pub(super) fn new(PanelProps { state, view }: PanelProps) -> Self {
+        Self {
+            state,
+            route: view.route.clone(),
+            has_details: view.has_details,
+            paused: view.playback.paused,
+        }
+    }
 }
 
 #[derive(PartialEq)]
@@ -82,17 +95,15 @@ pub(super) fn AddressBar(props: &Props) -> Html {
     let is_latest = state.now >= state.frame.end;
     use_saved_time((is_idle && is_latest).then_some(state.now));
     let run = (state.generation, state.sent, state.load_count, is_latest);
+    let view = props.route.to_link(props.has_details);
     let request = LinkRequest::Encode {
-        view: props.route.to_string(),
+        view: view.clone(),
         paused: props.paused,
     };
-    use_effect_with(
-        (run, navigations, is_idle, props.route.clone(), props.paused),
-        move |_| {
-            let write = is_idle.then(|| Timeout::new(WRITE_DELAY_MS, move || links.send(&request)));
-            move || drop(write)
-        },
-    );
+    use_effect_with((run, navigations, is_idle, view, props.paused), move |_| {
+        let write = is_idle.then(|| Timeout::new(WRITE_DELAY_MS, move || links.send(&request)));
+        move || drop(write)
+    });
     let on_close = Callback::from({
         let problem = problem.clone();
         move |()| problem.set(None)
@@ -119,7 +130,7 @@ fn on_reply(
     match reply {
         LinkReply::Accepted { view, paused, plan } => {
             problem.set(None);
-            let route = Route::parse(&view).unwrap_or_default();
+            let (route, has_details) = Route::from_link(&view);
             if let Some(entry) = Entry::current() {
                 Entry {
                     route: route.clone(),
@@ -128,6 +139,7 @@ fn on_reply(
                 .replace();
             }
             dispatch.dispatch(Action::Navigate(route));
+            dispatch.dispatch(Action::Details(has_details));
             dispatch.dispatch(Action::Pause(paused));
             if let Some(plan) = plan {
                 draft.dispatch(DraftAction::Adopt(Box::new(plan.inputs), plan.tab));
@@ -242,6 +254,7 @@ pub(super) fn CopyLink(props: &Props) -> Html {
         });
     });
     let (draft, route, paused) = (use_draft(), props.route.clone(), props.paused);
+    let view = route.to_link(props.has_details);
     let has_plan = matches!(route.view, View::Plan | View::Compare);
     let onclick = move |_| {
         let plan = has_plan.then(|| {
@@ -251,7 +264,7 @@ pub(super) fn CopyLink(props: &Props) -> Html {
             })
         });
         links.send(&LinkRequest::Share {
-            view: route.to_string(),
+            view: view.clone(),
             paused,
             plan,
         })

@@ -59,6 +59,10 @@ impl Path {
         self.push(" ", to);
     }
 
+    pub(crate) fn into_data(self) -> String {
+        self.0
+    }
+
     pub(crate) fn draw(self, class: &'static str) -> Html {
         html! { if !self.0.is_empty() { <path {class} d={self.0} /> } }
     }

@@ -1,9 +1,8 @@
-//! Any system's ranges or slots, drawn as a ring.
+//! A ring with a few named keys, for the lessons.
 
 use std::rc::Rc;
 
-use web_sys::{Event, HtmlSelectElement};
-use yew::{AttrValue, Html, Properties, TargetCast, UseStateHandle, component, html, use_state_eq};
+use yew::{AttrValue, Html, Properties, component, html};
 
 use super::band::Band;
 use super::figure::{Entry, Figure, use_width};
@@ -11,9 +10,6 @@ use super::geometry::{Point, Projection, circle, polyline};
 use super::labels::{LINE_HEIGHT, label, shorten, spread, widest};
 use super::{Colour, Owner, Span};
 use crate::ui::numbers::percent;
-
-/// The most owners that can be told apart by colour.
-const COLOURS_MAX: usize = 12;
 
 /// A key that is drawn with its name.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -73,54 +69,22 @@ struct Layout {
 #[component]
 pub fn RingChart(props: &Props) -> Html {
     let (node, width) = use_width();
-    let choice = use_state_eq(|| None::<usize>);
     let Layout {
         projection,
         levels,
         height,
         annotations,
     } = ring(props, width);
-    let has_picker = props.owners.len() > COLOURS_MAX;
-    let focus = choice.filter(|&owner| has_picker && owner < props.owners.len());
-    let focused = focus.map(|owner| {
-        props
-            .ranges
-            .iter()
-            .filter(|span| span.owner == owner)
-            .copied()
-            .collect::<Vec<_>>()
-    });
     let band = Band {
         projection,
         levels,
         colour: &|owner| props.colour(owner),
     };
-    let aside = html! { if has_picker { { picker(props, focus, choice) } } };
     html! {
-        <Figure {node} title={&props.title} summary={summary(props)} size={(width, height)} export=false legend={legend(props, focus)} {aside}>
-            { band.draw(&props.ranges, focused.as_deref()) }
+        <Figure {node} title={&props.title} summary={summary(props)} size={(width, height)} export=false legend={legend(props)}>
+            { band.draw(&props.ranges, None) }
             { annotations }
         </Figure>
-    }
-}
-
-fn picker(props: &Props, focus: Option<usize>, choice: UseStateHandle<Option<usize>>) -> Html {
-    let onchange = move |event: Event| {
-        choice.set(
-            event
-                .target_unchecked_into::<HtmlSelectElement>()
-                .value()
-                .parse()
-                .ok(),
-        )
-    };
-    html! {
-        <select class="input" aria-label={format!("Node to highlight in {}", props.title)} {onchange}>
-            <option value="all" selected={focus.is_none()}>{ "All nodes" }</option>
-            for (index, owner) in props.owners.iter().enumerate() {
-                <option value={index.to_string()} selected={focus == Some(index)}>{ &owner.name }</option>
-            }
-        </select>
     }
 }
 
@@ -140,13 +104,8 @@ fn summary(props: &Props) -> String {
     )
 }
 
-fn legend(props: &Props, focus: Option<usize>) -> Vec<Entry> {
-    let listed = props
-        .owners
-        .iter()
-        .enumerate()
-        .filter(|&(index, _)| props.owners.len() <= COLOURS_MAX || focus == Some(index));
-    let entries = listed.map(|(index, owner)| {
+fn legend(props: &Props) -> Vec<Entry> {
+    let entries = props.owners.iter().enumerate().map(|(index, owner)| {
         let share = props
             .ranges
             .iter()

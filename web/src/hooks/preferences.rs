@@ -1,4 +1,4 @@
-//! Applies the theme and persists the theme and shortcut preferences in `localStorage`.
+//! Applies the theme and persists the theme, the Details switch and the shortcuts in `localStorage`.
 
 use gloo::events::EventListener;
 use web_sys::{Storage, window};
@@ -10,6 +10,9 @@ const DARK_QUERY: &str = "(prefers-color-scheme: dark)";
 const MOTION_QUERY: &str = "(prefers-reduced-motion: reduce)";
 const THEME_KEY: &str = "ringlab-theme";
 const LETTERS_KEY: &str = "ringlab-letters";
+/// `index.html` reads this and the theme too, before the app starts.
+const DETAILS_KEY: &str = "ringlab-details";
+const ON: &str = "on";
 const OFF: &str = "off";
 
 /// Keeps the view state, the document, the system colour scheme and the stored preferences in sync.
@@ -43,6 +46,17 @@ pub fn use_preferences(view: &UseReducerHandle<ViewState>) {
     use_effect_with(view.letters_off, |&letters_off| {
         store(LETTERS_KEY, letters_off.then_some(OFF));
     });
+}
+
+/// Returns whether the user left the Details switch on.
+#[must_use]
+pub fn prefers_details() -> bool {
+    stored(DETAILS_KEY).as_deref() == Some(ON)
+}
+
+/// Remembers the user's choice. Opening a link also moves the switch, but that is not remembered.
+pub fn remember_details(is_on: bool) {
+    store(DETAILS_KEY, is_on.then_some(ON));
 }
 
 /// Dispatches whether a media query matches, now and whenever that changes.

@@ -7,11 +7,13 @@ use super::scene::{Change, Node, Presence, Scene};
 use crate::charts::Colour;
 use crate::charts::geometry::{Path, Point, circle, polyline, rect};
 use crate::charts::labels::{label, shorten, width_of};
-use crate::ui::palette::node_colour;
+use crate::ui::palette::{ColourScheme, node_colour};
 
 const BADGE_RADIUS: f64 = 11.0;
 /// The narrowest column, in pixels, that always has a badge.
 const BADGE_PITCH_MIN: f64 = 17.0;
+/// The narrowest column, in pixels, that leaves a gap beside its bar.
+const GAP_PITCH_MIN: f64 = 4.0;
 /// The least distance between the tags of narrower columns, in pixels.
 const TAG_SPACING: f64 = 30.0;
 
@@ -51,6 +53,7 @@ fn bars(scene: &Scene, columns: &Columns) -> Html {
             _ if is_notable(scene, node) || Some(node) == fullest => {
                 (&mut marked, columns.pitch.max(1.5))
             }
+            _ if columns.pitch >= GAP_PITCH_MIN => (&mut plain, columns.pitch * 0.8),
             _ => (&mut plain, columns.pitch),
         };
         let top = columns.level(scene.share_of(node));
@@ -139,23 +142,34 @@ fn names(scene: &Scene, columns: &Columns) -> Html {
 }
 
 fn badge(scene: &Scene, node: &Node, at: Point, radius: f64, word: Option<Html>) -> Html {
+    html! {
+        <g style={node_style(node)} data-node={node.name.clone()} data-status={node.status.unwrap_or("up")}>
+            { disc(scene, node, at, radius) }
+            { word }
+        </g>
+    }
+}
+
+/// Draws a node's tag on a disc, which is hollow unless the node is running.
+pub(super) fn disc(scene: &Scene, node: &Node, at: Point, radius: f64) -> Html {
     let (disc, text) = match node.presence {
         Presence::Up | Presence::Partitioned => ("c-fill", "o-tag c-middle"),
         Presence::Down => ("o-hollow o-down", "c-strong c-middle"),
         Presence::Removed => ("o-hollow", "c-middle"),
     };
     html! {
-        <g class={(width_of(&node.tag) > radius * 1.7).then_some("o-small")} style={node_style(scene, node)} data-node={node.name.clone()} data-status={node.status.unwrap_or("up")}>
+        <g class={(width_of(&node.tag) > radius * 1.7).then_some("o-small")}>
             if scene.selected == Some(node.id) { { circle("c-cursor", at, radius + 2.5) } }
             { circle(disc, at, radius) }
             { label(text, at, &node.tag) }
-            { word }
         </g>
     }
 }
 
 /// Sets the node's colour, and the colour of text on it.
-pub(super) fn node_style(scene: &Scene, node: &Node) -> String {
-    let ink = node_colour(node.id, scene.scheme).text_colour();
-    format!("{}; --node-ink: {ink}", Colour::Node(node.id).style())
+pub(super) fn node_style(node: &Node) -> String {
+    let [light, dark] = [ColourScheme::Light, ColourScheme::Dark]
+        .map(|scheme| node_colour(node.id, scheme).text_colour());
+    let colour = Colour::Node(node.id).style();
+    format!("{colour}; --node-ink: light-dark({light}, {dark})")
 }

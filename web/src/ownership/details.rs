@@ -5,13 +5,13 @@ use ringlab::ring::hash::{self, Token};
 use ringlab_sim::engine::protocol::{Inspection, KeyLoad};
 use yew::prelude::*;
 
-use super::scene::{Change, Node, Scene};
+use super::scene::{Node, Scene};
 use super::sidebar::{Find, describe};
 use super::window::Move;
 use super::{Props, legend};
 use crate::charts::figure::Entry;
 use crate::charts::position;
-use crate::ui::numbers::{bytes, factor, percent, short_count, token};
+use crate::ui::numbers::{bytes, percent, short_count, token};
 use crate::ui::state::Focus;
 use crate::ui::swatch::Swatch;
 use crate::ui::text::{self, plural};
@@ -46,13 +46,15 @@ pub(super) fn details(
                 { heading(scene, *token, *has_key, found) }
                 <div>
                     <h3>{ "Replicas, primary first" }</h3>
-                    <ol aria-label="Replicas">{ for owners.iter().filter_map(|&id| scene.node(id)).map(|node| node_row(props, node, String::new())) }</ol>
+                    <ol aria-label="Replicas">{ for owners.iter().filter_map(|&id| scene.node(id)).map(|node| node_row(props, node)) }</ol>
                 </div>
-                <div>
-                    { range_bounds(*range, &props.on_focus, on_move) }
-                    <p>{ format!("{} of the ring, {}, {}", percent(*share), plural(load.keys, "key", "keys"), bytes(load.bytes)) }</p>
-                </div>
-                { key_list(hottest, on_find) }
+                if props.has_details {
+                    <div>
+                        { range_bounds(*range, &props.on_focus, on_move) }
+                        <p>{ format!("{} of the ring, {}, {}", percent(*share), plural(load.keys, "key", "keys"), bytes(load.bytes)) }</p>
+                    </div>
+                    { key_list(hottest, on_find) }
+                }
             </>
         },
         (
@@ -69,11 +71,12 @@ pub(super) fn details(
                     <strong>{ node.title() }</strong>
                     <p>{ format!("Primary for {}, in {}.", node.load(), plural(tokens.len() as u64 + u64::from(*tokens_left_out), "range", "ranges")) }</p>
                 </div>
-                { key_list(hottest, on_find) }
+                if props.has_details { { key_list(hottest, on_find) } }
             }
         },
         (_, Some(window)) => key_list(&window.keys, on_find),
-        _ => overview(props, scene),
+        _ if props.is_comparing => Html::default(),
+        _ => overview(scene),
     };
     html! {
         <div class="ownership-details">
@@ -121,30 +124,22 @@ fn range_bounds(range: TokenRange, on_focus: &Callback<Focus>, on_move: &Callbac
     }
 }
 
-fn overview(props: &Props, scene: &Scene) -> Html {
-    let members = scene.nodes.iter().filter(|node| node.fair > 0.0);
-    let mut nodes: Vec<_> = members.collect();
-    nodes.sort_by(|one, other| (one.share / one.fair).total_cmp(&(other.share / other.fair)));
-    let row = |node: &Node| node_row(props, node, factor(node.share / node.fair));
+fn overview(scene: &Scene) -> Html {
     html! {
         <>
             <ul class="chart-legend">{ for legend::entries(scene).iter().map(Entry::draw) }</ul>
-            if let ([fewest, .., most], Change::Hidden) = (&nodes[..], scene.change) {
-                <p class="muted">{ "A key hashes to a place on the ring, and the owner of that range is its primary. Point at a dot to trace it to its replicas." }</p>
-                <div><h3>{ "Keys against fair share" }</h3><ol>{ row(most) }{ row(fewest) }</ol></div>
-            }
+            <p class="muted">{ "Select a node to break it. Point at a dot to see its key and replicas." }</p>
         </>
     }
 }
 
-fn node_row(props: &Props, node: &Node, value: String) -> Html {
+fn node_row(props: &Props, node: &Node) -> Html {
     let id = node.id;
     html! {
         <li>
             <button type="button" class="ownership-row" onclick={props.on_focus.reform(move |_| Focus::Node(id))}>
                 <Swatch node={id} name={node.name.clone()} scheme={props.scheme} />
                 <bdi>{ node.title() }</bdi>
-                <span class="muted">{ value }</span>
             </button>
         </li>
     }

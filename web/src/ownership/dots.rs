@@ -26,6 +26,8 @@ pub(super) struct Dots {
     pub all: Vec<Dot>,
     /// The number of keys that they stand for.
     pub total_keys: u64,
+    /// The tokens of sampled keys that have no copy left.
+    pub lost: Vec<Token>,
 }
 
 /// How a dot is painted. Dots are drawn in this order, so that later ones are on top.
@@ -88,6 +90,7 @@ impl Dots {
         Self {
             all: dots.collect(),
             total_keys: sample.total_keys,
+            lost: sample.lost.clone(),
         }
     }
 

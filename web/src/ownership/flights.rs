@@ -181,7 +181,7 @@ impl Batches {
         let groups = self.paths.into_iter().map(|((look, colour), path)| {
             let (class, name, width) = match look {
                 Look::Reserved => ("o-dot o-faded", "reserved", self.radius),
-                Look::Vacated => ("o-dot", "vacated", 1.0),
+                Look::Vacated => ("o-dot o-faded", "vacated", 1.0),
                 Look::Faded => ("o-dot o-faded", "still", self.radius * 2.0),
                 Look::Plain => ("o-dot", "still", self.radius * 2.0),
                 Look::Moved => ("o-dot", "moved", self.radius * 2.0 * emphasis),

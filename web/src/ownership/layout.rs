@@ -17,6 +17,12 @@ const KEY_REACH: f64 = 8.0;
 const DOT_REACH: f64 = 7.0;
 /// The largest distance between dots in a column, in pixels.
 const DOT_PITCH_MAX: f64 = 15.0;
+/// The largest distance between rows, relative to that between the dots of a row.
+const ROW_SPACING_MAX: f64 = 1.15;
+/// The radius below which a picture leaves out its labels.
+const LABELLED_RADIUS_MIN: f64 = 150.0;
+/// How far the dots on the ring reach inward, as a fraction of its radius.
+const DOTS_INNER: f64 = 0.83;
 /// Up to this many dots leave room on the ring to draw them larger.
 const FEW_DOTS: usize = 150;
 /// The part of a column's width that its dots may fill.
@@ -58,7 +64,7 @@ pub(super) struct Places {
     pub column: Option<(Point, Point)>,
 }
 
-/// The nodes, side by side inside the ring. A node has no one place on the ring itself.
+/// The nodes, side by side inside the ring.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) struct Columns {
     /// The middle of each node's column.
@@ -101,7 +107,8 @@ impl Columns {
                 height / tallest.div_ceil(across) as f64,
             );
             let size = along.min(up).min(DOT_PITCH_MAX);
-            (size, up.min(DOT_PITCH_MAX))
+            // Rows that are much further apart than their dots would read as lines across the columns.
+            (size, up.min(size * ROW_SPACING_MAX))
         };
         // Of equally large dots, the narrowest column shows differences best.
         let across = (1..=40)
@@ -110,7 +117,8 @@ impl Columns {
             .unwrap_or(1);
         let spacing = spacing_for(across);
         let full_height = if scene.is_crowded() {
-            height / scene.fullest().map_or(1.0, |node| node.share.max(fairest))
+            let shares = scene.nodes.iter().map(|node| node.share);
+            height / shares.fold(fairest, f64::max).max(f64::EPSILON)
         } else {
             dots / across as f64 * spacing.1
         };
@@ -137,7 +145,7 @@ impl Columns {
     }
 
     pub(super) fn dot_radius(&self) -> f64 {
-        (self.spacing.0 * 0.43).max(1.5)
+        (self.spacing.0 * 0.43).max(1.0)
     }
 
     fn slot(&self, index: usize, slot: usize) -> Point {
@@ -194,7 +202,7 @@ impl Layout {
                 gap: if scene.window.is_whole() { 0.0 } else { GAP },
             },
             levels: (outer, outer * 0.945),
-            dot_radius: (outer * dot_size).max(2.0),
+            dot_radius: (outer * dot_size).max((outer / 60.0).min(2.0)),
             columns: None,
             places: Vec::new(),
         };
@@ -207,13 +215,12 @@ impl Layout {
     }
 
     fn place_dots(&mut self, scene: &Scene) {
-        let (outer, inner) = (self.beyond(self.dot_radius + 3.0), self.levels.0 * 0.83);
         let slots = stack(scene);
         let tallest = slots.iter().flatten().flatten().map(|(_, slot)| slot + 1);
         let columns = Columns::new(
             scene,
             self.projection.centre,
-            inner - self.dot_radius,
+            self.levels.0 * DOTS_INNER - self.dot_radius,
             tallest.max().unwrap_or(0),
         );
         let point = |(index, slot): (usize, usize)| {
@@ -224,24 +231,49 @@ impl Layout {
                 columns.slot(index, slot)
             }
         };
-        let places = scene.dots.all.iter().zip(slots).map(|(dot, slots)| {
-            // Depth means nothing. It only keeps neighbours from hiding each other.
-            let depth = f64::from(dot.id as u8) / f64::from(u8::MAX);
-            let offset = scene.window.offset_of(position(dot.token));
-            Places {
-                ring: offset.map(|at| self.projection.point(at, outer + (inner - outer) * depth)),
-                column: slots
-                    .filter(|_| dot.moves() || !scene.is_crowded())
-                    .map(|[before, after]| (point(before), point(after))),
-            }
+        let places = scene.dots.all.iter().zip(slots).map(|(dot, slots)| Places {
+            ring: self.on_ring(scene, dot.token, dot.id as u8),
+            column: slots
+                .filter(|_| dot.moves() || !scene.is_crowded())
+                .map(|[before, after]| (point(before), point(after))),
         });
         self.places = places.collect();
         self.columns = Some(columns);
     }
 
+    /// Returns the place of a key inside the band, if it is in view. `depth` means nothing: it only
+    /// keeps neighbours from hiding each other.
+    pub(super) fn on_ring(&self, scene: &Scene, token: Token, depth: u8) -> Option<Point> {
+        let (outer, inner) = (
+            self.beyond(self.dot_radius + 3.0),
+            self.levels.0 * DOTS_INNER,
+        );
+        let radius = outer + (inner - outer) * f64::from(depth) / f64::from(u8::MAX);
+        let offset = scene.window.offset_of(position(token))?;
+        Some(self.projection.point(offset, radius))
+    }
+
     /// Returns the radius that is `depth` pixels inside the band.
     pub(super) fn beyond(&self, depth: f64) -> f64 {
         self.levels.1 - depth
+    }
+
+    /// Returns whether there is room for the total and the tokens.
+    pub(super) fn has_labels(&self) -> bool {
+        self.levels.0 >= LABELLED_RADIUS_MIN
+    }
+
+    /// Returns the point in the middle of the band at an offset.
+    pub(super) fn on_band(&self, offset: f64) -> Point {
+        let (outer, inner) = self.levels;
+        self.projection.point(offset, outer.midpoint(inner))
+    }
+
+    pub(super) fn marker_radius(&self, scene: &Scene) -> f64 {
+        let room = self.projection.length(self.levels.0) / scene.ranges.all.len() as f64;
+        (self.levels.0 * 0.047)
+            .min(room / 6.0)
+            .clamp(if self.has_labels() { 10.0 } else { 7.0 }, 16.0)
     }
 
     pub(super) fn is_below_columns(&self, (_, y): Point) -> bool {
@@ -258,6 +290,9 @@ impl Layout {
     }
 
     pub(super) fn hit(&self, scene: &Scene, at: Point) -> Option<Target> {
+        if let Some(node) = self.marker_at(scene, at) {
+            return Some(Target::Node(node));
+        }
         let (offset, level) = locate(self.projection, at);
         let is_within = (0.0..=1.0).contains(&offset) && level <= self.levels.0;
         if is_within && let Some(token) = self.key_near(scene, offset) {
@@ -273,6 +308,16 @@ impl Layout {
         }
         let dot = self.dot_near(scene, at).map(Target::Dot);
         dot.or_else(|| Some(Target::Node(scene.nodes[self.column_at(at)?].id)))
+    }
+
+    fn marker_at(&self, scene: &Scene, at: Point) -> Option<NodeId> {
+        if !scene.has_markers() {
+            return None;
+        }
+        let points = scene.ranges.points_from(0.0);
+        let distances = points.map(|(offset, node)| (distance(self.on_band(offset), at), node));
+        let (distance, node) = distances.min_by(|one, other| one.0.total_cmp(&other.0))?;
+        (distance <= self.marker_radius(scene)).then_some(node)
     }
 
     fn key_near(&self, scene: &Scene, offset: f64) -> Option<Token> {

@@ -32,6 +32,7 @@ pub(super) fn entries(scene: &Scene) -> Vec<Entry> {
             Colour::Bad,
             "No quorum among its replicas",
         ),
+        (!scene.dots.lost.is_empty(), "✕", Colour::Bad, "Lost key"),
         (
             scene.count(Presence::Partitioned) > 0,
             "⌇",
@@ -62,11 +63,10 @@ pub(super) fn caption(scene: &Scene) -> String {
     match scene.change {
         Change::Hidden if scene.is_crowded() => format!("{scale} One bar per node."),
         Change::Hidden => format!("{scale} Each is on the ring and in its primary’s column."),
-        Change::Modulo => format!("{scale} Under hash mod n, {share} would change primary."),
-        Change::Shown if arrived < moving => {
+        _ if arrived < moving => {
             format!("{scale} Moving: {share}, {} so far.", count(arrived))
         }
-        Change::Shown => format!("{scale} With a new primary: {share}."),
+        _ => format!("{scale} With a new primary: {share}."),
     }
 }
 
@@ -74,6 +74,7 @@ pub(super) fn caption(scene: &Scene) -> String {
 pub(super) fn summary(scene: &Scene) -> String {
     let fullest = scene
         .fullest()
+        .filter(|_| scene.change != Change::Modulo)
         .map(|node| format!(" The fullest is {}: {}.", node.name, node.load()));
     format!(
         "Hash ring of {} on {}, {} down and {} partitioned.{}",

@@ -18,31 +18,61 @@ const AXIS_STEP: f64 = 10.0;
 /// The highest latency, in seconds, that is drawn on a linear axis.
 const LINEAR_LATENCY_MAX: f64 = 0.1;
 
+/// The relative change below which a line counts as flat.
+const VARIATION_MIN: f64 = 0.05;
+
 type Line = (&'static str, Colour, fn(&Sample) -> f64);
 
 struct Metric {
     title: &'static str,
     unit: Unit,
+    shown: Shown,
     lines: &'static [Line],
 }
 
+/// When a chart is shown. A flat one would say nothing.
+#[derive(Clone, Copy)]
+enum Shown {
+    Always,
+    IfVarying,
+    IfNonzero,
+}
+
+impl Shown {
+    fn applies(self, series: &[Series]) -> bool {
+        series.iter().any(|line| {
+            let values = || line.points.iter().map(|point| point.1);
+            let (low, high) = (
+                values().fold(f64::MAX, f64::min),
+                values().fold(0.0, f64::max),
+            );
+            match self {
+                Self::Always => true,
+                Self::IfVarying => low < high * (1.0 - VARIATION_MIN),
+                Self::IfNonzero => high > 0.0,
+            }
+        })
+    }
+}
+
 const KEYS: Metric = Metric {
-    title: "Keys held per node",
+    title: "Copies per node",
     unit: Unit::Count,
-    lines: &[("Mean, with replicas", Colour::Accent, |sample| {
-        sample.keys_mean
-    })],
+    shown: Shown::IfVarying,
+    lines: &[("Mean", Colour::Accent, |sample| sample.keys_mean)],
 };
 
 const OTHERS: [Metric; 5] = [
     Metric {
         title: "Requests/s",
         unit: Unit::Count,
+        shown: Shown::IfVarying,
         lines: &[("Succeeded", Colour::Good, |sample| rate(sample.ok, sample))],
     },
     Metric {
         title: "Errors/s",
         unit: Unit::Count,
+        shown: Shown::IfNonzero,
         lines: &[
             ("Failed", Colour::Bad, |sample| rate(sample.errors, sample)),
             ("Stale reads", Colour::Warn, |sample| {
@@ -56,6 +86,7 @@ const OTHERS: [Metric; 5] = [
     Metric {
         title: "p50, p99",
         unit: Unit::Seconds,
+        shown: Shown::Always,
         lines: &[
             ("p50 latency", Colour::Accent, |sample| latency(sample.p50)),
             ("p99 latency", Colour::Series(1), |sample| {
@@ -66,11 +97,13 @@ const OTHERS: [Metric; 5] = [
     Metric {
         title: "Hints",
         unit: Unit::Count,
+        shown: Shown::IfNonzero,
         lines: &[("Held", Colour::Warn, |sample| sample.hints as f64)],
     },
     Metric {
         title: "Transferred/s",
         unit: Unit::Bytes,
+        shown: Shown::IfNonzero,
         lines: &[
             ("Membership changes", Colour::Accent, |sample| {
                 rate(sample.bytes_moved, sample)
@@ -148,6 +181,9 @@ pub(crate) fn TimeCharts(props: &Props) -> Html {
             };
             series.extend(lines(metric, overlay).into_iter().map(dashed));
         }
+        if !metric.shown.applies(&series) {
+            return None;
+        }
         let values = metric.lines.iter().map(|&(name, colour, value)| html! {
             <span title={name} style={format!("border-color: {}", colour.css())}>{ metric.unit.format(current.map_or(f64::NAN, value)) }</span>
         });
@@ -164,12 +200,22 @@ pub(crate) fn TimeCharts(props: &Props) -> Html {
             ..Axis::new("", metric.unit)
         };
         let readout = Some(html! { <span class="time-readout">{ for values }</span> });
-        html! { <LineChart title={metric.title} {series} x={x.clone()} {y} markers={markers.clone()} {cursor} crosshair={*crosshair} on_read={on_read.clone()} on_pick={on_pick.clone()} height={108.0} {readout} /> }
+        Some(
+            html! { <LineChart key={metric.title} title={metric.title} {series} x={x.clone()} {y} markers={markers.clone()} {cursor} crosshair={*crosshair} on_read={on_read.clone()} on_pick={on_pick.clone()} height={108.0} {readout} /> },
+        )
     };
+    let copies = chart(&KEYS, keys_per_node(samples, &props.names));
+    let others = OTHERS
+        .iter()
+        .map(|metric| chart(metric, lines(metric, samples)));
+    let charts: Vec<Html> = copies.into_iter().chain(others.flatten()).collect();
+    let is_alone = charts.len() == 1;
     html! {
         <div class="time-charts">
-            { chart(&KEYS, keys_per_node(samples, &props.names)) }
-            { for OTHERS.iter().map(|metric| chart(metric, lines(metric, samples))) }
+            <>{ for charts }</>
+            if is_alone {
+                <p class="muted time-charts-note">{ "Copies, requests, errors, hints and transfers each get a chart once they change." }</p>
+            }
         </div>
     }
 }

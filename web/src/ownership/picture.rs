@@ -8,10 +8,11 @@ use yew::{Html, Properties, component, html};
 
 use super::flights::DotLayer;
 use super::layout::Layout;
+use super::pin::{pin, trace};
 use super::scene::{Change, Scene};
-use super::{columns, legend};
+use super::{columns, hints, legend, markers};
 use crate::charts::band::Band;
-use crate::charts::geometry::{Path, Point, circle, polyline, px};
+use crate::charts::geometry::{Path, circle, px};
 use crate::charts::labels::{LINE_HEIGHT, label, shorten, spread, width_of};
 use crate::charts::{Colour, Span, position};
 use crate::ui::numbers::count;
@@ -27,6 +28,9 @@ pub(super) struct Props {
     /// The dot to trace to its replicas.
     #[prop_or_default]
     pub traced: Option<usize>,
+    /// The number of hints that each node holds.
+    #[prop_or_default]
+    pub hints: Vec<(NodeId, u64)>,
 }
 
 /// The layers are components, so that hovering and flying do not redraw the ranges.
@@ -36,6 +40,7 @@ pub(super) fn Picture(props: &Props) -> Html {
         scene,
         layout,
         traced,
+        hints,
     } = props;
     // The ranges can number a million, and do not change as the dots do.
     let without_dots = Scene {
@@ -53,7 +58,9 @@ pub(super) fn Picture(props: &Props) -> Html {
             <Interior scene={scene.clone()} {layout} />
             <DotLayer scene={scene.clone()} {layout} />
             // Yew pairs children from the end, so an optional sibling would remount the layers above.
+            <g>{ hints::draw(scene, layout, hints) }</g>
             <g>{ pin(scene, layout) }</g>
+            <g>{ scene.has_markers().then(|| markers::draw(scene, layout)) }</g>
             <g>{ traced.and_then(|index| trace(scene, layout, index)) }</g>
         </svg>
     }
@@ -77,8 +84,12 @@ fn Rim(Props { scene, layout, .. }: &Props) -> Html {
     html! {
         <g>
             { band.draw(ranges, highlight.as_deref()) }
-            <g>{ range_tags(scene, layout, highlight.as_deref().unwrap_or(ranges)) }</g>
-            if scene.has_tokens && scene.change != Change::Modulo { <g>{ ring_axis(scene, layout) }</g> }
+            if scene.has_markers() {
+                { markers::arrows(layout) }
+            } else if layout.has_labels() {
+                <g>{ range_tags(scene, layout, highlight.as_deref().unwrap_or(ranges)) }</g>
+                if scene.has_tokens && scene.change != Change::Modulo { <g>{ ring_axis(scene, layout) }</g> }
+            }
         </g>
     }
 }
@@ -89,7 +100,8 @@ fn Interior(Props { scene, layout, .. }: &Props) -> Html {
         <g>
             { layout.columns.as_ref().map(|columns| columns::draw(scene, columns)) }
             { scene.named_keys().map(|keys| named_keys(scene, layout, keys)) }
-            { total(scene, layout) }
+            { lost_keys(scene, layout) }
+            { layout.has_labels().then(|| total(scene, layout)) }
         </g>
     }
 }
@@ -115,51 +127,16 @@ fn total(scene: &Scene, layout: &Layout) -> Html {
     }
 }
 
-fn pin(scene: &Scene, layout: &Layout) -> Option<Html> {
-    let pin = scene
-        .pin
-        .as_ref()
-        .filter(|_| scene.change != Change::Modulo)?;
-    let offset = scene.window.offset_of(position(pin.token))?;
-    let [outer, inner] =
-        [layout.levels.0, layout.levels.1].map(|at| layout.projection.point(offset, at));
-    Some(html! {
-        <g data-layer="pin">
-            { to_replicas(scene, layout, inner, &pin.replicas) }
-            { polyline("c-cursor", [outer, inner]) }
-            { circle("c-strong", outer, 3.5) }
-        </g>
-    })
-}
-
-/// Circles a dot on the ring and in its column, and joins it to its replicas.
-fn trace(scene: &Scene, layout: &Layout, index: usize) -> Option<Html> {
-    let (dot, on_ring) = (scene.dots.all.get(index)?, layout.places.get(index)?.ring);
-    let in_column = layout.in_column(scene, index);
-    let circles = on_ring.into_iter().chain(in_column);
-    Some(html! {
-        <g data-layer="trace">
-            { to_replicas(scene, layout, on_ring.or(in_column)?, &dot.replicas) }
-            { for circles.map(|at| circle("c-cursor", at, 6.0)) }
-        </g>
-    })
-}
-
-fn to_replicas(scene: &Scene, layout: &Layout, from: Point, replicas: &[NodeId]) -> Html {
-    let lines = replicas.iter().enumerate().filter_map(|(rank, &id)| {
-        let (index, columns) = (scene.index_of(id)?, layout.columns.as_ref()?);
-        let (x, y) = columns.anchor(index);
-        let (mut path, is_below) = (Path::default(), from.1 > y);
-        let end = (x, y + if is_below { 13.0 } else { -13.0 });
-        path.curve([from, (x, from.1.midpoint(end.1)), end]);
-        Some(html! {
-            <g data-replica={scene.nodes[index].name.clone()}>
-                { path.draw(if rank == 0 { "c-cursor" } else { "c-cursor c-dashed" }) }
-                { circle("c-cursor", (x, y), 13.0) }
-            </g>
-        })
-    });
-    html! { <g>{ for lines }</g> }
+/// Draws a cross on the ring for each lost key.
+fn lost_keys(scene: &Scene, layout: &Layout) -> Html {
+    let (mut crosses, reach) = (Path::default(), layout.dot_radius);
+    for &token in &scene.dots.lost {
+        if let Some((x, y)) = layout.on_ring(scene, token, token.0 as u8) {
+            crosses.line([(x - reach, y - reach), (x + reach, y + reach)]);
+            crosses.line([(x - reach, y + reach), (x + reach, y - reach)]);
+        }
+    }
+    html! { <g data-layer="lost">{ crosses.draw("o-lost") }</g> }
 }
 
 /// Labels the rim with tokens, each turned to lie along it.
@@ -189,7 +166,7 @@ fn range_tags(scene: &Scene, layout: &Layout, spans: &[Span]) -> Html {
         let node = scene.owner_of(span)?;
         let (text, at) = (&node.tag, layout.projection.point(span.start.midpoint(span.end), level));
         let fits = span.width() * pixels > width_of(text) + 8.0 && scene.colour(node.id) == Colour::Node(node.id);
-        fits.then(|| html! { <g style={columns::node_style(scene, node)}>{ label("o-tag o-small c-middle", at, text) }</g> })
+        fits.then(|| html! { <g style={columns::node_style(node)}>{ label("o-tag o-small c-middle", at, text) }</g> })
     });
     tags.collect()
 }

@@ -11,10 +11,11 @@ use super::dots::Dots;
 use super::window::Window;
 use crate::charts::{Colour, Span, position, spans_from_points};
 use crate::ui::numbers::percent;
-use crate::ui::palette::ColourScheme;
 
-/// With more nodes than this, a column is too narrow for a dot, and colours are only noise.
-const COLUMNS_MAX: usize = 64;
+/// With more nodes than this, a column has too few dots to show its height, and colours are only noise.
+const COLUMNS_MAX: usize = 24;
+/// The most virtual nodes that are each marked on the rim.
+const MARKERS_MAX: usize = 40;
 
 /// A column of the picture. It leaves out the counters that traffic changes, to avoid redraws.
 #[derive(Clone, Debug, PartialEq)]
@@ -26,7 +27,7 @@ pub(crate) struct Node {
     /// A word such as `crashed` or `joining`, unless the node is simply up.
     pub status: Option<&'static str>,
     pub presence: Presence,
-    /// The fraction of the keys for which it is the primary, once the change completes.
+    /// The fraction of the keys for which it is the primary now.
     pub share: f64,
     /// The fraction that its weight calls for.
     pub fair: f64,
@@ -69,6 +70,8 @@ impl Node {
 pub(crate) struct Pin {
     pub token: Token,
     pub replicas: Vec<NodeId>,
+    /// The key that hashes to it, if the user named one.
+    pub key: Option<String>,
 }
 
 /// The ring's ranges. A span's owner is a node id.
@@ -76,6 +79,8 @@ pub(crate) struct Pin {
 pub(super) struct Ranges {
     pub all: Vec<Span>,
     pub changed: Vec<Span>,
+    /// The positions of the virtual nodes that the last change removed.
+    pub removed: Vec<(f64, NodeId)>,
 }
 
 impl Ranges {
@@ -98,10 +103,30 @@ impl Ranges {
             .points
             .iter()
             .map(|&(token, node)| (position(token), node.0 as usize));
+        let is_point = |token| {
+            ring.points
+                .binary_search_by_key(&token, |point| point.0)
+                .is_ok()
+        };
+        let removed = ring.changed.iter().filter(|moved| !is_point(moved.0.to));
         Self {
             all: spans_from_points(points),
             changed,
+            removed: removed
+                .map(|&(range, from, _)| (position(range.to), from))
+                .collect(),
         }
+    }
+
+    /// Iterates clockwise over the virtual nodes, once round from `start`. A position that comes
+    /// after the top of the ring is greater than 1.
+    pub(super) fn points_from(&self, start: f64) -> impl Iterator<Item = (f64, NodeId)> {
+        // The last span ends at the top of the ring, where there is no point.
+        let points = &self.all[..self.all.len().saturating_sub(1)];
+        let (before, after) = points.split_at(points.partition_point(|span| span.end < start));
+        let turn = |turns: f64| move |span: &Span| (span.end + turns, NodeId(span.owner as u32));
+        let wrapped = before.iter().map(turn(1.0));
+        after.iter().map(turn(0.0)).chain(wrapped)
     }
 }
 
@@ -135,9 +160,8 @@ pub(super) struct Scene {
     pub replays: u32,
     pub keys: Option<KeyWindow>,
     pub pin: Option<Pin>,
-    pub scheme: ColourScheme,
     pub reduced_motion: bool,
-    /// Whether positions are Ringlab's tokens, and the view can zoom to them.
+    /// Whether positions are Ringlab's tokens, so that each range ends at a virtual node.
     pub has_tokens: bool,
 }
 
@@ -173,6 +197,12 @@ impl Scene {
         self.nodes.len() > COLUMNS_MAX
     }
 
+    /// Returns whether the virtual nodes are few enough to mark each one on the rim.
+    pub(super) fn has_markers(&self) -> bool {
+        let is_ring = self.has_tokens && self.change != Change::Modulo && self.window.is_whole();
+        is_ring && !self.is_crowded() && self.ranges.all.len() <= MARKERS_MAX + 1
+    }
+
     /// Returns a node's share of the keys under the placement that is shown.
     pub(super) fn share_of(&self, node: &Node) -> f64 {
         match self.change {
@@ -181,9 +211,11 @@ impl Scene {
         }
     }
 
+    /// Returns the node with the most keys for its weight.
     pub(super) fn fullest(&self) -> Option<&Node> {
-        let by_share = |one: &&Node, other: &&Node| one.share.total_cmp(&other.share);
-        self.nodes.iter().max_by(by_share)
+        let load = |node: &Node| node.share / node.fair;
+        let members = self.nodes.iter().filter(|node| node.fair > 0.0);
+        members.max_by(|one, other| load(one).total_cmp(&load(other)))
     }
 
     /// Returns the keys in view, most requested first, once they are few enough to be all known.
@@ -220,4 +252,12 @@ impl Scene {
             None
         }
     }
+}
+
+/// Leaves out the removed nodes that no dot comes from.
+pub(super) fn drawn_nodes(nodes: &[Node], dots: &Dots) -> Rc<Vec<Node>> {
+    let is_drawn = |node: &&Node| {
+        node.presence != Presence::Removed || dots.all.iter().any(|dot| dot.from == node.id)
+    };
+    Rc::new(nodes.iter().filter(is_drawn).cloned().collect())
 }

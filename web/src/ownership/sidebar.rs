@@ -3,14 +3,15 @@
 use ringlab::ring::hash::{Token, token};
 use yew::prelude::*;
 
-use super::scene::{Change, Scene};
 use super::window::{Move, Window};
 use crate::charts::Unit;
 use crate::ui::numbers::parse_token;
 use crate::ui::text_field::{TextField, input_value};
 
-/// Zooms to a token. Also takes the key, if the token came from one.
-pub(super) type Find = Callback<(Token, Option<Vec<u8>>)>;
+/// A token, and the key that it came from, if any.
+pub(super) type Found = (Token, Option<Vec<u8>>);
+/// Zooms to a token.
+pub(super) type Find = Callback<Found>;
 
 #[derive(PartialEq, Properties)]
 pub(super) struct ZoomProps {
@@ -55,53 +56,48 @@ pub(super) fn describe(window: Window) -> String {
 
 #[derive(PartialEq, Properties)]
 pub(super) struct FinderProps {
-    pub on_find: Find,
+    /// Called on every edit, with `None` once the field is empty.
+    pub on_type: Callback<Option<Found>>,
+    /// `None` if the picture cannot be zoomed.
+    pub on_find: Option<Find>,
 }
 
 #[component]
 pub(super) fn Finder(props: &FinderProps) -> Html {
     let input = use_node_ref();
-    let onsubmit = {
-        let (input, on_find) = (input.clone(), props.on_find.clone());
-        move |event: SubmitEvent| {
-            event.prevent_default();
-            let text = input_value(&input);
-            match parse_token(&text) {
-                Some(Ok(token)) => on_find.emit((token, None)),
-                _ if text.is_empty() => {}
-                // Keys can start with 0x too, as long hexadecimal ids do.
-                _ => on_find.emit((token(text.as_bytes()), Some(text.into_bytes()))),
-            }
+    let read = {
+        let input = input.clone();
+        move || parse(input_value(&input))
+    };
+    let oninput = props.on_type.reform({
+        let read = read.clone();
+        move |_: InputEvent| read()
+    });
+    let FinderProps { on_type, on_find } = props;
+    let submit = on_find.clone().unwrap_or_else(|| on_type.reform(Some));
+    let onsubmit = move |event: SubmitEvent| {
+        event.prevent_default();
+        if let Some(found) = read() {
+            submit.emit(found);
         }
+    };
+    let placeholder = match on_find {
+        Some(_) => "Key or 0x token",
+        None => "Type any key, such as react",
     };
     html! {
         <form class="ownership-finder" {onsubmit}>
-            <TextField id="find" label="Find a key" placeholder="Key or 0x token" hide_label=true {input} />
-            <button class="button" type="submit">{ "Find" }</button>
+            <TextField id="find" label="Find a key" {placeholder} hide_label={on_find.is_some()} {input} {oninput} />
+            if on_find.is_some() { <button class="button" type="submit">{ "Find" }</button> }
         </form>
     }
 }
 
-/// Offers to show the last change, and to replay it under `hash mod n`.
-pub(super) fn change_switches(
-    scene: &Scene,
-    has_modulo: bool,
-    on_change: &Callback<Change>,
-) -> Html {
-    let switch = |text: &'static str, is_on: bool, on: Change, off: Change| {
-        html! {
-            <label class="switch">
-                <input type="checkbox" role="switch" checked={is_on} onchange={on_change.reform(move |_| if is_on { off } else { on })} />
-                { text }
-            </label>
-        }
-    };
-    html! {
-        if !scene.ranges.changed.is_empty() {
-            { switch("Show the last change", scene.change != Change::Hidden, Change::Shown, Change::Hidden) }
-            if has_modulo {
-                { switch("Replay it with hash mod n", scene.change == Change::Modulo, Change::Modulo, Change::Shown) }
-            }
-        }
+fn parse(text: String) -> Option<Found> {
+    match parse_token(&text) {
+        Some(Ok(token)) => Some((token, None)),
+        _ if text.is_empty() => None,
+        // Keys can start with 0x too, as long hexadecimal ids do.
+        _ => Some((token(text.as_bytes()), Some(text.into_bytes()))),
     }
 }

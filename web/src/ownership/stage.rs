@@ -2,6 +2,7 @@
 
 use std::rc::Rc;
 
+use ringlab::ring::NodeId;
 use web_sys::Element;
 use yew::prelude::*;
 
@@ -10,7 +11,7 @@ use super::gestures::{Gesture, use_wheel};
 use super::layout::{Layout, Target};
 use super::legend::caption;
 use super::picture::Picture;
-use super::scene::{Change, Scene};
+use super::scene::Scene;
 use super::traffic::Animator;
 use super::window::Move;
 use crate::charts::figure::{pointer_in, tip_style};
@@ -35,6 +36,14 @@ pub(super) struct Props {
     /// `None` if the picture cannot be zoomed.
     #[prop_or_default]
     pub on_move: Option<Callback<Move>>,
+    /// The number of hints that each node holds.
+    #[prop_or_default]
+    pub hints: Vec<(NodeId, u64)>,
+    #[prop_or_default]
+    pub hidden: bool,
+    /// Controls that float over the picture.
+    #[prop_or_default]
+    pub children: Html,
 }
 
 impl Props {
@@ -92,7 +101,7 @@ pub(super) fn Stage(props: &Props) -> Html {
     };
     let left = hover.setter();
     html! {
-        <div class="ownership-stage">
+        <div class="ownership-stage" hidden={props.hidden}>
             <div
                 class="ownership-surface" ref={node} tabindex="0" role="application" aria-label={if props.on_move.is_some() { KEYBOARD_HELP } else { FIXED_KEYBOARD_HELP }}
                 data-zoomed={(!is_whole).to_string()} data-hover={hover.is_some().to_string()}
@@ -102,10 +111,11 @@ pub(super) fn Stage(props: &Props) -> Html {
             >
                 <canvas ref={canvas} aria-hidden="true" />
                 if size.0 > 0.0 && !scene.nodes.is_empty() {
-                    <Picture scene={scene.clone()} layout={layout.clone()} {traced} />
+                    <Picture scene={scene.clone()} layout={layout.clone()} {traced} hints={props.hints.clone()} />
                 }
                 <div aria-live="polite">{ hover.and_then(|(target, at)| tooltip(&scene, target, at, size.0)) }</div>
             </div>
+            <div class="ownership-overlay">{ props.children.clone() }</div>
             <p class="ownership-caption">{ caption(&scene) }</p>
         </div>
     }
@@ -113,7 +123,7 @@ pub(super) fn Stage(props: &Props) -> Html {
 
 /// Keeps the last size while the view is hidden. Unmounting the picture would replay its flights.
 #[hook]
-fn use_visible_size(node: &NodeRef) -> (f64, f64) {
+pub(super) fn use_visible_size(node: &NodeRef) -> (f64, f64) {
     let (size, last) = (use_size(node), use_mut_ref(|| (0.0, 0.0)));
     if size.0 > 0.0 {
         last.replace(size);
@@ -193,9 +203,6 @@ fn handle_key(event: &KeyboardEvent, props: &Props, layout: &Layout, hover: &Hov
 
 fn tooltip(scene: &Scene, target: Target, at: Point, width: f64) -> Option<Html> {
     let (title, detail) = match target {
-        Target::Node(id) if scene.change == Change::Modulo => {
-            (scene.node(id)?.title(), String::new())
-        }
         Target::Node(id) => scene
             .node(id)
             .map(|node| (node.title(), format!("Primary for {}", node.load())))?,

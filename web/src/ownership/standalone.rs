@@ -1,16 +1,18 @@
-//! The ring and its keys as a figure of its own, for a plan or a lesson.
+//! The picture outside the Cluster view: for a plan, a lesson, a comparison or a live cluster.
 
 use std::rc::Rc;
 
 use ringlab::ring::NodeId;
+use ringlab_sim::lab::protocol::{KeySample, KeyState};
 use yew::prelude::*;
 
 use super::dots::Dots;
 use super::legend;
 use super::scene::{Change, Node, Presence, Ranges, Scene};
 use super::stage::Stage;
+use super::thumbnail::{Thumbnail, use_replay};
 use crate::charts::figure::Entry;
-use crate::charts::{Colour, ExportButtons};
+use crate::charts::{Colour, ExportButtons, Span};
 use crate::hooks::use_shared;
 use crate::ui::state::Focus;
 use crate::ui::swatch::Tags;
@@ -20,7 +22,7 @@ use crate::wire::placement::Placement;
 const LISTED_MAX: usize = 12;
 
 #[derive(PartialEq, Properties)]
-pub(crate) struct Props {
+pub(crate) struct PlacementProps {
     pub title: AttrValue,
     pub placement: Rc<Placement>,
     /// Whether to offer SVG and PNG files.
@@ -29,16 +31,90 @@ pub(crate) struct Props {
 }
 
 #[component]
-pub(crate) fn PlacementFigure(props: &Props) -> Html {
-    let (figure, shared) = (use_node_ref(), use_shared());
-    let (selected, replays) = (use_state_eq(|| None), use_state_eq(|| 0));
-    let still = use_memo(props.placement.clone(), |placement| scene_of(placement));
+pub(crate) fn PlacementFigure(props: &PlacementProps) -> Html {
+    let scene = use_memo(props.placement.clone(), |placement| scene_of(placement));
+    html! { <Figure title={&props.title} {scene} export={props.export} /> }
+}
+
+/// The state of a running cluster.
+#[derive(Debug, Default, PartialEq)]
+pub(crate) struct ClusterDrawing {
+    /// In id order.
+    pub nodes: Vec<Node>,
+    /// A span's owner is a node id.
+    pub ranges: Vec<Span>,
+    /// Whether the ranges are those of Ringlab's ring.
+    pub has_tokens: bool,
+    pub sample: KeySample,
+    /// The state of each sampled key.
+    pub states: Vec<KeyState>,
+}
+
+#[derive(PartialEq, Properties)]
+pub(crate) struct ClusterProps {
+    pub title: AttrValue,
+    pub drawing: Rc<ClusterDrawing>,
+}
+
+#[component]
+pub(crate) fn ClusterFigure(props: &ClusterProps) -> Html {
+    let scene = use_memo(props.drawing.clone(), |drawing| Scene {
+        ranges: Rc::new(Ranges {
+            all: drawing.ranges.clone(),
+            ..Ranges::default()
+        }),
+        nodes: Rc::new(drawing.nodes.clone()),
+        dots: Rc::new(Dots::new(&drawing.sample, &drawing.states, Change::Hidden)),
+        has_tokens: drawing.has_tokens,
+        ..Scene::default()
+    });
+    html! { <Figure title={&props.title} {scene} export=false /> }
+}
+
+#[derive(PartialEq, Properties)]
+pub(crate) struct GalleryProps {
+    pub title: AttrValue,
+    /// Each algorithm's name, the fraction of the keys that it moves, and its placement.
+    pub placements: Rc<Vec<(String, f64, Placement)>>,
+}
+
+/// Shows the same change under several algorithms.
+#[component]
+pub(crate) fn Gallery(props: &GalleryProps) -> Html {
+    let reduced_motion = use_shared().reduced_motion;
+    let (replays, replay) = use_replay(reduced_motion);
+    let scenes = use_memo(props.placements.clone(), |placements| {
+        Vec::from_iter(placements.iter().map(|(.., placement)| scene_of(placement)))
+    });
+    let pictures = props.placements.iter().zip(&*scenes);
+    html! {
+        <section class="stack" aria-label={&props.title}>
+            <div class="row"><span class="chart-title">{ &props.title }</span>{ replay }</div>
+            <div class="gallery">
+                for ((name, moved, _), scene) in pictures {
+                    <Thumbnail title={name.clone()} moved={*moved} scene={Scene { replays, reduced_motion, ..scene.clone() }} />
+                }
+            </div>
+        </section>
+    }
+}
+
+#[derive(PartialEq, Properties)]
+struct FigureProps {
+    title: AttrValue,
+    scene: Rc<Scene>,
+    export: bool,
+}
+
+#[component]
+fn Figure(props: &FigureProps) -> Html {
+    let (figure, reduced_motion) = (use_node_ref(), use_shared().reduced_motion);
+    let (selected, (replays, replay)) = (use_state_eq(|| None), use_replay(reduced_motion));
     let scene = Scene {
-        selected: selected.filter(|&id| still.node(id).is_some()),
-        replays: *replays,
-        scheme: shared.scheme,
-        reduced_motion: shared.reduced_motion,
-        ..Scene::clone(&still)
+        selected: selected.filter(|&id| props.scene.node(id).is_some()),
+        replays,
+        reduced_motion,
+        ..Scene::clone(&props.scene)
     };
     let on_focus = use_callback(selected.setter(), |focus, selected| {
         selected.set(match focus {
@@ -57,9 +133,7 @@ pub(crate) fn PlacementFigure(props: &Props) -> Html {
         <figure class="chart placement" ref={&figure} aria-label={&props.title}>
             <figcaption>
                 <span class="chart-title">{ &props.title }</span>
-                if scene.change == Change::Shown && !scene.reduced_motion {
-                    <button type="button" class="button quiet small" onclick={move |_| replays.set(*replays + 1)}>{ "Replay" }</button>
-                }
+                if scene.change == Change::Shown { { replay } }
                 if props.export { <ExportButtons figure={&figure} title={&props.title} /> }
             </figcaption>
             <Stage scene={scene.clone()} {on_focus} />
@@ -68,8 +142,12 @@ pub(crate) fn PlacementFigure(props: &Props) -> Html {
     }
 }
 
-/// Drops the prefix that the lessons' nodes share, which would be their whole tag.
+/// Drops the prefix that the lessons' nodes share, which would be their whole tag, and abbreviates
+/// the node that a comparison adds by itself.
 fn distinctive(name: &str) -> &str {
+    if name.starts_with("new-node:") {
+        return "+";
+    }
     name.strip_prefix("node-").unwrap_or(name)
 }
 
@@ -97,6 +175,7 @@ fn scene_of(placement: &Placement) -> Scene {
         ranges: Rc::new(Ranges {
             all: placement.ranges.clone(),
             changed: placement.changed.clone(),
+            removed: Vec::new(),
         }),
         nodes: Rc::new(nodes.collect()),
         dots: Rc::new(dots),

@@ -28,17 +28,26 @@ enum Kind {
     Failure,
     Gossip,
     Repair,
+    Hint,
 }
 
 impl Kind {
-    const COUNT: usize = 4;
+    const COUNT: usize = 5;
 
     /// Returns the least time between launches, which bounds the cost of a frame whatever the
     /// request rate.
     const fn interval_ms(self) -> f64 {
         match self {
-            Self::Request | Self::Failure | Self::Repair => 60.0,
+            Self::Request | Self::Failure | Self::Repair | Self::Hint => 60.0,
             Self::Gossip => 300.0,
+        }
+    }
+
+    /// Returns how long a message may wait for its turn. Hints are handed off in one burst.
+    const fn patience_ms(self) -> f64 {
+        match self {
+            Self::Hint => 1_500.0,
+            _ => 0.0,
         }
     }
 
@@ -46,7 +55,7 @@ impl Kind {
         match self {
             Self::Request | Self::Gossip => "--ink-muted",
             Self::Failure => "--bad",
-            Self::Repair => "--warn",
+            Self::Repair | Self::Hint => "--warn",
         }
     }
 }
@@ -108,16 +117,17 @@ impl Animator {
         self.0.borrow_mut().surface = None;
     }
 
-    /// Starts animating what a frame reports.
-    pub(crate) fn launch(&self, frame: &Frame) {
+    /// Starts animating what a frame reports. Unless `shows_all`, that is only the hints.
+    pub(crate) fn launch(&self, frame: &Frame, shows_all: bool) {
         let state = &mut *self.0.borrow_mut();
         let Some(surface) = &state.surface else {
             return;
         };
-        let born_ms = now_ms();
+        let now_ms = now_ms();
         for (kind, route) in surface.journeys(frame) {
             let launched_ms = &mut state.launched_ms[kind as usize];
-            if born_ms - *launched_ms >= kind.interval_ms() {
+            let born_ms = now_ms.max(*launched_ms + kind.interval_ms());
+            if (shows_all || kind == Kind::Hint) && born_ms - now_ms <= kind.patience_ms() {
                 *launched_ms = born_ms;
                 state.particles.push(Particle {
                     kind,
@@ -194,11 +204,14 @@ impl Surface {
             })
         });
         let messages = frame.messages.iter().filter_map(|message| {
-            let is_gossip = message.kind == MessageKind::Gossip;
-            let kind = if is_gossip {
-                Kind::Gossip
-            } else {
-                Kind::Repair
+            let kind = match message.kind {
+                MessageKind::Gossip => Kind::Gossip,
+                // An attempt to reach a node that is still down hands nothing over.
+                MessageKind::Hint if scene.node(message.to)?.presence == Presence::Down => {
+                    return None;
+                }
+                MessageKind::Hint => Kind::Hint,
+                _ => Kind::Repair,
             };
             Some((kind, self.route(message)?))
         });
@@ -239,7 +252,8 @@ impl Particle {
                 .iter()
                 .for_each(|(dx, dy)| context.line_to(x + dx, y + dy))
         };
-        let corner = |turn: f64| ((turn * TAU).cos() * 3.5, (turn * TAU).sin() * 3.5);
+        let size = if self.kind == Kind::Hint { 5.0 } else { 3.5 };
+        let corner = |turn: f64| ((turn * TAU).cos() * size, (turn * TAU).sin() * size);
         match self.kind {
             Kind::Request => {
                 let [_, _, end] = self.route;
@@ -252,9 +266,11 @@ impl Particle {
                 (-4.0, 4.0),
                 (4.0, -4.0),
             ]),
-            Kind::Gossip | Kind::Repair => outline(&[0.0, 0.25, 0.5, 0.75, 1.0].map(corner)),
+            Kind::Gossip | Kind::Repair | Kind::Hint => {
+                outline(&[0.0, 0.25, 0.5, 0.75, 1.0].map(corner))
+            }
         }
-        if self.kind == Kind::Repair {
+        if matches!(self.kind, Kind::Repair | Kind::Hint) {
             context.fill();
         } else {
             context.stroke();

@@ -79,7 +79,7 @@ impl Panel {
     }
 }
 
-/// The state of the user interface. Only `theme` and `letters_off` persist between visits.
+/// The state of the user interface. Only the theme, the Details switch and `letters_off` persist between visits.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct ViewState {
     /// The selected theme.
@@ -92,8 +92,10 @@ pub struct ViewState {
     pub focus: Focus,
     /// The open tab of the side panel.
     pub panel: Panel,
-    /// The current step of the tour, if it is running.
-    pub tour: Option<usize>,
+    /// Whether the Cluster view shows its table, tabs, charts and timeline.
+    pub has_details: bool,
+    /// Whether the last change is shown beside the same change under `hash mod n`.
+    pub is_comparing: bool,
     /// Whether the shortcuts dialog is open.
     pub shortcuts_open: bool,
     /// Whether single-character shortcuts are disabled. Speech input can trigger them by accident.
@@ -125,17 +127,19 @@ pub enum Action {
     Request(Token),
     /// Opens the explanation of a wrong read, or closes it.
     Explain(Option<Rc<WrongRead>>),
-    /// Opens a tab of the side panel.
+    /// Opens a tab of the side panel, and with it the details.
     Panel(Panel),
-    /// Shows a step of the tour, or ends it.
-    Tour(Option<usize>),
+    /// Shows or hides the details.
+    Details(bool),
+    /// Starts or ends the comparison with `hash mod n`.
+    Compare(bool),
     /// Opens or closes the shortcuts dialog.
     ToggleShortcuts,
     /// Enables or disables single-character shortcuts.
     ToggleLetters,
     /// Shows a view.
     Navigate(Route),
-    /// Closes the dialog, or else ends the tour, or else clears the selection.
+    /// Closes the dialog, or else ends the comparison, or else clears the selection.
     Escape,
 }
 
@@ -157,6 +161,12 @@ impl ViewState {
         }
     }
 
+    /// Returns whether a tab of the side panel is in view.
+    #[must_use]
+    pub fn shows(&self, panel: Panel) -> bool {
+        self.has_details && self.panel == panel
+    }
+
     /// Returns the selected node, if any.
     #[must_use]
     pub const fn selected(&self) -> Option<NodeId> {
@@ -167,6 +177,12 @@ impl ViewState {
     }
 
     fn apply(&mut self, action: Action) {
+        match action {
+            Action::Explain(_) | Action::Panel(_) => self.has_details = true,
+            // The pictures of the comparison cannot show a selection.
+            Action::Focus(Focus::Node(_) | Focus::Token(_)) => self.is_comparing = false,
+            _ => {}
+        }
         match action {
             Action::Theme(theme) => self.theme = theme,
             Action::SystemDark(dark) => self.system_dark = dark,
@@ -181,12 +197,14 @@ impl ViewState {
             Action::Request(token) if self.focus.shows(token) => {}
             Action::Explain(read) => (self.explained, self.panel) = (read, Panel::Request),
             Action::Panel(panel) => (self.explained, self.panel) = (None, panel),
-            Action::Tour(step) => self.tour = step,
+            Action::Details(is_on) => self.has_details = is_on,
+            Action::Compare(true) => (self.is_comparing, self.focus) = (true, Focus::Ring),
+            Action::Compare(false) => self.is_comparing = false,
             Action::ToggleShortcuts => self.shortcuts_open = !self.shortcuts_open,
             Action::ToggleLetters => self.letters_off = !self.letters_off,
             Action::Navigate(route) => self.route = route,
             Action::Escape if self.shortcuts_open => self.shortcuts_open = false,
-            Action::Escape if self.tour.is_some() => self.tour = None,
+            Action::Escape if self.is_comparing => self.is_comparing = false,
             Action::Escape | Action::Request(_) => self.focus = Focus::Ring,
         }
     }

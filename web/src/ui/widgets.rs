@@ -6,7 +6,9 @@ mod inputs;
 use yew::{AttrValue, Callback, Classes, Html, Properties, classes, component, html};
 
 pub use self::choice::{Segments, SegmentsProps, Tabs, TabsProps};
-pub use self::inputs::{FileButton, FileButtonProps, Select, Slider, SliderProps};
+pub use self::inputs::{
+    FileButton, FileButtonProps, Select, Slider, SliderProps, Switch, SwitchProps,
+};
 
 /// Whether something is good or bad news.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

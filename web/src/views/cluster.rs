@@ -1,33 +1,36 @@
-//! The Cluster view: the headline, the ring, a tabbed side panel and the timeline.
+//! The Cluster view: the headline and the ring, with either a guide to what to try next or the
+//! details: a tabbed side panel and the timeline.
 //!
 //! Only the ring and the playback bar render on every frame. The other panels take the state as
 //! [`Throttled`], and follow it a few times a second.
 
 pub(crate) mod faults;
 mod figures;
+mod guide;
 mod headline;
 mod node;
+mod node_actions;
 pub mod nodes;
 mod playback;
 pub mod request;
 mod ring;
+mod ring_controls;
 pub mod settings;
 mod summary;
 mod test;
-mod tour;
 mod traffic;
 
 use std::rc::Rc;
 
 use yew::prelude::*;
 
+use self::guide::{Guide, introduction};
 use self::headline::Headline;
 use self::nodes::{Nodes, use_selection};
 use self::playback::PlaybackBar;
 use self::request::Request;
 use self::settings::Settings;
 use self::test::{Test, use_test_tab};
-use self::tour::Tour;
 use self::traffic::Traffic;
 use super::keys::KeyPicker;
 use crate::engine::state::{EngineState, Throttled};
@@ -71,17 +74,20 @@ impl PartialEq for FrameProps {
 pub(crate) fn ClusterView(props: &FrameProps) -> Html {
     let view = &props.view;
     html! {
-        <div class="cluster" data-tour={view.tour.and_then(tour::highlight)}>
-            <Tour ..props.throttled() />
+        <div class={classes!("cluster", (!view.has_details).then_some("simple"))}>
+            { introduction(view.has_details) }
             <Headline ..props.throttled() />
+            <Guide ..props.throttled() />
             <div class="cluster-stage">
                 <div class="card cluster-ring"><ring::Ring ..props.clone() /></div>
                 <SidePanel ..props.throttled() />
             </div>
-            <section class="card cluster-timeline" aria-label="Timeline">
-                <PlaybackBar ..props.clone() />
-                <Charts ..props.throttled() />
-            </section>
+            if view.has_details {
+                <section class="card cluster-timeline" aria-label="Timeline">
+                    <PlaybackBar ..props.clone() />
+                    <Charts ..props.throttled() />
+                </section>
+            }
         </div>
     }
 }
@@ -101,6 +107,10 @@ fn SidePanel(props: &PanelProps) -> Html {
     let current = props.view.panel;
     // A panel that the user has left keeps its last rendering, and with it any unsent input.
     let rendered = use_mut_ref(<[Html; Panel::ALL.len()]>::default);
+    if !props.view.has_details {
+        drop(rendered.take());
+        return Html::default();
+    }
     rendered.borrow_mut()[current as usize] = match current {
         Panel::Nodes => html! { <Nodes ..props.clone() /> },
         Panel::Traffic => html! { <Traffic ..props.clone() /> },

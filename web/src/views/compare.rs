@@ -2,6 +2,8 @@
 
 pub(crate) mod algorithms;
 
+use std::rc::Rc;
+
 use ringlab::plan::{Comparison, Contender};
 use yew::prelude::*;
 
@@ -9,6 +11,8 @@ use self::algorithms::{Algorithms, catch_of};
 use super::plan::answer::AnswerPanel;
 use super::plan::workbench;
 use crate::charts::{Axis, Bar, BarChart, Colour, LineChart, Series, Unit};
+use crate::ownership::Gallery;
+use crate::wire::placement::Placement;
 use crate::wire::plan::Question;
 
 /// Renders the Compare view.
@@ -24,7 +28,7 @@ pub fn CompareView() -> Html {
     )
 }
 
-pub(super) fn view(comparison: &Comparison) -> Html {
+pub(super) fn view(comparison: &Comparison, pictures: &[(String, f64, Placement)]) -> Html {
     let bars = |value: fn(&Contender) -> Option<f64>, ideal: f64| -> Vec<Bar> {
         let bars = comparison.contenders.iter().filter_map(|row| {
             let colour = if row.is_current {
@@ -58,6 +62,7 @@ pub(super) fn view(comparison: &Comparison) -> Html {
             if let Some((name, catch)) = catch {
                 <p class="algorithm-catch"><strong>{ format!("The catch with {name}: ") }</strong>{ catch }</p>
             }
+            <Gallery title="The change under each algorithm" placements={Rc::new(pictures.to_vec())} />
             <div class="plan-charts">
                 <BarChart title="Keys that change primary" bars={bars(|row| row.moved_share, comparison.ideal_share)}
                     unit={Unit::Percent} fair_label="Ideal" export=true />

@@ -5,11 +5,14 @@ mod charts;
 mod editor;
 mod entry;
 mod form;
+mod headline;
 mod keys;
 mod membership;
 mod model;
 mod nodes;
+mod picture;
 mod polling;
+mod sample;
 mod simulate;
 
 use std::rc::Rc;
@@ -17,15 +20,16 @@ use std::rc::Rc;
 use yew::prelude::*;
 
 use self::api::Api;
-use self::charts::{KeysPerNode, Ownership, Traffic, Transfers};
+use self::charts::{Traffic, Transfers};
 use self::form::{Input, submit, value_of};
+use self::headline::headline;
 use self::keys::Keys;
-use self::model::{Cluster, Node};
+use self::model::Cluster;
 use self::nodes::Nodes;
+use self::picture::Picture;
 use self::polling::use_cluster;
 use self::simulate::Simulate;
-use crate::ui::numbers::count;
-use crate::ui::text::{plural, reason};
+use crate::ui::text::reason;
 use crate::ui::widgets::{Card, Notice, Tone};
 
 #[derive(Clone, PartialEq, Properties)]
@@ -73,47 +77,22 @@ pub fn LiveView() -> Html {
 fn overview(props: ClusterProps, is_stale: bool, traffic: Html) -> Html {
     html! {
         <>
-            <div class="row">
+            <div class="row live-summary">
                 { headline(&props.cluster, is_stale) }
                 <Simulate ..props.clone() />
             </div>
             <div class="live-columns">
                 <div class="stack">
-                    <Ownership ..props.clone() />
-                    <Keys api={props.api.clone()} cluster={props.cluster.clone()} />
+                    <Picture ..props.clone() />
+                    { traffic }
                 </div>
                 <div class="stack">
                     <Nodes ..props.clone() />
-                    <div class="grid"><KeysPerNode ..props.clone() />{ traffic }</div>
+                    <Keys api={props.api.clone()} cluster={props.cluster.clone()} />
                     <Transfers ..props />
                 </div>
             </div>
         </>
-    }
-}
-
-fn headline(cluster: &Cluster, is_stale: bool) -> Html {
-    let nodes = plural(cluster.nodes.len() as u64, "node", "nodes");
-    let is_troubled = |node: &&Node| node.problem.is_some() || node.state == "down";
-    let troubled = cluster.nodes.iter().filter(is_troubled).count() as u64;
-    let current = cluster.problems.iter().filter(|_| !is_stale);
-    let mut problems = current.map(|problem| format!("{} ", reason(problem)));
-    let health = match (cluster.ready, troubled) {
-        _ if is_stale => "The cluster's health is unknown.".to_owned(),
-        (true, 0) => problems.next().unwrap_or(format!("Healthy: {nodes} up.")),
-        (true, _) => format!(
-            "Every key is available, with problems on {} of {nodes}.",
-            count(troubled)
-        ),
-        (false, _) => problems
-            .next()
-            .unwrap_or("Some keys are unavailable.".into()),
-    };
-    html! {
-        <div>
-            <p class="headline" role="status">{ health }</p>
-            <p class="muted">{ for problems }{ &cluster.description }</p>
-        </div>
     }
 }
 

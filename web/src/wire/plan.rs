@@ -202,5 +202,6 @@ pub(crate) enum Finding {
     Migration(Plan, Placement),
     Failures(Failures),
     Balance(Balance),
-    Comparison(Comparison),
+    /// With the name, the share that moves and the picture of each algorithm that could place the keys.
+    Comparison(Comparison, Vec<(String, f64, Placement)>),
 }

@@ -17,6 +17,9 @@ use crate::wire::link::{LinkChannel, LinkReply, LinkRequest, SharedPlan};
 
 /// The seed used when the URL has no fragment.
 const DEFAULT_SEED: u64 = 42;
+/// The nodes of a first visit. A name determines a node's place on the ring, and these, like the
+/// `node5` that follows them, are well apart. `node-1` and `node-3` would overlap.
+const FIRST_NODES: [&str; 4] = ["node1", "node2", "node3", "node4"];
 
 #[derive(Default)]
 pub(super) struct Links;
@@ -93,7 +96,14 @@ pub(super) fn open_file(worker: &Rc<WorkerState>, file: File) {
 
 fn first_visit() -> Link {
     let mut link = Link::fresh(DEFAULT_SEED);
-    link.spec.keys = KeySource::small_sample();
+    let spec = &mut link.spec;
+    spec.keys = KeySource::small_sample();
+    spec.settings.virtual_nodes = 1;
+    spec.nodes.truncate(FIRST_NODES.len());
+    spec.next_id = FIRST_NODES.len() as u32 + 1;
+    for (node, name) in spec.nodes.iter_mut().zip(FIRST_NODES) {
+        node.name = name.parse().expect("the names are valid");
+    }
     link
 }
 

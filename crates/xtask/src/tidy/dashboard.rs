@@ -8,6 +8,7 @@ use super::repository::Repository;
 const SHARED: &[&str] = &[
     "ringlab::keyspace",
     "ringlab::placement::import::IMPORT_BYTES_MAX",
+    "ringlab::placement::redis_slot",
     "ringlab::plan",
     "ringlab::ring",
     "ringlab::store::model",
@@ -16,6 +17,7 @@ const SHARED: &[&str] = &[
     "ringlab_sim::dataset::reader",
     "ringlab_sim::engine::protocol",
     "ringlab_sim::lab::protocol",
+    "ringlab_sim::lab::sampling::SAMPLE_KEYS",
     "ringlab_sim::spec",
 ];
 

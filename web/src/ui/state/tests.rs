@@ -58,17 +58,21 @@ fn selection_hides_request_until_next_request() {
 
 #[test]
 fn escape_closes_one_thing_at_a_time() {
-    let open = [
-        Action::Focus(Focus::Node(NodeId(1))),
-        Action::Tour(Some(0)),
+    let view = apply(&[
+        Action::Compare(true),
         Action::ToggleShortcuts,
         Action::Escape,
-    ];
-    let view = apply(&open);
-    assert!(!view.shortcuts_open && view.tour.is_some());
-    let view = view.reduce(Action::Escape);
-    assert!(view.tour.is_none() && view.selected().is_some());
-    assert_eq!(view.reduce(Action::Escape).focus, Focus::Ring);
+    ]);
+    assert!(!view.shortcuts_open && view.is_comparing);
+    assert!(!view.reduce(Action::Escape).is_comparing);
+    let selected = [Action::Focus(Focus::Node(NodeId(1))), Action::Escape];
+    assert_eq!(apply(&selected).focus, Focus::Ring);
+}
+
+#[test]
+fn opening_a_tab_shows_the_details_but_selecting_a_node_does_not() {
+    assert!(apply(&[Action::Panel(Panel::Keys)]).has_details);
+    assert!(!apply(&[Action::Focus(Focus::Node(NodeId(1)))]).has_details);
 }
 
 #[test]

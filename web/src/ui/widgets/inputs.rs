@@ -1,4 +1,4 @@
-//! A drop-down and a slider over fixed options, and a file button.
+//! A drop-down and a slider over fixed options, a switch and a file button.
 
 use web_sys::{File, HtmlInputElement, HtmlSelectElement};
 use yew::prelude::*;
@@ -97,6 +97,29 @@ pub fn Slider(props: &SliderProps) -> Html {
                 {onchange}
             />
             <span class="slider-value" aria-hidden="true">{ text }</span>
+        </label>
+    }
+}
+
+/// Properties of [`Switch`].
+#[derive(PartialEq, Properties)]
+pub struct SwitchProps {
+    /// The visible label.
+    pub label: AttrValue,
+    /// The current state.
+    pub is_on: bool,
+    /// Called with the state that the user chooses.
+    pub on_change: Callback<bool>,
+}
+
+/// Renders a labelled on-off switch.
+#[component]
+pub fn Switch(props: &SwitchProps) -> Html {
+    let is_on = props.is_on;
+    html! {
+        <label class="switch">
+            <input type="checkbox" role="switch" checked={is_on} onchange={props.on_change.reform(move |_| !is_on)} />
+            { &props.label }
         </label>
     }
 }

@@ -2,7 +2,7 @@
 
 use ringlab::ring::NodeId;
 use ringlab_sim::engine::protocol::{Condition, Fault, NodeRow, NodeState, NodeTable};
-use ringlab_sim::lab::protocol::Impairments;
+use ringlab_sim::lab::protocol::{Frame, Impairments};
 
 use crate::ui::widgets::Tone;
 
@@ -10,8 +10,9 @@ use crate::ui::widgets::Tone;
 mod tests;
 
 /// Returns the label and tone of a node's fault, or else of its membership state.
-pub(super) fn status(row: &NodeRow, is_slow: bool) -> (&'static str, Tone) {
+pub(super) fn status(row: &NodeRow, frame: &Frame) -> (&'static str, Tone) {
     match (row.condition, row.state) {
+        _ if is_dead(frame, row.id) => ("dead", Tone::Bad),
         (_, NodeState::Removed) => ("removed", Tone::Neutral),
         (Condition::Apart, _) => ("partitioned", Tone::Warn),
         (Condition::Paused, _) => ("paused", Tone::Warn),
@@ -20,9 +21,21 @@ pub(super) fn status(row: &NodeRow, is_slow: bool) -> (&'static str, Tone) {
         (Condition::Blank, _) => ("refilling", Tone::Bad),
         (_, NodeState::Joining) => ("joining", Tone::Neutral),
         _ if is_leaving(row) => ("leaving", Tone::Neutral),
-        _ if is_slow => ("slow", Tone::Warn),
+        _ if delay_of(&frame.impairments, row.id) > 0 => ("slow", Tone::Warn),
         _ => ("up", Tone::Good),
     }
+}
+
+/// Returns whether a node was removed or replaced while down, and the change is not yet committed.
+pub(super) fn is_dead(frame: &Frame, node: NodeId) -> bool {
+    frame.health.dead.iter().any(|(dead, _)| *dead == node)
+}
+
+/// Returns whether there is a fault for [`Fault::Heal`] to end. A node that is refilling needs no help.
+pub(super) fn can_heal(frame: &Frame) -> bool {
+    let mut down = frame.health.down.iter();
+    frame.impairments != Impairments::default()
+        || down.any(|(_, condition)| *condition != Condition::Blank)
 }
 
 /// Explains a condition and how to recover from it.
@@ -64,6 +77,24 @@ pub(super) const fn crash_or_restart(row: &NodeRow) -> (&'static str, Fault) {
     }
 }
 
+/// Returns the label and fault of the button that cuts a node off or reconnects it.
+pub(super) fn partition_or_reconnect(table: &NodeTable, row: &NodeRow) -> (&'static str, Fault) {
+    let label = if row.is_apart {
+        "Reconnect"
+    } else {
+        "Partition"
+    };
+    (
+        label,
+        Fault::Partition(partition_with(table, row.id, !row.is_apart)),
+    )
+}
+
+/// Returns the label and fault of the button that wipes a node's disk, unless that is empty.
+pub(super) fn wipe(row: &NodeRow) -> Option<(&'static str, Fault)> {
+    (row.condition != Condition::Wiped).then_some(("Wipe disk", Fault::Wipe(row.id)))
+}
+
 /// Returns `node` and the stopped nodes to replace with it, which would otherwise block the change.
 pub(super) fn replaced_with(table: &NodeTable, node: NodeId) -> Vec<NodeId> {
     let members = table
@@ -77,7 +108,7 @@ pub(super) fn replaced_with(table: &NodeTable, node: NodeId) -> Vec<NodeId> {
 }
 
 /// Returns the far side of the partition after adding `node` to it or removing `node` from it.
-pub(super) fn partition_with(table: &NodeTable, node: NodeId, is_apart: bool) -> Vec<NodeId> {
+fn partition_with(table: &NodeTable, node: NodeId, is_apart: bool) -> Vec<NodeId> {
     let others = table
         .rows
         .iter()

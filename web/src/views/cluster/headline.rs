@@ -2,43 +2,38 @@
 
 use std::rc::Rc;
 
-use ringlab_sim::engine::protocol::{
-    Command, Condition, Fault, NodeTable, Phase, Subject, TransferProgress,
-};
-use ringlab_sim::lab::protocol::{Action as LabAction, Impairments, Skew};
+use ringlab_sim::engine::protocol::{Command, Fault, NodeTable, Phase, Subject, TransferProgress};
+use ringlab_sim::lab::protocol::{Action as LabAction, Skew};
 use yew::prelude::*;
 
 use super::PanelProps;
+use super::faults::can_heal;
 use super::nodes::model::name_of;
 use super::playback::{Replay, long_replay};
 use super::summary::{balance, change, health};
 use crate::engine::EngineHandle;
 use crate::engine::state::EngineState;
 use crate::hooks::{Dispatch, action, use_dispatch, use_engine};
+use crate::ui::headline::HealthHeadline;
 use crate::ui::numbers::{count, duration, percent_of, ratio};
 use crate::ui::state::Action;
 use crate::ui::text::plural;
 use crate::ui::widgets::{Notice, Progress, Stat, Tone};
 
 #[component]
-pub(super) fn Headline(PanelProps { state, .. }: &PanelProps) -> Html {
+pub(super) fn Headline(PanelProps { state, view }: &PanelProps) -> Html {
     let (engine, dispatch) = (use_engine(), use_dispatch());
-    let refusal = [Subject::Fault, Subject::Situation]
-        .iter()
-        .find_map(|subject| state.refusals.reason(subject));
     html! {
         <section class="cluster-summary" aria-label="Summary">
             if let Some(table) = state.nodes.get() {
-                { sentences(state, table, &engine, &dispatch) }
+                { sentences(state, table, view.has_details, &engine, &dispatch) }
             } else {
                 <h2 class="headline muted">{ "Starting the cluster…" }</h2>
+                { loading(state, &engine) }
             }
-            if let Some(error) = state.error.clone().or(refusal) {
-                <Notice tone={Tone::Bad}>{ error }</Notice>
-            } else if let Some(seeking) = long_replay(state) {
-                <Replay {seeking} now={state.now} />
-            } else {
-                { activity(state, &engine) }
+            // Otherwise the guide shows the activity.
+            if view.has_details && state.nodes.get().is_some() {
+                { activity(state, &engine).unwrap_or_else(|| vitals(state, &engine)) }
             }
         </section>
     }
@@ -47,6 +42,7 @@ pub(super) fn Headline(PanelProps { state, .. }: &PanelProps) -> Html {
 fn sentences(
     state: &EngineState,
     table: &NodeTable,
+    has_details: bool,
     engine: &EngineHandle,
     dispatch: &Dispatch,
 ) -> Html {
@@ -64,7 +60,7 @@ fn sentences(
     };
     let mut details = health::details(&frame.health);
     details.extend(change.and_then(change::data_loss));
-    if frame.health.down.is_empty() {
+    if has_details && frame.health.down.is_empty() {
         details.extend(match frame.workload.skew {
             Skew::Dataset => {
                 balance::busiest(table, change.and_then(|change| change.hottest.as_ref()))
@@ -73,64 +69,61 @@ fn sentences(
         });
     }
     let wrong_read = frame.wrong_read.clone().map(Rc::new);
-    // Only the status is announced: the figures after it change too often.
     html! {
-        <div class={classes!("summary-text", tone.class())}>
-            <h2 class="headline">
-                <span aria-live="polite">{ health::status(table, &frame.health, &frame.impairments) }</span>
-                { " " }
-                <span class="summary-second">{ second }</span>
-            </h2>
-            <p class="muted">
-                // The buttons come first, so that the changing figures do not move them.
-                if health::has_loss(&frame.health) {
-                    <button class="link" onclick={engine.on_click(LabAction::AcceptLoss)}>{ "Dismiss the loss" }</button>
-                    { " · " }
-                }
-                if let Some(read) = wrong_read {
-                    <button class="link" onclick={action(dispatch, Action::Explain(Some(read)))}>{ "Explain the last wrong read" }</button>
-                    if !details.is_empty() { { " · " } }
-                }
-                { details.join(" ") }
-            </p>
-        </div>
+        <HealthHeadline {tone} status={health::status(table, &frame.health, &frame.impairments)} effect={second}>
+            // The buttons come first, so that the changing figures do not move them.
+            if health::has_loss(&frame.health) {
+                <button class="link" onclick={engine.on_click(LabAction::AcceptLoss)}>{ "Dismiss the loss" }</button>
+                if !details.is_empty() || wrong_read.is_some() { { " · " } }
+            }
+            if let Some(read) = wrong_read {
+                <button class="link" onclick={action(dispatch, Action::Explain(Some(read)))}>{ "Explain the last wrong read" }</button>
+                if !details.is_empty() { { " · " } }
+            }
+            { details.join(" ") }
+        </HealthHeadline>
     }
 }
 
-/// Renders what the cluster is busy with, or else its vital signs.
-fn activity(state: &EngineState, engine: &EngineHandle) -> Html {
-    let Some(table) = state.nodes.get() else {
-        let engine = engine.clone();
-        return html! {
-            if let Some(load) = &state.loading {
-                <Progress
-                    label="Loading keys"
-                    fraction={load.loading.total.map(|total| ratio(load.loading.done, total))}
-                    on_cancel={move |()| engine.cancel_loading()}
-                />
-            }
-        };
-    };
-    match (&*state.frame.blockers, &state.transfer) {
-        ([first, others @ ..], _) => {
-            let mut names = name_of(table, first.node);
-            if !others.is_empty() {
-                names += &format!(" and {}", plural(others.len() as u64, "other", "others"));
-            }
-            html! {
-                <Notice tone={Tone::Warn}>
-                    <div class="row">
-                        <strong>{ format!("The change is waiting for {names}.") }</strong>
-                        <button class="button primary push" onclick={engine.on_click(first.remedy.clone())}>
-                            { &first.remedy_label }
-                        </button>
-                    </div>
-                </Notice>
-            }
-        }
-        ([], Some(transfer)) => progress(transfer, state.waiting, engine),
-        ([], None) => vitals(state, engine),
+fn loading(state: &EngineState, engine: &EngineHandle) -> Option<Html> {
+    let (load, engine) = (state.loading.as_ref()?, engine.clone());
+    Some(html! {
+        <Progress
+            label="Loading keys"
+            fraction={load.loading.total.map(|total| ratio(load.loading.done, total))}
+            on_cancel={move |()| engine.cancel_loading()}
+        />
+    })
+}
+
+/// Renders the latest error, or else what the cluster is busy with.
+pub(super) fn activity(state: &EngineState, engine: &EngineHandle) -> Option<Html> {
+    let refusal = [Subject::Fault, Subject::Situation]
+        .iter()
+        .find_map(|subject| state.refusals.reason(subject));
+    if let Some(error) = state.error.clone().or(refusal) {
+        return Some(html! { <Notice tone={Tone::Bad}>{ error }</Notice> });
     }
+    if let Some(seeking) = long_replay(state) {
+        return Some(html! { <Replay {seeking} now={state.now} /> });
+    }
+    let [first, others @ ..] = &*state.frame.blockers else {
+        return Some(progress(state.transfer.as_ref()?, state.waiting, engine));
+    };
+    let mut names = name_of(state.nodes.get()?, first.node);
+    if !others.is_empty() {
+        names += &format!(" and {}", plural(others.len() as u64, "other", "others"));
+    }
+    Some(html! {
+        <Notice tone={Tone::Warn}>
+            <div class="row">
+                <strong>{ format!("The change is waiting for {names}.") }</strong>
+                <button class="button primary push" onclick={engine.on_click(first.remedy.clone())}>
+                    { &first.remedy_label }
+                </button>
+            </div>
+        </Notice>
+    })
 }
 
 fn progress(transfer: &TransferProgress, queued: u32, engine: &EngineHandle) -> Html {
@@ -149,7 +142,8 @@ fn progress(transfer: &TransferProgress, queued: u32, engine: &EngineHandle) -> 
     facts.push(if transfer.is_stalled {
         "retrying".to_owned()
     } else {
-        format!("{} left", duration(transfer.remaining))
+        // A quick change plays in slow motion, so this is not the time that the user will wait.
+        format!("{} of simulated time left", duration(transfer.remaining))
     });
     facts.extend((queued > 0).then(|| plural(queued.into(), "change queued", "changes queued")));
     html! {
@@ -173,12 +167,6 @@ fn vitals(state: &EngineState, engine: &EngineHandle) -> Html {
     let tone = |count: u64, tone| if count > 0 { tone } else { Tone::Neutral };
     let wrong = (health.recent_reads > 0)
         .then(|| percent_of(health.recent_wrong_reads, health.recent_reads));
-    // A node that is refilling needs no help.
-    let can_heal = frame.impairments != Impairments::default()
-        || health
-            .down
-            .iter()
-            .any(|(_, condition)| *condition != Condition::Blank);
     html! {
         <div class="row">
             <dl class="stats vitals">
@@ -188,7 +176,7 @@ fn vitals(state: &EngineState, engine: &EngineHandle) -> Html {
                 <Stat label="p99 latency" value={latest.and_then(|sample| sample.p99).map_or_else(unknown, duration)} />
                 <Stat label="Hints" value={count(health.hints)} tone={tone(health.hints, Tone::Warn)} />
             </dl>
-            if can_heal {
+            if can_heal(frame) {
                 <button class="button primary push" onclick={engine.on_click(Fault::Heal)}>{ "Heal all" }</button>
             }
         </div>

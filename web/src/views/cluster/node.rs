@@ -12,8 +12,8 @@ use yew::prelude::*;
 use self::internals::Internals;
 use super::PanelProps;
 use super::faults::{
-    advice, crash_or_restart, delay_of, is_leaving, is_stopped, partition_with, replaced_with,
-    status,
+    advice, crash_or_restart, delay_of, is_leaving, is_stopped, partition_or_reconnect,
+    replaced_with, status,
 };
 use super::nodes::current::{is_planned, keys_now};
 use super::nodes::model::row_of;
@@ -46,7 +46,7 @@ pub(super) fn NodePanel(props: &PanelProps) -> Html {
         return Html::default();
     };
     let delay = delay_of(&state.frame.impairments, node);
-    let (label, tone) = status(row, delay > 0);
+    let (label, tone) = status(row, &state.frame);
     let keys = plural(keys_now(row, is_planned(state)), "key", "keys");
     let load = if is_planned(state) {
         format!("{keys} · {} planned", count(row.primary.keys))
@@ -97,13 +97,13 @@ fn fault_buttons(row: &NodeRow, table: &NodeTable, is_slow: bool, engine: &Engin
     } else {
         ("Slow", SLOW_MS)
     };
-    let partition = Fault::Partition(partition_with(table, row.id, !row.is_apart));
+    let (partition_label, partition) = partition_or_reconnect(table, row);
     html! {
         <div class="fault-buttons" role="group" aria-label="Faults">
             { button(crash_label, crash.into(), false) }
             { button(pause_label, pause.into(), is_stopped(row)) }
             { button(slow_label, LabAction::Slow(row.id, delay).into(), false) }
-            { button(if row.is_apart { "Reconnect" } else { "Partition" }, partition.into(), false) }
+            { button(partition_label, partition.into(), false) }
             { button("Wipe disk", Fault::Wipe(row.id).into(), row.condition == Condition::Wiped) }
         </div>
     }

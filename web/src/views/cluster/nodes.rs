@@ -18,6 +18,7 @@ use self::current::{is_measured, is_planned, with_actual_requests};
 use self::model::{present, row_of};
 use self::table::{Columns, NodeList};
 use super::PanelProps;
+use super::faults::status;
 use super::node::{BACK_ID, NodePanel};
 use crate::hooks::{use_dispatch, use_engine};
 use crate::ui::dom::{focus, has_focus_within};
@@ -58,7 +59,7 @@ pub(super) fn Nodes(props: &PanelProps) -> Html {
                     table={table.clone()}
                     is_planned={is_planned(state)}
                     is_measured={is_measured(state)}
-                    impairments={state.frame.impairments.clone()}
+                    statuses={Vec::from_iter(table.rows.iter().map(|row| status(row, &state.frame)))}
                     columns={*columns}
                     scheme={view.scheme()}
                 />
@@ -86,7 +87,7 @@ pub(super) fn use_selection(props: &PanelProps) {
             dispatch.dispatch(Action::Focus(Focus::Ring));
         }
     });
-    let watched = selected.filter(|_| props.view.panel == Panel::Nodes);
+    let watched = selected.filter(|_| props.view.shows(Panel::Nodes));
     use_effect_with(watched, move |&node| {
         engine.watch(|watch| watch.node = node)
     });

@@ -45,27 +45,32 @@ pub(super) fn PlaybackBar(props: &FrameProps) -> Html {
     }
 }
 
-#[component]
-fn Transport(props: &PanelProps) -> Html {
-    let (engine, dispatch) = (use_engine(), use_dispatch());
-    let playback = props.view.playback;
-    let toggle = action(&dispatch, Action::Pause(!playback.paused));
-    let pause = action(&dispatch, Action::Pause(true));
-    let step = engine.callback(move |_| {
-        pause.emit(());
-        Control::Step
-    });
-    let (label, icon) = if playback.paused {
+pub(super) fn play_button(is_paused: bool, dispatch: &Dispatch) -> Html {
+    let (label, icon) = if is_paused {
         ("Play", "M2 1l9 5-9 5z")
     } else {
         ("Pause", "M2 1h3v10H2zM7 1h3v10H7z")
     };
     html! {
+        <button class={classes!("button", "play", is_paused.then_some("primary"))} onclick={action(dispatch, Action::Pause(!is_paused))}>
+            <svg viewBox="0 0 12 12" aria-hidden="true"><path d={icon} /></svg>
+            { label }
+        </button>
+    }
+}
+
+#[component]
+fn Transport(props: &PanelProps) -> Html {
+    let (engine, dispatch) = (use_engine(), use_dispatch());
+    let playback = props.view.playback;
+    let pause = action(&dispatch, Action::Pause(true));
+    let step = engine.callback(move |_| {
+        pause.emit(());
+        Control::Step
+    });
+    html! {
         <>
-            <button class={classes!("button", "play", playback.paused.then_some("primary"))} onclick={toggle}>
-                <svg viewBox="0 0 12 12" aria-hidden="true"><path d={icon} /></svg>
-                { label }
-            </button>
+            { play_button(playback.paused, &dispatch) }
             <button class="button" title="Run to the next message or timer" onclick={step}>{ "Step" }</button>
             <Select<f64>
                 label="Speed"
@@ -224,24 +229,30 @@ fn Branches(PanelProps { state, .. }: &PanelProps) -> Html {
 #[component]
 fn History(PanelProps { state, .. }: &PanelProps) -> Html {
     let engine = use_engine();
-    // The buttons use `aria-disabled`, because a natively disabled button would lose focus.
-    let button = |label: &'static str, done: Option<&UndoAction>, command: Command| {
-        html! {
-            <button
-                class="button"
-                aria-disabled={done.is_none().to_string()}
-                title={done.map(|done| format!("{label}: {}", describe(done)))}
-                onclick={done.map(|_| engine.callback(move |_| command.clone()))}
-            >
-                { label }
-            </button>
-        }
-    };
     html! {
         <div class="row push">
-            { button("Undo", state.undo.as_ref(), Command::Undo) }
-            { button("Redo", state.redo.as_ref(), Command::Redo) }
+            { history_button("Undo", state.undo.as_ref(), Command::Undo, &engine) }
+            { history_button("Redo", state.redo.as_ref(), Command::Redo, &engine) }
         </div>
+    }
+}
+
+/// Renders Undo or Redo. It uses `aria-disabled`, because a natively disabled button would lose focus.
+pub(super) fn history_button(
+    label: &'static str,
+    done: Option<&UndoAction>,
+    command: Command,
+    engine: &EngineHandle,
+) -> Html {
+    html! {
+        <button
+            class="button"
+            aria-disabled={done.is_none().to_string()}
+            title={done.map(|done| format!("{label}: {}", describe(done)))}
+            onclick={done.map(|_| engine.callback(move |_| command.clone()))}
+        >
+            { label }
+        </button>
     }
 }
 

@@ -1,27 +1,22 @@
-//! Connects the ring to the engine's state, and puts the controls that change it beside it.
+//! Connects the ring to the engine's state.
 
 use ringlab::ring::NodeId;
-use ringlab_sim::engine::protocol::{
-    Command, Condition, Inspect, Inspection, NewNode, NodeRow, NodeState, StepKind, Subject,
-    WAITING_MAX,
-};
+use ringlab_sim::engine::protocol::{Command, Condition, Inspect, Inspection, NodeState, StepKind};
 use yew::prelude::*;
 
-use super::faults::{delay_of, is_leaving, status};
-use super::nodes::model::present;
+use super::FrameProps;
+use super::faults::{is_dead, status};
+use super::node_actions::NodeActions;
+use super::nodes::current::{is_planned, keys_now};
 use super::request::model::is_current;
-use super::{FrameProps, PanelProps};
+use super::ring_controls::Controls;
 use crate::engine::state::{EngineState, Throttled};
 use crate::hooks::{use_dispatch, use_engine, use_shared};
-use crate::ownership::{Animator, Node, Ownership, Pin, Presence, VIRTUAL_NODE_STOPS};
-use crate::ui::numbers::{count, ratio};
+use crate::ownership::{Animator, Node, Ownership, Pin, Presence};
+use crate::ui::numbers::ratio;
 use crate::ui::state::{Action, Focus, Panel, ViewState};
 use crate::ui::swatch::Tags;
-use crate::ui::text_field::inline_error;
-use crate::ui::widgets::{Slider, Tone};
-
-/// The most nodes whose ring is rebuilt quickly enough to follow the slider while it is dragged.
-const LIVE_NODES_MAX: usize = 64;
+use crate::ui::widgets::Tone;
 
 #[component]
 pub(super) fn Ring(props: &FrameProps) -> Html {
@@ -37,19 +32,26 @@ pub(super) fn Ring(props: &FrameProps) -> Html {
     );
     let animator = (*use_memo((), |()| Animator::default())).clone();
     {
-        let (animator, state, reduced_motion) =
-            (animator.clone(), state.clone(), view.reduced_motion);
+        let (animator, state, view) = (animator.clone(), state.clone(), view.clone());
         use_effect_with(state.number, move |_| {
             // While keys move, nothing else does.
             let transfer = state.transfer.as_ref();
             let is_moving = transfer.is_some_and(|transfer| !transfer.is_stalled);
-            if !reduced_motion && !is_moving && state.frame.seeking.is_none() {
-                animator.launch(&state.frame);
+            if !view.reduced_motion && !is_moving && state.frame.seeking.is_none() {
+                animator.launch(&state.frame, view.has_details);
             }
         });
     }
     let on_window = use_callback(engine.clone(), |window, engine| {
         engine.watch(|watch| watch.window = window)
+    });
+    let on_compare = use_callback(dispatch.clone(), |is_on, dispatch| {
+        dispatch.dispatch(Action::Compare(is_on))
+    });
+    // The comparison would hide the next change or fault.
+    let news = (state.ownership.clone(), state.frame.health.down.clone());
+    use_effect_with((news, on_compare.clone()), |(_, on_compare)| {
+        on_compare.emit(false)
     });
     let on_focus = use_callback(view.focus, move |focus, current| {
         // The action would toggle a selection that is already there.
@@ -69,69 +71,34 @@ pub(super) fn Ring(props: &FrameProps) -> Html {
             ring={state.ownership.clone()}
             sample={state.sample.clone()}
             key_states={state.frame.key_states.clone()}
+            hints={state.frame.hints.clone()}
             is_changing={state.transfer.is_some()}
+            moved={compared_shares(state)}
+            is_comparing={view.is_comparing}
+            has_details={view.has_details}
             keys={state.frame.window.clone()}
             inspection={state.inspection.clone()}
             pin={pin(state, view)}
             focus={view.focus}
             scheme={view.scheme()}
             reduced_motion={view.reduced_motion}
-            {nodes} {animator} {on_focus} {on_window}
+            {nodes} {animator} {on_focus} {on_window} {on_compare}
+            overlay={html! { if !view.has_details { <NodeActions ..props.throttled() /> } }}
         >
             <Controls ..props.throttled() />
         </Ownership>
     }
 }
 
-#[component]
-fn Controls(PanelProps { state, view }: &PanelProps) -> Html {
-    let engine = use_engine();
-    let (Some(table), Some(spec)) = (state.nodes.get(), state.spec.get()) else {
-        return Html::default();
-    };
-    let is_staying = |row: &&NodeRow| {
-        let removal = Subject::Removal(vec![row.id]);
-        !is_leaving(row) && state.pending.get(&removal).is_none()
-    };
-    let staying: Vec<_> = present(table).filter(is_staying).collect();
-    let selected = staying.iter().find(|row| Some(row.id) == view.selected());
-    let leaver = selected.or(staying.last()).filter(|_| staying.len() > 1);
-    let remove = Command::Remove(
-        leaver
-            .map(|row| row.id)
-            .into_iter()
-            .collect::<Vec<NodeId>>(),
-    );
-    let is_full = state.waiting as usize >= WAITING_MAX;
-    let pending = state.pending.get(&Subject::VirtualNodes);
-    let virtual_nodes = pending.and_then(|text| text.parse().ok());
-    // The side panel shows a refusal itself, if it has the field in view.
-    let refusals = &state.refusals;
-    let membership = (refusals
-        .reason(&Subject::NewNodes)
-        .or_else(|| refusals.departure()))
-    .filter(|_| view.panel != Panel::Nodes);
-    let setting = refusals.reason(&Subject::VirtualNodes);
-    let error = membership.or(setting.filter(|_| view.panel != Panel::Settings));
-    html! {
-        <>
-            <button class="button primary" disabled={is_full} onclick={engine.callback(|_| Command::Add(vec![NewNode::default()]))}>
-                { "Add node" }
-            </button>
-            <button class="button" disabled={is_full || leaver.is_none()} title={leaver.map(|row| format!("Remove {}", row.name))} onclick={engine.on_click(remove)}>
-                { "Remove node" }
-            </button>
-            <Slider
-                label="Virtual nodes per node"
-                stops={VIRTUAL_NODE_STOPS}
-                value={virtual_nodes.unwrap_or(spec.settings.virtual_nodes)}
-                format={|value: u32| count(value.into())}
-                is_live={staying.len() <= LIVE_NODES_MAX}
-                on_change={engine.callback(Command::VirtualNodes)}
-            />
-            { inline_error("ring-error", error.as_ref()) }
-        </>
-    }
+/// Returns the fraction of the keys that the last change moved, and that `hash mod n` would have,
+/// if that change is over and altered the number of nodes.
+pub(super) fn compared_shares(state: &EngineState) -> Option<[f64; 2]> {
+    let change = state.change.get().filter(|_| state.transfer.is_none())?;
+    let has_owners = state.sample.get()?.modulo.is_some();
+    let modulo = change
+        .modulo
+        .filter(|modulo| has_owners && modulo.keys > 0)?;
+    Some([change.moved, modulo].map(|load| ratio(load.keys, change.total.keys)))
 }
 
 fn nodes(state: &EngineState, tags: &Tags) -> Vec<Node> {
@@ -139,19 +106,20 @@ fn nodes(state: &EngineState, tags: &Tags) -> Vec<Node> {
         return Vec::new();
     };
     let nodes = table.rows.iter().map(|row| {
-        let (word, tone) = status(row, delay_of(&state.frame.impairments, row.id) > 0);
+        let (word, tone) = status(row, &state.frame);
         Node {
             id: row.id,
             name: row.name.to_string(),
             tag: tags.of(row.name.as_str()),
             status: (tone != Tone::Good).then_some(word),
             presence: match row.condition {
+                _ if is_dead(&state.frame, row.id) => Presence::Down,
                 _ if row.state == NodeState::Removed => Presence::Removed,
                 Condition::Well => Presence::Up,
                 Condition::Apart => Presence::Partitioned,
                 _ => Presence::Down,
             },
-            share: ratio(row.primary.keys, table.total.keys),
+            share: ratio(keys_now(row, is_planned(state)), table.total.keys),
             fair: row.fair,
         }
     });
@@ -164,19 +132,24 @@ fn nodes(state: &EngineState, tags: &Tags) -> Vec<Node> {
         .flat_map(|sample| &sample.keys);
     for id in sampled.map(|key| key.from) {
         if let Err(index) = nodes.binary_search_by_key(&id, |node| node.id) {
-            nodes.insert(index, replaced_node(id));
+            nodes.insert(index, replaced_node(id, is_dead(&state.frame, id)));
         }
     }
     nodes
 }
 
-fn replaced_node(id: NodeId) -> Node {
+fn replaced_node(id: NodeId, is_dead: bool) -> Node {
+    let (status, presence) = if is_dead {
+        ("dead", Presence::Down)
+    } else {
+        ("replaced", Presence::Removed)
+    };
     Node {
         id,
         name: "the old node".to_owned(),
         tag: "×".to_owned(),
-        status: Some("replaced"),
-        presence: Presence::Removed,
+        status: Some(status),
+        presence,
         share: 0.0,
         fair: 0.0,
     }
@@ -190,12 +163,13 @@ fn pin(state: &EngineState, view: &ViewState) -> Option<Pin> {
         return Some(Pin {
             token: *token,
             replicas: owners.clone(),
+            key: None,
         });
     }
     let trace = state
         .trace
         .get()
-        .filter(|trace| view.panel == Panel::Request && is_current(trace, state.change.get()))?;
+        .filter(|trace| view.shows(Panel::Request) && is_current(trace, state.change.get()))?;
     let asked = trace.steps.iter().flat_map(|step| match &step.what {
         StepKind::Ask { replicas, .. } => replicas.as_slice(),
         _ => &[],
@@ -203,5 +177,6 @@ fn pin(state: &EngineState, view: &ViewState) -> Option<Pin> {
     Some(Pin {
         token: trace.token,
         replicas: asked.copied().collect(),
+        key: None,
     })
 }

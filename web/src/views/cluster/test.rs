@@ -1,18 +1,21 @@
-//! The Test tab: why a test from `ringlab/testing` failed, and what its clients did to one key.
+//! The Test tab: why a test from `ringlab/testing` failed, and what its clients did to its keys.
 
 mod text;
 
-use ringlab_sim::lab::protocol::{LostUpdate, OperationSummary, Party, TestReport};
+use std::iter::once;
+
+use ringlab_sim::lab::protocol::{LostUpdate, OperationSummary, Party, TestReport, TestedKey};
 use yew::prelude::*;
 
 use super::PanelProps;
 use super::figures::names;
 use super::playback::seek;
+use crate::engine::EngineHandle;
 use crate::hooks::{use_dispatch, use_engine};
 use crate::ownership::RequestDiagram;
 use crate::ui::numbers::count;
 use crate::ui::state::{Action, Panel};
-use crate::ui::text::plural;
+use crate::ui::text::{key as shorten_key, plural};
 use crate::ui::widgets::{Notice, Select, Table, Tone};
 
 /// Opens the tab when a run with a test arrives, and leaves it when one without arrives. Returns
@@ -29,7 +32,7 @@ pub(super) fn use_test_tab(props: &PanelProps) -> bool {
     let is_open = view.panel == Panel::Test;
     use_effect_with((has_test, state.generation), move |&(has_test, _)| {
         if has_test {
-            engine.watch(|watch| watch.operation = None);
+            engine.watch(|watch| (watch.operation, watch.followed) = (None, Vec::new()));
             dispatch.dispatch(Action::Panel(Panel::Test));
         } else if is_open {
             dispatch.dispatch(Action::Panel(Panel::default()));
@@ -45,7 +48,10 @@ pub(super) fn Test(PanelProps { state, .. }: &PanelProps) -> Html {
         return html! { <p class="muted">{ "The test has sent no request yet. Play or step to its first one." }</p> };
     };
     let on_seek = seek(&engine, &dispatch);
-    let select = Callback::from(move |number| engine.watch(|watch| watch.operation = Some(number)));
+    let select = Callback::from({
+        let engine = engine.clone();
+        move |number| engine.watch(|watch| watch.operation = Some(number))
+    });
     let selected = report
         .operations
         .iter()
@@ -82,7 +88,7 @@ pub(super) fn Test(PanelProps { state, .. }: &PanelProps) -> Html {
                 if let Some(siblings) = text::siblings(selected) {
                     <Notice tone={Tone::Warn}>{ siblings }</Notice>
                 }
-                { key_picker(report, &select) }
+                { key_picker(report, &select, &engine) }
                 { operations(report, &select) }
                 <h3>{ format!("Request #{} in the cluster", selected.number) }</h3>
                 if let (Some(sequence), Some(Party::Node(coordinator))) = (report.sequence.clone(), recipient) {
@@ -111,17 +117,43 @@ fn lost_update(lost: &LostUpdate) -> Html {
     }
 }
 
-fn key_picker(report: &TestReport, select: &Callback<u32>) -> Html {
-    let options = report.keys.iter().map(|key| {
+/// Offers the choice of a key, and of others to list with it.
+fn key_picker(report: &TestReport, select: &Callback<u32>, engine: &EngineHandle) -> Html {
+    let option = |key: &TestedKey| {
         let note = if key.has_lost_update {
             " (lost update)"
         } else {
             ""
         };
-        (key.latest, format!("\"{}\"{note}", key.label).into())
-    });
-    let options: Vec<(u32, AttrValue)> = options.collect();
+        (
+            key.latest,
+            AttrValue::from(format!("\"{}\"{note}", key.label)),
+        )
+    };
     let value = report.keys.first().map_or(0, |key| key.latest);
+    let others = report.keys.iter().skip(1);
+    let unfollowed = others.clone().filter(|key| key.followed_by.is_none());
+    let offers: Vec<_> = once((0, "and…".into()))
+        .chain(unfollowed.map(option))
+        .collect();
+    let follow = Callback::from({
+        let engine = engine.clone();
+        // The selected key is followed too, so that it stays when a request on the other is selected.
+        let selected = report.keys.first().filter(|key| key.followed_by.is_none());
+        let selected = selected.map(|key| key.latest);
+        move |number| {
+            engine.watch(|watch| watch.followed.extend(selected.into_iter().chain([number])))
+        }
+    });
+    let followed = others.filter_map(|key| {
+        let (engine, number) = (engine.clone(), key.followed_by?);
+        let onclick = move |_| engine.watch(|watch| watch.followed.retain(|&other| other != number));
+        Some(html! {
+            <button class="button small" aria-label={format!("Stop following {}", key.label)} {onclick}>
+                { format!("\"{}\" ×", shorten_key(&key.label)) }
+            </button>
+        })
+    });
     let (shown, total) = (
         report.operations.len() as u64,
         report.total_operations.into(),
@@ -130,17 +162,25 @@ fn key_picker(report: &TestReport, select: &Callback<u32>) -> Html {
     html! {
         <div class="row test-key">
             <h3>{ if shown < total { format!("{} of {requests} on", count(shown)) } else { format!("{requests} on") } }</h3>
-            <Select<u32> label="Key" {options} {value} on_change={select} />
+            <Select<u32> label="Key" options={Vec::from_iter(report.keys.iter().map(option))} {value} on_change={select} />
+            <>{ for followed }</>
+            if offers.len() > 1 { <Select<u32> label="Follow another key" options={offers} value={0} on_change={follow} /> }
         </div>
     }
 }
 
+/// Lists the requests, and between them the expiries, in time order.
 fn operations(report: &TestReport, select: &Callback<u32>) -> Html {
-    let row = |operation: &OperationSummary| {
+    let all = &report.operations;
+    let has_several_keys = all.iter().any(|operation| operation.key != all[0].key);
+    let key = |operation: &OperationSummary| {
+        has_several_keys.then(|| html! { <><code>{ &operation.key }</code>{ ": " }</> })
+    };
+    let requests = all.iter().map(|operation| {
         let number = operation.number;
         let is_selected = number == report.selected;
         let (result, tone) = text::result(operation);
-        html! {
+        let row = html! {
             <tr key={number} class={classes!(is_selected.then_some("test-selected"))}>
                 <th scope="row">
                     <button class="link" aria-pressed={is_selected.to_string()} onclick={select.reform(move |_| number)}>
@@ -149,17 +189,32 @@ fn operations(report: &TestReport, select: &Callback<u32>) -> Html {
                 </th>
                 <td class="muted small">{ text::period(operation) }</td>
                 <td>
-                    <strong>{ &operation.client }</strong>{ " " }{ text::request(operation) }
+                    { key(operation) }<strong>{ &operation.client }</strong>{ " " }{ text::request(operation) }
                     <div class={classes!("test-result", tone.class())}>{ result }</div>
                 </td>
             </tr>
-        }
-    };
+        };
+        (operation.sent, row)
+    });
+    let expiries = all.iter().filter_map(|put| {
+        let deadline = put.expires_at.filter(|_| put.has_expired)?;
+        let row = html! {
+            <tr key={format!("expiry-{}", put.number)}>
+                <td />
+                <td class="muted small">{ text::millis(deadline) }</td>
+                <td class="test-result warn">{ key(put) }{ text::expiry(put) }</td>
+            </tr>
+        };
+        // A value whose deadline had already passed is listed after its put.
+        Some((deadline.max(put.sent), row))
+    });
+    let mut rows: Vec<_> = requests.chain(expiries).collect();
+    rows.sort_by_key(|(at, _)| *at);
     html! {
         <div class="test-operations">
             <Table label="Requests on the key">
                 <thead><tr><th>{ "No." }</th><th>{ "Time (ms)" }</th><th>{ "Request and result" }</th></tr></thead>
-                <tbody>{ for report.operations.iter().map(row) }</tbody>
+                <tbody>{ for rows.into_iter().map(|(_, row)| row) }</tbody>
             </Table>
         </div>
     }

@@ -1,87 +1,13 @@
-//! Charts of the live cluster: ownership, keys, traffic and transfers.
+//! Charts of the live cluster's traffic and transfers.
 
-use std::rc::Rc;
-
-use ringlab::ring::{NodeId, NodeSpec, Ring};
-use ringlab_client::{Placement, Traffic as Counters};
+use ringlab_client::Traffic as Counters;
 use yew::prelude::*;
 
 use super::ClusterProps;
-use super::model::{Cluster, Node, SLOTS};
-use crate::charts::{
-    Axis, Bar, BarChart, Colour, LineChart, Owner, RingChart, Series, Span, TransferMatrix, Unit,
-    position, spans_from_points,
-};
+use crate::charts::{Axis, Colour, LineChart, Series, TransferMatrix, Unit};
 use crate::ui::numbers::count;
-use crate::ui::text::{plural, reason};
+use crate::ui::text::reason;
 use crate::ui::widgets::{Card, Notice, Tone};
-
-fn colour(node: &Node) -> Colour {
-    Colour::Node(NodeId(node.id))
-}
-
-#[component]
-pub(super) fn Ownership(ClusterProps { cluster, .. }: &ClusterProps) -> Html {
-    let virtual_nodes = match &cluster.placement {
-        Placement::Ring(ring) => Some(ring.virtual_nodes),
-        Placement::Slots(_) => None,
-    };
-    let ring = use_memo(
-        (virtual_nodes, cluster.node_specs().ok()),
-        |(virtual_nodes, nodes)| ring_spans((*virtual_nodes)?, nodes.as_ref()?).map(Rc::new),
-    );
-    let owners: Vec<_> = cluster
-        .owners()
-        .map(|node| Owner {
-            name: node.name.clone(),
-            colour: colour(node),
-        })
-        .collect();
-    let (title, ranges, centre) = match &*ring {
-        Some(ranges) => (
-            "The ring",
-            ranges.clone(),
-            plural(owners.len() as u64, "node", "nodes"),
-        ),
-        None => (
-            "Hash slots",
-            Rc::new(slot_spans(cluster)),
-            plural(owners.len() as u64, "primary", "primaries"),
-        ),
-    };
-    html! { <div class="card"><RingChart {title} {owners} {ranges} centre={vec![centre]} /></div> }
-}
-
-fn ring_spans(virtual_nodes: u32, nodes: &[NodeSpec]) -> Option<Vec<Span>> {
-    let ring = Ring::with_nodes(virtual_nodes, nodes.iter().cloned()).ok()?;
-    let point = |(token, id)| {
-        Some((
-            position(token),
-            nodes.iter().position(|node| node.id == id)?,
-        ))
-    };
-    Some(spans_from_points(ring.points().filter_map(point)))
-}
-
-fn slot_spans(cluster: &Cluster) -> Vec<Span> {
-    let mut spans = Vec::new();
-    for (owner, node) in cluster.owners().enumerate() {
-        spans.extend(node.slots.iter().map(|&[first, last]| Span {
-            start: f64::from(first) / SLOTS,
-            end: (f64::from(last) + 1.0) / SLOTS,
-            owner,
-        }));
-    }
-    spans.sort_by(|a, b| a.start.total_cmp(&b.start));
-    spans
-}
-
-#[component]
-pub(super) fn KeysPerNode(ClusterProps { cluster, .. }: &ClusterProps) -> Html {
-    let bar = |node: &Node| Bar::new(node.name.clone(), colour(node), node.keys as f64);
-    let bars: Vec<_> = cluster.owners().map(bar).collect();
-    html! { <div class="card"><BarChart title="Keys per node" {bars} /></div> }
-}
 
 #[derive(PartialEq, Properties)]
 pub(super) struct TrafficProps {

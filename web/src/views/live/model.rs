@@ -5,6 +5,7 @@ use ringlab_client::{
     ChangeStatus, Health, NodeStatus, Overview, Placement, Plan, StoreStatus, ValkeyNode,
     ValkeyStatus,
 };
+use ringlab_sim::engine::protocol::Condition;
 
 use crate::charts::Transfer;
 
@@ -13,8 +14,10 @@ pub(super) const SLOTS: f64 = 16_384.0;
 #[derive(Clone, PartialEq)]
 pub(super) struct Cluster {
     pub description: String,
-    /// Whether every key can be read and written.
-    pub ready: bool,
+    /// Whether some keys lack a quorum, refuse puts or may have lost writes.
+    pub is_failing: bool,
+    /// The ascending parts of the ring or of the slots that lack a quorum, as fractions of the whole.
+    pub no_quorum: Vec<[f64; 2]>,
     /// What is wrong with the cluster as a whole, most serious first.
     pub problems: Vec<String>,
     pub nodes: Vec<Node>,
@@ -54,13 +57,13 @@ impl Cluster {
             StoreStatus::Ringlab(status) => (status.n, status.standby.clone()),
             StoreStatus::Valkey(_) => (0, Vec::new()),
         };
-        let (description, ready, nodes, change) = match status {
+        let (description, is_failing, nodes, change): (_, _, Vec<Node>, _) = match status {
             StoreStatus::Ringlab(status) => (
                 format!(
                     "Ringlab's own nodes, with N={}, R={} and W={} in effect.",
                     health.n, health.r, health.w
                 ),
-                health.ready && health.low_on_space == 0.0,
+                !health.ready || health.low_on_space + health.possibly_lost > 0.0,
                 status.nodes.into_iter().map(Node::from).collect(),
                 status.change,
             ),
@@ -75,15 +78,23 @@ impl Cluster {
                     .map(|(id, node)| Node::from_valkey(id, node, &status));
                 (
                     format!("A gateway to a Valkey or Redis {kind}."),
-                    status.ready,
+                    !status.ready,
                     rows.collect(),
                     None,
                 )
             }
         };
+        let down = nodes.iter().filter(|node| node.problem.is_some());
+        let slots = down.flat_map(|node| &node.slots);
+        let mut no_quorum = health.no_quorum_ranges;
+        no_quorum.extend(
+            slots.map(|&[first, last]| [first, last + 1].map(|slot| f64::from(slot) / SLOTS)),
+        );
+        no_quorum.sort_by(|one, other| one[0].total_cmp(&other[0]));
         Self {
             description,
-            ready,
+            is_failing,
+            no_quorum,
             problems: health.problems,
             nodes,
             replicas,
@@ -131,6 +142,7 @@ impl Cluster {
             (node.state, node.problem) = ("unknown".to_owned(), None);
         }
         cluster.standby.clear();
+        cluster.no_quorum.clear();
         cluster
     }
 
@@ -193,6 +205,15 @@ impl From<NodeStatus> for Node {
 }
 
 impl Node {
+    /// Returns the node's state in the simulator's terms.
+    pub(super) fn condition(&self) -> Condition {
+        match self.state.as_str() {
+            "down" => Condition::Crashed,
+            "recovering" => Condition::Blank,
+            _ => Condition::Well,
+        }
+    }
+
     fn from_valkey(id: u32, node: &ValkeyNode, status: &ValkeyStatus) -> Self {
         let primaries = status.nodes.iter().filter(|node| !node.slots.is_empty());
         Self {

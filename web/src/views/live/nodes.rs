@@ -34,11 +34,11 @@ pub(super) fn Nodes(ClusterProps { api, cluster }: &ClusterProps) -> Html {
                     <tr>
                         <th>{ "Node" }</th>
                         <th>{ "State" }</th>
-                        <th class="number">{ "Keys" }</th>
-                        <th class="number">{ "Size" }</th>
+                        <th class="number">{ if cluster.is_ringlab() { "Copies" } else { "Keys" } }</th>
+                        <th class="number wide-only">{ "Size" }</th>
                         if on_edit.is_some() {
-                            <th class="number">{ "Weight" }</th>
-                            <th>{ "Zone" }</th>
+                            <th class="number wide-only">{ "Weight" }</th>
+                            <th class="wide-only">{ "Zone" }</th>
                             <td />
                         }
                     </tr>
@@ -77,11 +77,11 @@ fn row(node: &Node, on_edit: Option<&OnEdit>) -> Html {
                 }
             </td>
             <td class="number">{ count(node.keys) }</td>
-            <td class="number">{ bytes(node.bytes) }</td>
+            <td class="number wide-only">{ bytes(node.bytes) }</td>
             if on_edit.is_some() {
-                <td class="number">{ node.weight }</td>
-                <td>{ &node.zone }</td>
-                <td class="number">
+                <td class="number wide-only">{ node.weight }</td>
+                <td class="wide-only">{ &node.zone }</td>
+                <td class="number live-actions">
                     if node.state == "down" { { button("Replace", Edit::replace(node)) }{ " " } }
                     { button("Remove", Edit::remove(node)) }
                 </td>

@@ -11,7 +11,7 @@ use super::ClusterProps;
 use super::api::{Api, Error};
 use super::form::use_task;
 use super::model::Cluster;
-use crate::hooks::{action, use_channel, use_dispatch};
+use crate::hooks::{use_channel, use_dispatch};
 use crate::ui::numbers::count;
 use crate::ui::route::{Route, View};
 use crate::ui::state::Action;
@@ -44,7 +44,13 @@ pub(super) fn Simulate(props: &ClusterProps) -> Html {
             });
         }
     };
-    let open = |view| action(&dispatch, Action::Navigate(Route::new(view, "")));
+    let open = |view| {
+        let dispatch = dispatch.clone();
+        Callback::from(move |_| {
+            dispatch.dispatch(Action::Details(true));
+            dispatch.dispatch(Action::Navigate(Route::new(view, "")));
+        })
+    };
     let outcome = task.view(|message| html! {
         <Notice tone={Tone::Good}>
             <div class="row">

@@ -13,7 +13,7 @@ use crate::hooks::use_shared;
 use crate::ui::field::Field;
 use crate::ui::numbers::parse_integer;
 use crate::ui::text::reason;
-use crate::ui::widgets::{Notice, Progress, Segments, Tone};
+use crate::ui::widgets::{Notice, Progress, Segments, Switch, Tone};
 use crate::views::{compare, keys};
 use crate::wire::LoadOutcome;
 use crate::wire::plan::{Answer, Assumptions, Finding, Problem, Question, Task};
@@ -34,8 +34,11 @@ pub(crate) fn AnswerPanel(props: &Props) -> Html {
         .get(&question)
         .map(|(_, answer)| answer.clone());
     let is_stale = !planner.is_current(question);
-    // The inputs are valid but have no answer, so the one for other inputs would mislead.
-    let is_refused = matches!(planner.results.status, Status::Failed(Problem::Other(_)));
+    // An answer outlives a typo in the topology. Under any other error, it would seem to answer the new question.
+    let is_refused = matches!(
+        planner.results.status,
+        Status::Failed(Problem::Change(_) | Problem::Other(_))
+    );
     let answer = answer.filter(|_| !(is_stale && is_refused));
     let uses_hash_space = draft.inputs.assumptions.uses_hash_space;
     let status = match &planner.results.status {
@@ -55,7 +58,7 @@ pub(crate) fn AnswerPanel(props: &Props) -> Html {
             html! { <Notice tone={Tone::Warn}>{ "Correct the topology to update these results." }</Notice> }
         }
         Status::Failed(Problem::Change(_)) => {
-            html! { <Notice tone={Tone::Warn}>{ "Correct or undo the change to update these results." }</Notice> }
+            html! { <Notice tone={Tone::Warn}>{ "Correct or undo the change to see these results." }</Notice> }
         }
         Status::Idle | Status::Cancelled if uses_hash_space => {
             html! { <p class="muted small">{ "Using random keys, which stand for the hash space." }</p> }
@@ -95,7 +98,7 @@ fn Body(BodyProps { answer }: &BodyProps) -> Html {
         ),
         Finding::Failures(result) => (&result.summary, failures::view(result)),
         Finding::Balance(result) => (&result.summary, balance::view(result)),
-        Finding::Comparison(result) => (&result.summary, compare::view(result)),
+        Finding::Comparison(result, pictures) => (&result.summary, compare::view(result, pictures)),
     };
     html! {
         <>
@@ -126,8 +129,8 @@ fn assumptions(draft: &DraftHandle, question: Question, needs_size: bool) -> Htm
         (Measure::Requests, "Requests".into()),
         (Measure::Bytes, "Bytes".into()),
     ];
-    let toggle = assume.reform(move |_| Assumptions {
-        weights_are_capacity: !assumed.weights_are_capacity,
+    let toggle = assume.reform(move |are_equal: bool| Assumptions {
+        weights_are_capacity: !are_equal,
         ..assumed
     });
     let sources = vec![(false, "Loaded keys".into()), (true, "Hash space".into())];
@@ -153,10 +156,7 @@ fn assumptions(draft: &DraftHandle, question: Question, needs_size: bool) -> Htm
             }
             if question == Question::Balance {
                 { number("plan-budget", "Move at most (% of keys)", 100, |all| &mut all.budget_percent) }
-                <label class="switch">
-                    <input type="checkbox" role="switch" checked={!assumed.weights_are_capacity} onchange={toggle} />
-                    { "All machines are the same size" }
-                </label>
+                <Switch label="All machines are the same size" is_on={!assumed.weights_are_capacity} on_change={toggle} />
             }
         </div>
     }

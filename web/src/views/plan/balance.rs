@@ -25,7 +25,7 @@ pub(super) fn view(balance: &Balance) -> Html {
                 </dl>
             }
             if !changes.is_empty() { <div><StageButton {changes} /></div> }
-            { loads(&balance.nodes, balance.by, has_change, |_| 0.0) }
+            { loads(&balance.nodes, &balance.input, balance.by, has_change, |_| 0.0) }
         </>
     }
 }

@@ -5,6 +5,7 @@ use std::rc::Rc;
 use ringlab::plan::{self, Document, Report};
 use yew::prelude::*;
 
+use super::migration::has_replicas;
 use super::planner::use_planner;
 use crate::ui::download::download;
 use crate::ui::numbers::count;
@@ -19,7 +20,24 @@ fn document(finding: &Finding) -> Document {
         Finding::Migration(result, _) => result.document(),
         Finding::Failures(result) => result.document(),
         Finding::Balance(result) => result.document(),
-        Finding::Comparison(result) => result.document(),
+        Finding::Comparison(result, _) => result.document(),
+    }
+}
+
+/// Says so in the headings of the nodes' table if it counts every replica. Elsewhere on the page, a
+/// node's keys are those for which it is the primary.
+fn name_copies(finding: &Finding, tables: &mut [plan::Table]) {
+    let has_replicas = match finding {
+        Finding::Migration(plan, _) => has_replicas(&plan.nodes, &plan.input),
+        Finding::Balance(balance) => has_replicas(&balance.nodes, &balance.input),
+        Finding::Failures(_) | Finding::Comparison(..) => false,
+    };
+    let tables = tables.iter_mut().filter(|table| table.id == "nodes");
+    for heading in tables
+        .flat_map(|table| &mut table.columns)
+        .filter(|_| has_replicas)
+    {
+        *heading = heading.replace("Keys", "Copies");
     }
 }
 
@@ -28,7 +46,7 @@ fn json(finding: &Finding) -> String {
         Finding::Migration(result, _) => serde_json::to_string_pretty(result),
         Finding::Failures(result) => serde_json::to_string_pretty(result),
         Finding::Balance(result) => serde_json::to_string_pretty(result),
-        Finding::Comparison(result) => serde_json::to_string_pretty(result),
+        Finding::Comparison(result, _) => serde_json::to_string_pretty(result),
     };
     json.expect("results are plain data") + "\n"
 }
@@ -36,11 +54,12 @@ fn json(finding: &Finding) -> String {
 pub(super) fn view(answer: &Rc<Answer>) -> Html {
     let Document {
         title,
-        tables,
+        mut tables,
         notes,
         details,
         ..
     } = document(&answer.finding);
+    name_copies(&answer.finding, &mut tables);
     let stem = title.to_lowercase().replace(' ', "-");
     let export = |label: &str,
                   extension: &str,

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use ringlab::plan::format::{bytes, count, duration, factor};
-use ringlab::plan::{Measure, NodeLoad, Plan};
+use ringlab::plan::{Input, Measure, NodeLoad, Plan};
 use yew::prelude::*;
 
 use crate::charts::{Bar, BarChart, Colour, Transfer, TransferMatrix, Unit};
@@ -25,7 +25,7 @@ pub(super) fn view(plan: &Plan, placement: &Placement, assumed_bytes: Option<u64
                 if !plan.input.is_hash_space {
                     <PlacementFigure title={if plan.has_change { "Keys that change primary" } else { "Keys by primary" }} placement={Rc::new(placement.clone())} export=true />
                 }
-                { loads(&plan.nodes, plan.by, plan.has_change, |node| node.share_after) }
+                { loads(&plan.nodes, &plan.input, plan.by, plan.has_change, |node| node.share_after) }
                 if !plan.transfers.is_empty() { { transfers(plan) } }
             </div>
         </>
@@ -69,9 +69,15 @@ fn unit(by: Measure) -> Unit {
     }
 }
 
+/// Returns whether keys have several copies, each of which counts towards a node's load.
+pub(super) fn has_replicas(nodes: &[NodeLoad], input: &Input) -> bool {
+    nodes.iter().map(|node| node.before.keys).sum::<u64>() > input.total.keys
+}
+
 /// Draws each node's load. Its fair share is in proportion to `capacity`, unless all are 0.
 pub(super) fn loads(
     nodes: &[NodeLoad],
+    input: &Input,
     by: Measure,
     has_change: bool,
     capacity: fn(&NodeLoad) -> f64,
@@ -91,7 +97,12 @@ pub(super) fn loads(
             by.of(node.after) as f64,
         )
     });
-    html! { <BarChart title={format!("Load per node, in {by}")} bars={bars.collect::<Vec<_>>()} unit={unit(by)} export=true /> }
+    let title = match (has_replicas(nodes, input), by) {
+        (true, Measure::Keys) => "Copies per node".to_owned(),
+        (true, _) => format!("Load per node, in {by} of all copies"),
+        (false, _) => format!("Load per node, in {by}"),
+    };
+    html! { <BarChart {title} bars={bars.collect::<Vec<_>>()} unit={unit(by)} export=true /> }
 }
 
 fn transfers(plan: &Plan) -> Html {

@@ -1,18 +1,74 @@
-//! Places a sample of the keys by a topology's own algorithm, for the picture of a plan.
+//! Places a sample of the keys by a topology's own algorithm, for the pictures of a plan or a comparison.
 
 use std::collections::BTreeMap;
 
 use ringlab::keyspace::Keyspace;
 use ringlab::placement::topology::{LayoutKind, Topology};
-use ringlab::plan::NodeLoad;
+use ringlab::plan::{KeyTrace, NodeLoad};
 use ringlab::ring::NodeId;
 use ringlab::ring::hash::Token;
 use ringlab_sim::lab::protocol::{KeySample, SampledKey};
-use ringlab_sim::lab::sampling::select;
+use ringlab_sim::lab::sampling::{SAMPLE_KEYS, select};
 
 use crate::charts::{Span, changed_spans, position};
 use crate::ui::numbers::ratio;
 use crate::wire::placement::{PlacedNode, Placement};
+
+/// A small picture has one in this many of the usual dots.
+const THINNING: usize = 3;
+
+/// Returns the small picture of one algorithm in a comparison.
+pub(super) fn of_trace(trace: &KeyTrace) -> Placement {
+    let id = |index: usize| NodeId(index as u32 + 1);
+    let keys = trace.keys.iter();
+    let candidates: Vec<_> = keys
+        .map(|&(token, from, to)| SampledKey::new(token, id(from), id(to)))
+        .collect();
+    let mut dots: Vec<_> = select(&candidates, &[])
+        .into_iter()
+        .map(|index| &candidates[index])
+        .collect();
+    // In this order, thinning keeps each node's share and the share that moves.
+    dots.sort_by_key(|dot| (dot.from != dot.to, dot.to, dot.from));
+    let step = if dots.len() < SAMPLE_KEYS {
+        1
+    } else {
+        THINNING
+    };
+    let mut sample = KeySample::default();
+    sample.total_keys = candidates.len() as u64;
+    for mut dot in dots.into_iter().skip(step / 2).step_by(step).cloned() {
+        // The picture tells dots apart by their keys, but shows none.
+        dot.key = dot.token.0.to_le_bytes().to_vec();
+        sample.keys.push(dot);
+    }
+    let nodes = trace.nodes.iter().map(|(name, weight)| (name, *weight));
+    Placement {
+        nodes: placed_nodes(nodes, &candidates),
+        sample,
+        ..Placement::default()
+    }
+}
+
+/// Gives each node, with its name and capacity, its share of the `candidates` and its fair share.
+fn placed_nodes<'a>(
+    nodes: impl Iterator<Item = (&'a String, f64)> + Clone,
+    candidates: &[SampledKey],
+) -> Vec<PlacedNode> {
+    let mut counts = vec![0; nodes.clone().count()];
+    for key in candidates {
+        counts[key.to.0 as usize - 1] += 1;
+    }
+    let total: f64 = nodes.clone().map(|(_, capacity)| capacity).sum();
+    let nodes = nodes
+        .zip(counts)
+        .map(|((name, capacity), keys)| PlacedNode {
+            name: name.clone(),
+            share: ratio(keys, candidates.len() as u64),
+            fair: capacity / total.max(f64::MIN_POSITIVE),
+        });
+    nodes.collect()
+}
 
 /// A topology, and the id that each of its nodes has in the picture.
 struct Side<'a> {
@@ -109,23 +165,10 @@ impl<'a> Sampler<'a> {
             (dot.key, dot.replicas) = (key.to_vec(), self.after.replicas(key));
             sample.keys.push(dot);
         }
-        let mut counts = vec![0; self.nodes.len()];
-        for key in &self.candidates {
-            counts[key.to.0 as usize - 1] += 1;
-        }
-        let capacity: f64 = self.nodes.iter().map(|node| node.share_after).sum();
-        let nodes = self
-            .nodes
-            .iter()
-            .zip(counts)
-            .map(|(node, keys)| PlacedNode {
-                name: node.name.clone(),
-                share: ratio(keys, self.candidates.len() as u64),
-                fair: node.share_after / capacity.max(f64::MIN_POSITIVE),
-            });
+        let nodes = self.nodes.iter().map(|node| (&node.name, node.share_after));
         let (ranges, is_comparable) = self.after.spans();
         Placement {
-            nodes: nodes.collect(),
+            nodes: placed_nodes(nodes, &self.candidates),
             changed: if is_comparable {
                 changed_spans(&self.before.spans().0, &ranges)
             } else {

@@ -10,7 +10,7 @@ use ringlab::plan::{
 use ringlab_sim::engine::protocol::ClusterSpec;
 use ringlab_sim::lab::sampling::stride;
 
-use super::picture::Sampler;
+use super::picture::{self, Sampler};
 use super::{Planner, Stop, outline, topology};
 use crate::wire::placement::Placement;
 use crate::wire::plan::{Answer, Finding, Inputs, ListFormat, Problem, Question, Reply, Task};
@@ -19,6 +19,8 @@ use crate::worker::service::Service;
 
 /// The number of keys between looks at the clock.
 const BATCH: u32 = 1_024;
+/// The number of keys from which the small picture of each algorithm is sampled.
+const TRACED_KEYS: usize = 16_384;
 
 pub(super) struct Run {
     id: u32,
@@ -152,10 +154,16 @@ impl Run {
                     .extend(staged_note.into_iter().chain(size_note));
                 Finding::Balance(balance)
             }
-            Question::Comparison => Finding::Comparison(
-                self.analyze(plan::compare(before, change, &self.options)?)
-                    .await?,
-            ),
+            Question::Comparison => {
+                self.options.traced_keys = TRACED_KEYS;
+                let analysis = plan::compare(before, change, &self.options)?;
+                let comparison = self.analyze(analysis).await?;
+                let pictures = comparison.contenders.iter().filter_map(|row| {
+                    Some((row.label(), row.moved_share?, picture::of_trace(&row.trace)))
+                });
+                let pictures = pictures.collect();
+                Finding::Comparison(comparison, pictures)
+            }
         })
     }
 

@@ -33,11 +33,9 @@ pub(super) fn report(table: &NodeTable, change: Option<&ChangeReport>, is_measur
 }
 
 fn balance(table: &NodeTable) -> Html {
-    let peak = |imbalance: &Imbalance| format!("{:.2}×", imbalance.max_over_mean);
     html! {
         <dl class="stats">
-            <Stat label="Peak keys" value={peak(&table.keys)} note="fair share" />
-            <Stat label="Peak requests" value={peak(&table.requests)} note="fair share" />
+            <Stat label="Peak requests" value={format!("{:.2}×", table.requests.max_over_mean)} note="fair share" />
             <Stat label="Key spread" value={percent(table.keys.coefficient_of_variation)} note="std dev / mean" />
             <Stat label="Data" value={bytes(table.total.bytes)} note="before replication" />
         </dl>

@@ -11,7 +11,8 @@ use crate::ui::numbers::{bytes, count, percent, percent_of, ratio, signed};
 use crate::ui::palette::{ColourScheme, node_colour};
 use crate::ui::state::{Action, Focus};
 use crate::ui::swatch::Swatch;
-use crate::views::cluster::faults::{crash_or_restart, is_leaving, status};
+use crate::ui::widgets::Tone;
+use crate::views::cluster::faults::{crash_or_restart, is_leaving};
 
 #[derive(PartialEq, Properties)]
 pub(super) struct Props {
@@ -20,7 +21,7 @@ pub(super) struct Props {
     pub position: usize,
     pub columns: &'static [Column],
     pub scale: Scale,
-    pub is_slow: bool,
+    pub status: (&'static str, Tone),
     pub is_planned: bool,
     pub scheme: ColourScheme,
 }
@@ -83,7 +84,7 @@ fn cell(column: Column, props: &Props, dispatch: &Dispatch) -> Html {
             </th>
         },
         Column::Status => {
-            let (label, tone) = status(row, props.is_slow);
+            let (label, tone) = props.status;
             html! { <td><span class={classes!("badge", tone.class())}>{ label }</span></td> }
         }
         Column::Zone => html! { <td><span class="clipped">{ row.zone.as_str() }</span></td> },

@@ -3,7 +3,6 @@
 use std::rc::Rc;
 
 use ringlab_sim::engine::protocol::{NodeState, NodeTable};
-use ringlab_sim::lab::protocol::Impairments;
 use web_sys::Element;
 use yew::prelude::*;
 
@@ -11,7 +10,7 @@ use super::model::{Column, HEAD_HEIGHT, Order, ROW_HEIGHT, Scale, Window};
 use super::row::Row;
 use crate::hooks::{NODE_TABLE_ID, use_size};
 use crate::ui::palette::ColourScheme;
-use crate::views::cluster::faults::delay_of;
+use crate::ui::widgets::Tone;
 
 /// Rows are rendered for at least this many pixels, so that they stay while the table is hidden.
 const VIEWPORT_HEIGHT_MIN: f64 = 480.0;
@@ -41,7 +40,8 @@ pub(super) struct Props {
     pub is_planned: bool,
     /// Whether its requests are those served by each replica.
     pub is_measured: bool,
-    pub impairments: Impairments,
+    /// The status of each row.
+    pub statuses: Vec<(&'static str, Tone)>,
     pub columns: Columns,
     pub scheme: ColourScheme,
 }
@@ -72,8 +72,8 @@ pub(super) fn NodeList(props: &Props) -> Html {
     };
     let visible = (window.first..window.end).map(|position| {
         let row = &rows[indices[position]];
-        let is_slow = delay_of(&props.impairments, row.id) > 0;
-        html! { <Row key={row.id.0} row={row.clone()} {position} {columns} {scale} {is_slow} is_planned={props.is_planned} scheme={props.scheme} /> }
+        let status = props.statuses[indices[position]];
+        html! { <Row key={row.id.0} row={row.clone()} {position} {columns} {scale} {status} is_planned={props.is_planned} scheme={props.scheme} /> }
     });
     html! {
         <div class="node-list" id={NODE_TABLE_ID} ref={viewport} {onscroll}>

@@ -31,7 +31,8 @@ pub(crate) fn fullest(table: &NodeTable) -> String {
 /// Names the primary with the most requests in the key set, and the main cause.
 ///
 /// Its excess over an equal share is the sum of three parts: the share that its weight adds, the
-/// keys it owns beyond that share, and the requests beyond its share of keys. The largest is named.
+/// keys it owns beyond that share, and the requests beyond its share of keys. The largest is named,
+/// unless it is the keys, which [`fullest`] and the picture already show.
 pub(crate) fn busiest(table: &NodeTable, hottest: Option<&Hottest>) -> Option<String> {
     let row = storing(table).max_by_key(|row| row.primary.requests)?;
     let equal = ratio(1, storing(table).count() as u64);
@@ -47,7 +48,7 @@ pub(crate) fn busiest(table: &NodeTable, hottest: Option<&Hottest>) -> Option<St
     let cause = if weight >= ranges.max(popularity) {
         format!("its weight is {}", row.weight)
     } else if ranges >= popularity {
-        format!("its ranges hold {} of the keys", percent(keys))
+        return None;
     } else if let Some(top) = top_key
         && ratio(top.requests, table.total.requests) >= popularity / 2.0
     {

@@ -1,10 +1,9 @@
 //! Describes the faults and what they cost.
 
-use std::collections::BTreeMap;
-
 use ringlab_sim::engine::protocol::{Condition, NodeTable};
 use ringlab_sim::lab::protocol::{ClusterHealth, Impairments};
 
+use crate::ui::headline::{self, HAS_QUORUMS};
 use crate::ui::numbers::{count, percent_of};
 use crate::ui::text::plural;
 use crate::ui::widgets::Tone;
@@ -22,7 +21,8 @@ pub(crate) fn tone(health: &ClusterHealth, impairments: &Impairments) -> Tone {
 }
 
 fn has_faults(health: &ClusterHealth) -> bool {
-    !health.down.is_empty() || !health.starting.is_empty() || health.under_replicated > 0
+    let is_all_up = health.down.is_empty() && health.dead.is_empty() && health.starting.is_empty();
+    !is_all_up || health.under_replicated > 0
 }
 
 /// Says which nodes cannot serve and why, or else what is wrong with the network.
@@ -31,48 +31,19 @@ pub(crate) fn status(
     health: &ClusterHealth,
     impairments: &Impairments,
 ) -> String {
-    let nodes = count(health.nodes.into());
-    match *health.down {
-        [] => {
-            let up = match health.nodes {
-                1 => "The only node is up".to_owned(),
-                _ => format!("All {nodes} nodes are up"),
-            };
-            match starting(table, health).or_else(|| impairment(table, impairments)) {
-                Some(problem) => format!("{up}, but {problem}."),
-                None => format!("{up}."),
-            }
-        }
-        [(node, Condition::Wiped)] => {
-            format!("{} is down, with an empty disk.", name_of(table, node))
-        }
-        [(node, condition)] => format!("{} is {}.", name_of(table, node), state(condition)),
-        _ => {
-            let mut groups = BTreeMap::<_, u64>::new();
-            for &(_, condition) in &health.down {
-                *groups.entry(state(condition)).or_default() += 1;
-            }
-            let clauses = groups.iter().enumerate().map(|(index, (state, &size))| {
-                let (verb, size) = (if size == 1 { "is" } else { "are" }, count(size));
-                match index {
-                    0 => format!("{size} of {nodes} nodes {verb} {state}"),
-                    _ if index + 1 == groups.len() => format!(" and {size} {verb} {state}"),
-                    _ => format!(", {size} {verb} {state}"),
-                }
-            });
-            clauses.collect::<String>() + "."
-        }
-    }
-}
-
-const fn state(condition: Condition) -> &'static str {
-    match condition {
-        Condition::Well => "up",
-        Condition::Apart => "partitioned",
-        Condition::Paused => "paused",
-        Condition::Crashed | Condition::Wiped => "down",
-        Condition::Blank => "refilling",
-    }
+    let faulty = health
+        .down
+        .iter()
+        .map(|&(node, condition)| (name_of(table, node), condition));
+    let dead = health
+        .dead
+        .iter()
+        .map(|(_, name)| (name.clone(), Condition::Crashed));
+    headline::status(
+        u64::from(health.nodes) + health.dead.len() as u64,
+        &Vec::from_iter(faulty.chain(dead)),
+        starting(table, health).or_else(|| impairment(table, impairments)),
+    )
 }
 
 pub(crate) const fn has_loss(health: &ClusterHealth) -> bool {
@@ -147,7 +118,7 @@ fn availability(health: &ClusterHealth) -> String {
             percent_of(health.recent_wrong_reads, health.recent_reads)
         )
     } else if has_faults(health) && health.keys > 0 {
-        "Every key still has a quorum.".to_owned()
+        HAS_QUORUMS.to_owned()
     } else {
         String::new()
     }

@@ -104,10 +104,10 @@ fn plain(text: &str) -> String {
 fn busiest_node_is_attributed_to_the_largest_cause() {
     // An equal share is 25,000 keys and 500 requests. `semver` has 21 requests.
     for (fair, keys, requests, cause) in [
-        (0.71, 35_000, 730, "its weight is 2.5."),
-        (0.5, 30_000, 620, "its ranges hold 60.0% of the keys."),
-        (0.5, 25_000, 530, "it owns the hot key semver."),
-        (0.55, 27_000, 900, "it owns popular keys."),
+        (0.71, 35_000, 730, Some("its weight is 2.5.")),
+        (0.5, 30_000, 620, None),
+        (0.5, 25_000, 530, Some("it owns the hot key semver.")),
+        (0.55, 27_000, 900, Some("it owns popular keys.")),
     ] {
         let mut table = table();
         table.rows[0] = NodeRow {
@@ -115,8 +115,11 @@ fn busiest_node_is_attributed_to_the_largest_cause() {
             weight: "2.5".parse().unwrap(),
             ..row(3, load(keys, requests, 0))
         };
-        let sentence = plain(&balance::busiest(&table, report().hottest.as_ref()).unwrap());
-        assert!(sentence.ends_with(cause), "{sentence}");
+        let sentence = balance::busiest(&table, report().hottest.as_ref());
+        let reason = sentence
+            .as_ref()
+            .and_then(|text| text.split("because ").nth(1));
+        assert_eq!(reason, cause);
     }
 }
 
@@ -146,6 +149,11 @@ fn a_node_that_is_down_comes_before_network_trouble() {
     assert_eq!(
         health::status(&table(), &cluster, &network),
         "node-3 is down."
+    );
+    cluster.dead = vec![(NodeId(5), "node-5".to_owned())];
+    assert_eq!(
+        health::status(&table(), &cluster, &network),
+        "2 of 3 nodes are down."
     );
 }
 

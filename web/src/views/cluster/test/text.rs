@@ -1,18 +1,25 @@
 //! Describes a test's operations in words.
 
 use ringlab::time::Instant;
-use ringlab_sim::lab::protocol::{Disconnect, LostUpdate, OperationKind, OperationSummary};
+use ringlab_sim::lab::protocol::{
+    Disconnect, LostUpdate, OperationKind, OperationSummary, WriteCondition,
+};
 
 use crate::ui::text::plural;
 use crate::ui::widgets::Tone;
 
+/// Formats a time in milliseconds.
+pub(super) fn millis(at: Instant) -> String {
+    format!("{:.1}", at.0 as f64 / 1e3)
+}
+
 /// Gives the time from the request to its response, in milliseconds.
 pub(super) fn period(operation: &OperationSummary) -> String {
-    let millis = |at: Instant| format!("{:.1}", at.0 as f64 / 1e3);
     let ended = operation.ended.map(millis).unwrap_or_default();
     format!("{}–{ended}", millis(operation.sent))
 }
 
+/// Describes a request, with its options under the names that the client gives them.
 pub(super) fn request(operation: &OperationSummary) -> String {
     let request = match operation.kind {
         OperationKind::Put => format!("put {}", value(&operation.value)),
@@ -20,11 +27,29 @@ pub(super) fn request(operation: &OperationSummary) -> String {
         OperationKind::List => "list".to_owned(),
         _ => "get".to_owned(),
     };
-    match (operation.is_conditional, operation.has_context) {
-        (true, _) => format!("{request} with a condition"),
-        (_, true) => format!("{request} with a context"),
-        _ => request,
+    let condition = match operation.condition {
+        Some(WriteCondition::Absent) => Some("ifAbsent"),
+        Some(WriteCondition::Present) => Some("ifMatch *"),
+        Some(_) => Some("ifMatch"),
+        None => operation.has_context.then_some("a context"),
+    };
+    let ttl = operation
+        .ttl
+        .map(|seconds| format!("ttl {seconds}\u{202f}s"));
+    let options: Vec<_> = condition
+        .map(str::to_owned)
+        .into_iter()
+        .chain(ttl)
+        .collect();
+    if options.is_empty() {
+        return request;
     }
+    format!("{request} with {}", options.join(" and "))
+}
+
+/// Describes the expiry of the value that `put` stored.
+pub(super) fn expiry(put: &OperationSummary) -> String {
+    format!("{} from #{} expired.", value(&put.value), put.number)
 }
 
 /// Says what the server did, and what the client learned of it.
@@ -67,7 +92,13 @@ fn outcome(operation: &OperationSummary) -> (String, Tone) {
             numbers(&operation.lost)
         ),
     };
-    (text, tone)
+    match operation.expires_at {
+        Some(deadline) => (
+            format!("{text} Its deadline is {}\u{202f}ms.", millis(deadline)),
+            tone,
+        ),
+        None => (text, tone),
+    }
 }
 
 /// Returns whether the operation was passed to the coordinator.

@@ -1,0 +1,83 @@
+//! The controls beside the ring: adding and removing a node, and the number of virtual nodes.
+
+use ringlab_sim::engine::protocol::{Command, NewNode, NodeRow, Subject, WAITING_MAX};
+use ringlab_sim::spec::VIRTUAL_NODES_MAX;
+use yew::prelude::*;
+
+use super::PanelProps;
+use super::faults::is_leaving;
+use super::nodes::model::present;
+use super::playback::{history_button, play_button};
+use crate::hooks::{use_dispatch, use_engine};
+use crate::ownership::VIRTUAL_NODE_STOPS;
+use crate::ui::field::Field;
+use crate::ui::numbers::{count, parse_integer};
+use crate::ui::state::Panel;
+use crate::ui::text_field::inline_error;
+use crate::ui::widgets::Slider;
+
+/// The most nodes whose ring is rebuilt quickly enough to follow the slider while it is dragged.
+const LIVE_NODES_MAX: usize = 64;
+
+#[component]
+pub(super) fn Controls(PanelProps { state, view }: &PanelProps) -> Html {
+    let (engine, dispatch) = (use_engine(), use_dispatch());
+    let (Some(table), Some(spec)) = (state.nodes.get(), state.spec.get()) else {
+        return Html::default();
+    };
+    let is_staying = |row: &&NodeRow| {
+        let removal = Subject::Removal(vec![row.id]);
+        !is_leaving(row) && state.pending.get(&removal).is_none()
+    };
+    let staying: Vec<_> = present(table).filter(is_staying).collect();
+    let selected = staying.iter().find(|row| Some(row.id) == view.selected());
+    let leaver = selected.or(staying.last()).filter(|_| staying.len() > 1);
+    let remove = Command::Remove(leaver.map(|row| row.id).into_iter().collect());
+    let is_full = state.waiting as usize >= WAITING_MAX;
+    let pending = state.pending.get(&Subject::VirtualNodes);
+    let virtual_nodes = pending.and_then(|text| text.parse().ok());
+    let virtual_nodes = virtual_nodes.unwrap_or(spec.settings.virtual_nodes);
+    // The Nodes tab shows these refusals itself.
+    let refusals = &state.refusals;
+    let membership = (refusals
+        .reason(&Subject::NewNodes)
+        .or_else(|| refusals.departure()))
+    .filter(|_| !view.shows(Panel::Nodes));
+    let error = membership.or_else(|| refusals.reason(&Subject::VirtualNodes));
+    let on_change = engine.callback(Command::VirtualNodes);
+    let on_commit = Callback::from({
+        let on_change = on_change.clone();
+        move |text: String| {
+            on_change.emit(parse_integer(text.trim(), 1, VIRTUAL_NODES_MAX)?);
+            Ok(())
+        }
+    });
+    html! {
+        <>
+            <button class={classes!("button", view.has_details.then_some("primary"))} disabled={is_full} onclick={engine.callback(|_| Command::Add(vec![NewNode::default()]))}>
+                { "Add node" }
+            </button>
+            <button class="button" disabled={is_full || leaver.is_none()} title={leaver.map(|row| format!("Remove {}", row.name))} onclick={engine.on_click(remove)}>
+                { "Remove node" }
+            </button>
+            if !view.has_details {
+                { history_button("Undo", state.undo.as_ref(), Command::Undo, &engine) }
+                { play_button(view.playback.paused, &dispatch) }
+            }
+            <div class="virtual-nodes form-line">
+                <Slider
+                    label="Virtual nodes per node"
+                    stops={VIRTUAL_NODE_STOPS}
+                    value={virtual_nodes}
+                    format={|value: u32| count(value.into())}
+                    is_live={staying.len() <= LIVE_NODES_MAX}
+                    {on_change}
+                />
+                if view.has_details {
+                    <Field id="virtual-nodes" label="Virtual nodes per node" hide_label=true is_number=true value={virtual_nodes.to_string()} {on_commit} />
+                }
+            </div>
+            { inline_error("ring-error", error.as_ref()) }
+        </>
+    }
+}

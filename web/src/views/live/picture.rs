@@ -1,0 +1,182 @@
+//! Draws the live cluster with the picture of the simulated one.
+
+use std::collections::BTreeMap;
+
+use ringlab::placement::redis_slot;
+use ringlab::ring::hash::{Token, token};
+use ringlab::ring::{NodeId, Ring};
+use ringlab_client::Placement;
+use ringlab_sim::engine::protocol::Condition;
+use ringlab_sim::lab::protocol::{KeySample, KeyState, SampledKey};
+use ringlab_sim::lab::sampling::SAMPLE_KEYS;
+use yew::prelude::*;
+
+use super::ClusterProps;
+use super::model::{Cluster, Node, SLOTS};
+use super::sample::{Keys, use_sample};
+use crate::charts::{Span, position, spans_from_points};
+use crate::ownership::{self, ClusterDrawing, ClusterFigure, Presence};
+use crate::ui::numbers::ratio;
+use crate::ui::swatch::Tags;
+
+/// The bits of a slot's number.
+const SLOT_BITS: u32 = 14;
+
+/// Each node's fraction of the keys as primary.
+type Shares = BTreeMap<NodeId, f64>;
+
+#[component]
+pub(super) fn Picture(props: &ClusterProps) -> Html {
+    let (cluster, keys) = (&props.cluster, use_sample(props));
+    let virtual_nodes = match &cluster.placement {
+        Placement::Ring(ring) => Some(ring.virtual_nodes),
+        Placement::Slots(_) => None,
+    };
+    let ring = use_memo(
+        (virtual_nodes, cluster.node_specs().ok()),
+        |(virtual_nodes, nodes)| Ring::with_nodes((*virtual_nodes)?, nodes.clone()?).ok(),
+    );
+    let drawing = use_memo((cluster.clone(), keys), |(cluster, keys)| {
+        draw(cluster, Option::as_ref(&ring), keys.as_deref())
+    });
+    let title = if cluster.is_ringlab() {
+        "The ring"
+    } else {
+        "Hash slots"
+    };
+    html! { <div class="card"><ClusterFigure {title} {drawing} /></div> }
+}
+
+fn draw(cluster: &Cluster, ring: Option<&Ring>, keys: Option<&Keys>) -> ClusterDrawing {
+    let ranges = match ring {
+        Some(ring) => {
+            spans_from_points(ring.points().map(|(at, id)| (position(at), id.0 as usize)))
+        }
+        None => slot_spans(cluster),
+    };
+    let mut sample = KeySample::default();
+    let mut shares = expected_shares(cluster, &ranges);
+    if let Some(keys) = keys {
+        let placed = keys
+            .keys
+            .iter()
+            .filter_map(|key| place(key, keys, ring, &ranges));
+        (sample.total_keys, sample.keys) = (keys.total, placed.collect());
+        if keys.is_complete() {
+            shares = counted_shares(&sample);
+        } else {
+            thin(&mut sample.keys, &shares);
+        }
+    }
+    ClusterDrawing {
+        nodes: nodes(cluster, &shares),
+        states: sample.keys.iter().map(|key| state(cluster, key)).collect(),
+        has_tokens: ring.is_some(),
+        ranges,
+        sample,
+    }
+}
+
+fn slot_spans(cluster: &Cluster) -> Vec<Span> {
+    let mut spans = Vec::new();
+    for node in cluster.owners() {
+        spans.extend(node.slots.iter().map(|&[first, last]| Span {
+            start: f64::from(first) / SLOTS,
+            end: (f64::from(last) + 1.0) / SLOTS,
+            owner: node.id as usize,
+        }));
+    }
+    spans.sort_by(|a, b| a.start.total_cmp(&b.start));
+    spans
+}
+
+/// Places a key on Ringlab's ring, or else within its Valkey slot.
+fn place(key: &[u8], keys: &Keys, ring: Option<&Ring>, slots: &[Span]) -> Option<SampledKey> {
+    let (at, replicas) = match ring {
+        Some(ring) => (
+            token(key),
+            ring.preference_list(token(key), keys.replication).to_vec(),
+        ),
+        None => {
+            let slot = u64::from(redis_slot(key)) << (u64::BITS - SLOT_BITS);
+            let at = Token(slot | token(key).0 >> SLOT_BITS);
+            let span = slots.get(slots.partition_point(|span| span.end <= position(at)))?;
+            (at, vec![NodeId(span.owner as u32)])
+        }
+    };
+    let primary = *replicas.first()?;
+    let mut placed = SampledKey::new(at, primary, primary);
+    (placed.key, placed.replicas) = (key.to_vec(), replicas);
+    Some(placed)
+}
+
+fn counted_shares(sample: &KeySample) -> Shares {
+    let mut shares = Shares::new();
+    for key in &sample.keys {
+        *shares.entry(key.to).or_default() += ratio(1, sample.total_keys);
+    }
+    shares
+}
+
+/// Valkey reports each primary's keys. Ringlab counts replicas too, but spreads many keys evenly
+/// over the ring.
+fn expected_shares(cluster: &Cluster, ranges: &[Span]) -> Shares {
+    let total = cluster.owners().map(|node| node.keys).sum();
+    let is_counted = !cluster.is_ringlab() && cluster.owners().all(|node| node.problem.is_none());
+    if is_counted {
+        let share = |node: &Node| (NodeId(node.id), ratio(node.keys, total));
+        return cluster.owners().map(share).collect();
+    }
+    let mut shares = Shares::new();
+    for span in ranges {
+        *shares.entry(NodeId(span.owner as u32)).or_default() += span.width();
+    }
+    shares
+}
+
+/// Leaves each node its share of the dots. A random sample of this size would misstate it.
+fn thin(keys: &mut Vec<SampledKey>, shares: &Shares) {
+    // The low bits say nothing about a key's place, so the dots that stay are spread evenly.
+    keys.sort_by_key(|key| key.token.0 as u32);
+    let mut quotas = shares.clone();
+    keys.retain(|key| {
+        let quota = quotas.entry(key.to).or_default();
+        *quota -= 1.0 / SAMPLE_KEYS as f64;
+        *quota > -0.5 / SAMPLE_KEYS as f64
+    });
+}
+
+fn state(cluster: &Cluster, key: &SampledKey) -> KeyState {
+    let (at, ranges) = (position(key.token), &cluster.no_quorum);
+    let range = ranges.get(ranges.partition_point(|[_, end]| *end <= at));
+    let mut state = KeyState::default();
+    state.lacks_quorum = range.is_some_and(|[start, _]| *start <= at);
+    state
+}
+
+fn nodes(cluster: &Cluster, shares: &Shares) -> Vec<ownership::Node> {
+    let is_drawn = |node: &&Node| cluster.is_ringlab() || !node.slots.is_empty();
+    let drawn = || cluster.nodes.iter().filter(is_drawn);
+    let tags = Tags::new(drawn().map(|node| node.name.as_str()));
+    let total_weight: f64 = drawn().map(|node| node.weight).sum();
+    let nodes = drawn().map(|node| {
+        let words = ["joining", "leaving", "recovering", "down", "unknown"];
+        let is_serving = node.condition() == Condition::Well && node.state != "unknown";
+        ownership::Node {
+            id: NodeId(node.id),
+            name: node.name.clone(),
+            tag: tags.of(&node.name),
+            status: words.into_iter().find(|&word| word == node.state),
+            presence: if is_serving {
+                Presence::Up
+            } else {
+                Presence::Down
+            },
+            share: shares.get(&NodeId(node.id)).copied().unwrap_or_default(),
+            fair: node.weight / total_weight.max(f64::MIN_POSITIVE),
+        }
+    });
+    let mut nodes: Vec<_> = nodes.collect();
+    nodes.sort_by_key(|node| node.id);
+    nodes
+}
