@@ -3,7 +3,7 @@
 use std::process::Command;
 use std::sync::Mutex;
 
-use crate::browser::Browser;
+use crate::browser::{self, Browser};
 use crate::checkout::Checkout;
 use crate::process::{self, Failure};
 use crate::profile::{self, Profile};
@@ -28,12 +28,10 @@ pub(crate) fn build(checkout: &Checkout, profile: Profile) -> Result<(), Failure
     tools::wasm_target(checkout)?;
     tools::trunk(checkout)?;
     tools::wasm_bindgen(checkout)?;
+    node::packages(checkout)?;
     let (cargo_profile, trunk_options): (_, &[_]) = match profile {
         Profile::Test => (profile::WASM_TEST, &["--cargo-profile", profile::WASM_TEST]),
-        Profile::Release => {
-            node::packages(checkout)?;
-            ("web", &["--release"])
-        }
+        Profile::Release => ("web", &["--release"]),
     };
     // Link the app and the worker in parallel. Trunk would link them in turn, but reuses these.
     process::run(
@@ -50,8 +48,19 @@ pub(crate) fn build(checkout: &Checkout, profile: Profile) -> Result<(), Failure
             .args(trunk_options)
             .env_remove("NO_COLOR"),
     )?;
+    prerender(checkout, profile)?;
     built.push(profile);
     Ok(())
+}
+
+/// Saves the first screen into the build's `index.html`, as Chromium renders it.
+fn prerender(checkout: &Checkout, profile: Profile) -> Result<(), Failure> {
+    process::run(
+        checkout
+            .command("node")
+            .args(["web/prerender.mjs", directory(profile)])
+            .env("CHROME", browser::browser(checkout)?.chromium),
+    )
 }
 
 /// Creates the command that runs Playwright projects.
