@@ -1,5 +1,6 @@
 // The Live view, served by the binary in the release archive. `cargo xtask live` runs these.
 
+import { dots, inColumn } from './support/dots.mjs';
 import { expect, test } from './support/server.mjs';
 import { expectAccessible, picture } from './support/test.mjs';
 
@@ -15,6 +16,7 @@ async function fill(url) {
 
 const status = async (url) => (await fetch(`${url}/v1/admin/status`)).json();
 const health = (ui) => ui.page.locator('#view-live .headline');
+const ringOf = (ui) => ui.page.locator('#view-live .placement');
 const keyCard = (ui) => ui.role('region', 'Keys', ui.page.locator('#view-live'));
 
 async function keysShown(ui, name) {
@@ -43,7 +45,7 @@ test('reads and writes real keys, and says when the server is gone', async ({ se
   const { url, child } = await servers.ringlab();
   await page.goto(`${url}/ui`);
   await expect(page.getByRole('heading', { name: /^Live cluster/ })).toBeVisible();
-  await expect(health(ui)).toHaveText('Healthy: 3 nodes up.');
+  await expect(health(ui)).toHaveText('All 3 nodes are up.');
 
   const key = 'a/b ?#%é';
   await ui.enter('Key or prefix', key);
@@ -72,7 +74,7 @@ test('reads and writes real keys, and says when the server is gone', async ({ se
 
   child.kill('SIGKILL');
   await expect(page.getByText('The figures here are out of date.')).toBeVisible();
-  await expect(health(ui)).not.toContainText('Healthy');
+  await expect(health(ui)).toHaveText("The cluster's health is unknown.");
   await expect(ui.role('table', 'Live nodes').locator('.badge')).toHaveText(['unknown', 'unknown', 'unknown']);
 });
 
@@ -137,11 +139,26 @@ test('shows a standby, and replaces a dead node with it', async ({ servers, ui, 
   await page.goto(`${url}/ui`);
   await expect(page.getByText(`Waiting as standby: ${await addStandby()}.`)).toBeVisible();
   kill();
+  await expect(health(ui)).toHaveText('node-3 is down. Every key still has a quorum.');
+  await expect(ringOf(ui).locator('[data-node=node-3]')).toHaveAttribute('data-status', 'down');
   await ui.click('Replace node-3');
   await expect(ui.role('dialog', 'Replace node-3')).toContainText('Afterwards, each key has 3 copies.');
   await ui.click('Replace node-3', ui.role('dialog', 'Replace node-3'));
   await expect.poll(async () => (await status(url)).nodes.map(({ id, keys }) => [id, keys])).toEqual([1, 2, 4].map((id) => [id, KEYS]));
-  await expect(health(ui)).toHaveText('Healthy: 3 nodes up.');
+  await expect(health(ui)).toHaveText('All 3 nodes are up.');
+});
+
+test('an outage turns the headline and the keys red', async ({ servers, ui, page }) => {
+  const { url, kill } = await servers.processes();
+  await fill(url);
+  await page.goto(`${url}/ui`);
+  await expect.poll(async () => (await dots(ringOf(ui), 'column', 'still')).length).toBe(KEYS);
+  kill();
+  kill();
+  await expect(health(ui)).toHaveText('2 of 3 nodes are down. Reads and writes fail for all keys.');
+  await expect(page.locator('#view-live .summary-text')).toHaveClass(/bad/);
+  await expect.poll(async () => (await dots(ringOf(ui), 'column', 'no-quorum')).length).toBe(KEYS);
+  await review(page, 'live-outage');
 });
 
 test('adds and removes nodes only after confirmation', async ({ servers, ui, page }) => {
@@ -155,18 +172,22 @@ test('adds and removes nodes only after confirmation', async ({ servers, ui, pag
   await ui.click('Add node');
   await expectAccessible(page);
   await ui.click('Add extra', ui.role('dialog', 'Add extra'));
-  await expect(health(ui)).toHaveText('Healthy: 4 nodes up.');
+  await expect(health(ui)).toHaveText('All 4 nodes are up.');
   await expect.poll(async () => (await status(url)).change).toBeNull();
   await expect(async () => {
     const { nodes } = await status(url);
     expect(nodes.reduce((sum, node) => sum + node.keys, 0)).toBe(3 * KEYS);
     for (const node of nodes) expect(await keysShown(ui, node.name)).toBe(node.keys);
   }).toPass();
+  await expect.poll(async () => (await dots(ringOf(ui), 'column')).length).toBe(KEYS);
   await review(page, 'live');
+  await page.setViewportSize({ width: 390, height: 844 });
+  await ui.role('button', 'Remove node-1').scrollIntoViewIfNeeded();
+  expect(await ui.role('group', 'Live nodes').evaluate((table) => table.scrollWidth - table.clientWidth)).toBe(0);
 
   await ui.click('Remove node-1');
   await ui.click('Remove node-1', ui.role('dialog', 'Remove node-1'));
-  await expect(health(ui)).toHaveText('Healthy: 3 nodes up.');
+  await expect(health(ui)).toHaveText('All 3 nodes are up.');
   expect((await status(url)).nodes.map((node) => node.name)).toEqual(['node-2', 'node-3', 'extra']);
   expect((await (await fetch(`${url}/v1/keys`)).json()).keys).toHaveLength(KEYS);
 });
@@ -216,7 +237,7 @@ test('each token grants only its own access, and is not saved', async ({ servers
   await expect(health(ui)).toHaveCount(0);
 
   await signIn(admin);
-  await expect(health(ui)).toHaveText('Healthy: 3 nodes up.');
+  await expect(health(ui)).toHaveText('All 3 nodes are up.');
   expect(await page.evaluate(() => JSON.stringify([localStorage, sessionStorage, document.cookie]))).not.toContain(admin);
   await page.reload();
   await expect(ui.role('region', 'Sign in')).toBeVisible();
@@ -227,8 +248,9 @@ test('shows a Valkey cluster, and plans with its slots', async ({ servers, ui, p
   const { url } = await servers.ringlab(`--backend=redis://${addresses[0]}`);
   await fill(url);
   await page.goto(`${url}/ui`);
-  await expect(health(ui)).toHaveText('Healthy: 3 nodes up.');
+  await expect(health(ui)).toHaveText('All 3 nodes are up.');
   for (const address of addresses) await expect.poll(() => keysShown(ui, address)).toBe(keysOn(address));
+  for (const address of addresses) await expect.poll(() => inColumn(ringOf(ui), address)).toBe(keysOn(address));
   await expect(ui.role('button', 'Add node')).toHaveCount(0);
   await ui.enter('Key or prefix', 'user:7');
   await expect(page.locator('.live-value')).toHaveText('value 7');

@@ -1,4 +1,4 @@
-// Records the README's animation of a join as docs/join.gif. It needs ImageMagick's `convert`.
+// Records the README's animation of the first suggested step as docs/join.gif. It needs ImageMagick's `convert`.
 
 import { execFileSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
@@ -9,7 +9,7 @@ const OUTPUT = fileURLToPath(new URL('../../docs/join.gif', import.meta.url));
 const FRAME_MS = 80;
 const FRAMES_MAX = 120;
 
-test.use({ viewport: { width: 1440, height: 900 } });
+test.use({ viewport: { width: 1100, height: 728 } });
 
 /** Lets time pass only when `clockMs` is raised, so that a slow machine records the same animation. */
 function stopClock() {
@@ -20,25 +20,22 @@ function stopClock() {
 }
 
 test('the animation of a join', async ({ cluster, page }, testInfo) => {
-  const picture = page.locator('.ownership');
+  const picture = page.locator('#app .ownership-stage');
   /** @type {string[]} */
   const frames = [];
   /** @param {number} shownMs */
   const capture = async (shownMs) => {
     const path = testInfo.outputPath(`${frames.length}.png`);
-    await page.screenshot({ path, clip: await picture.locator('.ownership-stage').boundingBox() });
+    await page.screenshot({ path, clip: await page.locator('#app .cluster').boundingBox() });
     frames.push('-delay', String(shownMs / 10), path);
   };
   await page.addInitScript(stopClock);
-  await cluster.open({ keys: 'sample' });
-  // Gossip would change every frame, and double the file's size.
-  await page.addStyleTag({ content: '.ownership canvas { display: none }' });
-  await capture(1_200);
-  await cluster.click('Add node');
-  await capture(600);
-  await cluster.role('button', 'Play').click();
-  const isOver = async () =>
-    (await picture.textContent()).includes('With a new primary') && !(await picture.locator('[data-moving=true]').count());
+  await cluster.open('');
+  await capture(2_000);
+  await cluster.click('Add a node');
+  await capture(800);
+  const compare = cluster.role('button', 'Compare with hash mod n');
+  const isOver = async () => (await compare.isVisible()) && !(await picture.locator('[data-moving=true]').count());
   for (let frame = 0; frame < FRAMES_MAX && !(await isOver()); frame += 1) {
     await page.evaluate((ms) => (globalThis.clockMs += ms), FRAME_MS);
     // The worker answers, and then the page draws.

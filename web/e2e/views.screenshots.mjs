@@ -18,6 +18,11 @@ async function capture(page, name) {
   }
 }
 
+test('the first screen', async ({ cluster, page }) => {
+  await cluster.open('');
+  await capture(page, 'first');
+});
+
 for (const nodes of [8, 48, 1_000]) {
   test(`every view with ${nodes} nodes`, async ({ cluster, page }) => {
     await cluster.open({ nodes, keys: 'sample', rate: 50, seconds: nodes > 100 ? 3 : 20 });
@@ -53,7 +58,6 @@ test('a change, a crash and each tab', async ({ cluster, page }) => {
   await cluster.role('slider', 'Time').fill('700');
   await cluster.tab('Nodes');
   await cluster.click('Add node');
-  await cluster.playUntil(cluster.summary, /waiting for node-3|Adding node-10 moved/);
-  await cluster.click('Take the tour');
+  await cluster.playUntil(cluster.summary, /waiting for node-3|Adding node-10 changed/);
   await picture(page, 'branch');
 });

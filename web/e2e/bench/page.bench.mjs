@@ -22,7 +22,8 @@ const SEEKS = 20;
 const VISITS = 9;
 const viewport = { width: 1440, height: 900 };
 /** The text in the middle of the ring, in this build and in builds that drew on a canvas. */
-const RING = '.ownership [data-layer=centre], .ring .centre-number';
+const RING = ':is(.ownership [data-layer=centre], .ring .centre-number):not(#starting *)';
+const PRERENDERED = '#starting .prerendered-wide';
 const IDLE = 'main[data-ready=true][data-busy=false]';
 
 test.use({ trace: 'off', screenshot: 'off', viewport });
@@ -48,17 +49,17 @@ test('frames under load', async ({ page, cluster }) => {
 
 test('frames while keys move', async ({ page, cluster }) => {
   await cluster.open({ keys: 'sample', rate: 50, paused: false });
-  const moving = (value) => page.locator(`.ownership [data-moving=${value}]`).waitFor({ state: 'attached' });
+  const moving = (value) => page.locator(`.ownership [data-moving=${value}]`).last().waitFor({ state: 'attached' });
   for (const [name, start] of [
     ['a join', () => cluster.role('button', 'Add node').click()],
-    ['its replay under modulo', () => cluster.role('switch', 'Replay it with hash mod n').check()],
+    ['its comparison with hash mod n', () => cluster.role('switch', 'Compare with hash mod n').check()],
   ]) {
     await start();
     await moving(true);
     const frames = await framesDuring(page, () => page.waitForTimeout(2_500));
     const work = median(frames.map(({ wall }) => wall));
     note(`Main-thread time per frame during ${name}, median`, work, 'ms', verdict('16 ms or less', work <= 16));
-    await page.getByText('With a new primary').or(page.getByText('Under hash mod n')).waitFor();
+    await cluster.role('switch', 'Compare with hash mod n').waitFor();
     await moving(false);
   }
 });
@@ -104,13 +105,15 @@ test('time to the first ring', async ({ browser }) => {
 test('a first visit at 1.6 Mbit/s', async ({ page }) => {
   const server = await serveSlowly(process.env.RINGLAB_DIST ?? 'dist');
   try {
-    await page.addInitScript(recordFirstMatch, { ring: RING });
+    await page.addInitScript(recordFirstMatch, { ring: RING, picture: PRERENDERED });
     await page.goto(server.url, { waitUntil: 'commit' });
     await page.waitForFunction(() => window.firstMatch);
     const ring = (await page.evaluate(() => window.firstMatch.ring)) / 1_000;
+    const picture = (await page.evaluate(() => window.firstMatch.picture)) / 1_000;
     const paint = (await page.evaluate(() => performance.getEntriesByName('first-contentful-paint')[0].startTime)) / 1_000;
     note('First paint at 1.6 Mbit/s', paint, 's', verdict('1 s or less', paint <= 1));
-    note('First ring at 1.6 Mbit/s', ring, 's', verdict('7.2 s or less', ring <= 7.2));
+    note('Prerendered picture at 1.6 Mbit/s', picture, 's', verdict('1.5 s or less', picture <= 1.5));
+    note('Live ring at 1.6 Mbit/s', ring, 's', verdict('7 s or less', ring <= 7));
     note('Downloaded by then, gzipped', server.sent() / 1_000, 'kB', verdict('1,500 kB or less', server.sent() <= 1.5e6));
   } finally {
     server.close();

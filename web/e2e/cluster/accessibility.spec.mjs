@@ -18,9 +18,7 @@ for (const [colorScheme, width] of [
     await page.emulateMedia({ colorScheme, reducedMotion: 'reduce' });
     await cluster.open({ rate: 5, seconds: 3 });
     await cluster.add({ name: 'long-name-'.repeat(12) });
-    await cluster.click('Take the tour');
     await check();
-    await cluster.click('Skip');
     await cluster.finish();
     await cluster.select('node-3');
     await cluster.click('Crash');

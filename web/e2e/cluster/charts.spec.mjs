@@ -7,18 +7,21 @@ import { replicasOf } from '../support/oracle.mjs';
 
 test('time charts show the workload, rewind, and overlay a branch', async ({ cluster }) => {
   await cluster.open({ rate: 20, seconds: 5 });
-  const requests = cluster.role('figure', 'Requests/s');
-  await expect(requests.locator('.time-readout')).toHaveText('20');
-  await expect(cluster.role('figure', 'Keys held per node').locator('.time-readout')).toHaveText(`${(1_000 * 3) / 8}`);
-
-  const reader = requests.getByRole('application');
+  // The other charts would be flat.
+  await expect(cluster.timeline.getByRole('figure')).toHaveCount(1);
+  await cluster.click('Add node');
+  await cluster.playUntil(cluster.timeline, /Copies per node.*Transferred/s);
+  const copies = cluster.role('figure', 'Copies per node');
+  const reader = copies.getByRole('application');
   for (const key of ['Home', 'ArrowRight', 'Enter']) await reader.press(key);
-  await expect(reader).toContainText('Succeeded: 20');
+  await expect(copies.locator('.time-readout')).toHaveText(`${(1_000 * 3) / 8}`);
   await expect(cluster.clock).toHaveText('2.000 s');
-  await expect(cluster.timeline.locator('.chart-rule'), 'one crosshair').toHaveCount(6);
+  const charts = await cluster.timeline.getByRole('figure').count();
+  await expect(cluster.timeline.locator('.chart-rule'), 'one crosshair').toHaveCount(charts);
   await cluster.click('Crash node-3');
-  await expect(requests.locator('[data-marker="Crash node-3"]')).toHaveCount(1);
-  await expect(requests.locator('[data-series="Succeeded (branch 1)"] .c-dashed')).toHaveCount(1);
+  const latency = cluster.role('figure', 'p50, p99');
+  await expect(latency.locator('[data-marker="Crash node-3"]')).toHaveCount(1);
+  await expect(latency.locator('[data-series="p99 latency (branch 1)"] .c-dashed')).toHaveCount(1);
 });
 
 test('a sequence diagram shows the replicas and a lost message', { tag: '@long' }, async ({ cluster }) => {

@@ -41,13 +41,12 @@ test('the share of dots that move is the share of keys, and the others stay stil
     expect(Math.abs((await inColumn(picture, node, 'vacated')) - left)).toBeLessThan(1.5);
   }
 
-  const onRing = async () => (await dots(picture, 'ring')).map(String).sort();
-  const same = await onRing();
-  await cluster.role('switch', 'Replay it with hash mod n').check();
-  await expect(picture).toContainText('Under hash mod n');
-  await landed(picture);
-  expect((await dots(picture, 'column', 'moved')).length / DOTS).toBeCloseTo(8 / 9, 1);
-  expect(await onRing()).toEqual(same);
+  await cluster.role('switch', 'Compare with hash mod n').check();
+  const [ring, modulo] = ['Consistent hashing', 'hash mod n'].map((name) => cluster.role('figure', name));
+  await Promise.all([landed(ring), landed(modulo)]);
+  expect(await dots(ring, 'column', 'moved')).toHaveLength(moving);
+  expect((await dots(modulo, 'column', 'moved')).length / DOTS).toBeCloseTo(8 / 9, 1);
+  await expect(modulo).toContainText(/8[89]\.\d% of the keys move/);
   await expectAccessible(page);
 });
 
@@ -134,7 +133,7 @@ test('a fault replaces the last change, and keys without a quorum are red', asyn
   await expect(cluster.summary).toContainText(new RegExp(`\\b${red}\\b`));
 });
 
-test('lost keys leave the picture', { tag: '@long' }, async ({ page, cluster }) => {
+test('lost keys leave the columns', { tag: '@long' }, async ({ page, cluster }) => {
   const drawn = async () => (await dots(pictureOf(page), 'ring')).length;
   await cluster.open({ nodes: 3, keys: 100 });
   await expect.poll(drawn).toBe(100);
@@ -143,6 +142,14 @@ test('lost keys leave the picture', { tag: '@long' }, async ({ page, cluster }) 
     await cluster.click('Wipe disk');
   }
   await expect.poll(drawn).toBe(0);
+});
+
+test('with 48 nodes, the fullest is named and has the tallest bar', { tag: '@long' }, async ({ page, cluster }) => {
+  await cluster.open({ nodes: 48, keys: 'sample' });
+  const [, fullest] = /The fullest, (\S+),/.exec(await cluster.summary.textContent());
+  await expect(pictureOf(page)).toContainText(`Fullest: ${fullest}`);
+  const [marked, others] = await Promise.all(['.o-marked', '.o-load'].map((bars) => pictureOf(page).locator(bars).boundingBox()));
+  expect(marked.y).toBeLessThan(others.y);
 });
 
 test('a small change paints its own share of the rim', { tag: '@long' }, async ({ page, cluster }) => {

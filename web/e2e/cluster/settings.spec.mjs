@@ -19,7 +19,12 @@ test('raising N makes copies, up to the number of nodes', async ({ cluster }) =>
 });
 
 test('a rebuild is not reported as a move', { tag: '@long' }, async ({ cluster }) => {
-  await cluster.click('150');
+  const field = cluster.role('textbox', 'Virtual nodes per node');
+  await field.fill('1025');
+  await field.press('Enter');
+  await expectWrong(field, /from 1 to 1,024/);
+  await field.fill('150');
+  await field.press('Enter');
   await cluster.tab('Nodes');
   await expect(cluster.report).toContainText('750 virtual nodes');
   await expect(cluster.summary).toContainText('over its fair share');
@@ -59,7 +64,6 @@ test('settings state their bounds and refuse other values', { tag: '@long' }, as
   await expect(page.locator('.setting')).toHaveCount(31);
   await expect(cluster.role('group', 'hint-lifetime')).toContainText('1 ms – 365 d. Default: 3 h (Cassandra');
   for (const [name, value, reason] of [
-    ['Virtual nodes per node', '1025', /from 1 to 1,024/],
     ['Seed', '1.5', /whole number/],
     ['n', '9', /from 1 to 8/],
     ['r', '4', /at most 3, which is n/],

@@ -55,6 +55,25 @@ test('a link opens at the failing request and explains the lost update', async (
   await expect(cluster.table).toBeVisible();
 });
 
+test('an expired lease is shown as such, beside the other keys that are followed', { tag: '@long' }, async ({ cluster, page }) => {
+  const { link } = await failure(async (sim) => {
+    const [ada, ben] = [sim.connect({ name: 'ada' }), sim.connect({ name: 'ben' })];
+    const { etag } = await ada.put('lease', 'ada', { ifAbsent: true, ttl: 1 });
+    await ada.put('report', 'draft');
+    await sim.sleep(2_000);
+    await ben.put('lease', 'ben', { ifAbsent: true });
+    await ada.put('lease', 'ada', { ifMatch: etag });
+  });
+  await cluster.open(new URL(link).hash);
+  const lease = [/ada put ‘ada’ with ifAbsent and ttl 1.s.*deadline/, /‘ada’ from #1 expired/, /ben put ‘ben’ with ifAbsent/, /with ifMatch.*412/];
+  await expect(rows(cluster)).toHaveText(lease);
+  await cluster.choose('Follow another key', '"report"');
+  await expect(rows(cluster)).toHaveText(lease.toSpliced(1, 0, /report: ada put ‘draft’/));
+  await expectAccessible(page);
+  await cluster.click('Stop following report');
+  await expect(rows(cluster)).toHaveText(lease);
+});
+
 test('a file replays what the clients saw under faults', { tag: '@long' }, async ({ cluster }, testInfo) => {
   const seen = [];
   const { file, digest } = await failure(async (sim) => {

@@ -1,28 +1,7 @@
 // Playback, rewinding and branches.
 
 import { expect, test } from '../support/cluster.mjs';
-import { expectTruthful } from '../support/truth.mjs';
-
-test('a first visit has traffic running and offers a tour', async ({ cluster, page }) => {
-  await cluster.open('');
-  await expect(cluster.summary).toContainText(/All 8 nodes are up.*p99 latency\d/);
-  await cluster.click('Pause');
-  await cluster.click('Take the tour');
-  await cluster.click('Next');
-  await cluster.click('Add a node');
-  await cluster.finish();
-  for (const [offer, result] of [
-    ['Crash a node', 'node-1 is down'],
-    ['Heal the cluster', 'All 9 nodes are up'],
-  ]) {
-    await cluster.click('Next');
-    await cluster.click(offer);
-    await expect(cluster.summary).toContainText(result);
-  }
-  await cluster.click('Next');
-  await cluster.click('Open the lessons');
-  await expect(page.locator('#view-learn')).toBeVisible();
-});
+import { expectDrawn, expectTruthful } from '../support/truth.mjs';
 
 test('acting in the past starts a branch and keeps the original', async ({ cluster }) => {
   await cluster.open({ rate: 20, seconds: 4 });
@@ -88,21 +67,47 @@ test('time stands still in another view and without animation frames', { tag: '@
   await expectStill();
 });
 
-test('seeded random clicks leave a run that its link reproduces', { tag: '@long' }, async ({ cluster, page }) => {
+test('seeded random actions keep the drawing true, and leave a run that its link reproduces', { tag: '@long' }, async ({ cluster, page }) => {
+  test.slow();
   let seed = Number(process.env.RINGLAB_SEED ?? 31);
-  await cluster.open({ rate: 5, seconds: 2, virtualNodes: 10 });
+  const random = (bound) => (seed = (seed * 48_271) % 2_147_483_647) % bound;
+  const pointAt = async (locator) => {
+    const { x, y, width, height } = await locator.boundingBox();
+    await page.mouse.move(x + (width * random(100)) / 100, y + (height * random(100)) / 100, { steps: 2 });
+  };
+  const drag = async (locator) => {
+    await pointAt(locator);
+    await page.mouse.down();
+    await pointAt(locator);
+    await page.mouse.up();
+  };
+  // Few enough keys for a dot each, and no flights to wait for.
+  await page.emulateMedia({ reducedMotion: 'reduce' });
+  await cluster.open({ keys: 500, rate: 5, seconds: 2, virtualNodes: 8 });
+  const surface = page.locator('.ownership-surface');
   // Loading other keys takes too long, and so may playing.
   const buttons = page
     .locator('.cluster button:visible:enabled:not([role=tab]:text-is("Keys"), .play)')
     .filter({ hasNotText: /^(SVG|PNG)$/ });
-  for (let click = 1; click <= 80; click += 1) {
-    seed = (seed * 48_271) % 2_147_483_647;
-    await buttons.evaluateAll((all, pick) => all[pick % all.length].click(), seed);
+  const inTable = cluster.table.locator('tbody button:visible');
+  let checked = 0;
+  for (let step = 1; step <= 120; step += 1) {
+    const kind = random(12);
+    if (kind === 0) await pointAt(surface);
+    else if (kind === 1) await drag(surface);
+    else if (kind === 2) await drag(cluster.role('slider', 'Virtual nodes per node'));
+    else await (kind < 5 && (await inTable.count()) ? inTable : buttons).evaluateAll((all, pick) => all[pick % all.length].click(), random(1e6));
     await cluster.idle();
     await expectTruthful(cluster);
-    if (click % 20 === 0) await cluster.slide('Time', 'PageDown');
-    if (click % 10 === 0) await cluster.tab('Nodes');
+    if (await expectDrawn(cluster)) checked += 1;
+    if (step % 30 === 0) await cluster.slide('Time', 'PageDown');
+    if (step % 5 === 0) {
+      await cluster.tab('Nodes');
+      await page.keyboard.press('Escape');
+      await surface.press('0');
+    }
   }
+  expect(checked).toBeGreaterThan(20);
   const digest = await cluster.digest();
   await cluster.open(await cluster.copyLink());
   expect(await cluster.digest()).toBe(digest);

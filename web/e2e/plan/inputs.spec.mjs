@@ -1,5 +1,6 @@
 // Topologies, staged changes, exports and accessibility in Plan and Compare.
 
+import { dots, landed } from '../support/dots.mjs';
 import { expect, file, test } from '../support/plan.mjs';
 import { expectAccessible } from '../support/test.mjs';
 import { holdJobs } from '../support/workers.mjs';
@@ -118,4 +119,30 @@ test('Compare gives each algorithm its catch and its code', { tag: '@long' }, as
   await plan.results.getByRole('radio', { name: /^jump .*Only the last node can leave/ }).check();
   await expect(plan.role('figure', 'jump in Rust')).toContainText('"jump".parse()');
   await expect(plan.role('figure', 'jump in JavaScript')).toContainText("new Placement('jump'");
+});
+
+test('Compare draws each algorithm’s change under the share that it moves', { tag: '@long' }, async ({ plan }) => {
+  await plan.open({ view: 'compare' });
+  const { contenders } = await plan.json();
+  for (const { name, isCurrent, movedShare } of contenders) {
+    const figure = plan.role('figure', isCurrent ? `${name} (current)` : name);
+    await expect(figure.locator('strong')).toHaveText(`${(movedShare * 100).toFixed(1)}%`);
+    await landed(figure);
+    const [moved, all] = [await dots(figure, 'column', 'moved'), await dots(figure, 'column')];
+    expect(Math.abs(moved.length / all.length - movedShare), name).toBeLessThan(0.01);
+  }
+});
+
+test('Plan calls a node’s replicas copies, and shows no earlier answer under an error', { tag: '@long' }, async ({ plan }) => {
+  await plan.open();
+  await expect(plan.results).toContainText(/with a copy of [\d.]+% of the keys/);
+  await expect(plan.role('figure', 'Copies per node')).toBeVisible();
+  await expect(plan.role('columnheader', 'Copies')).toBeVisible();
+
+  await plan.tab('Failure impact');
+  await plan.answered();
+  await plan.choose('Example', 'Kafka');
+  await plan.addNode();
+  await expect(plan.changes.getByRole('alert')).toContainText('The brokers of partition 8 are unknown');
+  await expect(plan.results.locator('.plan-answer')).toHaveCount(0);
 });

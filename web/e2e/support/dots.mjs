@@ -32,10 +32,10 @@ export function dots(figure, layer, look) {
  * @param {string} [look]
  */
 export async function inColumn(figure, name, look) {
-  const badges = await figure.locator('[data-node] > circle:last-of-type').evaluateAll((circles) =>
+  const badges = await figure.locator('[data-node] circle:last-of-type').evaluateAll((circles) =>
     circles.map((circle) => {
       const { x, width } = circle.getBoundingClientRect();
-      return { node: circle.parentElement.dataset.node, middle: x + width / 2 };
+      return { node: circle.closest('[data-node]').dataset.node, middle: x + width / 2 };
     }),
   );
   const nearest = (x) => badges.toSorted((a, b) => Math.abs(a.middle - x) - Math.abs(b.middle - x))[0].node;

@@ -58,14 +58,14 @@ class Servers {
     throw new Error('ringlab exited before it listened');
   }
 
-  /** Starts a cluster of three processes. `kill` stops the last, and `addStandby` returns a standby's address. */
+  /** Starts a cluster of three processes. `kill` stops the last that still runs, and `addStandby` returns a standby's address. */
   async processes() {
     const founder = `127.0.0.1:${await freePort()}`;
     const { url } = await this.ringlab('--data=1', `--peer-listen=${founder}`);
     const states = async () => (await (await fetch(`${url}/v1/admin/status`)).json()).nodes.map(({ state }) => state);
-    let last;
+    const joined = [];
     for (const count of [2, 3]) {
-      last = await this.ringlab(`--data=${count}`, `--join=${founder}`);
+      joined.push(await this.ringlab(`--data=${count}`, `--join=${founder}`));
       await expect.poll(states).toEqual(Array(count).fill('live'));
     }
     const addStandby = async () => {
@@ -73,7 +73,7 @@ class Servers {
       this.#serve(['--data=standby', `--peer-listen=${address}`, `--join=${founder}`, '--standby']);
       return address;
     };
-    return { url, kill: () => last.child.kill('SIGKILL'), addStandby };
+    return { url, kill: () => joined.pop().child.kill('SIGKILL'), addStandby };
   }
 
   /** Starts three primaries and returns their addresses, and a function that counts one's keys. */

@@ -1,11 +1,12 @@
-// Checks the headline, its colour and the totals against the node table's count of each disk.
+// Checks the headline, its colour, the totals and the drawing against the node table's count of each disk.
 
+import { dots, inColumn, landed } from './dots.mjs';
 import { expect } from './test.mjs';
 
 /** @typedef {import('./cluster.mjs').Cluster} Cluster */
 
 /** The headline's word for each faulty status of the node table. */
-const STATES = { crashed: 'down', wiped: 'down', partitioned: 'partitioned', paused: 'paused', refilling: 'refilling' };
+const STATES = { crashed: 'down', dead: 'down', wiped: 'down', partitioned: 'partitioned', paused: 'paused', refilling: 'refilling' };
 
 /** @param {string | undefined} text */
 const number = (text) => Number(text?.replaceAll(',', '') ?? 0);
@@ -28,7 +29,11 @@ export async function expectTruthful(cluster) {
   const sum = (/** @type {string} */ column) => rows.reduce((total, row) => total + number(row[column]), 0);
 
   const faults = rows.flatMap((row) => Object.entries(STATES).filter(([label]) => label === row.Status));
+  // The table omits a node that is being replaced, which the headline counts as down.
+  const isPlanned = (await cluster.report.getByText('planned', { exact: true }).count()) > 0;
+  const isReplacing = isPlanned && (await cluster.page.locator('.ownership [data-status=dead]').count()) > 0;
   for (const state of new Set(Object.values(STATES))) {
+    if (isReplacing && state === 'down') continue;
     expect(status.includes(` ${state}`), `"${state}" in "${status}"`).toBe(faults.some((fault) => fault[1] === state));
   }
   if (faults.length > 0) expect(classes, text).not.toContain('good');
@@ -36,10 +41,32 @@ export async function expectTruthful(cluster) {
   for (const row of rows.filter(({ Status }) => Status === 'wiped' || Status === 'refilling')) {
     expect(row.Copies, row.Node).toBe('0');
   }
-  // During a change, the table omits the nodes that are being replaced.
-  if ((await cluster.report.getByText('planned', { exact: true }).count()) > 0) return undefined;
+  if (isPlanned) return undefined;
   const keys = sum('Keys');
   expect(sum('Copies'), 'every key has a copy').toBeGreaterThanOrEqual(keys);
   if (sum('Copies') === 0) expect(keys).toBe(0);
   return { keys, lost };
+}
+
+/**
+ * Fails unless each column has a dot for each of its node's keys in the table. The cluster must have no
+ * more keys than the picture has dots.
+ *
+ * @param {Cluster} cluster
+ * @returns {Promise<boolean>} Whether the table and the columns were both in view.
+ */
+export async function expectDrawn(cluster) {
+  const picture = cluster.page.locator('.ownership-stage');
+  if (!(await cluster.table.isVisible()) || (await picture.locator('[data-layer=dots]').count()) === 0) return false;
+  await landed(picture);
+  /** @type {Record<string, string>[]} */
+  const rows = await cluster.rows();
+  if (!('Keys' in rows[0]) || (await picture.locator('[data-node] circle').count()) === 0) return false;
+  // During a change, a dot moves once its key is copied, and the table's counts only at the commit.
+  const caption = (await picture.locator('.ownership-caption').textContent()) ?? '';
+  const isMoving = 'Planned' in rows[0] && !caption.includes(', 0 so far');
+  const total = await picture.locator('[data-layer=centre]').textContent();
+  if (!total?.includes('in view')) expect(await dots(picture, 'column'), caption).toHaveLength(number(/[\d,]+/.exec(total ?? '')?.[0]));
+  for (const { Node, Keys } of isMoving ? [] : rows) expect(await inColumn(picture, Node), `${Node}: ${caption}`).toBe(number(Keys));
+  return true;
 }
