@@ -108,7 +108,7 @@ pub(crate) fn Ownership(props: &Props) -> Html {
     });
     let (change, on_change) = use_change(props);
     let scene = use_scene(props, *window, change, found.as_deref());
-    let close_up = (KEYS_IN_CLOSE_UP / scene.dots.total_keys as f64).min(0.5);
+    let close_up = (KEYS_IN_CLOSE_UP / scene.dots.total_keys.unwrap_or(0) as f64).min(0.5);
     let on_type = props.on_focus.reform({
         let found = found.setter();
         move |typed: Option<Found>| {

@@ -24,8 +24,8 @@ pub(super) struct Dot {
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(super) struct Dots {
     pub all: Vec<Dot>,
-    /// The number of keys that they stand for.
-    pub total_keys: u64,
+    /// The number of keys that they stand for, or `None` if there is no sample.
+    pub total_keys: Option<u64>,
     /// The tokens of sampled keys that have no copy left.
     pub lost: Vec<Token>,
 }
@@ -89,7 +89,7 @@ impl Dots {
         });
         Self {
             all: dots.collect(),
-            total_keys: sample.total_keys,
+            total_keys: Some(sample.total_keys),
             lost: sample.lost.clone(),
         }
     }

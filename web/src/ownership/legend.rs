@@ -51,7 +51,9 @@ pub(super) fn caption(scene: &Scene) -> String {
     if scene.named_keys().is_some() {
         return "Every key in view, and the range that it hashes into.".to_owned();
     }
-    let (dots, keys) = (scene.dots.all.len() as u64, scene.dots.total_keys);
+    let (dots, Some(keys)) = (scene.dots.all.len() as u64, scene.dots.total_keys) else {
+        return "The keys have not been sampled yet.".to_owned();
+    };
     let scale = match ratio(keys, dots).round() as u64 {
         _ if keys <= dots => "One dot per key.".to_owned(),
         0..=2 => format!("The dots are {} of the keys.", count(dots)),
@@ -76,9 +78,13 @@ pub(super) fn summary(scene: &Scene) -> String {
         .fullest()
         .filter(|_| scene.change != Change::Modulo)
         .map(|node| format!(" The fullest is {}: {}.", node.name, node.load()));
+    let keys = scene
+        .dots
+        .total_keys
+        .map(|keys| format!("{} on ", plural(keys, "key", "keys")));
     format!(
-        "Hash ring of {} on {}, {} down and {} partitioned.{}",
-        plural(scene.dots.total_keys, "key", "keys"),
+        "Hash ring of {}{}, {} down and {} partitioned.{}",
+        keys.unwrap_or_default(),
         plural(scene.members(), "node", "nodes"),
         scene.count(Presence::Down),
         scene.count(Presence::Partitioned),

@@ -101,17 +101,17 @@ fn Interior(Props { scene, layout, .. }: &Props) -> Html {
             { layout.columns.as_ref().map(|columns| columns::draw(scene, columns)) }
             { scene.named_keys().map(|keys| named_keys(scene, layout, keys)) }
             { lost_keys(scene, layout) }
-            { layout.has_labels().then(|| total(scene, layout)) }
+            { total(scene, layout).filter(|_| layout.has_labels()) }
         </g>
     }
 }
 
 /// Draws the number of keys in view, or in all.
-fn total(scene: &Scene, layout: &Layout) -> Html {
+fn total(scene: &Scene, layout: &Layout) -> Option<Html> {
     let nodes = plural(scene.members(), "node", "nodes");
     let (keys, suffix) = match &scene.keys {
         Some(window) => (window.total_keys, " in view".to_owned()),
-        None => (scene.dots.total_keys, format!(" on {nodes}")),
+        None => (scene.dots.total_keys?, format!(" on {nodes}")),
     };
     let (x, y) = layout.projection.centre;
     let rise = layout
@@ -119,12 +119,12 @@ fn total(scene: &Scene, layout: &Layout) -> Html {
         .as_ref()
         .map_or(0.0, |_| layout.levels.0 * 0.655);
     let noun = if keys == 1 { "key" } else { "keys" };
-    html! {
+    Some(html! {
         <g data-layer="centre">
             { label("o-total c-middle c-halo", (x, y - rise - 7.0), &count(keys)) }
             { label("c-middle c-halo", (x, y - rise + 8.0), &format!("{noun}{suffix}")) }
         </g>
-    }
+    })
 }
 
 /// Draws a cross on the ring for each lost key.

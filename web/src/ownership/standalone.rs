@@ -45,7 +45,8 @@ pub(crate) struct ClusterDrawing {
     pub ranges: Vec<Span>,
     /// Whether the ranges are those of Ringlab's ring.
     pub has_tokens: bool,
-    pub sample: KeySample,
+    /// `None` until the keys could be sampled.
+    pub sample: Option<KeySample>,
     /// The state of each sampled key.
     pub states: Vec<KeyState>,
 }
@@ -64,7 +65,10 @@ pub(crate) fn ClusterFigure(props: &ClusterProps) -> Html {
             ..Ranges::default()
         }),
         nodes: Rc::new(drawing.nodes.clone()),
-        dots: Rc::new(Dots::new(&drawing.sample, &drawing.states, Change::Hidden)),
+        dots: Rc::new(match &drawing.sample {
+            Some(sample) => Dots::new(sample, &drawing.states, Change::Hidden),
+            None => Dots::default(),
+        }),
         has_tokens: drawing.has_tokens,
         ..Scene::default()
     });

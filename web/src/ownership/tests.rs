@@ -135,6 +135,21 @@ fn every_node_range_and_dot_is_hit_where_it_is_drawn() {
 }
 
 #[test]
+fn a_walk_meets_each_virtual_node_once_and_a_marker_selects_its_node() {
+    let mut ring = protocol::Ownership::default();
+    ring.points = vec![(Token(1 << 62), NodeId(2)), (Token(3 << 62), NodeId(1))];
+    let scene = Scene {
+        ranges: Rc::new(Ranges::new(&ring)),
+        ..scene(2)
+    };
+    let walk: Vec<_> = scene.ranges.points_from(0.5).collect();
+    assert_eq!(walk, [(0.75, NodeId(1)), (1.25, NodeId(2))]);
+    let layout = Layout::new(&scene, SIZE);
+    let hit = layout.hit(&scene, layout.on_band(0.25));
+    assert_eq!(hit, Some(Target::Node(NodeId(2))));
+}
+
+#[test]
 fn partitioned_nodes_stand_behind_the_cut() {
     let mut scene = scene(8);
     Rc::make_mut(&mut scene.nodes)[2].presence = Presence::Partitioned;

@@ -82,13 +82,11 @@ fn overview(props: ClusterProps, is_stale: bool, traffic: Html) -> Html {
                 <Simulate ..props.clone() />
             </div>
             <div class="live-columns">
-                <div class="stack">
-                    <Picture ..props.clone() />
-                    { traffic }
-                </div>
+                <Picture ..props.clone() />
                 <div class="stack">
                     <Nodes ..props.clone() />
                     <Keys api={props.api.clone()} cluster={props.cluster.clone()} />
+                    { traffic }
                     <Transfers ..props />
                 </div>
             </div>

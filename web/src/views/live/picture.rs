@@ -73,7 +73,7 @@ fn draw(cluster: &Cluster, ring: Option<&Ring>, keys: Option<&Keys>) -> ClusterD
         states: sample.keys.iter().map(|key| state(cluster, key)).collect(),
         has_tokens: ring.is_some(),
         ranges,
-        sample,
+        sample: keys.map(|_| sample),
     }
 }
 
@@ -165,7 +165,12 @@ fn nodes(cluster: &Cluster, shares: &Shares) -> Vec<ownership::Node> {
         ownership::Node {
             id: NodeId(node.id),
             name: node.name.clone(),
-            tag: tags.of(&node.name),
+            // Addresses often differ only in their ports, which make no short tags.
+            tag: if cluster.is_ringlab() {
+                tags.of(&node.name)
+            } else {
+                node.id.to_string()
+            },
             status: words.into_iter().find(|&word| word == node.state),
             presence: if is_serving {
                 Presence::Up
@@ -179,4 +184,21 @@ fn nodes(cluster: &Cluster, shares: &Shares) -> Vec<ownership::Node> {
     let mut nodes: Vec<_> = nodes.collect();
     nodes.sort_by_key(|node| node.id);
     nodes
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn thinning_gives_each_node_its_share_of_the_dots() {
+        let key = |index: u32| {
+            let node = NodeId(index % 2);
+            SampledKey::new(token(&index.to_le_bytes()), node, node)
+        };
+        let mut keys: Vec<_> = (0..1_000).map(key).collect();
+        thin(&mut keys, &[(NodeId(0), 0.25), (NodeId(1), 0.75)].into());
+        let dots = |node| keys.iter().filter(|key| key.to == NodeId(node)).count();
+        assert_eq!([dots(0), dots(1)], [150, 450]);
+    }
 }

@@ -9,7 +9,8 @@ use crate::lab::run::Run;
 
 /// Simulated microseconds between checkpoints, before thinning.
 const INTERVAL: u64 = 10_000_000;
-const CHECKPOINTS_MIN: u64 = 8;
+/// The least number of copies that the budget allows. Memory grows this many times as fast as the run.
+const CHECKPOINTS_MIN: u64 = 3;
 const CHECKPOINTS_MAX: usize = 64;
 /// The budget for the estimated size of all checkpoints, per node. A larger cluster needs more,
 /// because it is slower to replay and each copy is larger.
