@@ -29,12 +29,12 @@ export async function expectTruthful(cluster) {
   const sum = (/** @type {string} */ column) => rows.reduce((total, row) => total + number(row[column]), 0);
 
   const faults = rows.flatMap((row) => Object.entries(STATES).filter(([label]) => label === row.Status));
-  // The table omits a node that is being replaced, which the headline counts as down.
+  // During a change, the table omits the nodes that are being replaced, which the headline counts as down.
   const isPlanned = (await cluster.report.getByText('planned', { exact: true }).count()) > 0;
-  const isReplacing = isPlanned && (await cluster.page.locator('.ownership [data-status=dead]').count()) > 0;
   for (const state of new Set(Object.values(STATES))) {
-    if (isReplacing && state === 'down') continue;
-    expect(status.includes(` ${state}`), `"${state}" in "${status}"`).toBe(faults.some((fault) => fault[1] === state));
+    const hasFault = faults.some((fault) => fault[1] === state);
+    if (isPlanned && state === 'down' && !hasFault) continue;
+    expect(status.includes(` ${state}`), `"${state}" in "${status}"`).toBe(hasFault);
   }
   if (faults.length > 0) expect(classes, text).not.toContain('good');
   if (lost > 0) expect(classes, text).toContain('bad');

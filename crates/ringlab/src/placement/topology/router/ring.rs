@@ -61,7 +61,10 @@ impl Router for RingRouter {
     }
 
     fn description(&self) -> String {
-        format!("ring ({} virtual nodes)", self.ring.virtual_nodes())
+        match self.ring.virtual_nodes() {
+            1 => "ring (1 virtual node)".to_owned(),
+            count => format!("ring ({count} virtual nodes)"),
+        }
     }
 
     fn algorithm(&self) -> Option<Algorithm> {
