@@ -47,7 +47,6 @@ fn random_control(rng: &mut SimRng, frame: &Frame) -> Control {
 fn watch_everything(node: NodeId) -> Watch {
     Watch {
         operation: None,
-        followed: Vec::new(),
         node: Some(node),
         merkle: true,
         key: Some(b"key-499".to_vec()),
