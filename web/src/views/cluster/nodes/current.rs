@@ -15,9 +15,10 @@ pub(crate) fn is_planned(state: &EngineState) -> bool {
         .get()
         .is_some_and(|change| !matches!(change.deed, UndoAction::Set(..) | UndoAction::Configure));
     let transfer = state.transfer.as_ref();
-    changes_nodes
-        && transfer
-            .is_some_and(|transfer| matches!(transfer.phase, Phase::Announce | Phase::Transfer))
+    let is_uncommitted = transfer
+        .is_some_and(|transfer| matches!(transfer.phase, Phase::Announce | Phase::Transfer));
+    // The removal of a dead node can wait behind an earlier change, whose phase is reported instead.
+    changes_nodes && (is_uncommitted || !state.frame.health.dead.is_empty())
 }
 
 /// Returns the number of keys whose primary is this node now.
