@@ -4,14 +4,16 @@ use std::borrow::Cow;
 use std::cell::{Cell, RefCell};
 use std::fmt;
 use std::ops::Range;
-use std::rc::Rc;
 use std::time::Duration;
 
 use ringlab::sorted::SortedMap;
-use ringlab::store::storage::disk::{Disk, DiskError, Operation, read_within};
+use ringlab::store::storage::disk::{Disk, DiskError, Operation};
 
+use self::contents::Contents;
 use super::DiskOptions;
 use crate::world::random::SimRng;
+
+mod contents;
 
 /// Suffixes of files whose readers tolerate a torn tail. All other files are synced once and
 /// verified as a whole.
@@ -124,8 +126,7 @@ pub struct SimulatedDisk {
 
 #[derive(Clone, Debug, Default)]
 struct File {
-    /// Shared with copies of the disk until one of them changes it.
-    bytes: Rc<Vec<u8>>,
+    bytes: Contents,
     /// The length of the prefix that survives a crash.
     synced: usize,
     /// The length of the prefix that was reported as synced.
@@ -164,7 +165,8 @@ impl SimulatedDisk {
         }
     }
 
-    /// Returns a disk with the same files and an independent fault sequence. O(files).
+    /// Returns a disk with the same files and an independent fault sequence. The two share
+    /// their bytes.
     #[must_use]
     pub fn copy(&self, seed: u64) -> Self {
         Self {
@@ -194,7 +196,7 @@ impl SimulatedDisk {
                     return false;
                 };
                 let length = file.bytes.len() * quarters as usize / 4;
-                Rc::make_mut(&mut file.bytes).truncate(length);
+                file.bytes.truncate(length);
             }
             (file.synced, file.reported_synced) = (file.bytes.len(), file.bytes.len());
             true
@@ -257,13 +259,13 @@ impl SimulatedDisk {
                 continue;
             }
             let kept = up_to(rng, unsynced);
-            let bytes = Rc::make_mut(&mut file.bytes);
+            let bytes = &mut file.bytes;
             bytes.truncate(file.synced + kept);
             let (mut at, mut intact_len) = (file.synced, bytes.len());
             while at < bytes.len() {
                 let end = ((at / SECTOR_BYTES + 1) * SECTOR_BYTES).min(bytes.len());
                 if roll(rng, self.faults.lost_sector) {
-                    bytes[at..end].fill(0);
+                    bytes.overwrite(at, &[0; SECTOR_BYTES][..end - at]);
                     counts.lost_sectors += 1;
                     intact_len = intact_len.min(at);
                 }
@@ -291,9 +293,7 @@ impl SimulatedDisk {
 
     /// Returns the memory used, with each file divided among the disks that share it.
     pub(crate) fn memory_bytes(&self) -> usize {
-        let share = |file: &File| {
-            size_of::<(String, File)>() + file.bytes.capacity() / Rc::strong_count(&file.bytes)
-        };
+        let share = |file: &File| size_of::<(String, File)>() + file.bytes.memory_bytes();
         size_of::<Self>() + self.files.values().map(share).sum::<usize>()
     }
 
@@ -362,14 +362,13 @@ impl SimulatedDisk {
         let before = file.bytes.len();
         let is_misdirected = before > 0 && roll(rng, self.faults.misdirected);
         let offset = is_misdirected.then(|| up_to(rng, before - 1));
-        let stored = Rc::make_mut(&mut file.bytes);
         let landed = offset.map(|offset| offset..(offset + bytes.len()).min(before));
         if let Some(landed) = &landed {
-            stored[landed.clone()].copy_from_slice(&bytes[..landed.len()]);
+            file.bytes.overwrite(landed.start, &bytes[..landed.len()]);
             bytes.to_mut().fill(0);
             counts.misdirected += 1;
         }
-        stored.extend_from_slice(&bytes);
+        file.bytes.append(&bytes);
         if flips || is_misdirected {
             let intended = before..before + bytes.len();
             landed
@@ -477,7 +476,8 @@ impl Disk for SimulatedDisk {
         if file.unreadable.iter().any(|at| read.contains(at)) {
             return Err(failed(Operation::Read, name, "a bad sector"));
         }
-        read_within(name, &file.bytes, offset, bytes)
+        let past_end = || DiskError::PastEnd { name: name.into() };
+        file.bytes.read(offset, bytes).ok_or_else(past_end)
     }
 
     fn length(&self, name: &str) -> Result<u64, DiskError> {
