@@ -132,7 +132,8 @@ impl Network {
             .any(|report| report.reaches.contains(&contact.id) && report.contacts.contains(contact))
     }
 
-    /// Links to `contact`, unless it has a link to another run that `is_outdated` does not give up.
+    /// Creates a link to `contact`. An existing link to that node is replaced only if it has the same
+    /// instance ID and `is_outdated` returns `true` for it. Any other conflicting contact is an error.
     fn replace_link(
         self: &Arc<Self>,
         contact: &Contact,

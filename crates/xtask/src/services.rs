@@ -30,7 +30,7 @@ pub(crate) fn install(checkout: &Checkout) -> Result<(), Failure> {
     })
 }
 
-/// Installs what [`install`] does, and the programs that only the native tests run.
+/// Calls [`install`], then installs the programs that only the native tests need.
 pub(crate) fn install_all(checkout: &Checkout) -> Result<(), Failure> {
     install(checkout)?;
     node::node(checkout)?;

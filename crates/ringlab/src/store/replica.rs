@@ -74,7 +74,7 @@ pub(crate) struct Replica<D> {
     /// keep their actors when the node's own actor changes.
     counter: u64,
     sibling_bytes_max: u64,
-    /// See [`Self::skip_duplicates`].
+    /// Whether a record that several peers send is stored only once, to save disk space.
     skips_duplicates: bool,
     dedup: WriteDedup,
     /// Messages to send after the next successful sync.

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{Disconnect, OperationError, OperationKind, Sequence, TestFailure};
 
-/// The operations on the key of the selected one, and on the keys that are followed.
+/// The operations on the selected operation's key, and on any other keys that the user follows.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct TestReport {

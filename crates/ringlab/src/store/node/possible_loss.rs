@@ -1,4 +1,4 @@
-//! Remembers where a recovery may have lost acknowledged writes, until an operator accepts that.
+//! Tracks where a recovery may have lost acknowledged writes, until an operator accepts the loss.
 //!
 //! The record is a text file of its own, so that it survives the loss of the journal. It has a Unix
 //! time in seconds, and then the bounds of one token range per line:

@@ -26,7 +26,8 @@ impl<D: Disk> Node<D> {
         });
     }
 
-    /// Verifies the next slice. Ends the scrub once all that other replicas can restore is restored.
+    /// Verifies the checksums of the next part of the tables. The scrub ends when no files are left to
+    /// salvage and the only corrupt ranges are those that no other replica can restore.
     pub(super) fn continue_scrub(&mut self, out: &mut Outbox<'_>) {
         let is_usable = self.replica.is_storage_healthy();
         let Some(scrub) = self.scrub.as_mut().filter(|_| is_usable) else {
