@@ -1,6 +1,7 @@
 //! The decoder of the frames that peers exchange.
 
-use ringlab_wire::Frame;
+use ringlab::store::Level;
+use ringlab_wire::Packet;
 
 use crate::INPUT_BYTES_MAX;
 
@@ -20,18 +21,22 @@ pub fn wire(bytes: &[u8]) {
 
 /// Returns the length of the first frame, if it is valid.
 fn check(stream: &[u8]) -> Option<usize> {
-    let (frame, length) = Frame::decode(stream).ok()??;
-    assert!(matches!(Frame::decode(&stream[..length - 1]), Ok(None)));
-    let encoded = encode(&frame);
-    let Ok(Some((again, taken))) = Frame::decode(&encoded) else {
-        panic!("cannot decode the encoding of {frame:?}");
+    let (frame, length) = Packet::decode(stream).ok()??;
+    assert!(matches!(Packet::decode(&stream[..length - 1]), Ok(None)));
+    let text = format!("{frame:?}");
+    let encoded = encode(frame);
+    let Ok(Some((again, taken))) = Packet::decode(&encoded) else {
+        panic!("cannot decode the encoding of {text}");
     };
     assert_eq!(taken, encoded.len());
-    assert_eq!(encode(&again), encoded);
+    assert_eq!(encode(again), encoded);
     Some(length)
 }
 
-fn encode(frame: &Frame) -> Vec<u8> {
+fn encode(frame: Packet) -> Vec<u8> {
+    let frame = frame
+        .for_level(Level::LATEST)
+        .expect("the level is the latest");
     let mut bytes = Vec::new();
     frame.encode(&mut bytes).expect("the frame is small");
     bytes

@@ -25,7 +25,7 @@ use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use ringlab::ring::NodeId;
 use ringlab::store::model::version::ClusterId;
 use ringlab::store::{Input, Level, PeerMessage};
-use ringlab_wire::{Contact, Request, Response};
+use ringlab_wire::{Call, Contact, Reply};
 use tokio::net::TcpListener;
 use tokio::runtime::Handle;
 use tokio::sync::{mpsc, oneshot, watch};
@@ -42,9 +42,9 @@ use crate::transport::Transport;
 /// Maximum number of requests that wait to be taken, and that one connection has in progress.
 const CALLS_MAX: usize = 64;
 
-/// The requests of other processes, each with the channel for its response.
-pub(crate) type Calls = mpsc::Receiver<Call>;
-pub(crate) type Call = (Request, oneshot::Sender<ApiResult<Response>>);
+pub(crate) type Calls = mpsc::Receiver<IncomingCall>;
+/// A call from another process, and the channel for its reply.
+pub(crate) type IncomingCall = (Call, oneshot::Sender<ApiResult<Reply>>);
 
 pub(crate) struct Network {
     /// A random number, by which this process recognizes itself behind an address.
@@ -58,7 +58,7 @@ pub(crate) struct Network {
     strangers: Mutex<Strangers>,
     mailbox: Mutex<Option<Mailbox>>,
     links: Mutex<BTreeMap<NodeId, (Arc<Link>, Tasks)>>,
-    calls: mpsc::Sender<Call>,
+    calls: mpsc::Sender<IncomingCall>,
     runtime: Handle,
     stopping: watch::Receiver<()>,
 }

@@ -224,8 +224,8 @@ pub struct NodeReport {
     pub details: Details,
 }
 
-/// The part of a node's state that level 1 lacks. It travels as JSON, so a field can be added
-/// without a new level. A field that the sender lacks has its default.
+/// The part of a node's state that level 2 added. It travels as JSON, and a field that the sender
+/// lacks has its default. New fields go in [`ExtendedDetails`](crate::ExtendedDetails).
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Details {
@@ -249,10 +249,6 @@ pub struct Details {
     pub is_verifying: bool,
     /// The progress of its repairs.
     pub repair: Option<RepairDetails>,
-    /// The ranges of its [possible loss](ringlab::store::node::PossibleLoss).
-    pub possibly_lost: RangeSet,
-    /// The time before which those writes were made, in seconds since the Unix epoch.
-    pub lost_before_seconds: Option<u64>,
 }
 
 /// A node's [`RepairStatus`](ringlab::store::node::RepairStatus), with times in milliseconds.
@@ -283,17 +279,17 @@ pub struct Counters {
 }
 
 /// Serializes a value as a string of JSON.
-mod json {
+pub(crate) mod json {
     use serde::{Deserialize, Deserializer, Serialize, Serializer, de, ser};
 
-    pub(super) fn serialize<S: Serializer>(
+    pub(crate) fn serialize<S: Serializer>(
         value: &impl Serialize,
         serializer: S,
     ) -> Result<S::Ok, S::Error> {
         serializer.serialize_str(&serde_json::to_string(value).map_err(ser::Error::custom)?)
     }
 
-    pub(super) fn deserialize<'de, D: Deserializer<'de>, T: de::DeserializeOwned>(
+    pub(crate) fn deserialize<'de, D: Deserializer<'de>, T: de::DeserializeOwned>(
         deserializer: D,
     ) -> Result<T, D::Error> {
         serde_json::from_str(<&str>::deserialize(deserializer)?).map_err(de::Error::custom)

@@ -3,21 +3,24 @@
 //! After the TLS handshake, both sides send [`VERSION`] as a little-endian `u32`. The rest is
 //! [`Frame`]s: a little-endian `u32` length, then that many bytes of postcard.
 //!
-//! This crate is internal to `ringlab-server`: the bytes are stable, but the Rust types are not.
-//! Postcard identifies fields and variants by position, so existing ones never change. A new variant
-//! goes at the end, and [`Frame::for_level`] keeps it from older peers. The two sides agree on a
+//! Postcard identifies fields and variants by position, so existing ones never change. [`Frame`] and
+//! the types in it are also exhaustive, so they cannot grow. A new call goes at the end of [`Call`]
+//! and [`Reply`], and [`Packet::for_level`] keeps it from older peers. The two sides agree on a
 //! [`Level`] during the TLS handshake, through ALPN; a peer that offers none has level 1.
 
 mod call;
+mod packet;
 
 use ringlab::ring::NodeId;
 use ringlab::store::{Level, PeerMessage};
+use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 pub use self::call::{
     AdminRequest, ChangeRequest, Counters, Details, Discovery, NodeReport, PeerReport,
     RepairDetails, Request, Response, Slice, SliceRequest,
 };
+pub use self::packet::{Call, ExtendedDetails, Packet, Reply};
 
 /// The version of the format.
 pub const VERSION: u32 = 1;
@@ -113,14 +116,7 @@ impl Frame {
     ///
     /// Fails if the frame is too large, and leaves `out` as it was.
     pub fn encode(&self, out: &mut Vec<u8>) -> Result<(), Error> {
-        let (start, body) = (out.len(), out.len() + PREFIX_BYTES);
-        out.resize(body, 0);
-        let length = postcard::to_io(self, &mut *out)
-            .map_err(|_| Error::Malformed)
-            .and_then(|out| check_length(out.len() - body))
-            .inspect_err(|_| out.truncate(start))?;
-        out[start..body].copy_from_slice(&(length as u32).to_le_bytes());
-        Ok(())
+        encode(self, out)
     }
 
     /// Decodes the first frame of `stream`, and returns it with the number of bytes it took.
@@ -130,15 +126,39 @@ impl Frame {
     ///
     /// Fails if the frame is malformed, or as soon as its prefix shows that it is too large.
     pub fn decode(stream: &[u8]) -> Result<Option<(Self, usize)>, Error> {
-        let Some((prefix, rest)) = stream.split_first_chunk() else {
-            return Ok(None);
-        };
-        let length = check_length(u32::from_le_bytes(*prefix) as usize)?;
-        match rest.get(..length).map(postcard::take_from_bytes) {
-            None => Ok(None),
-            Some(Ok((frame, []))) => Ok(Some((frame, PREFIX_BYTES + length))),
-            Some(_) => Err(Error::Malformed),
-        }
+        decode(stream, parse)
+    }
+}
+
+/// Appends `body` to `out`, after its length.
+fn encode(body: &impl Serialize, out: &mut Vec<u8>) -> Result<(), Error> {
+    let (start, body_start) = (out.len(), out.len() + PREFIX_BYTES);
+    out.resize(body_start, 0);
+    let length = postcard::to_io(body, &mut *out)
+        .map_err(|_| Error::Malformed)
+        .and_then(|out| check_length(out.len() - body_start))
+        .inspect_err(|_| out.truncate(start))?;
+    out[start..body_start].copy_from_slice(&(length as u32).to_le_bytes());
+    Ok(())
+}
+
+/// Passes the first body in `stream` to `parse`, once it is complete.
+fn decode<T>(
+    stream: &[u8],
+    parse: impl FnOnce(&[u8]) -> Result<T, Error>,
+) -> Result<Option<(T, usize)>, Error> {
+    let Some((prefix, rest)) = stream.split_first_chunk() else {
+        return Ok(None);
+    };
+    let length = check_length(u32::from_le_bytes(*prefix) as usize)?;
+    let parsed = rest.get(..length).map(parse).transpose()?;
+    Ok(parsed.map(|parsed| (parsed, PREFIX_BYTES + length)))
+}
+
+fn parse<T: DeserializeOwned>(body: &[u8]) -> Result<T, Error> {
+    match postcard::take_from_bytes(body) {
+        Ok((parsed, [])) => Ok(parsed),
+        _ => Err(Error::Malformed),
     }
 }
 

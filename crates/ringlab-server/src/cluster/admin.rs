@@ -186,7 +186,7 @@ impl Cluster {
     fn submit_loss(&self, id: NodeId) -> ApiResult<()> {
         let view = self.view();
         let report = view.reports.get(&id).ok_or(RingError::UnknownNode(id))?;
-        if report.unrecoverable.is_empty() && report.details.possibly_lost.is_empty() {
+        if report.unrecoverable.is_empty() && report.extended.possibly_lost.is_empty() {
             return Err(Code::Conflict.error(format!("node {} has no unrecoverable data", id.0)));
         }
         self.submit_to_local(id, AdminCommand::AcceptDataLoss)

@@ -3,7 +3,10 @@
 use std::sync::{Arc, Weak};
 
 use ringlab::store::protocol::layout::{Lead, Stage};
-use ringlab_wire::{AdminRequest, Contact, Discovery, NodeReport, PeerReport, Request, Response};
+use ringlab_wire::{
+    AdminRequest, Call, Contact, Discovery, ExtendedDetails, NodeReport, PeerReport, Reply,
+    Request, Response,
+};
 
 use super::view::no_node;
 use super::{ChangeOptions, Cluster, Edit, NewNode, Peers, View};
@@ -11,27 +14,40 @@ use crate::api_error::{ApiResult, Code};
 use crate::peer::{Calls, unix_seconds};
 
 pub(super) async fn serve(cluster: Weak<Cluster>, mut calls: Calls) {
-    while let Some((request, mut reply)) = calls.recv().await
+    while let Some((call, mut reply)) = calls.recv().await
         && let Some(cluster) = cluster.upgrade()
     {
         tokio::spawn(async move {
             tokio::select! {
                 biased;
                 () = reply.closed() => {}
-                response = cluster.answer(request) => drop(reply.send(response)),
+                result = cluster.answer(call) => drop(reply.send(result)),
             }
         });
     }
 }
 
 impl Cluster {
-    async fn answer(self: &Arc<Self>, request: Request) -> ApiResult<Response> {
+    async fn answer(self: &Arc<Self>, call: Call) -> ApiResult<Reply> {
         let peers = self.peers.as_ref().ok_or_else(no_node)?;
+        match call {
+            Call::Request(request) => self.respond(peers, request).await.map(Reply::Response),
+            Call::Report(known) => {
+                let (report, extended) = self.peer_report(peers, known)?;
+                let details = report.node.details.clone();
+                Ok(Reply::Report(report.into(), details, extended))
+            }
+            _ => {
+                Err(Code::Internal.error("the call is unknown; run the same release on every node"))
+            }
+        }
+    }
+
+    async fn respond(self: &Arc<Self>, peers: &Peers, request: Request) -> ApiResult<Response> {
         match request {
             Request::Report(known) => {
-                let report = self.peer_report(peers, known)?;
-                let mut details = report.node.details.clone();
-                details.unix_seconds = Some(unix_seconds());
+                let (report, _) = self.peer_report(peers, known)?;
+                let details = report.node.details.clone();
                 Ok(Response::DetailedReport(report.into(), details))
             }
             Request::Slice(slice) => Ok(Response::Slice(
@@ -69,23 +85,27 @@ impl Cluster {
         &self,
         peers: &Peers,
         known: Option<(Stage, Option<Lead>)>,
-    ) -> ApiResult<PeerReport> {
+    ) -> ApiResult<(PeerReport, ExtendedDetails)> {
         let mut view = self.view();
-        let mut node = NodeReport::from(view.reports.remove(&peers.local.id).ok_or_else(no_node)?);
+        let mut local = view.reports.remove(&peers.local.id).ok_or_else(no_node)?;
+        let extended = std::mem::take(&mut local.extended);
+        let mut node = NodeReport::from(local);
+        node.details.unix_seconds = Some(unix_seconds());
         // Decoding a layout means building its rings, which is too slow to do at every poll.
         let omitted = node
             .layout
             .take_if(|layout| known == Some((layout.stage(), layout.lead().cloned())));
         let mut links = peers.network.links();
         links.retain(|link| link.is_connected());
-        Ok(PeerReport {
+        let report = PeerReport {
             node,
             is_layout_unchanged: omitted.is_some(),
             directory: self.directory(peers.local.id),
             contacts: member_contacts(peers, &view),
             reaches: links.iter().map(|link| link.contact.id).collect(),
             standby: peers.offers(),
-        })
+        };
+        Ok((report, extended))
     }
 }
 

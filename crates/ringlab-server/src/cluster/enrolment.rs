@@ -22,13 +22,13 @@ use futures_util::StreamExt;
 use futures_util::future::join_all;
 use futures_util::stream::FuturesUnordered;
 use ringlab::ring::NodeId;
-use ringlab_wire::{Contact, Discovery, Request, Response};
+use ringlab_wire::{Call, Contact, Discovery, Reply, Request, Response};
 use tokio::time::sleep;
 
 use super::DataDir;
 use crate::api_error::{ApiResult, Code};
 use crate::gate::Gate;
-use crate::peer::{Call, Calls, Network, unexpected_response};
+use crate::peer::{Calls, IncomingCall, Network, unexpected_response};
 use crate::{Config, Error, Peering};
 
 const RETRY_INTERVAL: Duration = Duration::from_millis(500);
@@ -115,12 +115,12 @@ impl Enrolment<'_> {
                 },
             };
             match call {
-                (Request::Assign(id, contacts), reply) if !reply.is_closed() => {
+                (Call::Request(Request::Assign(id, contacts)), reply) if !reply.is_closed() => {
                     let local = data_dir.begin_run(id, &address, contacts)?;
                     // The member may report the node as added before it takes requests.
                     self.gate.hold();
                     // If the member has gone, this node is not added and gives its id up.
-                    let _ = reply.send(Ok(Response::Assigned(local.clone())));
+                    let _ = reply.send(Ok(Reply::Response(Response::Assigned(local.clone()))));
                     return Ok(local);
                 }
                 call => decline(call, &discovery),
@@ -349,10 +349,12 @@ async fn decline_all(calls: &mut Calls, discovery: &Discovery) -> Infallible {
 }
 
 /// Answers a call to a process that runs no node yet.
-fn decline((request, reply): Call, discovery: &Discovery) {
+fn decline((call, reply): IncomingCall, discovery: &Discovery) {
     // The caller may have given up.
-    let _ = reply.send(match request {
-        Request::Discover => Ok(Response::Discovery(discovery.clone())),
+    let _ = reply.send(match call {
+        Call::Request(Request::Discover) => {
+            Ok(Reply::Response(Response::Discovery(discovery.clone())))
+        }
         _ => Err(Code::Unavailable.error("it has not joined a cluster")),
     });
 }

@@ -61,6 +61,7 @@ impl Peers {
             )
         });
         let mut report = Report::from(last.node.clone());
+        report.extended = link.extended_details();
         report.failure = error.or(one_way).or(report.failure);
         report
     }

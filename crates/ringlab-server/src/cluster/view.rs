@@ -186,7 +186,7 @@ impl View {
             health.is_full = report.is_disk_full;
             health.is_low_on_space = report.details.is_low_on_space;
             health.missing = report.incomplete.clone();
-            health.possibly_lost = report.details.possibly_lost.clone();
+            health.possibly_lost = report.extended.possibly_lost.clone();
         }
         health
     }

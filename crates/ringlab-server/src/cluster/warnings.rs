@@ -3,7 +3,7 @@
 use std::time::{Duration, UNIX_EPOCH};
 
 use ringlab::ring::NodeId;
-use ringlab_wire::Details;
+use ringlab_wire::ExtendedDetails;
 
 use super::health::part;
 use super::{Cluster, View};
@@ -11,7 +11,7 @@ use super::{Cluster, View};
 impl Cluster {
     pub(super) fn warnings(&self, view: &View) -> Vec<String> {
         let members = view.reports.iter().filter(|(id, _)| view.layout.has(**id));
-        let losses = members.filter_map(|(&id, report)| loss_warning(id, &report.details));
+        let losses = members.filter_map(|(&id, report)| loss_warning(id, &report.extended));
         let Some(peers) = &self.peers else {
             return losses.collect();
         };
@@ -28,7 +28,7 @@ impl Cluster {
     }
 }
 
-fn loss_warning(NodeId(id): NodeId, details: &Details) -> Option<String> {
+fn loss_warning(NodeId(id): NodeId, details: &ExtendedDetails) -> Option<String> {
     if details.possibly_lost.is_empty() {
         return None;
     }

@@ -10,7 +10,7 @@ use ringlab::store::protocol::layout::{Layout, Step};
 use ringlab::store::protocol::{Event, NodeState};
 use ringlab::store::storage::RangeSet;
 use ringlab::store::{Outcome, Refusal};
-use ringlab_wire::{Counters, Details, NodeReport, RepairDetails};
+use ringlab_wire::{Counters, Details, ExtendedDetails, NodeReport, RepairDetails};
 use tokio::sync::watch;
 
 use super::Node;
@@ -49,6 +49,7 @@ pub(crate) struct Report {
     pub(crate) last_cancelled: Option<u64>,
     pub(crate) counters: Counters,
     pub(crate) details: Details,
+    pub(crate) extended: ExtendedDetails,
     /// The time by which values expire, as of `published`. Only a local node has it.
     expiry_clock: Option<u64>,
     published: Instant,
@@ -83,6 +84,7 @@ impl Report {
             last_cancelled: None,
             counters: Counters::default(),
             details: Details::default(),
+            extended: ExtendedDetails::default(),
             expiry_clock: None,
             published: Instant::now(),
         }
@@ -177,6 +179,7 @@ impl Reporter {
         let mut draft = Report::new(None);
         draft.settled_keys = node.load().keys;
         draft.details.level = node.level().get();
+        draft.extended.release = Some(env!("CARGO_PKG_VERSION").to_owned());
         let (sender, receiver) = watch::channel(draft.clone());
         let mut reporter = Self {
             draft,
@@ -235,7 +238,7 @@ impl Reporter {
         }
         draft.details.repair = Some(repair_details(node));
         draft.unrecoverable.clone_from(node.unrecoverable_ranges());
-        record_possible_loss(node, &mut draft.details);
+        record_possible_loss(node, &mut draft.extended);
         let members = node
             .layout()
             .into_iter()
@@ -304,7 +307,7 @@ impl Drop for Reporter {
     }
 }
 
-fn record_possible_loss(node: &Node, details: &mut Details) {
+fn record_possible_loss(node: &Node, details: &mut ExtendedDetails) {
     let loss = node.possible_loss();
     let before = loss.and_then(|loss| Some(loss.before?.as_secs()));
     if std::mem::replace(&mut details.lost_before_seconds, before) < before {

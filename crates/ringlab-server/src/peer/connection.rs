@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use bytes::{Buf, BytesMut};
 use ringlab::store::Level;
-use ringlab_wire::{Frame, VERSION, negotiated_level};
+use ringlab_wire::{Frame, Packet, VERSION, negotiated_level};
 use tokio::io::{AsyncReadExt, AsyncWriteExt, ReadHalf, WriteHalf};
 use tokio::net::TcpStream;
 use tokio::sync::Notify;
@@ -70,17 +70,17 @@ impl Connection {
 }
 
 impl Reader {
-    pub(super) async fn next(&mut self) -> io::Result<Frame> {
+    pub(super) async fn next(&mut self) -> io::Result<Packet> {
         loop {
             match self.next_buffered()? {
-                Some(frame) => return Ok(frame),
+                Some(packet) => return Ok(packet),
                 None => self.fill().await?,
             }
         }
     }
 
-    pub(super) fn next_buffered(&mut self) -> io::Result<Option<Frame>> {
-        let Some((frame, length)) = Frame::decode(&self.buffer).map_err(invalid)? else {
+    pub(super) fn next_buffered(&mut self) -> io::Result<Option<Packet>> {
+        let Some((packet, length)) = Packet::decode(&self.buffer).map_err(invalid)? else {
             return Ok(None);
         };
         self.buffer.advance(length);
@@ -88,7 +88,7 @@ impl Reader {
             // Release the memory that the frame needed.
             self.buffer = BytesMut::from(&self.buffer[..]);
         }
-        Ok(Some(frame))
+        Ok(Some(packet))
     }
 
     pub(super) async fn fill(&mut self) -> io::Result<()> {
@@ -141,7 +141,7 @@ impl SendQueue {
 
     /// Queues frames, adapted to the peer's level, until the backlog reaches its limit. Returns
     /// whether it took any.
-    pub(super) fn push(&self, frames: impl IntoIterator<Item = Frame>) -> bool {
+    pub(super) fn push(&self, frames: impl IntoIterator<Item = Packet>) -> bool {
         let mut bytes = lock(&self.bytes);
         let before = bytes.len();
         for frame in frames

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use ringlab::store::PeerMessage;
-use ringlab_wire::{Contact, Frame, Hello, Request, Response};
+use ringlab_wire::{Call, Contact, Frame, Hello, Packet, Reply, Response};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::oneshot;
 use tokio::task::{AbortHandle, JoinSet};
@@ -72,7 +72,7 @@ impl Network {
             lock(&self.strangers).observe(&name.unwrap_or_default(), from, error);
         })?;
         let mut connection = Connection::open(stream.into()).await?;
-        let Frame::Hello(hello) = connection.reader.next().await? else {
+        let Packet::Frame(Frame::Hello(hello)) = connection.reader.next().await? else {
             return Err(unexpected_frame());
         };
         if let Err(reason) = self.check(&hello) {
@@ -136,19 +136,19 @@ impl Network {
         loop {
             while calls.try_join_next().is_some() {}
             let mut messages = Vec::new();
-            while let Some(frame) = reader.next_buffered()? {
-                match frame {
-                    Frame::Heartbeat => {}
-                    Frame::Message(message) => messages.push(message),
-                    Frame::Request(number, _) if calls.len() >= CALLS_MAX => {
+            while let Some(packet) = reader.next_buffered()? {
+                match packet {
+                    Packet::Frame(Frame::Heartbeat) => {}
+                    Packet::Frame(Frame::Message(message)) => messages.push(message),
+                    Packet::Call(number, _) if calls.len() >= CALLS_MAX => {
                         respond(queue, number, None);
                     }
-                    Frame::Request(number, request) => {
+                    Packet::Call(number, call) => {
                         // A response shows that the node has all earlier messages.
                         self.deliver(from.as_ref(), std::mem::take(&mut messages))?;
                         let (network, queue) = (self.clone(), queue.clone());
                         calls.spawn(async move {
-                            respond(&queue, number, network.dispatch(*request).await);
+                            respond(&queue, number, network.dispatch(*call).await);
                         });
                     }
                     _ => return Err(unexpected_frame()),
@@ -182,19 +182,20 @@ impl Network {
     }
 
     /// Returns `None` if too many requests are waiting.
-    async fn dispatch(&self, request: Request) -> Option<ApiResult<Response>> {
+    async fn dispatch(&self, call: Call) -> Option<ApiResult<Reply>> {
         let (reply, response) = oneshot::channel();
-        self.calls.try_send((request, reply)).ok()?;
+        self.calls.try_send((call, reply)).ok()?;
         let stopped = |_| Err(Code::Unavailable.error("a peer stopped").uncertain_if(true));
         Some(response.await.unwrap_or_else(stopped))
     }
 }
 
-fn respond(queue: &SendQueue, number: u64, result: Option<ApiResult<Response>>) {
-    let response = result
+fn respond(queue: &SendQueue, number: u64, result: Option<ApiResult<Reply>>) {
+    let reply = result
         .unwrap_or_else(|| Err(Code::Overloaded.error("a peer is busy; try again later")))
         .unwrap_or_else(|error| {
-            Response::Failed(serde_json::json!(ErrorJson::from(error)).to_string())
+            let error = serde_json::json!(ErrorJson::from(error)).to_string();
+            Reply::Response(Response::Failed(error))
         });
-    queue.push([Frame::Response(number, response.into())]);
+    queue.push([Packet::Reply(number, reply.into())]);
 }

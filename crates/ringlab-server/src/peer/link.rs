@@ -3,11 +3,14 @@
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant, UNIX_EPOCH};
 
+use ringlab::store::protocol::layout::{Lead, Stage};
 use ringlab::store::{Input, Level, PeerMessage};
-use ringlab_wire::{Contact, Frame, PeerReport, Request, Response};
+use ringlab_wire::{
+    Call, Contact, ExtendedDetails, Frame, Packet, PeerReport, Reply, Request, Response,
+};
 use tokio::time::sleep;
 
-use super::outbound::{Session, unreachable_peer};
+use super::outbound::{Session, into_response, unreachable_peer};
 use super::{Network, lock};
 use crate::api_error::ApiResult;
 
@@ -27,6 +30,8 @@ pub(crate) struct Link {
     /// Carries transfers and listings, which would delay them.
     bulk: Lane,
     report: Mutex<Option<Arc<PeerReport>>>,
+    /// The rest of `report`, if the peer has level 3.
+    extended: Mutex<ExtendedDetails>,
     /// Whether the peer is stopping. Held while messages are queued, so that none follows `close`.
     is_closed: Mutex<bool>,
     /// The least number of seconds by which the two clocks differed at the last poll.
@@ -52,6 +57,7 @@ impl Link {
             urgent: Lane::default(),
             bulk: Lane::default(),
             report: Mutex::default(),
+            extended: Mutex::default(),
             is_closed: Mutex::default(),
             skew: Mutex::default(),
             polling: tokio::sync::Mutex::default(),
@@ -102,14 +108,8 @@ impl Link {
             .as_ref()
             .map(|layout| (layout.stage(), layout.lead().cloned()));
         let asked = unix_seconds();
-        let mut report = match self.call(Request::Report(known)).await.ok()? {
-            Response::Report(report) => report,
-            Response::DetailedReport(mut report, details) => {
-                report.node.details = details;
-                report
-            }
-            _ => return None,
-        };
+        let (mut report, extended) = self.fetch_report(known).await?;
+        *lock(&self.extended) = extended;
         if let Some(time) = report.node.details.unix_seconds {
             let (behind, ahead) = (
                 asked.saturating_sub(time),
@@ -124,6 +124,29 @@ impl Link {
             report.node.layout = layout;
         }
         Some(lock(&self.report).insert(report.into()).clone())
+    }
+
+    async fn fetch_report(
+        &self,
+        known: Option<(Stage, Option<Lead>)>,
+    ) -> Option<(Box<PeerReport>, ExtendedDetails)> {
+        let call = if self.level() >= Some(Level::V3) {
+            Call::Report(known)
+        } else {
+            Call::Request(Request::Report(known))
+        };
+        let (mut report, details, extended) = match self.ask(call).await.ok()? {
+            Reply::Report(report, details, extended) => (report, details, extended),
+            Reply::Response(Response::DetailedReport(report, details)) => {
+                (report, details, ExtendedDetails::default())
+            }
+            Reply::Response(Response::Report(report)) => {
+                return Some((report, ExtendedDetails::default()));
+            }
+            _ => return None,
+        };
+        report.node.details = details;
+        Some((report, extended))
     }
 
     /// Sends no more messages, and waits until the peer has all earlier ones.
@@ -145,6 +168,10 @@ impl Link {
 
     pub(crate) fn report(&self) -> Option<Arc<PeerReport>> {
         lock(&self.report).clone()
+    }
+
+    pub(crate) fn extended_details(&self) -> ExtendedDetails {
+        lock(&self.extended).clone()
     }
 
     /// Returns the level agreed with the peer, once it has been reached.
@@ -174,12 +201,17 @@ impl Link {
     }
 
     pub(crate) async fn call(&self, request: Request) -> ApiResult<Response> {
-        let lane = match request {
-            Request::Slice(_) => &self.bulk,
+        into_response(self.ask(Call::Request(request)).await?)
+    }
+
+    /// Like [`Self::call`], for a call of any level.
+    pub(crate) async fn ask(&self, call: Call) -> ApiResult<Reply> {
+        let lane = match call {
+            Call::Request(Request::Slice(_)) => &self.bulk,
             _ => &self.urgent,
         };
         match lane.session() {
-            Some(session) => session.call(request).await,
+            Some(session) => session.call(call).await,
             None => Err(unreachable_peer(&self.contact.address)),
         }
     }
@@ -228,7 +260,7 @@ impl Lane {
     }
 
     fn send(&self, messages: Vec<PeerMessage>) -> bool {
-        let frames = messages.into_iter().map(Frame::Message);
+        let frames = messages.into_iter().map(Frame::Message).map(Packet::Frame);
         self.session()
             .is_some_and(|session| session.queue.push(frames))
     }

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use ringlab::ring::NodeId;
 use ringlab::store::Level;
-use ringlab_wire::{Frame, Hello, Request, Response};
+use ringlab_wire::{Call, Frame, Hello, Packet, Reply, Request, Response};
 use tokio::net::TcpStream;
 use tokio::sync::oneshot;
 use tokio::time::timeout;
@@ -29,7 +29,7 @@ pub(super) struct Session {
     address: String,
     next_call: AtomicU64,
     /// `None` once the connection has ended.
-    pending: Mutex<Option<HashMap<u64, oneshot::Sender<Response>>>>,
+    pending: Mutex<Option<HashMap<u64, oneshot::Sender<Reply>>>>,
 }
 
 /// Fails a session's calls when it is dropped.
@@ -56,9 +56,9 @@ impl Network {
             let mut connection = Connection::open(stream.map_err(explain_tls)?.into()).await?;
             connection.writer.send(&hello).await?;
             match connection.reader.next().await? {
-                Frame::Welcome(Some(peer)) => self.learn(&peer).map_err(invalid)?,
-                Frame::Welcome(None) => {}
-                Frame::Refused(reason) => return Err(invalid(reason)),
+                Packet::Frame(Frame::Welcome(Some(peer))) => self.learn(&peer).map_err(invalid)?,
+                Packet::Frame(Frame::Welcome(None)) => {}
+                Packet::Frame(Frame::Refused(reason)) => return Err(invalid(reason)),
                 _ => return Err(unexpected_frame()),
             }
             Ok(connection)
@@ -80,7 +80,7 @@ impl Network {
         let connection = self.dial(address, None).await?;
         let session = Session::new(address, connection.level);
         tokio::select! {
-            response = session.call(request) => Ok(response),
+            reply = session.call(Call::Request(request)) => Ok(reply.and_then(into_response)),
             error = session.run(connection) => Err(error),
         }
     }
@@ -103,8 +103,8 @@ impl Session {
         error
     }
 
-    pub(super) async fn call(&self, request: Request) -> ApiResult<Response> {
-        if request.level() > self.queue.level {
+    pub(super) async fn call(&self, call: Call) -> ApiResult<Reply> {
+        if call.level() > self.queue.level {
             let message = format!(
                 "{} runs an older release that lacks this; upgrade every node first",
                 self.address
@@ -116,13 +116,13 @@ impl Session {
         let is_queued = lock(&self.pending).as_mut().is_some_and(|pending| {
             pending.retain(|_, caller| !caller.is_closed());
             pending.insert(number, reply);
-            self.queue.push([Frame::Request(number, request.into())])
+            self.queue.push([Packet::Call(number, call.into())])
         });
         if !is_queued {
             return Err(unreachable_peer(&self.address));
         }
         match timeout(CALL_TIME_MAX, response).await {
-            Ok(Ok(Response::Failed(error))) => {
+            Ok(Ok(Reply::Response(Response::Failed(error)))) => {
                 let error = serde_json::from_str::<ErrorJson>(&error);
                 Err(error.map_or_else(|_| unexpected_response(), ApiError::from))
             }
@@ -137,13 +137,13 @@ impl Session {
     async fn receive(&self, mut reader: Reader) -> io::Result<Infallible> {
         loop {
             match reader.next().await? {
-                Frame::Heartbeat => {}
-                Frame::Response(number, response) => {
+                Packet::Frame(Frame::Heartbeat) => {}
+                Packet::Reply(number, reply) => {
                     if let Some(pending) = &mut *lock(&self.pending)
                         && let Some(caller) = pending.remove(&number)
                     {
                         // The caller may have given up.
-                        let _ = caller.send(*response);
+                        let _ = caller.send(*reply);
                     }
                 }
                 _ => return Err(unexpected_frame()),
@@ -155,6 +155,14 @@ impl Session {
 impl Drop for Closer<'_> {
     fn drop(&mut self) {
         *lock(&self.0.pending) = None;
+    }
+}
+
+/// Unwraps the reply to a [`Call::Request`].
+pub(super) fn into_response(reply: Reply) -> ApiResult<Response> {
+    match reply {
+        Reply::Response(response) => Ok(response),
+        _ => Err(unexpected_response()),
     }
 }
 

@@ -192,7 +192,7 @@ async fn peers_agree_on_the_highest_level_that_both_have() {
 #[test]
 fn the_send_queue_refuses_oversized_frames_and_a_backlog() {
     let queue = SendQueue::new(Level::LATEST);
-    let push = |bytes| queue.push([Frame::Refused("x".repeat(bytes))]);
+    let push = |bytes| queue.push([Frame::Refused("x".repeat(bytes)).into()]);
     assert!(!push(FRAME_BYTES_MAX));
     assert!(push(QUEUE_BYTES_MAX / 2) && push(QUEUE_BYTES_MAX / 2));
     assert!(!push(1));

@@ -6,7 +6,8 @@ mod samples;
 
 use ringlab::store::{Config, Level, Parameter};
 use ringlab_wire::{
-    AdminRequest, Details, Error, FRAME_BYTES_MAX, Frame, PeerReport, Request, Response,
+    AdminRequest, Call, Details, Error, ExtendedDetails, FRAME_BYTES_MAX, Frame, Packet,
+    PeerReport, Reply, Request, Response,
 };
 
 /// The frames in `samples`, one after another.
@@ -22,6 +23,23 @@ fn encode(frame: &Frame) -> Vec<u8> {
     let mut bytes = Vec::new();
     frame.encode(&mut bytes).unwrap();
     bytes
+}
+
+fn encode_for(level: Level, packet: Packet) -> Option<Vec<u8>> {
+    let mut bytes = Vec::new();
+    packet.for_level(level)?.encode(&mut bytes).unwrap();
+    Some(bytes)
+}
+
+fn peer_report() -> PeerReport {
+    PeerReport {
+        node: samples::node_report(),
+        is_layout_unchanged: false,
+        directory: String::new(),
+        contacts: Vec::new(),
+        reaches: Vec::new(),
+        standby: Vec::new(),
+    }
 }
 
 #[test]
@@ -100,14 +118,7 @@ fn a_level_1_peer_is_sent_no_later_setting_and_no_details() {
     let compact = Request::Admin(AdminRequest::Compact(ringlab::ring::NodeId(1)));
     assert_eq!(compact.level(), Level::V2);
 
-    let plain = PeerReport {
-        node: samples::node_report(),
-        is_layout_unchanged: false,
-        directory: String::new(),
-        contacts: Vec::new(),
-        reaches: Vec::new(),
-        standby: Vec::new(),
-    };
+    let plain = peer_report();
     let mut later = plain.clone();
     later.node.settings = Config::default().with(&values).unwrap().into();
     let frame = |response: Response| Frame::Response(0, response.into());
@@ -128,6 +139,37 @@ fn a_level_1_peer_is_sent_no_later_setting_and_no_details() {
         .unwrap()
         .unwrap();
     assert_eq!(format!("{decoded:?}"), format!("{:?}", detailed()));
+}
+
+#[test]
+fn a_packet_that_a_frame_can_hold_is_sent_as_that_frame() {
+    let mut rest = VERSION_1;
+    while let Some((packet, length)) = Packet::decode(rest).unwrap() {
+        assert_eq!(encode_for(Level::V3, packet).unwrap(), rest[..length]);
+        rest = &rest[length..];
+    }
+    assert!(rest.is_empty());
+}
+
+#[test]
+fn a_level_3_call_is_kept_from_older_peers() {
+    let call = || Packet::Call(5, Call::Report(None).into());
+    assert_eq!(encode_for(Level::V2, call()), None);
+    assert_eq!(
+        encode_for(Level::V3, call()).unwrap(),
+        [5, 0, 0, 0, 0x7f, 1, 5, 1, 0]
+    );
+
+    let mut extended = ExtendedDetails::default();
+    extended.release = Some("1.2.3".to_owned());
+    let reply = Reply::Report(peer_report().into(), Details::default(), extended);
+    let reply = Packet::Reply(5, reply.into());
+    let text = format!("{reply:?}");
+    let bytes = encode_for(Level::V3, reply).unwrap();
+    assert_eq!(
+        format!("{:?}", Packet::decode(&bytes).unwrap().unwrap().0),
+        text
+    );
 }
 
 #[test]

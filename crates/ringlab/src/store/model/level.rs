@@ -11,8 +11,10 @@ impl Level {
     pub const V1: Self = Self(1);
     /// Adds checkpoints, values that expire, and the limit on the size of siblings.
     pub const V2: Self = Self(2);
+    /// Adds the calls and messages that 83ff498e lacks.
+    pub const V3: Self = Self(3);
     /// The highest level of this release.
-    pub const LATEST: Self = Self::V2;
+    pub const LATEST: Self = Self::V3;
 
     /// Iterates over the levels of this release, highest first.
     pub fn supported() -> impl Iterator<Item = Self> {

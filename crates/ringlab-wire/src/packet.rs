@@ -1,0 +1,134 @@
+//! The calls of level 3 and later, and how they share a connection with the frames of earlier levels.
+
+use ringlab::store::Level;
+use ringlab::store::protocol::layout::{Lead, Stage};
+use ringlab::store::storage::RangeSet;
+use serde::{Deserialize, Serialize};
+
+use crate::call::json;
+use crate::{Details, Error, Frame, PeerReport, Request, Response, decode, encode, parse};
+
+/// The first byte of a body that is not a [`Frame`]. No variant of `Frame` has this index.
+const EXTENSION_TAG: u8 = 0x7f;
+
+/// One unit of a connection, at any level.
+#[derive(Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum Packet {
+    /// A frame of level 1 or 2. Decoding turns requests and responses into calls and replies.
+    Frame(Frame),
+    /// A numbered call from the dialling process.
+    Call(u64, Box<Call>),
+    /// The reply to the call with this number.
+    Reply(u64, Box<Reply>),
+}
+
+/// A call to another process, at any level.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum Call {
+    /// A request of level 1 or 2.
+    Request(Request),
+    /// Level 3: like [`Request::Report`], but answered with [`Reply::Report`].
+    Report(Option<(Stage, Option<Lead>)>),
+}
+
+/// The reply to a [`Call`].
+#[derive(Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum Reply {
+    /// A response of level 1 or 2. Any call can get [`Response::Failed`].
+    Response(Response),
+    /// Level 3: a report, and the details that belong in it.
+    Report(
+        Box<PeerReport>,
+        #[serde(with = "json")] Details,
+        #[serde(with = "json")] ExtendedDetails,
+    ),
+}
+
+/// The part of a node's state that level 2 lacks. It travels as JSON, so a field can be added
+/// without a new level. A field that the sender lacks has its default.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct ExtendedDetails {
+    /// The version of the program that runs the node.
+    pub release: Option<String>,
+    /// The ranges of its [possible loss](ringlab::store::node::PossibleLoss).
+    pub possibly_lost: RangeSet,
+    /// The time before which those writes were made, in seconds since the Unix epoch.
+    pub lost_before_seconds: Option<u64>,
+}
+
+impl Call {
+    /// Returns the lowest level that understands the call.
+    #[must_use]
+    pub fn level(&self) -> Level {
+        match self {
+            Self::Request(request) => request.level(),
+            Self::Report(_) => Level::V3,
+        }
+    }
+}
+
+impl Packet {
+    /// Returns the packet in a form that a peer at `level` understands, or `None` if it has none.
+    /// A call or reply that a [`Frame`] can hold becomes one.
+    #[must_use]
+    pub fn for_level(self, level: Level) -> Option<Self> {
+        let frame = match self {
+            Self::Frame(frame) => frame,
+            Self::Call(number, call) => match *call {
+                Call::Request(request) => Frame::Request(number, request.into()),
+                call => return (call.level() <= level).then(|| Self::Call(number, call.into())),
+            },
+            Self::Reply(number, reply) => match *reply {
+                Reply::Response(response) => Frame::Response(number, response.into()),
+                // A peer that could make the call understands its reply.
+                reply => return Some(Self::Reply(number, reply.into())),
+            },
+        };
+        frame.for_level(level).map(Self::Frame)
+    }
+
+    /// Appends the packet to `out`. Pass it through [`Self::for_level`] first.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the packet is too large, and leaves `out` as it was.
+    pub fn encode(&self, out: &mut Vec<u8>) -> Result<(), Error> {
+        match self {
+            Self::Frame(frame) => frame.encode(out),
+            packet => encode(&(EXTENSION_TAG, packet), out),
+        }
+    }
+
+    /// Decodes the first packet of `stream`, and returns it with the number of bytes it took.
+    /// Returns `None` if it is incomplete.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the packet is malformed, or as soon as its prefix shows that it is too large.
+    pub fn decode(stream: &[u8]) -> Result<Option<(Self, usize)>, Error> {
+        decode(stream, |body| match body {
+            [EXTENSION_TAG, packet @ ..] => match parse(packet)? {
+                Self::Frame(_) => Err(Error::Malformed),
+                packet => Ok(packet),
+            },
+            frame => parse::<Frame>(frame).map(Self::from),
+        })
+    }
+}
+
+impl From<Frame> for Packet {
+    fn from(frame: Frame) -> Self {
+        match frame {
+            Frame::Request(number, request) => Self::Call(number, Call::Request(*request).into()),
+            Frame::Response(number, response) => {
+                Self::Reply(number, Reply::Response(*response).into())
+            }
+            frame => Self::Frame(frame),
+        }
+    }
+}
