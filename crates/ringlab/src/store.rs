@@ -24,6 +24,8 @@ pub mod protocol;
 mod sequencer;
 #[doc(hidden)]
 pub mod api;
+#[doc(hidden)]
+pub mod supervision;
 
 pub use self::model::condition::{Condition, ETag};
 pub use self::model::config::{Config, ConfigChange, ConfigError, Parameter};

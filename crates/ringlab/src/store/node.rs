@@ -8,6 +8,7 @@ mod checkpoints;
 mod clock;
 mod downtime;
 mod expiry;
+mod fetch;
 mod fork;
 mod gossip;
 mod hints;
@@ -31,6 +32,7 @@ mod v1;
 use std::collections::BTreeMap;
 
 use crate::ring::NodeId;
+use crate::sorted::SortedSet;
 use crate::store::anti_entropy::AntiEntropyState;
 use crate::store::coordinator::{ClusterView, Coordinator, Reply};
 use crate::store::gossip::Gossip;
@@ -106,6 +108,8 @@ pub struct Node<D = MemoryDisk> {
     level: Level,
     /// The levels that the driver has agreed with peers, or `None` for one that it has not reached.
     peer_levels: BTreeMap<NodeId, Option<Level>>,
+    /// The peers that have asked for records which their level could not decode.
+    unserved_peers: SortedSet<NodeId>,
     /// The operator's command that awaits its reply.
     pending_command: Option<PendingCommand>,
     membership: MembershipState,
@@ -155,6 +159,7 @@ impl<D: Disk> Node<D> {
             epoch,
             level: Level::V1,
             peer_levels: BTreeMap::new(),
+            unserved_peers: SortedSet::new(),
             pending_command: None,
             membership,
             replica,
@@ -289,6 +294,7 @@ impl<D: Disk> Node<D> {
             Input::PeerLevel { peer, level } => {
                 self.peer_levels.insert(peer, Some(level));
                 self.requery_witness(peer, out);
+                self.share_possible_loss(peer, out);
             }
             Input::PeerUnreached(peer) => drop(self.peer_levels.insert(peer, None)),
             Input::PeerClock { peer, unix_time } => self.set_peer_clock(peer, unix_time, out.now),
@@ -317,6 +323,7 @@ impl<D: Disk> Node<D> {
             TimerId::Step => {
                 if self.level >= Level::V2 {
                     self.with_membership(|membership, cx| membership.skip_departed(cx, out));
+                    self.membership.repeat_claim(out);
                 }
                 self.membership.handle_step_timeout(out);
             }
@@ -328,6 +335,7 @@ impl<D: Disk> Node<D> {
             TimerId::AntiEntropy => self.start_exchange(out),
             TimerId::Exchange => self.handle_exchange_timeout(out),
             TimerId::Repair => self.handle_repair_timeout(out),
+            TimerId::LossLog => self.gossip_loss_log(out),
             TimerId::Checkpoint => self.handle_checkpoint_timeout(out),
             TimerId::TombstoneGc => self.run_tombstone_gc(out),
             TimerId::Settings => self.handle_broadcast_timeout(out),
@@ -404,6 +412,7 @@ impl<D: Disk> Node<D> {
             | Message::CheckpointReply { .. }
             | Message::MissedWrites { .. }
             | Message::MissedWritesAck { .. }
+            | Message::LossLog { .. }
             | Message::TombstoneGc(_) => self.receive_background(from, message, out),
         }
     }
@@ -419,6 +428,9 @@ impl<D: Disk> Node<D> {
                 let ready = self.with_membership(|membership, cx| {
                     membership.handle_message(from, message, cx, out)
                 });
+                if self.level >= Level::V2 {
+                    self.membership.resume_forgotten_lead(out);
+                }
                 self.resume_settings_request(ready, out);
             }
             Message::Gossip {
@@ -440,6 +452,7 @@ impl<D: Disk> Node<D> {
             }
             Message::MissedWrites { number } => self.handle_missed_writes(from, number, out),
             Message::MissedWritesAck { number } => self.handle_missed_writes_ack(from, number),
+            Message::LossLog { log, is_reply } => self.receive_loss_log(from, &log, is_reply, out),
             // `receive` handles the request messages.
             _ => {}
         }

@@ -365,13 +365,7 @@ impl<D: Disk> Replica<D> {
     }
 
     /// Stores a transfer batch from an old owner. Idempotent.
-    pub(crate) fn receive_batch(
-        &mut self,
-        from: NodeId,
-        batch: Arc<Batch>,
-        has_several_sources: bool,
-        out: &mut Outbox<'_>,
-    ) {
+    pub(crate) fn receive_batch(&mut self, from: NodeId, batch: Arc<Batch>, out: &mut Outbox<'_>) {
         if let Some((keyspace, held)) = &batch.loaded {
             let hold = self.storage.try_hold(keyspace, held);
             if self.ok_or_queue_error(hold).is_none() {
@@ -380,7 +374,8 @@ impl<D: Disk> Replica<D> {
             self.journal.write(&Entry::Received(held.clone()));
         }
         for (key, siblings) in &batch.cells {
-            if has_several_sources && self.is_duplicate(key, siblings) {
+            // Another source may have sent the record, or this node may already be a replica.
+            if self.is_duplicate(key, siblings) {
                 continue;
             }
             if !self.admits(key, siblings) || self.join(key, siblings).is_none() {

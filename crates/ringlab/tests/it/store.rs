@@ -6,6 +6,7 @@ mod conditions;
 mod expiry;
 mod membership;
 mod possible_loss;
+mod refill;
 mod repair;
 mod requests;
 mod rollback;

@@ -225,6 +225,30 @@ impl Leader {
         self.advance(out);
     }
 
+    /// Sends the takeover again to the nodes that hold up a later step. One that was restored from
+    /// an older copy may have forgotten it, and would ignore this leader's requests.
+    pub(crate) fn repeat_claim(&self, out: &mut Outbox<'_>) {
+        if self.term == 0 || self.state == State::Gather || !self.may_send {
+            return;
+        }
+        let (leader, lead) = (out.id, self.lead(out.id));
+        for &node in self.waiting.iter().filter(|&&node| node != leader) {
+            let claim = MembershipMessage::Takeover(self.change.clone(), lead.clone());
+            out.send(node, Message::Membership(claim));
+        }
+    }
+
+    /// Returns the nodes that have yet to acknowledge the current step or to finish streaming.
+    pub(crate) fn awaited(&self) -> impl Iterator<Item = NodeId> {
+        let is_streaming = self.state == State::Transfer;
+        let nodes = if is_streaming {
+            &self.streaming
+        } else {
+            &self.waiting
+        };
+        nodes.iter().copied()
+    }
+
     /// Returns whether the change targets `version`.
     pub(crate) fn leads_to(&self, version: u64) -> bool {
         version == self.change.version

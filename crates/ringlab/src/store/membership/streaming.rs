@@ -129,12 +129,11 @@ impl MembershipState {
         out: &mut Outbox<'_>,
     ) {
         let (version, number) = (batch.version, batch.number);
-        if let Some(change) = self.announced_change(version) {
+        if self.announced_change(version).is_some() {
             if let Some((_, held)) = &batch.loaded {
                 self.received = self.received.union(held);
             }
-            // The ranges of a lost node are copied from every remaining owner.
-            replica.receive_batch(from, batch, !change.lost.is_empty(), out);
+            replica.receive_batch(from, batch, out);
         } else if self.is_committed(version) {
             let stored = MembershipMessage::BatchStored { version, number };
             out.send(from, Message::Membership(stored));

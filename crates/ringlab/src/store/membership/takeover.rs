@@ -31,6 +31,21 @@ impl MembershipState {
         self.start_term(change, lead, out);
     }
 
+    /// Takes over a change that names this node as its leader, if the node is not leading it. It has
+    /// then lost its record of the change, and learned of it again from a peer.
+    pub(crate) fn resume_forgotten_lead(&mut self, out: &mut Outbox<'_>) {
+        if self.leader.is_none() && self.is_led_by(self.id) && self.state != NodeState::Removed {
+            self.take_over(&[], out);
+        }
+    }
+
+    /// Carries out [`Leader::repeat_claim`] if this node is the leader.
+    pub(crate) fn repeat_claim(&self, out: &mut Outbox<'_>) {
+        if let Some(leader) = &self.leader {
+            leader.repeat_claim(out);
+        }
+    }
+
     /// Starts leading `change` in the term after that of `previous`.
     fn start_term(&mut self, change: Arc<Change>, previous: Lead, out: &mut Outbox<'_>) {
         let mut lead = Lead {

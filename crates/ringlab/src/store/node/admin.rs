@@ -174,8 +174,8 @@ impl<D: Disk> Node<D> {
             AdminCommand::TakeOver(lost) => self.membership.take_over(&lost, out),
             AdminCommand::Configure(change) => self.request_settings(self.id, change, out),
             AdminCommand::AcceptDataLoss => {
+                self.accept_possible_loss(out);
                 self.accept_loss(out);
-                self.forget_possible_loss();
             }
             AdminCommand::Compact => self.replica.request_compaction(out),
             AdminCommand::Repair => {

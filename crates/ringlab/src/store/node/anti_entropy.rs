@@ -7,6 +7,7 @@ use crate::store::protocol::outbox::Outbox;
 use crate::store::storage::disk::Disk;
 
 use super::Node;
+use super::fetch::KnownPage;
 
 impl<D: Disk> Node<D> {
     pub(super) fn start_exchange(&mut self, out: &mut Outbox<'_>) {
@@ -33,7 +34,21 @@ impl<D: Disk> Node<D> {
     ) {
         match message {
             AntiEntropyMessage::Fetch { number, tokens } => {
-                return self.handle_fetch(from, number, &tokens, out);
+                return self.handle_fetch(from, number, &tokens, None, out);
+            }
+            AntiEntropyMessage::FetchIfDifferent {
+                number,
+                tokens,
+                until,
+                digest,
+            } => {
+                return self.handle_fetch(
+                    from,
+                    number,
+                    &tokens,
+                    Some(KnownPage { until, digest }),
+                    out,
+                );
             }
             AntiEntropyMessage::Fetched { .. } => {
                 return self.handle_fetch_reply(from, message, out);

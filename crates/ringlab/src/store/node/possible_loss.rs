@@ -1,24 +1,24 @@
 //! Tracks where a recovery may have lost acknowledged writes, until an operator accepts the loss.
 //!
-//! The record is a text file of its own, so that it survives the loss of the journal. It has a Unix
-//! time in seconds, and then the bounds of one token range per line:
-//!
-//! ```text
-//! before 1800000000
-//! 0000000000000010 00000000000000ff
-//! ```
+//! The members gossip their [`LossLog`], so that a report outlives the node that made it. Each keeps
+//! the log in a file of its own, which survives the loss of the journal.
 
 use std::time::Duration;
 
-use crate::ring::TokenRange;
-use crate::ring::hash::Token;
+use crate::ring::NodeId;
+use crate::sorted::SortedSet;
+use crate::store::model::level::Level;
+use crate::store::model::loss_log::LossLog;
+use crate::store::protocol::outbox::Outbox;
+use crate::store::protocol::{Message, NodeState, TimerId};
 use crate::store::storage::RangeSet;
 use crate::store::storage::disk::{Disk, DiskError, replace_file};
-use crate::time::Instant;
 
 use super::Node;
 
 const FILE: &str = "possible-loss";
+/// How often a node with an open report sends its log to a random member.
+const GOSSIP_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Where and when acknowledged puts and deletes may have been undone. The ranges are served.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -32,93 +32,175 @@ pub struct PossibleLoss {
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct LossRecord {
+    log: LossLog,
+    /// The sum of the log's open reports.
     loss: Option<PossibleLoss>,
     is_unsaved: bool,
+    /// The peers that are known to have the open reports.
+    informed: SortedSet<NodeId>,
 }
 
 impl LossRecord {
-    /// Reads the record. A corrupt one stands for the whole ring.
-    pub(super) fn read(disk: &impl Disk) -> Result<Self, DiskError> {
+    /// Reads the record. A corrupt one becomes a report on the whole ring, with the ID `random`.
+    pub(super) fn read(disk: &impl Disk, random: u64) -> Result<Self, DiskError> {
+        let mut record = Self::default();
         let bytes = match disk.read_all(FILE) {
-            Err(DiskError::Missing { .. }) => return Ok(Self::default()),
+            Err(DiskError::Missing { .. }) => return Ok(record),
             read => read?,
         };
-        let loss = decode(&String::from_utf8_lossy(&bytes)).unwrap_or_else(|| PossibleLoss {
-            ranges: RangeSet::default().complement(),
-            before: None,
+        match LossLog::decode(&String::from_utf8_lossy(&bytes)) {
+            Some(stored) => {
+                record.update(|log| *log = stored);
+                record.is_unsaved = false;
+            }
+            None => {
+                record.update(|log| log.report(random, &RangeSet::default().complement(), None))
+            }
+        }
+        Ok(record)
+    }
+
+    fn update(&mut self, edit: impl FnOnce(&mut LossLog)) {
+        edit(&mut self.log);
+        self.loss = self.log.has_open_reports().then(|| PossibleLoss {
+            ranges: self.log.ranges(),
+            before: self.log.before().map(Duration::from_secs),
         });
-        Ok(Self {
-            loss: Some(loss),
-            is_unsaved: false,
-        })
+        self.is_unsaved = true;
+        self.informed.clear();
     }
 }
 
 impl<D: Disk> Node<D> {
-    /// Returns what this node's recoveries may have lost, until an operator
-    /// [accepts it](crate::store::AdminCommand::AcceptDataLoss). Only a node above level 1 notices.
+    /// Returns what the recoveries of any member may have lost, until an operator
+    /// [accepts it](crate::store::AdminCommand::AcceptDataLoss). Only a node above level 1 notices a
+    /// loss, and only nodes above level 2 tell each other.
     #[must_use]
     pub const fn possible_loss(&self) -> Option<&PossibleLoss> {
         self.loss_record.loss.as_ref()
     }
 
-    /// Adds `ranges` to the possible loss. [`Self::save_possible_loss`] makes that durable.
-    pub(super) fn note_possible_loss(&mut self, ranges: &RangeSet, now: Instant) {
-        if ranges.is_empty() {
-            return;
+    /// Adds `ranges` to the possible loss, and tells the members.
+    pub(super) fn note_possible_loss(&mut self, ranges: &RangeSet, out: &mut Outbox<'_>) {
+        if !ranges.is_empty() {
+            let (id, before) = (
+                out.random_below(u64::MAX),
+                self.expiry_clock(out.now) / 1000 + 1,
+            );
+            self.loss_record
+                .update(|log| log.report(id, ranges, Some(before)));
+            self.publish_loss_log(out);
         }
-        let earlier = self.loss_record.loss.take().map(|loss| loss.ranges);
-        let seconds = self.expiry_clock(now) / 1000 + 1;
-        self.loss_record = LossRecord {
-            loss: Some(PossibleLoss {
-                ranges: earlier.unwrap_or_default().union(ranges),
-                before: Some(Duration::from_secs(seconds)),
-            }),
-            is_unsaved: true,
-        };
     }
 
-    /// Returns whether the possible loss, if there is one, is now on disk.
-    pub(super) fn save_possible_loss(&mut self) -> bool {
+    /// Closes the reports that this node knows, and tells the members.
+    pub(super) fn accept_possible_loss(&mut self, out: &mut Outbox<'_>) {
+        if self.possible_loss().is_some() {
+            self.loss_record.update(LossLog::close_all);
+            self.publish_loss_log(out);
+        }
+    }
+
+    /// Returns whether the possible loss, if there is one, is on disk and known to `replicas`. If
+    /// not, tries again to make it so.
+    pub(super) fn secure_possible_loss(
+        &mut self,
+        replicas: &[NodeId],
+        out: &mut Outbox<'_>,
+    ) -> bool {
+        if self.possible_loss().is_none() {
+            return true;
+        }
+        let uninformed = self.uninformed_peers(replicas);
+        for &peer in &uninformed {
+            self.send_loss_log(peer, false, out);
+        }
+        self.save_loss_log() && uninformed.is_empty()
+    }
+
+    /// Returns those of `peers` that could keep the open reports, and are not known to have them.
+    pub(super) fn uninformed_peers(&self, peers: &[NodeId]) -> Vec<NodeId> {
+        let mut uninformed = self.loss_peers();
+        uninformed.retain(|peer| peers.contains(peer) && !self.loss_record.informed.contains(peer));
+        uninformed
+    }
+
+    /// Sends an open report to a random member, and repeats a save that has failed.
+    pub(super) fn gossip_loss_log(&mut self, out: &mut Outbox<'_>) {
+        self.save_loss_log();
+        let peers = self.loss_peers();
+        if self.possible_loss().is_some() && !peers.is_empty() {
+            let peer = peers[out.random_below(peers.len() as u64) as usize];
+            self.send_loss_log(peer, false, out);
+        }
+        self.schedule_loss_gossip(out);
+    }
+
+    /// Sends an open report to a peer that has connected. It may be new, or have lost its disk.
+    pub(super) fn share_possible_loss(&self, peer: NodeId, out: &mut Outbox<'_>) {
+        if self.possible_loss().is_some() && self.may_share_level(peer, Level::V3) {
+            self.send_loss_log(peer, false, out);
+        }
+    }
+
+    pub(super) fn receive_loss_log(
+        &mut self,
+        from: NodeId,
+        log: &LossLog,
+        is_reply: bool,
+        out: &mut Outbox<'_>,
+    ) {
+        let mut merged = self.loss_record.log.clone();
+        if merged.merge(log) {
+            self.loss_record.update(|log| *log = merged);
+            self.save_loss_log();
+            self.schedule_loss_gossip(out);
+        }
+        if !is_reply {
+            self.send_loss_log(from, true, out);
+        }
+        if log.includes(&self.loss_record.log) && self.loss_record.informed.insert(from) {
+            self.resume_waiting_resync(out);
+        }
+    }
+
+    fn publish_loss_log(&mut self, out: &mut Outbox<'_>) {
+        self.save_loss_log();
+        for peer in self.loss_peers() {
+            self.send_loss_log(peer, false, out);
+        }
+        self.schedule_loss_gossip(out);
+    }
+
+    fn schedule_loss_gossip(&self, out: &mut Outbox<'_>) {
+        let has_work = self.possible_loss().is_some() || self.loss_record.is_unsaved;
+        if has_work && self.state() != NodeState::Removed {
+            out.set_timer(TimerId::LossLog, out.now + GOSSIP_INTERVAL);
+        }
+    }
+
+    fn send_loss_log(&self, to: NodeId, is_reply: bool, out: &mut Outbox<'_>) {
+        let log = Box::new(self.loss_record.log.clone());
+        out.send(to, Message::LossLog { log, is_reply });
+    }
+
+    /// Returns the other members that can keep the log.
+    fn loss_peers(&self) -> Vec<NodeId> {
+        let mut peers = self.membership.members().to_vec();
+        peers.retain(|&peer| {
+            let is_peer = peer != self.id && !self.membership.is_non_member(peer);
+            is_peer && self.may_share_level(peer, Level::V3)
+        });
+        peers
+    }
+
+    /// Returns whether the log is now on disk.
+    fn save_loss_log(&mut self) -> bool {
         let record = &mut self.loss_record;
-        if let Some(loss) = record.loss.as_ref().filter(|_| record.is_unsaved) {
+        if record.is_unsaved {
             let disk = self.replica.storage_mut().engine_mut().disk_mut();
-            record.is_unsaved = replace_file(disk, FILE, encode(loss).as_bytes()).is_err();
+            record.is_unsaved = replace_file(disk, FILE, record.log.encode().as_bytes()).is_err();
         }
         !record.is_unsaved
     }
-
-    /// Forgets the possible loss, unless its file cannot be deleted.
-    pub(super) fn forget_possible_loss(&mut self) {
-        let disk = self.replica.storage_mut().engine_mut().disk_mut();
-        if self.loss_record.loss.is_some()
-            && matches!(disk.delete(FILE), Ok(()) | Err(DiskError::Missing { .. }))
-        {
-            self.loss_record = LossRecord::default();
-        }
-    }
-}
-
-fn encode(loss: &PossibleLoss) -> String {
-    let mut text = format!("before {}\n", loss.before.unwrap_or_default().as_secs());
-    for TokenRange { after, to } in loss.ranges.ranges() {
-        text += &format!("{:016x} {:016x}\n", after.0, to.0);
-    }
-    text
-}
-
-fn decode(text: &str) -> Option<PossibleLoss> {
-    let mut lines = text.lines();
-    let seconds: u32 = lines.next()?.strip_prefix("before ")?.parse().ok()?;
-    let token = |hex| u64::from_str_radix(hex, 16).ok().map(Token);
-    let ranges = lines.map(|line| {
-        let (after, to) = line.split_once(' ')?;
-        let (after, to) = (token(after)?, token(to)?);
-        Some(TokenRange { after, to })
-    });
-    let loss = PossibleLoss {
-        ranges: ranges.collect::<Option<RangeSet>>()?,
-        before: Some(Duration::from_secs(seconds.into())),
-    };
-    (!loss.ranges.is_empty() && encode(&loss) == text).then_some(loss)
 }

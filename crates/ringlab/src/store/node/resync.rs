@@ -15,9 +15,7 @@
 use std::collections::VecDeque;
 
 use crate::ring::NodeId;
-use crate::ring::hash::Token;
 use crate::sorted::SortedMap;
-use crate::store::anti_entropy;
 use crate::store::membership::ownership::{
     held_ranges, hold_preloaded, owned_ranges, retain_ranges,
 };
@@ -25,16 +23,14 @@ use crate::store::membership::recovery::schedule_resync;
 use crate::store::model::level::Level;
 use crate::store::protocol::layout::{Layout, Placement, Stage, Step};
 use crate::store::protocol::outbox::Outbox;
-use crate::store::protocol::{AntiEntropyMessage, MembershipMessage, Message, NodeState, TimerId};
+use crate::store::protocol::{AntiEntropyMessage, MembershipMessage, NodeState, TimerId};
 use crate::store::replica::SLICE_INTERVAL;
 use crate::store::replica::journal::CheckpointEntry;
 use crate::store::storage::disk::{Disk, DiskError};
 use crate::store::storage::{RangeSet, Work};
 
 use super::Node;
-
-/// Set in the number of a fetch reply whose sender has corruption in the same ranges.
-const INCOMPLETE: u64 = 1 << 63;
+use super::fetch::{INCOMPLETE, page_tokens};
 
 /// The progress of a resync.
 #[derive(Clone, Debug, Default)]
@@ -44,6 +40,10 @@ pub(super) struct Resync {
     scope: Option<(Stage, u64)>,
     /// Replicas that still have data to send. The first is the one being fetched from.
     sources: VecDeque<Source>,
+    /// All replicas that this pass fetches from.
+    replicas: Vec<NodeId>,
+    /// Whether the pass has all its data, and waits for `replicas` to learn of a possible loss.
+    awaits_replicas: bool,
     /// The number of the latest request, unique across generations.
     number: u64,
     /// Owned, corrupt ranges of which no intact copy has been received.
@@ -70,6 +70,18 @@ struct Source {
     is_confirmed: bool,
     /// The number of the unanswered request, if any. Retries reuse it.
     pending: Option<u64>,
+}
+
+impl Resync {
+    /// Stops fetching from the nodes that were declared lost. Their copies count as damaged.
+    fn drop_lost_sources(&mut self, layout: &Layout) {
+        let is_lost = |source: &Source| layout.has_lost(source.node);
+        for source in self.sources.iter().filter(|source| is_lost(source)) {
+            let damaged = self.damaged.entry(source.node).or_default();
+            *damaged = damaged.union(&source.tokens.intersection(&source.complete));
+        }
+        self.sources.retain(|source| !is_lost(source));
+    }
 }
 
 impl<D: Disk> Node<D> {
@@ -118,8 +130,7 @@ impl<D: Disk> Node<D> {
             return;
         }
         let scope = Some((layout.stage(), self.replica.generation()));
-        let is_member = |source: &Source| !layout.has_lost(source.node);
-        self.resync.sources.retain(is_member);
+        self.resync.drop_lost_sources(layout);
         if self.resync.scope == scope {
             // The current source may be down for a long time, so try the next one meanwhile.
             let first = self.resync.sources.pop_front();
@@ -128,15 +139,12 @@ impl<D: Disk> Node<D> {
             let mut owners = owners(layout);
             let missing = owners.remove(&self.id).unwrap_or_default();
             let missing = missing.intersection(corrupt);
-            let peers = owners
-                .into_iter()
-                .filter(|(node, _)| !layout.has_lost(*node));
             let mut complete = complete_copies(layout);
             let local = complete.remove(&self.id).unwrap_or_default();
             self.resync.damaged = [(self.id, local.intersection(&missing))]
                 .into_iter()
                 .collect();
-            let shared = peers.map(|(node, tokens)| Source {
+            let shared = owners.into_iter().map(|(node, tokens)| Source {
                 node,
                 tokens: tokens.intersection(&missing),
                 complete: complete.remove(&node).unwrap_or_default(),
@@ -145,12 +153,28 @@ impl<D: Disk> Node<D> {
             });
             let sources = shared.filter(|source| !source.tokens.is_empty());
             self.resync.sources = sources.collect();
+            self.resync.drop_lost_sources(layout);
+            self.resync.replicas = self
+                .resync
+                .sources
+                .iter()
+                .map(|source| source.node)
+                .collect();
+            self.resync.awaits_replicas = false;
             self.resync.scope = scope;
             self.resync.undamaged = missing.clone();
             self.resync.missing = missing;
             self.resync.unrecoverable = RangeSet::default();
         }
         self.fetch_next(out);
+    }
+
+    /// Continues a resync that waits for the other replicas to learn of a possible loss, once they
+    /// all have.
+    pub(super) fn resume_waiting_resync(&mut self, out: &mut Outbox<'_>) {
+        if self.resync.awaits_replicas && self.uninformed_peers(&self.resync.replicas).is_empty() {
+            self.handle_resync_timeout(out);
+        }
     }
 
     /// Starts fetching from `from` if `message` shows that it knows no later layout.
@@ -173,31 +197,6 @@ impl<D: Disk> Node<D> {
         {
             source.is_confirmed = true;
             self.fetch_next(out);
-        }
-    }
-
-    /// Replies to a peer's resync request with the first page of records in `tokens`.
-    pub(super) fn handle_fetch(
-        &mut self,
-        from: NodeId,
-        number: u64,
-        tokens: &RangeSet,
-        out: &mut Outbox<'_>,
-    ) {
-        // A node that cannot read stays silent, and the peer retries. One with corruption of its
-        // own sends what it has, since the peer also fetches from every other replica.
-        if self.membership.layout().is_none() || !self.replica.can_read() {
-            return;
-        }
-        let page = anti_entropy::record_page(self.replica.storage(), tokens);
-        if let Some((cells, until)) = self.replica.ok_or_queue_error(page) {
-            let lost = page_tokens(tokens, until).intersection(self.replica.corrupt_ranges());
-            let fetched = AntiEntropyMessage::Fetched {
-                number: number | if lost.is_empty() { 0 } else { INCOMPLETE },
-                records: cells,
-                until,
-            };
-            out.send(from, Message::AntiEntropy(fetched));
         }
     }
 
@@ -274,11 +273,8 @@ impl<D: Disk> Node<D> {
             self.resync.number
         });
         source.pending = Some(number);
-        let fetch = AntiEntropyMessage::Fetch {
-            number,
-            tokens: source.tokens.clone(),
-        };
-        out.send(source.node, Message::AntiEntropy(fetch));
+        let (node, tokens) = (source.node, source.tokens.clone());
+        self.send_fetch(node, number, tokens, out);
         schedule_resync(out);
     }
 
@@ -290,9 +286,12 @@ impl<D: Disk> Node<D> {
         }
         if self.level >= Level::V2 {
             let doubtful = self.take_doubtful_ranges(settled);
-            self.note_possible_loss(&doubtful, out.now);
+            self.note_possible_loss(&doubtful, out);
         }
-        if !self.save_possible_loss() {
+        // Other replicas are about to trust this copy, so they must know what it may lack.
+        let replicas = self.resync.replicas.clone();
+        self.resync.awaits_replicas = !self.secure_possible_loss(&replicas, out);
+        if self.resync.awaits_replicas {
             return schedule_resync(out);
         }
         // A copy from when the node was alone has yet to learn which peers can replace its values.
@@ -350,14 +349,6 @@ impl<D: Disk> Node<D> {
             }
             _ => schedule_resync(out),
         }
-    }
-}
-
-/// Returns the part of the requested `tokens` that a page ending at `until` covers.
-fn page_tokens(tokens: &RangeSet, until: Option<Token>) -> RangeSet {
-    match until {
-        Some(until) => tokens.intersection(&anti_entropy::up_to(until)),
-        None => tokens.clone(),
     }
 }
 

@@ -122,9 +122,7 @@ impl<D: Disk> Node<D> {
                 Trust::Alone => true,
             };
             if may_have_lost {
-                self.note_possible_loss(&RangeSet::default().complement(), out.now);
-                // If this fails, the resync tries again before it ends.
-                self.save_possible_loss();
+                self.note_possible_loss(&RangeSet::default().complement(), out);
             }
             self.membership.resume_change(true, out);
         }

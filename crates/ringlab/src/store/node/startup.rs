@@ -418,8 +418,9 @@ impl<D: Disk> Node<D> {
         if let Some(options) = options {
             node.replica.start_upkeep();
             node.recovery_loss = loss;
+            let disk = node.storage().engine().disk();
             node.loss_record =
-                LossRecord::read(node.storage().engine().disk()).map_err(JournalError::from)?;
+                LossRecord::read(disk, options.entropy).map_err(JournalError::from)?;
             node.measure_downtime(recovered.heartbeat, options.unix_time);
             node.set_options(options);
         }
@@ -450,6 +451,7 @@ impl<D: Disk> Node<D> {
         self.membership
             .resume_change(self.replica.is_restored(), out);
         self.poll_for_layout(out);
+        self.gossip_loss_log(out);
         if let Some(heartbeat) = self.heartbeat(out.now) {
             self.replica.write_journal(&heartbeat, out);
         }

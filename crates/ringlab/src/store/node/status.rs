@@ -47,6 +47,18 @@ impl<D: Disk> Node<D> {
         self.membership.deferred_change()
     }
 
+    /// Returns the nodes that the current change waits for, if this node leads it.
+    #[must_use]
+    pub fn awaited_nodes(&self) -> Vec<NodeId> {
+        self.membership.awaited_nodes()
+    }
+
+    /// Returns whether this node's disk is full, so that it stores nothing.
+    #[must_use]
+    pub fn is_disk_full(&self) -> bool {
+        self.replica.can_read() && !self.replica.is_storage_healthy()
+    }
+
     /// Returns this node's local storage.
     #[must_use]
     pub const fn storage(&self) -> &Storage<Lsm<D>> {

@@ -24,8 +24,8 @@ pub enum AdminCommand {
     /// broadcast. Succeeds once this node has stored the values or the announcement.
     Configure(ConfigChange),
     /// Serves this node's [unrecoverable ranges](crate::store::Node::unrecoverable_ranges) again,
-    /// although keys in them may be missing or outdated, and clears its
-    /// [possible loss](crate::store::Node::possible_loss).
+    /// although keys in them may be missing or outdated, and clears the
+    /// [possible loss](crate::store::Node::possible_loss) that it knows of on all members.
     AcceptDataLoss,
     /// Reclaims the space of this node's overwritten and deleted records, except in tables that
     /// there is no space to rewrite. Succeeds once the work has begun, which

@@ -19,6 +19,7 @@ use std::time::Duration;
 use crate::ring::NodeId;
 use crate::store::model::checkpoint::Checkpoint;
 use crate::store::model::health::GossipUpdate;
+use crate::store::model::loss_log::LossLog;
 use crate::store::model::pair::{Key, Value};
 use crate::store::model::settings::{Epoch, Merge};
 use crate::store::model::version::{Siblings, VersionVector};
@@ -68,6 +69,7 @@ impl PeerMessage {
                 | Message::CheckpointReply { .. }
                 | Message::MissedWrites { .. }
                 | Message::MissedWritesAck { .. }
+                | Message::LossLog { .. }
         )
     }
 
@@ -255,6 +257,13 @@ pub enum Message {
         /// The number that was reported.
         number: u64,
     },
+    /// Shares the reports of possible data loss.
+    LossLog {
+        /// The sender's log.
+        log: Box<LossLog>,
+        /// Whether this answers the receiver's log. If not, the receiver replies with its own.
+        is_reply: bool,
+    },
 }
 
 /// A write that has not been assigned a dot yet.
@@ -313,6 +322,7 @@ impl Message {
             | Self::CheckpointReply { .. }
             | Self::MissedWrites { .. }
             | Self::MissedWritesAck { .. }
+            | Self::LossLog { .. }
             | Self::HintStored { .. } => 0,
             Self::Membership(MembershipMessage::Batch(batch)) => batch.load.bytes,
             Self::Membership(_) | Self::Settings(_) => 0,

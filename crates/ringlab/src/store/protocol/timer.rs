@@ -56,4 +56,6 @@ pub(crate) enum TimerId {
     Checkpoint,
     /// The next attempt to repair, or to report missed writes.
     Repair,
+    /// The next exchange of the reports of possible data loss.
+    LossLog,
 }

@@ -11,6 +11,7 @@ use ringlab::store::model::pair::{Key, Value};
 use ringlab::store::model::settings::Settings;
 use ringlab::store::model::version::ClusterId;
 use ringlab::store::node::{NodeResources, StartOptions};
+use ringlab::store::protocol::contents::{AntiEntropyMessage, Message};
 use ringlab::store::protocol::layout::{Layout, MembershipChange};
 use ringlab::store::storage::disk::MemoryDisk;
 use ringlab::store::{
@@ -34,6 +35,8 @@ pub(super) struct Cluster {
     pub(super) isolated: BTreeSet<u32>,
     /// The node of each resync so far.
     pub(super) resyncs: Vec<u32>,
+    /// The number of records that resyncs have been sent so far.
+    pub(super) fetched: usize,
     now: Instant,
     random: u64,
     inputs: VecDeque<(u32, Input)>,
@@ -73,6 +76,7 @@ impl Cluster {
             disks: ids.clone().map(|_| SharedDisk::default()).collect(),
             isolated: BTreeSet::new(),
             resyncs: Vec::new(),
+            fetched: 0,
             now: Instant::ZERO,
             random: 0,
             inputs: VecDeque::new(),
@@ -107,10 +111,10 @@ impl Cluster {
     }
 
     /// Starts a node with an empty disk, and returns the command that adds it.
-    pub(super) fn start_joiner(&mut self) -> AdminCommand {
+    pub(super) fn start_joiner(&mut self, level: Level) -> AdminCommand {
         let id = self.disks.len() as u32;
         self.disks.push(SharedDisk::default());
-        let (options, resources) = self.startup(id, Level::LATEST);
+        let (options, resources) = self.startup(id, level);
         self.nodes
             .push(Node::recover(&options, SETTINGS, resources).unwrap());
         self.start(id);
@@ -300,6 +304,12 @@ impl Cluster {
                         && !self.isolated.contains(&to)
                         && let Some(message) = message.for_level(peer.level())
                     {
+                        if let Message::AntiEntropy(AntiEntropyMessage::Fetched {
+                            records, ..
+                        }) = message.contents()
+                        {
+                            self.fetched += records.len();
+                        }
                         self.inputs.push_back((
                             to,
                             Input::Message {

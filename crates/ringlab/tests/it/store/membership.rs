@@ -36,7 +36,7 @@ fn assert_ends_without_node_3(mut cluster: Cluster, restarts_leader: bool) {
 fn a_rollback_ends_without_the_joiner() {
     for restarts_leader in [false, true] {
         let mut cluster = Cluster::new(3);
-        let join = cluster.start_joiner();
+        let join = cluster.start_joiner(Level::LATEST);
         cluster.isolated.insert(3);
         cluster.admin(0, join).unwrap();
         cluster.run_for(Duration::ZERO);

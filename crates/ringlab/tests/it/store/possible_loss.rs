@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use ringlab::ring::TokenRange;
-use ringlab::ring::hash::Token;
+use ringlab::ring::hash::{Token, token};
 use ringlab::store::storage::disk::{Disk, MemoryDisk};
 use ringlab::store::{AdminCommand, AdminError, Level, Request};
 
@@ -101,18 +101,28 @@ fn damage_to_two_replicas_is_reported_and_to_one_is_harmless() {
 }
 
 #[test]
-fn the_report_survives_restarts_until_it_is_accepted() {
+fn the_report_survives_restarts_and_wipes_until_it_is_accepted() {
     let (mut cluster, _) = damaged_cluster([Damage::LostLog, Damage::LostLog, Damage::None]);
     assert_eq!(cluster.values(0, "late"), [""; 0]);
-    for id in reporters(&cluster) {
-        let loss = cluster.node(id).possible_loss().cloned();
+    let loss = cluster.node(0).possible_loss().cloned().unwrap();
+    for id in 0..3 {
         cluster.restart(id, Level::LATEST);
-        assert_eq!(cluster.node(id).possible_loss(), loss.as_ref());
-        assert_eq!(cluster.admin(id, AdminCommand::AcceptDataLoss), Ok(()));
-        cluster.restart(id, Level::LATEST);
-        let again = cluster.admin(id, AdminCommand::AcceptDataLoss);
-        assert_eq!(again, Err(AdminError::NoDataLoss));
+        assert_eq!(cluster.node(id).possible_loss(), Some(&loss));
+        cluster.restore(id, &MemoryDisk::default());
+        cluster.run_for(10 * SECOND);
+        assert_eq!(cluster.node(id).possible_loss(), Some(&loss));
     }
+
+    // Node 2 misses the acceptance, and must not bring the warning back.
+    cluster.isolated.insert(2);
+    assert_eq!(cluster.admin(0, AdminCommand::AcceptDataLoss), Ok(()));
+    (0..2).for_each(|id| cluster.restart(id, Level::LATEST));
+    assert_eq!(reporters(&cluster), [2]);
+    cluster.isolated.clear();
+    cluster.run_for(5 * SECOND);
+    assert_eq!(reporters(&cluster), [0; 0]);
+    let again = cluster.admin(1, AdminCommand::AcceptDataLoss);
+    assert_eq!(again, Err(AdminError::NoDataLoss));
 }
 
 #[test]
@@ -126,12 +136,14 @@ fn the_file_has_a_fixed_format_and_a_corrupt_one_covers_everything() {
         cluster.restart(0, Level::LATEST);
         cluster.node(0).possible_loss().unwrap().clone()
     };
-    let text = "before 1800000000\n0000000000000010 00000000000000ff\n";
-    let (loss, after, to) = (read(text), Token(0x10), Token(0xff));
+    let lines = "closed 2a\nopen 7f before 1800000000 ranges 10-ff\n";
+    let text = format!("{lines}checksum {:x}\n", token(lines.as_bytes()).0);
+    let (loss, after, to) = (read(&text), Token(0x10), Token(0xff));
     assert_eq!(loss.ranges, TokenRange { after, to }.into());
     assert_eq!(loss.before, Some(1_800_000_000 * SECOND));
-    for end in 0..text.len() {
-        let loss = read(&text[..end]);
+    let truncated = (0..text.len()).map(|end| text[..end].to_owned());
+    for corrupt in truncated.chain([text.replace("10-ff", "10-fe")]) {
+        let loss = read(&corrupt);
         assert!(loss.ranges.complement().is_empty() && loss.before.is_none());
     }
 }

@@ -170,7 +170,7 @@ fn grown_cluster() -> (Cluster, MemoryDisk) {
     cluster.run_for(SECOND);
     let snapshot = cluster.snapshot(0);
     for _ in 0..2 {
-        let join = cluster.start_joiner();
+        let join = cluster.start_joiner(Level::LATEST);
         cluster.admin(0, join).unwrap();
         cluster.run_for(SECOND);
     }

@@ -65,7 +65,7 @@ pub enum AntiEntropyMessage {
         /// The ranges to resync.
         tokens: RangeSet,
     },
-    /// The response to `Fetch`.
+    /// The response to `Fetch` and `FetchIfDifferent`.
     Fetched {
         /// The sequence number of the request. The top bit is set if the sender may itself have
         /// lost records that belong on this page.
@@ -81,6 +81,18 @@ pub enum AntiEntropyMessage {
         number: u64,
         /// The reason for the rejection.
         reason: ExchangeRefusal,
+    },
+    /// Like `Fetch` for the first page of `tokens`, but the reply has no records if the sender
+    /// already has the same ones.
+    FetchIfDifferent {
+        /// The sender's sequence number for this request.
+        number: u64,
+        /// The ranges to resync.
+        tokens: RangeSet,
+        /// The last token of the sender's page, or `None` if it covers all of `tokens`.
+        until: Option<Token>,
+        /// The digest of the sender's records on that page.
+        digest: u64,
     },
 }
 
@@ -118,6 +130,7 @@ impl AntiEntropyMessage {
             | Self::Keys { .. }
             | Self::Pushed { .. }
             | Self::Fetch { .. }
+            | Self::FetchIfDifferent { .. }
             | Self::Refused { .. } => &[],
         }
     }
@@ -139,7 +152,9 @@ impl AntiEntropyMessage {
                 records_size(&difference.cells) + lacking.sum::<u64>()
             }
             Self::Push { records, .. } | Self::Fetched { records, .. } => records_size(records),
-            Self::Fetch { tokens, .. } => 16 * tokens.ranges().count() as u64,
+            Self::Fetch { tokens, .. } | Self::FetchIfDifferent { tokens, .. } => {
+                16 * tokens.ranges().count() as u64
+            }
             Self::Pushed { .. } | Self::Refused { .. } => 0,
         }
     }

@@ -106,6 +106,7 @@ impl Message {
             | Self::CheckpointReply { .. }
             | Self::MissedWrites { .. }
             | Self::MissedWritesAck { .. } => Level::V2,
+            Self::LossLog { .. } | Self::AntiEntropy(A::FetchIfDifferent { .. }) => Level::V3,
             Self::Settings(SettingsMessage::ChangeRequest(change)) => {
                 let levels = change.iter().map(|(parameter, _)| parameter.level());
                 levels.fold(Level::V1, Level::max)
@@ -143,7 +144,8 @@ impl Message {
             | Self::Checkpoint { .. }
             | Self::CheckpointReply { .. }
             | Self::MissedWrites { .. }
-            | Self::MissedWritesAck { .. } => false,
+            | Self::MissedWritesAck { .. }
+            | Self::LossLog { .. } => false,
         }
     }
 }

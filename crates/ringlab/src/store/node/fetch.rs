@@ -1,0 +1,128 @@
+//! The requests and replies with which a [resync](super::resync) copies pages of records.
+//!
+//! A node must ask every other replica, because any of them may be the last to have a write. Their
+//! pages are mostly equal, so it sends the digest of its own page, and gets only those that differ.
+
+use std::sync::Arc;
+
+use crate::ring::NodeId;
+use crate::ring::hash::Token;
+use crate::store::anti_entropy;
+use crate::store::model::level::Level;
+use crate::store::model::pair::Key;
+use crate::store::model::version::Siblings;
+use crate::store::protocol::merkle::record_digest;
+use crate::store::protocol::outbox::Outbox;
+use crate::store::protocol::{AntiEntropyMessage, Message};
+use crate::store::storage::RangeSet;
+use crate::store::storage::disk::Disk;
+
+use super::Node;
+
+/// Set in the number of a fetch reply whose sender has corruption in the same ranges.
+pub(super) const INCOMPLETE: u64 = 1 << 63;
+
+/// What a resyncing node already has of the first page that it asks for.
+#[derive(Clone, Copy)]
+pub(super) struct KnownPage {
+    /// The last token of the page, or `None` if it covers all that was asked for.
+    pub(super) until: Option<Token>,
+    pub(super) digest: u64,
+}
+
+impl<D: Disk> Node<D> {
+    /// Asks `source` for the first page of records in `tokens`.
+    pub(super) fn send_fetch(
+        &self,
+        source: NodeId,
+        number: u64,
+        tokens: RangeSet,
+        out: &mut Outbox<'_>,
+    ) {
+        // A record in a table that awaits its salvage may be dropped with its block.
+        let may_compare =
+            self.peer_level(source) >= Level::V3 && !self.replica.has_files_to_salvage();
+        let local = may_compare.then(|| anti_entropy::record_page(self.storage(), &tokens));
+        let fetch = match local {
+            Some(Ok((records, until))) => AntiEntropyMessage::FetchIfDifferent {
+                number,
+                tokens,
+                until,
+                digest: page_digest(&records),
+            },
+            None | Some(Err(_)) => AntiEntropyMessage::Fetch { number, tokens },
+        };
+        out.send(source, Message::AntiEntropy(fetch));
+    }
+
+    /// Replies with the first page of records in `tokens`, or with none if they are `known`.
+    pub(super) fn handle_fetch(
+        &mut self,
+        from: NodeId,
+        number: u64,
+        tokens: &RangeSet,
+        known: Option<KnownPage>,
+        out: &mut Outbox<'_>,
+    ) {
+        // A node that cannot read stays silent, and the peer retries. One with corruption of its
+        // own sends what it has, since the peer also fetches from every other replica.
+        if self.membership.layout().is_none() || !self.replica.can_read() {
+            return;
+        }
+        let limit = known.and_then(|known| known.until);
+        let page = anti_entropy::record_page(self.storage(), &page_tokens(tokens, limit));
+        let Some((mut records, until)) = self.replica.ok_or_queue_error(page) else {
+            return;
+        };
+        if until.is_none() && known.is_some_and(|known| known.digest == page_digest(&records)) {
+            records = Arc::default();
+        }
+        if !self.may_share_level(from, Level::V2) && has_deadline(&records) {
+            self.unserved_peers.insert(from);
+        }
+        let until = until.or(limit);
+        let lost = page_tokens(tokens, until).intersection(self.replica.corrupt_ranges());
+        let fetched = AntiEntropyMessage::Fetched {
+            number: number | if lost.is_empty() { 0 } else { INCOMPLETE },
+            records,
+            until,
+        };
+        out.send(from, Message::AntiEntropy(fetched));
+    }
+
+    /// Returns the members that wait for records from this node which their release cannot store,
+    /// because the values expire.
+    #[must_use]
+    pub fn outdated_peers(&self) -> Vec<NodeId> {
+        let batches = self.membership.batches_in_flight();
+        let targets = batches.filter_map(|(to, batch)| has_deadline(&batch.cells).then_some(to));
+        let mut peers = self.unserved_peers.clone();
+        peers.extend(targets);
+        let is_outdated = |peer: &NodeId| {
+            !self.may_share_level(*peer, Level::V2) && !self.membership.is_non_member(*peer)
+        };
+        peers.into_iter().filter(is_outdated).collect()
+    }
+}
+
+/// Returns the part of the requested `tokens` that a page ending at `until` covers.
+pub(super) fn page_tokens(tokens: &RangeSet, until: Option<Token>) -> RangeSet {
+    match until {
+        Some(until) => tokens.intersection(&anti_entropy::up_to(until)),
+        None => tokens.clone(),
+    }
+}
+
+/// Includes the number of records, because that of a preloaded row has the digest 0.
+fn page_digest(records: &[(Key, Siblings)]) -> u64 {
+    let digests = records
+        .iter()
+        .map(|(key, record)| record_digest(key, record));
+    digests.fold(records.len() as u64, u64::wrapping_add)
+}
+
+fn has_deadline(records: &[(Key, Siblings)]) -> bool {
+    records
+        .iter()
+        .any(|(_, record)| record.next_expiry().is_some())
+}

@@ -1,0 +1,170 @@
+//! What is wrong with each node, what a change waits for, and the remedies.
+
+use crate::ring::NodeId;
+use crate::store::api::ApiError;
+use crate::store::node::held_ranges;
+use crate::store::protocol::layout::{Change, ChangeError, Layout, Step};
+use crate::store::storage::RangeSet;
+
+use super::{ClusterState, NodeReport, NodeSummary};
+
+/// What keeps a node from serving in full.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Problem {
+    /// It is stopped or unreachable.
+    Down,
+    /// Its disk is full.
+    DiskFull,
+    /// It has restarted, and asks its peers whether its data is current.
+    Verifying,
+    /// It has lost data of which no replica has an intact copy.
+    Unrecoverable,
+    /// It refuses puts, to keep room for deletes.
+    LowOnSpace,
+    /// Its release cannot store some records that it needs.
+    Outdated,
+    /// It is restoring data from the other replicas.
+    Refilling,
+}
+
+impl Problem {
+    /// Describes the problem of a node, with its remedy.
+    #[must_use]
+    pub fn describe(self, node: NodeId) -> String {
+        let text = match self {
+            Self::Down => return ApiError::from(ChangeError::Unheard(node)).message,
+            Self::DiskFull => {
+                "out of disk space or file descriptors; writes resume once some are free"
+            }
+            Self::Verifying => {
+                "asking its peers whether its data is current, for two seconds at most"
+            }
+            Self::Unrecoverable => &format!(
+                "damaged data has no intact replica; restore the node's directory, or give that \
+                 data up with `ringlab node accept-loss {}`",
+                node.0
+            ),
+            Self::LowOnSpace => {
+                "low on disk space, so it refuses puts; delete keys or enlarge the disk"
+            }
+            Self::Outdated => {
+                "its release cannot store the values with a ttl that it needs; upgrade it"
+            }
+            Self::Refilling => {
+                "restoring damaged or missing data, which needs all other replicas to be up"
+            }
+        };
+        text.to_owned()
+    }
+}
+
+impl<R: NodeReport> ClusterState<R> {
+    /// Returns the most serious problem of a node.
+    #[must_use]
+    pub fn problem(&self, id: NodeId) -> Option<Problem> {
+        let Some(node) = self.running(id) else {
+            return Some(Problem::Down);
+        };
+        let problems = [
+            (node.is_disk_full, Problem::DiskFull),
+            (node.is_verifying, Problem::Verifying),
+            (!node.unrecoverable.is_empty(), Problem::Unrecoverable),
+            (node.is_low_on_space, Problem::LowOnSpace),
+            (self.is_outdated(id), Problem::Outdated),
+            (!node.incomplete.is_empty(), Problem::Refilling),
+        ];
+        problems
+            .into_iter()
+            .find_map(|(applies, problem)| applies.then_some(problem))
+    }
+
+    /// Iterates over the members that have a problem.
+    pub fn problems(&self) -> impl Iterator<Item = (NodeId, Problem)> {
+        let members = self.members().into_keys();
+        members.filter_map(|id| Some((id, self.problem(id)?)))
+    }
+
+    /// Returns the ranges in which a recovery may have lost acknowledged writes, and a member on
+    /// which an operator can accept that.
+    #[must_use]
+    pub fn possible_loss(&self) -> Option<(NodeId, RangeSet)> {
+        let members = self.all_running().filter(|(id, _)| self.layout.has(*id));
+        let reports = members.filter(|(_, node)| !node.possibly_lost.is_empty());
+        let reports = reports.map(|(id, node)| (id, node.possibly_lost.clone()));
+        reports.reduce(|(first, all), (_, ranges)| (first, all.union(&ranges)))
+    }
+
+    /// Returns the participants of the current change that have not reached its step or cannot
+    /// continue.
+    #[must_use]
+    pub fn stragglers(&self) -> Vec<NodeId> {
+        let Some(change) = self.change() else {
+            return Vec::new();
+        };
+        let stage = self.layout.stage();
+        let keeps_up = |id: NodeId, node: NodeSummary<'_>| {
+            let cannot_receive = node.is_low_on_space || self.is_outdated(id);
+            let is_stuck =
+                stage.step == Step::Announced && cannot_receive && self.gains_ranges(change, id);
+            node.layout.map(Layout::stage) >= Some(stage)
+                && node.incomplete.is_empty()
+                && !node.is_disk_full
+                && !is_stuck
+        };
+        let participants = change
+            .nodes
+            .iter()
+            .copied()
+            .filter(|&id| !self.layout.has_lost(id));
+        participants
+            .filter(|&id| !self.running(id).is_some_and(|node| keeps_up(id, node)))
+            .collect()
+    }
+
+    /// Returns the nodes that the current change waits for: its [stragglers](Self::stragglers), or
+    /// else those whose work the leader awaits.
+    #[must_use]
+    pub fn waiting_for(&self) -> Vec<NodeId> {
+        let stragglers = self.stragglers();
+        let leader = self
+            .layout
+            .lead()
+            .and_then(|lead| self.running(lead.leader));
+        match leader {
+            Some(leader) if stragglers.is_empty() => leader.awaited.to_vec(),
+            _ => stragglers,
+        }
+    }
+
+    /// Returns what blocks the current change, and the way out.
+    #[must_use]
+    pub fn remedy(&self) -> Option<String> {
+        if let Err(error) = self.check_unblocked(&[]) {
+            return Some(error.message);
+        }
+        self.stragglers().into_iter().find_map(|id| {
+            Some(match self.problem(id)? {
+                // The layout no longer lists the node, so it cannot be removed.
+                Problem::Down => format!(
+                    "waiting for node {}, which has left and is down; the change ends once the \
+                     members notice that",
+                    id.0
+                ),
+                problem => format!("waiting for node {}: {}", id.0, problem.describe(id)),
+            })
+        })
+    }
+
+    fn is_outdated(&self, id: NodeId) -> bool {
+        self.all_running()
+            .any(|(_, node)| node.outdated_peers.contains(&id))
+    }
+
+    fn gains_ranges(&self, change: &Change, id: NodeId) -> bool {
+        let [before, after] = [self.layout.last_settled().1, &change.after].map(|placement| {
+            let mut owners = held_ranges(&placement.ring, placement.sizes.replication);
+            owners.remove(&id).unwrap_or_default()
+        });
+        !after.difference(&before).is_empty()
+    }
+}
