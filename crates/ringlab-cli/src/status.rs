@@ -2,6 +2,7 @@
 
 mod valkey;
 
+use std::collections::BTreeMap;
 use std::thread;
 use std::time::{Duration, Instant};
 
@@ -9,7 +10,9 @@ use anyhow::{Result, bail, ensure};
 use clap::Args;
 use indicatif::HumanBytes;
 use ringlab_client::http::{Client, Method};
-use ringlab_client::{ApiError, ChangeStatus, Health, NodeStatus, Status, StoreStatus};
+use ringlab_client::{
+    ApiError, ChangeStatus, Health, NodeRelease, NodeStatus, Status, StatusResponse, StoreStatus,
+};
 use serde::Deserialize;
 use serde_json::Value;
 
@@ -26,11 +29,12 @@ pub(crate) struct Show;
 impl ClientCommand for Show {
     fn run(self, client: &Client, output: Output) -> Result<()> {
         let document = fetch(client)?;
-        let lines = match StoreStatus::deserialize(&document)? {
+        let response = StatusResponse::deserialize(&document)?;
+        let lines = match response.status {
             StoreStatus::Ringlab(status) => {
                 // Servers of earlier releases lack this route.
                 let health = client.request(Method::GET, "/v1/admin/health").fetch();
-                lines(&status, health.ok().as_ref())
+                lines(&status, &response.releases, health.ok().as_ref())
             }
             StoreStatus::Valkey(status) => valkey::lines(&status),
         };
@@ -45,7 +49,7 @@ pub(crate) fn check_applied(status: &Status, layout: u64) -> Result<()> {
     Ok(())
 }
 
-fn lines(status: &Status, health: Option<&Health>) -> Vec<String> {
+fn lines(status: &Status, releases: &[NodeRelease], health: Option<&Health>) -> Vec<String> {
     let (cluster, layout) = (&status.cluster, status.layout);
     let (is_ready, n, r, w) = match health {
         Some(health) => (health.ready, health.n, health.r, health.w),
@@ -62,6 +66,7 @@ fn lines(status: &Status, health: Option<&Health>) -> Vec<String> {
         "REPAIRED", address,
     ];
     lines.extend(table(header, status.nodes.iter().map(row)));
+    lines.extend(release_lines(releases));
     lines.extend(
         status
             .standby
@@ -92,6 +97,22 @@ fn lines(status: &Status, health: Option<&Health>) -> Vec<String> {
         lines.extend(change.remedy.clone());
     }
     lines
+}
+
+/// Returns one line for each release that some nodes run, oldest first.
+fn release_lines(releases: &[NodeRelease]) -> impl Iterator<Item = String> {
+    let mut nodes = BTreeMap::<_, Vec<u32>>::new();
+    for release in releases {
+        let key = (release.level, release.version.as_deref());
+        nodes.entry(key).or_default().push(release.node);
+    }
+    nodes.into_iter().map(|((level, version), nodes)| {
+        let name = version.map_or_else(
+            || "an older release".to_owned(),
+            |version| format!("release {version}"),
+        );
+        format!("{name}, protocol level {level}: {}", node_list(&nodes))
+    })
 }
 
 pub(crate) fn warnings(status: &Status) -> impl Iterator<Item = String> {

@@ -5,7 +5,7 @@
 //! field that is added must be an `Option` or have `#[serde(default)]`. The doc comments become the
 //! descriptions in the OpenAPI document.
 //!
-//! The JSON is a stable interface. These Rust types are not, and gain fields with it.
+//! The JSON and these types are stable interfaces. Only the non-exhaustive types gain fields.
 
 mod batch;
 mod listing;
@@ -30,6 +30,6 @@ pub use overview::{
 };
 pub use settings::{SettingEntry, SettingList};
 pub use status::{
-    ChangeStatus, NodeCondition, NodeStatus, RepairStatus, Status, StoreStatus, ValkeyNode,
-    ValkeyStatus,
+    ChangeStatus, NodeCondition, NodeRelease, NodeStatus, RepairStatus, Status, StatusResponse,
+    StoreStatus, ValkeyNode, ValkeyStatus,
 };

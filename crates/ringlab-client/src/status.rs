@@ -16,6 +16,51 @@ pub enum StoreStatus {
     Valkey(ValkeyStatus),
 }
 
+/// The whole response, with the fields that [`StoreStatus`] lacks.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct StatusResponse {
+    /// The status of the backend.
+    #[serde(flatten)]
+    pub status: StoreStatus,
+    /// The release of each Ringlab node that has been reached.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub releases: Vec<NodeRelease>,
+}
+
+impl From<StoreStatus> for StatusResponse {
+    fn from(status: StoreStatus) -> Self {
+        let releases = Vec::new();
+        Self { status, releases }
+    }
+}
+
+/// The program that a node runs, or ran when it was last reached.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct NodeRelease {
+    /// The node's id.
+    pub node: u32,
+    /// The program's version, or null if it is below protocol level 3 and does not report it.
+    pub version: Option<String>,
+    /// Its highest protocol level.
+    pub level: u8,
+}
+
+impl NodeRelease {
+    /// Describes a node's release.
+    #[must_use]
+    pub const fn new(node: u32, version: Option<String>, level: u8) -> Self {
+        Self {
+            node,
+            version,
+            level,
+        }
+    }
+}
+
 /// The status of a cluster of Ringlab nodes.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]

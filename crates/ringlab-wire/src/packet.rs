@@ -1,5 +1,6 @@
 //! The calls of level 3 and later, and how they share a connection with the frames of earlier levels.
 
+use ringlab::ring::NodeId;
 use ringlab::store::Level;
 use ringlab::store::protocol::layout::{Lead, Stage};
 use ringlab::store::storage::RangeSet;
@@ -59,6 +60,10 @@ pub struct ExtendedDetails {
     pub possibly_lost: RangeSet,
     /// The time before which those writes were made, in seconds since the Unix epoch.
     pub lost_before_seconds: Option<u64>,
+    /// The nodes that it waits for as the leader of a change.
+    pub awaited: Vec<NodeId>,
+    /// The peers that need records from it which their release cannot store.
+    pub outdated_peers: Vec<NodeId>,
 }
 
 impl Call {

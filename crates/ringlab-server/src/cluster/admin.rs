@@ -9,7 +9,6 @@ use std::time::{Duration, Instant};
 
 use ringlab::ring::{NodeId, RingError};
 use ringlab::store::AdminCommand;
-use ringlab::store::protocol::layout::ChangeError;
 use ringlab_wire::{AdminRequest, Request, Response};
 
 use super::{Cluster, DataDir, Progress, View};
@@ -19,6 +18,7 @@ use crate::driver::Job;
 
 /// The deadline of each step. It outlasts a node's own deadline for a command.
 const STEP_TIME_MAX: Duration = Duration::from_secs(16);
+const LOSS_ACCEPTANCE_WAIT: Duration = Duration::from_secs(2);
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
 /// Each poll of other processes is a call to all of them.
 const REMOTE_POLL_INTERVAL: Duration = Duration::from_millis(50);
@@ -176,11 +176,13 @@ impl Cluster {
         self.is_stopping.store(true, Ordering::Relaxed);
     }
 
-    /// Makes a node serve the damaged ranges that it cannot restore, and stop warning of a loss.
+    /// Makes a node serve the damaged ranges that it cannot restore, and all stop warning of a loss.
     pub(crate) async fn accept_loss(self: &Arc<Self>, id: NodeId) -> ApiResult<()> {
-        self.administer(AdminRequest::AcceptLoss(id))
-            .await
-            .map(drop)
+        self.administer(AdminRequest::AcceptLoss(id)).await?;
+        // The node tells the other members, which would otherwise still warn in the next status.
+        self.await_done(LOSS_ACCEPTANCE_WAIT, |view| view.possible_loss().is_none())
+            .await;
+        Ok(())
     }
 
     fn submit_loss(&self, id: NodeId) -> ApiResult<()> {
@@ -203,28 +205,6 @@ pub(super) fn wait_until(what: &str, condition: impl Fn() -> bool) -> ApiResult<
         thread::sleep(POLL_INTERVAL);
     }
     Ok(())
-}
-
-/// Fails if a change that does not declare `lost` would have to wait for a node.
-pub(super) fn check_unblocked(view: &View, lost: &[NodeId]) -> ApiResult<()> {
-    if let Some(id) = view.down().into_iter().find(|id| !lost.contains(id)) {
-        return Err(ChangeError::Unheard(id).into());
-    }
-    match view.serving().find(|(_, report)| report.is_disk_full) {
-        Some((NodeId(id), _)) => Err(Code::ChangeBlocked.error(format!(
-            "waiting for node {id}, whose disk is full; free some space"
-        ))),
-        None => Ok(()),
-    }
-}
-
-/// Fails if a change is in progress.
-pub(super) fn check_settled(view: &View) -> ApiResult<()> {
-    let Some(version) = view.change().map(|change| change.version) else {
-        return Ok(());
-    };
-    check_unblocked(view, &[])?;
-    Err(ChangeError::UnderWay { version }.into())
 }
 
 fn timed_out(what: &str) -> ApiError {

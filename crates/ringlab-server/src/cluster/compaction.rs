@@ -44,10 +44,7 @@ fn choose(view: &View, node: Option<NodeId>) -> ApiResult<Vec<NodeId>> {
     let can_compact = |report: &Report| report.is_serving() && !report.is_disk_full;
     nodes.retain(|id| view.reports.get(id).is_some_and(can_compact));
     if nodes.is_empty() {
-        let reason = view
-            .reports
-            .get(&first)
-            .and_then(|report| problem(first, report));
+        let reason = problem(view, first);
         return Err(Code::Unavailable.error(format!(
             "node {} cannot compact: {}",
             first.0,

@@ -146,7 +146,7 @@ impl Cluster {
                 error.message += &format!("; node {} is down", id.0);
                 continue;
             };
-            if let Some(problem) = problem(id, report) {
+            if let Some(problem) = problem(&view, id) {
                 error.message += &format!("; node {}: {problem}", id.0);
             }
             let lacks_space = match kind {

@@ -5,17 +5,17 @@ use std::time::Duration;
 
 use ringlab::ring::NodeId;
 use ringlab::store::protocol::layout::{Change, ChangeError, Placement, Step};
+use ringlab::store::supervision::Submission;
 use ringlab::store::{AdminCommand, Input};
 use ringlab_wire::{AdminRequest, ChangeRequest, Response};
 use utoipa::IntoParams;
 
-use super::admin::{check_settled, check_unblocked};
-use super::plan::{describe, unused_id};
+use super::plan::describe;
 use super::view::share;
-use super::{Cluster, DataDir, Edit, Plan, Progress, View};
+use super::{Cluster, DataDir, Edit, Plan, Progress};
 use crate::api_error::{ApiError, ApiResult, Code};
 use crate::config::NODES_MAX;
-use crate::driver::{Job, Report};
+use crate::driver::Job;
 use crate::peer::unexpected_response;
 
 #[derive(Clone, Copy, IntoParams)]
@@ -104,15 +104,14 @@ impl Cluster {
     pub(crate) async fn has_departed(self: &Arc<Self>, id: NodeId) -> ApiResult<bool> {
         self.refresh().await;
         self.exclusively(move |cluster, data_dir| {
-            let layout = cluster.view().layout;
+            let view = cluster.view();
+            let layout = &view.layout;
             let change = layout
                 .change()
                 .filter(|_| layout.stage().step != Step::Withdrawn);
             let ring = change.map_or(layout.reads(), |change| &change.after.ring);
-            Ok(
-                (NodeId(1)..unused_id(ring, data_dir.next_id())).contains(&id)
-                    && ring.node(id).is_none(),
-            )
+            let was_issued = id.0 > 0 && (id < data_dir.next_id() || view.was_on_ring(id));
+            Ok(was_issued && ring.node(id).is_none())
         })
         .await
     }
@@ -125,30 +124,19 @@ impl Cluster {
     ) -> ApiResult<(Plan, Placement)> {
         let edit: Edit = serde_json::from_str(&options.edit).map_err(ApiError::bad_request)?;
         let mut view = self.view();
-        let mut lost = view.down();
-        lost.retain(|&id| options.force || edit.departing() == Some(id));
-        if let Some(version) = view.change().map(|change| change.version)
-            && !lost.is_empty()
-            && !options.dry_run
+        let lost = view.lost_nodes(edit.departing(), options.force);
+        if !options.dry_run
+            && let Some(Submission { node, command }) = view.takeover(&lost, options.force)?
         {
-            // The lost nodes block the current change, which has to end without them first.
-            check_unblocked(&view, &lost)?;
-            if !options.force {
-                check_redundant(&view, view.layout.placement(), &lost)?;
-            }
-            self.submit(
-                view.successor()?,
-                AdminCommand::TakeOver(lost.as_slice().into()),
-            )?;
+            let version = view.layout.stage().version;
+            self.submit(node, command)?;
             self.await_view("the current change to end", |view| view.has_ended(version))?;
             view = self.view();
         }
-        check_settled(&view)?;
+        view.check_settled()?;
 
         let (current, before) = view.layout.last_settled();
-        // Another process may have been given an id that never reached the ring.
-        let taken = view.reports.keys().map(|id| NodeId(id.0.saturating_add(1)));
-        let new_id = unused_id(&before.ring, taken.fold(data_dir.next_id(), NodeId::max));
+        let new_id = view.unused_id(data_dir.next_id());
         let request = edit.to_request(&before.ring, new_id, &lost)?;
         let leader = view.decider(&lost)?;
         let change = match Change::plan(current + 1, leader, before.clone(), &request) {
@@ -169,10 +157,7 @@ impl Cluster {
         if options.dry_run {
             return Ok((plan, change.after));
         }
-        check_unblocked(&view, &lost)?;
-        if !options.force {
-            check_redundant(&view, before, &lost)?;
-        }
+        view.check_removable(&lost, options.force)?;
         for node in &request.add {
             match &self.peers {
                 Some(peers) => self.recruit(peers, node.id, options.process.as_deref())?,
@@ -193,49 +178,14 @@ impl Cluster {
     pub(super) fn withdraw(&self) -> ApiResult<Arc<Change>> {
         let view = self.view();
         let change = view.change().ok_or(ChangeError::NothingUnderWay)?;
-        let (stage, version) = (view.layout.stage(), change.version);
-        if stage.step == Step::Released && view.is_rolled_back(change) {
-            // Only the last acknowledgements are missing, perhaps of a joiner that has been stopped.
-            let is_down = |id: &NodeId| !view.reports.get(id).is_some_and(Report::is_running);
-            let command =
-                AdminCommand::Abort(change.nodes.iter().copied().filter(is_down).collect());
-            let node = self.local_node().map_or_else(|| view.successor(), Ok)?;
+        let Submission { node, command } = view.cancellation()?;
+        if view.layout.stage().step == Step::Released {
+            // The change is already rolled back, so no reply would show the command's effect.
+            let node = self.local_node().unwrap_or(node);
             self.send(node, Job::Input(Input::Admin { id: None, command }))?;
-            return Ok(change.clone());
-        }
-        if stage.step >= Step::Committed {
-            return Err(ChangeError::Committed { version }.into());
-        }
-        let (leader, down) = (view.decider(&[])?, view.down());
-        // A takeover rolls back any change that is not committed.
-        let (node, command) = if down.contains(&leader) {
-            (view.successor()?, AdminCommand::TakeOver(down.into()))
         } else {
-            (leader, AdminCommand::Abort(down.into()))
-        };
-        self.submit(node, command)?;
+            self.submit(node, command)?;
+        }
         Ok(change.clone())
     }
-}
-
-/// Fails if an acknowledged write may exist only on the `lost` nodes.
-fn check_redundant(view: &View, placement: &Placement, lost: &[NodeId]) -> ApiResult<()> {
-    let at_risk = view.at_risk(placement, lost);
-    if at_risk.is_empty() {
-        return Ok(());
-    }
-    let is_refilling =
-        |id: &&NodeId| !lost.contains(id) && !view.missing(**id).intersection(&at_risk).is_empty();
-    let refilling: String = view
-        .members()
-        .keys()
-        .filter(is_refilling)
-        .map(|id| format!(", which node {} is still refilling", id.0))
-        .take(1)
-        .collect();
-    Err(Code::ChangeBlocked.error(format!(
-        "the node is down and may hold the only copy of writes to {:.1}% of the ring{refilling}; \
-         start it or repair its directory, or use --force to accept the loss",
-        share(&at_risk) * 100.0
-    )))
 }

@@ -73,14 +73,6 @@ fn new_spec(node: &NewNode, ring: &Ring, id: NodeId) -> Result<NodeSpec, RingErr
     })
 }
 
-/// Returns the first id from `id` on that the ring has never had. A rebuilt manifest can lag it.
-pub(super) fn unused_id(ring: &Ring, mut id: NodeId) -> NodeId {
-    while id.0 < u32::MAX && ring.clone().add(default_spec(id)) == Err(RingError::IdTaken(id)) {
-        id.0 += 1;
-    }
-    id
-}
-
 pub(super) fn default_spec(id: NodeId) -> NodeSpec {
     NodeSpec {
         id,

@@ -7,7 +7,6 @@ use ringlab::ring::{NodeId, RingError};
 use ringlab_client::RepairStatus;
 use ringlab_wire::{AdminRequest, RepairDetails};
 
-use super::admin::check_settled;
 use super::status::problem;
 use super::{Cluster, Progress, View};
 use crate::api_error::{ApiResult, Code};
@@ -49,7 +48,7 @@ pub(super) fn status(details: &RepairDetails) -> RepairStatus {
 /// Returns `node`, or else the members that can repair. Their exchanges cover those of an older
 /// release. Fails if there is none.
 fn choose(view: &View, node: Option<NodeId>) -> ApiResult<Vec<NodeId>> {
-    check_settled(view)?;
+    view.check_settled()?;
     let members = view.members();
     if let Some(id) = node.filter(|id| !members.contains_key(id)) {
         return Err(RingError::UnknownNode(id).into());
@@ -68,7 +67,7 @@ fn choose(view: &View, node: Option<NodeId>) -> ApiResult<Vec<NodeId>> {
     };
     let reason = match view.reports.get(&id) {
         Some(report) if report.is_serving() => Some("it runs an older release; upgrade it".into()),
-        report => report.and_then(|report| problem(id, report)),
+        _ => problem(view, id),
     };
     let reason = reason.as_deref().unwrap_or("it is down or has yet to join");
     Err(Code::Unavailable.error(format!("node {} cannot repair: {reason}", id.0)))

@@ -10,7 +10,6 @@ use ringlab::store::{AdminCommand, Config, ConfigChange, ConfigError, Parameter}
 use ringlab_client::{SettingEntry, SettingList};
 use ringlab_wire::{AdminRequest, Response};
 
-use super::admin::{check_settled, check_unblocked};
 use super::{Cluster, Progress};
 use crate::api_error::{ApiError, ApiResult};
 use crate::peer::unexpected_response;
@@ -68,8 +67,8 @@ impl Cluster {
         let sizes = wanted.settings().quorum_config();
         let changes_layout = sizes != current.settings().quorum_config();
         if changes_layout {
-            check_settled(&view)?;
-            check_unblocked(&view, &[])?;
+            view.check_settled()?;
+            view.check_unblocked(&[])?;
         }
         let decider = view.decider(&[])?;
         if view.down().contains(&decider) {
@@ -78,7 +77,7 @@ impl Cluster {
             error.message = format!("{cause}; {}", error.message);
             return Err(error);
         }
-        check_unblocked(&view, &view.down())?;
+        view.check_unblocked(&view.down())?;
         let version = view.layout.stage().version + u64::from(changes_layout);
         self.submit(decider, AdminCommand::Configure(values))?;
         self.await_view("every running node to store the settings", |view| {

@@ -6,6 +6,7 @@ use std::time::{Duration, Instant};
 
 use futures_util::future::join_all;
 use ringlab::ring::NodeId;
+use ringlab::store::supervision::{JoinProgress, REJOIN_DELAY};
 use tokio::time::sleep;
 
 use super::enrolment::Enrolment;
@@ -16,12 +17,8 @@ use crate::peer::{Network, Secret};
 use crate::{Config, Error, Peering, listener};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
-/// How long a new node waits for the change that adds it. It outlasts that request's deadline.
-const ADMISSION_TIME_MAX: Duration = Duration::from_secs(45);
-/// How long requests wait for that change before they are refused.
+/// How long requests wait for a new node to be added before they are refused.
 const HOLD_TIME_MAX: Duration = Duration::from_secs(5);
-/// The pause after a failed join, in which an operator can stop the process or start another change.
-const REJOIN_DELAY: Duration = Duration::from_secs(3);
 /// How long a starting node waits for its peers to notice it before it takes requests.
 const WARM_UP_MAX: Duration = Duration::from_secs(10);
 const VERIFICATION_POLL_INTERVAL: Duration = Duration::from_millis(5);
@@ -121,17 +118,14 @@ impl Cluster {
     /// cluster does not list it.
     async fn await_admission(&self, id: NodeId, gate: &Gate) -> bool {
         let started = Instant::now();
+        let has_layout = |report: &Report| report.layout.is_some();
         loop {
             let view = self.view();
-            if view
-                .reports
-                .get(&id)
-                .is_some_and(|report| report.layout.is_some())
-            {
-                return true;
-            }
-            if started.elapsed() > ADMISSION_TIME_MAX && view.serving().next().is_some() {
-                return view.members().contains_key(&id);
+            match view.join_progress(id, started.elapsed()) {
+                JoinProgress::Unannounced => {}
+                JoinProgress::Announced | JoinProgress::Admitted => return true,
+                // A former member keeps running, to say that it has left.
+                JoinProgress::Failed => return view.reports.get(&id).is_some_and(has_layout),
             }
             if started.elapsed() > HOLD_TIME_MAX {
                 gate.refuse(format!(
@@ -147,10 +141,7 @@ impl Cluster {
     /// Waits until a new cluster has had `expected` members, so that no write is acknowledged with
     /// fewer copies than intended. Returns `false` if this node's join is rolled back.
     async fn await_formation(self: &Arc<Self>, expected: u32, gate: &Gate) -> bool {
-        let is_formed = || {
-            let layout = self.view().layout;
-            layout.last_settled().1.ring.len() >= expected as usize
-        };
+        let is_formed = || self.view().layout.last_settled().1.ring.len() >= expected as usize;
         let formation = async {
             while !is_formed() {
                 gate.refuse(format!("waiting until {expected} nodes have joined"));

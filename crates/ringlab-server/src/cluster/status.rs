@@ -4,11 +4,10 @@ use std::collections::BTreeMap;
 
 use ringlab::ring::{NodeId, NodeSpec};
 use ringlab::store::protocol::NodeState;
-use ringlab::store::protocol::layout::{Change, Layout, Step};
-use ringlab_client::{ChangeStatus, NodeCondition, NodeStatus, Status};
+use ringlab::store::protocol::layout::{Change, Step};
+use ringlab_client::{ChangeStatus, NodeCondition, NodeRelease, NodeStatus, Status};
 use ringlab_wire::{Counters, Details};
 
-use super::admin::check_unblocked;
 use super::node_dir::NodeDir;
 use super::view::{owners, share};
 use super::{Cluster, Peers, View, plan, repair};
@@ -19,13 +18,10 @@ impl Cluster {
         let view = self.view();
         let placement = view.layout.placement();
         let owned: BTreeMap<_, _> = owners(placement).collect();
-        let nodes = view.members().into_iter().map(|(id, spec)| {
-            self.node_status(
-                spec,
-                view.reports.get(&id),
-                owned.get(&id).map_or(0.0, share),
-            )
-        });
+        let nodes = view
+            .members()
+            .into_iter()
+            .map(|(id, spec)| self.node_status(spec, &view, owned.get(&id).map_or(0.0, share)));
         Status {
             cluster: format!("{:016x}", self.id.0),
             version: env!("CARGO_PKG_VERSION").to_owned(),
@@ -48,11 +44,24 @@ impl Cluster {
         }
     }
 
+    /// Returns the release of each member that has been reached.
+    pub(crate) fn releases(&self) -> Vec<NodeRelease> {
+        let view = self.view();
+        let releases = view.members().into_keys().filter_map(|id| {
+            let report = view.reports.get(&id)?;
+            // A node at level 1 does not report its level.
+            let is_reached = report.is_running() || report.layout.is_some();
+            let (version, level) = (report.extended.release.clone(), report.details.level.max(1));
+            is_reached.then(|| NodeRelease::new(id.0, version, level))
+        });
+        releases.collect()
+    }
+
     /// Returns a node's counters and details, which are zero if it has not been reached.
     pub(crate) fn counters(&self) -> impl Fn(u32) -> (Counters, Details) + use<> {
-        let reports = self.view().reports;
+        let view = self.view();
         move |id| {
-            let report = reports.get(&NodeId(id));
+            let report = view.reports.get(&NodeId(id));
             let counters = report.map(|report| (report.counters, report.details.clone()));
             counters.unwrap_or_default()
         }
@@ -69,7 +78,8 @@ impl Cluster {
         report.map_or_else(String::new, |report| report.directory.clone())
     }
 
-    fn node_status(&self, spec: &NodeSpec, report: Option<&Report>, share: f64) -> NodeStatus {
+    fn node_status(&self, spec: &NodeSpec, view: &View, share: f64) -> NodeStatus {
+        let report = view.reports.get(&spec.id);
         let details = report.map(|report| report.details.clone());
         let details = details.unwrap_or_default();
         NodeStatus {
@@ -92,7 +102,7 @@ impl Cluster {
             hints: report.map_or(0, |report| report.hints as u64),
             directory: self.directory(spec.id),
             address: self.peers.as_ref().and_then(|peers| peers.address(spec.id)),
-            problem: report.and_then(|report| problem(spec.id, report)),
+            problem: problem(view, spec.id),
         }
     }
 }
@@ -107,62 +117,16 @@ fn condition(report: &Report) -> NodeCondition {
     }
 }
 
-pub(super) fn problem(NodeId(id): NodeId, report: &Report) -> Option<String> {
-    let problem = if let Some(outage) = report.outage() {
-        outage
-    } else if report.is_disk_full {
-        "out of disk space or file descriptors; writes resume once some are free"
-    } else if report.details.is_verifying {
-        "asking its peers whether its data is current, for two seconds at most"
-    } else if !report.unrecoverable.is_empty() {
-        &format!(
-            "damaged data has no intact replica; restore the node's directory, or give that data \
-             up with `ringlab node accept-loss {id}`"
-        )
-    } else if report.details.is_low_on_space {
-        "low on disk space, so it refuses puts; delete keys or enlarge the disk"
-    } else if !report.incomplete.is_empty() {
-        "restoring damaged or missing data, which needs all other replicas to be up"
-    } else {
-        return None;
-    };
-    Some(problem.to_owned())
-}
-
-fn gains_ranges(view: &View, change: &Change, id: NodeId) -> bool {
-    let [before, after] = [view.layout.last_settled().1, &change.after].map(|placement| {
-        let ranges = owners(placement).find(|(owner, _)| *owner == id);
-        ranges.map(|(_, ranges)| ranges).unwrap_or_default()
-    });
-    !after.difference(&before).is_empty()
+/// Describes what is wrong with a node that has been heard of.
+pub(super) fn problem(view: &View, id: NodeId) -> Option<String> {
+    match view.reports.get(&id)?.outage() {
+        Some(outage) => Some(outage.to_owned()),
+        None => Some(view.problem(id)?.describe(id)),
+    }
 }
 
 fn change_status(view: &View, change: &Change) -> ChangeStatus {
     let stage = view.layout.stage();
-    let has_reached = |report: &Report| report.layout.as_ref().map(Layout::stage) >= Some(stage);
-    let keeps_up = |report: &Report| {
-        report.is_running()
-            && !report.is_disk_full
-            && report.incomplete.is_empty()
-            && has_reached(report)
-    };
-    let lacks_space = |id: NodeId| {
-        let is_low = |report: &Report| report.details.is_low_on_space;
-        stage.step == Step::Announced
-            && view.reports.get(&id).is_some_and(is_low)
-            && gains_ranges(view, change, id)
-    };
-    let participants = change.nodes.iter().filter(|&&id| !view.layout.has_lost(id));
-    let waiting: Vec<_> = participants
-        .filter(|id| !view.reports.get(id).is_some_and(keeps_up) || lacks_space(**id))
-        .collect();
-    let damage = waiting.iter().find_map(|&&id| {
-        Some(format!(
-            "waiting for node {}: {}",
-            id.0,
-            problem(id, view.reports.get(&id)?)?
-        ))
-    });
     let keys_copied = view
         .reports
         .values()
@@ -172,7 +136,7 @@ fn change_status(view: &View, change: &Change) -> ChangeStatus {
     ChangeStatus {
         layout: change.version,
         phase: match stage.step {
-            Step::Announced if keys_copied == 0 && !waiting.is_empty() => "announce",
+            Step::Announced if keys_copied == 0 && !view.stragglers().is_empty() => "announce",
             Step::Announced => "transfer",
             Step::Committed => "commit",
             _ if view.is_rolled_back(change) => "cancel",
@@ -187,10 +151,7 @@ fn change_status(view: &View, change: &Change) -> ChangeStatus {
         } else {
             keys_copied
         },
-        waiting_for: waiting.iter().map(|id| id.0).collect(),
-        remedy: check_unblocked(view, &[])
-            .err()
-            .map(|error| error.message)
-            .or(damage),
+        waiting_for: view.waiting_for().iter().map(|id| id.0).collect(),
+        remedy: view.remedy(),
     }
 }

@@ -8,7 +8,8 @@ use std::time::Duration;
 use std::{panic, thread};
 
 use ringlab::ring::NodeId;
-use ringlab::store::{AdminCommand, Input};
+use ringlab::store::Input;
+use ringlab::store::supervision::{JoinProgress, Submission};
 
 use super::admin::wait_until;
 use super::node_dir::random;
@@ -115,13 +116,10 @@ impl Cluster {
         let Some(id) = self.local_node().filter(|_| data_dir.is_joining()) else {
             return Ok(ControlFlow::Continue(()));
         };
-        let view = self.view();
-        let is_spent = |report: &Report| report.layout.is_some() && report.hints == 0;
-        if view.layout.last_settled().1.ring.node(id).is_some() {
-            data_dir.record_admission()?;
-        } else if view.change().is_none() && view.reports.get(&id).is_some_and(is_spent) {
-            // The leader no longer waits for this node.
-            return Ok(ControlFlow::Break(()));
+        match self.view().join_progress(id, Duration::ZERO) {
+            JoinProgress::Admitted => data_dir.record_admission()?,
+            JoinProgress::Failed => return Ok(ControlFlow::Break(())),
+            JoinProgress::Unannounced | JoinProgress::Announced => {}
         }
         Ok(ControlFlow::Continue(()))
     }
@@ -224,28 +222,21 @@ impl Cluster {
         }
     }
 
-    /// Has another node take over the current change if its leader has forgotten it or a
-    /// participant was wiped. It would otherwise never end, nor let the wiped node refill.
+    /// Has the current change taken over if it cannot end otherwise.
     fn rescue_change(&self, view: &View) {
-        let Some(lead) = view.layout.lead() else {
+        if view.rescue().is_none() {
             return;
-        };
+        }
         // The view may hold reports from just before the leader announced the change.
-        let is_still = |id, test: &dyn Fn(&Report) -> bool| {
-            view.reports.get(&id).is_some_and(test)
-                && self.current_report(id).as_ref().is_some_and(test)
-        };
-        let is_forgotten = is_still(lead.leader, &|report| {
-            report.is_serving() && report.unsynced_version < view.layout.stage().version
-        });
-        let is_wiped = |&id: &NodeId| view.layout.has(id) && is_still(id, &Report::is_wiped);
-        let wiped: Arc<[NodeId]> = view.reports.keys().copied().filter(is_wiped).collect();
+        let running = view
+            .reports
+            .iter()
+            .filter(|(_, report)| report.is_running());
+        let current = running.filter_map(|(&id, _)| Some((id, self.current_report(id)?)));
+        let view = View::new(&view.layout, current.collect());
         // If the successor runs in another process, this fails here and succeeds there.
-        if (is_forgotten || !wiped.is_empty())
-            && let Err(error) = view.successor().and_then(|node| {
-                let command = AdminCommand::TakeOver(wiped);
-                self.send(node, Job::Input(Input::Admin { id: None, command }))
-            })
+        if let Some(Submission { node, command }) = view.rescue()
+            && let Err(error) = self.send(node, Job::Input(Input::Admin { id: None, command }))
         {
             tracing::debug!(error.message, "cannot take over the change");
         }

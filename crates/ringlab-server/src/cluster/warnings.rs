@@ -3,15 +3,13 @@
 use std::time::{Duration, UNIX_EPOCH};
 
 use ringlab::ring::NodeId;
-use ringlab_wire::ExtendedDetails;
 
 use super::health::part;
 use super::{Cluster, View};
 
 impl Cluster {
     pub(super) fn warnings(&self, view: &View) -> Vec<String> {
-        let members = view.reports.iter().filter(|(id, _)| view.layout.has(**id));
-        let losses = members.filter_map(|(&id, report)| loss_warning(id, &report.extended));
+        let losses = loss_warning(view).into_iter();
         let Some(peers) = &self.peers else {
             return losses.collect();
         };
@@ -28,21 +26,21 @@ impl Cluster {
     }
 }
 
-fn loss_warning(NodeId(id): NodeId, details: &ExtendedDetails) -> Option<String> {
-    if details.possibly_lost.is_empty() {
-        return None;
-    }
+fn loss_warning(view: &View) -> Option<String> {
+    let (NodeId(id), ranges) = view.possible_loss()?;
+    let running = view.reports.values().filter(|report| report.is_running());
+    let reports = running.map(|report| &report.extended);
+    let reports = reports.filter(|details| !details.possibly_lost.is_empty());
+    let latest = reports.map(|details| details.lost_before_seconds.unwrap_or(u64::MAX));
     // The formatter panics on dates after the year 9999.
-    let seconds = details
-        .lost_before_seconds
-        .and_then(|seconds| u32::try_from(seconds).ok());
+    let seconds = latest.max().and_then(|seconds| u32::try_from(seconds).ok());
     let period = seconds.map_or_else(String::new, |seconds| {
         let time = UNIX_EPOCH + Duration::from_secs(seconds.into());
         format!(" from before {}", httpdate::fmt_http_date(time))
     });
     Some(format!(
-        "node {id} has recovered, but acknowledged puts and deletes{period} may have been undone for \
+        "after a loss of data, acknowledged puts and deletes{period} may have been undone for \
          {}; check them or import a backup, then run `ringlab node accept-loss {id}`",
-        part(&details.possibly_lost)
+        part(&ranges)
     ))
 }

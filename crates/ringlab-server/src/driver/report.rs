@@ -9,6 +9,7 @@ use ringlab::store::model::health::Health;
 use ringlab::store::protocol::layout::{Layout, Step};
 use ringlab::store::protocol::{Event, NodeState};
 use ringlab::store::storage::RangeSet;
+use ringlab::store::supervision::{self, NodeReport as _, NodeSummary};
 use ringlab::store::{Outcome, Refusal};
 use ringlab_wire::{Counters, Details, ExtendedDetails, NodeReport, RepairDetails};
 use tokio::sync::watch;
@@ -107,7 +108,7 @@ impl Report {
 
     /// Returns whether the node runs and considers itself a member.
     pub(crate) fn is_serving(&self) -> bool {
-        self.is_running() && self.layout.is_some() && self.state != NodeState::Removed
+        self.summary().is_serving()
     }
 
     /// Returns whether the node lacks the space for new values.
@@ -119,10 +120,26 @@ impl Report {
     pub(crate) fn is_compacting(&self) -> bool {
         self.is_running() && self.details.is_compacting
     }
+}
 
-    /// Returns whether the node lost its directory and has yet to learn the layout.
-    pub(crate) fn is_wiped(&self) -> bool {
-        self.layout.is_none() && !self.incomplete.is_empty()
+impl supervision::NodeReport for Report {
+    fn summary(&self) -> NodeSummary<'_> {
+        NodeSummary {
+            is_running: self.is_running(),
+            state: self.state,
+            layout: self.layout.as_ref(),
+            unsynced_version: self.unsynced_version,
+            has_deferred_change: self.has_deferred_change,
+            hints: self.hints,
+            incomplete: &self.incomplete,
+            unrecoverable: &self.unrecoverable,
+            possibly_lost: &self.extended.possibly_lost,
+            is_verifying: self.details.is_verifying,
+            is_disk_full: self.is_disk_full,
+            is_low_on_space: self.details.is_low_on_space,
+            awaited: &self.extended.awaited,
+            outdated_peers: &self.extended.outdated_peers,
+        }
     }
 }
 
@@ -239,6 +256,8 @@ impl Reporter {
         draft.details.repair = Some(repair_details(node));
         draft.unrecoverable.clone_from(node.unrecoverable_ranges());
         record_possible_loss(node, &mut draft.extended);
+        draft.extended.awaited = node.awaited_nodes();
+        draft.extended.outdated_peers = node.outdated_peers();
         let members = node
             .layout()
             .into_iter()

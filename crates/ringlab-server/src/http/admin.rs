@@ -9,7 +9,7 @@ use axum::extract::rejection::PathRejection;
 use axum::extract::{Path, State};
 use axum::http::{StatusCode, Uri};
 use ringlab::ring::NodeId;
-use ringlab_client::{NewNode, NodeUpdate, Plan, Progress, SettingList, Status, StoreStatus};
+use ringlab_client::{NewNode, NodeUpdate, Plan, Progress, SettingList, Status, StatusResponse};
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 use utoipa_axum::routes;
@@ -41,13 +41,16 @@ pub(super) fn routes() -> Routes {
 /// Show the nodes and the change in progress
 #[utoipa::path(
     get, path = "/v1/admin/status", tag = "admin",
-    responses((status = 200, description = "The status", body = StoreStatus)),
+    responses((status = 200, description = "The status", body = StatusResponse)),
 )]
-async fn status(State(app): AppState) -> Json<StoreStatus> {
-    if let Ok(cluster) = app.store.cluster() {
-        cluster.refresh().await;
-    }
-    Json(app.store.status())
+async fn status(State(app): AppState) -> Json<StatusResponse> {
+    let Ok(cluster) = app.store.cluster() else {
+        return Json(app.store.status().into());
+    };
+    cluster.refresh().await;
+    let mut response = StatusResponse::from(app.store.status());
+    response.releases = cluster.releases();
+    Json(response)
 }
 
 /// Add a node
