@@ -7,6 +7,7 @@ mod bounds;
 mod clean_reads;
 mod anti_entropy;
 mod detector;
+mod expiry;
 mod hints;
 mod layouts;
 mod liveness;
@@ -25,7 +26,10 @@ use std::fmt;
 
 use crate::world::cluster::Node;
 use ringlab::ring::NodeId;
+use ringlab::ring::hash::Token;
+use ringlab::store::model::pair::Key;
 use ringlab::store::protocol::layout::{Layout, Placement};
+use ringlab::store::storage::RangeSet;
 use ringlab::time::Instant;
 
 use crate::campaign::oracle::Oracle;
@@ -144,6 +148,9 @@ pub struct Violation {
 #[derive(Clone, Debug, Default)]
 pub struct Violations {
     violations: Vec<Violation>,
+    /// In a run that may lose data, the signs of a loss so far, each with its key's token. They
+    /// become violations unless the store warns of that loss.
+    losses: Option<Vec<(Token, Violation)>>,
 }
 
 /// A read-only view of a run for checkers.
@@ -186,15 +193,25 @@ pub(crate) trait Invariant {
     fn finish(&mut self, _context: &CheckContext<'_>, _violations: &mut Violations) {}
 }
 
-/// Creates one instance of every checker. Deadlines can be checked only if the nodes have exact
-/// clocks throughout the run.
-pub(crate) fn invariants(has_exact_clocks: bool) -> Vec<Box<dyn Invariant>> {
+/// How far the nodes' clocks can be trusted throughout a run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Clocks {
+    Exact,
+    /// One wall clock may be wrong by more than the nodes tolerate. The others are exact.
+    OneWrong,
+    /// Any may be off by less than the nodes notice.
+    Inexact,
+}
+
+/// Creates one instance of every checker.
+pub(crate) fn invariants(clocks: Clocks) -> Vec<Box<dyn Invariant>> {
     vec![
         Box::new(acknowledged::Acknowledged::default()),
         Box::new(bounds::Bounds),
         Box::new(clean_reads::CleanReads::default()),
         Box::new(anti_entropy::AntiEntropy::default()),
         Box::new(detector::Detector::default()),
+        Box::new(expiry::Expiry::new(clocks != Clocks::Inexact)),
         Box::new(hints::HintsStored::default()),
         Box::new(layouts::Layouts::default()),
         Box::new(liveness::Liveness),
@@ -206,7 +223,7 @@ pub(crate) fn invariants(has_exact_clocks: bool) -> Vec<Box<dyn Invariant>> {
         Box::new(sets::Sets),
         Box::new(siblings::SiblingsBound),
         Box::new(targets::Targets),
-        Box::new(versions::Versions::new(has_exact_clocks)),
+        Box::new(versions::Versions::new(clocks == Clocks::Exact)),
     ]
 }
 
@@ -223,6 +240,31 @@ impl Violations {
                 at,
                 what: message,
             });
+        }
+    }
+
+    /// Creates a collection for a run that may lose data.
+    pub(crate) fn expecting_losses() -> Self {
+        Self {
+            violations: Vec::new(),
+            losses: Some(Vec::new()),
+        }
+    }
+
+    /// Records a violation that the loss of a write to `key` would explain.
+    pub(crate) fn report_loss(&mut self, check: Check, key: &Key, at: Instant, what: String) {
+        match &mut self.losses {
+            Some(losses) => losses.push((key.token(), Violation { check, at, what })),
+            None => self.report(check, at, what),
+        }
+    }
+
+    /// Turns the losses into violations, except those in the ranges that the store `warned` of (D5).
+    pub(crate) fn reject_silent_losses(&mut self, warned: &RangeSet) {
+        for (token, Violation { check, at, what }) in self.losses.take().into_iter().flatten() {
+            if !warned.contains(token) {
+                self.report(check, at, format!("{what}, and no loss was reported"));
+            }
         }
     }
 

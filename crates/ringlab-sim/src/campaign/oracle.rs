@@ -85,8 +85,13 @@ pub enum Flaw {
 impl Oracle {
     /// Records that `key` has a preloaded row.
     pub fn record_preload(&mut self, key: &Key) {
+        self.record_initial(key, Dot::PRELOADED);
+    }
+
+    /// Records that `key` starts with the version `dot`.
+    pub(crate) fn record_initial(&mut self, key: &Key, dot: Dot) {
         let history = self.keys.entry(key.clone()).or_default();
-        let index = history.add(Dot::PRELOADED, None, false, Writes::default());
+        let index = history.add(dot, None, false, Writes::default());
         history.acknowledged.insert(index);
         history.acknowledged_by_owners.insert(index);
     }

@@ -5,27 +5,32 @@
 
 mod disks;
 mod fault_limits;
+mod legacy_operator;
 mod liveness;
 mod operator;
+mod remedies;
 mod replacing;
 mod restores;
+mod rows;
+mod supervision;
 mod trace;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use ringlab::keyspace::{Keyspace, KeyspaceBuilder};
 use ringlab::ring::{NodeId, NodeSpec, Ring, Weight};
-use ringlab::store::model::pair::{Key, Value};
+use ringlab::store::model::pair::Key;
 use ringlab::store::model::settings::Setting;
-use ringlab::store::model::version::Siblings;
 use ringlab::store::protocol::Event;
+use ringlab::store::protocol::layout::Stage;
+use ringlab::store::storage::RangeSet;
 use ringlab::time::Instant;
 
 use self::operator::Operator;
+use self::rows::{preloaded_keyspace, row_value};
 use crate::campaign::checker::{self, Check, CheckContext, Invariant, Violation, Violations};
-use crate::campaign::fault::{ActiveFault, Fault};
+use crate::campaign::fault::{ActiveFault, Fault, NodeIndex};
 use crate::campaign::operation_history::{Guarantees, OperationHistory};
 use crate::campaign::oracle::{KeyHistory, Oracle};
 use crate::campaign::script::{Action, Choice, Keep, Recipients, Script};
@@ -74,13 +79,25 @@ struct Run<'a> {
     settings_bounds: SettingsBounds,
     /// Settings that the operator keeps requesting until every node has adopted them.
     target_settings: Vec<(Setting, u64)>,
-    /// The only node whose disk may lose or corrupt data in this run.
+    /// The first node whose disk may lose or corrupt data. It is the only one unless the trial has
+    /// widespread damage.
     victim: Option<NodeId>,
+    /// The nodes that have been wiped or restored, or have lost a log.
+    damaged: BTreeSet<NodeId>,
+    /// The ranges in which the operator has accepted a loss of data.
+    accepted_loss: RangeSet,
+    /// The only node whose wall clock may be wrong in this run.
+    wrong_clock: Option<NodeId>,
+    joiners: Vec<supervision::Joiner>,
+    /// The stage of the change in progress and since when the status has not said what it waits for.
+    unexplained_wait: Option<(Stage, Instant)>,
+    /// How much each node that is receiving its data had written when it began to.
+    refills: BTreeMap<NodeId, u64>,
     replacing: replacing::ReplacingWrites,
-    backup: Option<restores::Backup>,
-    /// When to check for a stuck change. `None` until a disk has been wiped or restored.
+    backups: BTreeMap<NodeId, restores::Backup>,
+    /// When the servers next check on their cluster. `None` while the nodes are not servers.
     next_supervision: Option<Instant>,
-    /// The victim, if it cannot recover its identity and has to be replaced.
+    /// The node that cannot start again, and has to be replaced.
     dead: Option<NodeId>,
     /// Whether the dead node has left the layout. A change request in flight may still name it.
     is_dead_removed: bool,
@@ -155,13 +172,14 @@ impl Trial {
             coordinators: Vec::new(),
         };
         if let Startup::Server { old_releases } = &self.startup {
-            origin.cells = (0..setup.rows).map(row_record).collect();
+            origin.cells = self.initial_records().collect();
             Cluster::like_server(
                 origin,
                 WorldOptions::DATA_CENTRE,
                 START_TIME,
                 seed,
                 old_releases.clone(),
+                self.disk_bytes(),
             )
         } else {
             origin.keyspace = Arc::new(preloaded_keyspace(setup.rows));
@@ -174,14 +192,21 @@ impl<'a> Run<'a> {
     fn new(trial: &'a Trial, trace: Option<&'a mut dyn FnMut(String)>) -> Self {
         let setup = &trial.setup;
         let mut oracle = Oracle::default();
-        for (key, _) in (0..setup.rows).map(row_record) {
-            oracle.record_preload(&key);
+        for (key, record) in trial.initial_records() {
+            oracle.record_initial(&key, record.versions()[0].dot);
         }
         // Keep the cluster's random numbers independent of the script's.
         let seed = trial.seed ^ 0x9e37_79b9_7f4a_7c15;
         let operator = Operator::new(setup.nodes, trial.zones);
         let mut cluster = trial.start_cluster(&operator, seed);
         cluster.record_observations();
+        if trial
+            .steps
+            .iter()
+            .any(|(_, action)| matches!(action, TrialAction::SetWallClock(..)))
+        {
+            cluster.share_clocks();
+        }
         let mut users = Users::new(setup.users, setup.tries, seed ^ 1);
         if setup.has_patron {
             users = users.with_managed_client(seed ^ 2);
@@ -193,16 +218,26 @@ impl<'a> Run<'a> {
             settings_bounds: SettingsBounds::new(&setup.settings),
             cluster,
             oracle,
-            checkers: checker::invariants(trial.has_exact_clocks()),
+            checkers: checker::invariants(trial.clocks()),
             conditional: ConditionalWrites::new(seed ^ 3),
-            findings: Violations::default(),
+            findings: if trial.has_widespread_damage {
+                Violations::expecting_losses()
+            } else {
+                Violations::default()
+            },
             observations: Vec::new(),
             ongoing: BTreeMap::new(),
             target_settings: Vec::new(),
             victim: None,
             replacing: Default::default(),
-            backup: None,
-            next_supervision: None,
+            damaged: BTreeSet::new(),
+            accepted_loss: RangeSet::default(),
+            wrong_clock: None,
+            joiners: Vec::new(),
+            unexplained_wait: None,
+            refills: BTreeMap::new(),
+            backups: BTreeMap::new(),
+            next_supervision: (trial.startup != Startup::Legacy).then_some(START_TIME),
             dead: None,
             is_dead_removed: false,
             is_victim_abandoned: false,
@@ -266,9 +301,10 @@ impl<'a> Run<'a> {
             TrialAction::LimitSiblingBytes => self.operator.limit_sibling_bytes(&mut self.cluster),
             TrialAction::BackUp(node) => self.back_up(node),
             TrialAction::Restore {
+                node,
                 downtime,
                 is_flagged,
-            } => self.restore(index, is_flagged, downtime),
+            } => self.restore(index, node, is_flagged, downtime),
             TrialAction::LoseLog(node, loss, downtime) => {
                 self.lose_log(index, node, loss, downtime);
             }
@@ -280,11 +316,22 @@ impl<'a> Run<'a> {
                     .start_operation(&mut self.cluster, &mut self.oracle);
             }
             TrialAction::RestartProcess => self.restart_process(),
+            TrialAction::StartJoiner => self.start_joiner(),
+            TrialAction::SetWallClock(node, seconds) => {
+                let node = self.node_at(node);
+                let node = *self.wrong_clock.get_or_insert(node);
+                self.cluster.set_wall_clock(node, seconds);
+            }
             TrialAction::Rezone(node, zone) => {
                 self.layout_changes = true;
                 self.operator.request_rezone(node, zone, &mut self.cluster);
             }
         }
+    }
+
+    fn node_at(&self, NodeIndex(index): NodeIndex) -> NodeId {
+        let nodes: Vec<NodeId> = self.cluster.nodes().map(Node::id).collect();
+        nodes[index as usize % nodes.len()]
     }
 
     fn restart_process(&mut self) {
@@ -308,8 +355,8 @@ impl<'a> Run<'a> {
                 let Some(fault) = self.admit_fault(fault) else {
                     return;
                 };
-                if matches!(fault, Fault::Wipe(_)) {
-                    self.dead = self.victim;
+                if let Fault::Wipe(node) = fault {
+                    self.dead = Some(self.node_at(node));
                 }
                 let number = u32::try_from(index).unwrap_or(u32::MAX);
                 if let Some((next, ongoing)) = fault.begin(&mut self.cluster, number, duration) {
@@ -417,12 +464,16 @@ impl<'a> Run<'a> {
     fn observe(&mut self, observation: &Observed) {
         self.emit_trace(|now| trace::observation(now, observation));
         self.detect_data_loss();
+        self.track_refill(observation);
         match observation {
             Observed::Event(node, Event::DiskFailed { .. }) => {
                 self.failed.insert(*node);
             }
             Observed::Crashed(node) => {
                 self.failed.remove(node);
+            }
+            Observed::Wiped(node) => {
+                self.damaged.insert(*node);
             }
             _ => {}
         }
@@ -449,6 +500,7 @@ impl<'a> Run<'a> {
             // A disk that silently loses synced data breaks every quorum that includes it.
             if let Err(message) = self.conditional.receive(*id, outcome, cluster, oracle)
                 && !self.ever_lost
+                && self.damaged.len() < 2
             {
                 self.findings
                     .report(Check::NoLostUpdate, cluster.now(), message);
@@ -460,7 +512,7 @@ impl<'a> Run<'a> {
     fn guarantees(&self) -> Guarantees {
         let bounds = &self.settings_bounds;
         let quorums_overlap = bounds.quorums_overlap() && !bounds.is_sloppy() && !self.ever_lost;
-        let keeps_siblings = !bounds.may_drop_writes();
+        let keeps_siblings = !bounds.may_drop_writes() && self.accepted_loss.is_empty();
         let settled = self.settled.filter(|_| keeps_siblings);
         let keys = 0..self.trial.setup.rows;
         Guarantees {
@@ -474,6 +526,9 @@ impl<'a> Run<'a> {
     }
 
     fn verdict(mut self) -> Verdict {
+        for node in self.refills.keys().copied().collect::<Vec<_>>() {
+            self.end_refill(node);
+        }
         let context = CheckContext {
             cluster: &self.cluster,
             oracle: &self.oracle,
@@ -487,6 +542,7 @@ impl<'a> Run<'a> {
         for checker in &mut self.checkers {
             checker.finish(&context, &mut self.findings);
         }
+        self.findings.reject_silent_losses(&self.accepted_loss);
         let dropped = dropped(&context);
         let history = self.cluster.history();
         Verdict {
@@ -502,26 +558,6 @@ impl<'a> Run<'a> {
             rested: self.rested,
         }
     }
-}
-
-/// Returns the request count of a preloaded row, which is also its value.
-fn row_value(row: u32) -> u64 {
-    u64::from(row) + 1
-}
-
-fn row_record(row: u32) -> (Key, Siblings) {
-    let key = Key::new(key_name(row).as_bytes()).expect("generated key names are valid");
-    let value = Value::new(row_value(row).to_string().as_bytes()).expect("a number is short");
-    (key, Siblings::preloaded(value))
-}
-
-fn preloaded_keyspace(rows: u32) -> Keyspace {
-    let mut builder = KeyspaceBuilder::new(rows.into());
-    for row in 0..rows {
-        let pushed = builder.push(key_name(row).as_bytes(), row_value(row), None);
-        pushed.expect("keys are distinct and within the capacity");
-    }
-    builder.finish()
 }
 
 /// Counts the acknowledged writes that last-writer-wins discarded, on each key's primary.

@@ -3,6 +3,8 @@
 //! [`Script`] and its actions are exhaustive. Whatever has been added to the random runs since their
 //! release is generated here, from random numbers of its own.
 
+mod recovery;
+
 use std::fmt;
 use std::time::Duration;
 
@@ -11,6 +13,7 @@ use ringlab::sorted::SortedMap;
 use ringlab::store::Level;
 use ringlab::store::model::settings::{Setting, Settings, Strictness};
 
+use crate::campaign::checker::Clocks;
 use crate::campaign::fault::{Fault, NodeIndex};
 use crate::campaign::script::{Action, Choice, Script, Setup};
 use crate::campaign::workload::{HUGE_BYTES, Operation};
@@ -44,6 +47,10 @@ pub struct Trial {
     pub(super) zones: u32,
     /// Whether restores may be unflagged even if peers cannot notice them.
     pub(super) has_unsafe_restores: bool,
+    /// Whether any number of nodes may lose data, instead of only one.
+    pub(super) has_widespread_damage: bool,
+    /// Whether every node starts with enough data to fill 80% of its disk.
+    pub(super) has_tight_disks: bool,
     /// In chronological order.
     pub(super) steps: Vec<(Duration, TrialAction)>,
 }
@@ -64,6 +71,8 @@ pub(super) enum TrialAction {
     BackUp(NodeIndex),
     /// Restarts a node from the latest copy of its disk.
     Restore {
+        /// Selects one of the nodes that have a copy.
+        node: NodeIndex,
         downtime: Duration,
         /// Whether the node is told that the copy is old. It also is if its peers might not notice.
         is_flagged: bool,
@@ -78,6 +87,10 @@ pub(super) enum TrialAction {
     RaceWrites,
     /// Kills and restarts a process that holds all nodes.
     RestartProcess,
+    /// Starts a process that keeps trying to join.
+    StartJoiner,
+    /// Sets a node's wall clock this many seconds ahead of the right time.
+    SetWallClock(NodeIndex, i64),
 }
 
 impl Trial {
@@ -93,11 +106,15 @@ impl Trial {
         trial.add_upgrades(&mut rng);
         trial.add_lost_logs(&mut rng);
         trial.add_filling_disks(&mut rng);
+        trial.add_joiners(&mut rng);
         trial.steps.sort_by_key(|(at, _)| *at);
-        if seed % 4 == 2 {
-            return trial.with_conditional_writes();
+        match seed % 32 {
+            3 => trial.with_tight_disks(),
+            kind if kind % 8 == 6 => trial.with_conditional_writes().with_wrong_clock(),
+            kind if kind % 4 == 2 => trial.with_conditional_writes(),
+            kind if kind % 4 == 1 => trial.with_widespread_damage(),
+            _ => trial,
         }
-        trial
     }
 
     /// Also restores copies that neither the node nor its peers may notice, because they are recent,
@@ -121,8 +138,7 @@ impl Trial {
             return self;
         }
         let mut rng = SimRng::new(self.seed ^ !SALT);
-        let old_releases = SortedMap::new();
-        self.startup = Startup::Server { old_releases };
+        self.startup = Startup::latest();
         let settings = &mut self.setup.settings;
         settings.strictness = Strictness::Strict;
         settings.clock_pairs = Settings::DEFAULT.clock_pairs;
@@ -148,17 +164,20 @@ impl Trial {
         self
     }
 
-    /// Returns whether no step disturbs a node's clock.
-    pub(super) fn has_exact_clocks(&self) -> bool {
-        !self.steps.iter().any(|(_, action)| {
-            let TrialAction::Script(Action::Fault(fault, _)) = action else {
-                return false;
-            };
-            matches!(
-                fault,
-                Fault::Skew(..) | Fault::Drift(..) | Fault::Strobe(..)
-            )
-        })
+    /// Returns how much the steps disturb the nodes' clocks.
+    pub(super) fn clocks(&self) -> Clocks {
+        let mut clocks = Clocks::Exact;
+        for (_, action) in &self.steps {
+            match action {
+                TrialAction::Script(Action::Fault(
+                    Fault::Skew(..) | Fault::Drift(..) | Fault::Strobe(..),
+                    _,
+                )) => return Clocks::Inexact,
+                TrialAction::SetWallClock(..) => clocks = Clocks::OneWrong,
+                _ => {}
+            }
+        }
+        clocks
     }
 
     /// Returns the seed that generated the trial.
@@ -199,6 +218,7 @@ impl Trial {
         for _ in 0..rng.up_to(5).saturating_sub(3) {
             let (one, other) = (self.draw_time(rng), self.draw_time(rng));
             let restore = TrialAction::Restore {
+                node: NodeIndex(0),
                 downtime: self.draw_downtime(rng),
                 is_flagged: rng.up_to(1) == 0,
             };
@@ -243,10 +263,7 @@ impl Trial {
 
     fn add_lost_logs(&mut self, rng: &mut SimRng) {
         for _ in 0..rng.up_to(5).saturating_sub(3) {
-            let loss = LogLoss {
-                suffix: [".wal", ".wal", ".journal"][rng.up_to(2) as usize],
-                kept_quarters: rng.up_to(4).checked_sub(1),
-            };
+            let loss = draw_log_loss(rng);
             let lose = TrialAction::LoseLog(draw_node(rng), loss, self.draw_downtime(rng));
             self.steps.push((self.draw_time(rng), lose));
         }
@@ -257,6 +274,13 @@ impl Trial {
             let free = rng.up_to(FREE_BYTES_MAX) >> rng.up_to(4);
             let fill = TrialAction::FillDisk(draw_node(rng), free, self.draw_time(rng));
             self.steps.push((self.draw_time(rng), fill));
+        }
+    }
+
+    fn add_joiners(&mut self, rng: &mut SimRng) {
+        for _ in 0..rng.up_to(7).saturating_sub(5) {
+            self.steps
+                .push((self.draw_time(rng), TrialAction::StartJoiner));
         }
     }
 
@@ -283,6 +307,13 @@ fn keeps_reads_regular(Choice(values): Choice) -> bool {
         && !sets(Setting::ClockPairs)
 }
 
+fn draw_log_loss(rng: &mut SimRng) -> LogLoss {
+    LogLoss {
+        suffix: [".wal", ".wal", ".journal"][rng.up_to(2) as usize],
+        kept_quarters: rng.up_to(4).checked_sub(1),
+    }
+}
+
 fn draw_node(rng: &mut SimRng) -> NodeIndex {
     NodeIndex(rng.up_to(63))
 }
@@ -298,6 +329,8 @@ impl From<&Script> for Trial {
             startup: Startup::Legacy,
             zones: 0,
             has_unsafe_restores: false,
+            has_widespread_damage: false,
+            has_tight_disks: false,
             steps: steps.collect(),
         }
     }
@@ -312,6 +345,12 @@ impl fmt::Display for Trial {
         }
         if matches!(&self.startup, Startup::Server { old_releases } if !old_releases.is_empty()) {
             f.write_str(", starting at level 1")?;
+        }
+        if self.has_widespread_damage {
+            f.write_str(", damage to several nodes")?;
+        }
+        if self.has_tight_disks {
+            f.write_str(", disks 80% full")?;
         }
         Ok(())
     }
@@ -330,8 +369,8 @@ impl fmt::Display for TrialAction {
             }
             Self::Refill(node, downtime) => write!(f, "wipe {node}, restart after {downtime:?}"),
             Self::BackUp(node) => write!(f, "back up {node}"),
-            Self::Restore { downtime, .. } => {
-                write!(f, "restore the backup, restart after {downtime:?}")
+            Self::Restore { node, downtime, .. } => {
+                write!(f, "restore backup {}, restart after {downtime:?}", node.0)
             }
             Self::Rezone(node, zone) => write!(f, "operator: move {node} to zone {zone}"),
             Self::LoseLog(node, loss, downtime) => {
@@ -339,6 +378,10 @@ impl fmt::Display for TrialAction {
             }
             Self::RaceWrites => f.write_str("read a key, then race conditional writes"),
             Self::RestartProcess => f.write_str("kill and restart all nodes"),
+            Self::StartJoiner => f.write_str("start a process that joins"),
+            Self::SetWallClock(node, seconds) => {
+                write!(f, "set the wall clock of {node} {seconds} s ahead")
+            }
             Self::FillDisk(node, free, duration) => {
                 write!(f, "leave {free} bytes free on {node} for {duration:?}")
             }

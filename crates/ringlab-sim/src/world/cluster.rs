@@ -19,6 +19,7 @@ pub(crate) mod tap;
 pub mod testing;
 mod timers;
 mod v1;
+mod wall_clocks;
 
 use std::cell::RefCell;
 use std::collections::BTreeSet;
@@ -51,6 +52,7 @@ pub use self::interceptor::Tampered;
 pub(crate) use self::startup::Startup;
 use self::tap::Tapped;
 use self::timers::Timers;
+use self::wall_clocks::WallClocks;
 pub use clients::USERS;
 pub(crate) use observation::{NodeEvent, Observed};
 pub use v1::{Observation, TimedEvent};
@@ -110,8 +112,13 @@ pub struct Cluster {
     seed: u64,
     network: Network,
     clocks: SortedMap<NodeId, Clock>,
+    wall_clocks: WallClocks,
     /// When each paused node was paused, and the inputs queued for it since.
     paused: SortedMap<NodeId, (Instant, Vec<Input>)>,
+    /// The size of every disk.
+    disk_bytes: u64,
+    /// Whether a node gives up its unrecoverable data without waiting for an operator.
+    accepts_losses: bool,
     /// Latency multipliers of slow disks.
     slow_disks: SortedMap<NodeId, u32>,
     /// One client per user.
@@ -284,7 +291,7 @@ impl Cluster {
         let now = self.local_time(id);
         // A server reads the wall clock as it runs, so a pause before its start does not set it back.
         let epoch = (self.is_server() && matches!(input, Input::Start))
-            .then(|| self.unix_time() - self.now.since(Instant::ZERO));
+            .then(|| self.wall_time(id, Instant::ZERO));
         // Inputs for a removed or crashed node are dropped.
         let host = self.hosts.get_mut_near(&id, id.index());
         let Some(host) = host.filter(|host| !host.is_down) else {
@@ -301,7 +308,7 @@ impl Cluster {
         }
         let mut effects = std::mem::take(&mut self.effects);
         host.node.step(now, &mut self.rng, input, &mut effects);
-        if !host.node.unrecoverable_ranges().is_empty() {
+        if self.accepts_losses && !host.node.unrecoverable_ranges().is_empty() {
             // The simulated operator has no backup to restore.
             let command = AdminCommand::AcceptDataLoss;
             let accept = Input::Admin { id: None, command };

@@ -134,6 +134,7 @@ impl Cluster {
             DiskFault::MisdirectedWrites(ppm) => faults.misdirected = ppm,
             DiskFault::LyingSyncs(ppm) => faults.lying_sync = ppm,
         }
+        faults.capacity_bytes = faults.capacity_bytes.min(self.disk_bytes());
         disk.set_faults(faults);
     }
 }

@@ -41,7 +41,12 @@ impl Invariant for LostUpdates {
                 "{:?}: {id:?} returned the deleted write of {writer}",
                 request.key
             );
-            violations.report(Check::DeletedStaysDeleted, context.now(), message);
+            violations.report_loss(
+                Check::DeletedStaysDeleted,
+                &request.key,
+                context.now(),
+                message,
+            );
         }
     }
 
@@ -61,7 +66,10 @@ impl Invariant for LostUpdates {
                     if check != Check::NoLostUpdate && context.chosen.may_truncate(PAIRS_MAX) {
                         continue;
                     }
-                    violations.report(check, context.now(), message);
+                    match flaw {
+                        Flaw::Foreign(_) => violations.report(check, context.now(), message),
+                        _ => violations.report_loss(check, key, context.now(), message),
+                    }
                 }
             }
         }

@@ -58,7 +58,12 @@ impl Invariant for MonotonicReads {
                 if !history.unseen(&required, &answer.siblings).is_empty() {
                     let message =
                         format!("{:?}: {id:?} missed a previously read write", request.key);
-                    violations.report(Check::MonotonicReads, context.now(), message);
+                    violations.report_loss(
+                        Check::MonotonicReads,
+                        &request.key,
+                        context.now(),
+                        message,
+                    );
                 }
                 let returned = self.returned.entry(request.key.clone()).or_default();
                 returned.extend(&history.covered_by(&answer.siblings));

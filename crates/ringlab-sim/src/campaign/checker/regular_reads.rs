@@ -63,7 +63,7 @@ impl Invariant for RegularReads {
                  {write:?}",
                 request.key, answer.replicas
             );
-            violations.report(Check::RegularReads, context.now(), message);
+            violations.report_loss(Check::RegularReads, &request.key, context.now(), message);
         }
     }
 }
@@ -88,7 +88,7 @@ fn check_replacing_write(
                 "{:?}: {write:?} does not replace the write of {missed:?}",
                 get.key
             );
-            violations.report(Check::RegularReads, context.now(), message);
+            violations.report_loss(Check::RegularReads, &get.key, context.now(), message);
         }
     }
 }

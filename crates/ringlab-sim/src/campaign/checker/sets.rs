@@ -41,7 +41,7 @@ impl Invariant for Sets {
                 };
                 if !record.values().any(has_element) {
                     let message = format!("{owner:?}: {name} lacks {element}: {record:?}");
-                    violations.report(Check::SetsAreWhole, context.now(), message);
+                    violations.report_loss(Check::SetsAreWhole, &key, context.now(), message);
                 }
             }
         }

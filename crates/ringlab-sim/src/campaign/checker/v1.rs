@@ -22,7 +22,10 @@ pub trait Checker {
 #[must_use]
 pub fn all() -> Vec<Box<dyn Checker>> {
     let adapt = |invariant| Box::new(Adapter(invariant)) as _;
-    invariants(false).into_iter().map(adapt).collect()
+    invariants(super::Clocks::Inexact)
+        .into_iter()
+        .map(adapt)
+        .collect()
 }
 
 struct Adapter(Box<dyn Invariant>);

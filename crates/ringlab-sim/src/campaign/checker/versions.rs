@@ -51,7 +51,8 @@ impl Invariant for Versions {
                 };
                 let key = request.command().key();
                 let versions = answer.siblings.versions().iter();
-                for version in versions.filter(|version| version.dot != Dot::PRELOADED) {
+                for version in versions.filter(|version| version.dot.actor != Dot::PRELOADED.actor)
+                {
                     if let Some(reason) = self.find_violation(key, version, *sent_at, context) {
                         let message = format!("{key:?}: {id:?} returned {version:?}, {reason}");
                         violations.report(Check::ToldAsWritten, context.now(), message);

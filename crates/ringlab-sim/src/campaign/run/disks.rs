@@ -1,14 +1,54 @@
-//! Disks that fill up or lose their logs.
+//! Disks that fill up or lose their logs, and how much a node writes to fill its disk again.
 
 use std::time::Duration;
 
+use ringlab::ring::NodeId;
+use ringlab::store::Event;
+use ringlab::store::protocol::NodeState;
+
+use super::rows::TIGHT_DATA_BYTES;
 use super::{Run, START_TIME};
+use crate::campaign::checker::Check;
 use crate::campaign::fault::{ActiveFault, NodeIndex};
-use crate::world::cluster::Node;
+use crate::world::cluster::Observed;
 use crate::world::disk::{DiskFaultCounts, LogLoss};
 use crate::world::fault::{DiskFault, Fault};
 
+/// The most that a node may write to get its data, as a multiple of that data.
+const REFILL_WRITES_MAX: u64 = 3;
+
 impl Run<'_> {
+    /// Measures what a node on a tight disk writes from the start of a resync or join until it stops.
+    pub(super) fn track_refill(&mut self, observation: &Observed) {
+        match observation {
+            Observed::Event(node, Event::DataLost { .. } | Event::State(NodeState::Joining))
+                if self.trial.has_tight_disks =>
+            {
+                self.end_refill(*node);
+                self.refills
+                    .extend(self.written_bytes(*node).map(|bytes| (*node, bytes)));
+            }
+            Observed::Crashed(node) => self.end_refill(*node),
+            _ => {}
+        }
+    }
+
+    /// Checks what a node has written since its refill began (L4).
+    pub(super) fn end_refill(&mut self, node: NodeId) {
+        if let (Some(before), Some(total)) = (self.refills.remove(&node), self.written_bytes(node))
+            && total - before > REFILL_WRITES_MAX * TIGHT_DATA_BYTES
+        {
+            let written = total - before;
+            let message = format!("{node:?} wrote {written} bytes to store {TIGHT_DATA_BYTES}");
+            self.findings
+                .report(Check::QueuesAreBounded, self.cluster.now(), message);
+        }
+    }
+
+    fn written_bytes(&self, node: NodeId) -> Option<u64> {
+        Some(self.cluster.disk(node)?.borrow().written_bytes())
+    }
+
     pub(super) fn lose_log(
         &mut self,
         step: usize,
@@ -47,12 +87,11 @@ impl Run<'_> {
     pub(super) fn fill_disk(
         &mut self,
         step: usize,
-        NodeIndex(index): NodeIndex,
+        index: NodeIndex,
         free: u32,
         duration: Duration,
     ) {
-        let nodes: Vec<_> = self.cluster.nodes().map(Node::id).collect();
-        let node = nodes[index as usize % nodes.len()];
+        let node = self.node_at(index);
         self.cluster
             .inject(Fault::Disk(node, DiskFault::FreeBytes(free.into())));
         let end = self.cluster.now() + duration;

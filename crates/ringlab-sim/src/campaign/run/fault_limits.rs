@@ -25,6 +25,10 @@ impl Run<'_> {
             return None;
         }
         let victim = self.choose_victim(index)?;
+        if self.dead.is_some_and(|dead| dead != victim) {
+            // The operator has only one spare machine.
+            return None;
+        }
         let loses_synced_data =
             matches!(fault, Fault::LyingSyncs(_) | Fault::MisdirectedWrites(..));
         if loses_synced_data && self.may_lead(victim, 0) {
@@ -34,10 +38,20 @@ impl Run<'_> {
         Some(fault.with_data_loss_target(NodeIndex(u32::try_from(index).ok()?)))
     }
 
-    /// Returns the one node whose data may be destroyed in this run, which the first call selects.
-    /// Returns `None` unless every acknowledged write has at least two copies.
-    pub(super) fn choose_victim(&mut self, NodeIndex(index): NodeIndex) -> Option<NodeId> {
-        let nodes: Vec<NodeId> = self.cluster.nodes().map(Node::id).collect();
+    /// Returns a node whose data may be destroyed now, preferably the one at `index`.
+    pub(super) fn choose_victim(&mut self, index: NodeIndex) -> Option<NodeId> {
+        self.admit_victim(self.node_at(index))
+    }
+
+    /// Returns `wanted` if its data may be destroyed now.
+    ///
+    /// Without widespread damage, the first call selects the only such node, and later calls return
+    /// that one. Every acknowledged write must then have at least two copies.
+    pub(super) fn admit_victim(&mut self, wanted: NodeId) -> Option<NodeId> {
+        if self.trial.has_widespread_damage {
+            self.victim.get_or_insert(wanted);
+            return self.has_survivor(wanted).then_some(wanted);
+        }
         let layouts = self.cluster.nodes().filter_map(Node::layout);
         let stored_on = layouts.map(|layout| {
             let next = layout.change().map(|change| &change.after.ring);
@@ -54,11 +68,21 @@ impl Run<'_> {
         if copies < 2 {
             return None;
         }
-        Some(
-            *self
-                .victim
-                .get_or_insert(nodes[index as usize % nodes.len()]),
-        )
+        Some(*self.victim.get_or_insert(wanted))
+    }
+
+    /// Returns whether a running member other than `victim` is intact, knows the latest layout and
+    /// stays in the cluster. Nothing could rebuild a cluster in which every node has lost its layout.
+    fn has_survivor(&self, victim: NodeId) -> bool {
+        let state = self.cluster_state();
+        let stage = state.layout.stage();
+        state.serving().any(|(id, _)| {
+            let node = self.cluster.node(id);
+            let is_current = node.and_then(Node::layout).map(Layout::stage) == Some(stage);
+            let is_settled_member = state.layout.last_settled().1.ring.node(id).is_some();
+            let stays = id != victim && !self.operator.is_removal_requested(id);
+            stays && is_current && is_settled_member && state.problem(id).is_none()
+        })
     }
 
     /// Counts the storage nodes of `ring`, excluding any whose removal has been requested and may

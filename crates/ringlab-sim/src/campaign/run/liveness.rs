@@ -8,7 +8,7 @@ use ringlab::ring::{NodeId, NodeSpec, Ring};
 use ringlab::store::model::health::Health;
 use ringlab::store::model::settings::{AntiEntropy, Epoch, Setting, TABLE, TOMBSTONE_GRACE};
 use ringlab::store::protocol::NodeState;
-use ringlab::store::protocol::layout::{Layout, Lead, Stage};
+use ringlab::store::protocol::layout::{Layout, Stage};
 use ringlab::time::Instant;
 
 use super::{Run, trace};
@@ -171,64 +171,9 @@ impl Run<'_> {
         }
     }
 
-    /// Takes the next step towards replacing the dead node. A change that waits for it is taken
-    /// over first.
-    ///
-    /// Contacts a node that is in a change, or else the most up-to-date one. A node that missed a
-    /// change would start another with the same version.
-    fn replace_dead_node(&mut self) {
-        let Some(dead) = self.dead else {
-            return;
-        };
-        let has_rejoined = |node: &Node| self.cluster.is_up(dead) && node.layout().is_some();
-        if !self.is_victim_abandoned
-            && !self.is_taken_over
-            && self.cluster.node(dead).is_some_and(has_rejoined)
-        {
-            // The node has rejoined, and resyncs its data by itself. If it was leading a change when
-            // it lost its disk, that change still has to be taken over.
-            self.dead = None;
-            self.next_supervision.get_or_insert(self.cluster.now());
-            return;
-        }
-        // A node that is declared lost must not return during the change.
-        self.cluster.crash(dead);
-        let is_active =
-            |node: &&Node| self.cluster.is_up(node.id()) && node.state() != NodeState::Removed;
-        let layout_of = |node: &Node| Some((node.id(), node.layout()?.clone()));
-        let layouts = self.cluster.nodes().filter(is_active).filter_map(layout_of);
-        let layouts: Vec<_> = layouts.collect();
-        let progress =
-            |(_, layout): &&(NodeId, Layout)| (layout.change().is_some(), layout.stage());
-        let Some((contact, layout)) = layouts.iter().max_by_key(progress).cloned() else {
-            return;
-        };
-        let is_blocked = layout
-            .change()
-            .is_some_and(|change| change.nodes.contains(&dead));
-        if is_blocked {
-            // Repeat the takeover if some leader does not know that the node is lost.
-            let is_unaware = |lead: &Lead| !lead.lost.contains(&dead);
-            let leads = layouts
-                .iter()
-                .filter_map(|(node, layout)| Some((node, layout.lead()?)));
-            let unaware = leads.filter(|(_, lead)| is_unaware(lead));
-            if let Some((&contact, _)) = unaware.max_by_key(|(_, lead)| lead.term) {
-                self.is_taken_over = true;
-                self.cluster.take_over(contact, &[dead]);
-            }
-        } else if layout.reads().node(dead).is_none() {
-            self.cluster.destroy(dead);
-            self.is_dead_removed = true;
-        } else if let Some(replacement) = self.replacement(layout.reads()) {
-            self.layout_changes = true;
-            self.cluster.replace(contact, dead, replacement);
-        }
-    }
-
     /// Returns the previously chosen replacement, or a new one if an aborted change has used up its
     /// id on `ring`.
-    fn replacement(&mut self, ring: &Ring) -> Option<NodeSpec> {
+    pub(super) fn replacement(&mut self, ring: &Ring) -> Option<NodeSpec> {
         let is_free = |spec: &NodeSpec| ring.clone().add(spec.clone()).is_ok();
         let previous = self.replacement.take().filter(is_free);
         self.replacement = previous.or_else(|| self.operator.new_node(1_000));
@@ -246,12 +191,17 @@ impl Run<'_> {
                 (self.dead, self.is_victim_abandoned, from) = (self.victim, true, now);
             }
             if now.since(from) > SETTLE_TIMEOUT {
-                let message = format!("after {SETTLE_TIMEOUT:?}: {message}");
+                let status = self.describe_status();
+                let message = format!("after {SETTLE_TIMEOUT:?}: {message}{status}");
                 self.findings.report(Check::EverythingEnds, now, message);
                 return false;
             }
             self.retry_settings();
-            self.replace_dead_node();
+            if self.cluster.is_server() {
+                self.follow_advice();
+            } else {
+                self.replace_dead_node();
+            }
             self.run_until(now + POLL_INTERVAL);
         }
         true
@@ -270,6 +220,12 @@ impl Run<'_> {
         }
         if let Some(dead) = self.dead.filter(|_| !self.is_dead_removed) {
             return Some(format!("{dead:?} is dead and not replaced"));
+        }
+        if !self.joiners.is_empty() {
+            return Some("a process has not joined".to_owned());
+        }
+        if let Some((node, _)) = self.cluster_state().possible_loss() {
+            return Some(format!("{node:?} warns of a loss"));
         }
         let has_pending_change =
             |node: &&Node| self.cluster.is_up(node.id()) && node.deferred_change().is_some();

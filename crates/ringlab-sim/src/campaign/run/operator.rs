@@ -127,6 +127,16 @@ impl Operator {
         self.removed.contains(&node)
     }
 
+    pub(super) const fn next_id(&self) -> NodeId {
+        NodeId(self.next_id)
+    }
+
+    /// Describes a new node with an ID that is no lower than [`Self::next_id`].
+    pub(super) fn new_node_from(&mut self, NodeId(id): NodeId) -> Option<NodeSpec> {
+        self.next_id = id;
+        self.new_node(1_000)
+    }
+
     pub(super) fn new_node(&mut self, weight: u32) -> Option<NodeSpec> {
         let id = self.next_id;
         self.next_id = (id + 1).min(NODES_MAX);

@@ -11,7 +11,8 @@ use ringlab::store::protocol::Command;
 use ringlab::store::{Event, Request, RequestId};
 use ringlab::time::Instant;
 
-use super::{Run, row_record, row_value};
+use super::Run;
+use super::rows::{row_key, row_value};
 use crate::campaign::workload::{OperationData, OperationRecord, value_name};
 use crate::world::cluster::Observed;
 
@@ -70,7 +71,7 @@ impl Run<'_> {
         let writers = self
             .oracle
             .record_replacing_write(id, write.kind(), now, versions);
-        let row = (0..self.trial.setup.rows).find(|&row| row_record(row).0 == *write.key());
+        let row = (0..self.trial.setup.rows).find(|&row| row_key(row) == *write.key());
         let value = |writer: Option<RequestId>| match writer {
             Some(writer) => self.replacing.values.get(&writer).cloned(),
             None => row.map(|row| row_value(row).to_string()),

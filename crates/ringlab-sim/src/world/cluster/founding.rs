@@ -34,17 +34,21 @@ impl Cluster {
         Self::build(origin, world, now, seed, store, 0, Startup::Legacy)
     }
 
-    /// Starts a cluster as the server does.
+    /// Starts a cluster as the server does, on disks of `disk_bytes` each.
     pub(crate) fn like_server(
         origin: InitialState,
         world: WorldOptions,
         now: Instant,
         seed: u64,
         old_releases: SortedMap<NodeId, Level>,
+        disk_bytes: u64,
     ) -> Self {
         let store = LsmSettings::SMALL;
         let startup = Startup::Server { old_releases };
-        Self::build(origin, world, now, seed, store, 1, startup)
+        let mut cluster = Self::without_nodes(&origin, world, now, seed, store, startup);
+        (cluster.disk_bytes, cluster.accepts_losses) = (disk_bytes, false);
+        cluster.start_founders(origin, 1);
+        cluster
     }
 
     /// Starts a cluster for an engine, as if it had been running for a while: its nodes do not begin
@@ -81,14 +85,18 @@ impl Cluster {
         startup: Startup,
     ) -> Self {
         let mut cluster = Self::without_nodes(&origin, world, now, seed, store, startup);
-        let founders = cluster.add_founders(origin, layout_version, &[]);
+        cluster.start_founders(origin, layout_version);
+        cluster
+    }
+
+    fn start_founders(&mut self, origin: InitialState, layout_version: u64) {
+        let founders = self.add_founders(origin, layout_version, &[]);
         for &id in &founders {
-            cluster.handle(id, Input::Start);
+            self.handle(id, Input::Start);
         }
         for id in founders {
-            cluster.connect(id);
+            self.connect(id);
         }
-        cluster
     }
 
     /// Creates the nodes with their data, and returns their ids. They have yet to be started.
@@ -147,6 +155,9 @@ impl Cluster {
             seed,
             network: Network::new(world.network),
             clocks: SortedMap::new(),
+            wall_clocks: Default::default(),
+            disk_bytes: u64::MAX,
+            accepts_losses: true,
             paused: SortedMap::new(),
             slow_disks: SortedMap::new(),
             clients: vec![Client::default(); USERS],

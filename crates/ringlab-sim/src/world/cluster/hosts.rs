@@ -150,6 +150,11 @@ impl Cluster {
         self.hosts.get(&node).map(|host| &host.disk)
     }
 
+    /// Returns the size of every disk.
+    pub(crate) const fn disk_bytes(&self) -> u64 {
+        self.disk_bytes
+    }
+
     /// Sets the factor by which a node's disk latency is multiplied.
     pub fn slow_disk(&mut self, node: NodeId, factor: u32) {
         self.slow_disks.insert(node, factor.max(1));

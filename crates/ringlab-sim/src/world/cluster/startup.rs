@@ -203,6 +203,7 @@ impl Cluster {
             self.handle(id, Input::PeerLevel { peer, level });
             self.handle(peer, Input::PeerLevel { peer: id, level });
         }
+        self.introduce_clocks(id);
     }
 
     fn restart_with<E>(
@@ -238,13 +239,13 @@ impl Cluster {
         let mut options = StartOptions::new(id, ClusterId(self.seed), time, self.rng.next_u64());
         options.level = self.level_of(id);
         if self.is_server() {
-            options.unix_time = self.unix_time_at(self.local_time(id));
+            options.unix_time = self.wall_time(id, self.local_time(id));
             options.stale = self.hosts.get(&id).is_some_and(|host| host.is_stale);
         }
         options
     }
 
-    fn unix_time_at(&self, time: Instant) -> Duration {
+    pub(super) fn unix_time_at(&self, time: Instant) -> Duration {
         match self.startup {
             Startup::Legacy | Startup::Recover => time.since(Instant::ZERO),
             Startup::Server { .. } => SERVER_EPOCH + time.since(Instant::ZERO),
@@ -283,7 +284,11 @@ impl Cluster {
     }
 
     fn empty_disk(&self, id: NodeId) -> NodeDisk {
-        let disk = SimulatedDisk::new(self.world.disk, DiskFaults::NONE, disk_seed(self.seed, id));
+        let faults = DiskFaults {
+            capacity_bytes: self.disk_bytes,
+            ..DiskFaults::NONE
+        };
+        let disk = SimulatedDisk::new(self.world.disk, faults, disk_seed(self.seed, id));
         Rc::new(RefCell::new(disk))
     }
 }

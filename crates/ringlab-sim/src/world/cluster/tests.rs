@@ -62,7 +62,14 @@ fn servers(nodes: u32, keys: u64, seed: u64) -> Cluster {
         coordinators: Vec::new(),
     };
     let world = WorldOptions::DATA_CENTRE;
-    let mut cluster = Cluster::like_server(origin, world, Instant::ZERO, seed, SortedMap::new());
+    let mut cluster = Cluster::like_server(
+        origin,
+        world,
+        Instant::ZERO,
+        seed,
+        SortedMap::new(),
+        u64::MAX,
+    );
     cluster.run(Duration::from_secs(1));
     cluster
 }

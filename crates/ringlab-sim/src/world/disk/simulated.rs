@@ -120,6 +120,8 @@ pub struct SimulatedDisk {
     counts: RefCell<DiskFaultCounts>,
     busy: Duration,
     reads: Cell<u64>,
+    /// The total size of all appends.
+    written: u64,
     /// The number of mutating operations left before a scheduled power cut.
     power: Option<u64>,
 }
@@ -161,6 +163,7 @@ impl SimulatedDisk {
             counts: RefCell::default(),
             busy: Duration::ZERO,
             reads: Cell::new(0),
+            written: 0,
             power: None,
         }
     }
@@ -206,6 +209,11 @@ impl SimulatedDisk {
     /// Returns the total size of the files.
     pub(crate) fn used_bytes(&self) -> u64 {
         self.files().map(|(_, length)| length as u64).sum()
+    }
+
+    /// Returns the total size of all appends so far.
+    pub(crate) const fn written_bytes(&self) -> u64 {
+        self.written
     }
 
     /// Samples the time needed to make `bytes` bytes durable.
@@ -436,6 +444,7 @@ impl Disk for SimulatedDisk {
             return Err(DiskError::Full);
         }
         self.spend_time(self.options.write, bytes.len() as u64);
+        self.written += bytes.len() as u64;
         let mut result = self.maybe_fail(name, Operation::Append, self.faults.write_error);
         if result.is_ok() && self.is_off() {
             result = Err(failed(Operation::Append, name, "the power went"));

@@ -18,6 +18,7 @@ const KEYS: u32 = 12;
 const LEADER: u32 = 0;
 
 const RESTORE: TrialAction = TrialAction::Restore {
+    node: NodeIndex(0),
     downtime: Duration::ZERO,
     is_flagged: true,
 };
@@ -123,6 +124,7 @@ fn change_survives_a_restore_at_any_step() {
 #[test]
 fn aborted_change_ends_although_a_follower_skips_it() {
     let restore = TrialAction::Restore {
+        node: NodeIndex(0),
         downtime: Duration::from_secs(1),
         is_flagged: true,
     };
@@ -141,6 +143,7 @@ fn aborted_change_ends_although_a_follower_skips_it() {
 #[test]
 fn peers_notice_a_restore_that_the_node_is_not_told_about() {
     let restore = TrialAction::Restore {
+        node: NodeIndex(0),
         downtime: Duration::ZERO,
         is_flagged: false,
     };

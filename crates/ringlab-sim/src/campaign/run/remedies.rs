@@ -1,0 +1,92 @@
+//! The operator once all faults have ended, who does what the status advises and nothing else.
+
+use ringlab::ring::NodeId;
+use ringlab::store::AdminCommand;
+use ringlab::store::supervision::{NodeReport, Problem};
+
+use super::Run;
+use crate::world::fault::Fault;
+
+impl Run<'_> {
+    /// Takes one step of the remedy for each problem in the status.
+    pub(super) fn follow_advice(&mut self) {
+        if let Some(dead) = self.dead {
+            if self.cluster.is_up(dead) && !self.is_victim_abandoned {
+                // It was started on its empty disk, and refills itself.
+                self.dead = None;
+            } else {
+                self.cluster.crash(dead);
+                self.replace(dead);
+            }
+        }
+        let state = self.cluster_state();
+        let warning = state.possible_loss();
+        for (node, problem) in state.problems().collect::<Vec<_>>() {
+            match problem {
+                Problem::Unrecoverable => self.accept_loss(node),
+                Problem::Outdated => {
+                    self.cluster.inject(Fault::Upgrade(node));
+                    self.cluster.inject(Fault::Restart(node));
+                }
+                // Every node but the dead one has been started, and the disks have room for the data.
+                Problem::Down | Problem::DiskFull | Problem::LowOnSpace => {}
+                Problem::Verifying | Problem::Refilling => {}
+            }
+        }
+        if let Some((node, _)) = warning {
+            self.accept_loss(node);
+        }
+    }
+
+    /// Lists the problems in the status, for the message of a violation.
+    pub(super) fn describe_status(&self) -> String {
+        let state = self.cluster_state();
+        let problems = state
+            .problems()
+            .map(|(id, problem)| format!("; {id:?}: {problem:?}"));
+        let waiting = state.waiting_for().into_iter();
+        problems
+            .chain(waiting.map(|id| format!("; waiting for {id:?}")))
+            .collect()
+    }
+
+    /// Runs `ringlab node accept-loss`.
+    fn accept_loss(&mut self, node: NodeId) {
+        if let Some(report) = self.cluster_state().reports.get(&node) {
+            let summary = report.summary();
+            let accepted = self
+                .accepted_loss
+                .union(summary.unrecoverable)
+                .union(summary.possibly_lost);
+            self.accepted_loss = accepted;
+        }
+        self.cluster.command(node, AdminCommand::AcceptDataLoss);
+    }
+
+    /// Runs `ringlab node replace`, and adds `--force` if that is refused for the risk of a loss.
+    fn replace(&mut self, dead: NodeId) {
+        let state = self.cluster_state();
+        let lost = state.lost_nodes(Some(dead), false);
+        if state.check_unblocked(&lost).is_err() {
+            return;
+        }
+        let at_risk = state.at_risk(state.layout.placement(), &lost);
+        let force = !at_risk.is_empty();
+        match state.takeover(&lost, force) {
+            Ok(Some(takeover)) => self.submit(takeover),
+            Ok(None) if state.is_settled() && !state.members().contains_key(&dead) => {
+                self.cluster.destroy(dead);
+                self.is_dead_removed = true;
+            }
+            Ok(None) if state.is_settled() => {
+                let (leader, ring) = (state.decider(&lost), state.layout.reads().clone());
+                if let (Ok(leader), Some(replacement)) = (leader, self.replacement(&ring)) {
+                    self.layout_changes = true;
+                    self.cluster.replace(leader, dead, replacement);
+                }
+            }
+            Ok(None) | Err(_) => return,
+        }
+        self.accepted_loss = self.accepted_loss.union(&at_risk);
+    }
+}

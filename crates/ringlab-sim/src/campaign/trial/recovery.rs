@@ -1,0 +1,119 @@
+//! Variants of a trial that test recovery: damage to several nodes, nearly full disks and a wrong
+//! wall clock.
+
+use std::time::Duration;
+
+use ringlab::store::model::settings::{Setting, Strictness};
+
+use super::{SALT, Trial, TrialAction, draw_log_loss, draw_node};
+use crate::campaign::fault::{Fault, NodeIndex};
+use crate::campaign::script::{Action, Choice, MembershipAction};
+use crate::campaign::workload::{Operation, Size};
+use crate::world::cluster::Startup;
+use crate::world::random::SimRng;
+
+/// The most that a wrong wall clock is off by.
+const CLOCK_ERROR_DAYS_MAX: u32 = 3;
+const DAY_SECONDS: i64 = 24 * 60 * 60;
+
+impl Trial {
+    /// Wipes, restores and truncates the logs of two or three nodes at about the same time, once or
+    /// twice. That can lose writes, so the run requires only that the store says where.
+    ///
+    /// The store cannot notice the loss of a hint or of a write that a disk only claimed to sync, so
+    /// quorums stay strict and disks do not lie.
+    pub(super) fn with_widespread_damage(mut self) -> Self {
+        let mut rng = SimRng::new(self.seed ^ SALT.rotate_left(8));
+        self.has_widespread_damage = true;
+        self.setup.settings.strictness = Strictness::Strict;
+        self.keep_noticeable_faults(|setting| setting != Setting::Strictness);
+        for _ in 0..=rng.up_to(1) {
+            let at = self.draw_time(&mut rng);
+            for _ in 0..2 + rng.up_to(1) {
+                let delay = self.draw_downtime(&mut rng) / 4;
+                self.add_damage((at + delay).min(self.setup.span), &mut rng);
+            }
+        }
+        self.steps.sort_by_key(|(at, _)| *at);
+        self
+    }
+
+    /// Starts three nodes whose disks are 80% full, and has one refilled or restored and one replaced.
+    pub(super) fn with_tight_disks(mut self) -> Self {
+        let mut rng = SimRng::new(self.seed ^ SALT.rotate_left(16));
+        self.has_tight_disks = true;
+        self.setup.nodes = 3;
+        self.setup.mix.huge_one_in = 0;
+        let settings = &mut self.setup.settings;
+        (settings.replication.n, settings.r, settings.w) = (3, 2, 2);
+        // A smaller memtable leaves more tables to merge, and so writes more.
+        self.keep_noticeable_faults(|setting| setting != Setting::MemtableBytes);
+        for (_, action) in &mut self.steps {
+            if let TrialAction::Replace(_, operation)
+            | TrialAction::Script(Action::Operate(_, operation)) = action
+                && let Operation::Modify(_, size) | Operation::Put(_, size) = operation
+            {
+                *size = Size::Small;
+            }
+        }
+        self.add_damage(self.draw_time(&mut rng), &mut rng);
+        let replace = Action::Move(MembershipAction::Replace(draw_node(&mut rng)));
+        self.steps
+            .push((self.draw_time(&mut rng), TrialAction::Script(replace)));
+        self.steps.sort_by_key(|(at, _)| *at);
+        self
+    }
+
+    /// Sets one node's wall clock days ahead or behind for part of the run.
+    pub(super) fn with_wrong_clock(mut self) -> Self {
+        let mut rng = SimRng::new(self.seed ^ SALT.rotate_left(24));
+        let days = i64::from(1 + rng.up_to(CLOCK_ERROR_DAYS_MAX - 1));
+        let seconds = days * DAY_SECONDS * if rng.up_to(3) == 0 { -1 } else { 1 };
+        let (node, from) = (draw_node(&mut rng), self.draw_time(&mut rng) / 2);
+        let until = from + self.draw_time(&mut rng);
+        self.steps.extend([
+            (from, TrialAction::SetWallClock(node, seconds)),
+            (
+                until.min(self.setup.span),
+                TrialAction::SetWallClock(node, 0),
+            ),
+        ]);
+        self.steps.sort_by_key(|(at, _)| *at);
+        self
+    }
+
+    /// Runs the latest release on every node, and drops the disk faults that a node may not notice
+    /// and the changes to settings that are not allowed.
+    fn keep_noticeable_faults(&mut self, is_allowed: impl Fn(Setting) -> bool) {
+        self.startup = Startup::latest();
+        self.steps.retain(|(_, action)| match action {
+            TrialAction::Script(Action::Fault(fault, _)) => {
+                matches!(fault, Fault::Wipe(_)) || fault.data_loss_target().is_none()
+            }
+            TrialAction::Script(Action::Choose(Choice(values), _)) => {
+                values.iter().all(|&(setting, _)| is_allowed(setting))
+            }
+            TrialAction::Upgrade(..) => false,
+            _ => true,
+        });
+    }
+
+    /// Adds a wipe, the loss of a log, or a restore and the backup before it.
+    fn add_damage(&mut self, at: Duration, rng: &mut SimRng) {
+        let (node, downtime) = (draw_node(rng), self.draw_downtime(rng));
+        let action = match rng.up_to(2) {
+            0 => TrialAction::Refill(node, downtime),
+            1 => TrialAction::LoseLog(node, draw_log_loss(rng), downtime),
+            _ => {
+                let taken = Duration::from_micros(rng.micros_up_to(at).into());
+                self.steps.push((taken, TrialAction::BackUp(node)));
+                TrialAction::Restore {
+                    node: NodeIndex(rng.up_to(63)),
+                    downtime,
+                    is_flagged: rng.up_to(1) == 0,
+                }
+            }
+        };
+        self.steps.push((at, action));
+    }
+}
