@@ -104,7 +104,7 @@ async fn replace_node(State(app): AppState, id: IdPath, uri: Uri) -> Reply<Plan>
 /// Give up on damaged data that has no other replica
 ///
 /// The node serves the affected ranges again, and reports their lost keys as missing. This also
-/// clears its warning that acknowledged writes may have been undone.
+/// clears the warning that acknowledged writes may have been undone.
 #[utoipa::path(
     post, path = "/v1/admin/nodes/{id}/accept-loss", tag = "admin", params(("id" = u32, Path)),
     responses((status = 200, description = "The new status", body = Status)),

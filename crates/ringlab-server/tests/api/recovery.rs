@@ -174,16 +174,17 @@ fn two_wiped_replicas_leave_a_warning_until_the_loss_is_accepted() {
     server.wait_until_settled();
     let health = || server.call("GET /v1/admin/health").json();
     assert_eq!(health()["possibly_lost_ranges"], json!([[0.0, 1.0]]));
-    for warning in server.status()["warnings"].as_array().unwrap() {
-        let (effect, remedy) = warning.as_str().unwrap().split_once(';').unwrap();
-        assert!(
-            effect.ends_with("GMT may have been undone for all keys"),
-            "{effect}"
-        );
-        let id = remedy.trim_end_matches('`').rsplit(' ').next().unwrap();
-        let accept = format!("POST /v1/admin/nodes/{id}/accept-loss");
-        server.call(&accept).assert(200);
-    }
+    let warnings = server.status()["warnings"].clone();
+    assert_eq!(warnings.as_array().unwrap().len(), 1);
+    let (effect, remedy) = warnings[0].as_str().unwrap().split_once(';').unwrap();
+    assert!(
+        effect.ends_with("GMT may have been undone for all keys"),
+        "{effect}"
+    );
+    let id = remedy.trim_end_matches('`').rsplit(' ').next().unwrap();
+    server
+        .call(&format!("POST /v1/admin/nodes/{id}/accept-loss"))
+        .assert(200);
     assert_eq!(health()["problems"], json!([]));
     assert_eq!(server.status()["warnings"], json!([]));
 }

@@ -108,7 +108,7 @@ impl Trial {
         trial.add_filling_disks(&mut rng);
         trial.add_joiners(&mut rng);
         trial.steps.sort_by_key(|(at, _)| *at);
-        match seed % 32 {
+        match seed % 128 {
             3 => trial.with_tight_disks(),
             kind if kind % 8 == 6 => trial.with_conditional_writes().with_wrong_clock(),
             kind if kind % 4 == 2 => trial.with_conditional_writes(),

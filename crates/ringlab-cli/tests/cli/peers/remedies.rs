@@ -25,7 +25,14 @@ fn a_founder_that_founded_again_is_told_how_to_return() {
     cluster.restart(1, &["--join", &cluster.address(2)]);
     await_keys_per_node(&cluster[1], 20);
     assert_eq!(cluster[1].contents(), contents);
-    assert!(!cluster[2].ok(&["status"]).contains("warning"));
+    let status = cluster[2].ok(&["status"]);
+    assert!(!status.contains("warning"));
+    let release = concat!(
+        "release ",
+        env!("CARGO_PKG_VERSION"),
+        ", protocol level 3: nodes 1"
+    );
+    assert!(status.contains(release), "{status}");
 }
 
 #[test]

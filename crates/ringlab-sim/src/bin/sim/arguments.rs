@@ -8,11 +8,13 @@ use ringlab_sim::campaign::trial::Trial;
 
 /// The task selected on the command line.
 pub(crate) enum Task {
-    /// Runs a range of seeds, optionally stopping at the first failure.
+    /// Runs a range of seeds, optionally stopping at the first failure. Shrinking a failure to its
+    /// essential steps can take minutes.
     Seeds {
         seeds: Range<u64>,
         mode: Mode,
         until_failure: bool,
+        shrinks: bool,
     },
     /// Runs one seed and prints its full trace.
     Replay {
@@ -58,14 +60,14 @@ impl Mode {
 }
 
 pub(crate) const USAGE: &str = "\
-usage: sim --seeds A..B [--until-failure] [--legacy | --unsafe-restores | --conditional]
+usage: sim --seeds A..B [--until-failure] [--no-shrink] [--legacy | --unsafe-restores | --conditional]
        sim --seed S [--keep 3,7-9] [--export FILE] [--legacy | --unsafe-restores | --conditional]
        sim --check FILE
        sim --link URL [--keys FILE]";
 
 pub(crate) fn parse(mut parser: lexopt::Parser) -> Result<Task, lexopt::Error> {
     let (mut seeds, mut seed, mut keep, mut export) = (None, None, Keep::All, None);
-    let (mut until_failure, mut check) = (false, None);
+    let (mut until_failure, mut shrinks, mut check) = (false, true, None);
     let (mut link, mut keys, mut mode) = (None, None, Mode::Server);
     while let Some(argument) = parser.next()? {
         match argument {
@@ -77,6 +79,7 @@ pub(crate) fn parse(mut parser: lexopt::Parser) -> Result<Task, lexopt::Error> {
             Long("link") => link = Some(parser.value()?.string()?),
             Long("keys") => keys = Some(parser.value()?.string()?),
             Long("until-failure") => until_failure = true,
+            Long("no-shrink") => shrinks = false,
             Long("conditional") => mode = Mode::Conditional,
             Long("legacy") => mode = Mode::Legacy,
             Long("unsafe-restores") => mode = Mode::UnsafeRestores,
@@ -91,6 +94,7 @@ pub(crate) fn parse(mut parser: lexopt::Parser) -> Result<Task, lexopt::Error> {
             seeds,
             mode,
             until_failure,
+            shrinks,
         }),
         (None, Some(seed), None, None) => Ok(Task::Replay {
             seed,

@@ -24,7 +24,8 @@ fn main() -> ExitCode {
             seeds,
             mode,
             until_failure,
-        } => report::seeds(seeds, mode, until_failure),
+            shrinks,
+        } => report::seeds(seeds, mode, until_failure, shrinks),
         Task::Link { url, keys } => link::replay(&url, keys.as_deref()).map(|()| true),
         Task::Check(path) => report::check(&path),
         Task::Replay {

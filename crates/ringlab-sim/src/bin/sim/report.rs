@@ -18,7 +18,12 @@ use crate::arguments::Mode;
 const DETAILED_FAILURES_MAX: u32 = 5;
 
 /// Runs `seeds` and returns whether all passed. `cargo xtask sim` parses the final summary line.
-pub(crate) fn seeds(seeds: Range<u64>, mode: Mode, until_failure: bool) -> io::Result<bool> {
+pub(crate) fn seeds(
+    seeds: Range<u64>,
+    mode: Mode,
+    until_failure: bool,
+    shrinks: bool,
+) -> io::Result<bool> {
     let mut out = io::stdout().lock();
     let (mut ran, mut broken, mut dropped, mut events, mut simulated) = (0_u64, 0, 0, 0, 0);
     for seed in seeds {
@@ -32,7 +37,7 @@ pub(crate) fn seeds(seeds: Range<u64>, mode: Mode, until_failure: bool) -> io::R
             continue;
         };
         broken += 1;
-        if broken <= DETAILED_FAILURES_MAX {
+        if shrinks && broken <= DETAILED_FAILURES_MAX {
             writeln!(out, "{}", failure_report(&trial, mode, first.check))?;
         } else {
             writeln!(out, "seed {seed}: {first}")?;

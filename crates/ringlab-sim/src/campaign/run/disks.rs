@@ -5,6 +5,7 @@ use std::time::Duration;
 use ringlab::ring::NodeId;
 use ringlab::store::Event;
 use ringlab::store::protocol::NodeState;
+use ringlab::store::protocol::layout::Step;
 
 use super::rows::TIGHT_DATA_BYTES;
 use super::{Run, START_TIME};
@@ -18,7 +19,8 @@ use crate::world::fault::{DiskFault, Fault};
 const REFILL_WRITES_MAX: u64 = 3;
 
 impl Run<'_> {
-    /// Measures what a node on a tight disk writes from the start of a resync or join until it stops.
+    /// Measures what a node on a tight disk writes from the start of a resync or join, including the
+    /// compactions that follow.
     pub(super) fn track_refill(&mut self, observation: &Observed) {
         match observation {
             Observed::Event(node, Event::DataLost { .. } | Event::State(NodeState::Joining))
@@ -29,6 +31,20 @@ impl Run<'_> {
                     .extend(self.written_bytes(*node).map(|bytes| (*node, bytes)));
             }
             Observed::Crashed(node) => self.end_refill(*node),
+            // The next change may move more data to the node.
+            Observed::Event(
+                node,
+                Event::StepTaken {
+                    step: Step::Announced,
+                    ..
+                },
+            ) if self
+                .cluster
+                .node(*node)
+                .is_some_and(|node| node.state() != NodeState::Joining) =>
+            {
+                self.end_refill(*node);
+            }
             _ => {}
         }
     }
@@ -77,7 +93,7 @@ impl Run<'_> {
             } = disk.borrow().fault_counts();
             flipped_bits + misdirected + lying_syncs + full == 0
         });
-        // After a power failure they lag until the next commit, which a failed disk never completes.
+        // After a power failure they lag until the node starts, and a failed disk never updates them.
         if is_reliable && self.cluster.is_up(node) && !self.failed.contains(&node) {
             self.cluster.inject(Fault::LoseLog(node, loss));
             self.restart_after(step, node, downtime);

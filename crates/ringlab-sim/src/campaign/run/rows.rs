@@ -8,9 +8,10 @@ use crate::campaign::trial::Trial;
 use crate::campaign::workload::key_name;
 use crate::world::cluster::Startup;
 
-/// The number and size of the records that fill a tight disk. No user accesses them.
+/// The number and size of the records that fill a tight disk. No user accesses them. With much less
+/// data, a node's fixed reserve and ballast would take more than the fifth of the disk that is free.
 const FILLER_RECORDS: u32 = 512;
-const FILLER_BYTES: usize = 4_000;
+const FILLER_BYTES: usize = 8_000;
 /// The size of the data on a tight disk.
 pub(super) const TIGHT_DATA_BYTES: u64 = FILLER_RECORDS as u64 * FILLER_BYTES as u64;
 

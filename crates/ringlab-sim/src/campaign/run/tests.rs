@@ -146,12 +146,6 @@ impl Invariant for Recorder {
 }
 
 #[test]
-fn the_operator_takes_over_from_a_wiped_leader_that_has_rejoined() {
-    let verdict = Trial::from_seed(261_418_372).run(&Keep::All);
-    assert_eq!(verdict.violations, []);
-}
-
-#[test]
 fn catches_replacing_write_that_misses_a_version() {
     let misses = |violation: &Violation| violation.what.contains("does not replace");
     let catches = |seed| {
@@ -184,15 +178,14 @@ fn the_first_seeds_pass_and_match_their_recordings() {
 }
 
 #[test]
-fn a_truncated_journal_does_not_hide_a_truncated_log() {
-    for seed in [898_283_231, 700_102_957] {
-        assert_eq!(Trial::from_seed(seed).run(&Keep::All).violations, []);
+fn seeds_that_once_failed_pass() {
+    for seed in [6_025, 261_418_372, 431_007_704, 700_102_957, 898_283_231] {
+        assert_eq!(
+            Trial::from_seed(seed).run(&Keep::All).violations,
+            [],
+            "seed {seed}"
+        );
     }
-}
-
-#[test]
-fn a_log_is_not_truncated_while_its_watermarks_lag() {
-    assert_eq!(Trial::from_seed(431_007_704).run(&Keep::All).violations, []);
 }
 
 #[test]

@@ -13,6 +13,7 @@
 //! twice, and between the passes deletes the ranges that the first found intact on all other replicas.
 
 use std::collections::VecDeque;
+use std::time::Duration;
 
 use crate::ring::NodeId;
 use crate::sorted::SortedMap;
@@ -24,13 +25,17 @@ use crate::store::model::level::Level;
 use crate::store::protocol::layout::{Layout, Placement, Stage, Step};
 use crate::store::protocol::outbox::Outbox;
 use crate::store::protocol::{AntiEntropyMessage, MembershipMessage, NodeState, TimerId};
-use crate::store::replica::SLICE_INTERVAL;
 use crate::store::replica::journal::CheckpointEntry;
+use crate::store::replica::{RESYNC_RETRY_INTERVAL, SLICE_INTERVAL};
 use crate::store::storage::disk::{Disk, DiskError};
 use crate::store::storage::{RangeSet, Work};
+use crate::time::Instant;
 
 use super::Node;
 use super::fetch::{INCOMPLETE, page_tokens};
+
+/// How often a resync that has run out of space checks whether it can continue.
+const SPACE_POLL_INTERVAL: Duration = Duration::from_millis(250);
 
 /// The progress of a resync.
 #[derive(Clone, Debug, Default)]
@@ -44,6 +49,8 @@ pub(super) struct Resync {
     replicas: Vec<NodeId>,
     /// Whether the pass has all its data, and waits for `replicas` to learn of a possible loss.
     awaits_replicas: bool,
+    /// When a page last could not be stored.
+    refused_at: Option<Instant>,
     /// The number of the latest request, unique across generations.
     number: u64,
     /// Owned, corrupt ranges of which no intact copy has been received.
@@ -121,6 +128,12 @@ impl<D: Disk> Node<D> {
 
     /// Starts a resync, or moves on to the next source after a timeout.
     pub(super) fn handle_resync_timeout(&mut self, out: &mut Outbox<'_>) {
+        // A flush may make room at any moment. If none does, a page may still bring deletes.
+        let is_recent = |at: Instant| out.now < at + RESYNC_RETRY_INTERVAL;
+        let has_room = self.replica.is_storage_healthy() && !self.is_low_on_space();
+        if !has_room && self.resync.refused_at.is_some_and(is_recent) {
+            return out.set_timer(TimerId::Resync, out.now + SPACE_POLL_INTERVAL);
+        }
         self.replica.retry_salvage(out);
         let corrupt = self.replica.corrupt_ranges();
         let Some(layout) = self.membership.layout() else {
@@ -225,7 +238,8 @@ impl<D: Disk> Node<D> {
         let is_stored = self.replica.refill(cells, out);
         if !is_stored && self.level >= Level::V2 {
             // The next attempt starts with this page.
-            return schedule_resync(out);
+            self.resync.refused_at = Some(out.now);
+            return out.set_timer(TimerId::Resync, out.now + SPACE_POLL_INTERVAL);
         }
         let received = page_tokens(&source.tokens, until);
         source.tokens = source.tokens.difference(&received);

@@ -417,6 +417,9 @@ impl<D: Disk> Node<D> {
         node.checkpoints = Checkpoints::recover(recovered.checkpoints);
         if let Some(options) = options {
             node.replica.start_upkeep();
+            if options.level >= Level::V2 {
+                node.replica.commit_recovery();
+            }
             node.recovery_loss = loss;
             let disk = node.storage().engine().disk();
             node.loss_record =

@@ -338,6 +338,13 @@ impl<D: Disk> Replica<D> {
         }
     }
 
+    /// Records how far the recovered logs reach. After a power failure the watermarks lag, and the
+    /// node may not commit anything for seconds.
+    pub(crate) fn commit_recovery(&mut self) {
+        let committed = self.commit();
+        self.ok_or_queue_error(committed);
+    }
+
     /// Syncs the engine before the journal, so that the journal never refers to unsynced records.
     fn commit(&mut self) -> Result<(), LsmError> {
         let engine = self.storage.engine_mut();

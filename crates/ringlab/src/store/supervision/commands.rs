@@ -1,5 +1,6 @@
 //! Chooses the commands that start, cancel and rescue a change, and the nodes to submit them to.
 
+use std::cmp::Reverse;
 use std::sync::Arc;
 
 use crate::ring::{NodeId, TokenRange};
@@ -56,19 +57,23 @@ impl<R: NodeReport> ClusterState<R> {
         }))
     }
 
-    /// Returns the takeover that the current change needs because its leader has forgotten it or a
-    /// participant was wiped. It would otherwise never end, nor let the wiped node refill.
+    /// Returns the takeover that the current change needs because its leader has forgotten it or its
+    /// own term, or because a participant was wiped. It would otherwise never end, nor let the wiped node refill.
     #[must_use]
     pub fn rescue(&self) -> Option<Submission> {
-        let (leader, version) = (self.layout.lead()?.leader, self.layout.stage().version);
-        let has_forgotten =
-            |node: NodeSummary<'_>| node.is_serving() && node.unsynced_version < version;
+        let (lead, version) = (self.layout.lead()?, self.layout.stage().version);
+        let has_forgotten = |node: NodeSummary<'_>| {
+            let own = node.layout.and_then(Layout::lead);
+            let is_behind =
+                node.unsynced_version < version || own.is_some_and(|own| own.rank() < lead.rank());
+            node.is_serving() && is_behind
+        };
         let wiped = self.all_running().filter_map(|(id, node)| {
             let is_wiped = node.layout.is_none() && !node.incomplete.is_empty();
             (is_wiped && self.layout.has(id)).then_some(id)
         });
         let wiped: Arc<[NodeId]> = wiped.collect();
-        if wiped.is_empty() && !self.running(leader).is_some_and(has_forgotten) {
+        if wiped.is_empty() && !self.running(lead.leader).is_some_and(has_forgotten) {
             return None;
         }
         Some(Submission {
@@ -176,14 +181,14 @@ impl<R: NodeReport> ClusterState<R> {
         )))
     }
 
-    /// Returns a node that can take over the current change.
+    /// Returns the node to take over the current change: the first that knows its latest term.
     fn successor(&self) -> ApiResult<NodeId> {
         let version = self.layout.stage().version;
-        let mut candidates = self.serving().filter(|(_, report)| {
-            let change = report.summary().layout.and_then(Layout::change);
-            change.is_some_and(|change| change.version == version)
+        let candidates = self.serving().filter_map(|(id, report)| {
+            let layout = report.summary().layout?;
+            (layout.stage().version == version).then_some((Reverse(layout.lead()?.term), id))
         });
-        candidates.next().map(|(id, _)| id).ok_or_else(no_node)
+        candidates.min().map(|(_, id)| id).ok_or_else(no_node)
     }
 }
 

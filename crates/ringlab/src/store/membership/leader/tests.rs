@@ -6,6 +6,7 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 use super::*;
 use crate::ring::Ring;
 use crate::store::model::settings::Settings;
+use crate::store::protocol::Effect;
 use crate::store::protocol::layout::{MembershipChange, Placement};
 use crate::time::Instant;
 
@@ -29,8 +30,8 @@ fn change() -> Arc<Change> {
         .into()
 }
 
-/// Returns the leader's state after a takeover in which the nodes report `steps`.
-fn state_after(steps: [Step; 4]) -> State {
+/// Returns the leader after a takeover in which the nodes report `steps`.
+fn leader_after(steps: [Step; 4]) -> Leader {
     let (change, mut effects, mut rng) = (change(), Vec::new(), || 0);
     let out = &mut Outbox::new(LEADER, Instant::ZERO, &mut rng, &mut effects);
     let lead = Lead {
@@ -42,7 +43,35 @@ fn state_after(steps: [Step; 4]) -> State {
     for (node, step) in (0..).map(NodeId).zip(steps) {
         leader.handle_follower(node, &change, 1, Some(step), out);
     }
-    leader.state
+    leader
+}
+
+fn state_after(steps: [Step; 4]) -> State {
+    leader_after(steps).state
+}
+
+#[test]
+fn takeover_is_repeated_to_the_nodes_that_hold_up_a_later_step() {
+    let (mut effects, mut rng) = (Vec::new(), || 0);
+    let out = &mut Outbox::new(LEADER, Instant::ZERO, &mut rng, &mut effects);
+    let (mut leader, step) = (leader_after([Step::Retired; 4]), Step::Retired);
+    for node in [0, 1, 3].map(NodeId) {
+        leader.handle_ack(node, Stage { version: 2, step }, out);
+    }
+    leader.repeat_claim(out);
+    let [
+        Effect::Send {
+            to: NodeId(2),
+            message,
+        },
+    ] = &effects[..]
+    else {
+        panic!("{effects:?}");
+    };
+    assert!(matches!(
+        message.contents(),
+        Message::Membership(MembershipMessage::Takeover(_, Lead { term: 1, .. }))
+    ));
 }
 
 /// The nodes that aborted did so after declaring lost the ones that had committed.

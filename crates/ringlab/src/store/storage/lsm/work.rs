@@ -224,7 +224,8 @@ impl<D: Disk> Lsm<D> {
         job.map(Some).map_err(|error| self.fail_job(error))
     }
 
-    /// Selects a run of similar-sized tables, shortened until there is space to merge it.
+    /// Selects a run of similar-sized tables. If there is no space to merge it, a shorter one is
+    /// worth its writes only once the tables are many.
     fn choose_tier(&self) -> Option<Range<usize>> {
         let newer = self.first_table_after_paused();
         let bytes = |table: &Arc<Table>| {
@@ -234,7 +235,13 @@ impl<D: Disk> Lsm<D> {
         };
         let bytes: Vec<_> = self.tables[newer..].iter().map(bytes).collect();
         let run = choose(&bytes, &self.settings)?;
-        let ends = (run.start + 2..=run.end).rev();
+        let has_many_tables = self.tables.len() >= TABLES_MAX / 2;
+        let shortest = if has_many_tables {
+            2
+        } else {
+            self.settings.merge_width as usize
+        };
+        let ends = (run.start + shortest..=run.end).rev();
         ends.map(|end| newer + run.start..newer + end)
             .find(|run| self.may_compact(run.clone()))
     }

@@ -1,0 +1,109 @@
+//! Tests that the checks of recovery can fail, and that its remedies end what they should.
+
+#[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
+use wasm_bindgen_test::wasm_bindgen_test as test;
+
+use super::*;
+use crate::campaign::checker::Violation;
+use crate::campaign::script::Keep;
+use crate::campaign::trial::{Trial, TrialAction};
+use crate::world::cluster::Startup;
+use crate::world::fault::Fault;
+
+/// Runs `trial`, and calls `tamper` just before the verdict.
+fn violations(trial: &Trial, tamper: impl FnOnce(&mut Run<'_>)) -> Vec<Violation> {
+    let mut run = Run::new(trial, None);
+    run.run_safety_phase(&Keep::All);
+    run.run_liveness_phase();
+    tamper(&mut run);
+    run.verdict().violations
+}
+
+/// Returns a trial of three servers without faults or requests.
+fn quiet_trial() -> Trial {
+    let mut trial = Trial::from_seed(0);
+    (trial.startup, trial.setup.nodes) = (Startup::latest(), 3);
+    trial.steps.clear();
+    trial
+}
+
+fn wait(run: &mut Run<'_>, seconds: u64) {
+    run.run_until(run.cluster.now() + Duration::from_secs(seconds));
+}
+
+#[test]
+fn catches_a_loss_that_is_not_reported() {
+    let mut trials = (0..400)
+        .map(Trial::from_seed)
+        .filter(|trial| trial.has_widespread_damage);
+    let ignore_warnings = |run: &mut Run<'_>| run.accepted_loss = RangeSet::default();
+    assert!(trials.any(|trial| {
+        let found = violations(&trial, ignore_warnings);
+        found
+            .iter()
+            .any(|violation| violation.what.ends_with("no loss was reported"))
+    }));
+}
+
+#[test]
+fn catches_a_node_that_trusts_its_wrong_clock() {
+    let sets_clock = |(_, action): &(_, _)| matches!(action, TrialAction::SetWallClock(..));
+    let trials = (0..1_000).map(Trial::from_seed);
+    assert!(
+        trials
+            .filter(|trial| trial.steps.iter().any(sets_clock))
+            .any(|trial| {
+                // Nodes share their clocks only in a trial that sets one.
+                let mut unaware = trial.clone();
+                unaware.steps.retain(|step| !sets_clock(step));
+                let mut run = Run::new(&unaware, None);
+                run.trial = &trial;
+                let found = run.execute(&Keep::All).violations;
+                found
+                    .iter()
+                    .any(|violation| violation.what.ends_with("before its deadline"))
+            })
+    );
+}
+
+#[test]
+fn a_joiner_whose_change_is_cancelled_joins_with_a_new_id() {
+    let trial = quiet_trial();
+    let mut run = Run::new(&trial, None);
+    wait(&mut run, 1);
+    run.start_joiner();
+    run.next_supervision = Some(run.cluster.now());
+    run.supervise();
+    run.cluster.inject(Fault::Pause(NodeId(2)));
+    wait(&mut run, 1);
+    let state = run.cluster_state();
+    assert_eq!(
+        state.join_progress(NodeId(3), Duration::ZERO),
+        JoinProgress::Announced
+    );
+    assert_eq!(state.waiting_for(), [NodeId(2)]);
+    assert!(state.remedy().unwrap().contains("`ringlab node remove 2`"));
+
+    run.submit(state.cancellation().unwrap());
+    wait(&mut run, 1);
+    run.cluster.inject(Fault::Resume(NodeId(2)));
+    wait(&mut run, 30);
+    let members: Vec<_> = run.cluster_state().members().into_keys().collect();
+    assert_eq!(members, [0, 1, 2, 4].map(NodeId));
+    assert!(run.joiners.is_empty());
+}
+
+#[test]
+fn a_joiner_that_no_change_lists_gives_up_only_while_a_member_runs() {
+    let trial = quiet_trial();
+    let mut run = Run::new(&trial, None);
+    run.cluster.start_joining_node(NodeId(3));
+    let progress = |run: &Run<'_>, seconds| {
+        run.cluster_state()
+            .join_progress(NodeId(3), Duration::from_secs(seconds))
+    };
+    assert_eq!(progress(&run, 10), JoinProgress::Unannounced);
+    assert_eq!(progress(&run, 60), JoinProgress::Failed);
+    (0..3).for_each(|id| run.cluster.crash(NodeId(id)));
+    assert_eq!(progress(&run, 60), JoinProgress::Unannounced);
+}
