@@ -3,7 +3,7 @@
 //! A *record* (or *cell*, in some names) is a key with its siblings. An engine that implements
 //! [`StorageEngine`] stores records in ring order; nodes use [`Lsm`] on top of a [`disk::Disk`].
 //! [`Storage`] wraps an engine, tracks how much data it holds, and overlays its records on an
-//! optional preloaded dataset that all nodes share.
+//! optional preloaded dataset that all nodes share. It also keeps an index of the keys in byte order.
 
 pub mod disk;
 
@@ -11,6 +11,7 @@ mod batch;
 mod engine;
 #[cfg(any(test, feature = "testing"))]
 pub mod conformance;
+mod index;
 mod infallible;
 mod load;
 mod lsm;
@@ -31,12 +32,14 @@ use crate::ring::hash::Token;
 use crate::store::model::pair::Key;
 use crate::store::model::version::Siblings;
 
+use index::{KeyIndex, has_value};
 use load::{LoadCounter, load_of};
 use preloaded::{PreloadedRow, PreloadedRows};
 use release::Sweep;
 
 pub use batch::Batch;
 pub use engine::{SequenceNumber, Stats, StorageEngine, Work};
+pub(crate) use index::{KeyRange, OrderedRecords, boundary};
 pub use lsm::{
     BLOCK_BYTES, CACHE_BYTES, Corruption, FILTER_ONE_IN, LOG_SEGMENT_BYTES, Lsm, LsmError,
     LsmSettings, MEMTABLE_BYTES, MERGE_WIDTH, OutOfBounds, Part, Recovery, TABLES_MAX, TornTail,
@@ -73,6 +76,7 @@ pub struct Storage<C = MemoryEngine> {
     engine: C,
     /// Total load, updated on every change.
     load: LoadCounter,
+    index: KeyIndex,
     sweep: Sweep,
 }
 
@@ -95,6 +99,7 @@ impl<C: StorageEngine> Storage<C> {
             preloaded: PreloadedRows::default(),
             engine,
             load: LoadCounter::default(),
+            index: KeyIndex::default(),
             sweep: Sweep::default(),
         }
     }
@@ -126,6 +131,7 @@ impl<C: StorageEngine> Storage<C> {
         let before = self.engine.get(key)?;
         let row = self.preloaded.row(key);
         let load_before = load_of(key, row, before.as_deref());
+        let had_value = before.as_deref().is_some_and(has_value);
         let joined = match before {
             Some(record) => {
                 let mut record = record.into_owned();
@@ -137,6 +143,11 @@ impl<C: StorageEngine> Storage<C> {
         let load_after = load_of(key, row, Some(&joined));
         let sequence = self.engine.put(key, &joined)?;
         self.load.replace_key(key, load_before, load_after);
+        match (had_value, has_value(&joined)) {
+            (false, true) => self.index.insert(key.bytes()),
+            (true, false) => self.index.remove(key.bytes()),
+            _ => {}
+        }
         self.sweep.track_write(key);
         Ok(sequence)
     }

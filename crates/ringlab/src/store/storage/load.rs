@@ -73,8 +73,8 @@ impl<C: StorageEngine> Storage<C> {
         self.continue_recount(u64::MAX).map(drop)
     }
 
-    /// Starts recomputing the load after records were changed through the engine. The old total is
-    /// reported until the recount completes.
+    /// Starts recomputing the load and completing the index, after records were changed through the
+    /// engine. The old total is reported until the recount completes.
     pub(crate) fn start_recount(&mut self) {
         self.sweep.restart();
         self.load.recount = Some(Recount::default());
@@ -87,11 +87,15 @@ impl<C: StorageEngine> Storage<C> {
         };
         let mut remaining = counted.complement();
         let mut hidden_rows = Load::default();
-        self.try_scan(&mut remaining, &mut budget, &mut |key, record| {
+        let mut index = std::mem::take(&mut self.index);
+        let scanned = self.try_scan(&mut remaining, &mut budget, &mut |key, record| {
             let row = self.preloaded.row(key);
             load += load_of(key, row, Some(record));
             hidden_rows += load_of(key, row, None);
-        })?;
+            index.add_record(key, record);
+        });
+        self.index = index;
+        scanned?;
         for range in remaining.union(&counted).complement().ranges() {
             load += self.preloaded.load_in(range);
         }
@@ -183,11 +187,14 @@ impl<C: StorageEngine> Storage<C> {
 }
 
 impl<D: Disk> Storage<Lsm<D>> {
-    /// Counts the load and the engine's dead bytes in one scan, before any preloaded rows are held.
+    /// Counts the load and the engine's dead bytes and builds the index, in one scan. No preloaded
+    /// rows may be held yet.
     pub(crate) fn count_at_startup(&mut self) -> Result<(), LsmError> {
         let mut total = Load::default();
-        self.engine
-            .count_dead_bytes(|key, record| total += load_of(key, None, Some(record)))?;
+        self.engine.count_dead_bytes(|key, record| {
+            total += load_of(key, None, Some(record));
+            self.index.add_record(key, record);
+        })?;
         self.load.total = total;
         Ok(())
     }
