@@ -1,19 +1,25 @@
-//! `ringlab get`, `put`, `delete`, `list` and `batch`, and the options that they share.
+//! The commands that read and write keys, and what they share.
 
 mod get;
 mod write;
+mod increment;
 mod list;
+mod watch;
 mod batch;
 
 use std::ffi::OsStr;
 
 use anyhow::Result;
 use clap::Args;
-use ringlab_client::http::{Client, Quorum, decode_key};
+use ringlab_client::Sibling;
+use ringlab_client::http::{Client, Quorum, Versions, decode_key};
+use serde_json::{Value, json};
 
 pub(crate) use self::batch::RunBatch;
 pub(crate) use self::get::Get;
+pub(crate) use self::increment::Increment;
 pub(crate) use self::list::List;
+pub(crate) use self::watch::Watch;
 pub(crate) use self::write::{Delete, Put};
 
 /// How to interpret and read the key in a command's arguments.
@@ -29,11 +35,7 @@ struct KeyOptions {
 
 impl KeyOptions {
     fn parse(&self, argument: &OsStr) -> Result<Vec<u8>> {
-        let bytes = argument.as_encoded_bytes();
-        if self.encoded {
-            return Ok(decode_key(bytes)?);
-        }
-        Ok(bytes.to_vec())
+        parse_key(argument, self.encoded)
     }
 
     /// Returns advice if `key` seems to come from `list`: it is missing, but exists once decoded.
@@ -53,7 +55,31 @@ impl KeyOptions {
     }
 }
 
-/// Formats a key for a message.
+fn parse_key(argument: &OsStr, is_encoded: bool) -> Result<Vec<u8>> {
+    let bytes = argument.as_encoded_bytes();
+    if is_encoded {
+        return Ok(decode_key(bytes)?);
+    }
+    Ok(bytes.to_vec())
+}
+
+/// Returns what `--json` prints for a key's values.
+fn to_json(read: &Versions) -> Value {
+    let siblings: Vec<_> = read.values.iter().map(Sibling::from).collect();
+    let mut document = json!({ "context": read.context, "siblings": siblings });
+    if let Some(etag) = &read.etag {
+        document["etag"] = etag.as_str().into();
+    }
+    document
+}
+
+/// Formats a key's values for one line: each quoted, with tabs between them.
+fn quote_values(read: &Versions) -> String {
+    let values = read.values.iter().map(|value| quote(&value.bytes));
+    values.collect::<Vec<_>>().join("\t")
+}
+
+/// Formats a key or a value for a message.
 fn quote(key: &[u8]) -> String {
     match str::from_utf8(key) {
         Ok(text) => format!("{text:?}"),

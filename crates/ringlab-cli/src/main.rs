@@ -47,8 +47,12 @@ enum Command {
     Put(Remote<keys::Put>),
     /// Delete a key, or all keys with a prefix
     Delete(Remote<keys::Delete>),
-    /// List keys, percent-encoded and in hash order
+    /// Add to a counter, and print its new value
+    Increment(Remote<keys::Increment>),
+    /// List keys, percent-encoded and in byte order
     List(Remote<keys::List>),
+    /// Print a key's value, and again whenever it changes
+    Watch(Remote<keys::Watch>),
     /// Run the gets, puts and deletes on stdin, in batches
     Batch(Remote<keys::RunBatch>),
     /// Show the nodes and any membership change in progress
@@ -101,7 +105,9 @@ fn main() -> ExitCode {
         Command::Get(command) => command.run(),
         Command::Put(command) => command.run(),
         Command::Delete(command) => command.run(),
+        Command::Increment(command) => command.run(),
         Command::List(command) => command.run(),
+        Command::Watch(command) => command.run(),
         Command::Batch(command) => command.run(),
         Command::Status(command) => command.run(),
         Command::Node(command) => command.run(),

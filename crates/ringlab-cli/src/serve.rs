@@ -110,6 +110,10 @@ struct Limits {
     #[arg(long, env = "RINGLAB_MAX_CONNECTIONS", value_name = "COUNT")]
     #[arg(default_value_t = Config::default().connections_max)]
     max_connections: usize,
+    /// Maximum number of keys that clients watch at once; their connections are counted apart
+    #[arg(long, env = "RINGLAB_MAX_WATCHES", value_name = "COUNT")]
+    #[arg(default_value_t = Config::default().watches_max)]
+    max_watches: usize,
     /// Maximum memory for the bodies of all requests in progress
     #[arg(long, env = "RINGLAB_MAX_BUFFER_BYTES", value_name = "BYTES")]
     #[arg(default_value_t = Config::default().buffer_bytes_max)]
@@ -170,6 +174,7 @@ impl Serve {
         #[cfg(feature = "dashboard")]
         config.dashboard.extend(crate::dashboard::files());
         config.connections_max = limits.max_connections;
+        config.watches_max = limits.max_watches;
         config.buffer_bytes_max = limits.max_buffer_bytes;
         config.client_timeout = Duration::from_secs(limits.client_timeout);
         config.idle_timeout = Duration::from_secs(limits.idle_timeout);

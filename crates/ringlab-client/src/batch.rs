@@ -19,6 +19,8 @@ impl Batch {
     pub const OPERATIONS_MAX: usize = 1000;
     /// Maximum size of the request's JSON, and of the values in the response, in base64.
     pub const BYTES_MAX: usize = 16 << 20;
+    /// A size of request that passes the default limit of common proxies, which is 1 MiB.
+    pub const PROXY_BYTES_MAX: usize = 1_000_000;
 }
 
 /// What an operation does.
@@ -63,7 +65,7 @@ pub struct Operation {
     /// Like the header `If-Match`: `*`, or entity tags with their quotes.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub if_match: Option<String>,
-    /// Like the header `If-None-Match`: only `*`.
+    /// Like the header `If-None-Match`: `*`, or entity tags with their quotes.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub if_none_match: Option<String>,
 }

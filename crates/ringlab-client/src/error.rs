@@ -31,6 +31,21 @@ impl ApiError {
             may_be_stored: false,
         }
     }
+
+    /// Returns whether the same request may succeed later. Repeat a write only if it also cannot
+    /// have been [stored](Self::may_be_stored).
+    #[must_use]
+    pub fn is_transient(&self) -> bool {
+        const CODES: [&str; 6] = [
+            "connection_failed",
+            "request_timeout",
+            "timeout",
+            "overloaded",
+            "unavailable",
+            "quorum_unreachable",
+        ];
+        CODES.contains(&self.code.as_str())
+    }
 }
 
 impl fmt::Display for ApiError {

@@ -30,10 +30,13 @@
 mod keys;
 mod listing;
 mod batch;
+mod increment;
+mod watch;
 mod pinning;
 
 use std::ffi::OsStr;
 use std::fmt::Display;
+use std::hash::{BuildHasher, RandomState};
 use std::io::{BufReader, ErrorKind};
 use std::net::IpAddr;
 use std::path::PathBuf;
@@ -47,14 +50,18 @@ pub use ureq::http::{Method, StatusCode, Uri};
 use ureq::tls::TlsConfig;
 use ureq::{Agent, Body, http};
 
+pub use self::increment::IncrementOptions;
 pub use self::keys::{Condition, Quorum, Value, Versions, WriteOptions, Written};
-pub use self::listing::{Keys, ListedKey};
+pub use self::listing::{Entries, Keys, ListOptions, ListedKey};
+pub use self::watch::Watch;
 use crate::ApiError;
 
 /// Larger bodies wait for `100 Continue`, so that a refusal is not hidden by a broken pipe.
 const EAGER_BODY_BYTES_MAX: usize = 16 << 10;
 /// Below the server's shortest idle timeout, so that no request is sent on a closing connection.
 const IDLE_MAX: Duration = Duration::from_millis(500);
+/// The code of a response that is not Ringlab's.
+const UNEXPECTED_RESPONSE: &str = "unexpected_response";
 const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'.');
 
 /// A response whose body has yet to be read.
@@ -94,6 +101,7 @@ pub struct Client {
     url: String,
     token: Option<String>,
     admin_token: Option<String>,
+    timeout: Duration,
 }
 
 impl Client {
@@ -128,6 +136,7 @@ impl Client {
             url: options.url.to_string().trim_end_matches('/').to_owned(),
             token: options.token,
             admin_token: options.admin_token,
+            timeout: options.timeout,
         })
     }
 
@@ -142,6 +151,7 @@ impl Client {
         let request = Request {
             client: self,
             url: format!("{}{path}", self.url),
+            is_write: !method.is_safe(),
             builder: http::Request::builder().method(method),
             body: Vec::new(),
         };
@@ -178,6 +188,7 @@ impl Client {
 pub struct Request<'a> {
     client: &'a Client,
     url: String,
+    is_write: bool,
     builder: http::request::Builder,
     body: Vec<u8>,
 }
@@ -197,6 +208,12 @@ impl Request<'_> {
         if let Some(value) = value {
             self.builder = self.builder.header(name, value);
         }
+        self
+    }
+
+    /// Marks a `POST` as one that changes nothing.
+    const fn read_only(mut self) -> Self {
+        self.is_write = false;
         self
     }
 
@@ -222,10 +239,13 @@ impl Request<'_> {
     ///
     /// Fails if the request is not valid HTTP, or gets no answer.
     pub fn send_unchecked(self) -> Result<Response, ApiError> {
-        let request = self.builder.uri(self.url).body(self.body);
+        let (is_write, mut builder) = (self.is_write, self.builder);
+        if is_write {
+            builder = builder.header("ringlab-request-id", request_id());
+        }
+        let request = builder.uri(self.url).body(self.body);
         let invalid = "the key, token, context, ETag or content type is not valid in HTTP";
         let request = request.map_err(|error| failure(invalid, error))?;
-        let is_write = !request.method().is_safe();
         let response = match *request.method() {
             Method::GET | Method::DELETE => self.client.agent.run(request.map(drop)),
             _ => self.client.agent.run(request),
@@ -239,12 +259,20 @@ impl Request<'_> {
     ///
     /// Fails unless the server answers with a 2xx status.
     pub fn send(self) -> Result<Response, ApiError> {
+        let is_write = self.is_write;
         let response = self.send_unchecked()?;
         if response.status().is_success() {
-            Ok(response)
-        } else {
-            Err(response.into())
+            return Ok(response);
         }
+        let status = response.status().as_u16();
+        let mut error = ApiError::from(response);
+        if !is_write && error.code == UNEXPECTED_RESPONSE && matches!(status, 502..=504) {
+            error = ApiError::new(
+                "unavailable",
+                format!("a proxy answered {status}; check that the server behind it is running"),
+            );
+        }
+        Err(error)
     }
 
     /// Sends the request and parses the JSON of a successful response.
@@ -261,14 +289,36 @@ impl From<Response> for ApiError {
     fn from(response: Response) -> Self {
         let status = response.status();
         let document: serde_json::Value = read_json(response).unwrap_or_default();
-        Self::deserialize(&document["error"]).unwrap_or_else(|_| Self {
-            // A proxy can fail after it has forwarded the request.
-            may_be_stored: status.is_server_error(),
-            ..Self::new(
-                "unexpected_response",
-                format!("unexpected response {status}; check --url"),
-            )
+        Self::deserialize(&document["error"]).unwrap_or_else(|_| {
+            if status == StatusCode::PAYLOAD_TOO_LARGE {
+                let message = "a proxy refused the request as too large; raise its limit, such as \
+                               nginx's client_max_body_size";
+                return Self::new("too_large", message);
+            }
+            let message = format!("unexpected response {status}; check --url");
+            Self {
+                // A proxy can fail after it has forwarded the request.
+                may_be_stored: status.is_server_error(),
+                ..Self::new(UNEXPECTED_RESPONSE, message)
+            }
         })
+    }
+}
+
+/// Returns a unique id, by which the server recognizes a write that a proxy has sent twice.
+fn request_id() -> String {
+    let random = RandomState::new();
+    format!("{:016x}{:016x}", random.hash_one(0), random.hash_one(1))
+}
+
+/// Explains the 404 of a server that is too old to have a route.
+fn unsupported_if_unknown(error: ApiError) -> ApiError {
+    match error.code.as_str() {
+        "not_found" => ApiError::new(
+            "unsupported",
+            "the server has no such route; upgrade it, or check --url",
+        ),
+        _ => error,
     }
 }
 

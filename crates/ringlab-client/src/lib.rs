@@ -9,6 +9,8 @@
 
 mod batch;
 mod listing;
+mod increment;
+mod watch;
 mod status;
 mod health;
 mod change;
@@ -24,7 +26,8 @@ pub use batch::{Batch, BatchResults, Operation, OperationKind, OperationResult, 
 pub use change::{NewNode, NodeUpdate, Plan, Progress, Transfer};
 pub use error::ApiError;
 pub use health::Health;
-pub use listing::KeyPage;
+pub use increment::{Count, IncrementRequest};
+pub use listing::{KeyPage, ListedValues};
 pub use overview::{
     Migration, Overview, Placement, RingOverview, Sample, SampledKey, SlotOverview, Traffic,
 };
@@ -33,3 +36,4 @@ pub use status::{
     ChangeStatus, NodeCondition, NodeRelease, NodeStatus, RepairStatus, Status, StatusResponse,
     StoreStatus, ValkeyNode, ValkeyStatus,
 };
+pub use watch::{KeyChange, KeyChanges, WatchRequest, WatchedKey};

@@ -72,7 +72,8 @@ impl Access {
         } else if presents(&self.token) {
             Err(Code::Forbidden.error("this route requires the admin token"))
         } else if presents(&self.read_token) {
-            let may_be_read = matches!(*method, Method::GET | Method::HEAD) || route == "/v1/batch";
+            let may_be_read = matches!(*method, Method::GET | Method::HEAD)
+                || matches!(route, "/v1/batch" | "/v1/watch");
             let is_allowed = may_be_read && is_key_route(route);
             is_allowed
                 .then_some(Permission::ReadOnly)
@@ -127,9 +128,7 @@ impl Access {
 }
 
 fn read_only() -> ApiError {
-    Code::Forbidden.error(
-        "the read token can only get and list keys, under /v1/keys and /v1/batch; use another token",
-    )
+    Code::Forbidden.error("the read token can only get, list and watch keys; use another token")
 }
 
 fn bearer_token(headers: &HeaderMap) -> Option<&str> {

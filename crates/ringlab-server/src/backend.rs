@@ -6,16 +6,23 @@ use futures_util::future::BoxFuture;
 use ringlab::store::api::{Operation, Page, Quorum, Reply, Scan, Versions, Write, Written};
 
 use crate::api_error::ApiResult;
+use crate::watches::Writes;
 
 /// Maximum number of reads and writes that all batches and imports together have in progress.
 pub(crate) const BULK_OPERATIONS_MAX: usize = 256;
 
-/// A key-value store. Every operation must finish within a deadline.
+/// A key-value store. Every read, write and scan must finish within a deadline.
 ///
 /// Contexts, cursors and entity tags are opaque to callers and safe to put in headers and URLs.
 /// They come back from clients, so an implementation must validate them.
 pub(crate) trait Backend: Send + Sync {
     fn read<'a>(&'a self, key: &'a [u8], quorum: Quorum) -> BoxFuture<'a, ApiResult<Versions>>;
+
+    /// Reads a key, and never returns an older state than an earlier such read through any process.
+    fn read_monotonic<'a>(&'a self, key: &'a [u8]) -> BoxFuture<'a, ApiResult<Versions>>;
+
+    /// Reports the store's writes, whichever process took them. Never returns.
+    fn follow_writes<'a>(&'a self, report: WriteReport<'a>) -> BoxFuture<'a, ()>;
 
     /// Stores a write W times.
     fn write<'a>(&'a self, write: &'a Write) -> BoxFuture<'a, ApiResult<Written>>;
@@ -34,6 +41,9 @@ pub(crate) trait Backend: Send + Sync {
     /// Checks that every key can be read and written.
     fn check_ready(&self) -> ApiResult<()>;
 }
+
+/// Receives the writes that a store reports.
+pub(crate) type WriteReport<'a> = &'a (dyn Fn(Writes) + Sync);
 
 /// Keys and their sizes in bytes.
 pub(crate) type KeySizes = BTreeMap<Vec<u8>, u64>;

@@ -12,6 +12,7 @@ mod view;
 mod keys;
 mod ordering;
 mod scan;
+mod write_logs;
 mod overview;
 mod admin;
 mod compaction;
@@ -41,7 +42,7 @@ use tokio::sync::{Mutex, Semaphore};
 
 use self::data_dir::DataDir;
 pub(crate) use self::membership::ChangeOptions;
-use self::ordering::WriteOrder;
+pub(crate) use self::ordering::WriteOrder;
 use self::peers::Peers;
 pub(crate) use self::plan::Edit;
 pub(crate) use self::settings::{explain_setting, parse_setting};

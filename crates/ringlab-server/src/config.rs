@@ -38,9 +38,9 @@ pub struct Config {
     pub token: Option<String>,
     /// The bearer token for administration, also valid on all other routes. Defaults to `token`.
     pub admin_token: Option<String>,
-    /// A bearer token that can only get and list keys. It requires a `token`.
+    /// A bearer token that can only get, list and watch keys. It requires a `token`.
     pub read_token: Option<String>,
-    /// The origins, such as `https://app.example`, whose pages may use `/v1/keys` and `/v1/batch`.
+    /// The origins, such as `https://app.example`, whose pages may use the routes for keys.
     /// `*` allows every origin, and requires a `token`.
     pub cors_origins: Vec<String>,
     /// Serves HTTPS instead of HTTP.
@@ -51,6 +51,9 @@ pub struct Config {
     pub dashboard: BTreeMap<String, &'static [u8]>,
     /// Maximum number of open connections, capped at half the process's limit on open files.
     pub connections_max: usize,
+    /// Maximum number of keys that requests watch at once. Their connections do not count towards
+    /// `connections_max`, but all connections together may use three quarters of the open files.
+    pub watches_max: usize,
     /// Maximum total size of the request and response bodies held in memory. A single record that
     /// is larger than this is still served, one at a time.
     pub buffer_bytes_max: usize,
@@ -104,6 +107,7 @@ impl Default for Config {
             allowed_hosts: Vec::new(),
             dashboard: BTreeMap::new(),
             connections_max: 1024,
+            watches_max: 20_000,
             buffer_bytes_max: 128 << 20,
             client_timeout: Duration::from_secs(10),
             idle_timeout: Duration::from_secs(75),

@@ -16,6 +16,9 @@ use std::time::{Duration, Instant, UNIX_EPOCH};
 use rand_chacha::ChaCha8Rng;
 use rand_core::{RngCore, SeedableRng};
 use ringlab::ring::NodeId;
+use ringlab::ring::hash::Token;
+use ringlab::store::api::Watch;
+use ringlab::store::model::pair::Key;
 use ringlab::store::{Effect, Input, PeerMessage};
 use ringlab::time;
 use ringlab_disk::directory::Directory;
@@ -28,6 +31,7 @@ use self::report::Reporter;
 use self::requests::Requests;
 use self::timers::Timers;
 use crate::transport::Transport;
+use crate::watches::WriteLog;
 
 /// How long a turn keeps taking jobs before it syncs.
 const BATCH_TIME_MAX: Duration = Duration::from_millis(2);
@@ -52,6 +56,9 @@ struct Driver {
     outgoing: BTreeMap<NodeId, Vec<PeerMessage>>,
     /// Empty between inputs, and kept for its capacity.
     effects: Vec<Effect>,
+    write_log: WriteLog,
+    /// The tokens written in this turn.
+    written: Vec<Token>,
     needs_sync: bool,
     is_stopping: bool,
 }
@@ -69,6 +76,8 @@ impl Driver {
             transport,
             outgoing: BTreeMap::new(),
             effects: Vec::new(),
+            write_log: WriteLog::new(),
+            written: Vec::new(),
             needs_sync: false,
             is_stopping: false,
         }
@@ -161,6 +170,8 @@ impl Driver {
             self.flush();
             self.handle(Input::Sync);
             self.reporter.count_sync();
+            self.write_log.append(&self.written);
+            self.written.clear();
         }
         self.publish(!self.needs_sync);
         if !self.needs_sync {
@@ -197,6 +208,10 @@ impl Driver {
                 Effect::AdminReply { id, result } => self.requests.queue_result(id, result),
                 Effect::SetTimer { id, at } => self.timers.set(id, at),
                 Effect::CancelTimer(id) => self.timers.cancel(id),
+                Effect::Append { record, .. } => {
+                    let keys = Watch::keys_written(&record);
+                    self.written.extend(keys.map(Key::token));
+                }
                 Effect::Sync => self.needs_sync = true,
                 Effect::Observe(event) => self.reporter.observe(event),
                 _ => {}

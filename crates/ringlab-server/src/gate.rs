@@ -1,11 +1,11 @@
 //! Answers requests while the store starts or stops, and otherwise passes them to the router.
-//! CORS is applied here, so that a page can also read the refusals.
+//! The headers for CORS and caches are added here, so that the refusals have them too.
 
 use std::convert::Infallible;
 use std::sync::Arc;
 
 use axum::Router;
-use axum::http::{HeaderValue, Request, header};
+use axum::http::{HeaderValue, Method, Request, Uri, header};
 use axum::response::{IntoResponse, Response};
 use hyper::body::Incoming;
 use tokio::sync::watch;
@@ -72,7 +72,8 @@ impl Gate {
         });
     }
 
-    pub(crate) async fn call(self, request: Request<Incoming>) -> Result<Response, Infallible> {
+    pub(crate) async fn call(self, mut request: Request<Incoming>) -> Result<Response, Infallible> {
+        redirect_health_check(&mut request);
         let grant = self.access.cors.grant(&request);
         let mut response = match grant.as_ref().and_then(|grant| grant.preflight(&request)) {
             Some(response) => {
@@ -89,6 +90,9 @@ impl Gate {
         if let Some(grant) = grant {
             grant.apply(response.headers_mut());
         }
+        // Some proxies cache any response that does not forbid it.
+        let caching = response.headers_mut().entry(header::CACHE_CONTROL);
+        caching.or_insert(HeaderValue::from_static("no-store"));
         Ok(response)
     }
 
@@ -121,4 +125,18 @@ impl Gate {
         };
         Ok(ErrorBody::from(error).into_response())
     }
+}
+
+/// Turns a load balancer's `OPTIONS` into the `GET` of a health route. HAProxy checks with that method,
+/// and by default asks for `/`.
+fn redirect_health_check<B>(request: &mut Request<B>) {
+    if request.method() != Method::OPTIONS {
+        return;
+    }
+    match request.uri().path() {
+        "/healthz" | "/readyz" | "/readyz/node" => {}
+        "/" | "*" => *request.uri_mut() = Uri::from_static("/readyz/node"),
+        _ => return,
+    }
+    *request.method_mut() = Method::GET;
 }

@@ -1,7 +1,11 @@
 //! The HTTP API. The router and the OpenAPI document are built from the same list of handlers.
 
 mod duplicates;
+mod conditions;
 mod keys;
+mod listing;
+mod increment;
+mod watch;
 mod batch;
 mod classic;
 mod admin;
@@ -35,7 +39,12 @@ use crate::Config;
 use crate::access::{Access, Permission};
 use crate::api_error::{Code, ErrorBody};
 use crate::backend::{BULK_OPERATIONS_MAX, Backend};
+use crate::cluster::WriteOrder;
 use crate::store::Store;
+use crate::watches::Watches;
+
+/// Stands for the route of a request that matches none.
+const UNKNOWN_ROUTE: &str = "unknown";
 
 /// The state that all handlers share.
 struct App {
@@ -47,6 +56,9 @@ struct App {
     recent_requests: RecentRequests,
     buffers: Buffers,
     scheduler: Scheduler,
+    /// Runs this process's increments of one key in turn.
+    increments: WriteOrder,
+    watches: Arc<Watches>,
     /// How long a batch keeps starting operations.
     batch_time_max: Duration,
     metrics: RequestMetrics,
@@ -56,9 +68,12 @@ struct App {
 type AppState = State<Arc<App>>;
 type Routes = OpenApiRouter<Arc<App>>;
 
-pub(crate) fn router(config: &Config, store: Store) -> Router {
+pub(crate) fn router(config: &Config, store: Store, watches: Arc<Watches>) -> Router {
     let (router, document) = Routes::with_openapi(openapi::base())
         .merge(keys::routes())
+        .merge(listing::routes())
+        .merge(increment::routes())
+        .merge(watch::routes())
         .merge(batch::routes())
         .merge(classic::routes())
         .merge(admin::routes())
@@ -77,6 +92,8 @@ pub(crate) fn router(config: &Config, store: Store) -> Router {
         recent_requests: RecentRequests::default(),
         buffers: Buffers::new(config),
         scheduler: Scheduler::new(BULK_OPERATIONS_MAX),
+        increments: WriteOrder::default(),
+        watches,
         batch_time_max: config.client_timeout,
         metrics: RequestMetrics::new(),
         openapi: openapi::finish(document),
@@ -95,22 +112,22 @@ pub(crate) fn router(config: &Config, store: Store) -> Router {
         .with_state(app)
 }
 
-/// Applies access control to every request, and records its outcome.
+/// Applies access control and conditions to every request, and records its outcome.
 async fn admit(State(app): AppState, mut request: Request, next: Next) -> Response {
     let started = Instant::now();
     let method = request.method().clone();
     let matched = request.extensions().get::<MatchedPath>().cloned();
-    let route = matched.as_ref().map_or("unknown", MatchedPath::as_str);
+    let route = matched.as_ref().map_or(UNKNOWN_ROUTE, MatchedPath::as_str);
     let mut permission = app.access.check(&method, route, request.headers());
     // Only writers may add ids, which push older ones out.
     if matches!(permission, Ok(Permission::Full)) && !method.is_safe() {
         permission = app.recent_requests.check(request.headers()).and(permission);
     }
     let response = match permission {
-        Ok(Permission::Full) => next.run(request).await,
+        Ok(Permission::Full) => conditions::run(route, request, next).await,
         Ok(limited) => {
             request.extensions_mut().insert(limited);
-            next.run(request).await
+            conditions::run(route, request, next).await
         }
         Err(error) => ErrorBody::from(error).into_response(),
     };

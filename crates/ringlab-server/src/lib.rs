@@ -23,6 +23,7 @@
 //! | `access` | tokens, hosts and origins |
 //! | `http` | routes and their formats; the rules behind them are in the core's `store::api` |
 //! | `backend` | the key operations that the routes need from a store |
+//! | `watches` | the keys that requests wait for |
 //! | `store` | the choice between [`valkey`] and `cluster` |
 //! | `cluster` | Ringlab's store: the data directory, its nodes and their administration |
 //! | `driver` | one node's thread, timers and group commit |
@@ -38,6 +39,7 @@ mod access;
 mod http;
 mod api_error;
 mod backend;
+mod watches;
 mod store;
 pub mod valkey;
 mod cluster;

@@ -1,19 +1,24 @@
 //! Accepts a limited number of connections, and drains them at shutdown.
 
 mod connection;
+mod client_connection;
+mod pool;
 mod timeouts;
 mod tls;
 
 use std::net::SocketAddr;
 use std::pin::pin;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use tokio::net::{TcpListener, TcpSocket};
-use tokio::sync::{Semaphore, watch};
+use tokio::net::{TcpListener, TcpSocket, TcpStream};
+use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
 use tokio::task::JoinSet;
 
+pub(crate) use self::client_connection::ClientConnection;
+use self::client_connection::{Place, Shared};
 use self::connection::Connection;
+use self::pool::{Activity, Pool};
 use self::timeouts::Timeouts;
 pub use self::tls::Certificate;
 use crate::gate::Gate;
@@ -21,7 +26,7 @@ use crate::{Config, Error};
 
 /// Maximum number of connections that wait in the kernel to be accepted.
 const BACKLOG: u32 = 1024;
-/// Maximum number of connections over the limit that are open only to be refused.
+/// Maximum number of connections over the limit that wait for a slot, or to be refused.
 const REFUSALS_MAX: usize = 64;
 /// The pause after a failed accept, which usually means that no descriptor is free.
 const ACCEPT_RETRY: Duration = Duration::from_millis(100);
@@ -32,11 +37,13 @@ pub(crate) struct Listener {
     tls: Option<Certificate>,
     gate: Gate,
     connections: JoinSet<()>,
-    slots: Arc<Semaphore>,
+    /// One permit for each connection that may be accepted, with or without a slot in `pool`.
+    admissions: Arc<Semaphore>,
+    pool: Arc<Pool>,
+    /// A connection moves here when it first waits for a watched key.
+    watch_pool: Arc<Pool>,
     /// Dropped at shutdown.
     stop: watch::Sender<()>,
-    connections_max: usize,
-    refusals_max: usize,
     client_timeout: Duration,
     idle_timeout: Duration,
     shutdown_timeout: Duration,
@@ -56,17 +63,19 @@ impl Listener {
         if connections_max < config.connections_max {
             tracing::warn!("accepting only {connections_max} connections; raise `ulimit -n`");
         }
-        let connections_max = connections_max.min(Semaphore::MAX_PERMITS);
+        let refusals_max = (files_max / 16).clamp(1, REFUSALS_MAX);
+        let admissions = (connections_max + refusals_max).min(Semaphore::MAX_PERMITS);
+        let watching_max = (files_max / 4 * 3).saturating_sub(connections_max);
         Ok(Self {
             address: socket.local_addr().map_err(error)?,
             socket,
             tls,
             gate,
             connections: JoinSet::new(),
-            slots: Arc::new(Semaphore::new(connections_max)),
+            admissions: Arc::new(Semaphore::new(admissions)),
+            pool: Pool::new(connections_max),
+            watch_pool: Pool::new(watching_max.min(config.watches_max)),
             stop: watch::Sender::new(()),
-            connections_max,
-            refusals_max: (files_max / 16).clamp(1, REFUSALS_MAX),
             client_timeout: config.client_timeout,
             idle_timeout: config.idle_timeout,
             shutdown_timeout: config.shutdown_timeout,
@@ -85,29 +94,42 @@ impl Listener {
     pub(crate) async fn serve_while<T>(&mut self, task: impl Future<Output = T>) -> T {
         let mut task = pin!(task);
         loop {
-            let has_room = self.connections.len() < self.connections_max + self.refusals_max;
-            let accepted = tokio::select! {
+            let accept = async {
+                let admission = self.admissions.clone().acquire_owned().await.ok();
+                (self.socket.accept().await, admission)
+            };
+            let (accepted, admission) = tokio::select! {
                 result = &mut task => return result,
                 Some(_) = self.connections.join_next() => continue,
-                accepted = self.socket.accept(), if has_room => accepted,
+                accepted = accept => accepted,
             };
             match accepted {
-                Ok((stream, _)) => {
-                    let connection = Connection {
-                        gate: self.gate.clone(),
-                        slot: self.slots.clone().try_acquire_owned().ok(),
-                        timeouts: Timeouts::new(self.client_timeout, self.idle_timeout),
-                        stopping: self.stop.subscribe(),
-                    };
-                    let tls = self.tls.as_ref().map(Certificate::acceptor);
-                    self.connections.spawn(connection.run(stream, tls));
-                }
+                Ok((stream, _)) => self.spawn(stream, admission),
                 Err(error) => {
                     tracing::warn!(%error, "cannot accept a connection");
                     tokio::time::sleep(ACCEPT_RETRY).await;
                 }
             }
         }
+    }
+
+    fn spawn(&mut self, stream: TcpStream, admission: Option<OwnedSemaphorePermit>) {
+        let activity = Arc::new(Activity::default());
+        let slot = self.pool.try_enter(&activity);
+        let connection = Connection {
+            gate: self.gate.clone(),
+            pool: self.pool.clone(),
+            timeouts: Timeouts::new(self.client_timeout, self.idle_timeout, activity.clone()),
+            shared: Arc::new(Shared {
+                socket: Arc::new(Mutex::new(stream)),
+                activity,
+                place: Mutex::new(Place { slot, admission }),
+                watch_pool: self.watch_pool.clone(),
+                stopping: self.stop.subscribe(),
+            }),
+        };
+        let tls = self.tls.as_ref().map(Certificate::acceptor);
+        self.connections.spawn(connection.run(tls));
     }
 
     /// Stops listening, and waits for the requests in flight.

@@ -2,6 +2,7 @@
 
 use std::fmt;
 use std::net::SocketAddr;
+use std::sync::Arc;
 use std::time::Duration;
 
 use tokio::time::sleep;
@@ -10,6 +11,7 @@ use crate::cluster::PeerPort;
 use crate::gate::Gate;
 use crate::listener::{Certificate, Listener};
 use crate::store::Store;
+use crate::watches::Watches;
 use crate::{Config, Error, http};
 
 /// The pause before a running server tries again to open its store.
@@ -82,7 +84,8 @@ impl Server {
     /// Dropping the future stops the server without waiting, and loses no acknowledged write.
     pub async fn run(mut self, shutdown: impl Future<Output = ()>) {
         let (config, gate) = (&self.config, &self.gate);
-        gate.open(http::router(config, self.store.clone()));
+        let watches = Arc::new(Watches::new(config.watches_max));
+        gate.open(http::router(config, self.store.clone(), watches.clone()));
         let mut store = Some(self.store);
         let running = async {
             let shutdown = async {
@@ -93,7 +96,7 @@ impl Server {
             };
             tokio::select! {
                 () = shutdown => {}
-                () = supervise(&mut store, config, self.port.as_ref(), gate) => {}
+                () = supervise(&mut store, config, self.port.as_ref(), gate, &watches) => {}
             }
         };
         self.listener.serve_while(running).await;
@@ -114,10 +117,14 @@ async fn supervise(
     config: &Config,
     port: Option<&PeerPort>,
     gate: &Gate,
+    watches: &Arc<Watches>,
 ) {
     loop {
         if let Some(store) = &store {
-            store.supervise().await;
+            tokio::select! {
+                () = store.supervise() => {}
+                () = watches.run(store.backend()) => {}
+            }
         }
         let reopened = async {
             if let Some(Store::Ringlab(cluster)) = store.take() {
@@ -126,7 +133,10 @@ async fn supervise(
             Store::open(config, port, gate).await
         };
         match reopened.await {
-            Ok(opened) => gate.open(http::router(config, store.insert(opened).clone())),
+            Ok(opened) => {
+                let opened = store.insert(opened).clone();
+                gate.open(http::router(config, opened, watches.clone()));
+            }
             Err(error) => {
                 gate.refuse(error.to_string());
                 sleep(REOPEN_INTERVAL).await;

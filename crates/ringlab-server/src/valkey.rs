@@ -34,6 +34,7 @@ pub use self::survey::Survey;
 use self::topology::Topology;
 use crate::Error;
 use crate::api_error::ApiResult;
+use crate::watches::WriteLog;
 
 const REFRESH_INTERVAL: Duration = Duration::from_secs(1);
 /// How often a new connection checks where a single server's address leads.
@@ -44,6 +45,8 @@ pub(crate) struct Gateway {
     options: Options,
     monitor: Monitor,
     waits: Semaphore,
+    /// The writes that went through this gateway.
+    write_log: WriteLog,
     /// Whether the last attempt to run the write script succeeded.
     has_run_script: AtomicBool,
     /// Whether transactions were refused since the last refresh.
@@ -62,6 +65,7 @@ impl Gateway {
             options: options.clone(),
             monitor,
             waits: Semaphore::new(routing::WAITS_MAX),
+            write_log: WriteLog::new(),
             has_run_script: AtomicBool::new(false),
             lacks_transactions: AtomicBool::new(false),
         })

@@ -1,7 +1,9 @@
 //! The calls of level 3 and later, and how they share a connection with the frames of earlier levels.
 
 use ringlab::ring::NodeId;
+use ringlab::ring::hash::Token;
 use ringlab::store::Level;
+use ringlab::store::api::{IndexRequest, IndexSlice};
 use ringlab::store::protocol::layout::{Lead, Stage};
 use ringlab::store::storage::RangeSet;
 use serde::{Deserialize, Serialize};
@@ -32,6 +34,11 @@ pub enum Call {
     Request(Request),
     /// Level 3: like [`Request::Report`], but answered with [`Reply::Report`].
     Report(Option<(Stage, Option<Lead>)>),
+    /// Level 3: asks for part of an ordered listing.
+    Index(IndexRequest),
+    /// Level 3: asks which keys the node has written since this position of a [`Reply::Writes`]. If
+    /// there are none, the reply waits a few seconds for one.
+    Writes(Option<u64>),
 }
 
 /// The reply to a [`Call`].
@@ -46,6 +53,11 @@ pub enum Reply {
         #[serde(with = "json")] Details,
         #[serde(with = "json")] ExtendedDetails,
     ),
+    /// Level 3: part of an ordered listing, or `None` if the node cannot supply it.
+    Index(Option<IndexSlice>),
+    /// Level 3: the tokens of the written keys, or `None` if the node no longer knows them all, and
+    /// the position to ask for next.
+    Writes(Option<Vec<Token>>, u64),
 }
 
 /// The part of a node's state that level 2 lacks. It travels as JSON, so a field can be added
@@ -72,7 +84,7 @@ impl Call {
     pub fn level(&self) -> Level {
         match self {
             Self::Request(request) => request.level(),
-            Self::Report(_) => Level::V3,
+            Self::Report(_) | Self::Index(_) | Self::Writes(_) => Level::V3,
         }
     }
 }

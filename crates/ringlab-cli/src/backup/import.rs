@@ -8,16 +8,14 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, Result, ensure};
 use clap::Args;
 use indicatif::ProgressBar;
-use ringlab_client::Imported;
 use ringlab_client::http::{Client, Method};
+use ringlab_client::{Batch, Imported};
 use serde_json::json;
 
 use super::reader::{Line, Reader};
 use crate::ClientCommand;
 use crate::output::{Output, key_count, set_total};
 
-/// A batch is sent as soon as it reaches this size, or [`BATCH_LINES`].
-const BATCH_BYTES: usize = 1 << 20;
 /// Enough to keep the server's nodes busy, but few enough to store well within `--timeout`.
 const BATCH_LINES: u64 = 4096;
 
@@ -71,25 +69,34 @@ impl Import {
         bar: &ProgressBar,
     ) -> Result<Vec<String>> {
         let mut skipped = Vec::new();
+        let mut send = |batch: &mut Vec<u8>, first_line: u64| -> Result<()> {
+            let imported = self
+                .send(client, std::mem::take(batch))
+                .with_context(|| format!("batch starting at line {first_line}"))?;
+            bar.inc(imported.keys);
+            skipped.extend(imported.skipped);
+            Ok(())
+        };
         let (mut batch, mut first_line) = (Vec::new(), 1);
         loop {
             let line = reader.advance();
-            match line {
-                Ok(Some(Line::Record)) => batch.extend_from_slice(reader.bytes()),
+            let bytes = match line {
+                Ok(Some(Line::Record)) => reader.bytes(),
                 // Blank lines keep the server's line numbers in step with the file's.
-                _ => batch.push(b'\n'),
+                _ => b"\n",
+            };
+            if !batch.is_empty() && batch.len() + bytes.len() > Batch::PROXY_BYTES_MAX {
+                send(&mut batch, first_line)?;
+                first_line = reader.number();
             }
+            batch.extend_from_slice(bytes);
             if let Ok(Some(Line::Header { estimated_keys })) = line {
                 set_total(bar, bar.position().saturating_add(estimated_keys));
             }
             // The intact part of a damaged backup is restored before the damage is reported.
             let lines = reader.number() + 1 - first_line;
-            if batch.len() >= BATCH_BYTES || lines >= BATCH_LINES || !matches!(line, Ok(Some(_))) {
-                let imported = self
-                    .send(client, std::mem::take(&mut batch))
-                    .with_context(|| format!("batch starting at line {first_line}"))?;
-                bar.inc(imported.keys);
-                skipped.extend(imported.skipped);
+            if lines >= BATCH_LINES || !matches!(line, Ok(Some(_))) {
+                send(&mut batch, first_line)?;
                 first_line = reader.number() + 1;
             }
             if line?.is_none() {

@@ -5,17 +5,15 @@ use std::{iter, mem};
 
 use anyhow::{Context, Result, anyhow, bail, ensure};
 use clap::Args;
-use ringlab_client::http::{Client, Quorum, StatusCode};
-use ringlab_client::{ApiError, Batch, Operation, OperationKind, OperationResult};
+use ringlab_client::http::{Client, Quorum};
+use ringlab_client::{ApiError, Batch, Operation, OperationResult};
 use serde::Serialize;
 
 use crate::ClientCommand;
 use crate::output::Output;
 
-/// Enough for the largest key and value. With [`BATCH_BYTES`], it is below [`Batch::BYTES_MAX`].
+/// Enough for the largest key and value.
 const LINE_BYTES_MAX: usize = 2 << 20;
-/// A batch is sent as soon as its JSON reaches this size.
-const BATCH_BYTES: usize = 1 << 20;
 const HELP: &str = r#"Each line is one operation, with a percent-encoded key and a value in base64:
   {"op":"put","key":"cart","value":"dGVh","content_type":"text/plain","ttl":60}
   {"op":"get","key":"cart"}
@@ -49,7 +47,8 @@ impl ClientCommand for RunBatch {
         );
         let (mut answered, mut failed, mut may_be_stored) = (0, 0, false);
         in_batches(read_operations(io::stdin().lock()), |batch| {
-            let results = send(client, &batch, Quorum::new(self.r, self.w))
+            let results = client
+                .batch(&batch, Quorum::new(self.r, self.w))
                 .with_context(|| format!("batch starting at operation {}", answered + 1))?;
             let mut lines = Vec::new();
             for (Operation { key, .. }, result) in batch.operations.iter().zip(&results) {
@@ -104,35 +103,7 @@ fn read_operations(mut input: impl BufRead) -> impl Iterator<Item = Result<Opera
     iter::from_fn(move || read().transpose())
 }
 
-/// Sends a batch. If it only reads, the gets that did not fit in the response are sent again.
-fn send(client: &Client, batch: &Batch, quorum: Quorum) -> Result<Vec<OperationResult>> {
-    let mut results = client.batch(batch, quorum)?;
-    if batch
-        .operations
-        .iter()
-        .any(|one| one.op != OperationKind::Get)
-    {
-        return Ok(results);
-    }
-    let mut previous = results.len();
-    loop {
-        let outcomes = batch.operations.iter().zip(&mut results);
-        let (operations, omitted): (Vec<_>, Vec<_>) = outcomes
-            .filter(|(_, result)| result.status == StatusCode::PAYLOAD_TOO_LARGE.as_u16())
-            .map(|(operation, result)| (operation.clone(), result))
-            .unzip();
-        if omitted.is_empty() || omitted.len() == previous {
-            return Ok(results);
-        }
-        previous = omitted.len();
-        let repeated = client.batch(&Batch { operations }, quorum)?;
-        for (result, repeated) in omitted.into_iter().zip(repeated) {
-            *result = repeated;
-        }
-    }
-}
-
-/// Passes `operations` to `send` in batches that a server accepts. If `operations` fails, those
+/// Passes `operations` to `send` in batches that a server and a proxy accept. If `operations` fails, those
 /// before the failure are still sent.
 pub(super) fn in_batches(
     operations: impl Iterator<Item = Result<Operation>>,
@@ -144,9 +115,14 @@ pub(super) fn in_batches(
             end = operation.map(drop);
             break;
         };
-        bytes += serde_json::to_vec(&operation)?.len();
+        let size = serde_json::to_vec(&operation)?.len() + 1;
+        if bytes > 0 && bytes + size > Batch::PROXY_BYTES_MAX {
+            send(mem::take(&mut batch))?;
+            bytes = 0;
+        }
+        bytes += size;
         batch.operations.push(operation);
-        if batch.operations.len() == Batch::OPERATIONS_MAX || bytes >= BATCH_BYTES {
+        if batch.operations.len() == Batch::OPERATIONS_MAX {
             send(mem::take(&mut batch))?;
             bytes = 0;
         }

@@ -5,11 +5,10 @@ use std::io::{self, IsTerminal, Write};
 
 use anyhow::{Result, bail};
 use clap::Args;
+use ringlab_client::ApiError;
 use ringlab_client::http::{Client, Quorum};
-use ringlab_client::{ApiError, Sibling};
-use serde_json::json;
 
-use super::{KeyOptions, quote};
+use super::{KeyOptions, quote, to_json};
 use crate::ClientCommand;
 use crate::output::{KEY_NOT_FOUND, Output, SIBLINGS, escape};
 
@@ -27,12 +26,7 @@ impl ClientCommand for Get {
         let key = self.options.parse(&self.key)?;
         let read = client.get(&key, Quorum::new(self.options.r, None))?;
         if output.json {
-            let siblings: Vec<_> = read.values.iter().map(Sibling::from).collect();
-            let mut document = json!({ "context": read.context, "siblings": siblings });
-            if let Some(etag) = read.etag {
-                document["etag"] = etag.into();
-            }
-            output.print(&document, &[])?;
+            output.print(&to_json(&read), &[])?;
         }
         match read.values.as_slice() {
             [_] if output.json => Ok(()),

@@ -20,7 +20,10 @@ fn random_sequential_programs_get_the_same_answers() {
     for seed in 1..=SEEDS {
         statuses.extend(compare(&mut server, seed, &programs::random(seed)));
     }
-    assert_eq!(statuses, [200, 204, 300, 400, 404, 412, 413, 414].into());
+    assert_eq!(
+        statuses,
+        [200, 204, 300, 400, 404, 409, 412, 413, 414].into()
+    );
 }
 
 #[test]
@@ -40,7 +43,7 @@ fn both_stop_reading_when_the_response_of_a_batch_is_full() {
         1,
         &programs::large_batch(),
     );
-    let expected = [vec![204], vec![200; 12], vec![413; 4], vec![204]].concat();
+    let expected = [vec![204], vec![200; 12], vec![413; 5]].concat();
     assert_eq!(statuses, expected);
 }
 

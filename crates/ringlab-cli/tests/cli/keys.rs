@@ -5,6 +5,7 @@ use std::net::TcpListener;
 use std::thread;
 
 use base64::prelude::{BASE64_STANDARD, Engine};
+use ringlab_testkit::free_port;
 use serde_json::{Value, json};
 
 use crate::support::{Server, siblings, wait_until};
@@ -51,13 +52,14 @@ fn expiry_and_conditions_work_on_any_key() {
 }
 
 #[test]
-fn dot_keys_stay_out_of_the_path_unless_the_server_has_no_batches() {
+fn an_older_server_gets_each_write_as_a_batch() {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let mut cli = Server::new(&[]);
     cli.url = listener.local_addr().unwrap().to_string();
-    let no_route = r#"{"error":{"code":"not_found","message":"no such route"}}"#;
+    let no_route = r#"{"error":{"code":"method_not_allowed","message":"use GET"}}"#;
+    let deleted = r#"{"results":[{"status":204}]}"#;
     let old_server = thread::spawn(move || {
-        [("404 Not Found", no_route), ("204 No Content", "")].map(|(status, body)| {
+        [("405 Method Not Allowed", no_route), ("200 OK", deleted)].map(|(status, body)| {
             let mut stream = BufReader::new(listener.accept().unwrap().0);
             let mut request = String::new();
             stream.read_line(&mut request).unwrap();
@@ -71,8 +73,59 @@ fn dot_keys_stay_out_of_the_path_unless_the_server_has_no_batches() {
         })
     });
     cli.ok(&["delete", ".."]);
-    let expected = ["POST /v1/batch", "DELETE /v1/keys/.."];
+    let expected = ["POST /v1/keys?op=delete&key=..", "POST /v1/batch"];
     assert_eq!(old_server.join().unwrap(), expected);
+}
+
+#[test]
+fn lists_a_range_of_keys_or_entries() {
+    let server = Server::start(&[]);
+    server.fill(0..12, "a\tb");
+    let range = ["list", "key-1", "--start=key-10", "--end=key-2"];
+    assert_eq!(server.ok(&range), "key-10\nkey-11\n");
+    let last = ["list", "--reverse", "--limit=2", "--values"];
+    assert_eq!(server.ok(&last), "key-9\t\"a\\tb\"\nkey-8\t\"a\\tb\"\n");
+}
+
+#[test]
+fn increments_a_counter() {
+    let server = Server::start(&[]);
+    assert_eq!(server.ok(&["increment", "..", "--ttl=600"]), "1\n");
+    assert_eq!(
+        server.json(&["increment", "..", "--by", "-3"]),
+        json!({"value": -2})
+    );
+    server.ok(&["put", "text", "tea"]);
+    server.fails(&["increment", "text", "--json"], 1, "not_an_integer");
+}
+
+#[test]
+fn a_watch_continues_after_a_restart() {
+    let listen = format!("--listen=127.0.0.1:{}", free_port());
+    let mut server = Server::start(&[&listen]);
+    let mut states = server.watch("a", 3);
+    assert_eq!(states.next().unwrap(), "missing");
+    server.ok(&["put", "a", "tea"]);
+    assert_eq!(states.next().unwrap(), r#""tea""#);
+    server.restart();
+    server.ok(&["delete", "a"]);
+    assert_eq!(states.collect::<Vec<_>>(), ["missing"]);
+}
+
+#[test]
+fn a_batch_returns_every_large_value_before_it_deletes_it() {
+    let server = Server::start(&["--nodes=1"]);
+    server.fill(0..20, &"x".repeat(1_000_000));
+    let operations = |op| (0..20).map(move |n| json!({"op": op, "key": format!("key-{n}")}));
+    let lines: Vec<_> = operations("get").chain(operations("delete")).collect();
+    let (status, results, stderr) = batch(&server, &lines);
+    assert_eq!(status, 0, "{stderr}");
+    let statuses: Vec<_> = results
+        .iter()
+        .map(|result| result["status"].clone())
+        .collect();
+    assert_eq!(statuses, [[200; 20], [204; 20]].concat());
+    assert_eq!(server.ok(&["list"]), "");
 }
 
 #[test]

@@ -55,6 +55,12 @@ fn every_process_serves_keys_listings_and_administration() {
     for id in cluster.ids() {
         let (server, next) = (&cluster[id], &cluster[id % 4 + 1]);
         assert_eq!(server.contents(), contents);
+        assert!(
+            server
+                .ok(&["list", "--start=key"])
+                .lines()
+                .eq(contents.keys())
+        );
         server.ok(&["settings", &format!("siblings-max=77{id}")]);
         assert!(next.ok(&["settings"]).contains(&format!("77{id}")));
         assert!(next.ok(&["status"]).contains(&cluster.address(id)));
@@ -78,6 +84,40 @@ fn every_process_serves_keys_listings_and_administration() {
     let largest = vec![b'x'; 1_000_000];
     assert!(cluster[2].run(&["put", "large"], &largest).status.success());
     assert!(cluster[3].ok(&["get", "large"]).as_bytes() == largest);
+}
+
+#[test]
+fn a_counter_is_refused_without_advice_that_would_lose_counts() {
+    let cluster = Processes::start(2);
+    let output = cluster[1].run(&["increment", "a", "--json"], b"");
+    let error = String::from_utf8(output.stderr).unwrap();
+    assert!(
+        error.contains("unsupported") && !error.contains("merge"),
+        "{error}"
+    );
+    cluster[1].fails(&["get", "a"], 3, "not found");
+}
+
+#[test]
+fn a_watch_sees_writes_through_other_processes_while_one_fails() {
+    let mut cluster = Processes::start(4);
+    let mut watches = [1, 2].map(|id| cluster[id].watch("a", 5));
+    let mut assert_next = |state: &str| {
+        for states in &mut watches {
+            assert_eq!(states.next().unwrap(), state);
+        }
+    };
+    assert_next("missing");
+    cluster[4].ok(&["put", "a", "tea"]);
+    assert_next(r#""tea""#);
+    cluster.take_down(4).kill();
+    cluster.await_down(3, 4);
+    cluster[3].ok(&["put", "a", "jam"]);
+    assert_next(r#""jam""#);
+    cluster.restart(4, &[]);
+    cluster.settle();
+    cluster[4].ok(&["delete", "a"]);
+    assert_next("missing");
 }
 
 #[test]

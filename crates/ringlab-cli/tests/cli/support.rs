@@ -25,6 +25,15 @@ pub(crate) fn binary() -> PathBuf {
     env::var_os("RINGLAB_TEST_BINARY").map_or(env!("CARGO_BIN_EXE_ringlab").into(), PathBuf::from)
 }
 
+struct KillOnDrop(Child);
+
+impl Drop for KillOnDrop {
+    fn drop(&mut self) {
+        self.0.kill().ok();
+        self.0.wait().ok();
+    }
+}
+
 /// A server process in a temporary working directory, which outlives restarts.
 pub(crate) struct Server {
     directory: TempDir,
@@ -186,6 +195,18 @@ impl Server {
             String::from_utf8_lossy(&output.stderr).contains(message),
             "{args:?}: {output:?}"
         );
+    }
+
+    /// Starts `ringlab watch`, and returns the first `count` lines as it prints them.
+    pub(crate) fn watch(&self, key: &str, count: usize) -> impl Iterator<Item = String> + use<> {
+        let mut command = self.command(binary());
+        command.args(["watch", key, &format!("--count={count}")]);
+        let mut process = KillOnDrop(command.stdout(Stdio::piped()).spawn().unwrap());
+        let lines = BufReader::new(process.0.stdout.take().unwrap()).lines();
+        lines.map(move |line| {
+            let _running = &process;
+            line.unwrap()
+        })
     }
 
     /// Imports numbered keys that all have `value`, and returns them.

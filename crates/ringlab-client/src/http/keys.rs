@@ -1,12 +1,17 @@
 //! Reads, writes and deletes single keys.
+//!
+//! Proxies normalize paths, and resend a `PUT` or `DELETE` whose response was lost. So a write is a
+//! `POST` with its key in the query, and a read has its key in the path only if no proxy changes it.
 
 use base64::prelude::{BASE64_STANDARD, Engine};
 use serde::Deserialize;
 
-use super::{Client, Method, Request, Response, StatusCode, encode_key, failure, read_json};
-use crate::{ApiError, Batch, Operation, OperationResult, Sibling};
+use super::{Client, Method, Request, Response, StatusCode, failure, read_json};
+use crate::{ApiError, Batch, Operation, OperationKind, OperationResult, Sibling};
 
 const CONTEXT: &str = "ringlab-context";
+/// Longer keys go in a request's body, because proxies limit the length of a URL.
+const URL_KEY_BYTES_MAX: usize = 2000;
 const DEFAULT_TYPE: &str = "application/octet-stream";
 
 /// A request's overrides of the cluster's R and W.
@@ -102,21 +107,18 @@ impl Client {
     ///
     /// Fails if the server refuses the request or does not answer.
     pub fn get(&self, key: impl AsRef<[u8]>, quorum: Quorum) -> Result<Versions, ApiError> {
-        let key = key.as_ref();
-        if let Some(result) = self.run_outside_path(key, quorum, || Operation::get(key))? {
-            return Ok(Versions {
-                values: decode_all(&result.siblings)?,
-                context: result.context.unwrap_or_default(),
-                etag: result.etag,
-            });
-        }
-        let request = self.key_request(Method::GET, key, quorum)?;
+        let key = non_empty(key.as_ref())?;
+        let Some(path) = str::from_utf8(key).ok().filter(|key| is_safe_in_path(key)) else {
+            return Versions::from_result(self.run_as_batch(Operation::get(key), quorum)?);
+        };
+        let request = self.request(Method::GET, &format!("/v1/keys/{path}"));
+        let request = request.quorum(quorum);
         let mut response = request.send_unchecked()?;
         // Without a context, a 404 comes from some other server.
         let Some(context) = header(&response, CONTEXT) else {
             return Err(response.into());
         };
-        let etag = header(&response, "etag");
+        let etag = etag(&response);
         let values = match response.status() {
             StatusCode::OK => vec![read_value(&mut response)?],
             StatusCode::NOT_FOUND => Vec::new(),
@@ -164,66 +166,85 @@ impl Client {
         value: Option<Vec<u8>>,
         options: &WriteOptions,
     ) -> Result<Written, ApiError> {
-        let operation = || match &value {
-            Some(value) => Operation::put(key, value).with(options),
-            None => Operation::delete(key).with(options),
-        };
-        if let Some(result) = self.run_outside_path(key, options.quorum, operation)? {
-            return Ok(Written {
-                context: result.context,
-                etag: result.etag,
-            });
+        let mut operation = Operation::delete(non_empty(key)?);
+        if value.is_some() {
+            operation = Operation::put(key, "");
         }
-        let request = match value {
-            Some(value) => {
-                let content_type = options.content_type.as_deref().unwrap_or(DEFAULT_TYPE);
-                self.key_request(Method::PUT, key, options.quorum)?
-                    .body(content_type, value)
-            }
-            None => self.key_request(Method::DELETE, key, options.quorum)?,
-        };
-        let response = request
-            .query("ttl", options.ttl)
-            .header(CONTEXT, options.context.clone())
-            .header("if-match", options.if_match())
-            .header("if-none-match", options.if_none_match())
-            .send()?;
+        operation = operation.with(options);
+        let body = value.as_deref().unwrap_or_default();
+        if let Some(written) = self.post_write(&operation, body, options.quorum)? {
+            return Ok(written);
+        }
+        operation.value = value.map(|value| BASE64_STANDARD.encode(value));
+        let result = self.run_as_batch(operation, options.quorum)?;
         Ok(Written {
-            context: header(&response, CONTEXT),
-            etag: header(&response, "etag"),
+            context: result.context,
+            etag: result.etag,
         })
     }
 
-    fn key_request(
+    /// Sends a write with `body` in place of its value. Returns `None` if only a batch can carry it,
+    /// because its key is too long or the server is of an older release.
+    pub(super) fn post_write(
         &self,
-        method: Method,
-        key: &[u8],
+        write: &Operation,
+        body: &[u8],
         quorum: Quorum,
-    ) -> Result<Request<'_>, ApiError> {
-        if key.is_empty() {
-            return Err(ApiError::new(ApiError::FAILED, "the key must not be empty"));
-        }
-        let path = format!("/v1/keys/{}", encode_key(key));
-        Ok(self.request(method, &path).quorum(quorum))
-    }
-
-    /// Runs an operation on the key `.` or `..` as a batch, because a proxy would resolve that key
-    /// in a path. Returns `None` for any other key, and if the server is too old to have batches.
-    fn run_outside_path(
-        &self,
-        key: &[u8],
-        quorum: Quorum,
-        operation: impl FnOnce() -> Operation,
-    ) -> Result<Option<OperationResult>, ApiError> {
-        if !matches!(key, b"." | b"..") {
+    ) -> Result<Option<Written>, ApiError> {
+        if write.key.len() > URL_KEY_BYTES_MAX {
             return Ok(None);
         }
-        let operations = vec![operation()];
-        let mut result = match self.batch(&Batch { operations }, quorum) {
-            Err(error) if error.code == "not_found" => return Ok(None),
-            results => results?.swap_remove(0),
-        };
-        result.error.take().map_or(Ok(Some(result)), Err)
+        let is_put = write.op == OperationKind::Put;
+        let content_type = write.content_type.as_deref().unwrap_or(DEFAULT_TYPE);
+        let request = self
+            .request(Method::POST, "/v1/keys")
+            .query("op", Some(if is_put { "put" } else { "delete" }))
+            .query("key", Some(&write.key))
+            .query("ttl", write.ttl)
+            .query("expires_at_ms", write.expires_at_ms)
+            .quorum(quorum)
+            .header(CONTEXT, write.context.clone())
+            .header("if-match", write.if_match.clone())
+            .header("if-none-match", write.if_none_match.clone());
+        match request.body(content_type, body.to_vec()).send() {
+            Err(error) if error.code == "method_not_allowed" => Ok(None),
+            Err(error) => Err(error),
+            Ok(response) => Ok(Some(Written {
+                context: header(&response, CONTEXT),
+                etag: etag(&response),
+            })),
+        }
+    }
+
+    fn run_as_batch(
+        &self,
+        operation: Operation,
+        quorum: Quorum,
+    ) -> Result<OperationResult, ApiError> {
+        let operations = vec![operation];
+        let mut result = self
+            .post_batch(&Batch { operations }, quorum)?
+            .swap_remove(0);
+        result.error.take().map_or(Ok(result), Err)
+    }
+}
+
+impl Versions {
+    pub(super) fn from_result(result: OperationResult) -> Result<Self, ApiError> {
+        result.error.map_or(Ok(()), Err)?;
+        Self::decode(&result.siblings, result.context, result.etag)
+    }
+
+    pub(super) fn decode(
+        siblings: &[Sibling],
+        context: Option<String>,
+        etag: Option<String>,
+    ) -> Result<Self, ApiError> {
+        Ok(Self {
+            values: decode_all(siblings)?,
+            context: context.unwrap_or_default(),
+            etag,
+        })
     }
 }
 
@@ -268,6 +289,26 @@ impl From<&Value> for Sibling {
             expires_at_ms: value.expires_at_ms,
         }
     }
+}
+
+fn non_empty(key: &[u8]) -> Result<&[u8], ApiError> {
+    if key.is_empty() {
+        return Err(ApiError::new(ApiError::FAILED, "the key must not be empty"));
+    }
+    Ok(key)
+}
+
+/// Returns whether a key is a path that needs no escapes, and that normalization leaves as it is.
+fn is_safe_in_path(key: &str) -> bool {
+    let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"-_.~:@".contains(&byte);
+    let is_safe =
+        |segment: &str| !matches!(segment, "" | "." | "..") && segment.bytes().all(is_plain);
+    key.len() <= URL_KEY_BYTES_MAX && key.split('/').all(is_safe)
+}
+
+/// Prefers the copy that a compressing proxy leaves alone.
+fn etag(response: &Response) -> Option<String> {
+    header(response, "ringlab-etag").or_else(|| header(response, "etag"))
 }
 
 fn decode_all(siblings: &[Sibling]) -> Result<Vec<Value>, ApiError> {

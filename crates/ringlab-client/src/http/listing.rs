@@ -2,8 +2,31 @@
 
 use std::vec;
 
-use super::{Client, Method, Quorum, decode_key, encode, encode_key};
-use crate::{ApiError, KeyPage};
+use serde::Deserialize;
+
+use super::{Client, Method, Quorum, Versions, decode_key, encode, encode_key, failure};
+use crate::{ApiError, ListedValues};
+
+const PAGE_KEYS: u64 = 1000;
+
+/// Which keys to list. Any of `start`, `end`, `reverse` and `limit` needs a store that has an order,
+/// which Valkey does not.
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct ListOptions {
+    /// What the keys must start with.
+    pub prefix: Vec<u8>,
+    /// The lowest key, inclusive.
+    pub start: Option<Vec<u8>>,
+    /// The upper bound, exclusive.
+    pub end: Option<Vec<u8>>,
+    /// Whether the highest key comes first.
+    pub reverse: bool,
+    /// Maximum number of keys.
+    pub limit: Option<u64>,
+    /// The replicas to wait for.
+    pub quorum: Quorum,
+}
 
 /// A key from a listing. It can be passed as it is to any method that takes a key.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -27,43 +50,100 @@ impl AsRef<[u8]> for ListedKey {
 
 /// The iterator of [`Client::list`]. It ends after a request has failed.
 #[must_use]
-pub struct Keys<'a> {
+pub struct Keys<'a>(Pages<'a>);
+
+/// The iterator of [`Client::entries`]. It ends after a request has failed.
+#[must_use]
+pub struct Entries<'a>(Pages<'a>);
+
+struct Pages<'a> {
     client: &'a Client,
-    prefix: Option<String>,
-    r: Option<u32>,
-    page: vec::IntoIter<String>,
+    /// Its `limit` counts down.
+    options: ListOptions,
+    has_values: bool,
+    keys: vec::IntoIter<String>,
+    values: vec::IntoIter<ListedValues>,
     cursor: Option<String>,
     is_last_page: bool,
 }
 
+#[derive(Deserialize)]
+struct Page {
+    keys: Vec<String>,
+    #[serde(default)]
+    values: Vec<ListedValues>,
+    cursor: Option<String>,
+}
+
 impl Client {
-    /// Lists the keys that start with `prefix`, in hash order, and fetches pages as it needs them.
+    /// Lists the keys that start with `prefix`, in byte order, and fetches pages as it needs them.
     ///
-    /// A listing scans the whole store, whatever the prefix. On Valkey, it may repeat a key.
+    /// On Valkey, it scans the whole store in no useful order, and may repeat a key.
     pub fn list(&self, prefix: impl AsRef<[u8]>, quorum: Quorum) -> Keys<'_> {
-        Keys {
+        self.list_with(ListOptions {
+            prefix: prefix.as_ref().to_vec(),
+            quorum,
+            ..ListOptions::default()
+        })
+    }
+
+    /// Like [`Self::list`], with a range, a direction or a limit.
+    pub fn list_with(&self, options: ListOptions) -> Keys<'_> {
+        Keys(self.pages(options, false))
+    }
+
+    /// Like [`Self::list_with`], but also returns each key's values.
+    pub fn entries(&self, options: ListOptions) -> Entries<'_> {
+        Entries(self.pages(options, true))
+    }
+
+    fn pages(&self, options: ListOptions, has_values: bool) -> Pages<'_> {
+        Pages {
             client: self,
-            prefix: Some(encode_key(prefix.as_ref())).filter(|prefix| !prefix.is_empty()),
-            r: quorum.r,
-            page: Vec::new().into_iter(),
+            has_values,
+            keys: Vec::new().into_iter(),
+            values: Vec::new().into_iter(),
             cursor: None,
-            is_last_page: false,
+            is_last_page: options.limit == Some(0),
+            options,
         }
     }
 }
 
-impl Keys<'_> {
-    fn fetch_page(&mut self) -> Result<(), ApiError> {
+impl Pages<'_> {
+    fn next_key(&mut self) -> Option<Result<ListedKey, ApiError>> {
+        while self.keys.len() == 0 && !self.is_last_page {
+            if let Err(error) = self.fetch() {
+                return Some(Err(error));
+            }
+        }
+        let encoded = self.keys.next()?;
+        Some(decode_key(encoded.as_bytes()).map(|bytes| ListedKey { bytes, encoded }))
+    }
+
+    fn fetch(&mut self) -> Result<(), ApiError> {
         self.is_last_page = true;
-        let page: KeyPage = self
+        let options = &mut self.options;
+        let prefix = Some(encode_key(&options.prefix)).filter(|prefix| !prefix.is_empty());
+        let page: Page = self
             .client
             .request(Method::GET, "/v1/keys")
-            .query("prefix", self.prefix.as_ref())
-            .query("r", self.r)
+            .query("prefix", prefix)
+            .query("start", options.start.as_deref().map(encode_key))
+            .query("end", options.end.as_deref().map(encode_key))
+            .query("reverse", options.reverse.then_some(true))
+            .query("ordered", options.limit.map(|_| true))
+            .query("limit", options.limit.map(|limit| limit.min(PAGE_KEYS)))
+            .query("values", self.has_values.then_some(true))
+            .query("r", options.quorum.r)
             .query("cursor", self.cursor.as_ref().map(encode))
             .fetch()?;
-        self.is_last_page = page.cursor.is_none();
-        (self.page, self.cursor) = (page.keys.into_iter(), page.cursor);
+        if let Some(limit) = &mut options.limit {
+            *limit = limit.saturating_sub(page.keys.len() as u64);
+        }
+        self.is_last_page = page.cursor.is_none() || options.limit == Some(0);
+        (self.keys, self.values) = (page.keys.into_iter(), page.values.into_iter());
+        self.cursor = page.cursor;
         Ok(())
     }
 }
@@ -72,12 +152,26 @@ impl Iterator for Keys<'_> {
     type Item = Result<ListedKey, ApiError>;
 
     fn next(&mut self) -> Option<Self::Item> {
-        while self.page.len() == 0 && !self.is_last_page {
-            if let Err(error) = self.fetch_page() {
-                return Some(Err(error));
-            }
-        }
-        let encoded = self.page.next()?;
-        Some(decode_key(encoded.as_bytes()).map(|bytes| ListedKey { bytes, encoded }))
+        self.0.next_key()
+    }
+}
+
+impl Iterator for Entries<'_> {
+    type Item = Result<(ListedKey, Versions), ApiError>;
+
+    fn next(&mut self) -> Option<Self::Item> {
+        Some(self.0.next_key()?.and_then(|key| {
+            let missing = || {
+                failure(
+                    "the page has no values",
+                    "check that --url is a Ringlab server",
+                )
+            };
+            let values = self.0.values.next().ok_or_else(missing)?;
+            Ok((
+                key,
+                Versions::decode(&values.siblings, values.context, values.etag)?,
+            ))
+        }))
     }
 }

@@ -6,7 +6,8 @@ use axum::http::{HeaderMap, HeaderValue, Method, Request, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 
 const METHODS: &str = "GET, HEAD, PUT, DELETE, POST";
-const EXPOSED_HEADERS: &str = "ETag, Ringlab-Context, Ringlab-Expires-At, Retry-After";
+const EXPOSED_HEADERS: &str =
+    "ETag, Ringlab-ETag, Ringlab-Context, Ringlab-Expires-At, Retry-After";
 /// How long a browser may reuse a preflight. The origin of each request is checked regardless.
 const PREFLIGHT_SECONDS: &str = "7200";
 
@@ -78,7 +79,10 @@ impl Grant {
     }
 }
 
-/// Returns whether a pattern or a path belongs to `/v1/keys` or `/v1/batch`.
+/// Returns whether a pattern or a path belongs to a route that reads or writes keys.
 pub(super) fn is_key_route(route: &str) -> bool {
-    matches!(route, "/v1/keys" | "/v1/batch") || route.starts_with("/v1/keys/")
+    matches!(
+        route,
+        "/v1/keys" | "/v1/batch" | "/v1/increment" | "/v1/watch"
+    ) || route.starts_with("/v1/keys/")
 }

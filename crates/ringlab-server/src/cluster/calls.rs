@@ -37,6 +37,10 @@ impl Cluster {
                 let details = report.node.details.clone();
                 Ok(Reply::Report(report.into(), details, extended))
             }
+            Call::Index(request) => Ok(Reply::Index(
+                self.local_index_slice(peers.local.id, request).await,
+            )),
+            Call::Writes(position) => self.answer_writes(peers.local.id, position).await,
             _ => {
                 Err(Code::Internal.error("the call is unknown; run the same release on every node"))
             }

@@ -20,7 +20,7 @@ use super::ordering::await_reply;
 use super::status::problem;
 use super::view::no_node;
 use crate::api_error::{ApiError, ApiResult, Code};
-use crate::backend::{Backend, KeySizes};
+use crate::backend::{Backend, KeySizes, WriteReport};
 use crate::driver::Job;
 
 /// How long a request may wait for a slot, and again in a node's queue.
@@ -33,6 +33,19 @@ impl Backend for Cluster {
             let record = self.execute(request).await?;
             self.deployment().versions(key, &record)
         })
+    }
+
+    fn read_monotonic<'a>(&'a self, key: &'a [u8]) -> BoxFuture<'a, ApiResult<Versions>> {
+        Box::pin(async move {
+            let sizes = self.state().layout.placement().sizes;
+            let request = self.deployment().watch_request(key, sizes)?;
+            let record = self.execute(request).await?;
+            self.deployment().versions(key, &record)
+        })
+    }
+
+    fn follow_writes<'a>(&'a self, report: WriteReport<'a>) -> BoxFuture<'a, ()> {
+        Box::pin(self.follow_members(report))
     }
 
     fn write<'a>(&'a self, write: &'a Write) -> BoxFuture<'a, ApiResult<Written>> {
@@ -71,7 +84,7 @@ impl Cluster {
         coordinator.map(drop).ok_or_else(|| self.no_coordinator())
     }
 
-    fn deployment(&self) -> Deployment {
+    pub(super) fn deployment(&self) -> Deployment {
         Deployment::new(self.id, self.write_order.is_some())
     }
 

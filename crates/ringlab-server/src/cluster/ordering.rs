@@ -13,12 +13,12 @@ use crate::api_error::{ApiResult, Code};
 
 type Ticket = oneshot::Sender<Turn>;
 
-/// The order of all writes to a cluster whose nodes share this process.
+/// The order of a set of writes, such as all those to a cluster whose nodes share this process.
 #[derive(Clone, Default)]
-pub(super) struct WriteOrder(Arc<Mutex<Sequencer<Ticket>>>);
+pub(crate) struct WriteOrder(Arc<Mutex<Sequencer<Ticket>>>);
 
 /// The permission to write a key. Dropping it lets the next writes start.
-pub(super) struct Turn {
+pub(crate) struct Turn {
     /// `None` if the turn has already been ended.
     order: Option<WriteOrder>,
     key: Key,
@@ -35,9 +35,24 @@ struct PendingReply<'a> {
 
 impl WriteOrder {
     pub(super) async fn wait_for_turn(&self, write: &Request) -> ApiResult<Turn> {
+        let admit = |ticket| self.sequencer().admit(write, ticket);
+        self.wait(write.command().key(), admit).await
+    }
+
+    /// Waits for a turn that no other write to `key` shares.
+    pub(crate) async fn wait_until_alone(&self, key: &Key) -> ApiResult<Turn> {
+        let admit = |ticket| self.sequencer().admit_alone(key, ticket);
+        self.wait(key, admit).await
+    }
+
+    async fn wait(
+        &self,
+        key: &Key,
+        admit: impl FnOnce(Ticket) -> Option<Ticket>,
+    ) -> ApiResult<Turn> {
         let (ticket, turn) = oneshot::channel();
-        if self.sequencer().admit(write, ticket).is_some() {
-            return Ok(self.turn(write.command().key()));
+        if admit(ticket).is_some() {
+            return Ok(self.turn(key));
         }
         match timeout(QUEUE_TIME_MAX, turn).await {
             Ok(Ok(turn)) => Ok(turn),

@@ -1,10 +1,12 @@
-//! Fetches the slices of a [`ScanPlan`] from the nodes of this process and from its peers.
+//! Reads the pages of a listing from the nodes of this process and from its peers.
+
+mod ordered;
 
 use std::time::UNIX_EPOCH;
 
 use futures_util::future::join_all;
 use ringlab::ring::NodeId;
-use ringlab::store::api::{self, Page, Scan, ScanPlan};
+use ringlab::store::api::{self, Page, Presentation, Scan, ScanPlan};
 use ringlab::store::storage::RangeSet;
 use ringlab_wire::{Request, Response, Slice, SliceRequest};
 use tokio::sync::oneshot;
@@ -26,18 +28,12 @@ impl Cluster {
         let mut attempts = 0;
         loop {
             let view = self.view();
-            let plan = ScanPlan::new(scan, view.layout.placement())?;
-            let requests: Vec<_> = plan
-                .sources()
-                .map(|(id, tokens)| self.request_slice(id, &view, tokens, scan))
-                .collect();
-            let slices = join_all(requests).await.into_iter().flatten().collect();
-            // A node with peers knows if the clock of this process is wrong.
-            let local = self.local_node().and_then(|id| view.reports.get(&id));
-            let unix_millis = local
-                .and_then(Report::expiry_clock)
-                .unwrap_or_else(|| UNIX_EPOCH.elapsed().unwrap_or_default().as_millis() as u64);
-            let error = match plan.merge(slices, view.settings().merge, unix_millis) {
+            let page = if scan.is_ordered(self.order_obstacle(&view).as_deref())? {
+                self.ordered_page(scan, &view).await
+            } else {
+                self.token_order_page(scan, &view).await
+            };
+            let error = match page {
                 Err(error) if error.code == Code::QuorumUnreachable => error,
                 result => return result,
             };
@@ -52,6 +48,29 @@ impl Cluster {
         }
     }
 
+    async fn token_order_page(&self, scan: &Scan, view: &View) -> ApiResult<Page> {
+        let plan = ScanPlan::new(scan, view.layout.placement())?;
+        let requests: Vec<_> = plan
+            .sources()
+            .map(|(id, tokens)| self.request_slice(id, view, tokens, scan))
+            .collect();
+        let slices = join_all(requests).await.into_iter().flatten().collect();
+        plan.merge(slices, self.presentation(view))
+    }
+
+    fn presentation(&self, view: &View) -> Presentation {
+        // A node with peers knows if the clock of this process is wrong.
+        let local = self.local_node().and_then(|id| view.reports.get(&id));
+        let unix_millis = local
+            .and_then(Report::expiry_clock)
+            .unwrap_or_else(|| UNIX_EPOCH.elapsed().unwrap_or_default().as_millis() as u64);
+        Presentation {
+            deployment: self.deployment(),
+            merge: view.settings().merge,
+            unix_millis,
+        }
+    }
+
     async fn request_slice(
         &self,
         id: NodeId,
@@ -59,7 +78,6 @@ impl Cluster {
         tokens: RangeSet,
         scan: &Scan,
     ) -> Option<api::Slice> {
-        view.reports.get(&id).filter(|report| report.is_serving())?;
         let request = SliceRequest {
             version: view.layout.stage().version,
             placement: view.layout.placement().clone(),
@@ -75,8 +93,7 @@ impl Cluster {
                 _ => None,
             }
         };
-        let time_max = view.settings().request_deadline + QUEUE_TIME_MAX;
-        let slice = timeout(time_max, slice).await.ok()??;
+        let slice = within_deadline(id, view, slice).await?;
         Some(api::Slice {
             records: slice.records,
             complete: slice.complete,
@@ -85,29 +102,43 @@ impl Cluster {
     }
 
     pub(super) async fn local_slice(&self, id: NodeId, request: SliceRequest) -> Option<Slice> {
-        let (reply, slice) = oneshot::channel();
         let read = move |node: &Node| {
-            // The client may have gone.
-            let _ = reply.send(read_slice(node, &request));
+            let (placement, tokens) = (&request.placement, &request.tokens);
+            api::Slice::read(node, request.version, placement, tokens, &request.prefix)
         };
-        self.send(id, Job::Inspect(Box::new(read))).ok()?;
-        slice.await.ok()?
+        let slice = self.read_node(id, read).await?;
+        Some(Slice {
+            records: slice.records,
+            complete: slice.complete,
+            next: slice.next,
+        })
+    }
+
+    /// Runs `read` on the thread of a node of this process.
+    async fn read_node<T: Send + 'static>(
+        &self,
+        id: NodeId,
+        read: impl FnOnce(&Node) -> ApiResult<Option<T>> + Send + 'static,
+    ) -> Option<T> {
+        let (reply, result) = oneshot::channel();
+        let inspect = move |node: &Node| {
+            // The client may have gone.
+            let _ = reply.send(read(node));
+        };
+        self.send(id, Job::Inspect(Box::new(inspect))).ok()?;
+        let result = result.await.ok()?;
+        let logged = result.inspect_err(|error| tracing::warn!(%error, "cannot scan"));
+        logged.ok()?
     }
 }
 
-fn read_slice(node: &Node, request: &SliceRequest) -> Option<Slice> {
-    let SliceRequest {
-        version,
-        placement,
-        tokens,
-        prefix,
-    } = request;
-    let slice = api::Slice::read(node, *version, placement, tokens, prefix)
-        .inspect_err(|error| tracing::warn!(%error, "cannot scan"))
-        .ok()??;
-    Some(Slice {
-        records: slice.records,
-        complete: slice.complete,
-        next: slice.next,
-    })
+/// Waits for the `answer` of node `id`, unless that is not serving or takes too long.
+async fn within_deadline<T>(
+    id: NodeId,
+    view: &View,
+    answer: impl Future<Output = Option<T>>,
+) -> Option<T> {
+    view.reports.get(&id).filter(|report| report.is_serving())?;
+    let time_max = view.settings().request_deadline + QUEUE_TIME_MAX;
+    timeout(time_max, answer).await.ok()?
 }

@@ -9,11 +9,13 @@ use tokio::sync::watch;
 
 use super::{Driver, Job, Mailbox, Node, Report, Reporter, mailbox};
 use crate::transport::Transport;
+use crate::watches::WriteLog;
 
 /// A node that runs, or once failed to. Dropping the handle stops it.
 pub(crate) struct NodeHandle {
     mailbox: Mailbox,
     report: watch::Receiver<Report>,
+    write_log: WriteLog,
     thread: Option<JoinHandle<()>>,
     created: Instant,
 }
@@ -30,15 +32,17 @@ impl AttachedNode {
         let (mailbox, inbox) = mailbox::channel();
         let (reporter, report) = Reporter::new(&node);
         transport.attach(node.id(), mailbox.clone());
+        let driver = Driver::new(node, seed, reporter, transport);
         Self {
-            driver: Driver::new(node, seed, reporter, transport),
-            inbox,
             handle: NodeHandle {
                 mailbox,
                 report,
+                write_log: driver.write_log.clone(),
                 thread: None,
                 created: Instant::now(),
             },
+            driver,
+            inbox,
         }
     }
 
@@ -60,6 +64,7 @@ impl NodeHandle {
         Self {
             mailbox: mailbox::channel().0,
             report: watch::channel(Report::new(Some(reason))).1,
+            write_log: WriteLog::new(),
             thread: None,
             created: Instant::now(),
         }
@@ -67,6 +72,10 @@ impl NodeHandle {
 
     pub(crate) fn mailbox(&self) -> &Mailbox {
         &self.mailbox
+    }
+
+    pub(crate) fn write_log(&self) -> &WriteLog {
+        &self.write_log
     }
 
     /// Borrows the latest report. The node cannot finish a turn until it is released.

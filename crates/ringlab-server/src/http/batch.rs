@@ -15,12 +15,12 @@ use tokio::time::Instant;
 use utoipa_axum::routes;
 
 use super::body::Reservation;
-use super::encoding::{decode_value, encode_sibling, to_json, unescape};
+use super::encoding::{decode_value, encode_result, from_json, to_json, unescape};
 use super::keys::json_response;
 use super::query::{Query, QuorumParams};
 use super::{App, AppState, Routes};
 use crate::access::Permission;
-use crate::api_error::{ApiError, ApiResult, Code, HttpResult};
+use crate::api_error::{ApiResult, Code, HttpResult};
 
 /// The memory reserved for each result, apart from its values.
 const RESULT_BYTES: usize = 512;
@@ -47,7 +47,8 @@ struct Memory {
 /// Get, put and delete up to 1,000 keys
 ///
 /// A batch is not atomic: each operation has its own result, and a failed one does not stop the
-/// others. Operations on one key run in order. With any status but 200, none has run.
+/// others. Operations on one key run in order. If a get does not fit in the response, it and the
+/// later operations on its key have status 413, and do not run. With any status but 200, none has run.
 #[utoipa::path(
     post, path = "/v1/batch", tag = "keys", params(QuorumParams), request_body = Batch,
     responses((status = 200, description = "The result of each operation", body = BatchResults)),
@@ -92,8 +93,7 @@ fn parse(body: &[u8]) -> ApiResult<Batch> {
         operations: Vec<IgnoredAny>,
     }
 
-    let invalid = |error| ApiError::bad_request(format!("the body is not a valid batch: {error}"));
-    let outline: Outline = serde_json::from_slice(body).map_err(invalid)?;
+    let outline: Outline = from_json(body, "batch")?;
     if outline.operations.len() > OPERATIONS_MAX {
         return Err(Code::TooLarge.error(format!(
             "the batch has {} operations; split it into batches of at most {}",
@@ -101,7 +101,7 @@ fn parse(body: &[u8]) -> ApiResult<Batch> {
             OPERATIONS_MAX
         )));
     }
-    serde_json::from_slice(body).map_err(invalid)
+    from_json(body, "batch")
 }
 
 fn decode(json: ringlab_client::Operation, quorum: Quorum) -> ApiResult<Operation> {
@@ -134,47 +134,29 @@ impl Run<'_> {
             Err(error) => Some(Err(error.clone())),
         });
         results
-            .map(|result| result.unwrap_or_else(failure))
+            .map(|result| result.unwrap_or_else(|error| encode_result(Err(error))))
             .collect()
     }
 
     async fn execute(&self, operation: &Operation) -> ApiResult<OperationResult> {
         self.memory().values.admit(operation)?;
         let reply = self.app.backend.execute(operation).await?;
-        self.reserve(&reply)?;
-        Ok(OperationResult {
-            status: reply.status,
-            context: reply.context,
-            etag: reply.etag,
-            siblings: reply.objects.iter().map(encode_sibling).collect(),
-            error: None,
-        })
+        self.reserve(operation.key(), &reply)?;
+        Ok(encode_result(Ok(reply)))
     }
 
     /// Makes room in the response for the values of `reply`.
-    fn reserve(&self, reply: &Reply) -> ApiResult<()> {
+    fn reserve(&self, key: &[u8], reply: &Reply) -> ApiResult<()> {
         let Memory {
             reservation,
             values,
         } = &mut *self.memory();
-        values.add(&reply.objects, |bytes| {
+        values.add(key, &reply.objects, |bytes| {
             self.app.buffers.grow(reservation, self.base_bytes + bytes)
         })
     }
 
     fn memory(&self) -> MutexGuard<'_, Memory> {
         self.memory.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-}
-
-fn failure(error: ApiError) -> OperationResult {
-    OperationResult {
-        status: error.code.status(),
-        error: Some(ringlab_client::ApiError {
-            code: error.code.name().to_owned(),
-            message: error.message,
-            may_be_stored: error.may_be_stored,
-        }),
-        ..OperationResult::default()
     }
 }

@@ -7,7 +7,7 @@ use axum::http::{StatusCode, Uri, header};
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
 use ringlab::ring::NodeId;
-use ringlab::store::api::{Object, Quorum, Write};
+use ringlab::store::api::{Object, Quorum, Reply, Write};
 use ringlab_client::NewNode;
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
@@ -17,7 +17,7 @@ use utoipa_axum::routes;
 use super::encoding::decode_key;
 use super::keys::value_response;
 use super::query::Query;
-use super::{App, AppState, Routes};
+use super::{App, AppState, Routes, conditions};
 use crate::api_error::{ApiError, ApiResult, Code, status_code};
 use crate::cluster::{ChangeOptions, Edit};
 
@@ -83,7 +83,8 @@ async fn client_put(State(app): AppState, request: Request) -> ClassicResult<Sta
         .and_then(|value| value.to_str().ok())
         .is_some_and(is_json);
     let object = parse_value(&body, is_json)?;
-    let write = Write::replacing(key, Some(object), Quorum::default());
+    let mut write = Write::replacing(key, Some(object), Quorum::default());
+    write.condition = conditions::parse(&request.headers).of_write(None)?;
     app.backend.write(&write).await?;
     Ok(StatusCode::CREATED)
 }
@@ -158,8 +159,8 @@ pub(super) fn not_found() -> Response {
 
 async fn read(app: &App, uri: &Uri) -> ApiResult<Option<Response>> {
     let key = decode_key(last_segment(uri))?;
-    let versions = app.backend.read(&key, Quorum::default()).await?;
-    let Some(object) = versions.objects.last() else {
+    let reply = Reply::from(app.backend.read(&key, Quorum::default()).await?);
+    let Some(object) = reply.objects.last() else {
         return Ok(None);
     };
     let content_type = if is_json(&object.content_type) {
@@ -167,7 +168,9 @@ async fn read(app: &App, uri: &Uri) -> ApiResult<Option<Response>> {
     } else {
         TEXT
     };
-    value_response(app, content_type, &object.bytes).map(Some)
+    let response = value_response(app, content_type, &object.bytes)?;
+    let etag = reply.etag.map(|etag| [(header::ETAG, etag)]);
+    Ok(Some((etag, response).into_response()))
 }
 
 /// Extracts `value` from JSON or a form. A JSON value other than a string keeps its exact text.

@@ -10,7 +10,6 @@ use axum::routing::get;
 use bytes::Bytes;
 use flate2::Compression;
 use flate2::read::GzEncoder;
-use ringlab::store::api::lists_etag;
 use tokio::sync::OnceCell;
 use tokio::task::spawn_blocking;
 
@@ -107,14 +106,8 @@ async fn file(State(app): AppState, uri: Uri, request: HeaderMap) -> HttpResult<
         (header::VARY, "Accept-Encoding"),
         (header::ETAG, &etag),
     ];
-    let has = |name, test: &dyn Fn(&str) -> bool| {
-        let fields = request.get_all(name).iter();
-        fields.flat_map(HeaderValue::to_str).any(test)
-    };
-    if has(header::IF_NONE_MATCH, &|tags| lists_etag(tags, &file.etag)) {
-        return Ok((StatusCode::NOT_MODIFIED, headers).into_response());
-    }
-    if has(header::ACCEPT_ENCODING, &accepts_gzip)
+    let codings = request.get_all(header::ACCEPT_ENCODING).iter();
+    if codings.flat_map(HeaderValue::to_str).any(accepts_gzip)
         && let Ok(gzip) = file.gzip().await
     {
         return Ok((headers, [(header::CONTENT_ENCODING, "gzip")], gzip).into_response());

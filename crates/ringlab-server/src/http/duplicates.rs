@@ -1,7 +1,8 @@
 //! Refuses a request that arrives twice with the same `Ringlab-Request-Id`.
 //!
-//! When a reused connection breaks, a browser sends its request again without telling the page. A
-//! conditional write that was stored the first time would then answer 412, as if it had not been.
+//! When a reused connection breaks, a browser or a proxy may send a request again without telling the
+//! application. An increment would then count twice, and a conditional write that was stored the first
+//! time would answer 412, as if it had not been.
 
 use std::collections::HashSet;
 use std::hash::{BuildHasher, RandomState};

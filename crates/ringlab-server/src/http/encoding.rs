@@ -1,12 +1,12 @@
-//! The text forms of keys and values, which are arbitrary bytes.
+//! The text forms of keys and values, which are arbitrary bytes, and of results.
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, percent_encode};
-use ringlab::store::api::{Object, check_key};
-use ringlab_client::Sibling;
-use serde::Serialize;
+use ringlab::store::api::{Object, Reply, check_key};
+use ringlab_client::{OperationResult, Sibling};
+use serde::{Deserialize, Serialize};
 
 use crate::api_error::{ApiError, ApiResult};
 
@@ -24,6 +24,27 @@ pub(super) fn encode_sibling(object: &Object) -> Sibling {
         content_type: object.content_type_or_default().to_owned(),
         value: STANDARD.encode(&object.bytes),
         expires_at_ms: object.expires_at,
+    }
+}
+
+pub(super) fn encode_result(result: ApiResult<Reply>) -> OperationResult {
+    match result {
+        Ok(reply) => OperationResult {
+            status: reply.status,
+            context: reply.context,
+            etag: reply.etag,
+            siblings: reply.objects.iter().map(encode_sibling).collect(),
+            error: None,
+        },
+        Err(error) => OperationResult {
+            status: error.code.status(),
+            error: Some(ringlab_client::ApiError {
+                code: error.code.name().to_owned(),
+                message: error.message,
+                may_be_stored: error.may_be_stored,
+            }),
+            ..OperationResult::default()
+        },
     }
 }
 
@@ -61,6 +82,12 @@ pub(super) fn unescape(text: &str) -> ApiResult<Vec<u8>> {
         ));
     }
     Ok(percent_decode_str(text).collect())
+}
+
+/// Parses the body of a request, which an error calls `name`.
+pub(super) fn from_json<'a, T: Deserialize<'a>>(body: &'a [u8], name: &str) -> ApiResult<T> {
+    serde_json::from_slice(body)
+        .map_err(|error| ApiError::bad_request(format!("the body is not a valid {name}: {error}")))
 }
 
 pub(super) fn to_json(value: &impl Serialize) -> Vec<u8> {

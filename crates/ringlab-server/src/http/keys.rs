@@ -1,6 +1,4 @@
-//! `/v1/keys`: reading, writing, deleting and listing keys.
-
-use std::time::{Duration, Instant};
+//! `/v1/keys`: reading, writing and deleting one key.
 
 use axum::body::Body;
 use axum::extract::{Request, State};
@@ -8,29 +6,29 @@ use axum::http::request::Parts;
 use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode, Uri, header};
 use axum::response::{IntoResponse, IntoResponseParts, Response};
 use bytes::Bytes;
-use ringlab::store::api::{Arguments, Listing, Object, Reply, TTL_SECONDS, lists_etag};
+use ringlab::store::api::{Arguments, Object, Reply, TTL_SECONDS};
 use ringlab::store::model::pair::VALUE_BYTES_MAX;
 use ringlab::store::protocol::RequestKind;
-use ringlab_client::{KeyPage, Sibling};
+use ringlab_client::Sibling;
 use serde::Serialize;
 use utoipa::{IntoParams, ToSchema};
 use utoipa_axum::routes;
 
-use super::encoding::{decode_key, encode_key, encode_sibling, to_json};
+use super::encoding::{decode_key, encode_sibling, to_json};
 use super::openapi::Binary;
 use super::query::{Query, QuorumParams};
-use super::{App, AppState, Routes};
+use super::{App, AppState, Routes, conditions};
 use crate::api_error::{ApiError, ApiResult, Code, ErrorBody, HttpResult, status_code};
 
 const CONTEXT: HeaderName = HeaderName::from_static("ringlab-context");
 const EXPIRES_AT: HeaderName = HeaderName::from_static("ringlab-expires-at");
-/// A page ends early once it has taken this long.
-const PAGE_TIME_MAX: Duration = Duration::from_secs(1);
+/// A copy of `ETag`, which proxies change or remove when they compress a response.
+const ETAG_COPY: HeaderName = HeaderName::from_static("ringlab-etag");
 
 pub(super) fn routes() -> Routes {
     Routes::default()
         .routes(routes!(get_key, head_key, put_key, delete_key))
-        .routes(routes!(list_keys))
+        .routes(routes!(post_key))
 }
 
 /// Concurrent values. A write with `context` replaces them all.
@@ -50,7 +48,7 @@ struct WriteHeaders {
     /// Write only if the key has one of these entity tags or, with `*`, any value.
     #[param(rename = "If-Match", nullable = false)]
     if_match: Option<String>,
-    /// With `*`, write only if the key has no value.
+    /// Write only if the key has none of these entity tags or, with `*`, no value.
     #[param(rename = "If-None-Match", nullable = false)]
     if_none_match: Option<String>,
 }
@@ -62,6 +60,8 @@ struct WriteHeaders {
         ("key" = String, Path),
         ("If-None-Match" = Option<String>, Header, nullable = false,
             description = "Entity tags of values that the client already has"),
+        ("If-Match" = Option<String>, Header, nullable = false,
+            description = "Entity tags, one of which the value must have"),
         QuorumParams,
     ),
     responses(
@@ -70,26 +70,22 @@ struct WriteHeaders {
             headers(
                 ("Ringlab-Context" = String, description = "Also sent with 300, 304 and 404"),
                 ("ETag" = String, description = "Also sent with 300 and 304"),
+                ("Ringlab-ETag" = String, description = "A copy of ETag that proxies leave alone"),
                 ("Ringlab-Expires-At" = u64,
                     description = "When the value expires, in milliseconds since 1970"),
             )),
         (status = 300, description = "The key has concurrent values", body = Siblings),
         (status = 304, description = "The value has one of the tags in If-None-Match"),
+        (status = 412, description = "The value has none of the tags in If-Match", body = ErrorBody),
     ),
 )]
 async fn get_key(State(app): AppState, request: Parts) -> HttpResult<Response> {
     let (key, query) = target(&request.uri, &["r", "w"])?;
-    let versions = app.backend.read(&key, query.quorum()?).await?;
-    let is_cached = has_cached(&request.headers, versions.etag.as_deref());
-    let reply = Reply::from(versions);
+    let reply = Reply::from(app.backend.read(&key, query.quorum()?).await?);
     let response = match reply.objects.as_slice() {
         [] => ErrorBody::from(Code::NotFound.error("the key has no value")).into_response(),
         [object] => {
-            let response = if is_cached {
-                StatusCode::NOT_MODIFIED.into_response()
-            } else {
-                value_response(&app, object.content_type_or_default(), &object.bytes)?
-            };
+            let response = value_response(&app, object.content_type_or_default(), &object.bytes)?;
             let deadline = object.expires_at.map(HeaderValue::from);
             (deadline.map(|at| [(EXPIRES_AT, at)]), response).into_response()
         }
@@ -102,8 +98,7 @@ async fn get_key(State(app): AppState, request: Parts) -> HttpResult<Response> {
             json_response(status_code(reply.status), reservation.attach(body))
         }
     };
-    let caching = [(header::CACHE_CONTROL, HeaderValue::from_static("no-store"))];
-    Ok((version_headers(reply), caching, response).into_response())
+    Ok((version_headers(reply), response).into_response())
 }
 
 /// Read a key's headers without its value
@@ -146,7 +141,8 @@ async fn head_key(app: AppState, request: Parts) -> HttpResult<Response> {
 async fn put_key(State(app): AppState, request: Request) -> HttpResult<Response> {
     let (request, body) = request.into_parts();
     let value = app.buffers.read(body, VALUE_BYTES_MAX).await?;
-    Ok(write(&app, &request, Some(value)).await?)
+    let (key, query) = target(&request.uri, &["r", "w", "ttl"])?;
+    Ok(write(&app, key, &query, &request.headers, Some(value)).await?)
 }
 
 /// Delete a key
@@ -161,47 +157,47 @@ async fn put_key(State(app): AppState, request: Request) -> HttpResult<Response>
     ),
 )]
 async fn delete_key(State(app): AppState, request: Parts) -> HttpResult<Response> {
-    Ok(write(&app, &request, None).await?)
+    let (key, query) = target(&request.uri, &["r", "w"])?;
+    Ok(write(&app, key, &query, &request.headers, None).await?)
 }
 
-/// List keys
+/// Write or delete a key, safely through a proxy
 ///
-/// A full listing scans the whole store, whatever the prefix. A key that exists throughout appears
-/// exactly once, or on Valkey at least once.
+/// This is the same as `PUT` or `DELETE` of `/v1/keys/{key}`. But proxies resend those methods when a
+/// response is lost, and normalize paths. They do neither to a `POST` and its query.
 #[utoipa::path(
-    get, path = "/v1/keys", tag = "keys",
+    post, path = "/v1/keys", tag = "keys",
     params(
-        ("prefix" = Option<String>, Query),
-        ("limit" = Option<u32>, Query, minimum = 1, maximum = 10000,
-            description = "Keys per page, by default 1000"),
-        ("cursor" = Option<String>, Query, description = "From the previous page"),
-        ("r" = Option<u32>, Query, minimum = 1,
-            description = "Replicas that must answer for each key"),
+        ("op" = String, Query, description = "`put` or `delete`"),
+        ("key" = String, Query),
+        ("ttl" = Option<u32>, Query, minimum = 1, maximum = 315360000,
+            description = "The seconds after which a put's value expires"),
+        ("expires_at_ms" = Option<u64>, Query,
+            description = "Instead of `ttl`, its deadline in milliseconds since 1970"),
+        WriteHeaders,
+        QuorumParams,
     ),
-    responses((status = 200, description = "One page", body = KeyPage)),
+    request_body(content = Binary, content_type = "application/octet-stream",
+        description = "The value of a put. Any content type is accepted, and stored with it."),
+    responses(
+        (status = 204, description = "W replicas have the write on disk"),
+        (status = 412, description = "The condition is false, so nothing was stored", body = ErrorBody),
+    ),
 )]
-async fn list_keys(State(app): AppState, uri: Uri) -> HttpResult<Response> {
-    let query = Query::parse(&uri, &["prefix", "limit", "cursor", "r"])?;
-    let mut listing = Listing::new(
-        query.bytes("prefix")?.unwrap_or_default(),
-        query.raw("cursor"),
-        query.number("limit", Listing::LIMITS)?,
-        query.quorum()?,
+async fn post_key(State(app): AppState, request: Request) -> HttpResult<Response> {
+    let (request, body) = request.into_parts();
+    let body = app.buffers.read(body, VALUE_BYTES_MAX).await?;
+    let query = Query::parse(
+        &request.uri,
+        &["op", "key", "r", "w", "ttl", "expires_at_ms"],
     )?;
-    let started = Instant::now();
-    let mut reservation = app.buffers.reserve(0)?;
-    loop {
-        let page = app.backend.scan(listing.scan()).await?;
-        let has_more = listing.add(page);
-        app.buffers.grow(&mut reservation, listing.bytes())?;
-        if !has_more || started.elapsed() >= PAGE_TIME_MAX {
-            break;
-        }
-    }
-    let (keys, cursor) = listing.finish();
-    let keys = keys.iter().map(|key| encode_key(key)).collect();
-    let body = to_json(&KeyPage { keys, cursor });
-    Ok(json_response(StatusCode::OK, reservation.attach(body)))
+    let value = match query.raw("op") {
+        Some("put") => Some(body),
+        Some("delete") => None,
+        _ => return Err(ApiError::bad_request("`op` must be put or delete").into()),
+    };
+    let key = query.bytes("key")?.unwrap_or_default();
+    Ok(write(&app, key, &query, &request.headers, value).await?)
 }
 
 /// Parses the key from the raw path, because axum's `Path` accepts only UTF-8.
@@ -210,33 +206,32 @@ fn target<'a>(uri: &'a Uri, parameters: &[&str]) -> ApiResult<(Vec<u8>, Query<'a
     Ok((key, Query::parse(uri, parameters)?))
 }
 
-/// Returns whether a read's `If-None-Match` names the current tag. A read ignores `*` and
-/// `If-Match`, so that a client that sends them with every request still gets the value.
-fn has_cached(headers: &HeaderMap, etag: Option<&str>) -> bool {
-    list_field(headers, &header::IF_NONE_MATCH)
-        .zip(etag)
-        .is_some_and(|(field, etag)| lists_etag(&field, etag))
-}
-
-async fn write(app: &App, request: &Parts, value: Option<Bytes>) -> ApiResult<Response> {
+/// Puts `value`, or else deletes the key.
+async fn write(
+    app: &App,
+    key: Vec<u8>,
+    query: &Query<'_>,
+    headers: &HeaderMap,
+    value: Option<Bytes>,
+) -> ApiResult<Response> {
     // Ignoring one of these would store something that the client did not intend.
     for name in [header::CONTENT_RANGE, header::CONTENT_ENCODING] {
-        if request.headers.contains_key(&name) {
+        if headers.contains_key(&name) {
             let message = format!("{name} is not supported: a write stores the body as it is");
             return Err(ApiError::bad_request(message));
         }
     }
-    let (kind, parameters) = match value {
-        Some(_) => (RequestKind::Put, &["r", "w", "ttl"][..]),
-        None => (RequestKind::Delete, &["r", "w"][..]),
+    let kind = match value {
+        Some(_) => RequestKind::Put,
+        None => RequestKind::Delete,
     };
-    let (key, query) = target(&request.uri, parameters)?;
-    let headers = WriteHeaders::parse(&request.headers);
-    let content_type = request.headers.get(header::CONTENT_TYPE);
+    let content_type = headers.get(header::CONTENT_TYPE);
+    let headers = WriteHeaders::parse(headers);
     let mut arguments = Arguments::new(kind, key, query.quorum()?);
     arguments.content_type = content_type.filter(|_| value.is_some()).map(text);
     arguments.value = value;
     arguments.ttl = query.number("ttl", TTL_SECONDS)?.map(u64::from);
+    arguments.expires_at_ms = query.millis("expires_at_ms")?;
     arguments.context = headers.context;
     arguments.if_match = headers.if_match;
     arguments.if_none_match = headers.if_none_match;
@@ -246,18 +241,13 @@ async fn write(app: &App, request: &Parts, value: Option<Bytes>) -> ApiResult<Re
 
 impl WriteHeaders {
     fn parse(headers: &HeaderMap) -> Self {
+        let conditions = conditions::parse(headers);
         Self {
             context: headers.get(CONTEXT).map(text),
-            if_match: list_field(headers, &header::IF_MATCH),
-            if_none_match: list_field(headers, &header::IF_NONE_MATCH),
+            if_match: conditions.if_match,
+            if_none_match: conditions.if_none_match,
         }
     }
-}
-
-/// Returns all lines of a header as one list.
-fn list_field(headers: &HeaderMap, name: &HeaderName) -> Option<String> {
-    let lines = headers.get_all(name).iter().map(text);
-    lines.reduce(|list, line| list + "," + &line)
 }
 
 fn text(value: &HeaderValue) -> String {
@@ -266,7 +256,8 @@ fn text(value: &HeaderValue) -> String {
 
 fn version_headers(reply: Reply) -> impl IntoResponseParts {
     let context = reply.context.map(|context| [(CONTEXT, context)]);
-    (context, reply.etag.map(|etag| [(header::ETAG, etag)]))
+    let etags = |etag: String| [(header::ETAG, etag.clone()), (ETAG_COPY, etag)];
+    (context, reply.etag.map(etags))
 }
 
 /// Serves stored bytes so that a browser neither renders them as a page nor lets another site

@@ -175,6 +175,7 @@ impl RequestMetrics {
 
     fn count_traffic(&self, method: &str, route: &str, status: u16) {
         let counter = match (method, route) {
+            ("POST", "/v1/keys" | "/v1/increment") => &self.writes,
             _ if !route.ends_with("key}") => return,
             // This classic route removes a node.
             ("DELETE", "/coordinator/{key}") => return,

@@ -72,6 +72,11 @@ impl<'a> Query<'a> {
         }
     }
 
+    pub(super) fn millis(&self, name: &str) -> ApiResult<Option<u64>> {
+        let invalid = |_| ApiError::bad_request(format!("`{name}` must be whole milliseconds"));
+        self.raw(name).map(str::parse).transpose().map_err(invalid)
+    }
+
     pub(super) fn flag(&self, name: &str) -> ApiResult<bool> {
         match self.raw(name) {
             None | Some("false") => Ok(false),

@@ -10,11 +10,11 @@ use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper_util::rt::TokioIo;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
-use tokio::net::TcpStream;
-use tokio::sync::{OwnedSemaphorePermit, watch};
 use tokio::time::timeout;
 use tokio_rustls::TlsAcceptor;
 
+use super::client_connection::{ClientConnection, Shared};
+use super::pool::{Pool, lock};
 use super::timeouts::{HeadTimer, Socket, Timeouts};
 use crate::api_error::{ApiError, Code, ErrorBody, status_code};
 use crate::gate::Gate;
@@ -27,11 +27,9 @@ const LINGER: Duration = Duration::from_millis(250);
 
 pub(super) struct Connection {
     pub(super) gate: Gate,
-    /// `None` if the connection is over the limit.
-    pub(super) slot: Option<OwnedSemaphorePermit>,
+    pub(super) pool: Arc<Pool>,
     pub(super) timeouts: Arc<Timeouts>,
-    /// Closed at shutdown.
-    pub(super) stopping: watch::Receiver<()>,
+    pub(super) shared: Arc<Shared>,
 }
 
 /// A plain or encrypted socket.
@@ -40,37 +38,51 @@ trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
 impl<S: AsyncRead + AsyncWrite + Send + Unpin> Stream for S {}
 
 impl Connection {
-    pub(super) async fn run(mut self, socket: TcpStream, tls: Option<TlsAcceptor>) {
-        if let Err(error) = self.try_run(socket, tls).await {
+    pub(super) async fn run(self, tls: Option<TlsAcceptor>) {
+        if let Err(error) = self.try_run(tls).await {
             tracing::debug!(%error, "connection failed");
         }
     }
 
-    async fn try_run(&mut self, socket: TcpStream, tls: Option<TlsAcceptor>) -> io::Result<()> {
-        socket.set_nodelay(true)?;
-        let socket = Socket::new(socket, self.timeouts.clone());
+    async fn try_run(&self, tls: Option<TlsAcceptor>) -> io::Result<()> {
+        lock(&self.shared.socket).set_nodelay(true)?;
+        let socket = Socket::new(self.shared.socket.clone(), self.timeouts.clone());
         let mut stream: Box<dyn Stream> = match tls {
             Some(tls) => Box::new(timeout(self.timeouts.client, tls.accept(socket)).await??),
             None => Box::new(socket),
         };
-        if self.slot.is_some() {
+        if self.find_slot().await {
             stream = self.serve(stream).await?;
         } else {
-            // Some clients discard a response that arrives before they have sent a request.
-            discard_input(&mut stream).await;
-            let error = Code::Overloaded.error("too many open connections; try again later");
-            write_error(&mut stream, error).await?;
+            refuse(&mut stream).await?;
         }
         stream.shutdown().await?;
-        let linger = async { while discard_input(&mut stream).await {} };
+        let linger = async { while !read_input(&mut stream).await.is_empty() {} };
         Ok(timeout(self.timeouts.client, linger).await?)
     }
 
-    async fn serve(&mut self, stream: Box<dyn Stream>) -> io::Result<Box<dyn Stream>> {
-        let (gate, timeouts) = (self.gate.clone(), self.timeouts.clone());
-        let service = service_fn(move |request: hyper::Request<Incoming>| {
-            let timeouts = timeouts.clone();
-            gate.clone()
+    /// Returns whether the connection has a slot, or could get one.
+    async fn find_slot(&self) -> bool {
+        let Shared {
+            place, activity, ..
+        } = &*self.shared;
+        if lock(place).slot.is_none() {
+            let slot = self.pool.enter(activity).await;
+            lock(place).slot = slot;
+        }
+        lock(place).slot.is_some()
+    }
+
+    async fn serve(&self, stream: Box<dyn Stream>) -> io::Result<Box<dyn Stream>> {
+        let service = service_fn(|mut request: hyper::Request<Incoming>| {
+            self.shared.activity.set_idle(false);
+            if request.uri().path() == "/v1/watch" {
+                let connection = ClientConnection(self.shared.clone());
+                request.extensions_mut().insert(connection);
+            }
+            let timeouts = self.timeouts.clone();
+            self.gate
+                .clone()
                 .call(request)
                 .inspect_ok(move |response| timeouts.on_response(response))
         });
@@ -80,9 +92,18 @@ impl Connection {
             .max_buf_size(HEAD_BYTES_MAX)
             .half_close(true)
             .serve_connection(TokioIo::new(stream), service);
+        let mut stopping = self.shared.stopping.clone();
+        let must_close = async {
+            tokio::select! {
+                _ = stopping.changed() => {}
+                () = self.shared.activity.evicted.notified() => {}
+            }
+        };
         let result = tokio::select! {
+            // A request that has just arrived is still served.
+            biased;
             result = &mut http => result,
-            _ = self.stopping.changed() => {
+            () = must_close => {
                 std::pin::Pin::new(&mut http).graceful_shutdown();
                 (&mut http).await
             }
@@ -101,22 +122,42 @@ impl Connection {
     }
 }
 
-/// Reads and drops some input. Returns whether any arrived within [`LINGER`].
-async fn discard_input(stream: &mut impl Stream) -> bool {
-    let mut buffer = Vec::with_capacity(HEAD_BYTES_MAX);
-    matches!(
-        timeout(LINGER, stream.read_buf(&mut buffer)).await,
-        Ok(Ok(1..))
-    )
+/// Answers a connection that is over the limit. A busy process is still alive, so a liveness check
+/// succeeds.
+async fn refuse(stream: &mut impl Stream) -> io::Result<()> {
+    // Some clients discard a response that arrives before they have sent a request.
+    let request = read_input(stream).await;
+    if request.split(|&byte| byte == b' ').nth(1) == Some(b"/healthz") {
+        return write_response(stream, 200, "content-type: text/plain", "ok").await;
+    }
+    let error = Code::Overloaded.error("too many open connections; try again later");
+    write_error(stream, error).await
+}
+
+/// Returns some input, or nothing if none arrives within [`LINGER`].
+async fn read_input(stream: &mut impl Stream) -> Vec<u8> {
+    let mut input = Vec::with_capacity(HEAD_BYTES_MAX);
+    drop(timeout(LINGER, stream.read_buf(&mut input)).await);
+    input
+}
+
+async fn write_error(stream: &mut impl Stream, error: ApiError) -> io::Result<()> {
+    let headers = "content-type: application/json\r\nretry-after: 1";
+    let status = error.code.status();
+    write_response(stream, status, headers, &ErrorBody::from(error).to_json()).await
 }
 
 /// Responds on a connection that has no parsed request.
-async fn write_error(stream: &mut impl Stream, error: ApiError) -> io::Result<()> {
-    let status = status_code(error.code.status());
-    let body = ErrorBody::from(error).to_json();
+async fn write_response(
+    stream: &mut impl Stream,
+    status: u16,
+    headers: &str,
+    body: &str,
+) -> io::Result<()> {
     let response = format!(
-        "HTTP/1.1 {status}\r\ncontent-type: application/json\r\ncontent-length: {}\r\n\
-         retry-after: 1\r\nconnection: close\r\n\r\n{body}",
+        "HTTP/1.1 {}\r\n{headers}\r\ncontent-length: {}\r\ncache-control: no-store\r\n\
+         connection: close\r\n\r\n{body}",
+        status_code(status),
         body.len()
     );
     stream.write_all(response.as_bytes()).await

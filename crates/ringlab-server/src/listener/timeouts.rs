@@ -5,9 +5,9 @@
 
 use std::io::{self, ErrorKind, IoSlice};
 use std::pin::Pin;
-use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering::Relaxed;
+use std::sync::{Arc, Mutex};
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
@@ -16,6 +16,7 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpStream;
 use tokio::time::{Sleep, sleep};
 
+use super::pool::{Activity, lock};
 use crate::gate::Download;
 
 /// How long the reader of a [`Download`] may pause.
@@ -30,16 +31,18 @@ pub(super) struct Timeouts {
     is_downloading: AtomicBool,
     /// Whether input has arrived since the wait for a request began.
     has_input: AtomicBool,
+    activity: Arc<Activity>,
 }
 
 impl Timeouts {
-    pub(super) fn new(client: Duration, idle: Duration) -> Arc<Self> {
+    pub(super) fn new(client: Duration, idle: Duration, activity: Arc<Activity>) -> Arc<Self> {
         Arc::new(Self {
             client,
             idle,
             has_responded: false.into(),
             is_downloading: false.into(),
             has_input: false.into(),
+            activity,
         })
     }
 
@@ -72,6 +75,7 @@ impl rt::Timer for HeadTimer {
         let timeouts = self.0.clone();
         timeouts.has_input.store(false, Relaxed);
         let is_idle = timeouts.has_responded.load(Relaxed);
+        timeouts.activity.set_idle(is_idle);
         let limit = if is_idle {
             // The end of a download may still be in the kernel's buffer.
             timeouts.idle.max(timeouts.write_timeout())
@@ -98,6 +102,7 @@ impl Future for HeadTimeout {
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<()> {
         if self.is_idle && self.timeouts.has_input.load(Relaxed) {
             self.is_idle = false;
+            self.timeouts.activity.set_idle(false);
             self.expiry = Box::pin(sleep(self.timeouts.client));
         }
         self.expiry.as_mut().poll(cx)
@@ -106,13 +111,13 @@ impl Future for HeadTimeout {
 
 /// A socket that notes the arrival of input, and fails a write that stays blocked.
 pub(super) struct Socket {
-    stream: TcpStream,
+    stream: Arc<Mutex<TcpStream>>,
     timeouts: Arc<Timeouts>,
     blocked: Option<Pin<Box<Sleep>>>,
 }
 
 impl Socket {
-    pub(super) fn new(stream: TcpStream, timeouts: Arc<Timeouts>) -> Self {
+    pub(super) fn new(stream: Arc<Mutex<TcpStream>>, timeouts: Arc<Timeouts>) -> Self {
         Self {
             stream,
             timeouts,
@@ -123,11 +128,11 @@ impl Socket {
 
 impl AsyncRead for Socket {
     fn poll_read(
-        mut self: Pin<&mut Self>,
+        self: Pin<&mut Self>,
         cx: &mut Context<'_>,
         buffer: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
-        let result = ready!(Pin::new(&mut self.stream).poll_read(cx, buffer));
+        let result = ready!(Pin::new(&mut *lock(&self.stream)).poll_read(cx, buffer));
         self.timeouts.has_input.store(true, Relaxed);
         Poll::Ready(result)
     }
@@ -147,7 +152,8 @@ impl AsyncWrite for Socket {
         cx: &mut Context<'_>,
         slices: &[IoSlice<'_>],
     ) -> Poll<io::Result<usize>> {
-        if let Poll::Ready(result) = Pin::new(&mut self.stream).poll_write_vectored(cx, slices) {
+        let written = Pin::new(&mut *lock(&self.stream)).poll_write_vectored(cx, slices);
+        if let Poll::Ready(result) = written {
             self.blocked = None;
             return Poll::Ready(result);
         }
@@ -158,14 +164,14 @@ impl AsyncWrite for Socket {
     }
 
     fn is_write_vectored(&self) -> bool {
-        self.stream.is_write_vectored()
+        lock(&self.stream).is_write_vectored()
     }
 
-    fn poll_flush(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
-        Pin::new(&mut self.stream).poll_flush(cx)
+    fn poll_flush(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
+        Pin::new(&mut *lock(&self.stream)).poll_flush(cx)
     }
 
-    fn poll_shutdown(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
-        Pin::new(&mut self.stream).poll_shutdown(cx)
+    fn poll_shutdown(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
+        Pin::new(&mut *lock(&self.stream)).poll_shutdown(cx)
     }
 }

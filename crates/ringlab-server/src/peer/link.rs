@@ -175,7 +175,7 @@ impl Link {
     }
 
     /// Returns the level agreed with the peer, once it has been reached.
-    pub(super) fn level(&self) -> Option<Level> {
+    pub(crate) fn level(&self) -> Option<Level> {
         *lock(&self.urgent.level)
     }
 
@@ -207,7 +207,7 @@ impl Link {
     /// Like [`Self::call`], for a call of any level.
     pub(crate) async fn ask(&self, call: Call) -> ApiResult<Reply> {
         let lane = match call {
-            Call::Request(Request::Slice(_)) => &self.bulk,
+            Call::Request(Request::Slice(_)) | Call::Index(_) => &self.bulk,
             _ => &self.urgent,
         };
         match lane.session() {

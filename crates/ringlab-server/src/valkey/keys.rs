@@ -1,16 +1,25 @@
 //! The key operations of a gateway.
 
+use std::time::Duration;
+
 use futures_util::future::BoxFuture;
+use ringlab::ring::hash::token;
 use ringlab::store::api::{Page, Quorum, Scan, Versions, Write, Written};
+use tokio::time::sleep;
 
 use super::Gateway;
 use super::read::Found;
 use crate::api_error::{ApiResult, Code};
-use crate::backend::{Backend, KeySizes};
+use crate::backend::{Backend, KeySizes, WriteReport};
+use crate::watches::Writes;
 
 /// The context of every read. A client that relies on siblings sends it back and gets an error,
 /// instead of silently overwriting a concurrent write.
-const CONTEXT: &str = "unsupported";
+pub(super) const CONTEXT: &str = "unsupported";
+const NO_ORDER: &str = "Valkey cannot list keys in order, which a range, reverse order or the first \
+                        few keys need; list by prefix alone, or use Ringlab's own nodes";
+/// How often watches are told that other gateways and clients may have written.
+const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
 impl Backend for Gateway {
     fn read<'a>(&'a self, key: &'a [u8], quorum: Quorum) -> BoxFuture<'a, ApiResult<Versions>> {
@@ -22,8 +31,32 @@ impl Backend for Gateway {
                 objects: Vec::from_iter(found.map(Found::decode).transpose()?),
                 context: CONTEXT.to_owned(),
                 etag,
+                newest: None,
             })
         })
+    }
+
+    fn read_monotonic<'a>(&'a self, key: &'a [u8]) -> BoxFuture<'a, ApiResult<Versions>> {
+        // Every read goes to the key's primary.
+        self.read(key, Quorum::default())
+    }
+
+    fn follow_writes<'a>(&'a self, report: WriteReport<'a>) -> BoxFuture<'a, ()> {
+        let own = async move {
+            let mut position = None;
+            loop {
+                let (writes, end) = self.write_log.read(position).await;
+                report(writes);
+                position = Some(end);
+            }
+        };
+        let others = async move {
+            loop {
+                sleep(POLL_INTERVAL).await;
+                report(Writes::Unknown);
+            }
+        };
+        Box::pin(async { tokio::join!(own, others).0 })
     }
 
     fn write<'a>(&'a self, write: &'a Write) -> BoxFuture<'a, ApiResult<Written>> {
@@ -35,9 +68,11 @@ impl Backend for Gateway {
                      send If-Match instead, or omit Ringlab-Context to overwrite the key",
                 ));
             }
+            let etag = self.apply(write).await;
+            self.write_log.append(&[token(&write.key)]);
             Ok(Written {
                 context: None,
-                etag: self.apply(write).await?,
+                etag: etag?,
             })
         })
     }
@@ -45,6 +80,7 @@ impl Backend for Gateway {
     fn scan<'a>(&'a self, scan: &'a Scan) -> BoxFuture<'a, ApiResult<Page>> {
         Box::pin(async move {
             check_read_quorum(scan.quorum)?;
+            scan.is_ordered(Some(NO_ORDER))?;
             self.scan_page(scan).await
         })
     }

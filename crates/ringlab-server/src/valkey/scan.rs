@@ -8,10 +8,10 @@ use std::sync::Arc;
 use futures_util::future::try_join_all;
 use redis::cmd;
 use ringlab::ring::hash::token;
-use ringlab::store::api::{Entry, Page, Scan};
+use ringlab::store::api::{Content, Entry, Page, Scan};
 
+use super::keys::CONTEXT;
 use super::monitor::Monitor;
-use super::read::Found;
 use super::topology::Topology;
 use super::{Gateway, api_error};
 use crate::api_error::{ApiError, ApiResult, Code};
@@ -46,7 +46,7 @@ impl Gateway {
             "COUNT",
             BATCH_KEYS,
         ));
-        if scan.keys_only {
+        if scan.content != Content::Values {
             command.arg(("TYPE", "string"));
         }
         let (end, mut keys) = self
@@ -69,24 +69,29 @@ impl Gateway {
 
     /// Returns `None` if the key has been deleted since it was scanned.
     async fn entry(&self, key: Vec<u8>, scan: &Scan) -> ApiResult<Option<Entry>> {
-        if scan.keys_only {
+        if scan.content == Content::Keys {
             return Ok(Some(Entry {
                 key,
-                objects: Vec::new(),
+                ..Entry::default()
             }));
         }
         let found = self.get(&key).await.map_err(|error| match error.code {
             Code::Conflict => Code::Conflict.error(format!(
-                "cannot export \"{}\", so choose a prefix that excludes it: {}",
+                "cannot read \"{}\", so choose a prefix that excludes it: {}",
                 key.escape_ascii(),
                 error.message
             )),
             _ => error,
         })?;
-        let object = found.map(Found::decode).transpose()?;
-        Ok(object.map(|object| Entry {
+        let Some(found) = found else {
+            return Ok(None);
+        };
+        let has_version = scan.content == Content::Entries;
+        Ok(Some(Entry {
             key,
-            objects: vec![object],
+            context: has_version.then(|| CONTEXT.to_owned()),
+            etag: has_version.then(|| format!("\"{}\"", found.stored.etag())),
+            objects: vec![found.decode()?],
         }))
     }
 }

@@ -1,8 +1,9 @@
 -- Checks a condition on KEYS[1], and then sets or deletes the key. stamp.rs describes the header.
 --
--- condition: 'none', 'exists', 'absent', or 'matches' with the ETags in ARGV[6] onwards
+-- condition: 'none', 'exists', 'absent', or one that has ETags in ARGV[6] onwards: 'matches',
+--            'none-match' or 'exists-except'
 -- stamp:     the new stamp, or empty to delete the key
--- expiry:    'PX' or 'PXAT' with its milliseconds, or empty
+-- expiry:    'PX' or 'PXAT' with its milliseconds, 'KEEPTTL', or empty
 --
 -- An error reply ends with the command that drew it, as in ' [SET]', and means that nothing changed.
 local key = KEYS[1]
@@ -34,7 +35,7 @@ end
 
 local function holds(header, etag)
   local exists = header ~= '' or call('EXISTS') == 1
-  if condition ~= 'matches' then
+  if condition == 'exists' or condition == 'absent' then
     return exists == (condition == 'exists')
   end
   if not etag and exists and call('STRLEN') <= VALUE_BYTES_MAX then
@@ -42,10 +43,10 @@ local function holds(header, etag)
   end
   for index = 6, #ARGV do
     if ARGV[index] == etag then
-      return true
+      return condition == 'matches'
     end
   end
-  return false
+  return condition == 'none-match' or (condition == 'exists-except' and exists)
 end
 
 local function delete()
@@ -65,6 +66,8 @@ local function put(pin)
   end
   if expiry == '' then
     call('SET', value)
+  elseif expiry == 'KEEPTTL' then
+    call('SET', value, expiry)
   else
     call('SET', value, expiry, milliseconds)
   end

@@ -91,6 +91,9 @@ impl Writer<'_> {
             return Err(Code::PreconditionFailed.error(match self.write.condition {
                 Some(Precondition::Absent) => "the key already has a value",
                 Some(Precondition::Exists) => "the key has no value",
+                Some(Precondition::NoneMatch(_) | Precondition::ExistsExcept(_)) => {
+                    "the key does not meet If-None-Match; read it for its current value and ETag"
+                }
                 _ => "the key does not have this ETag; read it again and repeat the change",
             }));
         }
@@ -151,6 +154,8 @@ impl Writer<'_> {
             Some(Precondition::Exists) => ("exists", &[][..]),
             Some(Precondition::Absent) => ("absent", &[][..]),
             Some(Precondition::Matches(etags)) => ("matches", etags.as_slice()),
+            Some(Precondition::NoneMatch(etags)) => ("none-match", etags.as_slice()),
+            Some(Precondition::ExistsExcept(etags)) => ("exists-except", etags.as_slice()),
             Some(_) => {
                 let problem = "the gateway cannot check this condition";
                 return Err(RedisError::from((ErrorKind::Client, problem)).into());
@@ -249,6 +254,9 @@ impl Writer<'_> {
 
 /// Returns the option of `SET` that gives the value its deadline. Without one, `SET` clears it.
 fn expiry(write: &Write) -> Option<(&'static str, i64)> {
+    if write.keeps_deadline {
+        return Some(("KEEPTTL", 0));
+    }
     let relative = write.ttl.map(|ttl| ("PX", ttl.as_millis()));
     let absolute = || Some(("PXAT", write.object.as_ref()?.expires_at?.into()));
     let (option, millis) = relative.or_else(absolute)?;

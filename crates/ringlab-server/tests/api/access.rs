@@ -34,7 +34,7 @@ fn every_route_requires_its_token() {
             assert_eq!(call(&target, "dat").status == 401, !is_open, "{target}");
             assert_eq!(call(&target, "data").status == 403, is_admin, "{target}");
             let is_read = path.starts_with("/v1/keys") && ["get", "head"].contains(&&method[..]);
-            let is_readers = is_open || is_read || path == "/v1/batch";
+            let is_readers = is_open || is_read || ["/v1/batch", "/v1/watch"].contains(&&path[..]);
             assert_eq!(call(&target, "read").status == 403, !is_readers, "{target}");
         }
     }

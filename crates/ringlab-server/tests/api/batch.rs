@@ -39,17 +39,6 @@ fn each_failed_write_says_whether_it_may_be_stored() {
 }
 
 #[test]
-fn gets_that_overflow_the_response_fail_but_writes_still_run() {
-    let server = TestServer::new(1);
-    server.put("large", vec![0; MIB]).assert(204);
-    let mut operations = vec![json!({"op": "get", "key": "large"}); 999];
-    operations.push(json!({"op": "delete", "key": "large"}));
-    // In base64, eleven of the values fit in 16 MiB.
-    let expected = [vec![200; 11], vec![413; 988], vec![204]].concat();
-    assert_eq!(statuses(&server.batch(operations)), expected);
-}
-
-#[test]
 fn a_batch_larger_than_the_buffer_runs_alone() {
     let server = TestServer::with(1, |config| config.buffer_bytes_max = MIB);
     let put = json!({"op": "put", "key": "a", "value": "A".repeat(MIB)});

@@ -2,13 +2,16 @@
 
 mod batches;
 mod conditions;
+mod counters;
 mod expiry;
+mod watches;
 
 use std::collections::BTreeSet;
 use std::thread;
 
 use ringlab::placement::redis_slot;
 use ringlab::ring::hash::token;
+use serde_json::json;
 
 use crate::client::{Response, head};
 use crate::harness::TestServer;
@@ -32,7 +35,11 @@ pub(crate) fn check(server: &TestServer) {
         keeps_the_content_type_but_prevents_rendering,
         racing_writes_without_a_context_leave_one_value,
         rejects_invalid_requests_without_writing,
+        writes_by_post_take_the_key_from_the_query,
+        no_response_may_be_cached,
+        health_checks_may_use_options,
         lists_each_live_key_once,
+        lists_values_with_their_keys,
         classic_values_overwrite_and_keep_their_text,
         answers_with_the_original_status_codes,
         accepts_input_up_to_each_limit,
@@ -41,7 +48,15 @@ pub(crate) fn check(server: &TestServer) {
         a_backup_restores_every_key,
         a_sample_covers_the_whole_key_space,
     ];
-    for case in [basics, batches::CASES, conditions::CASES, expiry::CASES].concat() {
+    let cases = [
+        basics,
+        batches::CASES,
+        conditions::CASES,
+        counters::CASES,
+        expiry::CASES,
+        watches::CASES,
+    ];
+    for case in cases.concat() {
         case(server);
         clear(server);
     }
@@ -130,6 +145,54 @@ fn rejects_invalid_requests_without_writing(server: &TestServer) {
     assert!(post.header("allow").unwrap().contains("PUT"));
     post.assert_refused(405, "method_not_allowed");
     assert!(server.list("", 10).is_empty());
+}
+
+fn writes_by_post_take_the_key_from_the_query(server: &TestServer) {
+    let post = |query: &str, headers: &[&str], body| {
+        server.send(&format!("POST /v1/keys?{query}"), headers, body)
+    };
+    let written = post("op=put&key=a%2F..%2Fb&ttl=600", JSON, "1").assert(204);
+    let read = server.get("a%2F..%2Fb").assert(200);
+    assert_eq!(read.header("content-type"), Some("application/json"));
+    assert_eq!(read.if_match(), written.if_match());
+    assert!(read.expires_at().is_some());
+    post("op=put&key=a%2F..%2Fb", &["if-none-match: *"], "2").assert(412);
+    for query in ["op=put", "key=a", "op=get&key=a", "op=put&key="] {
+        post(query, &[], "").assert_refused(400, "bad_request");
+    }
+    post("op=delete&key=a%2F..%2Fb", &[&written.if_match()], "").assert(204);
+    assert!(server.list("", 10).is_empty());
+}
+
+fn no_response_may_be_cached(server: &TestServer) {
+    server.put("a", "1").assert(204);
+    for path in [
+        "/v1/keys/a",
+        "/v1/keys/b",
+        "/v1/keys",
+        "/client/get/a",
+        "/readyz",
+        "/other",
+    ] {
+        let response = server.call(&format!("GET {path}"));
+        assert_eq!(response.header("cache-control"), Some("no-store"), "{path}");
+    }
+}
+
+fn health_checks_may_use_options(server: &TestServer) {
+    for path in ["/", "*", "/healthz", "/readyz", "/readyz/node"] {
+        let status = server.call(&format!("OPTIONS {path}")).status;
+        assert!((200..300).contains(&status), "{path}: {status}");
+    }
+}
+
+fn lists_values_with_their_keys(server: &TestServer) {
+    let written = server.send("PUT /v1/keys/a", JSON, "tea").assert(204);
+    let page = server.call("GET /v1/keys?values").assert(200).json();
+    assert_eq!(page["keys"], json!(["a"]));
+    assert_eq!(page["values"][0]["etag"].as_str(), written.header("etag"));
+    let siblings = json!([{"content_type": "application/json", "value": "dGVh"}]);
+    assert_eq!(page["values"][0]["siblings"], siblings);
 }
 
 fn lists_each_live_key_once(server: &TestServer) {

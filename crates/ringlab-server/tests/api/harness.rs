@@ -142,8 +142,8 @@ impl TestServer {
     /// Runs a batch, and returns its results.
     #[track_caller]
     pub(crate) fn batch(&self, operations: impl Into<Value>) -> Vec<Value> {
-        let body = json!({ "operations": operations.into() }).to_string();
-        let mut response = self.send("POST /v1/batch", &[], body).assert(200).json();
+        let body = json!({ "operations": operations.into() });
+        let mut response = self.post("/v1/batch", &body).assert(200).json();
         serde_json::from_value(response["results"].take()).unwrap()
     }
 
@@ -205,17 +205,34 @@ impl TestServer {
 
     /// Follows a listing to its end, and returns the sorted keys.
     pub(crate) fn list(&self, prefix: &str, limit: usize) -> Vec<String> {
+        let mut keys = self.list_in_order(&format!("prefix={prefix}"), limit);
+        keys.sort();
+        keys
+    }
+
+    /// Follows a listing to its end, and returns the keys as they came.
+    #[track_caller]
+    pub(crate) fn list_in_order(&self, query: &str, limit: usize) -> Vec<String> {
         let (mut keys, mut cursor) = (Vec::new(), Some(String::new()));
         while let Some(at) = cursor {
-            let target = format!("GET /v1/keys?prefix={prefix}&limit={limit}&cursor={at}");
+            let target = format!("GET /v1/keys?{query}&limit={limit}&cursor={at}");
             let page = self.call(&target).assert(200).json();
             let found: Vec<String> = serde_json::from_value(page["keys"].clone()).unwrap();
             assert!(found.len() <= limit);
             keys.extend(found);
             cursor = page["cursor"].as_str().map(str::to_owned);
         }
-        keys.sort();
         keys
+    }
+
+    pub(crate) fn post(&self, path: &str, body: &Value) -> Response {
+        self.send(&format!("POST {path}"), &[], body.to_string())
+    }
+
+    /// Starts to wait until `key` leaves the state `after`, and returns the connection.
+    pub(crate) fn open_watch(&self, key: &str, after: &str) -> TcpStream {
+        let body = json!({"keys": [{"key": key, "after": after}], "wait_ms": 55_000}).to_string();
+        self.open(&(head("POST /v1/watch", &[], body.len()) + &body))
     }
 }
 

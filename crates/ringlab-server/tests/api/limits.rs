@@ -1,6 +1,6 @@
 //! Oversized and malformed requests, and overload.
 
-use std::io::Write;
+use std::io::{Read, Write};
 
 use crate::client::head;
 use crate::harness::TestServer;
@@ -25,8 +25,20 @@ fn refuses_connections_over_the_limit_and_recovers() {
     let server = TestServer::with(1, |config| config.connections_max = 2);
     let idle = [server.open(""), server.open("")];
     server.get("a").assert_refused(503, "overloaded");
+    server.call("GET /healthz").assert(200);
     drop(idle);
     server.wait_for(|| server.get("a").status == 404);
+}
+
+#[test]
+fn an_idle_connection_makes_room_for_a_new_one() {
+    let server = TestServer::with(1, |config| config.connections_max = 1);
+    let mut idle = server.open("GET /v1/keys/a HTTP/1.1\r\n\r\n");
+    idle.peek(&mut [0]).unwrap();
+    server.wait_for(|| server.get("a").status == 404);
+    let mut received = String::new();
+    idle.read_to_string(&mut received).unwrap();
+    assert!(received.starts_with("HTTP/1.1 404"), "{received}");
 }
 
 #[test]

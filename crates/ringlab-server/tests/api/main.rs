@@ -7,6 +7,8 @@ mod harness;
 
 mod contract;
 mod keys;
+mod listing;
+mod watch;
 mod batch;
 mod classic;
 mod admin;

@@ -10,6 +10,7 @@ mod detector;
 mod expiry;
 mod hints;
 mod layouts;
+mod listing;
 mod liveness;
 mod lost_updates;
 mod monotonic_reads;
@@ -85,7 +86,7 @@ pub enum Check {
     HintsAreBounded,
     /// M1: all nodes converge on one layout, in which removed nodes own nothing.
     ViewsAgree,
-    /// M3: each node ends up holding only what it owns, with accurate load counters.
+    /// M3: each node ends up holding only what it owns, with accurate load counters and index.
     HeldIsOwned,
     /// M4: layout changes do not overlap, and each one terminates.
     OneChangeAtATime,
@@ -214,6 +215,7 @@ pub(crate) fn invariants(clocks: Clocks) -> Vec<Box<dyn Invariant>> {
         Box::new(expiry::Expiry::new(clocks != Clocks::Inexact)),
         Box::new(hints::HintsStored::default()),
         Box::new(layouts::Layouts::default()),
+        Box::new(listing::OrderedListing),
         Box::new(liveness::Liveness),
         Box::new(lost_updates::LostUpdates),
         Box::new(monotonic_reads::MonotonicReads::default()),

@@ -160,6 +160,12 @@ fn a_level_3_call_is_kept_from_older_peers() {
         [5, 0, 0, 0, 0x7f, 1, 5, 1, 0]
     );
 
+    let writes = Packet::Call(5, Call::Writes(Some(9)).into());
+    assert_eq!(
+        encode_for(Level::V3, writes).unwrap(),
+        [6, 0, 0, 0, 0x7f, 1, 5, 3, 1, 9]
+    );
+
     let mut extended = ExtendedDetails::default();
     extended.release = Some("1.2.3".to_owned());
     let reply = Reply::Report(peer_report().into(), Details::default(), extended);

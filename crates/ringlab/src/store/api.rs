@@ -11,7 +11,10 @@
 //! | [`record_of`] | the [`ApiError`] for each refusal |
 //! | [`Reply`] | statuses, and the merging of equal siblings |
 //! | [`batch`] | the order of a batch's operations, and the size of its response |
-//! | [`Listing`], [`ScanPlan`] | pages of keys: their size, quorum, merge and expiry |
+//! | [`Listing`] | the size of a listing's response, and whether it can be ordered |
+//! | [`OrderedPlan`], [`ScanPlan`] | a page in byte or token order: its quorum, merge and expiry |
+//! | [`Increment`] | counters |
+//! | [`Watch`] | when a watched key counts as changed |
 //!
 //! This module is public only so that those two crates can share it. It is not part of the stable
 //! API, and changes with the HTTP API.
@@ -27,19 +30,25 @@ mod routing;
 pub mod batch;
 mod listing;
 mod scan;
+mod ordered;
+mod increment;
+mod watch;
 
 pub use self::deployment::Deployment;
 pub use self::error::{ApiError, ApiResult, Code};
-pub use self::listing::{Entry, Listing, Page, Scan};
+pub use self::increment::Increment;
+pub use self::listing::{Bounds, Content, Entry, Listing, ListingArguments, Order, Page, Scan};
 pub use self::object::Object;
 pub use self::operation::{
     Arguments, KEY_BYTES_MAX, Operation, Quorum, TTL_SECONDS, Write, check_key,
 };
-pub use self::precondition::{Precondition, lists_etag};
+pub use self::ordered::{IndexRequest, IndexSlice, OrderedPlan};
+pub use self::precondition::{Conditions, Evaluation, Precondition};
 pub use self::refusals::record_of;
 pub use self::reply::{Reply, Versions, Written};
 pub use self::routing::{REQUESTS_MAX, pick_coordinator};
-pub use self::scan::{ScanPlan, Slice};
+pub use self::scan::{Presentation, ScanPlan, Slice};
+pub use self::watch::Watch;
 
 #[cfg(test)]
 mod tests;

@@ -68,7 +68,15 @@ impl<T> Sequencer<T> {
             Some(_) => Access::Exclusive,
             None => Access::Shared,
         };
-        let key = write.command().key().clone();
+        self.enqueue(write.command().key().clone(), access, ticket)
+    }
+
+    /// Like [`admit`](Self::admit), for any work on `key` that must run alone.
+    pub fn admit_alone(&mut self, key: &Key, ticket: T) -> Option<T> {
+        self.enqueue(key.clone(), Access::Exclusive, ticket)
+    }
+
+    fn enqueue(&mut self, key: Key, access: Access, ticket: T) -> Option<T> {
         let queue = self.queues.entry(key).or_insert_with(|| Queue {
             running: 0,
             access,

@@ -3,7 +3,7 @@
 use std::fmt;
 
 use fastrand::Rng;
-use ringlab::store::api::{KEY_BYTES_MAX, TTL_SECONDS};
+use ringlab::store::api::{Increment, KEY_BYTES_MAX, TTL_SECONDS};
 use ringlab::store::model::envelope::MAGIC;
 use ringlab::store::model::pair::VALUE_BYTES_MAX;
 use ringlab_sim::lab::protocol::{Operation, OperationKind};
@@ -60,7 +60,7 @@ pub(super) fn siblings(bytes: usize, count: usize) -> Vec<Call> {
     steps.map(|step| vec![step]).collect()
 }
 
-/// Reads 16 MB in one batch, and then deletes it.
+/// Reads 16 MB in one batch, and then tries to delete it.
 pub(super) fn large_batch() -> Vec<Call> {
     let kinds = [OperationKind::Get; 16].into_iter();
     let kinds = kinds.chain([OperationKind::Delete]);
@@ -76,10 +76,11 @@ fn put(key: &[u8], value: Vec<u8>) -> Operation {
 
 impl Generator {
     fn call(&mut self) -> Call {
-        let call = match self.rng.u8(..20) {
+        let call = match self.rng.u8(..23) {
             0..2 => vec![self.listing().into()],
             2..5 => (0..self.rng.u8(2..8)).map(|_| self.step()).collect(),
             5..9 => vec![self.step_at_limit().into()],
+            9..12 => vec![self.increment().into()],
             _ => vec![self.step()],
         };
         let keys = call.iter().map(|step| step.operation.key.clone());
@@ -112,7 +113,7 @@ impl Generator {
 
     /// Draws from few values, so that some siblings are equal.
     fn put(&mut self, key: &[u8]) -> Operation {
-        let mut put = put(key, self.pick([&b""[..], b"tea", b"tea", MAGIC]).to_vec());
+        let mut put = put(key, self.pick([&b""[..], b"7", b"7", MAGIC]).to_vec());
         let content_type = self.pick([None, None, Some(TEXT), Some("application/octet-stream")]);
         put.content_type = content_type.map(str::to_owned);
         match self.rng.u8(..10) {
@@ -155,11 +156,22 @@ impl Generator {
         put
     }
 
+    fn increment(&mut self) -> Operation {
+        let mut increment = operation(OperationKind::Increment, &self.key());
+        let most = *Increment::RANGE.end();
+        increment.by = self.pick([None, None, Some(-8), Some(most), Some(most + 1)]);
+        increment.ttl = self.pick([None, Some(LIFETIME_UNIT_SECONDS)]);
+        increment
+    }
+
     fn listing(&mut self) -> Operation {
         let start = self.pick([&b""[..], b"", b"a", b"\xFF"]);
         let prefix = [&self.prefix[..], start].concat();
         let mut list = operation(OperationKind::List, &prefix);
         list.limit = self.pick([None, Some(1), Some(2), Some(10_000)]);
+        let bound = |this: &mut Self| (this.rng.u8(..3) == 0).then(|| this.key());
+        (list.start, list.end) = (bound(self), bound(self));
+        (list.reverse, list.values) = (self.rng.bool(), self.rng.bool());
         match self.rng.u8(..10) {
             0 => list.limit = Some(self.pick([0, 10_001])),
             1 => list.r = Some(self.pick([1, 3, 4])),

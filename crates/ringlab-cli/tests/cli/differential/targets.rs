@@ -7,11 +7,12 @@ use base64::prelude::{BASE64_STANDARD, Engine};
 use ringlab::ring::hash::{Token, token};
 use ringlab::store::model::pair::VALUE_BYTES_MAX;
 use ringlab::store::model::settings::Setting;
-use ringlab_client::http::{Client, Method, Options, Quorum, Response, decode_key, read_json};
-use ringlab_client::{ApiError, Batch, KeyPage, Sibling};
+use ringlab_client::http::{Client, Method, Options, Response, decode_key, read_json};
+use ringlab_client::{ApiError, Batch, BatchResults, Count, ListedValues, Sibling};
 use ringlab_sim::lab::protocol::{Operation, OperationKind, OperationResult, TIME_MAX};
 use ringlab_sim::lab::test_run::{TestOptions, TestRun};
 use serde::Deserialize;
+use serde_json::json;
 
 use crate::support::Server;
 
@@ -30,7 +31,9 @@ pub(super) trait Target {
         while let Some(cursor) = answers[0].cursor.take() {
             next_page.cursor = Some(cursor);
             let mut page = self.send(vec![next_page.clone()]).remove(0);
-            page.keys = [answers.remove(0).keys, page.keys].concat();
+            let mut earlier = answers.remove(0);
+            page.keys = [earlier.keys, page.keys].concat();
+            page.values.append(&mut earlier.values);
             answers.push(page);
         }
         answers
@@ -71,6 +74,14 @@ pub(super) fn operation(kind: OperationKind, key: &[u8]) -> Operation {
 }
 
 impl Answer {
+    fn count(digits: Vec<u8>) -> Self {
+        Self {
+            status: 200,
+            values: vec![Value::new(digits, String::new(), None, 0)],
+            ..Self::default()
+        }
+    }
+
     /// Leaves out what may differ: the text of contexts and tags, and the order of siblings.
     pub(super) fn comparable(&self) -> impl Debug + PartialEq {
         let digest = |bytes: &[u8]| -> (usize, Token) { (bytes.len(), token(bytes)) };
@@ -126,14 +137,10 @@ impl Simulation {
         let answer = |result: OperationResult| Answer {
             status: result.status,
             error: result.error.map(|error| (error.code, error.may_be_stored)),
-            values: Vec::from_iter(result.siblings.into_iter().map(|sibling| {
-                Value::new(
-                    sibling.value,
-                    sibling.content_type,
-                    sibling.expires_at_ms,
-                    now_millis,
-                )
-            })),
+            values: (result.entries.into_iter().flat_map(|entry| entry.siblings))
+                .chain(result.siblings)
+                .map(|one| Value::new(one.value, one.content_type, one.expires_at_ms, now_millis))
+                .collect(),
             context: result.context,
             etag: result.etag,
             keys: result.keys.into_iter().map(|key| key.into_vec()).collect(),
@@ -148,8 +155,13 @@ impl Simulation {
 
 impl Target for Simulation {
     fn send(&mut self, operations: Vec<Operation>) -> Vec<Answer> {
+        let is_increment = operations[0].op == OperationKind::Increment;
         self.0.send("client", operations).unwrap();
-        self.receive().1
+        let (_, answers) = self.receive();
+        match answers[0].values.first().filter(|_| is_increment) {
+            Some(sum) => vec![Answer::count(sum.bytes.clone())],
+            None => answers,
+        }
     }
 }
 
@@ -170,15 +182,39 @@ impl RealServer {
     pub(super) fn request(&self, operations: &[Operation]) -> Vec<Answer> {
         match operations {
             [list] if list.op == OperationKind::List => vec![self.list(list)],
+            [one] if one.op == OperationKind::Increment => vec![self.increment(one)],
             [one] if fits_key_route(one) => vec![self.single(one)],
             _ => self.batch(operations),
         }
     }
 
+    fn increment(&self, increment: &Operation) -> Answer {
+        let body = json!({"key": escape(&increment.key), "by": increment.by, "ttl": increment.ttl});
+        let request = self.client.request(Method::POST, "/v1/increment");
+        let response = request.json(&body).send_unchecked().unwrap();
+        if response.status() != 200 {
+            return failure(response);
+        }
+        let count: Count = read_json(response).unwrap();
+        Answer::count(count.value.to_string().into())
+    }
+
     fn list(&self, list: &Operation) -> Answer {
+        #[derive(Deserialize)]
+        struct Page {
+            keys: Vec<String>,
+            #[serde(default)]
+            values: Vec<ListedValues>,
+            cursor: Option<String>,
+        }
+
         let request = self.client.request(Method::GET, "/v1/keys");
         let request = request
             .query("prefix", Some(escape(&list.key)))
+            .query("start", list.start.as_deref().map(escape))
+            .query("end", list.end.as_deref().map(escape))
+            .query("reverse", Some(list.reverse))
+            .query("values", Some(list.values))
             .query("limit", list.limit)
             .query("cursor", list.cursor.as_ref())
             .query("r", list.r);
@@ -186,10 +222,16 @@ impl RealServer {
         if response.status() != 200 {
             return failure(response);
         }
-        let KeyPage { keys, cursor } = read_json(response).unwrap();
+        let Page {
+            keys,
+            values,
+            cursor,
+        } = read_json(response).unwrap();
+        let siblings = values.into_iter().flat_map(|values| values.siblings);
         Answer {
             status: 200,
             keys: Vec::from_iter(keys.iter().map(|key| decode_key(key.as_bytes()).unwrap())),
+            values: siblings.map(Value::from_json).collect(),
             cursor,
             ..Answer::default()
         }
@@ -237,8 +279,10 @@ impl RealServer {
             }
         };
         let operations = operations.iter().map(encode).collect();
-        let results = self.client.batch(&Batch { operations }, Quorum::default());
-        let answers = results.unwrap().into_iter().map(|result| Answer {
+        // `Client::batch` would repeat the operations that the server defers.
+        let request = self.client.request(Method::POST, "/v1/batch");
+        let BatchResults { results } = request.json(&Batch { operations }).fetch().unwrap();
+        let answers = results.into_iter().map(|result| Answer {
             status: result.status,
             error: result.error.map(|error| (error.code, error.may_be_stored)),
             values: result.siblings.into_iter().map(Value::from_json).collect(),

@@ -8,6 +8,7 @@ use crate::client::{Response, head};
 use crate::harness::{TestServer, statuses};
 
 pub(super) const CASES: &[Case] = &[
+    an_operation_waits_for_an_earlier_one_that_did_not_fit,
     reaches_the_keys_that_no_path_can_hold,
     runs_the_operations_on_one_key_in_order,
     an_invalid_operation_fails_alone,
@@ -105,4 +106,15 @@ fn an_invalid_batch_runs_nothing(server: &TestServer) {
     Response::read(announced).assert_refused(413, "too_large");
     assert_eq!(send(Vec::new()).assert(200).text(), r#"{"results":[]}"#);
     assert!(server.list("", 10).is_empty());
+}
+
+fn an_operation_waits_for_an_earlier_one_that_did_not_fit(server: &TestServer) {
+    server.put("large", vec![0; 1 << 20]).assert(204);
+    server.put("other", "").assert(204);
+    let mut operations = vec![json!({"op": "get", "key": "large"}); 20];
+    operations.extend(["large", "other"].map(|key| json!({"op": "delete", "key": key})));
+    // In base64, eleven of the values fit in 16 MiB.
+    let expected = [vec![200; 11], vec![413; 10], vec![204]].concat();
+    assert_eq!(statuses(&server.batch(operations)), expected);
+    assert_eq!(server.list("", 10), ["large"]);
 }

@@ -16,6 +16,8 @@ pub(super) const CASES: &[Case] = &[
     a_star_tests_whether_the_key_exists,
     if_match_takes_lists_but_no_weak_tags,
     a_read_with_the_current_tag_is_not_modified,
+    a_tag_survives_a_compressing_proxy,
+    every_route_takes_conditions,
     a_batch_takes_conditions,
     racing_increments_lose_nothing,
 ];
@@ -69,15 +71,22 @@ fn if_match_takes_lists_but_no_weak_tags(server: &TestServer) {
     assert_failed(put(server, r#"if-match: "foreign", """#, "2"));
     for headers in [
         &["if-match: unquoted"][..],
-        &[&format!("if-none-match: {etag}")],
-        &[&current, ABSENT],
         &[&current, &server.get("a").context()],
     ] {
         let response = server.send("PUT /v1/keys/a", headers, "2");
         response.assert_refused(400, "bad_request");
     }
+    assert_failed(put(
+        server,
+        &format!(r#"if-none-match: "a", W/{etag}"#),
+        "2",
+    ));
+    assert_failed(server.send("PUT /v1/keys/a", &[&current, ABSENT], "2"));
     let lines = [r#"if-match: "a,b""#, &format!(r#"{current}, W/"c""#)];
     server.send("PUT /v1/keys/a", &lines, "2").assert(204);
+    let changed = [EXISTS, &format!("if-none-match: {etag}")];
+    server.send("PUT /v1/keys/a", &changed, "3").assert(204);
+    assert_failed(server.send("PUT /v1/keys/b", &changed, "3"));
 }
 
 fn a_read_with_the_current_tag_is_not_modified(server: &TestServer) {
@@ -88,9 +97,36 @@ fn a_read_with_the_current_tag_is_not_modified(server: &TestServer) {
     assert_eq!(unchanged.if_match(), written.if_match());
     assert_eq!(unchanged.text(), "");
     server.put("a", "2").assert(204);
-    for condition in [&cached, &written.if_match(), ABSENT, "if-none-match: !"] {
+    for condition in [&cached, EXISTS, "if-none-match: !"] {
         assert_eq!(get(condition).assert(200).text(), "2");
     }
+    get(ABSENT).assert(304);
+    assert_failed(get(&written.if_match()));
+    server.send("GET /v1/keys/b", &[EXISTS], "").assert(404);
+}
+
+fn a_tag_survives_a_compressing_proxy(server: &TestServer) {
+    let written = server.put("a", "1").assert(204);
+    let etag = written.header("etag").unwrap();
+    assert_eq!(server.get("a").header("ringlab-etag"), Some(etag));
+    let rewritten = format!("if-match: {}-gzip\"", etag.strip_suffix('"').unwrap());
+    put(server, &rewritten, "2").assert(204);
+    assert_failed(put(server, &rewritten, "3"));
+}
+
+fn every_route_takes_conditions(server: &TestServer) {
+    let classic = |condition: &str| server.send("POST /client/put/a", &[condition], "value=1");
+    classic(ABSENT).assert(201);
+    classic(ABSENT).assert(412);
+    let read = server.call("GET /client/get/a");
+    classic(&read.if_match()).assert(201);
+    classic(&read.if_match()).assert(412);
+
+    let delete = json!({"operations": [{"op": "delete", "key": "a"}]}).to_string();
+    assert_failed(server.send("POST /v1/batch", &[EXISTS], delete));
+    assert_failed(server.send("GET /v1/keys", &[&read.if_match()], ""));
+    server.send("GET /v1/keys", &[ABSENT], "").assert(304);
+    server.get("a").assert(200);
 }
 
 fn a_batch_takes_conditions(server: &TestServer) {

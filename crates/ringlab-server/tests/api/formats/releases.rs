@@ -89,6 +89,10 @@ fn assert_replica_is_whole(server: &TestServer) {
         assert_eq!(siblings(server, &format!("{key}?r=1")), expected, "{key}");
     }
     server.get("deleted?r=1").assert(404);
+    // Their files hold no index. The only key that is not ASCII comes last.
+    let mut keys: Vec<_> = store().into_keys().collect();
+    keys.rotate_left(1);
+    assert_eq!(server.list_in_order("r=1&ordered", 7), keys);
 }
 
 fn setting(server: &TestServer, name: &str) -> Value {

@@ -27,7 +27,7 @@ pub struct Call {
     pub processes: bool,
 }
 
-/// A get, put, delete or one page of a listing.
+/// A get, put, delete or increment, one page of a listing, or one long poll of a watch.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 #[non_exhaustive]
@@ -42,7 +42,7 @@ pub struct Operation {
     pub value: Vec<u8>,
     /// The content type of a put.
     pub content_type: Option<String>,
-    /// The seconds until the value of a put expires.
+    /// The seconds until the value of a put, or a new counter, expires.
     pub ttl: Option<u64>,
     /// The deadline of a put's value, in milliseconds of simulated time, in place of `ttl`.
     pub expires_at_ms: Option<u64>,
@@ -50,7 +50,7 @@ pub struct Operation {
     pub context: Option<String>,
     /// The `If-Match` header of a write: quoted ETags, or `*`.
     pub if_match: Option<String>,
-    /// The `If-None-Match` header of a write, which must be `*`.
+    /// The `If-None-Match` header of a write: quoted ETags, or `*`.
     pub if_none_match: Option<String>,
     /// The read quorum.
     pub r: Option<u32>,
@@ -60,6 +60,22 @@ pub struct Operation {
     pub cursor: Option<String>,
     /// The most keys in a page of a listing.
     pub limit: Option<u32>,
+    /// The lowest key of a listing, inclusive.
+    #[serde(with = "serde_bytes")]
+    pub start: Option<Vec<u8>>,
+    /// The upper bound of a listing, exclusive.
+    #[serde(with = "serde_bytes")]
+    pub end: Option<Vec<u8>>,
+    /// Whether a listing begins with the highest key.
+    pub reverse: bool,
+    /// Whether a listing also returns the values.
+    pub values: bool,
+    /// What an increment adds, by default 1.
+    pub by: Option<i64>,
+    /// The ETag that a watch has last seen, or `none` for a missing key.
+    pub after: Option<String>,
+    /// How long a watch waits for a change, in milliseconds.
+    pub wait_ms: Option<u64>,
 }
 
 /// The kind of an [`Operation`].
@@ -76,6 +92,10 @@ pub enum OperationKind {
     Delete,
     /// Lists one page of the keys with a prefix.
     List,
+    /// Adds to a counter. Its result has the new value.
+    Increment,
+    /// Waits for a key to change, and has status 304 if it does not. It must be alone in its call.
+    Watch,
 }
 
 /// The delays and the fate of a call between the client and the server.
@@ -130,6 +150,8 @@ pub struct OperationResult {
     pub siblings: Vec<Sibling>,
     /// The keys in a page of a listing.
     pub keys: Vec<serde_bytes::ByteBuf>,
+    /// If a listing asked for values, what a get of each of its keys would return.
+    pub entries: Vec<Self>,
     /// The cursor of the next page, unless this is the last.
     pub cursor: Option<String>,
     /// The reason for a failure.
@@ -206,15 +228,16 @@ impl TestFailure {
 }
 
 impl OperationKind {
-    /// Returns whether the operation is a put or a delete.
+    /// Returns whether the operation is a put, a delete or an increment.
     #[must_use]
     pub const fn is_write(self) -> bool {
-        matches!(self, Self::Put | Self::Delete)
+        matches!(self, Self::Put | Self::Delete | Self::Increment)
     }
 }
 
 impl Operation {
     pub(crate) const fn is_conditional(&self) -> bool {
-        self.if_match.is_some() || self.if_none_match.is_some()
+        let is_increment = matches!(self.op, OperationKind::Increment);
+        is_increment || self.if_match.is_some() || self.if_none_match.is_some()
     }
 }

@@ -64,7 +64,7 @@ pub struct OperationSummary {
     pub client: String,
     /// What it does.
     pub kind: OperationKind,
-    /// The start of a put's value, as text.
+    /// The start of a put's value, or what an increment adds, as text.
     pub value: String,
     /// Whether it is a write with a condition.
     pub is_conditional: bool,
@@ -103,6 +103,9 @@ pub struct OperationSummary {
     /// Whether that deadline has passed, and no write replaced the value before it.
     #[serde(default)]
     pub has_expired: bool,
+    /// Whether it is a watch that ended without a change.
+    #[serde(default)]
+    pub is_unchanged: bool,
 }
 
 /// A plain write that replaced a version which its client's last read of the key did not include.

@@ -5,11 +5,13 @@
 //! back. A coordinator answers by its deadline unless it crashes, which fails its operations. So every
 //! call ends.
 
+mod counters;
 mod encoding;
 mod history;
 mod listing;
 mod nodes;
 mod report;
+mod watches;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::ops::Range;
@@ -26,14 +28,17 @@ use ringlab::store::protocol::{Command, Event};
 use ringlab::store::{Request, RequestId, Sequencer};
 use ringlab::time::Instant;
 
+use self::counters::Counting;
 use self::history::{History, Success};
+use self::watches::Poll;
 use super::metrics::Metrics;
 use super::tracer::Tracer;
 use crate::engine::Engine;
 use crate::lab::protocol::{Call, Disconnect, OperationKind, Response, TestFailure};
 use crate::world::cluster::tap::{Packet, Payload, Tapped};
 
-/// Added to an operation's number to make a request number that users and traffic never reach.
+/// The first of the request numbers that users and traffic never reach. The low 32 bits are the
+/// operation's number, and those above count its requests.
 const REQUEST_BASE: u64 = 1 << 61;
 /// The number of latest operations whose messages are kept.
 const TRACES_MAX: usize = 32;
@@ -42,8 +47,8 @@ const TRACES_MAX: usize = 32;
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Application {
     history: History,
-    /// The requests and responses between clients and the server, by arrival time and call.
-    in_transit: BTreeMap<(Instant, u32), Direction>,
+    /// What is on its way, by arrival time and call.
+    in_transit: BTreeMap<(Instant, u32), Arrival>,
     /// The calls that have not ended.
     open_calls: BTreeMap<u32, OpenCall>,
     /// For an operation of a batch, the next one on the same key.
@@ -51,6 +56,9 @@ pub(crate) struct Application {
     /// The operations that may be validated and queued.
     unblocked: VecDeque<u32>,
     sequencer: Sequencer<(u32, Pending)>,
+    /// Runs the increments of one key in turn.
+    counters: Sequencer<(u32, Counting)>,
+    polls: BTreeMap<u32, Poll>,
     /// The operations that wait for room in `running`.
     admitted: VecDeque<(u32, Pending)>,
     running: BTreeMap<u32, (NodeId, Pending)>,
@@ -65,24 +73,37 @@ pub(crate) struct Application {
     has_diverged: bool,
 }
 
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Debug)]
 struct OpenCall {
     /// The number of operations that have no outcome.
     unfinished: usize,
     response: ResponseSize,
+    /// The number of requests that its increments or its watch have made.
+    rounds: u32,
 }
 
-/// A valid operation and its request to the coordinator.
+/// A request to a coordinator.
 #[derive(Clone, Debug)]
 struct Pending {
-    operation: Operation,
+    id: RequestId,
     request: Request,
+    purpose: Purpose,
+}
+
+#[derive(Clone, Debug)]
+enum Purpose {
+    /// The only request of a get, put or delete.
+    Single(Operation),
+    Increment(Counting),
+    Watch,
 }
 
 #[derive(Clone, Copy, Debug)]
-enum Direction {
+enum Arrival {
     ToServer,
     ToClient,
+    /// The timer of a watch.
+    Wakeup,
 }
 
 impl Application {
@@ -91,9 +112,10 @@ impl Application {
         self.history.latest() + 1
     }
 
-    /// Returns the number of the oldest call that has not ended.
+    /// Returns the number of the oldest call that has not ended, other than a watch.
     pub(crate) fn oldest_open_call(&self) -> Option<u32> {
-        self.open_calls.keys().next().copied()
+        let mut calls = self.open_calls.keys().copied();
+        calls.find(|&call| self.history.entry(call).operation().op != OperationKind::Watch)
     }
 
     pub(crate) const fn ended_calls(&self) -> usize {
@@ -128,11 +150,12 @@ impl Application {
         let open = OpenCall {
             unfinished: call.operations.len(),
             response: ResponseSize::default(),
+            rounds: 0,
         };
         self.open_calls.insert(number, open);
         let direction = match call.transit.disconnect {
-            None | Some(Disconnect::ResponseLost) => Direction::ToServer,
-            Some(Disconnect::Refused | Disconnect::RequestLost) => Direction::ToClient,
+            None | Some(Disconnect::ResponseLost) => Arrival::ToServer,
+            Some(Disconnect::Refused | Disconnect::RequestLost) => Arrival::ToClient,
         };
         let arrival = now + Duration::from_micros(call.transit.request_micros.into());
         self.in_transit.insert((arrival, number), direction);
@@ -149,10 +172,10 @@ impl Application {
         next.map_or(Instant(u64::MAX), |(&(at, _), _)| at)
     }
 
-    /// Delivers the next request to the server, or the next response to its client.
+    /// Delivers the next request to the server or response to its client, or wakes a watch.
     pub(super) fn deliver_next(&mut self, engine: &mut Engine, metrics: &mut Metrics) {
         match self.in_transit.pop_first() {
-            Some(((_, call), Direction::ToServer)) => {
+            Some(((_, call), Arrival::ToServer)) => {
                 let operations = &self.history.entry(call).call.operations;
                 for group in group_by_key(operations.iter().map(|operation| &operation.key[..])) {
                     let numbers = group.iter().map(|&index| call + index as u32);
@@ -161,7 +184,7 @@ impl Application {
                 }
                 self.start_operations(engine);
             }
-            Some(((now, call), Direction::ToClient)) => {
+            Some(((now, call), Arrival::ToClient)) => {
                 for number in self.operations_of(call) {
                     self.history.record_ended(number, now);
                     let entry = self.history.entry(number);
@@ -171,6 +194,10 @@ impl Application {
                 }
                 self.open_calls.remove(&call);
                 self.ended.push(call);
+            }
+            Some(((_, call), Arrival::Wakeup)) => {
+                self.wake_watch(call, engine);
+                self.start_operations(engine);
             }
             None => {}
         }
@@ -210,6 +237,7 @@ impl Application {
                         has_finished = true;
                     }
                 }
+                Tapped::Appended(_, record) => self.notice_append(record, engine.now()),
                 _ => {}
             }
         }
@@ -243,10 +271,10 @@ impl Application {
         engine: &mut Engine,
     ) {
         let running = self.running.iter();
-        let failed = running.filter_map(|(&number, &(id, _))| is_gone(id).then_some(number));
-        for number in Vec::from_iter(failed) {
-            engine.cluster_mut().abandon_request(request_id(number));
-            let is_write = self.history.entry(number).operation().op.is_write();
+        let failed = running.filter(|(_, (id, _))| is_gone(*id));
+        let failed = failed.map(|(&number, (_, sent))| (number, sent.id, sent.is_write()));
+        for (number, id, is_write) in Vec::from_iter(failed) {
+            engine.cluster_mut().abandon_request(id);
             let error = Code::Timeout.error(message).uncertain_if(is_write);
             self.complete(number, Err(error), engine);
         }
@@ -265,7 +293,8 @@ impl Application {
         while self.running.len() < REQUESTS_MAX
             && let Some((number, pending)) = self.admitted.pop_front()
         {
-            let id = request_id(number);
+            let id = pending.id;
+            self.tracers.retain(|(traced, _)| *traced != number);
             if self.tracers.len() == TRACES_MAX {
                 self.tracers.pop_front();
             }
@@ -283,35 +312,55 @@ impl Application {
     /// Queues an operation for the coordinator, or returns its outcome if it needs none.
     fn admit(&mut self, number: u32, engine: &Engine) -> ApiResult<Option<Success>> {
         let sent = self.history.entry(number).operation();
-        if sent.op == OperationKind::List {
-            return listing::page(sent, engine).map(Some);
-        }
-        let operation = encoding::decode(sent, engine)?;
-        self.open_call(number).1.response.admit(&operation)?;
         let deployment = self.deployment(number);
-        match &operation {
-            Operation::Read(key, quorum) => {
-                let request = deployment.read_request(key, *quorum)?;
-                self.admitted
-                    .push_back((number, Pending { operation, request }));
-            }
-            Operation::Write(write) => {
-                let request = deployment.write_request(write)?;
-                self.written.insert(request.command().key().clone());
-                let pending = Pending {
-                    operation,
-                    request: request.clone(),
+        match sent.op {
+            OperationKind::List => return listing::page(sent, deployment, engine).map(Some),
+            OperationKind::Increment => self.admit_increment(number)?,
+            OperationKind::Watch => self.admit_watch(number, engine)?,
+            OperationKind::Get | OperationKind::Put | OperationKind::Delete => {
+                let operation = encoding::decode(sent, engine)?;
+                self.open_call(number).1.response.admit(&operation)?;
+                let request = match &operation {
+                    Operation::Read(key, quorum) => deployment.read_request(key, *quorum)?,
+                    Operation::Write(write) => deployment.write_request(write)?,
                 };
-                let admitted = self.sequencer.admit(&request, (number, pending));
-                self.admitted.extend(admitted);
+                self.submit(number, request, Purpose::Single(operation));
             }
         }
         Ok(None)
     }
 
-    /// Finishes an operation that was sent to the coordinator.
+    /// Queues a request of operation `number`, behind the earlier writes of its key if it is a write.
+    fn submit(&mut self, number: u32, request: Request, purpose: Purpose) {
+        let mut id = REQUEST_BASE + u64::from(number);
+        if !matches!(purpose, Purpose::Single(_)) {
+            let (_, call) = self.open_call(number);
+            call.rounds += 1;
+            id += u64::from(call.rounds) << 32;
+        }
+        let pending = Pending {
+            id: RequestId { number: id, leg: 0 },
+            request: request.clone(),
+            purpose,
+        };
+        if pending.is_write() {
+            self.written.insert(request.command().key().clone());
+            let admitted = self.sequencer.admit(&request, (number, pending));
+            self.admitted.extend(admitted);
+        } else {
+            self.admitted.push_back((number, pending));
+        }
+    }
+
+    /// Handles the result of a request, which may finish its operation.
     fn complete(&mut self, number: u32, record: ApiResult<Siblings>, engine: &mut Engine) {
-        let Some((_, Pending { operation, request })) = self.running.remove(&number) else {
+        let Some((
+            _,
+            Pending {
+                request, purpose, ..
+            },
+        )) = self.running.remove(&number)
+        else {
             return;
         };
         let written = match request.command() {
@@ -326,20 +375,34 @@ impl Application {
                 engine.record_direct_write(key, value, record.clone());
             }
         }
-        let outcome = record.and_then(|record| {
-            let deployment = self.deployment(number);
-            let mut reply: Reply = match &operation {
-                Operation::Read(key, _) => deployment.versions(key, &record)?.into(),
-                Operation::Write(write) => deployment.written(write, &record).into(),
-            };
-            self.open_call(number)
-                .1
-                .response
-                .add(&reply.objects, |_| Ok(()))?;
-            encoding::to_simulated_time(&mut reply, engine);
-            Ok(Success::Record(record, reply))
-        });
-        self.finish(number, outcome, engine.now());
+        let outcome = match purpose {
+            Purpose::Single(operation) => Some(self.reply(number, &operation, record, engine)),
+            Purpose::Increment(counting) => {
+                self.continue_increment(number, counting, record, engine)
+            }
+            Purpose::Watch => self.continue_watch(number, record, engine),
+        };
+        if let Some(outcome) = outcome {
+            self.finish(number, outcome, engine.now());
+        }
+    }
+
+    fn reply(
+        &mut self,
+        number: u32,
+        operation: &Operation,
+        record: ApiResult<Siblings>,
+        engine: &Engine,
+    ) -> ApiResult<Success> {
+        let (deployment, record) = (self.deployment(number), record?);
+        let reply: Reply = match operation {
+            Operation::Read(key, _) => deployment.versions(key, &record)?.into(),
+            Operation::Write(write) => deployment.written(write, &record).into(),
+        };
+        let (_, call) = self.open_call(number);
+        call.response
+            .add(operation.key(), &reply.objects, |_| Ok(()))?;
+        Ok(Success::new(record, reply, engine))
     }
 
     fn finish(&mut self, number: u32, outcome: ApiResult<Success>, now: Instant) {
@@ -350,7 +413,7 @@ impl Application {
         open.unfinished -= 1;
         if open.unfinished == 0 {
             let arrival = now + Duration::from_micros(delay.into());
-            self.in_transit.insert((arrival, call), Direction::ToClient);
+            self.in_transit.insert((arrival, call), Arrival::ToClient);
         }
     }
 
@@ -367,14 +430,14 @@ impl Application {
     }
 }
 
-const fn request_id(operation: u32) -> RequestId {
-    RequestId {
-        number: REQUEST_BASE + operation as u64,
-        leg: 0,
+impl Pending {
+    const fn is_write(&self) -> bool {
+        !matches!(self.request.command(), Command::Get { .. })
     }
 }
 
 /// Returns the operation that made a request, if one did.
 fn operation_of(id: RequestId) -> Option<u32> {
-    u32::try_from(id.number.checked_sub(REQUEST_BASE)?).ok()
+    let offset = id.number.checked_sub(REQUEST_BASE)?;
+    (offset < REQUEST_BASE).then_some(offset as u32)
 }

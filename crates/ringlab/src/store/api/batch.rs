@@ -24,12 +24,17 @@ pub fn group_by_key<'a>(keys: impl IntoIterator<Item = &'a [u8]>) -> Vec<Vec<usi
     groups
 }
 
-/// The size of the values in a batch's response so far.
-#[derive(Clone, Copy, Debug, Default)]
+/// The size of the values in a response so far.
+///
+/// A read whose values do not fit is *deferred*: it fails, and the client sends it again. The later
+/// operations on its key are deferred with it, because a write would replace the unread values.
+#[derive(Clone, Debug, Default)]
 pub struct ResponseSize {
     bytes: usize,
     /// Set once a value did not fit, so that the remaining reads cost nothing.
     is_full: bool,
+    /// The keys of the deferred reads, each with the code of its error.
+    deferred: BTreeMap<Vec<u8>, Code>,
 }
 
 impl ResponseSize {
@@ -37,22 +42,29 @@ impl ResponseSize {
     ///
     /// # Errors
     ///
-    /// Fails if it is a read, and an earlier one did not fit.
-    pub fn admit(&self, operation: &Operation) -> ApiResult<()> {
-        if self.is_full && matches!(operation, Operation::Read(..)) {
-            return Err(response_is_full());
+    /// Fails if it is deferred.
+    pub fn admit(&mut self, operation: &Operation) -> ApiResult<()> {
+        if let Some(code) = self.deferred.get(operation.key()) {
+            return Err(code.error(
+                "an earlier get of this key did not fit in the response, so this operation did not \
+                 run; send both in another batch",
+            ));
         }
-        Ok(())
+        match operation {
+            Operation::Read(key, _) if self.is_full => Err(self.defer(key, response_is_full())),
+            _ => Ok(()),
+        }
     }
 
-    /// Adds one key's values, once `reserve` has accepted the new total. The first key's may have
-    /// any size, so that a client that repeats the refused reads always makes progress.
+    /// Adds the values of `key`, once `reserve` has accepted the new total. The first key's may have
+    /// any size, so that a client that repeats the deferred reads always makes progress.
     ///
     /// # Errors
     ///
-    /// Fails if the values do not fit, or if `reserve` fails.
+    /// Fails, and defers the read, if the values do not fit or `reserve` fails.
     pub fn add(
         &mut self,
+        key: &[u8],
         objects: &[Object],
         reserve: impl FnOnce(usize) -> ApiResult<()>,
     ) -> ApiResult<()> {
@@ -63,11 +75,16 @@ impl ResponseSize {
         let bytes = self.bytes + Object::json_bytes(objects);
         if bytes > BYTES_MAX && self.bytes > 0 {
             self.is_full = true;
-            return Err(response_is_full());
+            return Err(self.defer(key, response_is_full()));
         }
-        reserve(bytes)?;
+        reserve(bytes).map_err(|error| self.defer(key, error))?;
         self.bytes = bytes;
         Ok(())
+    }
+
+    fn defer(&mut self, key: &[u8], error: ApiError) -> ApiError {
+        self.deferred.insert(key.to_vec(), error.code);
+        error
     }
 }
 

@@ -3,12 +3,13 @@
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 
-use super::refusals::conditions_unsupported;
-use super::{ApiError, ApiResult, Object, Quorum, Versions, Write, Written};
+use super::{ApiError, ApiResult, Code, Object, Quorum, Versions, Write, Written};
 use crate::ring::hash::token;
 use crate::store::model::pair::Key;
+use crate::store::model::quorum::QuorumConfig;
+use crate::store::model::settings::{ReadRepair, Strictness};
 use crate::store::model::version::{ClusterId, ContextError, Siblings, VersionVector};
-use crate::store::protocol::Request;
+use crate::store::protocol::{Options, Request};
 
 /// What the API needs to know about a cluster of Ringlab's own nodes.
 #[derive(Clone, Copy, Debug)]
@@ -38,6 +39,25 @@ impl Deployment {
         Ok(Request::get(key).with_options(quorum.options()))
     }
 
+    /// Builds the read of a [`Watch`](super::Watch), in a cluster with these `sizes`.
+    ///
+    /// It stores its result on a majority of the replicas before it answers, and the next one reads
+    /// a majority. So unlike a plain read, it never returns an older state than an earlier one did.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the key is invalid.
+    pub fn watch_request(self, key: &[u8], sizes: QuorumConfig) -> ApiResult<Request> {
+        let options = Options {
+            r: Some(sizes.r.max(sizes.replication.n / 2 + 1)),
+            strictness: Some(Strictness::Strict),
+            read_repair: Some(ReadRepair::Blocking),
+            ..Options::default()
+        };
+        let request = self.read_request(key, Quorum::default())?;
+        Ok(request.with_options(options))
+    }
+
     /// Builds the request of a write.
     ///
     /// # Errors
@@ -54,8 +74,9 @@ impl Deployment {
         }
         request = match (&write.condition, &write.context) {
             (Some(_), _) if !self.has_sequencer => {
-                return Err(conditions_unsupported(
-                    "a cluster of processes cannot order conditional writes",
+                return Err(Code::Unsupported.error(
+                    "a cluster of processes has no conditional writes, which counters and locks \
+                     need; run the store as one process, or as a gateway to Valkey",
                 ));
             }
             (Some(precondition), _) => request.with_condition(precondition.into()),
@@ -71,8 +92,14 @@ impl Deployment {
     ///
     /// Fails if a value cannot be decoded.
     pub fn versions(self, key: &[u8], record: &Siblings) -> ApiResult<Versions> {
+        let objects = Object::decode_all(record.values())?;
         Ok(Versions {
-            objects: Object::decode_all(record)?,
+            newest: if objects.len() > 1 {
+                newest(record)?
+            } else {
+                None
+            },
+            objects,
             context: self.encode_context(key, record),
             etag: record.etag().map(|etag| etag.to_string()),
         })
@@ -90,7 +117,7 @@ impl Deployment {
         }
     }
 
-    fn encode_context(self, key: &[u8], record: &Siblings) -> String {
+    pub(super) fn encode_context(self, key: &[u8], record: &Siblings) -> String {
         URL_SAFE_NO_PAD.encode(record.context().encode(self.context_scope(key)))
     }
 
@@ -110,4 +137,14 @@ impl Deployment {
     fn context_scope(self, key: &[u8]) -> ClusterId {
         ClusterId(self.cluster.0 ^ token(key).0)
     }
+}
+
+/// Returns the value whose context covers those of all other values, if there is exactly one.
+fn newest(record: &Siblings) -> ApiResult<Option<Object>> {
+    let versions = || record.versions().iter().filter(|v| v.value.is_some());
+    let mut seen = VersionVector::default();
+    versions().for_each(|version| seen.join(&version.context));
+    let newest = versions().filter(|version| version.context == seen);
+    let mut objects = Object::decode_all(newest.filter_map(|version| version.value.as_ref()))?;
+    Ok(objects.pop().filter(|_| objects.is_empty()))
 }

@@ -64,6 +64,8 @@ codes! {
     Conflict "conflict" 409,
     TooManySiblings "too_many_siblings" 409,
     ChangeBlocked "change_blocked" 409,
+    NotAnInteger "not_an_integer" 409,
+    Overflow "overflow" 409,
     PreconditionFailed "precondition_failed" 412,
     TooLarge "too_large" 413,
     KeyTooLong "key_too_long" 414,

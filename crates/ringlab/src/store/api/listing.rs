@@ -3,11 +3,15 @@
 use std::ops::RangeInclusive;
 
 use super::error::in_range;
-use super::{ApiResult, Object, Quorum, check_key};
+use super::ordered::CURSOR_MARK;
+use super::{ApiError, ApiResult, Code, Object, Quorum, check_key};
+use crate::store::protocol::layout::Placement;
 
 const DEFAULT_KEYS: u32 = 1000;
-/// A response ends early once its keys reach this size.
+/// A response ends early once its keys and values reach this size.
 const RESPONSE_BYTES_MAX: usize = 1 << 20;
+/// Roughly the size of an entry's field names and punctuation in JSON.
+const ENTRY_SYNTAX_BYTES: usize = 64;
 
 /// A request for a bounded part of a store's keys.
 #[derive(Clone, Debug)]
@@ -15,12 +19,68 @@ const RESPONSE_BYTES_MAX: usize = 1 << 20;
 pub struct Scan {
     /// What the keys must start with.
     pub prefix: Vec<u8>,
+    /// Whether the keys must come in byte order.
+    pub order: Order,
+    /// Set only with [`Order::Required`].
+    pub bounds: Bounds,
     /// The cursor of the previous page.
     pub cursor: Option<String>,
-    /// Maximum number of entries. It is exceeded only to keep keys with the same hash together.
+    /// Maximum number of entries. Only an unordered scan exceeds it, to keep equal hashes together.
     pub limit: usize,
-    /// Allows the store to leave out the values.
-    pub keys_only: bool,
+    /// What to return for each key.
+    pub content: Content,
+    /// The number of replicas that must answer for each key.
+    pub quorum: Quorum,
+}
+
+/// How much a scan depends on the byte order of its keys.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Order {
+    /// The store uses the order in which it keeps its records, which is fastest for reading them all.
+    Stored,
+    /// Byte order if the store has it.
+    Preferred,
+    /// Byte order, or else an error.
+    Required,
+}
+
+/// The range and the direction of an ordered listing.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Bounds {
+    /// The lowest key, inclusive.
+    pub start: Option<Vec<u8>>,
+    /// The key to stop before, which is the upper bound in either direction.
+    pub end: Option<Vec<u8>>,
+    /// Whether the highest key comes first.
+    pub reverse: bool,
+}
+
+/// What a scan returns for each key. The store may return more.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Content {
+    /// Nothing else.
+    Keys,
+    /// Its values.
+    Values,
+    /// Its values, its context and its entity tag.
+    Entries,
+}
+
+/// A listing as a client asked for it, decoded but not yet checked.
+#[derive(Clone, Debug, Default)]
+pub struct ListingArguments {
+    /// What the keys must start with.
+    pub prefix: Vec<u8>,
+    /// Anything but the default requires byte order.
+    pub bounds: Bounds,
+    /// Requires byte order even without bounds.
+    pub ordered: bool,
+    /// Whether to return the values too.
+    pub values: bool,
+    /// The cursor of the previous response. An empty one is the same as none.
+    pub cursor: Option<String>,
+    /// Maximum number of keys in the response.
+    pub limit: Option<u32>,
     /// The number of replicas that must answer for each key.
     pub quorum: Quorum,
 }
@@ -35,33 +95,62 @@ pub struct Page {
 }
 
 /// A key with at least one value.
-#[derive(Debug)]
+#[derive(Clone, Debug, Default)]
 pub struct Entry {
     /// The key.
     pub key: Vec<u8>,
     /// Its distinct values.
     pub objects: Vec<Object>,
+    /// The context of a write that replaces them.
+    pub context: Option<String>,
+    /// Their entity tag, with its quotes.
+    pub etag: Option<String>,
 }
 
 /// One response of a listing, in progress.
 #[derive(Debug)]
 pub struct Listing {
     scan: Scan,
-    keys: Vec<Vec<u8>>,
+    entries: Vec<Entry>,
     bytes: usize,
 }
 
 impl Scan {
     /// Starts a scan of all the keys with `prefix`, and their values.
     #[must_use]
-    pub const fn new(prefix: Vec<u8>, quorum: Quorum) -> Self {
+    pub fn new(prefix: Vec<u8>, quorum: Quorum) -> Self {
         Self {
             prefix,
+            order: Order::Stored,
+            bounds: Bounds::default(),
             cursor: None,
             limit: usize::MAX,
-            keys_only: false,
+            content: Content::Values,
             quorum,
         }
+    }
+
+    /// Returns whether to read the next page in byte order. `obstacle` is the reason that the store
+    /// cannot, if there is one. A scan keeps the order in which it began.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the scan needs an order that the store cannot give.
+    pub fn is_ordered(&self, obstacle: Option<&str>) -> ApiResult<bool> {
+        let began_ordered = self.cursor.as_ref().map(|at| at.starts_with(CURSOR_MARK));
+        match (self.order, began_ordered, obstacle) {
+            (Order::Stored, ..) | (Order::Preferred, Some(false), _) => Ok(false),
+            (.., None) => Ok(true),
+            (Order::Preferred, None, Some(_)) => Ok(false),
+            (.., Some(obstacle)) => Err(Code::Unsupported.error(obstacle)),
+        }
+    }
+
+    /// Returns the number of nodes that must answer for each token.
+    pub(super) fn replicas_needed(&self, placement: &Placement) -> ApiResult<u32> {
+        let quorum = self.quorum.options().quorum_config(placement.sizes);
+        let quorum = quorum.map_err(ApiError::bad_request)?;
+        Ok(quorum.limited_to(placement.ring.storage_nodes()).r)
     }
 
     /// Advances the cursor past `page`. Returns whether to fetch another page.
@@ -76,26 +165,34 @@ impl Listing {
     /// The numbers of keys that a client may ask for.
     pub const LIMITS: RangeInclusive<u32> = 1..=10_000;
 
-    /// Starts a response from a client's input. An empty cursor is the same as none.
+    /// Starts a response from a client's input.
     ///
     /// # Errors
     ///
-    /// Fails if `limit` is outside [`Self::LIMITS`].
-    pub fn new(
-        prefix: Vec<u8>,
-        cursor: Option<&str>,
-        limit: Option<u32>,
-        quorum: Quorum,
-    ) -> ApiResult<Self> {
+    /// Fails if the limit is outside [`Self::LIMITS`].
+    pub fn new(arguments: ListingArguments) -> ApiResult<Self> {
+        let limit = in_range("limit", arguments.limit, Self::LIMITS)?;
+        let needs_order = arguments.ordered || arguments.bounds != Bounds::default();
         let scan = Scan {
-            cursor: cursor.filter(|text| !text.is_empty()).map(str::to_owned),
-            limit: in_range("limit", limit, Self::LIMITS)?.unwrap_or(DEFAULT_KEYS) as usize,
-            keys_only: true,
-            ..Scan::new(prefix, quorum)
+            prefix: arguments.prefix,
+            order: if needs_order {
+                Order::Required
+            } else {
+                Order::Preferred
+            },
+            bounds: arguments.bounds,
+            cursor: arguments.cursor.filter(|text| !text.is_empty()),
+            limit: limit.unwrap_or(DEFAULT_KEYS) as usize,
+            content: if arguments.values {
+                Content::Entries
+            } else {
+                Content::Keys
+            },
+            quorum: arguments.quorum,
         };
         Ok(Self {
             scan,
-            keys: Vec::new(),
+            entries: Vec::new(),
             bytes: 0,
         })
     }
@@ -109,25 +206,30 @@ impl Listing {
     /// Adds the result of that scan. Returns whether to run another, which the driver may decline.
     pub fn add(&mut self, page: Page) -> bool {
         let has_more = self.scan.advance(&page);
-        for Entry { key, .. } in page.entries {
-            if check_key(&key).is_ok() {
-                let escapes = key.iter().filter(|byte| !byte.is_ascii_alphanumeric());
-                self.bytes += key.len() + 2 * escapes.count();
-                self.keys.push(key);
+        for entry in page.entries {
+            if check_key(&entry.key).is_err() {
+                continue;
             }
+            let escapes = entry.key.iter().filter(|b| !b.is_ascii_alphanumeric());
+            self.bytes += entry.key.len() + 2 * escapes.count();
+            if let (Some(context), Some(etag)) = (&entry.context, &entry.etag) {
+                self.bytes += ENTRY_SYNTAX_BYTES + context.len() + etag.len();
+            }
+            self.bytes += Object::json_bytes(&entry.objects);
+            self.entries.push(entry);
         }
         has_more && self.bytes < RESPONSE_BYTES_MAX
     }
 
-    /// Returns an upper bound on the size of the keys so far, when percent-encoded.
+    /// Returns roughly the size of the response so far.
     #[must_use]
     pub const fn bytes(&self) -> usize {
         self.bytes
     }
 
-    /// Returns the keys, and a cursor if the listing continues on another page.
+    /// Returns the entries, and a cursor if the listing continues on another page.
     #[must_use]
-    pub fn finish(self) -> (Vec<Vec<u8>>, Option<String>) {
-        (self.keys, self.scan.cursor)
+    pub fn finish(self) -> (Vec<Entry>, Option<String>) {
+        (self.entries, self.scan.cursor)
     }
 }

@@ -7,7 +7,6 @@ use bytes::Bytes;
 use super::{ApiError, ApiResult, Code};
 use crate::store::model::envelope;
 use crate::store::model::pair::{VALUE_BYTES_MAX, Value};
-use crate::store::model::version::Siblings;
 use crate::store::protocol::Refusal;
 
 /// The end of the year 9999, in Unix milliseconds. A later deadline is probably in another unit.
@@ -78,13 +77,14 @@ impl Object {
         })
     }
 
-    /// Decodes a record's distinct values.
-    pub(super) fn decode_all(record: &Siblings) -> ApiResult<Vec<Self>> {
+    /// Decodes the distinct ones among `values`.
+    pub(super) fn decode_all<'a>(values: impl Iterator<Item = &'a Value>) -> ApiResult<Vec<Self>> {
         let decode = |value: &Value| {
             Self::decode(Bytes::from_owner(Shared(value.clone())), value.expires_at())
         };
-        let objects = record.values().map(decode).collect::<ApiResult<_>>()?;
-        Ok(Self::distinct(objects))
+        Ok(Self::distinct(
+            values.map(decode).collect::<ApiResult<_>>()?,
+        ))
     }
 
     /// Returns the value to store.

@@ -6,7 +6,7 @@ use std::time::Duration;
 use bytes::Bytes;
 
 use super::error::in_range;
-use super::{ApiError, ApiResult, Code, Object, Precondition, precondition};
+use super::{ApiError, ApiResult, Code, Conditions, Object, Precondition};
 use crate::ring::REPLICAS_MAX;
 use crate::store::protocol::{Options, RequestKind};
 
@@ -59,6 +59,9 @@ pub struct Write {
     pub context: Option<String>,
     /// How long the value lives. Never set on a delete, or with [`Object::expires_at`].
     pub ttl: Option<Duration>,
+    /// Whether the object has the deadline of the value that it replaces. A store that cannot report
+    /// deadlines exactly should then keep its own.
+    pub keeps_deadline: bool,
     /// Never set with `context`: a conditional write replaces all the versions that it checked.
     pub condition: Option<Precondition>,
     /// The quorums of the write, and of its read.
@@ -104,18 +107,18 @@ impl Arguments {
         if self.kind == RequestKind::Get {
             return Ok(Operation::Read(self.key, self.quorum));
         }
+        let conditions = Conditions {
+            if_match: self.if_match,
+            if_none_match: self.if_none_match,
+        };
         let content_type = self.content_type.unwrap_or_default();
         let object = |bytes| Object::new(content_type, bytes, self.expires_at_ms);
         Ok(Operation::Write(Write {
             key: self.key,
             object: self.value.map(object).transpose()?,
-            ttl: in_range("ttl", self.ttl, TTL_SECONDS)?
-                .map(|seconds| Duration::from_secs(seconds.into())),
-            condition: precondition::parse(
-                self.if_match.as_deref(),
-                self.if_none_match.as_deref(),
-                self.context.as_deref(),
-            )?,
+            ttl: lifetime(self.ttl)?,
+            keeps_deadline: false,
+            condition: conditions.of_write(self.context.as_deref())?,
             context: self.context,
             quorum: self.quorum,
         }))
@@ -170,6 +173,7 @@ impl Write {
             object,
             context: None,
             ttl: None,
+            keeps_deadline: false,
             condition: None,
             quorum,
         }
@@ -199,6 +203,12 @@ impl Quorum {
             ..Options::default()
         }
     }
+}
+
+/// Checks a time to live, in seconds.
+pub(super) fn lifetime(ttl: Option<u64>) -> ApiResult<Option<Duration>> {
+    let seconds = in_range("ttl", ttl, TTL_SECONDS)?;
+    Ok(seconds.map(|seconds| Duration::from_secs(seconds.into())))
 }
 
 /// Checks that a request can name `key`. Other clients of a store may have other limits.

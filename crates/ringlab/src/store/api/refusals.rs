@@ -1,7 +1,5 @@
 //! Translates the failures of the store into the errors that clients see.
 
-use std::fmt::Display;
-
 use super::{ApiError, ApiResult, Code};
 use crate::ring::{NodeId, RingError};
 use crate::store::model::version::Siblings;
@@ -31,12 +29,6 @@ pub fn record_of(outcome: Outcome) -> ApiResult<Siblings> {
     }
 }
 
-pub(super) fn conditions_unsupported(cause: impl Display) -> ApiError {
-    Code::Unsupported.error(format!(
-        "{cause}; instead, write with the Ringlab-Context of a read, and merge any siblings"
-    ))
-}
-
 impl From<Refusal> for ApiError {
     fn from(refusal: Refusal) -> Self {
         match refusal {
@@ -57,7 +49,9 @@ impl From<Refusal> for ApiError {
             Refusal::ConditionFailed => Code::PreconditionFailed.error(
                 "the key does not meet the condition; read it for its current value and ETag",
             ),
-            Refusal::ConditionUnsupported => conditions_unsupported(refusal),
+            Refusal::ConditionUnsupported => Code::Unsupported.error(format!(
+                "{refusal}; set strictness=strict, and raise r or w in the settings or the request"
+            )),
             Refusal::ExpiryUnsupported => {
                 Code::Unsupported.error(format!("{refusal}; upgrade every node, or omit the ttl"))
             }

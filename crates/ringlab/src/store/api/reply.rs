@@ -11,6 +11,8 @@ pub struct Versions {
     pub context: String,
     /// The entity tag of all of `objects`, without quotes. `None` if there are no objects.
     pub etag: Option<String>,
+    /// Of several `objects`, the one whose writer had seen more than each of the others' writers.
+    pub newest: Option<Object>,
 }
 
 /// What a further write of the key can send. Both are `None` if siblings remain, which that write
@@ -63,6 +65,6 @@ impl From<Written> for Reply {
     }
 }
 
-fn quote(etag: String) -> String {
+pub(super) fn quote(etag: String) -> String {
     format!("\"{etag}\"")
 }

@@ -3,7 +3,8 @@
 
 use std::collections::BTreeMap;
 
-use super::{ApiError, ApiResult, Code, Entry, Object, Page, Scan};
+use super::reply::quote;
+use super::{ApiError, ApiResult, Code, Content, Deployment, Entry, Object, Page, Scan};
 use crate::ring::hash::Token;
 use crate::ring::{NodeId, TokenRange};
 use crate::store::model::pair::Key;
@@ -15,7 +16,7 @@ use crate::store::storage::RangeSet;
 use crate::store::storage::disk::Disk;
 
 /// How much a node reads for one page.
-const SLICE_BYTES: u64 = 256 << 10;
+pub(super) const SLICE_BYTES: u64 = 256 << 10;
 
 /// The reading of one page under one placement.
 #[derive(Debug)]
@@ -25,6 +26,18 @@ pub struct ScanPlan<'a> {
     /// The number of slices that must cover each token.
     needed: u32,
     limit: usize,
+    content: Content,
+}
+
+/// What it takes to turn a key's merged record into the entry that a client sees.
+#[derive(Clone, Copy, Debug)]
+pub struct Presentation {
+    /// Encodes contexts.
+    pub deployment: Deployment,
+    /// The cluster's policy for siblings.
+    pub merge: Merge,
+    /// The time by which values expire.
+    pub unix_millis: u64,
 }
 
 /// A bounded part of a node's records.
@@ -45,15 +58,13 @@ impl<'a> ScanPlan<'a> {
     ///
     /// Fails if the cursor or the quorum is invalid.
     pub fn new(scan: &Scan, placement: &'a Placement) -> ApiResult<Self> {
-        let start = u64::from_str_radix(scan.cursor.as_deref().unwrap_or("0"), 16)
-            .map_err(|_| ApiError::bad_request("invalid cursor; use the one from the last page"))?;
-        let quorum = scan.quorum.options().quorum_config(placement.sizes);
-        let quorum = quorum.map_err(ApiError::bad_request)?;
+        let start = u64::from_str_radix(scan.cursor.as_deref().unwrap_or("0"), 16);
         Ok(Self {
             placement,
-            remaining: tokens_from(Token(start)),
-            needed: quorum.limited_to(placement.ring.storage_nodes()).r,
+            remaining: tokens_from(Token(start.map_err(|_| invalid_cursor())?)),
+            needed: scan.replicas_needed(placement)?,
             limit: scan.limit,
+            content: scan.content,
         })
     }
 
@@ -76,16 +87,12 @@ impl<'a> ScanPlan<'a> {
     ///
     /// Fails with [`Code::QuorumUnreachable`] if too few slices cover some token, or with another
     /// code if a value cannot be decoded.
-    pub fn merge(&self, slices: Vec<Slice>, policy: Merge, unix_millis: u64) -> ApiResult<Page> {
+    pub fn merge(&self, slices: Vec<Slice>, presentation: Presentation) -> ApiResult<Page> {
         let mut next = slices.iter().filter_map(|slice| slice.next).min();
         let unread = next.map(tokens_from).unwrap_or_default();
         let tokens = self.remaining.difference(&unread);
         let complete = slices.iter().map(|slice| slice.complete.clone());
-        let covered = RangeSet::in_at_least(self.needed, complete);
-        if !tokens.difference(&covered).is_empty() {
-            let message = "too few replicas answered for some keys; see /v1/admin/status";
-            return Err(Code::QuorumUnreachable.error(message));
-        }
+        check_coverage(&tokens, self.needed, complete)?;
         let mut records = BTreeMap::<Key, Siblings>::new();
         for (key, record) in slices.into_iter().flat_map(|slice| slice.records) {
             if next.is_none_or(|next| key.token() < next) {
@@ -93,24 +100,16 @@ impl<'a> ScanPlan<'a> {
             }
         }
         let (mut entries, mut last_token) = (Vec::new(), None);
-        for (key, mut record) in records {
-            record.expire(unix_millis);
-            if policy == Merge::LastWriterWins {
-                record = record.last_writer_wins();
-            }
-            let objects = Object::decode_all(&record)?;
-            if objects.is_empty() {
+        for (key, record) in records {
+            let Some(entry) = presentation.entry(&key, record, self.content)? else {
                 continue;
-            }
+            };
             if entries.len() >= self.limit && last_token != Some(key.token()) {
                 next = Some(key.token());
                 break;
             }
             last_token = Some(key.token());
-            entries.push(Entry {
-                key: key.bytes().to_vec(),
-                objects,
-            });
+            entries.push(entry);
         }
         let cursor = next.map(Self::cursor_at);
         Ok(Page { entries, cursor })
@@ -133,14 +132,9 @@ impl Slice {
         tokens: &RangeSet,
         prefix: &[u8],
     ) -> ApiResult<Option<Self>> {
-        let has_tokens = node.layout().is_some_and(|layout| {
-            let is_same_change = layout.change().is_some() && layout.stage().version == version;
-            is_same_change || layout.last_settled().1 == placement
-        });
-        if !has_tokens {
+        let Some(intact) = intact_tokens(node, version, placement, tokens) else {
             return Ok(None);
-        }
-        let intact = tokens.difference(node.corrupt_ranges());
+        };
         let (mut unread, mut budget, mut records) = (intact.clone(), SLICE_BYTES, Vec::new());
         node.storage()
             .try_scan(&mut unread, &mut budget, &mut |key, record| {
@@ -155,6 +149,68 @@ impl Slice {
             next: unread.first(),
         }))
     }
+}
+
+impl Presentation {
+    /// Returns `None` if the key is deleted or has expired.
+    pub(super) fn entry(
+        self,
+        key: &Key,
+        mut record: Siblings,
+        content: Content,
+    ) -> ApiResult<Option<Entry>> {
+        record.expire(self.unix_millis);
+        if self.merge == Merge::LastWriterWins {
+            record = record.last_writer_wins();
+        }
+        if record.values().next().is_none() {
+            return Ok(None);
+        }
+        let mut entry = Entry {
+            key: key.bytes().to_vec(),
+            ..Entry::default()
+        };
+        if content != Content::Keys {
+            entry.objects = Object::decode_all(record.values())?;
+        }
+        if content == Content::Entries {
+            entry.context = Some(self.deployment.encode_context(key.bytes(), &record));
+            entry.etag = record.etag().map(|etag| quote(etag.to_string()));
+        }
+        Ok(Some(entry))
+    }
+}
+
+/// Returns the part of `tokens` that `node` can answer for. It owns them under the `placement` of the
+/// caller's layout `version`. Returns `None` if its own layout means that it may not have them.
+pub(super) fn intact_tokens<D: Disk>(
+    node: &Node<D>,
+    version: u64,
+    placement: &Placement,
+    tokens: &RangeSet,
+) -> Option<RangeSet> {
+    let layout = node.layout()?;
+    let is_same_change = layout.change().is_some() && layout.stage().version == version;
+    let has_tokens = is_same_change || layout.last_settled().1 == placement;
+    has_tokens.then(|| tokens.difference(node.corrupt_ranges()))
+}
+
+/// Checks that each of the `tokens` is in at least `needed` of the `answered` sets.
+pub(super) fn check_coverage(
+    tokens: &RangeSet,
+    needed: u32,
+    answered: impl Iterator<Item = RangeSet>,
+) -> ApiResult<()> {
+    let covered = RangeSet::in_at_least(needed, answered);
+    if tokens.difference(&covered).is_empty() {
+        return Ok(());
+    }
+    let message = "too few replicas answered for some keys; see /v1/admin/status";
+    Err(Code::QuorumUnreachable.error(message))
+}
+
+pub(super) fn invalid_cursor() -> ApiError {
+    ApiError::bad_request("invalid cursor; use the one from the last page")
 }
 
 /// Returns `first` and all higher tokens.

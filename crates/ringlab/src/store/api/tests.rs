@@ -6,6 +6,8 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use super::batch::{BYTES_MAX, ResponseSize};
 use super::*;
+use crate::ring::NodeId;
+use crate::store::model::version::{Actor, ClusterId, Dot, Siblings, VersionVector};
 
 fn object(content_type: &str, bytes: impl Into<Vec<u8>>, expires_at: Option<u64>) -> Object {
     Object::new(content_type.to_owned(), bytes.into().into(), expires_at).unwrap()
@@ -27,32 +29,93 @@ fn equal_siblings_merge_and_keep_the_latest_deadline() {
 }
 
 #[test]
-fn a_response_takes_a_first_read_of_any_size_and_only_writes_after_an_overflow() {
+fn a_deferred_read_defers_the_later_operations_on_its_key() {
     let mut size = ResponseSize::default();
-    let read = Operation::Read(b"cart".to_vec(), Quorum::default());
-    let delete = Operation::Write(Write::replacing(b"cart".to_vec(), None, Quorum::default()));
+    let read = |key: &str| Operation::Read(key.into(), Quorum::default());
+    let delete =
+        |key: &str| Operation::Write(Write::replacing(key.into(), None, Quorum::default()));
     let large = [object("", vec![0; BYTES_MAX], None)];
-    let refused = size.add(&large, |_| Err(Code::Overloaded.error("no memory")));
+    let refused = size.add(
+        b"busy",
+        &large,
+        |_| Err(Code::Overloaded.error("no memory")),
+    );
     assert_eq!(refused.unwrap_err().code, Code::Overloaded);
-    assert_eq!(size.add(&large, |_| Ok(())), Ok(()));
-    assert_eq!(size.admit(&read), Ok(()));
-    let overflow = size.add(&[object("", "", None)], |_| Ok(()));
+    assert_eq!(size.add(b"first", &large, |_| Ok(())), Ok(()));
+    assert_eq!(size.admit(&read("second")), Ok(()));
+    let overflow = size.add(b"second", &[object("", "", None)], |_| Ok(()));
     assert_eq!(overflow.unwrap_err().code, Code::TooLarge);
-    assert_eq!(size.admit(&read).unwrap_err().code, Code::TooLarge);
+    assert_eq!(size.admit(&read("third")).unwrap_err().code, Code::TooLarge);
+    let codes = ["busy", "first", "second", "third", "unread"]
+        .map(|key| size.admit(&delete(key)).err().map(|error| error.code));
+    let deferred = Some(Code::TooLarge);
     assert_eq!(
-        (size.admit(&delete), size.add(&[], |_| Ok(()))),
-        (Ok(()), Ok(()))
+        codes,
+        [Some(Code::Overloaded), None, deferred, deferred, None]
+    );
+    assert_eq!(size.add(b"unread", &[], |_| Ok(())), Ok(()));
+}
+
+/// Increments a key whose values were each written after reading the given number of earlier ones.
+fn increment_siblings(values: &[(&str, u64)]) -> Result<i64, Code> {
+    let dot = |node, counter| Dot {
+        actor: Actor {
+            node: NodeId(node),
+            since: 0,
+        },
+        counter,
+    };
+    let mut record = Siblings::default();
+    for (node, &(text, seen)) in (1..).zip(values) {
+        let mut context = VersionVector::default();
+        context.include(dot(0, seen));
+        record.write(dot(node, 1), context, object("", text, None).encode().ok());
+    }
+    let found = Deployment::new(ClusterId(0), true).versions(b"hits", &record);
+    let increment = Increment::new(b"hits".to_vec(), None, None, Quorum::default()).unwrap();
+    let applied = increment.apply(&found.unwrap());
+    applied.map(|(_, sum)| sum).map_err(|error| error.code)
+}
+
+#[test]
+fn a_counter_continues_from_its_newest_sibling() {
+    assert_eq!(increment_siblings(&[("105", 1), ("7", 2)]), Ok(8));
+    assert_eq!(increment_siblings(&[("6", 1), ("6", 1)]), Ok(7));
+    assert_eq!(
+        increment_siblings(&[("105", 1), ("6", 1)]),
+        Err(Code::Conflict)
+    );
+    assert_eq!(
+        increment_siblings(&[("tea", 1), ("7", 2)]),
+        Err(Code::NotAnInteger)
     );
 }
 
 #[test]
+fn a_listing_keeps_the_order_in_which_it_began() {
+    let is_ordered = |ordered, cursor: &str, obstacle| {
+        let listing = Listing::new(ListingArguments {
+            ordered,
+            cursor: Some(cursor.to_owned()),
+            ..ListingArguments::default()
+        });
+        listing.unwrap().scan().is_ordered(obstacle).ok()
+    };
+    let older = Some("a node runs an older release");
+    assert_eq!(is_ordered(false, "", None), Some(true));
+    assert_eq!(is_ordered(false, "", older), Some(false));
+    assert_eq!(is_ordered(true, "", older), None);
+    assert_eq!(is_ordered(false, "8000000000000000", None), Some(false));
+    assert_eq!(is_ordered(false, "kYQ", older), None);
+}
+
+#[test]
 fn a_listing_skips_keys_that_no_request_can_name_and_stops_at_its_size() {
-    let mut listing = Listing::new(Vec::new(), Some(""), None, Quorum::default()).unwrap();
-    assert_eq!(listing.scan().cursor, None);
+    let mut listing = Listing::new(ListingArguments::default()).unwrap();
     let page = |bytes| Page {
         entries: vec![Entry {
             key: vec![b'k'; bytes],
-            objects: Vec::new(),
+            ..Entry::default()
         }],
         cursor: Some("next".to_owned()),
     };

@@ -33,6 +33,10 @@ pub enum Condition {
     Exists,
     /// No value: the key was never written, was deleted or has expired.
     Absent,
+    /// No value, or values with none of these tags.
+    NoneMatch(Vec<ETag>),
+    /// Values with none of these tags.
+    ExistsExcept(Vec<ETag>),
 }
 
 impl Condition {
@@ -44,6 +48,8 @@ impl Condition {
             Self::Matches(tags) => current.is_some_and(|tag| tags.contains(&tag)),
             Self::Exists => current.is_some(),
             Self::Absent => current.is_none(),
+            Self::NoneMatch(tags) => current.is_none_or(|tag| !tags.contains(&tag)),
+            Self::ExistsExcept(tags) => current.is_some_and(|tag| !tags.contains(&tag)),
         }
     }
 }

@@ -25,6 +25,8 @@ pub(super) fn request(operation: &OperationSummary) -> String {
         OperationKind::Put => format!("put {}", value(&operation.value)),
         OperationKind::Delete => "delete".to_owned(),
         OperationKind::List => "list".to_owned(),
+        OperationKind::Increment => format!("increment by {}", operation.value),
+        OperationKind::Watch => "watch".to_owned(),
         _ => "get".to_owned(),
     };
     let condition = match operation.condition {
@@ -80,7 +82,8 @@ fn outcome(operation: &OperationSummary) -> (String, Tone) {
     }
     let text = match operation.kind {
         _ if !operation.is_finished => "In flight.".to_owned(),
-        OperationKind::Get => format!("Read {}.", found(operation)),
+        _ if operation.is_unchanged => "No change.".to_owned(),
+        OperationKind::Get | OperationKind::Watch => format!("Read {}.", found(operation)),
         OperationKind::List => format!("Found {}.", plural(operation.listed.into(), "key", "keys")),
         _ if replaced.is_empty() => "Stored.".to_owned(),
         _ if !is_lost => format!("Stored, replacing {replaced}."),
@@ -120,6 +123,7 @@ pub(super) fn lost_update(
 ) -> [String; 3] {
     let wrote = |write: &OperationSummary| match write.kind {
         OperationKind::Put => format!("wrote {}", value(&write.value)),
+        OperationKind::Increment => format!("added {}", write.value),
         _ => "deleted the key".to_owned(),
     };
     [

@@ -3,7 +3,7 @@
 //! A call has its deadlines in simulated time, so that a link does not depend on the date at which
 //! the simulated wall clock starts.
 
-use ringlab::store::api::{self, ApiError, ApiResult, Arguments, Object, Quorum, Reply};
+use ringlab::store::api::{self, ApiError, ApiResult, Arguments, Entry, Object, Quorum};
 use ringlab::store::protocol::RequestKind;
 use ringlab::time::Instant;
 
@@ -14,9 +14,9 @@ use crate::lab::protocol::{Operation, OperationError, OperationKind, OperationRe
 /// Decodes and validates a get, put or delete.
 pub(super) fn decode(operation: &Operation, engine: &Engine) -> ApiResult<api::Operation> {
     let kind = match operation.op {
-        OperationKind::Get | OperationKind::List => RequestKind::Get,
         OperationKind::Put => RequestKind::Put,
         OperationKind::Delete => RequestKind::Delete,
+        _ => RequestKind::Get,
     };
     let quorum = Quorum::new(operation.r, operation.w)?;
     let mut arguments = Arguments::new(kind, operation.key.clone(), quorum);
@@ -33,8 +33,8 @@ pub(super) fn decode(operation: &Operation, engine: &Engine) -> ApiResult<api::O
     arguments.validate()
 }
 
-pub(super) fn to_simulated_time(reply: &mut Reply, engine: &Engine) {
-    let objects = reply.objects.iter_mut();
+pub(super) fn to_simulated_time(objects: &mut [Object], engine: &Engine) {
+    let objects = objects.iter_mut();
     for deadline in objects.filter_map(|object| object.expires_at.as_mut()) {
         *deadline = deadline.saturating_sub(start_millis(engine));
     }
@@ -49,10 +49,15 @@ pub(super) fn encode(outcome: &ApiResult<Success>) -> OperationResult {
             siblings: reply.objects.iter().map(encode_sibling).collect(),
             ..OperationResult::default()
         },
-        Ok(Success::Page(keys, cursor)) => OperationResult {
+        Ok(Success::Page(entries, cursor)) => OperationResult {
             status: 200,
-            keys: keys.iter().cloned().map(Into::into).collect(),
+            keys: Vec::from_iter(entries.iter().map(|entry| entry.key.clone().into())),
+            entries: entries.iter().filter_map(encode_entry).collect(),
             cursor: cursor.clone(),
+            ..OperationResult::default()
+        },
+        Ok(Success::Unchanged) => OperationResult {
+            status: 304,
             ..OperationResult::default()
         },
         Err(error) => OperationResult {
@@ -61,6 +66,17 @@ pub(super) fn encode(outcome: &ApiResult<Success>) -> OperationResult {
             ..OperationResult::default()
         },
     }
+}
+
+/// Returns `None` if the listing has no values.
+fn encode_entry(entry: &Entry) -> Option<OperationResult> {
+    (!entry.objects.is_empty()).then(|| OperationResult {
+        status: if entry.objects.len() == 1 { 200 } else { 300 },
+        context: entry.context.clone(),
+        etag: entry.etag.clone(),
+        siblings: entry.objects.iter().map(encode_sibling).collect(),
+        ..OperationResult::default()
+    })
 }
 
 pub(super) fn encode_error(error: &ApiError) -> OperationError {

@@ -3,12 +3,14 @@
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-use ringlab::store::api::{ApiResult, Reply};
+use ringlab::store::api::{self, ApiResult, Reply};
 use ringlab::store::model::pair::Value;
 use ringlab::store::model::version::{Dot, Siblings};
 use ringlab::time::Instant;
 
-use crate::lab::protocol::{Call, Operation, OperationKind};
+use super::encoding::to_simulated_time;
+use crate::engine::Engine;
+use crate::lab::protocol::{Call, Operation};
 
 /// How many of a key's latest writes are searched for those that a new one replaces.
 const WRITES_SEARCHED: usize = 64;
@@ -50,7 +52,9 @@ pub(super) struct Entry {
 pub(super) enum Success {
     Record(Siblings, Reply),
     /// Keys, and the cursor of the next page.
-    Page(Vec<Vec<u8>>, Option<String>),
+    Page(Vec<api::Entry>, Option<String>),
+    /// A watch ended without a change.
+    Unchanged,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -74,6 +78,14 @@ impl Entry {
             Some(Ok(Success::Record(record, _))) => Some(record),
             _ => None,
         }
+    }
+}
+
+impl Success {
+    /// Converts the deadlines in `reply` to simulated time.
+    pub(super) fn new(record: Siblings, mut reply: Reply, engine: &Engine) -> Self {
+        to_simulated_time(&mut reply.objects, engine);
+        Self::Record(record, reply)
     }
 }
 
@@ -180,7 +192,7 @@ impl History {
         let entry = self.entry_mut(number);
         entry.ended = Some(now);
         let was_received = entry.call.transit.disconnect.is_none() && entry.record().is_some();
-        if entry.operation().op == OperationKind::Get && was_received {
+        if !entry.operation().op.is_write() && was_received {
             let client = entry.call.client.clone();
             self.key_mut(number).last_reads.insert(client, number);
         }

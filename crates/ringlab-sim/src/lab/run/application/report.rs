@@ -7,7 +7,8 @@ use super::encoding::{encode_error, start_millis};
 use super::history::{KeyHistory, Success};
 use crate::engine::Engine;
 use crate::lab::protocol::{
-    LostUpdate, Operation, OperationSummary, TestReport, TestedKey, Watch, WriteCondition,
+    LostUpdate, Operation, OperationKind, OperationSummary, TestReport, TestedKey, Watch,
+    WriteCondition,
 };
 use crate::lab::run::content::content;
 use crate::lab::run::labels::shorten_to;
@@ -115,7 +116,10 @@ impl Application {
             number,
             client: entry.call.client.clone(),
             kind: operation.op,
-            value: shorten_to(&operation.value, CHARS_MAX),
+            value: match operation.op {
+                OperationKind::Increment => operation.by.unwrap_or(1).to_string(),
+                _ => shorten_to(&operation.value, CHARS_MAX),
+            },
             is_conditional: operation.is_conditional(),
             has_context: operation.context.is_some(),
             sent: entry.sent,
@@ -131,6 +135,7 @@ impl Application {
                 Some(Ok(Success::Page(keys, _))) => keys.len() as u32,
                 _ => 0,
             },
+            is_unchanged: matches!(entry.outcome, Some(Ok(Success::Unchanged))),
             replaced: entry.replaced.clone(),
             lost: entry.lost.clone(),
             key: shorten_to(&operation.key, CHARS_MAX),

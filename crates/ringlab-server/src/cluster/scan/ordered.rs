@@ -1,0 +1,64 @@
+//! Sends the requests of an [`OrderedPlan`] to the nodes of this process and to its peers.
+
+use futures_util::future::join_all;
+use ringlab::ring::NodeId;
+use ringlab::store::api::{IndexRequest, IndexSlice, OrderedPlan, Page, Scan};
+use ringlab_wire::{Call, Reply};
+
+use super::within_deadline;
+use crate::api_error::ApiResult;
+use crate::cluster::{Cluster, View};
+
+impl Cluster {
+    /// Returns the reason that the cluster cannot list in order, if there is one.
+    pub(super) fn order_obstacle(&self, view: &View) -> Option<String> {
+        let (older, _) = view.serving().find(|&(id, _)| self.is_below_level_3(id))?;
+        Some(format!(
+            "node {} runs an older release, which cannot list keys in order; upgrade every node, \
+             or start a listing by prefix alone",
+            older.0
+        ))
+    }
+
+    pub(super) async fn ordered_page(&self, scan: &Scan, view: &View) -> ApiResult<Page> {
+        let (version, placement) = (view.layout.stage().version, view.layout.placement());
+        let mut plan = OrderedPlan::new(scan, version, placement)?;
+        for (id, slice) in self.ask_all(plan.requests(), view).await {
+            if let Some(slice) = slice {
+                plan.add_slice(id, slice);
+            }
+        }
+        for (id, slice) in self.ask_all(plan.lookups(), view).await {
+            plan.add_lookup(id, slice);
+        }
+        plan.finish(self.presentation(view))
+    }
+
+    async fn ask_all(
+        &self,
+        requests: Vec<(NodeId, IndexRequest)>,
+        view: &View,
+    ) -> Vec<(NodeId, Option<IndexSlice>)> {
+        let ask = |(id, request)| async move {
+            let slice = async {
+                let Some(link) = self.link(id) else {
+                    return self.local_index_slice(id, request).await;
+                };
+                match link.ask(Call::Index(request)).await {
+                    Ok(Reply::Index(slice)) => slice,
+                    _ => None,
+                }
+            };
+            (id, within_deadline(id, view, slice).await)
+        };
+        join_all(requests.into_iter().map(ask)).await
+    }
+
+    pub(in crate::cluster) async fn local_index_slice(
+        &self,
+        id: NodeId,
+        request: IndexRequest,
+    ) -> Option<IndexSlice> {
+        self.read_node(id, move |node| request.read(node)).await
+    }
+}

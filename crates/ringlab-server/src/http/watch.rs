@@ -1,0 +1,155 @@
+//! `/v1/watch`: a long poll for changes to some keys.
+
+use std::pin::pin;
+use std::time::Duration;
+
+use axum::extract::{Request, State};
+use axum::http::StatusCode;
+use axum::response::Response;
+use futures_util::future::join_all;
+use futures_util::stream::FuturesUnordered;
+use futures_util::{FutureExt, StreamExt};
+use ringlab::store::api::batch::ResponseSize;
+use ringlab::store::api::{Reply, Watch};
+use ringlab_client::{KeyChange, KeyChanges, WatchRequest};
+use tokio::time::sleep;
+use utoipa_axum::routes;
+
+use super::body::Reservation;
+use super::encoding::{encode_result, from_json, to_json, unescape};
+use super::keys::json_response;
+use super::query::Query;
+use super::{App, AppState, Routes};
+use crate::api_error::{ApiResult, Code, HttpResult};
+use crate::listener::ClientConnection;
+use crate::watches::Subscription;
+
+const BODY_BYTES_MAX: usize = 1 << 20;
+/// The number of keys that one request reads at once, which bounds the values held in memory.
+const READS_AT_ONCE: usize = 16;
+
+pub(super) fn routes() -> Routes {
+    Routes::default().routes(routes!(watch_keys))
+}
+
+/// A request in progress.
+struct Poll<'a> {
+    app: &'a App,
+    watches: &'a [Watch],
+    changes: Vec<KeyChange>,
+    size: ResponseSize,
+    reservation: Reservation,
+}
+
+/// Wait until one of up to 1,000 keys changes
+///
+/// Answers as soon as some key is not in the state given as `after`, or with no changes when the wait
+/// is over. A state is never older than one that an earlier response had, through any process.
+#[utoipa::path(
+    post, path = "/v1/watch", tag = "keys", request_body = WatchRequest,
+    responses((status = 200, description = "Some of the keys that have changed", body = KeyChanges)),
+)]
+async fn watch_keys(State(app): AppState, request: Request) -> HttpResult<Response> {
+    let (request, body) = request.into_parts();
+    Query::parse(&request.uri, &[])?;
+    let (body, _request_memory) = app.buffers.read_reserved(body, BODY_BYTES_MAX).await?;
+    let (watches, wait) = parse(body)?;
+    let mut poll = Poll {
+        app: &app,
+        watches: &watches,
+        changes: Vec::new(),
+        size: ResponseSize::default(),
+        reservation: Reservation::default(),
+    };
+    let connection = request.extensions.get::<ClientConnection>();
+    match connection.filter(|_| !wait.is_zero()) {
+        Some(connection) => poll.wait(connection, wait).await?,
+        None => poll.read(&Vec::from_iter(0..watches.len())).await,
+    }
+    let body = to_json(&KeyChanges::new(poll.changes));
+    Ok(json_response(StatusCode::OK, poll.reservation.attach(body)))
+}
+
+fn parse(body: Vec<u8>) -> ApiResult<(Vec<Watch>, Duration)> {
+    let request: WatchRequest = from_json(&body, "watch")?;
+    if request.keys.len() > Watch::KEYS_MAX {
+        return Err(Code::TooLarge.error(format!(
+            "the request watches {} keys; split it into requests of at most {}",
+            request.keys.len(),
+            Watch::KEYS_MAX
+        )));
+    }
+    let keys = request.keys.iter();
+    let watches = keys.map(|json| Watch::new(unescape(&json.key)?, json.after.as_deref()));
+    let watches = watches.collect::<ApiResult<_>>()?;
+    Ok((watches, Watch::wait(request.wait_ms)?))
+}
+
+impl Poll<'_> {
+    /// Returns once there are changes, the time is over, or the connection must not wait any longer.
+    async fn wait(&mut self, connection: &ClientConnection, time: Duration) -> ApiResult<()> {
+        let watches = self.watches;
+        let changed = |index: usize, mut subscription: Subscription| async move {
+            subscription.changed(&watches[index]).await;
+            (index, subscription)
+        };
+        let (mut due, mut waiting) = (Vec::new(), FuturesUnordered::new());
+        for (index, watch) in watches.iter().enumerate() {
+            if watch.is_first() {
+                due.push(index);
+            } else {
+                waiting.push(changed(index, self.app.watches.subscribe(watch.key())?));
+            }
+        }
+        let mut timer = pin!(sleep(time));
+        let mut hinted = Vec::new();
+        loop {
+            while let Some(Some(next)) = waiting.next().now_or_never() {
+                hinted.push(next);
+            }
+            due.extend(hinted.iter().map(|(index, _)| index));
+            // Boxed, so that an idle request does not hold the memory of a read.
+            Box::pin(self.read(&std::mem::take(&mut due))).await;
+            if !self.changes.is_empty() {
+                return Ok(());
+            }
+            for (index, subscription) in hinted.drain(..) {
+                subscription.refresh();
+                waiting.push(changed(index, subscription));
+            }
+            connection.move_to_watch_pool()?;
+            tokio::select! {
+                Some(next) = waiting.next() => hinted.push(next),
+                () = &mut timer => return Ok(()),
+                () = connection.interrupted() => return Ok(()),
+            }
+        }
+    }
+
+    /// Reads these keys, and records those that have changed or cannot be read.
+    async fn read(&mut self, indexes: &[usize]) {
+        let (app, watches) = (self.app, self.watches);
+        for indexes in indexes.chunks(READS_AT_ONCE) {
+            let read = |&index: &usize| app.watches.read(&*app.backend, watches[index].key());
+            let results = join_all(indexes.iter().map(read)).await;
+            for (&index, result) in indexes.iter().zip(results) {
+                let watch = &watches[index];
+                let reply = match result {
+                    Ok(versions) if watch.has_seen(versions.state()) => continue,
+                    result => result.map(Reply::from),
+                };
+                let reply = reply.and_then(|reply| {
+                    let reserve = |bytes| app.buffers.grow(&mut self.reservation, bytes);
+                    self.size.add(watch.key(), &reply.objects, reserve)?;
+                    Ok(reply)
+                });
+                // The response is full. The client's next request finds the other changes.
+                if matches!(&reply, Err(error) if error.code == Code::TooLarge) {
+                    return;
+                }
+                self.changes
+                    .push(KeyChange::new(index, encode_result(reply)));
+            }
+        }
+    }
+}

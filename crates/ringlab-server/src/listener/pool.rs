@@ -1,0 +1,96 @@
+//! A limited number of slots for connections. When all are taken, the longest idle one is evicted.
+
+use std::collections::HashMap;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::{Duration, Instant};
+
+use tokio::sync::Notify;
+use tokio::time::sleep;
+
+/// A connection that was in use more recently is not evicted. Its client may be sending a write,
+/// and could not tell whether that had been stored.
+const IDLE_MIN: Duration = Duration::from_millis(250);
+/// How often a new connection asks for a slot. Together they outlast [`IDLE_MIN`].
+const ATTEMPTS: u32 = 7;
+const ATTEMPT_INTERVAL: Duration = Duration::from_millis(50);
+
+pub(super) struct Pool {
+    capacity: usize,
+    occupants: Mutex<Occupants>,
+}
+
+#[derive(Default)]
+struct Occupants {
+    by_number: HashMap<u64, Arc<Activity>>,
+    last_number: u64,
+}
+
+/// What a connection and its pool know of each other.
+#[derive(Default)]
+pub(super) struct Activity {
+    /// Set while the connection waits between two requests.
+    idle_since: Mutex<Option<Instant>>,
+    pub(super) evicted: Notify,
+}
+
+/// A connection's place in a pool, which it leaves on drop.
+pub(super) struct Slot {
+    pool: Arc<Pool>,
+    number: u64,
+}
+
+impl Pool {
+    pub(super) fn new(capacity: usize) -> Arc<Self> {
+        Arc::new(Self {
+            capacity,
+            occupants: Mutex::default(),
+        })
+    }
+
+    pub(super) fn try_enter(self: &Arc<Self>, activity: &Arc<Activity>) -> Option<Slot> {
+        let Occupants {
+            by_number,
+            last_number,
+        } = &mut *lock(&self.occupants);
+        if by_number.len() >= self.capacity {
+            let idle = by_number.iter().filter_map(|(&number, occupant)| {
+                lock(&occupant.idle_since).map(|since| (since, number))
+            });
+            let oldest = idle.min().filter(|(since, _)| since.elapsed() >= IDLE_MIN);
+            by_number.remove(&oldest?.1)?.evicted.notify_one();
+        }
+        *last_number += 1;
+        by_number.insert(*last_number, activity.clone());
+        Some(Slot {
+            pool: self.clone(),
+            number: *last_number,
+        })
+    }
+
+    /// Waits briefly for a connection to end, or to have been idle long enough.
+    pub(super) async fn enter(self: &Arc<Self>, activity: &Arc<Activity>) -> Option<Slot> {
+        for _ in 0..ATTEMPTS {
+            sleep(ATTEMPT_INTERVAL).await;
+            if let Some(slot) = self.try_enter(activity) {
+                return Some(slot);
+            }
+        }
+        None
+    }
+}
+
+impl Activity {
+    pub(super) fn set_idle(&self, is_idle: bool) {
+        *lock(&self.idle_since) = is_idle.then(Instant::now);
+    }
+}
+
+impl Drop for Slot {
+    fn drop(&mut self) {
+        lock(&self.pool.occupants).by_number.remove(&self.number);
+    }
+}
+
+pub(super) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}

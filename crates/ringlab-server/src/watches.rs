@@ -1,0 +1,263 @@
+//! Tells waiting requests when a watched key has probably changed.
+//!
+//! Each watched key is read once for all who watch it: when the store reports a write, when a value
+//! expires, and now and then in case a report was lost. Only the key's state is kept, not its value.
+//! That state is just a hint. A request reads the key itself before it answers, as [`Watch`] requires.
+
+mod write_log;
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::{Duration, UNIX_EPOCH};
+
+use futures_util::StreamExt;
+use futures_util::future::{AbortHandle, AbortRegistration, Abortable};
+use futures_util::stream::FuturesUnordered;
+use ringlab::ring::hash::{Token, token};
+use ringlab::store::api::{Versions, Watch};
+use tokio::sync::{Notify, OwnedSemaphorePermit, Semaphore, watch};
+use tokio::time::{interval, sleep, timeout};
+
+pub(crate) use self::write_log::{WriteLog, Writes};
+use crate::api_error::{ApiResult, Code};
+use crate::backend::Backend;
+
+/// Maximum number of reads that all watches together have in progress.
+const READS_MAX: usize = 64;
+/// The longest time between two reads of a watched key.
+const RECHECK_INTERVAL: Duration = Duration::from_secs(30);
+/// The shortest, which bounds the cost of a key that is written all the time.
+const READ_INTERVAL_MIN: Duration = Duration::from_millis(5);
+/// The time between reads of a key that cannot be read.
+const RETRY_INTERVAL: Duration = Duration::from_secs(1);
+/// The shortest time between two rounds of reading every key, and what each key adds to a round.
+const POLL_INTERVAL_MIN: Duration = Duration::from_millis(250);
+const POLL_INTERVAL_PER_KEY: Duration = Duration::from_micros(500);
+/// A key is dropped when two sweeps in a row find it unwatched. It thus outlasts the gap between two
+/// requests of one client.
+const SWEEP_INTERVAL: Duration = Duration::from_secs(1);
+
+pub(crate) struct Watches {
+    table: Mutex<Table>,
+    /// One permit for each key of each waiting request.
+    capacity: Arc<Semaphore>,
+    reads: Semaphore,
+    has_new_keys: Notify,
+    needs_poll: Notify,
+    has_keys: watch::Sender<bool>,
+}
+
+#[derive(Default)]
+struct Table {
+    keys: BTreeMap<(Token, Arc<[u8]>), Row>,
+    /// The keys that nothing reads yet.
+    new: Vec<(Arc<WatchedKey>, AbortRegistration)>,
+}
+
+struct Row {
+    key: Arc<WatchedKey>,
+    reading: AbortHandle,
+    was_unwatched: bool,
+}
+
+struct WatchedKey {
+    bytes: Arc<[u8]>,
+    hint: watch::Sender<Hint>,
+    needs_read: Notify,
+}
+
+enum Hint {
+    Unread,
+    State(String),
+    Unreadable,
+}
+
+/// One request's interest in one key.
+pub(crate) struct Subscription {
+    key: Arc<WatchedKey>,
+    hint: watch::Receiver<Hint>,
+    _permit: OwnedSemaphorePermit,
+}
+
+impl Watches {
+    pub(crate) fn new(capacity: usize) -> Self {
+        Self {
+            table: Mutex::default(),
+            capacity: Arc::new(Semaphore::new(capacity.min(Semaphore::MAX_PERMITS))),
+            reads: Semaphore::new(READS_MAX),
+            has_new_keys: Notify::new(),
+            needs_poll: Notify::new(),
+            has_keys: watch::Sender::new(false),
+        }
+    }
+
+    pub(crate) fn subscribe(&self, key: &[u8]) -> ApiResult<Subscription> {
+        let permit = self.capacity.clone().try_acquire_owned().map_err(|_| {
+            Code::Overloaded.error("too many watches; try again later, or raise --max-watches")
+        })?;
+        let Table { keys, new } = &mut *self.table();
+        let row = keys.entry((token(key), key.into()));
+        let row = row.or_insert_with_key(|(_, bytes)| {
+            let key = Arc::new(WatchedKey {
+                bytes: bytes.clone(),
+                hint: watch::Sender::new(Hint::Unread),
+                needs_read: Notify::new(),
+            });
+            let (reading, registration) = AbortHandle::new_pair();
+            new.push((key.clone(), registration));
+            self.has_new_keys.notify_one();
+            Row {
+                key,
+                reading,
+                was_unwatched: false,
+            }
+        });
+        row.was_unwatched = false;
+        let mut hint = row.key.hint.subscribe();
+        hint.mark_changed();
+        Ok(Subscription {
+            key: row.key.clone(),
+            hint,
+            _permit: permit,
+        })
+    }
+
+    /// Reads a key for a watch. A burst of such reads cannot crowd out other requests.
+    pub(crate) async fn read(&self, backend: &dyn Backend, key: &[u8]) -> ApiResult<Versions> {
+        let _slot = self.reads.acquire().await;
+        backend.read_monotonic(key).await
+    }
+
+    /// Keeps the hints current. Never returns.
+    pub(crate) async fn run(&self, backend: Arc<dyn Backend>) {
+        self.restart_reading();
+        tokio::join!(
+            self.read_keys(&*backend),
+            self.follow_writes(&*backend),
+            self.poll_on_request(),
+        );
+    }
+
+    /// Takes over the keys whose reading ended with an earlier call of [`Self::run`].
+    fn restart_reading(&self) {
+        let Table { keys, new } = &mut *self.table();
+        new.clear();
+        for row in keys.values_mut() {
+            let registration;
+            (row.reading, registration) = AbortHandle::new_pair();
+            new.push((row.key.clone(), registration));
+        }
+        self.has_new_keys.notify_one();
+    }
+
+    async fn read_keys(&self, backend: &dyn Backend) {
+        let mut reading = FuturesUnordered::new();
+        let mut sweeps = interval(SWEEP_INTERVAL);
+        loop {
+            tokio::select! {
+                Some(_) = reading.next() => {}
+                _ = sweeps.tick(), if *self.has_keys.borrow() => {
+                    self.sweep();
+                    sweeps.reset();
+                }
+                () = self.has_new_keys.notified() => {
+                    for (key, registration) in std::mem::take(&mut self.table().new) {
+                        reading.push(Abortable::new(self.keep_reading(backend, key), registration));
+                    }
+                    self.has_keys.send_replace(!reading.is_empty());
+                }
+            }
+        }
+    }
+
+    async fn keep_reading(&self, backend: &dyn Backend, key: Arc<WatchedKey>) {
+        loop {
+            let (hint, pause) = match self.read(backend, &key.bytes).await {
+                Ok(versions) => {
+                    let now = UNIX_EPOCH.elapsed().unwrap_or_default().as_millis() as u64;
+                    let expiry = versions.time_to_expiry(now).unwrap_or(Duration::MAX);
+                    (Hint::State(versions.state().to_owned()), expiry)
+                }
+                Err(_) => (Hint::Unreadable, RETRY_INTERVAL),
+            };
+            key.hint.send_replace(hint);
+            let pause = pause.min(RECHECK_INTERVAL);
+            let next = async { timeout(pause, key.needs_read.notified()).await.ok() };
+            tokio::join!(next, sleep(READ_INTERVAL_MIN));
+        }
+    }
+
+    fn sweep(&self) {
+        let keys = &mut self.table().keys;
+        keys.retain(|_, row| {
+            let is_unwatched = row.key.hint.receiver_count() == 0;
+            let is_over = std::mem::replace(&mut row.was_unwatched, is_unwatched) && is_unwatched;
+            if is_over {
+                row.reading.abort();
+            }
+            !is_over
+        });
+        self.has_keys.send_replace(!keys.is_empty());
+    }
+
+    /// Follows the store's writes, but only while some key is watched.
+    async fn follow_writes(&self, backend: &dyn Backend) {
+        let mut has_keys = self.has_keys.subscribe();
+        let report = |writes| self.report(writes);
+        while has_keys.wait_for(|&has_keys| has_keys).await.is_ok() {
+            tokio::select! {
+                () = backend.follow_writes(&report) => {}
+                _ = async { has_keys.wait_for(|&has_keys| !has_keys).await.is_ok() } => {}
+            }
+        }
+    }
+
+    fn report(&self, writes: Writes) {
+        let Writes::To(tokens) = writes else {
+            return self.needs_poll.notify_one();
+        };
+        let keys = &self.table().keys;
+        for token in tokens {
+            let rows = keys.range((token, Arc::default())..);
+            for (_, row) in rows.take_while(|((other, _), _)| *other == token) {
+                row.key.needs_read.notify_one();
+            }
+        }
+    }
+
+    /// Has every key read when the store cannot say which were written, at a limited rate.
+    async fn poll_on_request(&self) {
+        loop {
+            self.needs_poll.notified().await;
+            let mut pause = Duration::ZERO;
+            for row in self.table().keys.values() {
+                row.key.needs_read.notify_one();
+                pause += POLL_INTERVAL_PER_KEY;
+            }
+            sleep(pause.max(POLL_INTERVAL_MIN)).await;
+        }
+    }
+
+    fn table(&self) -> MutexGuard<'_, Table> {
+        self.table.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl Subscription {
+    /// Waits for a new hint that the key is not in the state that `watch` has seen.
+    pub(crate) async fn changed(&mut self, watch: &Watch) {
+        // The sender is in `self.key`, so it cannot be dropped.
+        while self.hint.changed().await.is_ok() {
+            match &*self.hint.borrow_and_update() {
+                Hint::Unread => {}
+                Hint::State(state) if watch.has_seen(state) => {}
+                Hint::State(_) | Hint::Unreadable => return,
+            }
+        }
+    }
+
+    /// Asks for a new hint, because the last one turned out to be outdated.
+    pub(crate) fn refresh(&self) {
+        self.key.needs_read.notify_one();
+    }
+}

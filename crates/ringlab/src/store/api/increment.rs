@@ -1,0 +1,138 @@
+//! Counters. An increment is a read and a conditional write, which the driver repeats until the
+//! condition holds. A failed condition stored nothing, so no increment is ever applied twice.
+//!
+//! A driver should run its own increments of one key in turn, so that they do not fail each other.
+
+use std::ops::RangeInclusive;
+use std::time::Duration;
+
+use super::operation::lifetime;
+use super::{ApiError, ApiResult, Code, Object, Precondition, Quorum, Versions, Write, check_key};
+
+const INTEGER_MAX: i64 = (1 << 53) - 1;
+const CONTENT_TYPE: &str = "text/plain; charset=utf-8";
+
+/// A valid request to add to a counter.
+#[derive(Clone, Debug)]
+pub struct Increment {
+    key: Vec<u8>,
+    by: i64,
+    /// The lifetime of a new counter.
+    ttl: Option<Duration>,
+    quorum: Quorum,
+}
+
+impl Increment {
+    /// The values of a counter: the integers that every JSON parser reads exactly.
+    pub const RANGE: RangeInclusive<i64> = -INTEGER_MAX..=INTEGER_MAX;
+    /// How often a driver reads and writes before it fails with [`Self::contended`].
+    pub const ATTEMPTS_MAX: u32 = 100;
+
+    /// Validates a client's input. `by` is 1 by default.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the key, `by` or `ttl` is out of range.
+    pub fn new(key: Vec<u8>, by: Option<i64>, ttl: Option<u64>, quorum: Quorum) -> ApiResult<Self> {
+        check_key(&key)?;
+        let by = by.unwrap_or(1);
+        if !Self::RANGE.contains(&by) {
+            return Err(ApiError::bad_request(format!(
+                "`by` must be an integer from -{INTEGER_MAX} to {INTEGER_MAX}"
+            )));
+        }
+        Ok(Self {
+            key,
+            by,
+            ttl: lifetime(ttl)?,
+            quorum,
+        })
+    }
+
+    /// Returns the counter's key.
+    #[must_use]
+    pub fn key(&self) -> &[u8] {
+        &self.key
+    }
+
+    /// Returns the write that follows a read with the default quorum, and the sum that it stores.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the key holds something other than one integer, or if the sum is out of range.
+    pub fn apply(&self, found: &Versions) -> ApiResult<(Write, i64)> {
+        let old = current_value(found)?;
+        let count = old.map(parse).transpose()?.unwrap_or(0);
+        let sum = count + self.by;
+        if !Self::RANGE.contains(&sum) {
+            return Err(Code::Overflow.error(format!(
+                "{count} + {} is outside a counter's range of -{INTEGER_MAX} to {INTEGER_MAX}; put \
+                 a smaller value, or delete the key",
+                self.by
+            )));
+        }
+        let object = Object {
+            content_type: old.map_or(CONTENT_TYPE, |old| &old.content_type).to_owned(),
+            bytes: sum.to_string().into(),
+            expires_at: old.and_then(|old| old.expires_at),
+        };
+        let write = Write {
+            ttl: self.ttl.filter(|_| old.is_none()),
+            keeps_deadline: old.is_some(),
+            condition: Some(match &found.etag {
+                Some(etag) => Precondition::Matches(vec![etag.clone()]),
+                None => Precondition::Absent,
+            }),
+            ..Write::replacing(self.key.clone(), Some(object), self.quorum)
+        };
+        Ok((write, sum))
+    }
+
+    /// Returns the error for an increment whose every attempt lost against another write.
+    #[must_use]
+    pub fn contended() -> ApiError {
+        Code::Overloaded.error("other writes kept changing the counter; try again later")
+    }
+}
+
+/// Returns the value to add to. An increment that failed can surface as a sibling after later ones
+/// have succeeded. It was never acknowledged, so the newest value is the count.
+fn current_value(found: &Versions) -> ApiResult<Option<&Object>> {
+    if found.objects.len() < 2 {
+        return Ok(found.objects.first());
+    }
+    for object in &found.objects {
+        parse(object)?;
+    }
+    let conflict = || {
+        Code::Conflict.error(
+            "the counter has concurrent values (siblings), none newer than the others; put the \
+             right number, or delete the key",
+        )
+    };
+    found.newest.as_ref().map(Some).ok_or_else(conflict)
+}
+
+/// Parses an integer in the form that an increment writes: no plus sign, spaces or leading zeros.
+fn parse(object: &Object) -> ApiResult<i64> {
+    let digits = object.bytes.strip_prefix(b"-").unwrap_or(&object.bytes);
+    let is_integer = match digits {
+        [b'1'..=b'9', rest @ ..] => rest.iter().all(u8::is_ascii_digit),
+        _ => object.bytes == "0",
+    };
+    if !is_integer {
+        return Err(Code::NotAnInteger.error(
+            "the value is not a decimal integer such as 0, 42 or -7; put one, or delete the key",
+        ));
+    }
+    let number = str::from_utf8(&object.bytes).ok();
+    let number = number.and_then(|text| text.parse().ok());
+    let too_large = || {
+        Code::Overflow.error(format!(
+            "the value is outside a counter's range of -{INTEGER_MAX} to {INTEGER_MAX}; put a \
+             smaller one, or delete the key"
+        ))
+    };
+    let number = number.filter(|number| Increment::RANGE.contains(number));
+    number.ok_or_else(too_large)
+}
