@@ -30,14 +30,15 @@ pub(crate) fn install(
     })
 }
 
-/// Copies `program` to the tools from the first of `packages` that apt knows. Unlike an
+/// Copies the program at `path` to the tools, from the first of `packages` that apt knows. Unlike an
 /// installation, this starts none of the package's services.
 pub(crate) fn extract(
     checkout: &Checkout,
-    program: &str,
+    path: &str,
     packages: &[&str],
     missing: fn() -> Failure,
 ) -> Result<(), Failure> {
+    let program = path.rsplit_once('/').map_or(path, |(_, name)| name);
     let _turn = APT.lock();
     let mut update = apt_as_root(checkout, "update").ok_or_else(missing)?;
     installing(program, "20 seconds", || {
@@ -59,7 +60,7 @@ pub(crate) fn extract(
         let mut shell = checkout.command("sh");
         process::run(shell.args(["-c", &script]).current_dir(&scratch))?;
         fs::create_dir_all(&bin)
-            .and_then(|()| fs::rename(scratch.join("usr/bin").join(program), bin.join(program)))
+            .and_then(|()| fs::rename(scratch.join(path), bin.join(program)))
             .and_then(|()| fs::remove_dir_all(&scratch))
             .map_err(failed)
     })

@@ -104,8 +104,8 @@ Usage: cargo xtask TASK
   release-check           Run the steps marked R, which build and test the optimized artefacts
   [test] STEP...          Run only the named steps
   bench [NAME] [OPTIONS]  Run benchmarks and write JSON to target/bench/. NAME is one of
-                          ring, placement, plan, keyspace, storage, comparison, npm, client, page,
-                          crowd, crowd-worker
+                          ring, placement, plan, keyspace, storage, comparison, npm, client,
+                          applications, page, crowd, crowd-worker
   bench page --baseline DIR
                           Also compare startup with the dashboard built in DIR
   bench server [OPTIONS]  Compare the server with etcd and Valkey; --help lists the options

@@ -16,10 +16,11 @@ const CORE: &str = "crates/ringlab-bench/Cargo.toml";
 
 /// The name and launcher of a benchmark outside `ringlab-bench`.
 type Bench = (&'static str, fn(&Checkout) -> Result<(), Failure>);
-const OTHERS: [Bench; 6] = [
+const OTHERS: [Bench; 7] = [
     ("plan", plan),
     ("npm", npm),
     ("client", client),
+    ("applications", applications),
     ("page", |checkout| page(checkout, None)),
     ("crowd", crowd::run),
     ("crowd-worker", crowd_worker),
@@ -95,6 +96,11 @@ fn plan(checkout: &Checkout) -> Result<(), Failure> {
 fn client(checkout: &Checkout) -> Result<(), Failure> {
     node::node(checkout)?;
     script_with_binary(checkout, "client.mjs")
+}
+
+fn applications(checkout: &Checkout) -> Result<(), Failure> {
+    node::node(checkout)?;
+    script_with_binary(checkout, "applications.mjs")
 }
 
 /// Runs a benchmark script of the npm package on the release build of `ringlab`.

@@ -286,6 +286,7 @@ pub(crate) fn npm_release(checkout: &Checkout) -> Result<Tally, Failure> {
 
 pub(crate) fn npm_client(checkout: &Checkout) -> Result<Tally, Failure> {
     services::install(checkout)?;
+    services::install_nginx(checkout)?;
     let mut tests = consumer_script(checkout, Profile::Test, "test/client/run.mjs")?;
     process::run(&mut build_beside_tests(checkout, "ringlab"))?;
     process::count(tests.arg("target/debug/ringlab"))

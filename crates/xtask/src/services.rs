@@ -48,9 +48,24 @@ pub(crate) fn install_all(checkout: &Checkout) -> Result<(), Failure> {
     }
     if !has("promtool") {
         // Debian 12 has it only in the package of the Prometheus server.
-        apt::extract(checkout, "promtool", &["promtool", "prometheus"], missing)?;
+        apt::extract(
+            checkout,
+            "usr/bin/promtool",
+            &["promtool", "prometheus"],
+            missing,
+        )?;
     }
     Ok(())
+}
+
+/// Installs nginx, which the JavaScript client's tests put in front of a server.
+pub(crate) fn install_nginx(checkout: &Checkout) -> Result<(), Failure> {
+    if checkout.find("nginx").is_some() {
+        return Ok(());
+    }
+    apt::extract(checkout, "usr/sbin/nginx", &["nginx"], || {
+        Failure::Missing("install nginx 1.20 or later on PATH".into())
+    })
 }
 
 /// Installs a package of conda-forge in `folder`, among the tools.

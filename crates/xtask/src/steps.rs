@@ -169,7 +169,7 @@ pub(crate) const STEPS: &[Step] = &[
     },
     Step {
         name: "npm-client",
-        about: "the JavaScript client and its adapters on real servers",
+        about: "the JavaScript client and its adapters on real servers and behind nginx, and the recipes",
         suite: Suite::Extended,
         lane: Lane::Last,
         run: checks::npm_client,

@@ -7,6 +7,7 @@ import { join, resolve } from 'node:path';
 
 import { connect } from '../src/client.mjs';
 import { Servers } from '../test/client/servers.mjs';
+import { median } from './median.mjs';
 
 const TARGET = 0.9;
 const ROUND_MS = 500;
@@ -30,9 +31,6 @@ async function rate(call, concurrency) {
   }));
   return (1000 * count) / (performance.now() - start);
 }
-
-/** @param {number[]} values */
-const median = (values) => values.sort((a, b) => a - b)[values.length >> 1];
 
 /**
  * @param {{ bare: Call, client: Call }} calls

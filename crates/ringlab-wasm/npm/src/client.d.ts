@@ -1,12 +1,18 @@
 /** 1 to 16,384 bytes. A string is encoded as UTF-8, and must not contain a lone surrogate. */
 export type Key = string | Uint8Array;
 
-/** What can be stored: up to 1 MiB, including the content type. A string is encoded as UTF-8. */
-export type Data = string | Uint8Array;
+/**
+ * What can be stored: up to 1 MiB, including the content type. A string is encoded as UTF-8, and must not
+ * contain a lone surrogate. An object or an array is stored as JSON.
+ */
+export type Data = string | Uint8Array | object;
+
+/** `Uint8Array<ArrayBuffer>`, which web APIs require, in a form that TypeScript before 5.7 accepts too. */
+export type Bytes = ReturnType<Uint8Array['slice']>;
 
 /** A stored value. */
 export interface Value {
-  readonly bytes: Uint8Array;
+  readonly bytes: Bytes;
   readonly contentType: string;
   /** When the value expires, in Unix milliseconds by the server's clock. */
   readonly expiresAt: number | undefined;
@@ -26,6 +32,12 @@ export interface Version {
 
 /** A key's value, or the result of merging its siblings. */
 export interface Entry extends Value, Version {}
+
+/** An entry of a listing. */
+export interface ListedEntry extends Entry {
+  /** A string if it is valid UTF-8, and bytes otherwise. */
+  readonly key: Key;
+}
 
 /** All concurrent values of a key: none if it is missing, and usually one. */
 export interface Siblings extends Version {
@@ -51,8 +63,10 @@ export interface RequestOptions {
 }
 
 export interface ClientOptions extends RequestOptions {
-  /** The default for `get`, `update` and `batch`. */
+  /** The default for every call that reads. */
   merge?: Merge | undefined;
+  /** How many requests may be in progress at once, apart from watches. Further calls wait. Default: 64. */
+  concurrency?: number | undefined;
 }
 
 export interface ConnectOptions extends ClientOptions {
@@ -87,7 +101,7 @@ export interface Precondition {
 export interface ValueOptions {
   /** Whole seconds until the value expires, up to ten years. Default: it never expires. */
   ttl?: number | undefined;
-  /** Default: `text/plain; charset=utf-8` for a string, `application/octet-stream` for bytes. */
+  /** Default: `text/plain; charset=utf-8` for a string, `application/octet-stream` for bytes, `application/json` for an object. */
   contentType?: string | undefined;
 }
 
@@ -104,9 +118,35 @@ export interface UpdateOptions extends GetOptions {
   attempts?: number | undefined;
 }
 
+export interface IncrementOptions extends CallOptions {
+  /** A safe integer, which may be negative. Default: 1. */
+  by?: number | undefined;
+  /** Whole seconds until a new counter expires. An existing one keeps its deadline. Default: never. */
+  ttl?: number | undefined;
+}
+
+/** Valkey has no order, so there `start`, `end`, `reverse` and `limit` fail with `unsupported`. */
 export interface ListOptions extends CallOptions {
+  /** The lowest key, inclusive. */
+  start?: Key | undefined;
+  /** The upper bound, exclusive. */
+  end?: Key | undefined;
+  /** Begins with the highest key. `start` and `end` keep their meaning. */
+  reverse?: boolean | undefined;
+  /** The most keys to give. */
+  limit?: number | undefined;
   /** Keys to ask for in one request, 1 to 10,000. Default: 1,000. */
   pageSize?: number | undefined;
+}
+
+export interface EntriesOptions extends ListOptions, GetOptions {}
+
+export interface WatchOptions {
+  /** Ends the watch with the error `aborted`. */
+  signal?: AbortSignal | undefined;
+  merge?: Merge | undefined;
+  /** Is told of each temporary failure, after which the watch tries again. If it throws, the watch ends. */
+  onError?: ((error: ClientError) => unknown) | undefined;
 }
 
 export type BatchOperation =
@@ -134,11 +174,28 @@ export interface Client {
    * again, so `change` may run several times. Resolves to the new value, whose `expiresAt` is
    * undefined if `ttl` is given, because the server computes that deadline.
    *
-   * Where the server has no conditional writes, it needs `merge`: concurrent updates then become siblings.
+   * One client's updates of a key run in turn. Where the server has no conditional writes, it needs
+   * `merge`: concurrent updates then become siblings, which suits a set but not a counter.
    */
   update(key: Key, change: Change, options?: UpdateOptions): Promise<Entry | undefined>;
-  /** Lists the keys with a prefix, in no useful order. A key is a string if it is valid UTF-8, and bytes otherwise. */
+  /**
+   * Atomically adds to a decimal integer, and gives the sum. A missing key counts as 0. It is never
+   * repeated after a failure with `mayBeStored`. It needs a server with conditional writes.
+   */
+  increment(key: Key, options?: IncrementOptions): Promise<number>;
+  /**
+   * Lists the keys with a prefix in byte order, or on Valkey in no useful order. A key is a string if it
+   * is valid UTF-8, and bytes otherwise.
+   */
   list(prefix?: Key, options?: ListOptions): AsyncGenerator<Key, void, undefined>;
+  /** Like `list`, but gives each key with its value. */
+  entries(prefix?: Key, options?: EntriesOptions): AsyncGenerator<ListedEntry, void, undefined>;
+  /**
+   * Gives a key's entry, or `undefined` if it is missing, and then its latest state after each change,
+   * deletion or expiry. It may skip intermediate states, but never goes backwards or misses the last
+   * one. It keeps trying while the store is unreachable.
+   */
+  watch(key: Key, options?: WatchOptions): AsyncGenerator<Entry | undefined, void, undefined>;
   /**
    * Runs any number of operations, and gives an outcome for each: check every `ok`. It is not atomic.
    * Operations on one key run in order. An invalid operation rejects the call before anything is sent.
@@ -151,7 +208,7 @@ export type ClientErrorCode =
   | 'invalid_argument' | 'siblings' | 'contention' | 'aborted' | 'network' | 'bad_response'
   | 'bad_request' | 'unauthorized' | 'forbidden' | 'not_found' | 'request_timeout' | 'precondition_failed'
   | 'too_many_siblings' | 'too_large' | 'key_too_long' | 'internal' | 'unsupported' | 'overloaded'
-  | 'unavailable' | 'quorum_unreachable' | 'timeout' | 'disk_full'
+  | 'unavailable' | 'quorum_unreachable' | 'timeout' | 'disk_full' | 'conflict' | 'not_an_integer' | 'overflow'
   | (string & {});
 
 export class ClientError extends Error {

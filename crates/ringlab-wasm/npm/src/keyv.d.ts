@@ -19,7 +19,7 @@ export class KeyvRinglab {
   setMany(entries: { key: string; value: any; ttl?: number }[]): Promise<any>;
   /** Gives whether the key had a value. */
   delete(key: string): Promise<boolean>;
-  /** Gives whether every key had a value. */
+  /** Gives whether every key had a value, or under Keyv 6 whether each had. */
   deleteMany(keys: string[]): Promise<any>;
   /** Deletes the keys of this namespace. */
   clear(): Promise<void>;

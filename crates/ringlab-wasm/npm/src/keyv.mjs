@@ -8,6 +8,9 @@ import { Scope } from './adapters/scope.mjs';
 /** @implements {api.KeyvRinglab} */
 export class KeyvRinglab {
   #scope;
+  /** @type {((error: unknown) => void)[]} */
+  #errorListeners = [];
+  #isKeyv6 = false;
   /** @type {string | undefined} Keyv sets this. */
   namespace = undefined;
   // Keyv 5 offers `iterator` only for the dialects on a fixed list, and uses the name for nothing else.
@@ -19,8 +22,15 @@ export class KeyvRinglab {
     this.client = this.#scope.client;
   }
 
-  /** Keyv subscribes to errors here. This adapter has none but the rejections of its methods. */
-  on() {
+  /** Only Keyv 6 reads this, when it takes an adapter. The two versions expect different results and events. */
+  get capabilities() {
+    this.#isKeyv6 = true;
+    return undefined;
+  }
+
+  /** @type {(event: string, listener: (error: unknown) => void) => this} */
+  on(event, listener) {
+    if (event === 'error') this.#errorListeners.push(listener);
     return this;
   }
 
@@ -31,7 +41,7 @@ export class KeyvRinglab {
 
   /** @param {string[]} keys */
   async getMany(keys) {
-    return (await this.#scope.get(this.#qualify(keys))).map((entry) => entry?.text());
+    return (await this.#read(keys)).map((entry) => entry?.text());
   }
 
   /** @param {string} key */
@@ -41,7 +51,7 @@ export class KeyvRinglab {
 
   /** @param {string[]} keys */
   async hasMany(keys) {
-    return (await this.#scope.get(this.#qualify(keys))).map(isLive);
+    return (await this.#read(keys)).map(isLive);
   }
 
   /** @type {api.KeyvRinglab['set']} */
@@ -59,14 +69,13 @@ export class KeyvRinglab {
 
   /** @param {string} key */
   async delete(key) {
-    return this.deleteMany([key]);
+    return (await this.#delete([key]))[0];
   }
 
   /** @param {string[]} keys */
   async deleteMany(keys) {
-    const existed = await this.hasMany(keys);
-    await this.#scope.delete(this.#qualify(keys));
-    return existed.every(Boolean);
+    const existed = await this.#delete(keys);
+    return this.#isKeyv6 ? existed : existed.every(Boolean);
   }
 
   async clear() {
@@ -81,6 +90,30 @@ export class KeyvRinglab {
         if (entry) yield [keys[index].slice(base.length), entry.text()];
       }
     }
+  }
+
+  /**
+   * Keyv 5 turns a failed get into a miss, and leaves the `error` event to its adapter. It reports failed
+   * writes itself, as Keyv 6 does every failure.
+   * @param {string[]} keys
+   */
+  async #read(keys) {
+    try {
+      return await this.#scope.get(this.#qualify(keys));
+    } catch (error) {
+      if (!this.#isKeyv6) for (const listener of this.#errorListeners) listener(error);
+      throw error;
+    }
+  }
+
+  /**
+   * Gives whether each key had a value.
+   * @param {string[]} keys
+   */
+  async #delete(keys) {
+    const entries = await this.#scope.get(this.#qualify(keys));
+    await this.#scope.delete(this.#qualify(keys));
+    return entries.map(isLive);
   }
 
   /** The namespace is escaped, so that clearing `a` leaves `a:b` alone. */

@@ -5,9 +5,11 @@ import { clientTime } from './client/clock.mjs';
 
 /** @typedef {{ ttl?: number }} ItemOptions */
 
-/** @param {import('./client.js').AdapterOptions & ItemOptions} options */
+/** @param {import('./client.js').AdapterOptions & ItemOptions & { driver?: string }} options */
 export function ringlabDriver(options) {
   const { ttl: defaultTtl, ...connection } = options ?? {};
+  // Nitro and Nuxt pass on their whole mount entry, which names the driver.
+  delete connection.driver;
   const scope = new Scope(connection, 'unstorage:');
   /** @param {string} key */
   const get = async (key) => (await scope.get([key]))[0];
@@ -39,7 +41,7 @@ export function ringlabDriver(options) {
     },
     setItem: put,
     /** @type {(key: string, value: any, options?: ItemOptions) => Promise<void>} */
-    setItemRaw: (key, value, itemOptions) => put(key, value instanceof ArrayBuffer ? new Uint8Array(value) : value, itemOptions),
+    setItemRaw: (key, value, itemOptions) => put(key, rawBytes(value), itemOptions),
     /** @param {{ key: string, value: string, options?: ItemOptions }[]} items */
     setItems: (items) => scope.put(items.map(({ key, value, options: item }) => ({ key, value, seconds: item?.ttl ?? defaultTtl }))),
     /** @param {string} key */
@@ -54,3 +56,9 @@ export function ringlabDriver(options) {
 }
 
 export default ringlabDriver;
+
+/** @param {any} value */
+function rawBytes(value) {
+  if (ArrayBuffer.isView(value)) return new Uint8Array(value.buffer, value.byteOffset, value.byteLength);
+  return value instanceof ArrayBuffer ? new Uint8Array(value) : value;
+}

@@ -39,7 +39,7 @@ declare module '#wasm' {
   }
 
   export interface RawOperation {
-    op: 'get' | 'put' | 'delete' | 'list';
+    op: 'get' | 'put' | 'delete' | 'list' | 'increment' | 'watch';
     key: Uint8Array;
     value?: Uint8Array;
     content_type?: string;
@@ -52,12 +52,21 @@ declare module '#wasm' {
     w?: number;
     cursor?: string;
     limit?: number;
+    start?: Uint8Array;
+    end?: Uint8Array;
+    reverse?: boolean;
+    values?: boolean;
+    by?: number;
+    after?: string;
+    wait_ms?: number;
   }
   export interface RawResult {
+    status: number;
     context?: string;
     etag?: string;
     siblings: { value: Uint8Array; content_type: string; expires_at_ms?: number }[];
     keys: Uint8Array[];
+    entries: RawResult[];
     cursor?: string;
     error?: { status: number; code: string; message: string; may_be_stored: boolean };
   }

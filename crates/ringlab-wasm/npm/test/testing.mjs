@@ -34,7 +34,7 @@ function contract(simulate) {
   for (const processes of [false, true]) {
     for (const { name, run } of CONTRACT) {
       check(`contract, simulated ${processes ? 'processes' : 'server'}: ${name}`, () => simulate(
-        ({ connect, sleep }) => run({ connect, sleep, contexts: true, conditions: !processes }),
+        ({ connect, sleep }) => run({ connect, sleep, contexts: true, conditions: !processes, ordered: true }),
         { seeds: 3, processes },
       ));
     }
@@ -57,18 +57,26 @@ function likeTheServer(simulate) {
     assert.deepEqual(codes, [...Array(8).fill('ok'), 'too_many_siblings', 'too_many_siblings']);
   }, { seeds: 1, faults: [] }));
 
-  check('simulation: a batch stops reading at 16 MiB', () => simulate(async (sim) => {
+  check('simulation: a batch of more than 16 MiB reads each value before it deletes it', () => simulate(async (sim) => {
     const db = sim.connect();
     await db.put('photo', megabyte(1));
-    const gets = Array(16).fill({ op: 'get', key: 'photo' });
-    // The client repeats the gets that did not fit, unless a later write of their key has run.
-    assert.ok((await db.batch(gets)).every(({ entry }) => entry.bytes.length === 1_000_000));
-    const results = await db.batch([...gets, { op: 'delete', key: 'photo' }]);
-    assert.deepEqual(results.map(({ error }) => error?.code ?? 'ok'), [...Array(12).fill('ok'), ...Array(4).fill('too_large'), 'ok']);
+    const results = await db.batch([...Array(16).fill({ op: 'get', key: 'photo' }), { op: 'delete', key: 'photo' }]);
+    assert.deepEqual(results.map(({ error, entry }) => error?.code ?? entry?.bytes.length), [...Array(16).fill(1_000_000), undefined]);
+    assert.equal(await db.get('photo'), undefined);
   }, { seeds: 1, faults: [] }));
 }
 
 function faults(simulate, ClientError) {
+  check('simulation: under all faults, an increment counts at most once', () => simulate(async (sim) => {
+    const outcomes = await times(12, () => sim.connect().increment('hits').catch((error) => error));
+    await sim.heal();
+    const counts = outcomes.filter(Number.isInteger);
+    const unknown = outcomes.filter(({ mayBeStored }) => mayBeStored).length;
+    const total = await sim.connect().increment('hits', { by: 0 });
+    assert.equal(new Set(counts).size, counts.length);
+    assert.ok(total >= counts.length && total <= counts.length + unknown, `${total} after ${outcomes}`);
+  }, { seeds: 30, faults: 'all' }));
+
   check('simulation: the default faults fail no request of a counter with eight clients', () => simulate(async (sim) => {
     await times(8, async () => {
       const db = sim.connect({ retries: 0 });

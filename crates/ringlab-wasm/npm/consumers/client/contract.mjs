@@ -5,6 +5,7 @@
 //   sleep(ms)         lets time pass
 //   contexts          whether the store keeps siblings
 //   conditions        whether it has conditional writes
+//   ordered           whether it lists keys in order
 
 import { equal, equalSets, fails } from './assert.mjs';
 
@@ -53,10 +54,21 @@ const cases = {
     }
   },
 
+  async 'objects and arrays are stored as JSON'({ connect }) {
+    const db = connect({ merge: ([first]) => first });
+    await db.put('json', { to: 'ada', tags: ['\uD800'] });
+    const entry = await db.get('json');
+    equal([entry.json(), entry.contentType], [{ to: 'ada', tags: ['\uD800'] }, 'application/json']);
+    await db.put('json', '1');
+    await db.update('json', (old) => [old.json()]);
+    const updated = await db.get('json');
+    equal([updated.text(), updated.contentType], ['[1]', 'application/json']);
+  },
+
   async 'any key can be written, listed, read and deleted'({ connect }) {
     const db = connect();
     const keys = [
-      '.', '..', '...', './a', '../a', '.a/../b', '.a/.', '.a//b/', '.%2E', '.%', '. +?#&=\\', '.\0\n', '.ключ🔑', `.${'é'.repeat(8000)}`,
+      '.', '..', '...', './a', '../a', '.a/../b', '.a/.', '.a//b/', '.a/b/', '.b', '.%2E', '.%', '. +?#&=\\', '.\0\n', '.ключ🔑', `.${'é'.repeat(8000)}`,
       Uint8Array.of(0x2e, 0xff), Uint8Array.of(0x2e, 0xed, 0xa0, 0x80), Uint8Array.of(0x2e, ...range(256)),
     ];
     for (const [index, key] of keys.entries()) await db.put(key, `value ${index}`);
@@ -78,7 +90,10 @@ const cases = {
     for (const options of [{ ttl: 0 }, { ttl: 1.5 }, { tll: 5 }, { ifMatch: 'bare' }, { ifMatch: '*', ifAbsent: true }, { contentType: 'a\nb' }, 60]) {
       await fails(db.put('invalid', 'x', options), 'invalid_argument');
     }
-    await fails(db.put('invalid', { not: 'text' }), 'invalid_argument');
+    // Encoding would alter each of these.
+    for (const value of ['lone \uD800', new Map([[1, 2]]), { count: NaN }, [new Set()], new Uint16Array(1), null]) {
+      await fails(db.put('invalid', value), 'invalid_argument');
+    }
     await fails(db.update('invalid', () => 1), 'invalid_argument');
     await fails(db.get('k'.repeat(16_385)), 'key_too_long');
     await fails(db.put('invalid', new Uint8Array(2 ** 20 + 1)), 'too_large');
@@ -98,6 +113,83 @@ const cases = {
     const keys = range(25).map((index) => `page:${index}`);
     await db.batch([...keys, 'pages'].map((key) => ({ op: 'put', key, value: '' })));
     equalSets([...new Set(await collect(db.list('page:', { pageSize: 4 })))], keys);
+  },
+
+  async 'entries have their keys and values'({ connect }) {
+    const db = connect();
+    await db.batch(range(5).map((index) => ({ op: 'put', key: `entry:${index}`, value: { index } })));
+    const entries = await collect(db.entries('entry:', { pageSize: 2 }));
+    equalSets(entries.map((entry) => [entry.key, entry.json().index]), range(5).map((index) => [`entry:${index}`, index]));
+    equal(entries[0].etag, (await db.get(entries[0].key)).etag);
+  },
+
+  async 'a listing is in byte order, or refuses what depends on it'({ connect, ordered }) {
+    const db = connect();
+    // In UTF-16, the last two sort the other way round.
+    const keys = ['log:10', 'log:2', 'log:2/..', 'log:3', 'log:\uFFFD', 'log:🔑'];
+    await db.batch([...keys, 'log', 'log;'].map((key) => ({ op: 'put', key, value: '' })));
+    for (const [options, expected] of [
+      [{ limit: 100 }, keys],
+      [{ limit: 3 }, keys.slice(0, 3)],
+      [{ start: 'log:2' }, keys.slice(1)],
+      [{ end: 'log:3' }, keys.slice(0, 3)],
+      [{ reverse: true }, [...keys].reverse()],
+      [{ start: 'log:2', end: 'log:3', reverse: true, limit: 1 }, ['log:2/..']],
+    ]) {
+      const listed = () => collect(db.list('log:', { ...options, pageSize: 2 }));
+      const entries = async () => (await collect(db.entries('log:', options))).map(({ key }) => key);
+      for (const list of [listed, entries]) {
+        if (ordered) equal(await list(), expected);
+        else await fails(list(), 'unsupported');
+      }
+    }
+  },
+
+  async 'increments are atomic, and only the first sets the deadline'({ connect, conditions }) {
+    const db = connect();
+    if (!conditions) {
+      equal((await fails(db.increment('hits'), 'unsupported')).message.includes('merge'), false);
+      return;
+    }
+    equal(await db.increment('hits', { by: -1, ttl: HOUR }), -1);
+    const { expiresAt } = await db.get('hits');
+    equalSets(await Promise.all(range(20).map(() => connect().increment('hits', { ttl: 2 * HOUR }))), range(20));
+    await fails(db.increment('hits', { by: Number.MAX_SAFE_INTEGER }), 'overflow');
+    await fails(db.increment('hits', { by: 0.5 }), 'invalid_argument');
+    const entry = await db.get('hits');
+    equal([entry.text(), entry.expiresAt], ['19', expiresAt]);
+    await db.put('hits', 'many');
+    await fails(db.increment('hits'), 'not_an_integer');
+  },
+
+  async 'a watch gives the current entry, then each change, deletion and expiry'({ connect }) {
+    const db = connect();
+    const stop = new AbortController();
+    const watch = connect().watch('watched/..', { signal: stop.signal });
+    const after = async (change) => (await Promise.all([watch.next(), change()]))[0].value?.text();
+    equal(await watch.next(), { value: undefined, done: false });
+    equal(await after(() => db.put('watched/..', 'tea')), 'tea');
+    equal(await after(() => db.delete('watched/..')), undefined);
+    await db.put('watched/..', 'skipped');
+    await db.put('watched/..', 'brief', { ttl: 1 });
+    // On a busy machine, the value may have expired already.
+    const expiring = connect().watch('watched/..');
+    for await (const entry of expiring) if (!entry) break;
+    await db.put('watched/..', 'last');
+    equal((await watch.next()).value.text(), 'last');
+    const pending = watch.next();
+    stop.abort();
+    await fails(pending, 'aborted');
+  },
+
+  async 'many watches leave room for other requests'({ connect }) {
+    const db = connect();
+    const watches = range(20).map((index) => db.watch(`crowd:${index}`));
+    await Promise.all(watches.map((watch) => watch.next()));
+    const changes = Promise.all(watches.map((watch) => watch.next()));
+    for (const index of range(20)) await db.put(`crowd:${index}`, [index]);
+    equal((await changes).map(({ value }) => value.json()[0]), range(20));
+    await Promise.all(watches.map((watch) => watch.return()));
   },
 
   async 'a value expires, unless a put clears its ttl'({ connect, sleep }) {
@@ -206,7 +298,7 @@ const cases = {
   async 'eight clients bring a counter to exactly 200'({ connect, conditions }) {
     if (!conditions) {
       const error = await fails(connect().update('counter', increment), 'unsupported');
-      equal(error.message.includes('`merge`'), true);
+      equal(error.message.includes('`merge` would lose'), true);
       return;
     }
     await Promise.all(range(8).map(async () => {
@@ -214,6 +306,17 @@ const cases = {
       for (let count = 0; count < 25; count += 1) await db.update('counter', increment);
     }));
     equal(await textOf(connect(), 'counter'), '200');
+  },
+
+  async 'an update may wait for another update of its key'({ connect, conditions }) {
+    if (!conditions) return;
+    const db = connect();
+    let inner;
+    await db.update('nested', async (old) => {
+      await (inner ??= db.update('nested', increment));
+      return increment(old);
+    });
+    equal(await textOf(db, 'nested'), '2');
   },
 
   async 'update gives up when it cannot write'({ connect, conditions }) {

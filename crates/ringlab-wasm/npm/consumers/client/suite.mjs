@@ -20,7 +20,7 @@ const NETWORK = {
   async 'a write whose connection breaks is sent once'(connect, { dropping, resends }) {
     const db = connect(dropping);
     const received = async () => (await db.get('count')).json();
-    for (const write of [() => db.put('k', 'x'), () => db.put('k', ''), () => db.delete('k'), () => db.put('..', 'x')]) {
+    for (const write of [() => db.put('k', 'x'), () => db.put('k', ''), () => db.delete('k'), () => db.put('..', 'x'), () => db.increment('k')]) {
       // The read leaves a connection to reuse, which is when runtimes resend.
       const before = await received();
       await sleep(50);
@@ -47,7 +47,7 @@ const NETWORK = {
 /** Gives a line for each case that fails, and how many ran. */
 export async function runSuite(connect, setup) {
   const { url, token } = setup;
-  const environment = { connect: (options) => connect(url, { token, timeout: 120_000, ...options }), sleep, contexts: true, conditions: true };
+  const environment = { connect: (options) => connect(url, { token, timeout: 120_000, ...options }), sleep, contexts: true, conditions: true, ordered: true };
   const runs = [
     ...CONTRACT.map(({ name, run }) => [name, () => run(environment)]),
     ...Object.entries(NETWORK).map(([name, run]) => [name, () => run(connect, setup)]),

@@ -21,9 +21,14 @@ for (const result of await db.batch([{ op: 'get', key: 'a' }, { op: 'put', key: 
 }
 await db.delete('a').catch((error: unknown) => error instanceof ClientError && error.code === 'timeout');
 
+const hits: number = await db.increment('hits', { by: 2, ttl: 60 });
+await db.put('job:1', { to: 'ada', hits });
+for await (const job of db.entries('job:', { limit: 10, reverse: true })) console.log(job.key, new Response(job.bytes));
+for await (const config of db.watch('config', { signal: AbortSignal.timeout(100) })) console.log(config?.json());
+
 // @ts-expect-error The key may be missing.
 (await db.get('visits')).text();
-// @ts-expect-error A value is a string or bytes.
+// @ts-expect-error A value is a string, bytes or an object.
 await db.put('visits', 1);
 // @ts-expect-error A put needs a value.
 await db.batch([{ op: 'put', key: 'a' }]);

@@ -1,6 +1,7 @@
 // What the adapters share: the keys under one prefix, with one value each and failures as exceptions.
 
 import { ClientError, connect } from '../client.mjs';
+import { toBytes } from '../client/data.mjs';
 import { invalidArgument } from '../client/errors.mjs';
 
 /** @import { AdapterOptions, BatchOperation, Client, Data, Merge } from '../client.js' */
@@ -38,6 +39,8 @@ export class Scope {
   /** @param {{ key: string, value: Data, seconds?: number }[]} items A value never expires before its `seconds`. */
   async put(items) {
     await this.#run(items.map(({ key, value, seconds }) => {
+      // An object would come back as the text of its JSON.
+      if (typeof value !== 'string') toBytes('the value', value);
       const ttl = !seconds || seconds === Infinity ? undefined : Math.max(Math.ceil(seconds), 1);
       return { op: 'put', key: this.#prefix + key, value, ttl };
     }));

@@ -1,17 +1,16 @@
 // Validates the application's arguments, and turns them into operations.
 
+import { encodeData, toBytes } from './data.mjs';
 import { ClientError, invalidArgument } from './errors.mjs';
-import { encoder } from './text.mjs';
 
-/** @import { Precondition, ValueOptions } from '../client.js' */
-/** @import { Operation } from './transport.js' */
+/** @import { ListOptions, Precondition, ValueOptions } from '../client.js' */
+/** @import { ListQuery, Operation } from './transport.js' */
 
 const KEY_BYTES_MAX = 16_384;
 const VALUE_BYTES_MAX = 1 << 20;
 const TTL_MAX = 315_360_000;
 /** The longest delay that `setTimeout` takes. */
 const TIMEOUT_MAX = 2 ** 31 - 1;
-const LONE_SURROGATE = /\p{Surrogate}/u;
 
 /** @typedef {{ expected: string, accepts: (value: any) => boolean }} Rule */
 
@@ -28,6 +27,8 @@ const text = (pattern, expected) => ({ expected, accepts: (value) => typeof valu
 const callback = { expected: 'a function', accepts: (value) => typeof value === 'function' };
 /** @type {Rule} */
 const checkedElsewhere = { expected: 'anything', accepts: () => true };
+/** @type {Rule} */
+const flag = { expected: 'a boolean', accepts: (value) => typeof value === 'boolean' };
 const ttl = integer(1, TTL_MAX, 'a whole number of seconds');
 
 /** @type {Record<string, Rule>} */
@@ -49,15 +50,17 @@ const CALL = {
 const PRECONDITION = {
   context: text(/^[!-~]+$/, 'the context of an earlier read or write'),
   ifMatch: text(/^(\*|"[!#-~]*")$/, "the etag of an earlier read or write, with its quotes, or '*'"),
-  ifAbsent: { expected: 'a boolean', accepts: (value) => typeof value === 'boolean' },
+  ifAbsent: flag,
 };
 const VALUE = { ttl, contentType: text(/^[!-~]([ -~]*[!-~])?$/, 'printable ASCII, such as "application/json"') };
+const CLIENT = { ...REQUEST, merge: callback, concurrency: integer(1) };
+const LIST = { ...CALL, start: checkedElsewhere, end: checkedElsewhere, reverse: flag, limit: integer(0), pageSize: integer(1, 10_000) };
 const OPERATION = { op: checkedElsewhere, key: checkedElsewhere };
 
 /** @satisfies {Record<string, Record<string, Rule>>} */
 const OPTIONS = {
-  client: { ...REQUEST, merge: callback },
-  connect: { ...REQUEST, merge: callback, token: checkedElsewhere, fetch: callback },
+  client: CLIENT,
+  connect: { ...CLIENT, token: checkedElsewhere, fetch: callback },
   get: { ...CALL, merge: callback },
   siblings: CALL,
   put: { ...CALL, ...PRECONDITION, ...VALUE },
@@ -69,7 +72,10 @@ const OPTIONS = {
     merge: callback,
     attempts: integer(1),
   },
-  list: { ...CALL, pageSize: integer(1, 10_000) },
+  increment: { ...CALL, by: integer(Number.MIN_SAFE_INTEGER, Number.MAX_SAFE_INTEGER), ttl },
+  list: LIST,
+  entries: { ...LIST, merge: callback },
+  watch: { signal: CALL.signal, merge: callback, onError: callback },
   batch: { ...CALL, merge: callback },
   'a get in a batch': OPERATION,
   'a put in a batch': { ...OPERATION, value: checkedElsewhere, ...PRECONDITION, ...VALUE },
@@ -97,32 +103,32 @@ export function checkOptions(method, options) {
 }
 
 /**
- * @param {string} name
- * @param {unknown} data
- * @returns {Uint8Array}
- */
-export function toBytes(name, data) {
-  if (typeof data === 'string') return encoder.encode(data);
-  // Unlike `instanceof`, this accepts arrays from another realm, such as a test runner's sandbox.
-  if (Object.prototype.toString.call(data) === '[object Uint8Array]') return /** @type {Uint8Array} */ (data);
-  throw invalidArgument(name, 'a string or a Uint8Array', data);
-}
-
-/**
- * @param {'key' | 'prefix'} name
+ * @param {'key' | 'prefix' | 'start' | 'end'} name
  * @param {unknown} key
  */
 export function keyBytes(name, key) {
-  // The encoder would replace it with U+FFFD, so that different strings became one key.
-  if (typeof key === 'string' && LONE_SURROGATE.test(key)) {
-    throw invalidArgument(`the ${name}`, 'bytes or a string without lone surrogates, which UTF-8 cannot encode', key);
-  }
   const bytes = toBytes(`the ${name}`, key);
   if (name === 'key' && bytes.length === 0) throw new ClientError('invalid_argument', 'the key must not be empty');
   if (bytes.length > KEY_BYTES_MAX) {
     throw new ClientError('key_too_long', `the ${name} has ${bytes.length} bytes; the limit is ${KEY_BYTES_MAX}`);
   }
   return bytes;
+}
+
+/**
+ * @param {unknown} prefix
+ * @param {ListOptions} options
+ * @returns {Omit<ListQuery, 'limit' | 'values'>}
+ */
+export function listQuery(prefix, { start, end, reverse = false, limit }) {
+  return {
+    prefix: keyBytes('prefix', prefix),
+    start: start === undefined ? undefined : keyBytes('start', start),
+    end: end === undefined ? undefined : keyBytes('end', end),
+    reverse,
+    // The first few keys mean something only in an order.
+    ordered: limit !== undefined,
+  };
 }
 
 /**
@@ -152,13 +158,12 @@ export function deleteOperation(key, { context, ifMatch, ifAbsent }) {
  * @returns {Operation & { value: Uint8Array, contentType: string }}
  */
 export function putOperation(key, data, options) {
-  const value = toBytes('the value', data);
+  const { value, contentType } = encodeData('the value', data);
   // The server would close the connection during the upload, which leaves the outcome unknown.
   if (value.length > VALUE_BYTES_MAX) {
     throw new ClientError('too_large', `the value has ${value.length} bytes; the limit is ${VALUE_BYTES_MAX}`);
   }
-  const contentType = options.contentType ?? (typeof data === 'string' ? 'text/plain; charset=utf-8' : 'application/octet-stream');
-  return { ...deleteOperation(key, options), op: 'put', value, contentType, ttl: options.ttl };
+  return { ...deleteOperation(key, options), op: 'put', value, contentType: options.contentType ?? contentType, ttl: options.ttl };
 }
 
 /**
@@ -168,7 +173,7 @@ export function putOperation(key, data, options) {
  */
 export function batchOperation(operation, index) {
   try {
-    /** @type {Operation['op']} */
+    /** @type {'get' | 'put' | 'delete'} */
     const op = operation?.op;
     if (!['get', 'put', 'delete'].includes(op)) throw invalidArgument('op', '"get", "put" or "delete"', op);
     checkOptions(`a ${op} in a batch`, operation);

@@ -1,26 +1,37 @@
 // The client's methods. This code uses only promises and its transport, and no clock, timer or random
 // number of its own, so that a simulation can replay it exactly.
 
-import { batchOperation, checkOptions, deleteOperation, getOperation, keyBytes, putOperation, toBytes } from './arguments.mjs';
+import { batchOperation, checkOptions, deleteOperation, getOperation, keyBytes, listQuery, putOperation } from './arguments.mjs';
 import { NOW } from './clock.mjs';
-import { ClientError, invalidArgument, quoteKey, requestError } from './errors.mjs';
-import { Sender } from './sender.mjs';
+import { JSON_TYPE, encodeData } from './data.mjs';
+import { ClientError, aborted, invalidArgument, quoteKey, requestError } from './errors.mjs';
+import { Sender, isTransient } from './sender.mjs';
+import { Turns } from './turns.mjs';
 import { Entry, Value, decodeKey } from './value.mjs';
+import { Watcher } from './watcher.mjs';
 
 /** @import * as api from '../client.js' */
 /** @import { Operation, Result, Success, Transport } from './transport.js' */
+/** @import { Turn } from './turns.mjs' */
 
 const PAGE_KEYS = 1000;
 const BATCH_OPERATIONS_MAX = 1000;
-/** The encoded size at which a batch is split. */
-const BATCH_BYTES_MAX = 4 << 20;
+/** The encoded size at which a batch is split. Proxies limit a request to 1 MiB. */
+const BATCH_BYTES_MAX = 1_000_000;
+/** More than the field names and numbers of one operation take in JSON. */
+const OPERATION_OVERHEAD_BYTES = 160;
 const UPDATE_ATTEMPTS = 100;
 const UPDATE_BACKOFF_MS = 10;
+const WATCH_BACKOFF_MS = 100;
+/** What a watch sends for the ETag of a key that has no value. */
+const MISSING = 'none';
 
 /** @implements {api.Client} */
 export class Client {
   #transport;
   #sender;
+  #turns;
+  #watcher;
   #merge;
 
   /**
@@ -31,6 +42,8 @@ export class Client {
     checkOptions('client', options);
     this.#transport = transport;
     this.#sender = new Sender(transport, { ...options });
+    this.#turns = new Turns(transport);
+    this.#watcher = new Watcher(transport, this.#sender);
     this.#merge = options.merge;
   }
 
@@ -65,20 +78,20 @@ export class Client {
     checkOptions('update', options);
     if (typeof change !== 'function') throw invalidArgument('the second argument of update', 'a function', change);
     const read = getOperation(key);
-    const { attempts = UPDATE_ATTEMPTS, signal } = options;
-    for (let round = 0; round < attempts; round += 1) {
-      if (round > 0) await this.#sender.backOff({ round: round - 1, firstMs: UPDATE_BACKOFF_MS, signal });
-      const found = await this.#send('update', read, options);
-      const old = await this.#toEntry(read.key, found, options);
-      const data = await change(old);
-      if (data === undefined || (data === null && !old)) return old;
-      const put = data === null ? undefined : replacement(read.key, data, old, options);
-      const result = await this.#replace(put ?? deleteOperation(read.key, {}), found, options);
-      if (!result.error) return put && new Entry(put, result);
-      if (result.error.code !== 'precondition_failed') throw requestError('update', read.key, result.error);
+    const turn = await this.#turns.take(read.key, options.signal);
+    if (!turn) throw requestError('update', read.key, aborted(/** @type {AbortSignal} */ (options.signal), false));
+    try {
+      return await this.#update(read, change, turn, options);
+    } finally {
+      turn.end();
     }
-    const message = `another writer changed the key first in each of ${attempts} attempts; raise \`attempts\`, or spread the writes over more keys`;
-    throw requestError('update', read.key, { code: 'contention', message, mayBeStored: false });
+  }
+
+  /** @type {api.Client['increment']} */
+  async increment(key, options = {}) {
+    checkOptions('increment', options);
+    const { count } = await this.#send('increment', { op: 'increment', key: keyBytes('key', key), by: options.by, ttl: options.ttl }, options);
+    return /** @type {number} */ (count);
   }
 
   /**
@@ -87,16 +100,54 @@ export class Client {
    * @returns {AsyncGenerator<api.Key, void, undefined>}
    */
   async *list(prefix = '', options = {}) {
-    checkOptions('list', options);
-    const query = { prefix: keyBytes('prefix', prefix), limit: options.pageSize ?? PAGE_KEYS };
-    /** @type {string | undefined} */
-    let cursor;
-    do {
-      const page = await this.#sender.list({ ...query, cursor }, options);
-      if (page.error) throw requestError('list', query.prefix, page.error);
-      for (const key of page.keys) yield decodeKey(key);
-      cursor = page.cursor;
-    } while (cursor !== undefined);
+    for await (const { keys } of this.#pages('list', prefix, options)) {
+      for (const key of keys) yield decodeKey(key);
+    }
+  }
+
+  /**
+   * @param {api.Key} [prefix]
+   * @param {api.EntriesOptions} [options]
+   * @returns {AsyncGenerator<api.ListedEntry, void, undefined>}
+   */
+  async *entries(prefix = '', options = {}) {
+    for await (const { keys, values = [] } of this.#pages('entries', prefix, options)) {
+      for (const [index, key] of keys.entries()) {
+        const entry = await this.#toEntry(key, values[index], options);
+        if (entry) yield Object.assign(entry, { key: decodeKey(key) });
+      }
+    }
+  }
+
+  /**
+   * @param {api.Key} key
+   * @param {api.WatchOptions} [options]
+   * @returns {AsyncGenerator<api.Entry | undefined, void, undefined>}
+   */
+  async *watch(key, options = {}) {
+    checkOptions('watch', options);
+    const { signal, onError } = options;
+    const bytes = keyBytes('key', key);
+    const subscription = this.#watcher.subscribe(bytes);
+    try {
+      /** @type {string | undefined} */
+      let after;
+      for (let failures = 0; ;) {
+        const found = await subscription.next(after, signal);
+        if (found.error) {
+          const error = requestError('watch', bytes, found.error);
+          if (!isTransient(found.error)) throw error;
+          await onError?.(error);
+          await this.#sender.backOff({ round: failures, firstMs: WATCH_BACKOFF_MS, extraMs: error.retryAfter, signal });
+          failures += 1;
+        } else {
+          [after, failures] = [found.etag ?? MISSING, 0];
+          yield await this.#toEntry(bytes, found, options);
+        }
+      }
+    } finally {
+      subscription.close();
+    }
   }
 
   /** @type {api.Client['batch']} */
@@ -130,6 +181,49 @@ export class Client {
   }
 
   /**
+   * @param {Operation} read
+   * @param {api.Change} change
+   * @param {Turn} turn
+   * @param {api.UpdateOptions} options
+   */
+  async #update(read, change, turn, options) {
+    const { attempts = UPDATE_ATTEMPTS, signal } = options;
+    for (let round = 0; round < attempts; round += 1) {
+      if (round > 0) await this.#sender.backOff({ round: round - 1, firstMs: UPDATE_BACKOFF_MS, signal });
+      const found = await this.#send('update', read, options);
+      const old = await this.#toEntry(read.key, found, options);
+      const data = await turn.waitFor(change(old));
+      if (data === undefined || (data === null && !old)) return old;
+      const put = data === null ? undefined : replacement(read.key, data, old, options);
+      const result = await this.#replace(put ?? deleteOperation(read.key, {}), found, options);
+      if (!result.error) return put && new Entry(put, result);
+      if (result.error.code !== 'precondition_failed') throw requestError('update', read.key, result.error);
+    }
+    const message = `another writer changed the key first in each of ${attempts} attempts; raise \`attempts\`, or spread the writes over more keys`;
+    throw requestError('update', read.key, { code: 'contention', message, mayBeStored: false });
+  }
+
+  /**
+   * @param {'list' | 'entries'} method
+   * @param {api.Key} prefix
+   * @param {api.ListOptions} options
+   */
+  async *#pages(method, prefix, options) {
+    checkOptions(method, options);
+    const query = { ...listQuery(prefix, options), values: method === 'entries' };
+    let remaining = options.limit ?? Infinity;
+    /** @type {string | undefined} */
+    let cursor;
+    while (remaining > 0) {
+      const page = await this.#sender.list({ ...query, limit: Math.min(options.pageSize ?? PAGE_KEYS, remaining), cursor }, options);
+      if (page.error) throw requestError(method, query.prefix, page.error);
+      yield page;
+      if (page.cursor === undefined) return;
+      [cursor, remaining] = [page.cursor, remaining - page.keys.length];
+    }
+  }
+
+  /**
    * Writes over the state that a read found: conditionally if the server can, and otherwise with its context.
    * @param {Operation} write
    * @param {Success} found
@@ -145,7 +239,8 @@ export class Client {
     const [result] = await this.#sender.execute([exists ? { ...write, ifMatch: etag } : { ...write, ifAbsent: true }], options);
     if (result.error?.code !== 'unsupported') return result;
     if (options.merge ?? this.#merge) return (await this.#sender.execute([{ ...write, context }], options))[0];
-    const message = `${result.error.message}. Without conditional writes, update needs the option \`merge\`, a function that combines concurrent values`;
+    const message = `${result.error.message}. A counter cannot work here: \`merge\` would lose its increments. `
+      + 'That option suits only a value whose concurrent versions combine without loss, such as a set';
     return { error: { ...result.error, message } };
   }
 
@@ -164,7 +259,8 @@ export class Client {
     // The result may contain data of every sibling, so it lasts as long as any of them.
     const deadline = Math.max(...siblings.map(({ expiresAt }) => expiresAt ?? Infinity));
     const expiresAt = deadline === Infinity ? undefined : deadline;
-    return new Entry({ value: toBytes('the result of merge', merged), contentType: siblings[0].contentType, expiresAt }, found);
+    const { value, contentType } = encodeData('the result of merge', merged);
+    return new Entry({ value, contentType: keptType(siblings[0].contentType, contentType), expiresAt }, found);
   }
 
   /**
@@ -212,9 +308,18 @@ function siblingsError(key, found) {
  * @param {Entry | undefined} old
  * @param {api.UpdateOptions} options
  */
-function replacement(key, data, old, { ttl, contentType = old?.contentType }) {
-  const put = putOperation(key, data, { ttl: ttl ?? undefined, contentType });
-  return { ...put, expiresAt: ttl === undefined ? old?.expiresAt : undefined };
+function replacement(key, data, old, { ttl, contentType }) {
+  const put = putOperation(key, data, { ttl: ttl ?? undefined });
+  return { ...put, contentType: contentType ?? keptType(old?.contentType, put.contentType), expiresAt: ttl === undefined ? old?.expiresAt : undefined };
+}
+
+/**
+ * Gives the content type of a value that replaces another: the old one, unless only the new value is JSON.
+ * @param {string | undefined} old
+ * @param {string} natural The default for the new value.
+ */
+function keptType(old, natural) {
+  return old === undefined || (natural === JSON_TYPE && !/json/i.test(old)) ? natural : old;
 }
 
 /**
@@ -223,9 +328,9 @@ function replacement(key, data, old, { ttl, contentType = old?.contentType }) {
  */
 function* split(operations) {
   let [start, bytes] = [0, 0];
-  for (const [index, { key, value, contentType = '', context = '' }] of operations.entries()) {
+  for (const [index, { key, value, contentType = '', context = '', ifMatch = '' }] of operations.entries()) {
     // Percent-encoding can triple a key, and base64 adds a third to a value.
-    const size = 3 * key.length + (4 / 3) * (value?.length ?? 0) + contentType.length + context.length;
+    const size = 3 * key.length + (4 / 3) * (value?.length ?? 0) + contentType.length + context.length + ifMatch.length + OPERATION_OVERHEAD_BYTES;
     if (index - start === BATCH_OPERATIONS_MAX || (index > start && bytes + size > BATCH_BYTES_MAX)) {
       yield operations.slice(start, index);
       [start, bytes] = [index, 0];

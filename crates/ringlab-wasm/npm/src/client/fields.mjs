@@ -7,11 +7,12 @@
  * transport encodes in its own way.
  * @param {Operation} operation
  */
-export function batchFields({ op, contentType, ttl, expiresAt, context, ifMatch, ifAbsent }) {
+export function batchFields({ op, contentType, ttl, expiresAt, context, ifMatch, ifAbsent, by }) {
   return {
     op,
     content_type: contentType,
     ttl,
+    by,
     expires_at_ms: expiresAt,
     context,
     if_match: ifMatch,

@@ -1,19 +1,26 @@
 // The transport of `ringlab/client`: `fetch` and real timers.
 
 import { aborted } from './errors.mjs';
-import { IDENTIFIES_WRITES, NO_REDIRECTS, STREAMS_WRITES, networkFailure, readBody, redirected, requestId, streamed } from './network.mjs';
-import { batchExchange, keyExchange, listExchange, parseError } from './wire.mjs';
+import { IS_WORKERD, NO_CACHE, NO_REDIRECTS, STREAMS_WRITES, networkFailure, readBody, redirected, requestId, streamed } from './network.mjs';
+import { batchExchange, incrementExchange, keyExchange, listExchange, parseError, watchExchange } from './wire.mjs';
 
 /** @import { ConnectOptions } from '../client.js' */
-/** @import { Failed, Failure, Request, Transport } from './transport.js' */
+/** @import { Failed, Failure, Request, Result, Transport } from './transport.js' */
 
 const NO_BODY = new Uint8Array();
+const WATCH_KEYS_MAX = 1000;
+/** How long writes go in batches to a server that has turned out to be of an older release. */
+const BATCHES_ONLY_MS = 60_000;
 
 /** @implements {Transport} */
 export class HttpTransport {
+  watchKeysMax = IS_WORKERD ? 1 : WATCH_KEYS_MAX;
+  isolatesCalls = IS_WORKERD;
   #urls;
   #authorization;
   #fetch;
+  /** @type {number[]} For each address. */
+  #batchesOnlyUntil = [];
 
   /**
    * @param {string[]} urls Without a trailing slash.
@@ -27,21 +34,31 @@ export class HttpTransport {
   }
 
   /** @type {Transport['execute']} */
-  execute(operations, request) {
+  async execute(operations, request) {
     const [first] = operations;
+    if (first.op === 'increment') return this.#write(incrementExchange(first, request), request);
+    const isRead = operations.every(({ op }) => op === 'get');
+    const alone = operations.length === 1 ? keyExchange(first, request) : undefined;
+    if (isRead) return this.#send(alone ?? batchExchange(operations, request), request);
     // A stream prevents a resend only if it has content, which a batch always has.
-    const needsBody = STREAMS_WRITES && first.op !== 'get' && !first.value?.length;
-    const isAlone = operations.length === 1 && !needsBody;
-    const exchange = (isAlone && keyExchange(first, request)) || batchExchange(operations, request);
-    if (IDENTIFIES_WRITES && operations.some(({ op }) => op !== 'get')) {
-      exchange.headers = { ...exchange.headers, 'ringlab-request-id': requestId() };
+    const needsBody = STREAMS_WRITES && !first.value?.length;
+    if (alone && !needsBody && !(this.now() < this.#batchesOnlyUntil[request.address])) {
+      const outcome = await this.#write(alone, request);
+      if (Array.isArray(outcome) || outcome.error.code !== 'method_not_allowed') return outcome;
+      this.#batchesOnlyUntil[request.address] = this.now() + BATCHES_ONLY_MS;
+      if (request.signal?.aborted) return { error: aborted(request.signal, false) };
     }
-    return this.#send(exchange, request);
+    return this.#write(batchExchange(operations, request), request);
   }
 
   /** @type {Transport['list']} */
   list(query, request) {
     return this.#send(listExchange(query, request), request);
+  }
+
+  /** @type {Transport['watch']} */
+  watch(keys, waitMs, request) {
+    return this.#send(watchExchange(keys, waitMs), request);
   }
 
   /** @type {Transport['sleep']} */
@@ -66,6 +83,14 @@ export class HttpTransport {
   }
 
   /**
+   * @param {import('./wire.mjs').Exchange<Result[]>} exchange
+   * @param {Request} request
+   */
+  #write(exchange, request) {
+    return this.#send({ ...exchange, headers: { ...exchange.headers, 'ringlab-request-id': requestId() } }, request);
+  }
+
+  /**
    * @template T
    * @param {import('./wire.mjs').Exchange<T>} exchange
    * @param {Request} request
@@ -80,7 +105,7 @@ export class HttpTransport {
     signal?.addEventListener('abort', abort);
     let response, bytes;
     try {
-      const init = { method, headers, body, signal: controller.signal, ...NO_REDIRECTS };
+      const init = { method, headers, body, signal: controller.signal, ...NO_REDIRECTS, ...NO_CACHE };
       if (STREAMS_WRITES && body !== undefined) Object.assign(init, streamed(body));
       response = await (this.#fetch ?? fetch)(url + path, /** @type {RequestInit} */ (init));
       bytes = response.status === 204 ? NO_BODY : await readBody(response);
@@ -113,6 +138,10 @@ function responseFailure(url, response, body) {
   const failed = status === 404 ? undefined : parseError(response, body);
   if (failed) return { ...failed.error, retryAfter };
   if (response.type === 'opaqueredirect' || (status > 300 && status < 400)) return redirected(url);
+  if (status === 413) {
+    const message = `a proxy at ${url} refused the request as too large; raise its limit, such as nginx's client_max_body_size`;
+    return { code: 'too_large', message, mayBeStored: false, status };
+  }
   const message = `${url} answered ${status} with something other than a Ringlab result; check the address, the server's version and any proxy in between`;
   // A proxy's 4xx refuses a request, but its 5xx can follow one that it has passed on.
   return { code: 'bad_response', message, mayBeStored: status < 400 || status >= 500, status, retryAfter };

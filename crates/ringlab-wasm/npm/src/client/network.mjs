@@ -8,15 +8,15 @@
  */
 export const STREAMS_WRITES = 'Deno' in globalThis || 'Bun' in globalThis;
 
-const IS_NODE = !STREAMS_WRITES && typeof globalThis.process?.versions?.undici === 'string' && !('WebSocketPair' in globalThis);
+/** workerd cancels a request's I/O when that request ends, and never settles its promises. */
+export const IS_WORKERD = 'WebSocketPair' in globalThis;
+
+const IS_NODE = !STREAMS_WRITES && !IS_WORKERD && typeof globalThis.process?.versions?.undici === 'string';
 
 /**
- * Browsers resend too, but cannot stream a request over HTTP/1.1. There, and in any unknown runtime, a
- * write carries an id by which the server recognizes the second copy.
+ * Browsers resend too, and so may a proxy. Every write carries an id by which the server recognizes the
+ * second copy. `randomUUID` would need a secure context.
  */
-export const IDENTIFIES_WRITES = !STREAMS_WRITES && !IS_NODE;
-
-/** `randomUUID` would need a secure context. */
 export const requestId = () => crypto.getRandomValues(new Uint32Array(4)).join('-');
 
 /**
@@ -24,6 +24,18 @@ export const requestId = () => crypto.getRandomValues(new Uint32Array(4)).join('
  * skips a copy of each request. workerd accepts only `manual`.
  */
 export const NO_REDIRECTS = IS_NODE ? { redirect: 'error', window: null } : { redirect: 'manual' };
+
+/** Frameworks such as Next.js cache what `fetch` returns unless the request forbids it. */
+export const NO_CACHE = acceptsCacheMode() ? { cache: 'no-store' } : {};
+
+function acceptsCacheMode() {
+  try {
+    // Under an old compatibility date, workerd throws. The polyfill in React Native would add a parameter to the URL.
+    return IS_WORKERD ? Boolean(new Request('http://localhost', { cache: 'no-store' })) : globalThis.navigator?.product !== 'ReactNative';
+  } catch {
+    return false;
+  }
+}
 
 /** Codes of Node and Bun for failures to resolve a name, to connect, or to verify a certificate. */
 const NOT_CONNECTED = /^(ECONNREFUSED|ConnectionRefused|ENOTFOUND|UND_ERR_CONNECT_TIMEOUT|CERT_\w+|\w*SELF_SIGNED_CERT\w*|UNABLE_TO_VERIFY_LEAF_SIGNATURE|ERR_TLS_CERT_ALTNAME_INVALID)$/;

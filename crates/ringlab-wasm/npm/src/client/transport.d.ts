@@ -4,13 +4,19 @@
 export interface Transport {
   /** How many servers there are to choose from; at least 1. */
   readonly addresses: number;
+  /** How many keys one long poll may watch. */
+  readonly watchKeysMax: number;
+  /** Whether the runtime can cancel one call without notice, so that no other may wait for it. */
+  readonly isolatesCalls?: boolean;
   /**
    * Runs 1 to 1,000 operations, those on one key in order, and gives a result for each. If the request
-   * fails as a whole, as on a timeout or an abort, it gives one failure instead.
+   * fails as a whole, as on a timeout or an abort, it gives one failure instead. An increment is always alone.
    */
   execute(operations: Operation[], request: Request): Promise<Result[] | Failed>;
   /** Gives one page of keys, which may be empty without being the last. */
   list(query: ListQuery, request: Request): Promise<Page | Failed>;
+  /** Waits up to `waitMs` until some of the keys are not in the given states. */
+  watch(keys: WatchedKey[], waitMs: number, request: Request): Promise<Changes | Failed>;
   /** Resolves after `ms` whole milliseconds, or as soon as `signal` aborts. */
   sleep(ms: number, signal: AbortSignal | undefined): Promise<void>;
   /** Gives a number in [0, 1). */
@@ -32,7 +38,7 @@ export interface Request {
 
 /** A validated operation. It has at most one of `context`, `ifMatch` and `ifAbsent`. */
 export interface Operation {
-  op: 'get' | 'put' | 'delete';
+  op: 'get' | 'put' | 'delete' | 'increment';
   key: Uint8Array;
   /** Set for every put, like `contentType`. */
   value?: Uint8Array;
@@ -45,6 +51,8 @@ export interface Operation {
   /** An `etag` from an earlier result, or `*`. */
   ifMatch?: string;
   ifAbsent?: boolean;
+  /** What an increment adds. */
+  by?: number;
 }
 
 export type Result = Success | Failed;
@@ -55,6 +63,8 @@ export interface Success {
   siblings?: Sibling[];
   context?: string;
   etag?: string;
+  /** Set for every increment. */
+  count?: number;
 }
 
 export interface Sibling {
@@ -82,6 +92,13 @@ export interface Failure {
 
 export interface ListQuery {
   prefix: Uint8Array;
+  start?: Uint8Array;
+  end?: Uint8Array;
+  reverse: boolean;
+  /** Whether a store without an order must refuse the query, even if it has no bounds. */
+  ordered: boolean;
+  values: boolean;
+  /** Of this page. */
   limit: number;
   cursor?: string;
 }
@@ -89,6 +106,20 @@ export interface ListQuery {
 export interface Page {
   error?: undefined;
   keys: Uint8Array[];
+  /** If the query asked for them, what a get of each key would give. */
+  values?: Success[];
   /** Undefined on the last page. */
   cursor?: string;
+}
+
+export interface WatchedKey {
+  key: Uint8Array;
+  /** The last `etag`, or `none` for a missing key. Without it, any state is a change. */
+  after?: string;
+}
+
+export interface Changes {
+  error?: undefined;
+  /** Each has the position of its key, and what a get would give. */
+  changes: { index: number; result: Result }[];
 }

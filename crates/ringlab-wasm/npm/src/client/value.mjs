@@ -2,13 +2,13 @@
 
 import { lenientDecoder, strictDecoder } from './text.mjs';
 
-/** @import { Key } from '../client.js' */
+/** @import { Bytes, Key } from '../client.js' */
 /** @import { Sibling } from './transport.js' */
 
 export class Value {
   /** @param {Sibling} sibling */
   constructor({ value, contentType, expiresAt }) {
-    this.bytes = value;
+    this.bytes = /** @type {Bytes} */ (value);
     this.contentType = contentType;
     this.expiresAt = expiresAt;
   }

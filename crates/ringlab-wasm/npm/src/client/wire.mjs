@@ -1,9 +1,12 @@
 // Translates operations into HTTP requests, and responses into results.
+//
+// Proxies normalize paths, and resend a PUT or DELETE whose response was lost. So a write is a POST with
+// its key in the query, and a read has its key in the path only if no proxy changes it.
 
 import { batchFields } from './fields.mjs';
 import { lenientDecoder } from './text.mjs';
 
-/** @import { Failed, ListQuery, Operation, Page, Request, Result, Sibling } from './transport.js' */
+/** @import { Changes, Failed, ListQuery, Operation, Page, Request, Result, Sibling, WatchedKey } from './transport.js' */
 
 /**
  * A request, and how to read its response.
@@ -18,25 +21,66 @@ import { lenientDecoder } from './text.mjs';
  */
 
 /** Longer keys go in a request body, because proxies limit the length of a URL. */
-const PATH_KEY_MAX = 2000;
-/** How each byte appears in a URL. Escaping the slash leaves no dot segment inside a key. */
+const URL_KEY_MAX = 2000;
+/** An escaped key whose only escapes are slashes, between segments that are not empty, `.` or `..`. */
+const PLAIN_PATH = /^(?!(.*%2F)?\.{0,2}(%2F|$))([\w.~:-]|%2F)+$/;
+const JSON_BODY = { 'content-type': 'application/json' };
+/** How each byte appears in a URL. */
 const ESCAPES = Array.from({ length: 256 }, (_, byte) => {
   const character = String.fromCharCode(byte);
   return /[\w.~:-]/.test(character) ? character : `%${byte.toString(16).toUpperCase().padStart(2, '0')}`;
 });
 
 /**
- * Uses the key's own URL, or gives undefined if only a batch can express the operation.
+ * Puts the key in the URL, or gives undefined if only a batch can express the operation.
  * @param {Operation} operation
  * @param {Request} request
  * @returns {Exchange<Result[]> | undefined}
  */
 export function keyExchange(operation, { r, w }) {
   const key = escape(operation.key);
-  // No URL can end in the segment `.` or `..`, even escaped.
-  if (key === '.' || key === '..' || key.length > PATH_KEY_MAX || operation.expiresAt !== undefined) return undefined;
-  const path = `/v1/keys/${key}${query({ r, w, ttl: operation.ttl })}`;
-  return operation.op === 'get' ? { method: 'GET', path, parse: parseRead } : writeExchange(operation, path);
+  if (key.length > URL_KEY_MAX) return undefined;
+  const { op, ttl, expiresAt } = operation;
+  if (op !== 'get') return writeExchange(operation, `/v1/keys${query({ op, key, r, w, ttl, expires_at_ms: expiresAt })}`);
+  return PLAIN_PATH.test(key) ? { method: 'GET', path: `/v1/keys/${key.replaceAll('%2F', '/')}${query({ r, w })}`, parse: parseRead } : undefined;
+}
+
+/**
+ * @param {Operation} operation
+ * @param {Request} request
+ * @returns {Exchange<Result[]>}
+ */
+export function incrementExchange({ key, by, ttl }, { r, w }) {
+  return {
+    method: 'POST',
+    path: `/v1/increment${query({ r, w })}`,
+    headers: JSON_BODY,
+    body: JSON.stringify({ key: escape(key), by, ttl }),
+    parse(response, body) {
+      const count = response.status === 200 ? parseJson(body).value : undefined;
+      return Number.isInteger(count) ? [{ count }] : undefined;
+    },
+  };
+}
+
+/**
+ * @param {WatchedKey[]} keys
+ * @param {number} waitMs
+ * @returns {Exchange<Changes>}
+ */
+export function watchExchange(keys, waitMs) {
+  return {
+    method: 'POST',
+    path: '/v1/watch',
+    headers: JSON_BODY,
+    body: JSON.stringify({ keys: keys.map(({ key, after }) => ({ key: escape(key), after })), wait_ms: waitMs }),
+    parse(response, body) {
+      if (response.status !== 200) return undefined;
+      /** @type {{ index: number }[]} */
+      const changes = parseJson(body).changes;
+      return changes.every(({ index }) => index in keys) ? { changes: changes.map((change) => ({ index: change.index, result: toResult(change) })) } : undefined;
+    },
+  };
 }
 
 /**
@@ -44,15 +88,18 @@ export function keyExchange(operation, { r, w }) {
  * @param {Request} request
  * @returns {Exchange<Page>}
  */
-export function listExchange({ prefix, limit, cursor }, { r }) {
+export function listExchange({ prefix, start, end, reverse, ordered, values, limit, cursor }, { r }) {
+  // A server of an older release refuses these parameters, so only those in use are sent.
+  const options = { start: start && escape(start), end: end && escape(end), reverse: reverse || undefined, ordered: ordered || undefined, values: values || undefined };
   return {
     method: 'GET',
     // The server takes a cursor exactly as it gave it.
-    path: `/v1/keys${query({ prefix: escape(prefix), limit, cursor, r })}`,
+    path: `/v1/keys${query({ prefix: escape(prefix), ...options, limit, cursor, r })}`,
     parse(response, body) {
       if (response.status !== 200) return undefined;
       const page = parseJson(body);
-      return { keys: page.keys.map(unescape), cursor: page.cursor ?? undefined };
+      if (values && page.values.length !== page.keys.length) return undefined;
+      return { keys: page.keys.map(unescape), values: page.values?.map(toResult), cursor: page.cursor ?? undefined };
     },
   };
 }
@@ -76,14 +123,14 @@ export function parseError({ status }, body) {
  * @param {string} path
  * @returns {Exchange<Result[]>}
  */
-function writeExchange({ op, value, contentType, context, ifMatch, ifAbsent }, path) {
+function writeExchange({ value, contentType, context, ifMatch, ifAbsent }, path) {
   /** @type {Record<string, string>} */
   const headers = {};
   if (contentType) headers['content-type'] = contentType;
   if (context) headers['ringlab-context'] = context;
   if (ifMatch) headers['if-match'] = ifMatch;
   if (ifAbsent) headers['if-none-match'] = '*';
-  return { method: op === 'put' ? 'PUT' : 'DELETE', path, headers, body: value, parse: parseWrite };
+  return { method: 'POST', path, headers, body: value, parse: parseWrite };
 }
 
 /** @type {Exchange<Result[]>['parse']} */
@@ -106,8 +153,9 @@ function parseRead({ status, headers }, body) {
 
 /** @param {Headers} headers */
 function versionOf(headers) {
-  // A proxy that compresses a response marks its ETag as weak, but it still names the same version.
-  return { context: headers.get('ringlab-context') ?? undefined, etag: headers.get('etag')?.replace(/^W\//, '') };
+  // A proxy that compresses a response weakens its ETag or adds a suffix. Older servers send no copy of it.
+  const etag = headers.get('ringlab-etag') ?? headers.get('etag')?.replace(/^W\/|-(gzip|br|deflate|zstd)(?="$)/g, '');
+  return { context: headers.get('ringlab-context') ?? undefined, etag };
 }
 
 /**
@@ -124,7 +172,7 @@ export function batchExchange(operations, { r, w }) {
   return {
     method: 'POST',
     path: `/v1/batch${query({ r, w })}`,
-    headers: { 'content-type': 'application/json' },
+    headers: JSON_BODY,
     body: JSON.stringify({ operations: encoded }),
     parse(response, body) {
       if (response.status !== 200) return undefined;
@@ -165,7 +213,7 @@ function parseJson(body) {
   return JSON.parse(lenientDecoder.decode(body));
 }
 
-/** @param {Record<string, string | number | undefined>} parameters Already escaped. */
+/** @param {Record<string, string | number | boolean | undefined>} parameters Already escaped. */
 function query(parameters) {
   let text = '';
   for (const name in parameters) {

@@ -2,9 +2,10 @@
 
 import { aborted } from '../client/errors.mjs';
 import { batchFields } from '../client/fields.mjs';
+import { lenientDecoder } from '../client/text.mjs';
 
 /** @import { RawOperation, RawResponse, RawResult } from '#wasm' */
-/** @import { Failed, Failure, Operation, Request, Result, Transport } from '../client/transport.js' */
+/** @import { Failed, Failure, Operation, Request, Result, Success, Transport } from '../client/transport.js' */
 /** @import { Scheduler } from './scheduler.mjs' */
 
 /** What the server sends as Retry-After with a 503. */
@@ -14,6 +15,7 @@ const U32_MAX = 0xffff_ffff;
 /** @implements {Transport} */
 export class SimulatedTransport {
   addresses = 1;
+  watchKeysMax = 1;
   #scheduler;
   #client;
   #onEnd;
@@ -38,11 +40,22 @@ export class SimulatedTransport {
   }
 
   /** @type {Transport['list']} */
-  async list({ prefix, limit, cursor }, request) {
-    const results = await this.#call([{ op: 'list', key: new Uint8Array(prefix), limit, cursor }], request);
+  async list({ prefix, start, end, reverse, values, limit, cursor }, request) {
+    const bounds = { start: start && new Uint8Array(start), end: end && new Uint8Array(end), reverse };
+    const results = await this.#call([{ op: 'list', key: new Uint8Array(prefix), ...bounds, values, limit, cursor }], request);
     if (!Array.isArray(results)) return results;
     const [page] = results;
-    return page.error ? { error: toFailure(page.error) } : { keys: page.keys, cursor: page.cursor };
+    if (page.error) return { error: toFailure(page.error) };
+    return { keys: page.keys, values: page.entries.map((entry) => toFound(entry, this.#scheduler.startTime)), cursor: page.cursor };
+  }
+
+  /** @type {Transport['watch']} */
+  async watch([{ key, after }], waitMs, request) {
+    const results = await this.#call([{ op: 'watch', key: new Uint8Array(key), after, wait_ms: waitMs }], request);
+    if (!Array.isArray(results)) return results;
+    const [found] = results;
+    if (found.status === 304) return { changes: [] };
+    return { changes: [{ index: 0, result: toResult({ op: 'get', key }, found, this.#scheduler.startTime) }] };
   }
 
   /** @type {Transport['sleep']} */
@@ -125,9 +138,19 @@ function toRawOperation(operation, startTime) {
  * @param {number} startTime
  * @returns {Result}
  */
-function toResult({ op }, { error, siblings, context, etag }, startTime) {
+function toResult({ op }, result, startTime) {
+  const { error, siblings, context, etag } = result;
   if (error) return { error: toFailure(error) };
-  if (op !== 'get') return { context, etag };
+  if (op === 'increment') return { count: Number(lenientDecoder.decode(siblings[0].value)) };
+  return op === 'get' ? toFound(result, startTime) : { context, etag };
+}
+
+/**
+ * @param {RawResult} result
+ * @param {number} startTime
+ * @returns {Success}
+ */
+function toFound({ siblings, context, etag }, startTime) {
   const values = siblings.map(({ value, content_type, expires_at_ms }) => (
     { value, contentType: content_type, expiresAt: shift(expires_at_ms, startTime) }
   ));

@@ -19,6 +19,18 @@ async function collect(iterable) {
   return items.sort();
 }
 
+/** Makes the same calls on a library's own store and on the adapter, and expects the same results. */
+async function assertSameResults(own, adapted, calls) {
+  const call = async (store, [method, ...args]) => {
+    const result = await store[method](...args);
+    if (method === 'iterator') return collect(result);
+    return method === 'getKeys' ? result.sort() : result;
+  };
+  for (const next of calls) assert.deepEqual(await call(adapted, next), await call(own, next), JSON.stringify(next));
+}
+
+const VALUES = ['', 'text', '"quoted"', 'lone \uD800', 0, false, null, [1], { nested: { bytes: 'é' } }];
+
 export function adapters(check, { connect, ClientError, KeyvRinglab, ringlabDriver }, folder) {
   check("Keyv's published test suite", async (servers) => {
     process.env.RINGLAB_URL = await servers.ringlab('--nodes=1');
@@ -44,6 +56,26 @@ export function adapters(check, { connect, ClientError, KeyvRinglab, ringlabDriv
         await keyv.clear();
       }
       assert.deepEqual(await collect(client.list()), ['other']);
+    });
+
+    check(`${name}: the adapter answers like Keyv's own store`, async (servers) => {
+      await assertSameResults(new Keyv(), new Keyv({ store: new KeyvRinglab({ url: await servers.ringlab('--nodes=1') }) }), [
+        ...VALUES.flatMap((value) => [['set', 'k', value], ['get', 'k'], ['has', 'k']]),
+        ['set', 'bytes', Buffer.of(0, 255)], ['get', 'bytes'], ['get', 'none'], ['has', 'none'],
+        ['setMany', [{ key: 'a', value: 1 }, { key: 'b', value: 2, ttl: HOUR_MS }]], ['getMany', ['a', 'none', 'b']], ['getMany', []],
+        ['hasMany', ['a', 'none']], ['delete', 'k'], ['delete', 'k'], ['deleteMany', ['a', 'none']], ['deleteMany', ['bytes']],
+        ['iterator'], ['clear'], ['get', 'b'],
+      ]);
+    });
+
+    check(`${name}: each call during an outage emits one error`, async () => {
+      const keyv = new Keyv({ store: new KeyvRinglab({ url: await unusedUrl(), retries: 0 }) });
+      const codes = [];
+      keyv.on('error', ({ code }) => codes.push(code));
+      await keyv.get('k');
+      await keyv.set('k', 'x');
+      await keyv.delete('k');
+      assert.deepEqual(codes, ['network', 'network', 'network']);
     });
 
     check(`${name}: the server expires a value, no earlier than Keyv`, async (servers) => {
@@ -75,6 +107,16 @@ export function adapters(check, { connect, ClientError, KeyvRinglab, ringlabDriv
     assert.equal((await db.get('app:users:ben')).text(), 'text');
     await storage.clear();
     assert.deepEqual(await collect(db.list()), ['other']);
+  });
+
+  check("unstorage: the driver, mounted as Nitro does it, answers like unstorage's own", async (servers) => {
+    const mount = { driver: 'ringlab/unstorage', url: await servers.ringlab('--nodes=1') };
+    await assertSameResults(createStorage(), createStorage({ driver: ringlabDriver(mount) }), [
+      ...VALUES.filter((value) => value !== 'lone \uD800').flatMap((value) => [['setItem', 'k', value], ['getItem', 'k'], ['hasItem', 'k']]),
+      ['setItemRaw', 'raw', Uint8Array.of(0, 255)], ['getItemRaw', 'raw'], ['getItemRaw', 'none'],
+      ['setItems', [{ key: 'a/b', value: 1 }, { key: 'a:c:d', value: 2 }, { key: 'ab', value: 3 }]], ['getItems', ['a:b', 'none']],
+      ['getKeys'], ['getKeys', 'a'], ['getKeys', '', { maxDepth: 1 }], ['removeItem', 'k'], ['hasItem', 'k'], ['clear'], ['getKeys'],
+    ]);
   });
 
   check('unstorage: ttl', async (servers) => {

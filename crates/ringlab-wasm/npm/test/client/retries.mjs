@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { getEventListeners } from 'node:events';
+import { mock } from 'node:test';
 
 import { fails } from '../../consumers/client/assert.mjs';
 import { Client } from '../../src/client/client.mjs';
@@ -18,8 +19,8 @@ const dropped = (response) => response.socket.destroy();
 /** Starts a server that gives these answers in turn, and repeats the last. */
 async function scripted(servers, ...answers) {
   const requests = [];
-  const url = await servers.mock(({ method, headers }, response, body) => {
-    requests.push({ method, headers, body: String(body) });
+  const url = await servers.mock(({ method, url: target, headers }, response, body) => {
+    requests.push({ method, target, headers, body: String(body) });
     answers[Math.min(requests.length, answers.length) - 1](response);
   });
   return { url, requests };
@@ -124,6 +125,31 @@ export function retries(check, { connect }) {
     await fails(connect(untagged.url).update('k', () => '2'), 'bad_response');
     assert.equal(untagged.requests.length, 1);
     await fails(connect((await scripted(servers, dropped)).url, { retries: 0 }).update('k', () => '2'), 'network');
+  });
+
+  check('a server without POST /v1/keys gets each write as a batch', async (servers) => {
+    const { url, requests } = await scripted(servers, reply(405, error('method_not_allowed', false)), reply(200, { results: [{ status: 204 }] }));
+    const db = connect(url);
+    await db.put('k', 'x');
+    await db.delete('k');
+    assert.deepEqual(requests.map(({ method, target }) => `${method} ${target}`), ['POST /v1/keys?op=put&key=k', 'POST /v1/batch', 'POST /v1/batch']);
+  });
+
+  check('a watch reports each failure, and resumes from the state that it gave last', async (servers) => {
+    const changed = (value, etag) => reply(200, { changes: [{ index: 0, status: 200, context: 'AA', etag, siblings: [{ content_type: 'text/plain', value: btoa(value) }] }] });
+    const { url, requests } = await scripted(servers, changed('a', '"1"'), dropped, reply(504, ''), reply(200, { changes: [] }), changed('b', '"2"'), reply(401, error('unauthorized', false)));
+    const codes = [];
+    const watch = connect(url, { retries: 0 }).watch('k', { onError: ({ code }) => codes.push(code) });
+    assert.deepEqual([(await watch.next()).value.text(), (await watch.next()).value.text()], ['a', 'b']);
+    await fails(watch.next(), 'unauthorized');
+    assert.deepEqual(codes, ['network', 'bad_response']);
+    assert.deepEqual(requests.map(({ body }) => JSON.parse(body).keys[0].after), [undefined, '"1"', '"1"', '"1"', '"1"', '"2"']);
+  });
+
+  check("a read bypasses the runtime's cache", async (servers) => {
+    const spy = mock.fn(fetch);
+    await connect((await scripted(servers, found('x'))).url, { fetch: spy }).get('k');
+    assert.equal(spy.mock.calls[0].arguments[1].cache, 'no-store');
   });
 
   check('a batch repeats only what is safe and stays in order', async (servers) => {

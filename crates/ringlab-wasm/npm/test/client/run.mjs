@@ -12,6 +12,7 @@ import { buildPackage } from '../../build.mjs';
 import { check, report } from '../harness.mjs';
 import { home, node, packed, tool } from '../workspace.mjs';
 import { adapters } from './adapters.mjs';
+import { recipes } from './recipes.mjs';
 import { retries } from './retries.mjs';
 import { runtimes } from './runtimes.mjs';
 import { Servers } from './servers.mjs';
@@ -35,6 +36,11 @@ function checkWithServers(name, run) {
   if (name.includes(only)) check(name, () => Servers.with(resolve(binary), run));
 }
 
+/** Gives the JavaScript examples of a page. */
+function examplesIn(page) {
+  return [...readFileSync(join(root, page), 'utf8').matchAll(/^```js\n(.*?)^```/gms)].map(([, code]) => code);
+}
+
 // These checks load the CommonJS entries. The runtimes and the examples import the modules.
 const require = createRequire(join(folder, 'package.json'));
 const entries = { ...require('ringlab/client'), ...require('ringlab/keyv'), ...require('ringlab/unstorage') };
@@ -42,17 +48,25 @@ retries(checkWithServers, entries);
 stores(checkWithServers, entries);
 runtimes(checkWithServers, folder);
 adapters(checkWithServers, entries, folder);
+await recipes(checkWithServers, require('ringlab/testing'), examplesIn('docs/recipes.md'), folder);
 
-checkWithServers('the types of the client and the adapters', () => tool(
-  folder, 'typescript/bin/tsc', '--noEmit', '--strict', '--exactOptionalPropertyTypes', '--skipLibCheck',
-  '--target', 'es2022', '--module', 'nodenext', '--types', 'node', 'types.ts',
-));
+const READMES = ['README.md', 'crates/ringlab-wasm/npm/README.md'];
+
+checkWithServers("the types of the client, the adapters and the READMEs' examples", () => {
+  const examples = READMES.flatMap(examplesIn).map((code, index) => {
+    writeFileSync(join(folder, `example-${index}.mts`), code);
+    return `example-${index}.mts`;
+  });
+  return tool(
+    folder, 'typescript/bin/tsc', '--noEmit', '--strict', '--exactOptionalPropertyTypes', '--skipLibCheck',
+    '--target', 'es2022', '--module', 'nodenext', '--types', 'node', 'types.ts', ...examples,
+  );
+});
 
 // The other examples of the package's README need no server, and run in ../examples.mjs.
-for (const page of ['README.md', 'docs/client.md', 'crates/ringlab-wasm/npm/README.md']) {
+for (const page of [...READMES, 'docs/client.md']) {
   checkWithServers(`the examples in ${page}`, async (servers) => {
-    const blocks = [...readFileSync(join(root, page), 'utf8').matchAll(/^```js\n(.*?)^```/gms)].map(([, code]) => code);
-    const examples = blocks.filter((code) => code.includes('http://127.0.0.1:3000'));
+    const examples = examplesIn(page).filter((code) => code.includes('http://127.0.0.1:3000'));
     assert.ok(examples.length > 0);
     for (const code of examples) {
       writeFileSync(join(folder, 'example.mjs'), code.replaceAll('http://127.0.0.1:3000', await servers.ringlab()));

@@ -1,7 +1,6 @@
 // The contract and the network's failures in each runtime, against a real server.
 
 import assert from 'node:assert/strict';
-import { request as forward } from 'node:http';
 import { join } from 'node:path';
 
 import { Miniflare } from 'miniflare';
@@ -13,19 +12,6 @@ import { unusedUrl } from './servers.mjs';
 
 const TOKEN = 'runtime-token';
 
-/** Starts a proxy for `url` that closes the connection instead of passing on the first response to a write. */
-function losingFirstWriteResponse(servers, url) {
-  let writes = 0;
-  return servers.mock((request, response, body) => {
-    const { method, headers } = request;
-    forward(url + request.url, { method, headers, agent: false }, (reply) => {
-      if (method !== 'GET' && (writes += 1) === 1) request.socket.destroy();
-      else response.writeHead(reply.statusCode, { ...reply.headers, connection: 'keep-alive' });
-      reply.pipe(response);
-    }).end(body);
-  });
-}
-
 async function prepare(servers, ...options) {
   let writes = 0;
   const dropping = await servers.mock((request, response) => {
@@ -34,7 +20,7 @@ async function prepare(servers, ...options) {
     return request.socket.destroy();
   });
   const [url, silent] = [await servers.ringlab(`--token=${TOKEN}`, ...options), await servers.mock(() => {})];
-  return { url, token: TOKEN, dropping, lossy: await losingFirstWriteResponse(servers, url), silent, closed: await unusedUrl() };
+  return { url, token: TOKEN, dropping, lossy: await servers.losingFirstWriteResponse(url), silent, closed: await unusedUrl() };
 }
 
 function assertPassed({ ran, failures }) {

@@ -1,0 +1,59 @@
+// Turns the application's strings, bytes and objects into bytes. Whatever would not come back the same is refused.
+
+import { ClientError, invalidArgument } from './errors.mjs';
+import { encoder } from './text.mjs';
+
+export const JSON_TYPE = 'application/json';
+const LONE_SURROGATE = /\p{Surrogate}/u;
+
+/**
+ * Unlike `instanceof`, this recognizes objects from another realm, such as a test runner's sandbox.
+ * @param {unknown} value
+ */
+const typeOf = (value) => Object.prototype.toString.call(value).slice('[object '.length, -1);
+
+/** @param {unknown} value */
+const isContainer = (value) => Array.isArray(value) || typeOf(value) === 'Object';
+
+/**
+ * @param {string} name
+ * @param {unknown} data
+ * @returns {Uint8Array}
+ */
+export function toBytes(name, data) {
+  if (typeOf(data) === 'Uint8Array') return /** @type {Uint8Array} */ (data);
+  if (typeof data !== 'string') throw invalidArgument(name, 'a string or a Uint8Array', data);
+  // The encoder would replace it with U+FFFD.
+  if (LONE_SURROGATE.test(data)) throw invalidArgument(name, 'bytes or a string without lone surrogates, which UTF-8 cannot encode', data);
+  return encoder.encode(data);
+}
+
+/**
+ * Gives a value's bytes, and its default content type.
+ * @param {string} name
+ * @param {unknown} data
+ */
+export function encodeData(name, data) {
+  if (isContainer(data)) return { value: toBytes(name, toJson(name, data)), contentType: JSON_TYPE };
+  if (typeof data === 'string') return { value: toBytes(name, data), contentType: 'text/plain; charset=utf-8' };
+  if (typeOf(data) === 'Uint8Array') return { value: toBytes(name, data), contentType: 'application/octet-stream' };
+  throw new ClientError('invalid_argument', `${name} must be a string, a Uint8Array, an object or an array, but its type is ${typeOf(data)}`);
+}
+
+/**
+ * @param {string} name
+ * @param {unknown} data
+ */
+function toJson(name, data) {
+  try {
+    return JSON.stringify(data, (property, value) => {
+      // JSON would turn the first kind into null, and a Map, a Set or a promise into {}.
+      const isLost = typeof value === 'number' ? !Number.isFinite(value) : typeof value === 'object' && value !== null && !isContainer(value);
+      if (isLost) throw new TypeError(`"${property}" is ${typeof value === 'number' ? value : `of type ${typeOf(value)}`}`);
+      return value;
+    });
+  } catch (cause) {
+    const message = `${name} cannot be stored as JSON (${/** @type {Error} */ (cause)?.message}); convert it to plain data first`;
+    throw new ClientError('invalid_argument', message, { cause });
+  }
+}
