@@ -18,7 +18,6 @@ pub enum StoreStatus {
 
 /// The whole response, with the fields that [`StoreStatus`] lacks.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
 #[non_exhaustive]
 pub struct StatusResponse {
     /// The status of the backend.
@@ -38,7 +37,6 @@ impl From<StoreStatus> for StatusResponse {
 
 /// The program that a node runs, or ran when it was last reached.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
 #[non_exhaustive]
 pub struct NodeRelease {
     /// The node's id.

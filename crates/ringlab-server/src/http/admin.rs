@@ -9,7 +9,9 @@ use axum::extract::rejection::PathRejection;
 use axum::extract::{Path, State};
 use axum::http::{StatusCode, Uri};
 use ringlab::ring::NodeId;
-use ringlab_client::{NewNode, NodeUpdate, Plan, Progress, SettingList, Status, StatusResponse};
+use ringlab_client::{
+    NewNode, NodeUpdate, Plan, Progress, SettingList, Status, StatusResponse, StoreStatus,
+};
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 use utoipa_axum::routes;
@@ -39,9 +41,12 @@ pub(super) fn routes() -> Routes {
 }
 
 /// Show the nodes and the change in progress
+///
+/// For Ringlab's own nodes, `releases` also lists the `node`, `version` and protocol `level` of each
+/// that has been reached. The version is null below level 3.
 #[utoipa::path(
     get, path = "/v1/admin/status", tag = "admin",
-    responses((status = 200, description = "The status", body = StatusResponse)),
+    responses((status = 200, description = "The status", body = StoreStatus)),
 )]
 async fn status(State(app): AppState) -> Json<StatusResponse> {
     let Ok(cluster) = app.store.cluster() else {

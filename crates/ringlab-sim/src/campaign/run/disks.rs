@@ -49,7 +49,7 @@ impl Run<'_> {
         }
     }
 
-    /// Checks what a node has written since its refill began (L4).
+    /// Checks what a node has written since its refill began (L3).
     pub(super) fn end_refill(&mut self, node: NodeId) {
         if let (Some(before), Some(total)) = (self.refills.remove(&node), self.written_bytes(node))
             && total - before > REFILL_WRITES_MAX * TIGHT_DATA_BYTES

@@ -152,7 +152,7 @@ impl Run<'_> {
         }
     }
 
-    /// Checks that a change which stays at one step names the nodes that it waits for (L6).
+    /// Checks that a change which stays at one step names the nodes that it waits for (L2).
     fn check_wait_is_explained(&mut self) {
         let (now, state) = (self.cluster.now(), self.cluster_state());
         let stage = state.layout.stage();

@@ -128,8 +128,10 @@ impl<D: Disk> Node<D> {
     /// Sends an open report to a random member, and repeats a save that has failed.
     pub(super) fn gossip_loss_log(&mut self, out: &mut Outbox<'_>) {
         self.save_loss_log();
-        let peers = self.loss_peers();
-        if self.possible_loss().is_some() && !peers.is_empty() {
+        if self.possible_loss().is_some()
+            && let peers = self.loss_peers()
+            && !peers.is_empty()
+        {
             let peer = peers[out.random_below(peers.len() as u64) as usize];
             self.send_loss_log(peer, false, out);
         }
