@@ -44,7 +44,7 @@ use crate::store::model::level::Level;
 use crate::store::model::settings::Epoch;
 use crate::store::protocol::layout::Layout;
 use crate::store::protocol::outbox::Outbox;
-use crate::store::protocol::{Effect, Input, Message, Random, Refusal, TimerId};
+use crate::store::protocol::{Effect, Input, Message, NodeState, Random, Refusal, TimerId};
 use crate::store::replica::Replica;
 use crate::store::storage::disk::{Disk, MemoryDisk};
 use crate::store::tombstone_gc::Collector;
@@ -251,7 +251,8 @@ impl<D: Disk> Node<D> {
         self.note_missed_writes(out);
         self.schedule_checkpoint(out);
         self.advance_command(out);
-        self.replica.run_upkeep(out);
+        self.replica
+            .run_upkeep(self.state() == NodeState::Joining, out);
     }
 
     /// Returns the highest level that both this node and `peer` are known to use.
@@ -425,6 +426,10 @@ impl<D: Disk> Node<D> {
                 self.rejoin_if_listed(&message, out);
                 self.record_confirmation(from, &message);
                 self.confirm_source(from, &message, out);
+                if self.level >= Level::V2 {
+                    self.membership
+                        .handle_forgotten_change(from, &message, &self.replica, out);
+                }
                 let ready = self.with_membership(|membership, cx| {
                     membership.handle_message(from, message, cx, out)
                 });

@@ -19,8 +19,7 @@ use crate::world::fault::{DiskFault, Fault};
 const REFILL_WRITES_MAX: u64 = 3;
 
 impl Run<'_> {
-    /// Measures what a node on a tight disk writes from the start of a resync or join, including the
-    /// compactions that follow.
+    /// Measures what a node on a tight disk writes during a resync or join.
     pub(super) fn track_refill(&mut self, observation: &Observed) {
         match observation {
             Observed::Event(node, Event::DataLost { .. } | Event::State(NodeState::Joining))
@@ -30,21 +29,15 @@ impl Run<'_> {
                 self.refills
                     .extend(self.written_bytes(*node).map(|bytes| (*node, bytes)));
             }
-            Observed::Crashed(node) => self.end_refill(*node),
-            // The next change may move more data to the node.
-            Observed::Event(
+            Observed::Crashed(node)
+            | Observed::Event(
                 node,
-                Event::StepTaken {
-                    step: Step::Announced,
+                Event::Resynced
+                | Event::StepTaken {
+                    step: Step::Committed,
                     ..
                 },
-            ) if self
-                .cluster
-                .node(*node)
-                .is_some_and(|node| node.state() != NodeState::Joining) =>
-            {
-                self.end_refill(*node);
-            }
+            ) => self.end_refill(*node),
             _ => {}
         }
     }

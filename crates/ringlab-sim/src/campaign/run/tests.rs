@@ -179,7 +179,16 @@ fn the_first_seeds_pass_and_match_their_recordings() {
 
 #[test]
 fn seeds_that_once_failed_pass() {
-    for seed in [6_025, 261_418_372, 431_007_704, 700_102_957, 898_283_231] {
+    for seed in [
+        6_025,
+        261_418_372,
+        431_007_704,
+        700_102_957,
+        771_001_273,
+        771_008_485,
+        771_012_033,
+        898_283_231,
+    ] {
         assert_eq!(
             Trial::from_seed(seed).run(&Keep::All).violations,
             [],

@@ -46,7 +46,8 @@ impl Trial {
         self.setup.mix.huge_one_in = 0;
         let settings = &mut self.setup.settings;
         (settings.replication.n, settings.r, settings.w) = (3, 2, 2);
-        // A smaller memtable leaves more tables to merge, and so writes more.
+        // With the default settings, these are the proportions of a disk of 640 MB.
+        (settings.memtable_bytes, settings.log_segment_bytes) = (128 << 10, 128 << 10);
         self.keep_noticeable_faults(|setting| setting != Setting::MemtableBytes);
         for (_, action) in &mut self.steps {
             if let TrialAction::Replace(_, operation)

@@ -46,6 +46,37 @@ impl MembershipState {
         out.send(peer, Message::Membership(inquire));
     }
 
+    /// Keeps a change going if `message` shows that this node has lost what came before it.
+    ///
+    /// A wiped node has nothing to release, so it acknowledges that step at once. A restored node that
+    /// lacks the layout which the change starts from asks for it, because gossip may be off.
+    pub(crate) fn handle_forgotten_change(
+        &self,
+        peer: NodeId,
+        message: &MembershipMessage,
+        replica: &Replica<impl Disk>,
+        out: &mut Outbox<'_>,
+    ) {
+        let version = match (message, &self.layout) {
+            (&MembershipMessage::Advance(stage), None) if stage.step == Step::Released => {
+                return out.send(
+                    peer,
+                    Message::Membership(MembershipMessage::AdvanceAck(stage)),
+                );
+            }
+            (MembershipMessage::Advance(stage), _) => stage.version,
+            (MembershipMessage::Stream { version }, _) => *version,
+            (MembershipMessage::Batch(batch), _) => batch.version,
+            _ => return,
+        };
+        if self
+            .layout()
+            .is_some_and(|layout| layout.last_settled().0 + 1 < version)
+        {
+            self.inquire(peer, replica, out);
+        }
+    }
+
     /// Sends the settled layout to `node`. Does nothing during a change.
     pub(crate) fn send_layout(&self, node: NodeId, out: &mut Outbox<'_>) {
         let settled = |layout: &&Layout| layout.change().is_none();

@@ -112,7 +112,7 @@ impl MembershipState {
                 && local.lost.contains(&competitor.leader)
         };
         let is_needed = |local: &Lead| competitor.leader == self.id || declared_lost(local);
-        local.is_some_and(|local| competitor.rank() > local.rank() && is_needed(local))
+        local.is_some_and(|local| competitor.supersedes(local) && is_needed(local))
     }
 
     /// Starts leading in a later term than that of `competitor`.
@@ -137,7 +137,7 @@ impl MembershipState {
         out: &mut Outbox<'_>,
     ) {
         let current = self.layout.as_ref().and_then(Layout::lead);
-        if let Some(current) = current.filter(|current| current.rank() > lead.rank()) {
+        if let Some(current) = current.filter(|current| current.supersedes(lead)) {
             let message = Message::Membership(MembershipMessage::Takeover(change, current.clone()));
             replica.send_after_sync(node, message, out);
         }

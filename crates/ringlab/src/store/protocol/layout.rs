@@ -153,6 +153,13 @@ impl Lead {
     pub(crate) const fn rank(&self) -> (u64, NodeId) {
         (self.term, self.leader)
     }
+
+    /// Returns whether a node that follows this lead rejects `other`. The two can have the same rank
+    /// if the leader was restored from an older copy, and has used a term twice.
+    pub(crate) fn supersedes(&self, other: &Self) -> bool {
+        let knows_more = self.rank() == other.rank() && !other.lost.is_superset(&self.lost);
+        self.rank() > other.rank() || knows_more
+    }
 }
 
 impl ActiveChange {

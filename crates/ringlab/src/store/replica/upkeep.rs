@@ -34,11 +34,13 @@ impl<D: Disk> Replica<D> {
 
     /// Runs the tick if it is due, and sets a timer for the next one unless all is quiet. Any input
     /// drives this, so an idle node needs no timer.
-    pub(crate) fn run_upkeep(&mut self, out: &mut Outbox<'_>) {
+    pub(crate) fn run_upkeep(&mut self, is_joining: bool, out: &mut Outbox<'_>) {
         let is_usable = self.state != DiskState::Failed;
         let Some(upkeep) = self.upkeep.as_mut().filter(|_| is_usable) else {
             return;
         };
+        let is_loading = is_joining || !self.corrupt_ranges.is_empty();
+        self.storage.engine_mut().set_bulk_loading(is_loading);
         if out.now >= upkeep.next_tick {
             upkeep.next_tick = out.now + TICK_INTERVAL;
             self.tick(out);

@@ -30,6 +30,8 @@ pub(super) struct Reclaim {
     /// Bytes written since the last tick.
     written: u64,
     is_busy: bool,
+    /// See [`Lsm::set_bulk_loading`].
+    pub(super) is_bulk_loading: bool,
     request: Option<Request>,
     /// The number of jobs in a row that ran out of space.
     failures: u32,
@@ -84,6 +86,14 @@ impl<D: Disk> Lsm<D> {
         let reclaim = &self.reclaim;
         let is_waiting = reclaim.is_paused() || reclaim.request.is_some();
         reclaim.written > 0 || reclaim.is_busy || is_waiting || self.space.needs_tick()
+    }
+
+    /// Tells the engine whether it is receiving a node's share of the data. Meanwhile it merges tables
+    /// only once they are many, and then many at a time, which writes each record less often.
+    pub(crate) const fn set_bulk_loading(&mut self, is_loading: bool) {
+        // A tick after the load must start the merges that were put off.
+        self.reclaim.is_busy |= self.reclaim.is_bulk_loading && !is_loading;
+        self.reclaim.is_bulk_loading = is_loading;
     }
 
     /// Returns whether the last tick saw more than a trickle of writes.

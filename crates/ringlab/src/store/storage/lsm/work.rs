@@ -227,6 +227,10 @@ impl<D: Disk> Lsm<D> {
     /// Selects a run of similar-sized tables. If there is no space to merge it, a shorter one is
     /// worth its writes only once the tables are many.
     fn choose_tier(&self) -> Option<Range<usize>> {
+        let has_many_tables = self.tables.len() >= TABLES_MAX / 2;
+        if self.reclaim.is_bulk_loading && !has_many_tables {
+            return None;
+        }
         let newer = self.first_table_after_paused();
         let bytes = |table: &Arc<Table>| {
             let is_intact = !self.corrupt_tables.contains(&table.number());
@@ -235,7 +239,6 @@ impl<D: Disk> Lsm<D> {
         };
         let bytes: Vec<_> = self.tables[newer..].iter().map(bytes).collect();
         let run = choose(&bytes, &self.settings)?;
-        let has_many_tables = self.tables.len() >= TABLES_MAX / 2;
         let shortest = if has_many_tables {
             2
         } else {
