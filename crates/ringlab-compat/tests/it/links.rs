@@ -9,7 +9,7 @@ use ringlab::time::Instant;
 use ringlab_sim::dataset::loading::Loader;
 use ringlab_sim::engine::protocol::{ClusterSpec, Condition, KeySource};
 use ringlab_sim::lab::Lab;
-use ringlab_sim::lab::protocol::{Action, Link, Skew, Watch, Workload};
+use ringlab_sim::lab::protocol::{Action, Link, Operation, Skew, Watch, Workload};
 
 #[test]
 fn v1_and_v2_links_open_as_the_same_cluster_without_traffic() {
@@ -95,13 +95,35 @@ fn v5_link_keeps_a_setting_above_level_1() {
 }
 
 #[test]
-fn a_file_replays_a_long_test_with_faults() {
-    let link = Link::from_file(include_str!("../../fixtures/83ff498e/run.ringlab")).unwrap();
+fn v6_link_replays_a_counter_a_range_and_a_watch() {
+    let link = Link::from_fragment(include_str!("../../fixtures/link-v6/link.txt").trim_end());
+    let link = link.unwrap();
+    assert!(link.to_fragment().unwrap().starts_with("v6."));
+    let operations = first_operations(&link);
+    let (increment, listing) = (&operations[0], &operations[1]);
+    assert_eq!((increment.by, increment.ttl), (Some(5), Some(60)));
+    assert_eq!(listing.start.as_deref(), Some(&b"ha"[..]));
+    assert!(listing.reverse && listing.values);
+    assert!(operations.iter().any(|watch| watch.after.is_some()));
+
+    let mut lab = Lab::open(link, Arc::new(KeyspaceBuilder::new(0).finish())).unwrap();
+    let report = lab.frame(&Watch::default()).test.unwrap();
+    assert_eq!(report.failure.unwrap().message, "the counter is gone");
+}
+
+/// Returns the first operation of each call.
+fn first_operations(link: &Link) -> Vec<Operation> {
     let calls = link.actions.iter().filter_map(|timed| match &timed.action {
         Action::Call(call) => Some(&call.operations[0]),
         _ => None,
     });
-    let operations: Vec<_> = calls.cloned().collect();
+    calls.cloned().collect()
+}
+
+#[test]
+fn a_file_replays_a_long_test_with_faults() {
+    let link = Link::from_file(include_str!("../../fixtures/83ff498e/run.ringlab")).unwrap();
+    let operations = first_operations(&link);
     let lease = &operations[0];
     assert_eq!(
         (&lease.key[..], lease.ttl, lease.if_none_match.as_deref()),

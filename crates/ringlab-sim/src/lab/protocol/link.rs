@@ -1,6 +1,7 @@
 //! Shareable links. Version 3 is `v3.` followed by zlib-compressed JSON in base64url.
-//! Version 4 adds the actions of an application's test, and version 5 the settings that a spec cannot
-//! hold. A link has the lowest version that can hold its run.
+//! Version 4 adds the actions of an application's test, version 5 the settings that a spec cannot hold,
+//! and version 6 counters, watches and the options of an ordered listing.
+//! A link has the lowest version that can hold its run.
 //!
 //! The JSON names the fields and variants of [`Link`] and its parts, so renaming one breaks links.
 
@@ -15,7 +16,7 @@ use ringlab::time::Instant;
 use serde::{Deserialize, Serialize};
 
 use super::action::check_range;
-use super::{ACTIONS_MAX, Action, LabError, TimedAction, Workload};
+use super::{ACTIONS_MAX, Action, LabError, Operation, OperationKind, TimedAction, Workload};
 use crate::engine::protocol::{ClusterSpec, Command, CommandError, Setting, SpecError};
 use crate::spec::{FRAGMENT_BYTES_MAX, FragmentError};
 
@@ -33,6 +34,7 @@ const FILE_JSON_BYTES_MAX: usize = 192 << 20;
 const PREFIX: &str = "v3.";
 const TEST_PREFIX: &str = "v4.";
 const SETTINGS_PREFIX: &str = "v5.";
+const COUNTERS_PREFIX: &str = "v6.";
 const COMPRESSION_LEVEL: u8 = 6;
 
 /// Settings under which hints, repairs and flushes all happen within minutes of light traffic.
@@ -74,7 +76,7 @@ pub enum LinkError {
     #[error("the link exceeds the limit of {FRAGMENT_BYTES_MAX} bytes ({} MiB uncompressed): share a run with fewer actions or smaller values", JSON_BYTES_MAX >> 20)]
     TooLong,
     /// The format version is unsupported.
-    #[error("unsupported link version {0:?}; expected v1 to v5")]
+    #[error("unsupported link version {0:?}; expected v1 to v6")]
     Version(String),
     /// The link is truncated or corrupt.
     #[error("part of the link is missing or changed: copy the whole link again")]
@@ -96,6 +98,20 @@ pub enum LinkError {
     /// The file is too large before or after compression.
     #[error("the run exceeds the file limit of {} MiB ({} MiB uncompressed): share a run with fewer actions or smaller values", FILE_BYTES_MAX >> 20, FILE_JSON_BYTES_MAX >> 20)]
     FileTooLarge,
+}
+
+/// Returns whether a reader of version 5 would refuse the action, or ignore part of it.
+fn needs_version_6(action: &Action) -> bool {
+    let is_new = |operation: &Operation| {
+        matches!(
+            operation.op,
+            OperationKind::Increment | OperationKind::Watch
+        ) || operation.start.is_some()
+            || operation.end.is_some()
+            || operation.reverse
+            || operation.values
+    };
+    matches!(action, Action::Call(call) if call.operations.iter().any(is_new))
 }
 
 /// The largest encoded link of one form, and the error beyond that.
@@ -222,7 +238,10 @@ impl Link {
 
     fn prefix(&self) -> &'static str {
         let has = |is_kind: fn(&Action) -> bool| self.actions.iter().any(|at| is_kind(&at.action));
-        if !self.later_settings.is_empty() || has(|action| matches!(action, Action::Set(..))) {
+        if has(needs_version_6) {
+            COUNTERS_PREFIX
+        } else if !self.later_settings.is_empty() || has(|action| matches!(action, Action::Set(..)))
+        {
             SETTINGS_PREFIX
         } else if has(|action| matches!(action, Action::Call(_) | Action::Fail(_))) {
             TEST_PREFIX
@@ -235,7 +254,7 @@ impl Link {
         if text.len() > limits.text_bytes {
             return Err(limits.error);
         }
-        let mut prefixes = [PREFIX, TEST_PREFIX, SETTINGS_PREFIX].into_iter();
+        let mut prefixes = [PREFIX, TEST_PREFIX, SETTINGS_PREFIX, COUNTERS_PREFIX].into_iter();
         let Some(packed) = prefixes.find_map(|prefix| text.strip_prefix(prefix)) else {
             return Ok(Self::new(ClusterSpec::from_fragment(text)?));
         };
