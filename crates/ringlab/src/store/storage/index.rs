@@ -10,6 +10,7 @@ mod block;
 
 use std::collections::BTreeMap;
 use std::ops::Bound::{Excluded, Included, Unbounded};
+use std::ops::Range;
 
 use crate::ring::hash::token;
 use crate::store::model::pair::Key;
@@ -43,6 +44,14 @@ pub(crate) struct OrderedRecords {
 pub(super) struct KeyIndex {
     /// Each block has the keys from its own bound up to that of the next. None is empty.
     blocks: BTreeMap<Box<[u8]>, Block>,
+}
+
+/// Collects distinct keys in any order. Sorting them once is faster than inserting each.
+#[derive(Default)]
+pub(super) struct IndexBuilder {
+    bytes: Vec<u8>,
+    /// Where each key is in `bytes`.
+    keys: Vec<Range<usize>>,
 }
 
 impl KeyRange {
@@ -84,6 +93,29 @@ pub(crate) fn boundary(one: &[u8], other: &[u8]) -> Vec<u8> {
 
 fn common_prefix(one: &[u8], other: &[u8]) -> usize {
     one.iter().zip(other).take_while(|(a, b)| a == b).count()
+}
+
+impl IndexBuilder {
+    pub(super) fn push(&mut self, key: &[u8]) {
+        let start = self.bytes.len();
+        self.bytes.extend_from_slice(key);
+        self.keys.push(start..self.bytes.len());
+    }
+
+    pub(super) fn finish(mut self) -> KeyIndex {
+        let key = |range: &Range<usize>| &self.bytes[range.clone()];
+        self.keys.sort_unstable_by_key(key);
+        let mut previous = None;
+        let blocks = self.keys.chunks(Block::KEYS_AT_START).map(|chunk| {
+            let keys: Vec<_> = chunk.iter().map(key).collect();
+            let bound = previous.map_or(Vec::new(), |last| boundary(last, keys[0]));
+            previous = keys.last().copied();
+            (bound.into(), Block::new(&keys))
+        });
+        KeyIndex {
+            blocks: blocks.collect(),
+        }
+    }
 }
 
 impl KeyIndex {

@@ -9,6 +9,7 @@ use crate::store::model::pair::Key;
 use crate::store::model::version::Siblings;
 
 use super::disk::Disk;
+use super::index::{IndexBuilder, has_value};
 use super::preloaded::PreloadedRow;
 use super::{Lsm, LsmError, RangeSet, Storage, StorageEngine, Work};
 
@@ -190,11 +191,14 @@ impl<D: Disk> Storage<Lsm<D>> {
     /// Counts the load and the engine's dead bytes and builds the index, in one scan. No preloaded
     /// rows may be held yet.
     pub(crate) fn count_at_startup(&mut self) -> Result<(), LsmError> {
-        let mut total = Load::default();
+        let (mut total, mut index) = (Load::default(), IndexBuilder::default());
         self.engine.count_dead_bytes(|key, record| {
             total += load_of(key, None, Some(record));
-            self.index.add_record(key, record);
+            if has_value(record) {
+                index.push(key.bytes());
+            }
         })?;
+        self.index = index.finish();
         self.load.total = total;
         Ok(())
     }

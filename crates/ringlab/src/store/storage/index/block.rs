@@ -27,6 +27,9 @@ struct Entry<'a> {
 }
 
 impl Block {
+    /// The number of keys in each block of a new index, which leaves room for insertions.
+    pub(super) const KEYS_AT_START: usize = KEYS_MAX * 3 / 4;
+
     /// Encodes `keys`, which must be sorted and distinct.
     pub(super) fn new(keys: &[impl AsRef<[u8]>]) -> Self {
         let (mut entries, mut previous) = (Vec::new(), &[][..]);

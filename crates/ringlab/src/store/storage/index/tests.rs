@@ -33,9 +33,16 @@ fn range() -> impl Strategy<Value = KeyRange> {
 #[test]
 fn the_index_matches_a_sorted_set() {
     let test = "storage::index::tests::the_index_matches_a_sorted_set";
-    let inputs = (vec(vec(key(), 0..500), 1..5), vec(range(), 8));
-    holds(test, 100, inputs, |(phases, ranges)| {
-        let (mut index, mut model) = (KeyIndex::default(), BTreeSet::new());
+    let keys = || vec(key(), 0..500);
+    let inputs = (keys(), vec(keys(), 1..5), vec(range(), 8));
+    holds(test, 100, inputs, |(at_start, phases, ranges)| {
+        let (mut builder, mut model) = (IndexBuilder::default(), BTreeSet::new());
+        for key in at_start {
+            if model.insert(key.clone()) {
+                builder.push(&key);
+            }
+        }
+        let mut index = builder.finish();
         for (phase, keys) in phases.into_iter().enumerate() {
             if phase % 2 == 0 {
                 keys.iter().for_each(|key| index.insert(key));
