@@ -5,7 +5,6 @@ pub mod config;
 pub mod envelope;
 pub mod health;
 pub mod level;
-pub(crate) mod loss_log;
 pub(crate) mod checkpoint;
 pub mod pair;
 pub mod quorum;

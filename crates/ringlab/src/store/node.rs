@@ -324,7 +324,7 @@ impl<D: Disk> Node<D> {
             TimerId::Step => {
                 if self.level >= Level::V2 {
                     self.with_membership(|membership, cx| membership.skip_departed(cx, out));
-                    self.membership.repeat_claim(out);
+                    self.membership.remind_followers(out);
                 }
                 self.membership.handle_step_timeout(out);
             }
@@ -427,8 +427,9 @@ impl<D: Disk> Node<D> {
                 self.record_confirmation(from, &message);
                 self.confirm_source(from, &message, out);
                 if self.level >= Level::V2 {
-                    self.membership
-                        .handle_forgotten_change(from, &message, &self.replica, out);
+                    self.with_membership(|membership, cx| {
+                        membership.handle_forgotten_change(from, &message, cx, out)
+                    });
                 }
                 let ready = self.with_membership(|membership, cx| {
                     membership.handle_message(from, message, cx, out)

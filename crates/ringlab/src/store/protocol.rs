@@ -10,6 +10,7 @@ mod effect;
 mod events;
 mod input;
 pub mod layout;
+pub(crate) mod loss_log;
 pub mod merkle;
 mod messages;
 pub(crate) mod outbox;

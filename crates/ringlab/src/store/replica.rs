@@ -404,36 +404,33 @@ impl<D: Disk> Replica<D> {
         is_complete
     }
 
-    /// Like [`Self::repair`], for records that every other replica sends.
-    pub(crate) fn refill(&mut self, records: Arc<[(Key, Siblings)]>, out: &mut Outbox<'_>) -> bool {
-        let mut new = records.to_vec();
-        new.retain(|(key, siblings)| !self.is_duplicate(key, siblings));
-        let is_complete = self.join_all(&new, out);
-        if is_complete {
-            self.append(Record::Cells(records), None, out);
-        }
-        is_complete
-    }
-
     /// Makes the replica store a record only once when several peers send it. It would otherwise
     /// need room for all the copies.
     pub(crate) const fn skip_duplicates(&mut self, is_on: bool) {
         self.skips_duplicates = is_on;
     }
 
-    /// Returns whether `siblings` is the stored record of `key`, and need not be written again.
+    /// Returns whether `siblings` would leave the stored record of `key` as it is.
     fn is_duplicate(&self, key: &Key, siblings: &Siblings) -> bool {
-        let stored = || self.storage.engine().get(key).ok().flatten();
+        let is_unchanged = || {
+            let stored = self.storage.engine().get(key).ok().flatten();
+            stored.is_some_and(|stored| {
+                let mut joined = Siblings::clone(&stored);
+                joined.join(siblings);
+                joined == *stored
+            })
+        };
         // A record in a table that awaits its salvage may be dropped with its block.
-        self.skips_duplicates
-            && !self.has_files_to_salvage()
-            && stored().as_deref() == Some(siblings)
+        self.skips_duplicates && !self.has_files_to_salvage() && is_unchanged()
     }
 
     /// Merges the records that there is space for, and returns whether that was all of them.
     fn join_all(&mut self, records: &[(Key, Siblings)], out: &mut Outbox<'_>) -> bool {
         let mut is_complete = true;
         for (key, siblings) in records {
+            if self.is_duplicate(key, siblings) {
+                continue;
+            }
             if !self.admits(key, siblings) {
                 // The tombstones among the other records are what frees space.
                 is_complete = false;

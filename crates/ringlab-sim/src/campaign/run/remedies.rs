@@ -43,7 +43,16 @@ impl Run<'_> {
         let state = self.cluster_state();
         let problems = state
             .problems()
-            .map(|(id, problem)| format!("; {id:?}: {problem:?}"));
+            .map(|(id, problem)| match self.cluster.disk(id) {
+                Some(disk) if problem == Problem::LowOnSpace => {
+                    let disk = disk.borrow();
+                    format!(
+                        "; {id:?}: {problem:?} with {:?}",
+                        Vec::from_iter(disk.files())
+                    )
+                }
+                _ => format!("; {id:?}: {problem:?}"),
+            });
         let waiting = state.waiting_for().into_iter();
         problems
             .chain(waiting.map(|id| format!("; waiting for {id:?}")))

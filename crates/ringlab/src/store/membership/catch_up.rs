@@ -49,12 +49,13 @@ impl MembershipState {
     /// Keeps a change going if `message` shows that this node has lost what came before it.
     ///
     /// A wiped node has nothing to release, so it acknowledges that step at once. A restored node that
-    /// lacks the layout which the change starts from asks for it, because gossip may be off.
+    /// lacks the layout which the change starts from asks for it, because gossip may be off. One that
+    /// has forgotten the change itself learns it from a takeover, and resyncs what it had gained.
     pub(crate) fn handle_forgotten_change(
-        &self,
+        &mut self,
         peer: NodeId,
         message: &MembershipMessage,
-        replica: &Replica<impl Disk>,
+        cx: &mut Context<'_, impl Disk>,
         out: &mut Outbox<'_>,
     ) {
         let version = match (message, &self.layout) {
@@ -63,6 +64,12 @@ impl MembershipState {
                     peer,
                     Message::Membership(MembershipMessage::AdvanceAck(stage)),
                 );
+            }
+            (MembershipMessage::Takeover(change, _), Some(layout))
+                if self.missed_version == Some(change.version)
+                    && layout.stage().version < change.version =>
+            {
+                return self.handle_announce(peer, change.clone(), cx, out);
             }
             (MembershipMessage::Advance(stage), _) => stage.version,
             (MembershipMessage::Stream { version }, _) => *version,
@@ -73,7 +80,7 @@ impl MembershipState {
             .layout()
             .is_some_and(|layout| layout.last_settled().0 + 1 < version)
         {
-            self.inquire(peer, replica, out);
+            self.inquire(peer, cx.replica, out);
         }
     }
 

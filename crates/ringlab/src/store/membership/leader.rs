@@ -51,6 +51,8 @@ pub(crate) struct Leader {
     furthest: Step,
     /// Followers that reported having no record of the change.
     unaware: SortedSet<NodeId>,
+    /// Whether all followers have reported, and the takeover waits only for those without a record.
+    awaits_unaware: bool,
     retries: u32,
 }
 
@@ -124,6 +126,7 @@ impl Leader {
             lost: SortedSet::new(),
             furthest: Step::Announced,
             unaware: SortedSet::new(),
+            awaits_unaware: false,
             retries: 0,
         }
     }
@@ -225,16 +228,27 @@ impl Leader {
         self.advance(out);
     }
 
-    /// Sends the takeover again to the nodes that hold up a later step. One that was restored from
-    /// an older copy may have forgotten it, and would ignore this leader's requests.
-    pub(crate) fn repeat_claim(&self, out: &mut Outbox<'_>) {
-        if self.term == 0 || self.state == State::Gather || !self.may_send {
-            return;
-        }
-        let (leader, lead) = (out.id, self.lead(out.id));
+    /// Tells the nodes that hold up a change what they may have forgotten when they were restored.
+    ///
+    /// One that has forgotten the takeover would ignore this leader's requests. One that has forgotten
+    /// a committed change is sent a later step, from which it learns that it has lost data.
+    pub(crate) fn remind_followers(&self, out: &mut Outbox<'_>) {
+        let (leader, version) = (out.id, self.change.version);
+        let reminder = match self.state {
+            State::Gather if self.awaits_unaware => {
+                let step = if self.is_aborted {
+                    Step::Withdrawn
+                } else {
+                    Step::Committed
+                };
+                MembershipMessage::Advance(Stage { version, step })
+            }
+            State::Gather => return,
+            _ if self.term == 0 || !self.may_send => return,
+            _ => MembershipMessage::Takeover(self.change.clone(), self.lead(leader)),
+        };
         for &node in self.waiting.iter().filter(|&&node| node != leader) {
-            let claim = MembershipMessage::Takeover(self.change.clone(), lead.clone());
-            out.send(node, Message::Membership(claim));
+            out.send(node, Message::Membership(reminder.clone()));
         }
     }
 
@@ -364,6 +378,9 @@ impl Leader {
     /// remains. Such a node has nothing left to hand over, and may have been switched off for good.
     /// If it returns, gossip brings it the layout.
     ///
+    /// A leader that is leaving does not wait for any node that is down, once one member has released.
+    /// The members no longer know the change, so none of them could take it over.
+    ///
     /// A restarted leader repeats the step before `Released`. So if only such nodes hold that step
     /// up, this returns the members to ask whether they have already released.
     pub(crate) fn skip_departed(
@@ -377,7 +394,14 @@ impl Leader {
             &self.change.after
         };
         let is_needed = |node: &NodeId| outcome.ring.node(*node).is_some() || !is_down(*node);
+        let has_released = |node: &NodeSpec| !self.waiting.contains(&node.id);
+        let is_handed_over =
+            outcome.ring.node(out.id).is_none() && outcome.ring.nodes().any(has_released);
         match (self.state, self.furthest) {
+            (State::Release, _) if is_handed_over => {
+                self.waiting.retain(|&node| !is_down(node));
+                self.advance(out);
+            }
             (State::Release, _) | (State::Gather, Step::Released) => {
                 self.waiting.retain(is_needed);
                 self.advance(out);
@@ -429,9 +453,10 @@ impl Leader {
                 && matches!(self.furthest, Step::Committed | Step::Retired)
                 && !self.unaware.is_empty()
             {
-                // These nodes have lost the data copied to them, so the change cannot continue with
-                // them.
+                // These nodes have lost the data copied to them, so the change cannot continue
+                // until they have caught up or are declared lost.
                 self.waiting = std::mem::take(&mut self.unaware);
+                self.awaits_unaware = true;
                 return;
             }
             self.state = match self.state {

@@ -39,10 +39,10 @@ impl MembershipState {
         }
     }
 
-    /// Carries out [`Leader::repeat_claim`] if this node is the leader.
-    pub(crate) fn repeat_claim(&self, out: &mut Outbox<'_>) {
+    /// Carries out [`Leader::remind_followers`] if this node is the leader.
+    pub(crate) fn remind_followers(&self, out: &mut Outbox<'_>) {
         if let Some(leader) = &self.leader {
-            leader.repeat_claim(out);
+            leader.remind_followers(out);
         }
     }
 

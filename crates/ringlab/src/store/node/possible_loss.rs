@@ -8,7 +8,7 @@ use std::time::Duration;
 use crate::ring::NodeId;
 use crate::sorted::SortedSet;
 use crate::store::model::level::Level;
-use crate::store::model::loss_log::LossLog;
+use crate::store::protocol::loss_log::LossLog;
 use crate::store::protocol::outbox::Outbox;
 use crate::store::protocol::{Message, NodeState, TimerId};
 use crate::store::storage::RangeSet;

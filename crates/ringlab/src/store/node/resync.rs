@@ -57,8 +57,7 @@ pub(super) struct Resync {
     missing: RangeSet,
     /// Owned, corrupt ranges that no source has reported as incomplete.
     undamaged: RangeSet,
-    /// For each replica, including this node, the owned, corrupt ranges in which it should have had a
-    /// full copy but did not.
+    /// For each replica, including this node, the owned, corrupt ranges in which it has lost data.
     damaged: SortedMap<NodeId, RangeSet>,
     /// What remained of `missing` after all sources had replied.
     unrecoverable: RangeSet,
@@ -85,7 +84,7 @@ impl Resync {
         let is_lost = |source: &Source| layout.has_lost(source.node);
         for source in self.sources.iter().filter(|source| is_lost(source)) {
             let damaged = self.damaged.entry(source.node).or_default();
-            *damaged = damaged.union(&source.tokens.intersection(&source.complete));
+            *damaged = damaged.union(&source.tokens);
         }
         self.sources.retain(|source| !is_lost(source));
     }
@@ -153,10 +152,7 @@ impl<D: Disk> Node<D> {
             let missing = owners.remove(&self.id).unwrap_or_default();
             let missing = missing.intersection(corrupt);
             let mut complete = complete_copies(layout);
-            let local = complete.remove(&self.id).unwrap_or_default();
-            self.resync.damaged = [(self.id, local.intersection(&missing))]
-                .into_iter()
-                .collect();
+            self.resync.damaged = [(self.id, missing.clone())].into_iter().collect();
             let shared = owners.into_iter().map(|(node, tokens)| Source {
                 node,
                 tokens: tokens.intersection(&missing),
@@ -235,7 +231,7 @@ impl<D: Disk> Node<D> {
             return;
         };
         source.pending = None;
-        let is_stored = self.replica.refill(cells, out);
+        let is_stored = self.replica.repair(cells, None, out);
         if !is_stored && self.level >= Level::V2 {
             // The next attempt starts with this page.
             self.resync.refused_at = Some(out.now);
@@ -243,13 +239,13 @@ impl<D: Disk> Node<D> {
         }
         let received = page_tokens(&source.tokens, until);
         source.tokens = source.tokens.difference(&received);
-        let expected = received.intersection(&source.complete);
         if is_intact {
+            let expected = received.intersection(&source.complete);
             self.resync.missing = self.resync.missing.difference(&expected);
         } else {
             self.resync.undamaged = self.resync.undamaged.difference(&received);
             let damaged = self.resync.damaged.entry(from).or_default();
-            *damaged = damaged.union(&expected);
+            *damaged = damaged.union(&received);
         }
         self.resync
             .sources
@@ -299,7 +295,7 @@ impl<D: Disk> Node<D> {
             return schedule_resync(out);
         }
         if self.level >= Level::V2 {
-            let doubtful = self.take_doubtful_ranges(settled);
+            let doubtful = self.take_doubtful_ranges();
             self.note_possible_loss(&doubtful, out);
         }
         // Other replicas are about to trust this copy, so they must know what it may lack.
@@ -338,15 +334,22 @@ impl<D: Disk> Node<D> {
 
     /// Returns the ranges that this pass restored from a copy which may lack acknowledged writes, or
     /// in which it must keep values that may have been deleted. A second call returns none.
-    fn take_doubtful_ranges(&mut self, settled: &Placement) -> RangeSet {
-        let replicas = settled.effective_quorum().replication.n;
-        let mut too_many = settled.sizes.min_copies().min(replicas).max(1);
-        if self.checkpoints.journaled.may_resurrect {
-            // Local values are discarded only where no second replica is damaged.
-            too_many = too_many.min(2);
-        }
+    fn take_doubtful_ranges(&mut self) -> RangeSet {
         let damaged = std::mem::take(&mut self.resync.damaged);
-        RangeSet::in_at_least(too_many, damaged.values().cloned())
+        let mut doubtful = RangeSet::default();
+        for placement in self.layout().into_iter().flat_map(written_placements) {
+            let replicas = placement.effective_quorum().replication.n;
+            let mut too_many = placement.sizes.min_copies().min(replicas).max(1);
+            if self.checkpoints.journaled.may_resurrect {
+                // Local values are discarded only where no second replica is damaged.
+                too_many = too_many.min(2);
+            }
+            let owners = held_ranges(&placement.ring, placement.sizes.replication).into_iter();
+            let lost =
+                owners.filter_map(|(node, held)| Some(damaged.get(&node)?.intersection(&held)));
+            doubtful = doubtful.union(&RangeSet::in_at_least(too_many, lost));
+        }
+        doubtful
             .difference(&self.resync.missing)
             .difference(&self.resync.accepted)
     }
@@ -364,6 +367,17 @@ impl<D: Disk> Node<D> {
             _ => schedule_resync(out),
         }
     }
+}
+
+/// Returns the placements whose replicas may be the only ones to have some acknowledged write.
+///
+/// The new placement counts from the announcement on, because this node may have forgotten that the
+/// change has got further.
+fn written_placements(layout: &Layout) -> impl Iterator<Item = &Placement> {
+    let step = layout.stage().step;
+    let before = Some(layout.last_settled().1).filter(|_| step != Step::Retired);
+    let change = layout.change().filter(|_| step != Step::Withdrawn);
+    before.into_iter().chain(change.map(|change| &change.after))
 }
 
 /// Returns the ranges of which each node should have a full copy. A new owner has one from the

@@ -5,4 +5,4 @@ pub use super::messages::{
     AntiEntropyMessage, MembershipMessage, Message, Probe, SettingsMessage, TombstoneGcMessage,
 };
 pub use crate::store::model::checkpoint::Checkpoint;
-pub use crate::store::model::loss_log::LossLog;
+pub use crate::store::protocol::loss_log::LossLog;

@@ -19,10 +19,10 @@ use std::time::Duration;
 use crate::ring::NodeId;
 use crate::store::model::checkpoint::Checkpoint;
 use crate::store::model::health::GossipUpdate;
-use crate::store::model::loss_log::LossLog;
 use crate::store::model::pair::{Key, Value};
 use crate::store::model::settings::{Epoch, Merge};
 use crate::store::model::version::{Siblings, VersionVector};
+use crate::store::protocol::loss_log::LossLog;
 
 use super::RequestId;
 use super::layout::Stage;

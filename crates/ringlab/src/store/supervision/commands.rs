@@ -181,14 +181,20 @@ impl<R: NodeReport> ClusterState<R> {
         )))
     }
 
-    /// Returns the node to take over the current change: the first that knows its latest term.
+    /// Returns the node to take over the current change: the first that knows its latest term. At the
+    /// last step, that may be a leader which the layout no longer lists.
     fn successor(&self) -> ApiResult<NodeId> {
         let version = self.layout.stage().version;
-        let candidates = self.serving().filter_map(|(id, report)| {
-            let layout = report.summary().layout?;
-            (layout.stage().version == version).then_some((Reverse(layout.lead()?.term), id))
+        let candidates = self.all_running().filter_map(|(id, node)| {
+            let (layout, is_member) = (node.layout?, self.layout.has(id));
+            let lead = layout
+                .lead()
+                .filter(|_| layout.stage().version == version)?;
+            let is_last_leader = lead.leader == id && self.layout.change().is_none();
+            let rank = (!is_member, Reverse(lead.term), id);
+            (node.is_serving() && (is_member || is_last_leader)).then_some(rank)
         });
-        candidates.min().map(|(_, id)| id).ok_or_else(no_node)
+        candidates.min().map(|(.., id)| id).ok_or_else(no_node)
     }
 }
 

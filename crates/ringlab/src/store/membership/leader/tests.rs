@@ -58,7 +58,7 @@ fn takeover_is_repeated_to_the_nodes_that_hold_up_a_later_step() {
     for node in [0, 1, 3].map(NodeId) {
         leader.handle_ack(node, Stage { version: 2, step }, out);
     }
-    leader.repeat_claim(out);
+    leader.remind_followers(out);
     let [
         Effect::Send {
             to: NodeId(2),
