@@ -187,18 +187,18 @@ impl Cluster {
         }
     }
 
+    /// Returns every node except `id`, whether it is up or down.
+    pub(super) fn peers_of(&self, id: NodeId) -> Vec<NodeId> {
+        let nodes = self.hosts.keys().copied();
+        nodes.filter(|&peer| peer != id).collect()
+    }
+
     /// Has a server that has started agree on a protocol level with each of its peers.
     pub(super) fn connect(&mut self, id: NodeId) {
         if !self.is_server() || self.hosts.len() > CONTACTS_MAX {
             return;
         }
-        let peers: Vec<NodeId> = self
-            .hosts
-            .keys()
-            .copied()
-            .filter(|&peer| peer != id)
-            .collect();
-        for peer in peers {
+        for peer in self.peers_of(id) {
             let level = self.level_of(id).min(self.level_of(peer));
             self.handle(id, Input::PeerLevel { peer, level });
             self.handle(peer, Input::PeerLevel { peer: id, level });

@@ -70,12 +70,7 @@ impl Cluster {
         if !self.wall_clocks.are_shared {
             return;
         }
-        let peers: Vec<NodeId> = self
-            .hosts
-            .keys()
-            .copied()
-            .filter(|&peer| peer != id)
-            .collect();
+        let peers = self.peers_of(id);
         for (id, peer) in peers.into_iter().flat_map(|peer| [(id, peer), (peer, id)]) {
             let unix_time = None;
             self.handle(id, Input::PeerClock { peer, unix_time });
