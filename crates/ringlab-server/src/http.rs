@@ -56,7 +56,7 @@ struct App {
     recent_requests: RecentRequests,
     buffers: Buffers,
     scheduler: Scheduler,
-    /// Runs this process's increments of one key in turn.
+    /// Serializes this process's increments of a key, so their conditional writes do not conflict.
     increments: WriteOrder,
     watches: Arc<Watches>,
     /// How long a batch keeps starting operations.

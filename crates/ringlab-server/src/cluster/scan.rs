@@ -19,7 +19,7 @@ use crate::driver::{Job, Node, Report};
 
 /// Maximum number of pages read at once, so that scans cannot crowd out other requests.
 pub(super) const SCANS_MAX: usize = 4;
-/// How often a page is read if ranges keep changing owners under it.
+/// How many times a page is read if ranges keep changing owners under it.
 const ATTEMPTS_MAX: u32 = 3;
 
 impl Cluster {

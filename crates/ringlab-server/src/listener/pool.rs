@@ -10,7 +10,8 @@ use tokio::time::sleep;
 /// A connection that was in use more recently is not evicted. Its client may be sending a write,
 /// and could not tell whether that had been stored.
 const IDLE_MIN: Duration = Duration::from_millis(250);
-/// How often a new connection asks for a slot. Together they outlast [`IDLE_MIN`].
+/// How many times a new connection tries to get a slot. The attempts span more than [`IDLE_MIN`],
+/// so a connection that has just become idle can be evicted before the last one.
 const ATTEMPTS: u32 = 7;
 const ATTEMPT_INTERVAL: Duration = Duration::from_millis(50);
 

@@ -18,7 +18,7 @@ use crate::watches::Writes;
 pub(super) const CONTEXT: &str = "unsupported";
 const NO_ORDER: &str = "Valkey cannot list keys in order, which a range, reverse order or the first \
                         few keys need; list by prefix alone, or use Ringlab's own nodes";
-/// How often watches are told that other gateways and clients may have written.
+/// The interval at which watched keys are reread to detect writes by other gateways and clients.
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
 impl Backend for Gateway {

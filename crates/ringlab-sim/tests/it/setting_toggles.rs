@@ -9,7 +9,7 @@ use ringlab::store::protocol::message::Outcome;
 
 use crate::harness::{Bug, Check, Node, Setup, TestCluster, for_each_seed};
 
-/// How often a setting changes.
+/// How many times a setting changes.
 const CHANGES: u64 = 100;
 const NODES: u32 = 5;
 /// The interval between requests.

@@ -12,7 +12,7 @@ use ringlab::store::protocol::message::Event;
 
 use crate::harness::{Setup, TestCluster, for_each_seed};
 
-/// How often each setting changes.
+/// How many times each setting changes.
 const CHANGES: u64 = 100;
 const NODES: u64 = 5;
 

@@ -94,7 +94,7 @@ impl<R: NodeReport> ClusterState<R> {
         }
     }
 
-    /// Returns the nodes on the ring, or on either ring during a change.
+    /// Returns the cluster's members, including those that are joining or leaving.
     #[must_use]
     pub fn members(&self) -> BTreeMap<NodeId, &NodeSpec> {
         let before = self.layout.last_settled().1.ring.nodes();

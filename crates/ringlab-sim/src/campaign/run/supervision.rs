@@ -33,9 +33,9 @@ pub(super) struct Report<'a> {
 /// A process that wants to become a member.
 #[derive(Clone, Copy)]
 pub(super) enum Joiner {
-    /// It has no node, and offers itself from this time on.
+    /// Not yet admitted. The process starts asking to join at this time.
     Offering(Instant),
-    /// It has run this node since this time.
+    /// Admitted. The process has been running as this node since this time.
     Running(NodeId, Instant),
 }
 
@@ -152,7 +152,8 @@ impl Run<'_> {
         }
     }
 
-    /// Checks that a change which stays at one step names the nodes that it waits for (L2).
+    /// Checks that when a membership change stalls, the status names the nodes that block it
+    /// (liveness property L2).
     fn check_wait_is_explained(&mut self) {
         let (now, state) = (self.cluster.now(), self.cluster_state());
         let stage = state.layout.stage();

@@ -120,7 +120,7 @@ pub struct SimulatedDisk {
     counts: RefCell<DiskFaultCounts>,
     busy: Duration,
     reads: Cell<u64>,
-    /// The total size of all appends.
+    /// The number of bytes appended to any file, including files that were later deleted.
     written: u64,
     /// The number of mutating operations left before a scheduled power cut.
     power: Option<u64>,

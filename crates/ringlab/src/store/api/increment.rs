@@ -25,7 +25,7 @@ pub struct Increment {
 impl Increment {
     /// The values of a counter: the integers that every JSON parser reads exactly.
     pub const RANGE: RangeInclusive<i64> = -INTEGER_MAX..=INTEGER_MAX;
-    /// How often a driver reads and writes before it fails with [`Self::contended`].
+    /// How many times a driver reads and writes before it fails with [`Self::contended`].
     pub const ATTEMPTS_MAX: u32 = 100;
 
     /// Validates a client's input. `by` is 1 by default.

@@ -25,7 +25,7 @@ use crate::time::Instant;
 /// from all holders in the same time. The last hint may exceed the limit.
 pub const HINT_BYTES_PER_ROUND_MAX: u64 = 4 << 20;
 
-/// How often per hint lifetime the journal is compacted to refresh the stored ages.
+/// How many times per hint lifetime the journal is compacted to refresh the stored ages.
 const AGE_REFRESHES_PER_LIFETIME: u32 = 16;
 /// The minimum time between such compactions.
 const AGE_REFRESH_INTERVAL_MIN: Duration = Duration::from_secs(1);
