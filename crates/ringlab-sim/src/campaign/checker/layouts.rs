@@ -30,6 +30,8 @@ struct ActiveChange {
     /// Whether the leader has announced the change.
     is_announced: bool,
     was_leader_wiped: bool,
+    /// Nodes declared lost during the change, which ends without them.
+    lost: BTreeSet<NodeId>,
 }
 
 impl Layouts {
@@ -75,11 +77,10 @@ impl Layouts {
             };
             // A node whose disk lost the outcome is back in the change until a peer corrects it.
             let tolerated = usize::from(context.lost_by.is_some());
-            context
-                .layouts()
-                .filter(|layout| is_in_change(layout))
-                .count()
-                <= tolerated
+            let nodes = context.cluster.nodes();
+            let participants = nodes.filter(|node| !change.lost.contains(&node.id()));
+            let layouts = participants.filter_map(Node::layout);
+            layouts.filter(|layout| is_in_change(layout)).count() <= tolerated
         };
         let is_active = |change: &&ActiveChange| !leader_was_removed(change) && !is_over(change);
         if let Some(before) = self.active.as_ref().filter(is_active) {
@@ -97,6 +98,7 @@ impl Layouts {
             leader,
             is_announced: false,
             was_leader_wiped: false,
+            lost: BTreeSet::new(),
         });
     }
 
@@ -198,6 +200,11 @@ impl Invariant for Layouts {
             Observed::Event(id, Event::StepTaken { .. }) => {
                 let layout = context.cluster.node(*id).and_then(|node| node.layout());
                 if let Some(layout) = layout {
+                    if let (Some(change), Some(lead)) = (&mut self.active, layout.lead())
+                        && change.version == layout.stage().version
+                    {
+                        change.lost.extend(lead.lost.iter().copied());
+                    }
                     self.check_stage(*id, layout, context, violations);
                     self.check_decision(*id, layout, context, violations);
                 }

@@ -108,6 +108,12 @@ fn tamper_membership(
             reply(Message::Membership(MembershipMessage::Taken(stage)));
             None
         }
+        // The node would otherwise learn the final layout from a peer.
+        (InjectedBug::StepNotTaken, MembershipMessage::InForce { .. })
+            if to.0.is_multiple_of(2) =>
+        {
+            None
+        }
         (InjectedBug::StepsLost, MembershipMessage::Take(_)) => None,
         (InjectedBug::LeadNotHeeded, MembershipMessage::Lead(change, lead))
             if is_affected(&lead) =>

@@ -32,8 +32,8 @@ const DOCUMENT: &str = include_str!("../../../../../docs/invariants.md");
 /// The number of invariants in each lettered group.
 const INVARIANTS: [(char, u32); 10] = [
     ('A', 7),
-    ('C', 9),
-    ('D', 4),
+    ('C', 10),
+    ('D', 5),
     ('H', 5),
     ('L', 3),
     ('M', 6),

@@ -225,13 +225,18 @@ impl<D: Disk> Node<D> {
             return;
         };
         let (is_intact, number) = (number & INCOMPLETE == 0, number & !INCOMPLETE);
+        let has_second_pass = self.checkpoints.journaled.may_resurrect
+            && self
+                .layout()
+                .is_some_and(|layout| layout.last_settled().1.ring.len() > 1);
         let mut sources = self.resync.sources.iter_mut();
         let source = sources.find(|source| (source.node, source.pending) == (from, Some(number)));
         let Some(source) = source.filter(|_| self.membership.state() != NodeState::Removed) else {
             return;
         };
         source.pending = None;
-        let is_stored = self.replica.repair(cells, None, out);
+        // The first of two passes only finds out which ranges are intact. The second stores the records.
+        let is_stored = has_second_pass || self.replica.repair(cells, None, out);
         if !is_stored && self.level >= Level::V2 {
             // The next attempt starts with this page.
             self.resync.refused_at = Some(out.now);
