@@ -38,6 +38,44 @@ pub struct Directory {
 struct OpenFile {
     file: File,
     length: u64,
+    /// The offset up to which the file has been filled with zeros.
+    preallocated: u64,
+}
+
+impl OpenFile {
+    const fn new(file: File, length: u64) -> Self {
+        Self {
+            file,
+            length,
+            preallocated: 0,
+        }
+    }
+
+    /// Writes at or after the end of the appended bytes.
+    fn write(&mut self, offset: u64, bytes: &[u8]) -> io::Result<()> {
+        let written = write_at(&self.file, offset, bytes);
+        if written.as_ref().is_err_and(is_full) {
+            // `Full` guarantees an unchanged file, so a failed rollback is a different error.
+            self.trim().map_err(io::Error::other)?;
+        }
+        written
+    }
+
+    /// Removes all that follows the appended bytes.
+    fn trim(&mut self) -> io::Result<()> {
+        self.preallocated = 0;
+        self.file.set_len(self.length)
+    }
+}
+
+impl Drop for Directory {
+    fn drop(&mut self) {
+        let files = self.files.get_mut().values_mut();
+        for open in files.filter(|open| open.preallocated > open.length) {
+            // If this fails, recovery skips the zeros, as it does after a crash.
+            open.trim().ok();
+        }
+    }
 }
 
 impl Directory {
@@ -96,7 +134,7 @@ impl Directory {
                 .open(self.path.join(name));
             let opened = opened.and_then(|file| {
                 let length = file.metadata()?.len();
-                Ok(OpenFile { file, length })
+                Ok(OpenFile::new(file, length))
             });
             let opened = opened.map_err(|error| to_disk_error(operation, name, &error))?;
             files.insert(name.to_owned(), opened);
@@ -120,23 +158,25 @@ impl Disk for Directory {
         options.create_new(true).read(true);
         let created = options.open(self.path.join(name));
         let file = created.map_err(|error| to_disk_error(Operation::Name, name, &error))?;
-        let open = OpenFile { file, length: 0 };
+        let open = OpenFile::new(file, 0);
         self.files.get_mut().insert(name.to_owned(), open);
         self.sync_names(name, Ok(()))
     }
 
     fn append(&mut self, name: &str, bytes: &[u8]) -> Result<(), DiskError> {
         self.with_file(name, Operation::Append, |open| {
-            let written = write_at(&open.file, open.length, bytes);
-            if let Err(error) = written {
-                if is_full(&error) {
-                    // `Full` guarantees an unchanged file, so a failed rollback is a different
-                    // error.
-                    open.file.set_len(open.length).map_err(io::Error::other)?;
-                }
-                return Err(error);
-            }
+            open.write(open.length, bytes)?;
             open.length += bytes.len() as u64;
+            Ok(())
+        })
+    }
+
+    fn preallocate(&mut self, name: &str, end: u64) -> Result<(), DiskError> {
+        self.with_file(name, Operation::Append, |open| {
+            let start = open.length.max(open.preallocated);
+            // Space from `fallocate` would still need a metadata update when it is first written.
+            open.write(start, &vec![0; end.saturating_sub(start) as usize])?;
+            open.preallocated = start.max(end);
             Ok(())
         })
     }
@@ -148,6 +188,9 @@ impl Disk for Directory {
 
     fn read(&self, name: &str, offset: u64, bytes: &mut [u8]) -> Result<(), DiskError> {
         self.with_file(name, Operation::Read, |open| {
+            if offset.saturating_add(bytes.len() as u64) > open.length && open.preallocated > 0 {
+                return Err(ErrorKind::UnexpectedEof.into());
+            }
             read_at(&open.file, offset, bytes)
         })
     }

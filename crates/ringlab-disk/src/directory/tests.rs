@@ -129,3 +129,21 @@ fn new_directories_and_files_are_private() {
     }
     assert!(disk.available_bytes() > Some(0));
 }
+
+#[test]
+fn preallocated_zeros_are_hidden_overwritten_and_removed_on_close() {
+    let folder = TempDir::new().unwrap();
+    let on_disk = || fs::read(folder.path().join("a")).unwrap();
+    let mut disk = Directory::open(folder.path()).unwrap();
+    disk.create("a").unwrap();
+    disk.append("a", b"left").unwrap();
+    disk.preallocate("a", 10).unwrap();
+    disk.append("a", b"-pad").unwrap();
+    disk.preallocate("a", 6).unwrap();
+    assert_eq!(on_disk(), b"left-pad\0\0");
+    assert_eq!(disk.read_all("a").unwrap(), b"left-pad");
+    let past_end = DiskError::PastEnd { name: "a".into() };
+    assert_eq!(disk.read("a", 8, &mut [0]), Err(past_end));
+    drop(disk);
+    assert_eq!(on_disk(), b"left-pad");
+}

@@ -80,6 +80,13 @@ pub struct Storage<C = MemoryEngine> {
     sweep: Sweep,
 }
 
+/// The result of a merge. Neither record includes the key's preloaded row.
+pub(crate) struct Joined {
+    sequence: SequenceNumber,
+    pub(crate) before: Option<Siblings>,
+    pub(crate) after: Siblings,
+}
+
 impl<C: StorageEngine> Storage<C> {
     /// Wraps `engine` and counts its records. No preloaded rows are held. O(records).
     ///
@@ -128,18 +135,21 @@ impl<C: StorageEngine> Storage<C> {
     ///
     /// Returns any error from [`StorageEngine::get`] or [`StorageEngine::put`].
     pub fn try_join(&mut self, key: &Key, siblings: &Siblings) -> Result<SequenceNumber, C::Error> {
-        let before = self.engine.get(key)?;
+        Ok(self.join_record(key, siblings)?.sequence)
+    }
+
+    /// Merges like [`try_join`](Self::try_join), and also returns the old and the new record.
+    pub(crate) fn join_record(
+        &mut self,
+        key: &Key,
+        siblings: &Siblings,
+    ) -> Result<Joined, C::Error> {
+        let before = self.engine.get(key)?.map(Cow::into_owned);
         let row = self.preloaded.row(key);
-        let load_before = load_of(key, row, before.as_deref());
-        let had_value = before.as_deref().is_some_and(has_value);
-        let joined = match before {
-            Some(record) => {
-                let mut record = record.into_owned();
-                record.join(siblings);
-                Cow::Owned(record)
-            }
-            None => Cow::Borrowed(siblings),
-        };
+        let load_before = load_of(key, row, before.as_ref());
+        let had_value = before.as_ref().is_some_and(has_value);
+        let mut joined = before.as_ref().unwrap_or(siblings).clone();
+        joined.join(siblings);
         let load_after = load_of(key, row, Some(&joined));
         let sequence = self.engine.put(key, &joined)?;
         self.load.replace_key(key, load_before, load_after);
@@ -149,7 +159,11 @@ impl<C: StorageEngine> Storage<C> {
             _ => {}
         }
         self.sweep.track_write(key);
-        Ok(sequence)
+        Ok(Joined {
+            sequence,
+            before,
+            after: joined,
+        })
     }
 
     /// Adds the rows of `keyspace` in `ranges` to this replica. O(ranges + records in them).

@@ -129,6 +129,8 @@ pub struct SimulatedDisk {
 #[derive(Clone, Debug, Default)]
 struct File {
     bytes: Contents,
+    /// The offset up to which zeros follow the bytes. A crash makes them part of the file.
+    preallocated: usize,
     /// The length of the prefix that survives a crash.
     synced: usize,
     /// The length of the prefix that was reported as synced.
@@ -200,15 +202,19 @@ impl SimulatedDisk {
                 };
                 let length = file.bytes.len() * quarters as usize / 4;
                 file.bytes.truncate(length);
+                file.preallocated = 0;
             }
             (file.synced, file.reported_synced) = (file.bytes.len(), file.bytes.len());
             true
         });
     }
 
-    /// Returns the total size of the files.
+    /// Returns the total size of the files, with their preallocated space.
     pub(crate) fn used_bytes(&self) -> u64 {
-        self.files().map(|(_, length)| length as u64).sum()
+        self.files
+            .values()
+            .map(|file| file.allocated() as u64)
+            .sum()
     }
 
     /// Returns the total size of all appends so far.
@@ -286,6 +292,7 @@ impl SimulatedDisk {
             file.corruption.clear();
             (file.synced, file.reported_synced) = (len, len);
         }
+        self.files.values_mut().for_each(File::keep_zeros);
     }
 
     /// Returns the time spent on appends and syncs since the last call.
@@ -335,6 +342,14 @@ impl SimulatedDisk {
         }
         self.power = self.power.map(|left| left - 1);
         Ok(())
+    }
+
+    /// Returns whether `bytes` more bytes fit after the end of a file.
+    fn has_space_for(&self, name: &str, bytes: usize) -> bool {
+        let zeros = |file: &File| file.allocated() - file.bytes.len();
+        self.available_bytes().is_none_or(|available| {
+            bytes.saturating_sub(self.files.get(name).map_or(0, zeros)) as u64 <= available
+        })
     }
 
     fn spend_time(&mut self, base: Duration, bytes: u64) {
@@ -391,6 +406,20 @@ impl SimulatedDisk {
 }
 
 impl File {
+    /// Returns the space that the file takes.
+    fn allocated(&self) -> usize {
+        self.bytes.len().max(self.preallocated)
+    }
+
+    /// Makes the preallocated zeros part of the file.
+    fn keep_zeros(&mut self) {
+        let (length, end) = (self.bytes.len(), self.allocated());
+        if length < end {
+            self.bytes.append(&vec![0; end - length]);
+            (self.synced, self.reported_synced) = (end, end);
+        }
+    }
+
     /// Records that a byte range is corrupt.
     fn mark_corrupt(&mut self, bytes: Range<usize>) {
         if bytes.end > self.attested {
@@ -436,10 +465,7 @@ impl Disk for SimulatedDisk {
 
     fn append(&mut self, name: &str, bytes: &[u8]) -> Result<(), DiskError> {
         self.spend_power(Operation::Append, name)?;
-        if self
-            .available_bytes()
-            .is_some_and(|available| bytes.len() as u64 > available)
-        {
+        if !self.has_space_for(name, bytes.len()) {
             self.counts.get_mut().full += 1;
             return Err(DiskError::Full);
         }
@@ -455,6 +481,18 @@ impl Disk for SimulatedDisk {
         };
         self.store(name, &bytes[..stored], result.is_ok())?;
         result
+    }
+
+    fn preallocate(&mut self, name: &str, end: u64) -> Result<(), DiskError> {
+        let (end, file) = (end as usize, self.file(name)?);
+        let (length, allocated) = (file.bytes.len(), file.allocated());
+        if !self.has_space_for(name, end.saturating_sub(length)) {
+            return Err(DiskError::Full);
+        }
+        self.written += end.saturating_sub(allocated) as u64;
+        let file = self.files.get_mut(name).ok_or_else(|| missing(name))?;
+        file.preallocated = allocated.max(end);
+        Ok(())
     }
 
     fn sync(&mut self, name: &str) -> Result<(), DiskError> {

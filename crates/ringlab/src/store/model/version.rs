@@ -143,8 +143,12 @@ impl Siblings {
             context: context.truncated(max_actors, dot.actor, has_version),
             value,
         };
-        versions.insert(index, version);
-        self.versions = versions.into();
+        self.versions = if versions.is_empty() {
+            Arc::new([version])
+        } else {
+            versions.insert(index, version);
+            versions.into()
+        };
     }
 
     /// Returns the highest counter of `actor` in any version's context, or 0.

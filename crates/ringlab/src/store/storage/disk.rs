@@ -4,7 +4,7 @@
 //!
 //! - Bytes appended before a successful `sync` of their file are present.
 //! - Bytes appended later may be present, truncated or missing, or may contain holes. A file is
-//!   never longer than the bytes appended to it.
+//!   never longer than the bytes appended to it, except for [preallocated](Disk::preallocate) zeros.
 //! - `create`, `rename` and `delete` are atomic, and durable once they return.
 //!
 //! Callers must detect all other faults, such as bit flips, misdirected writes and I/O errors.
@@ -58,6 +58,20 @@ pub trait Disk {
     /// Returns [`DiskError::Missing`], [`DiskError::Full`] or [`DiskError::Failed`]. `Full` leaves
     /// the file unchanged. After any other error, the state of its tail is unknown.
     fn append(&mut self, name: &str, bytes: &[u8]) -> Result<(), DiskError>;
+
+    /// Writes zeros after the end of a file, up to the offset `end`. Later appends overwrite them,
+    /// so their syncs need not update the file system's metadata. The default does nothing.
+    ///
+    /// The zeros are not part of the file's [`length`](Self::length). After a restart they may be,
+    /// so use this only for a file whose reader tolerates a torn tail.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`DiskError::Missing`], [`DiskError::Full`] or [`DiskError::Failed`].
+    fn preallocate(&mut self, name: &str, end: u64) -> Result<(), DiskError> {
+        let _ = (name, end);
+        Ok(())
+    }
 
     /// Makes all bytes appended to a file durable.
     ///
@@ -166,6 +180,10 @@ impl<D: Disk> Disk for Rc<RefCell<D>> {
 
     fn append(&mut self, name: &str, bytes: &[u8]) -> Result<(), DiskError> {
         self.borrow_mut().append(name, bytes)
+    }
+
+    fn preallocate(&mut self, name: &str, end: u64) -> Result<(), DiskError> {
+        self.borrow_mut().preallocate(name, end)
     }
 
     fn sync(&mut self, name: &str) -> Result<(), DiskError> {

@@ -16,6 +16,7 @@ mod bloom;
 mod memtable;
 mod sstable;
 mod cache;
+mod lookups;
 mod merge;
 mod manifest;
 mod neighbours;
@@ -52,6 +53,7 @@ use cache::Cache;
 use compaction::Job;
 use dead_bytes::DeadBytes;
 use garbage::Garbage;
+use lookups::{Flushed, RecentLookups};
 use memtable::{Entry, Memtable};
 use merge::{Merge, Source, Stored};
 use reclaim::Reclaim;
@@ -153,6 +155,7 @@ pub struct Lsm<D> {
     reclaim: Reclaim,
     space: Space,
     cache: RefCell<Cache>,
+    lookups: RefCell<RecentLookups>,
     written: u64,
     durable: u64,
     stopped: bool,
@@ -245,6 +248,7 @@ impl<D: Disk> Lsm<D> {
     pub(crate) fn move_to(&mut self, disk: D) {
         self.disk = disk;
         self.cache.take();
+        self.lookups.take();
     }
 
     /// Returns each table's Bloom filter bits per entry, oldest table first.
@@ -282,12 +286,28 @@ impl<D: Disk> Lsm<D> {
         if let Some(record) = memory {
             return Ok((!record.is_empty()).then_some(Cow::Borrowed(record)));
         }
-        match self.find_in_tables(key)? {
-            Some((_, found)) if !found.bytes().is_empty() => {
-                Ok(Some(Cow::Owned(decode(key.token(), found.bytes())?)))
-            }
-            _ => Ok(None),
+        let flushed = self.find_flushed(key)?;
+        Ok(flushed.map(|flushed| Cow::Owned(flushed.record)))
+    }
+
+    /// Returns the record of `key` in the tables, unless it has been deleted there.
+    fn find_flushed(&self, key: &Key) -> Result<Option<Flushed>, LsmError> {
+        if let Some(result) = self.lookups.borrow().get(key) {
+            return Ok(result.clone());
         }
+        let result = match self.find_in_tables(key)? {
+            Some((table, found)) if !found.bytes().is_empty() => Some(Flushed {
+                table,
+                bytes: found.bytes().len() as u64,
+                record: decode(key.token(), found.bytes())?,
+            }),
+            _ => None,
+        };
+        if self.manages_space && !self.tables.is_empty() {
+            let mut lookups = self.lookups.borrow_mut();
+            lookups.insert(key, result.as_ref(), self.settings.cache_bytes);
+        }
+        Ok(result)
     }
 
     /// Returns the newest flushed entry of `key`, with the number of its table.
@@ -448,9 +468,6 @@ impl<D: Disk> StorageEngine for Lsm<D> {
         encode(siblings, &mut self.encoded);
         self.throttle((key.bytes().len() + self.encoded.len()) as u64)?;
         self.make_room()?;
-        if self.manages_space {
-            self.count_overwrite(key);
-        }
         let encoded = &self.encoded;
         self.log.append(|out| {
             out.push(KIND_WRITE);
@@ -463,7 +480,9 @@ impl<D: Disk> StorageEngine for Lsm<D> {
             record: siblings.clone(),
             bytes: self.encoded.len() as u64,
         };
-        self.memtable.insert(key, entry);
+        if self.memtable.insert(key, entry) && self.manages_space {
+            self.count_overwrite(key);
+        }
         self.written += 1;
         Ok(SequenceNumber(self.written))
     }
@@ -490,6 +509,10 @@ impl<D: Disk> StorageEngine for Lsm<D> {
 
     fn sync(&mut self) -> Result<SequenceNumber, LsmError> {
         self.ensure_running()?;
+        if self.may_preallocate() {
+            let preallocated = self.log.preallocate(&mut self.disk);
+            self.stop_on_error(preallocated.map_err(LsmError::from))?;
+        }
         let synced = self.log.sync(&mut self.disk);
         self.stop_on_error(synced.map_err(LsmError::from))?;
         (self.durable, self.synced_end) = (self.written, self.written_end);

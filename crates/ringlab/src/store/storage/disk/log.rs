@@ -11,12 +11,17 @@
 pub(crate) mod segment;
 
 use super::checksum::{Address, CHECKSUM_BYTES, checksum};
-use super::{Disk, DiskError};
+use super::{Disk, DiskError, ignore_full};
 
 /// Length of a record header: checksum (8 bytes), payload length (4) and synced length (4).
 pub(crate) const HEADER_BYTES: usize = CHECKSUM_BYTES + 8;
 /// Buffer size at which records should be written to the disk without waiting for a sync.
 pub(crate) const PENDING_BYTES_MAX: usize = 1 << 18;
+/// The most space that is preallocated at once. A shorter segment only doubles its size.
+pub(crate) const PREALLOCATION_BYTES_MAX: u64 = 256 << 10;
+/// The largest sync that gains from preallocation. For a larger one, writing the zeros costs more
+/// than it saves.
+const SMALL_SYNC_BYTES_MAX: u64 = 32 << 10;
 
 /// The first payload byte of the log's own records: a segment's first record, and the sync
 /// confirmations of directory format 2.
@@ -50,6 +55,8 @@ pub(crate) struct Log {
     written: u64,
     /// Number of bytes known to be durable.
     synced: u64,
+    /// The offset up to which the file has been filled with zeros.
+    preallocated: u64,
     has_file: bool,
     /// Buffered records that have not been appended to the file.
     pending: Vec<u8>,
@@ -77,6 +84,7 @@ impl Log {
             name: format.file_name(number),
             written: 0,
             synced: 0,
+            preallocated: 0,
             has_file: false,
             pending: Vec::new(),
         };
@@ -115,6 +123,18 @@ impl Log {
             self.pending.clear();
         }
         Ok(())
+    }
+
+    /// Writes out the buffered records. If they are few and have used up the preallocated space,
+    /// preallocates more, which makes the following syncs about twice as fast.
+    pub(crate) fn preallocate(&mut self, disk: &mut impl Disk) -> Result<(), DiskError> {
+        self.write_out(disk)?;
+        let is_small = (1..=SMALL_SYNC_BYTES_MAX).contains(&(self.written - self.synced));
+        if !is_small || self.written < self.preallocated {
+            return Ok(());
+        }
+        self.preallocated = self.written + self.written.min(PREALLOCATION_BYTES_MAX);
+        ignore_full(disk.preallocate(&self.name, self.preallocated))
     }
 
     /// Makes all records durable.

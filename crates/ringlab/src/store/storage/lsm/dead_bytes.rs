@@ -142,16 +142,13 @@ impl<D: Disk> Lsm<D> {
         Ok(())
     }
 
-    /// Counts the record that a write to `key` is about to hide.
+    /// Counts the record that is hidden by the memtable's first entry for `key`.
     pub(super) fn count_overwrite(&mut self, key: &Key) {
-        if self.memtable.get(key).is_some() {
-            return;
-        }
         let frozen = self.frozen.as_ref();
         let frozen = frozen.and_then(|frozen| Some((FROZEN, frozen.record_bytes(key)?)));
         let hidden = frozen.or_else(|| {
-            let (table, found) = self.find_in_tables(key).ok()??;
-            Some((table, found.bytes().len() as u64))
+            let flushed = self.find_flushed(key).ok()??;
+            Some((flushed.table, flushed.bytes))
         });
         // A deletion marker has no bytes, and is dead already.
         if let Some((table, bytes @ 1..)) = hidden {

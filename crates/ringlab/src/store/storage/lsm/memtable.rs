@@ -32,8 +32,8 @@ pub(super) struct Entry {
 }
 
 impl Memtable {
-    /// Inserts or replaces the entry for `key`.
-    pub(super) fn insert(&mut self, key: &Key, entry: Entry) {
+    /// Inserts or replaces the entry for `key`. Returns whether the key is new.
+    pub(super) fn insert(&mut self, key: &Key, entry: Entry) -> bool {
         let key_bytes = key.bytes().len() as u64;
         let added = key_bytes + entry.bytes;
         self.bytes += added + ENTRY_OVERHEAD_BYTES;
@@ -41,9 +41,8 @@ impl Memtable {
         if entry.record.is_empty() {
             self.markers += Amount::one(key_bytes);
         }
-        let Some(existing) = self.entries.get_mut(key) else {
-            self.entries.insert(key.clone(), entry);
-            return;
+        let Some(existing) = self.entries.insert(key.clone(), entry) else {
+            return true;
         };
         let freed = key_bytes + existing.bytes;
         self.bytes -= freed + ENTRY_OVERHEAD_BYTES;
@@ -51,7 +50,7 @@ impl Memtable {
         if existing.record.is_empty() {
             self.markers -= Amount::one(key_bytes);
         }
-        *existing = entry;
+        false
     }
 
     /// Drops the first entries until about `bytes` of memory are freed.

@@ -31,7 +31,7 @@ pub struct Recovery {
     pub replayed: u64,
     /// Where a crash tore the log, if it did. All data known to be synced precedes this point.
     /// However, if no write followed the last sync, corruption of a record in that sync is
-    /// indistinguishable from a torn write.
+    /// indistinguishable from a torn write. A node's preallocated zeros also count as a torn tail.
     pub torn: Option<TornTail>,
     /// Synced data that is unreadable. Empty unless the engine was opened with [`Lsm::salvage`].
     pub damaged: Vec<Corruption>,
@@ -282,7 +282,7 @@ impl Contents {
             self.last_log_bytes = scan.torn.unwrap_or(segment.len());
             for record in segment.payloads(scan.records).map(decode_write) {
                 match record {
-                    Ok((key, entry)) => self.memtable.insert(&key, entry),
+                    Ok((key, entry)) => drop(self.memtable.insert(&key, entry)),
                     Err(Malformed) => recovery.damaged.push(corruption(0)),
                 }
                 recovery.replayed += 1;
@@ -379,6 +379,7 @@ fn empty<D>(disk: D, settings: LsmSettings, log_format: LogFormat, log: Log) -> 
         reclaim: Reclaim::default(),
         space: Space::UNLIMITED,
         cache: RefCell::new(Cache::default()),
+        lookups: RefCell::default(),
         written: 0,
         durable: 0,
         stopped: false,

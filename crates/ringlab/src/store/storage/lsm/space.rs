@@ -8,11 +8,12 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use crate::store::storage::disk::Disk;
+use crate::store::storage::disk::log::PREALLOCATION_BYTES_MAX;
 
 use super::compaction::Job;
 use super::memtable::Memtable;
 use super::sstable::Table;
-use super::{Lsm, LsmSettings, StorageEngine, ballast};
+use super::{Lsm, LsmSettings, StorageEngine, WAL, ballast};
 
 /// A table may grow to the engine's capacity divided by this. The capacity is the space that the
 /// engine uses or could use.
@@ -115,6 +116,15 @@ impl<D: Disk> Lsm<D> {
         // The ballast is optional, and a failing disk also fails the next write that matters.
         let is_growing = ballast::adjust(&mut self.disk, live, spare, &self.settings);
         self.space.is_ballast_growing = is_growing.unwrap_or(false);
+    }
+
+    /// Returns whether the log may preallocate. Zeros would add to what a refill writes, and take
+    /// space from a disk that is nearly full.
+    pub(super) fn may_preallocate(&self) -> bool {
+        self.manages_space
+            && self.log_format == WAL
+            && !self.reclaim.is_bulk_loading
+            && self.space.headroom >= 4 * PREALLOCATION_BYTES_MAX
     }
 
     pub(super) fn has_space_to_flush(&self, memtable: &Memtable) -> bool {

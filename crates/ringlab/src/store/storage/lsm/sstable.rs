@@ -109,6 +109,9 @@ impl Table {
         key: &[u8],
         mut block: impl FnMut(usize) -> Result<Arc<[u8]>, LsmError>,
     ) -> Result<Option<BlockValue>, LsmError> {
+        if !self.filter.may_contain(token) {
+            return Ok(None);
+        }
         let mut index = self.block_of(token);
         // Keys that share a token may span several blocks.
         while self
@@ -116,9 +119,6 @@ impl Table {
             .get(index)
             .is_some_and(|block| block.first <= token)
         {
-            if !self.filter.may_contain(token) {
-                return Ok(None);
-            }
             let block = block(index)?;
             let value = find_in(&block, key).map_err(|_| self.corruption(index))?;
             if let Some(value) = value {

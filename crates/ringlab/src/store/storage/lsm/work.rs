@@ -314,6 +314,7 @@ impl<D: Disk> Lsm<D> {
             self.reclaim.count_success();
         }
         self.tables = tables;
+        self.lookups.take();
         let logs = std::mem::replace(&mut self.first_log, first_log)..first_log;
         if flushed {
             self.garbage.memtable = self.frozen.take().unwrap_or_default();

@@ -46,12 +46,14 @@ impl Segment {
     ) -> Result<Self, DiskError> {
         let bytes = disk.read_all(&format.file_name(number))?;
         let (mut records, mut gaps) = (Vec::new(), Vec::new());
+        // No record starts among the preallocated zeros at the end.
+        let last_start = bytes.iter().rposition(|&byte| byte != 0).unwrap_or(0);
         let mut at = 0;
         while at < bytes.len() {
             // After an unreadable record, search byte by byte for its copy or the next record. This
             // is safe because a checksum is valid only for its own address.
             let record = |offset, position| parse_record(&bytes, format, number, offset, position);
-            let mut positions = at..bytes.len();
+            let mut positions = at..=last_start;
             let next = positions
                 .find_map(|position| record(position, position).or_else(|| record(at, position)));
             if next.as_ref().is_none_or(|next| next.offset > at as u64) {

@@ -8,6 +8,7 @@ use proptest::prelude::*;
 
 use super::*;
 use crate::property::holds;
+use crate::store::storage::disk::replace_file;
 
 const KIB: u64 = 1 << 10;
 const SETTINGS: LsmSettings = LsmSettings {
@@ -346,4 +347,37 @@ fn every_loss_of_synced_log_is_reported() {
         without_logs.delete(log).unwrap();
     }
     assert!(is_reported(without_logs, None));
+}
+
+#[test]
+fn preallocated_zeros_are_no_damage_unless_they_replace_synced_records() {
+    for lost_bytes in [0, 1, 150] {
+        let mut lsm = create(u64::MAX, SETTINGS);
+        (0..3).for_each(|number| log(&mut lsm, number, &sized(100)));
+        let watermark = lsm.watermark();
+        let (name, mut disk) = (WAL.file_name(watermark.segment), lsm.into_disk());
+        let mut bytes = disk.read_all(&name).unwrap();
+        bytes.truncate(bytes.len() - lost_bytes);
+        bytes.extend([0; 4096]);
+        replace_file(&mut disk, &name, &bytes).unwrap();
+
+        let lsm = open(disk, Some(watermark), SETTINGS);
+        assert_eq!(lsm.recovery.damaged.is_empty(), lost_bytes == 0);
+        assert_eq!(lsm.recovery.replayed == 3, lost_bytes == 0);
+    }
+}
+
+#[test]
+fn a_remembered_lookup_is_forgotten_when_the_tables_change() {
+    let mut lsm = create(u64::MAX, SETTINGS);
+    log(&mut lsm, 0, &sized(1));
+    let mut lsm = reopen(lsm);
+    let mut expected = None;
+    for record in [sized(2), sized(3), Siblings::default(), sized(4)] {
+        assert_eq!(lsm.get(&numbered(1)).unwrap().as_deref(), expected.as_ref());
+        log(&mut lsm, 1, &record);
+        lsm.freeze().unwrap();
+        settle(&mut lsm);
+        expected = Some(record).filter(|record| !record.is_empty());
+    }
 }
