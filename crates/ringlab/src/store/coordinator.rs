@@ -74,6 +74,9 @@ const STRICT_CLOCK_PAIRS_MIN: u32 = 256;
 pub(crate) struct ClusterView<'a> {
     pub(crate) layout: &'a Layout,
     pub(crate) settings: &'a Settings,
+    /// Whether the announced change may have been committed although `layout` does not show it. Some
+    /// writes may then be on the new owners only, so a read needs a quorum of both rings.
+    pub(crate) may_have_missed_commit: bool,
     /// The time by which values expire.
     pub(crate) unix_millis: u64,
     /// Returns a node's health according to the failure detector.
@@ -311,6 +314,23 @@ impl Coordinator {
         }
         if in_flight.progress(id, out) {
             self.finish(id, out);
+        }
+    }
+
+    /// Copies a write to the other replicas while this node, which assigned its dot, is still
+    /// syncing it. This node's vote counts only after that sync.
+    pub(crate) fn handle_local_dot(
+        &mut self,
+        id: RequestId,
+        written: Siblings,
+        out: &mut Outbox<'_>,
+    ) {
+        if let Some(in_flight) = self.in_flight.get_mut(&id)
+            && let Operation::Put(put) = &mut in_flight.operation
+            && put.pending_issuer() == Some(out.id)
+        {
+            put.replicate(id, in_flight.stage, out.id, written, out);
+            in_flight.set_fallback_timer(id, out);
         }
     }
 

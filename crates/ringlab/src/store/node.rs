@@ -128,6 +128,8 @@ pub struct Node<D = MemoryDisk> {
     /// Present while a restarted member waits for its witnesses.
     verification: Option<Verification>,
     trust: Trust,
+    /// The layout version at which the resync of an older copy of the disk ended in this run.
+    restored_version: Option<u64>,
     /// Present if the node was started by [`Node::create`] or [`Node::recover`].
     options: Option<StartOptions>,
     /// When [`Input::Start`] was handled.
@@ -175,6 +177,7 @@ impl<D: Disk> Node<D> {
             checkpoints: Checkpoints::default(),
             verification: None,
             trust: Trust::None,
+            restored_version: None,
             options: None,
             started_at: Instant::ZERO,
             wall_clock: None,
@@ -313,6 +316,7 @@ impl<D: Disk> Node<D> {
                 if let Some(layout) = self.membership.layout() {
                     let view = ClusterView {
                         layout,
+                        may_have_missed_commit: self.may_have_missed_commit(layout.stage()),
                         settings: self.config.settings(),
                         unix_millis: self.expiry_clock(out.now),
                         health: &|node| health(&self.gossip, layout, self.id, node),

@@ -244,7 +244,7 @@ impl<D: Disk> Replica<D> {
     }
 
     /// Assigns a dot to `write`, stores it, and replies with the resulting record after the next
-    /// sync.
+    /// sync. Returns that record at once, or `None` if the write was declined or refused.
     pub(crate) fn write(
         &mut self,
         from: NodeId,
@@ -253,18 +253,20 @@ impl<D: Disk> Replica<D> {
         intended: Option<NodeId>,
         write: &NewVersion,
         out: &mut Outbox<'_>,
-    ) {
+    ) -> Option<Siblings> {
         if let Some(value) = &write.value
             && !self.admits_value(value.bytes().len() as u64)
         {
-            return out.send(from, Message::Declined { request });
+            out.send(from, Message::Declined { request });
+            return None;
         }
         let existing = match intended {
             None => self.get(key).map(|cell| (cell, self.actor)),
             Some(intended) => Some(self.hints.record_and_actor(key, intended)),
         };
         let Some((mut siblings, actor)) = existing else {
-            return out.send(from, Message::Declined { request });
+            out.send(from, Message::Declined { request });
+            return None;
         };
         let unread: Vec<Dot> = siblings.unread(&write.context).collect();
         let (versions, limit) = (unread.len() as u32 + 1, write.siblings_max);
@@ -277,7 +279,8 @@ impl<D: Disk> Replica<D> {
                 siblings: versions,
                 limit,
             };
-            return out.send(from, refused);
+            out.send(from, refused);
+            return None;
         } else if let Some(bytes) = self.oversized_siblings(&siblings, &unread, write) {
             let refused = Message::SiblingsTooLarge {
                 request,
@@ -285,7 +288,8 @@ impl<D: Disk> Replica<D> {
                 bytes,
                 limit: self.sibling_bytes_max,
             };
-            return out.send(from, refused);
+            out.send(from, refused);
+            return None;
         }
         // A forged context, or one from before a wipe, can contain counters that were never
         // assigned. Skip past them so that the new dot does not appear to be superseded.
@@ -304,14 +308,19 @@ impl<D: Disk> Replica<D> {
         );
         out.observe(Event::DotAssigned { request, dot });
         let Some(record) = self.store(key, intended, &siblings, out) else {
-            return out.send(from, Message::Declined { request });
+            out.send(from, Message::Declined { request });
+            return None;
         };
         if write.merge == Merge::LastWriterWins && !unread.is_empty() {
             let versions = unread;
             out.observe(Event::Dropped { request, versions });
         }
-        let written = Message::Written { request, siblings };
+        let written = Message::Written {
+            request,
+            siblings: siblings.clone(),
+        };
         self.append(record, Some((from, written)), out);
+        Some(siblings)
     }
 
     /// Returns the total size of the values that `write` would leave, if it exceeds the limit. A
@@ -610,15 +619,16 @@ impl<D: Disk> Replica<D> {
 
     fn join(&mut self, key: &Key, siblings: &Siblings) -> Option<()> {
         self.unsynced.insert(key.token());
-        if self.trees.is_empty() {
-            let joined = self.storage.try_join(key, siblings);
-            return self.ok_or_queue_error(joined).map(|_| ());
+        let joined = self.storage.join_record(key, siblings);
+        let joined = self.ok_or_queue_error(joined)?;
+        if !self.trees.is_empty() {
+            let digest = |record: &Siblings| {
+                merkle::record_digest(key, &self.storage.merge_preloaded(key, record))
+            };
+            let before = joined.before.as_ref().map_or(0, digest);
+            self.trees
+                .update(key.token(), before, digest(&joined.after));
         }
-        let before = merkle::record_digest(key, &self.get(key)?);
-        let joined = self.storage.try_join(key, siblings);
-        self.ok_or_queue_error(joined)?;
-        let after = self.get(key).map(|cell| merkle::record_digest(key, &cell));
-        self.update_trees(key, Some(before), after);
         Some(())
     }
 

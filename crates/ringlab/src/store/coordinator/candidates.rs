@@ -42,18 +42,16 @@ pub(super) fn dot_issuers<K: Ord>(
     is_sloppy: bool,
     rank: impl Fn(NodeId) -> K,
 ) -> Vec<(NodeId, Option<NodeId>)> {
-    let owners: Vec<NodeId> = quorum.first_list().collect();
-    let mut available = owners.clone();
-    available.retain(|&node| (view.health)(node) != Health::Down);
-    available.sort_by_key(|&node| (rank(node), (view.health)(node)));
-    let (true, true, Some(&intended)) = (available.is_empty(), is_sloppy, owners.first()) else {
+    let owners = || quorum.first_list().map(|node| (node, None));
+    let mut available = Vec::with_capacity(quorum.voters().count());
+    available.extend(owners().filter(|&(node, _)| (view.health)(node) != Health::Down));
+    available.sort_by_key(|&(node, _)| (rank(node), (view.health)(node)));
+    if !available.is_empty() {
+        return available;
+    }
+    let Some(intended) = quorum.first_list().next().filter(|_| is_sloppy) else {
         // The failure detector can be wrong, so try the owners even if all are marked down.
-        let all = if available.is_empty() {
-            &owners
-        } else {
-            &available
-        };
-        return all.iter().map(|&node| (node, None)).collect();
+        return owners().collect();
     };
     let fallbacks = fallbacks_up(view, key).filter(|&node| !quorum.has_voter(node));
     fallbacks.map(|node| (node, Some(intended))).collect()

@@ -64,6 +64,10 @@ impl RequestConfig {
             config.read_repair = ReadRepair::Blocking;
             config.hedge_percentile = 0;
         }
+        if view.may_have_missed_commit {
+            // The fastest replicas need not form a quorum of both rings.
+            config.hedge_percentile = 0;
+        }
         Ok(config)
     }
 
@@ -73,7 +77,11 @@ impl RequestConfig {
 
     pub(super) fn read_quorum(&self, view: ClusterView<'_>, key: &Key) -> Quorum {
         let (r, _, list) = self.quorum_params(view.layout.placement(), key);
-        Quorum::new(r, &list)
+        let change = view.layout.change().filter(|_| view.may_have_missed_commit);
+        match change.map(|change| self.quorum_params(&change.after, key)) {
+            Some((new_r, _, new_list)) => Quorum::joint((r, &list), (new_r, &new_list)),
+            None => Quorum::new(r, &list),
+        }
     }
 
     pub(super) fn write_quorum(&self, view: ClusterView<'_>, key: &Key) -> Quorum {

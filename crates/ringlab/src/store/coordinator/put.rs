@@ -4,7 +4,8 @@
 //! copies the resulting record to the other replicas and responds after W acknowledgements.
 //!
 //! A coordinator that is a replica acts as the issuer, which saves a round trip (Dynamo, section
-//! 4.5). Otherwise it picks the first replica that is up, or a fallback if the quorum is sloppy and
+//! 4.5) and lets the other replicas sync at the same time as it does.
+//! Otherwise it picks the first replica that is up, or a fallback if the quorum is sloppy and
 //! all replicas are down. It tries another issuer only after an explicit decline, never after a
 //! timeout: if a write got two dots, superseding one would leave the other as a sibling. An owner
 //! that declines because it is resyncing may still store a copy.
@@ -109,12 +110,8 @@ impl Put {
         if is_early || !self.quorum.vote(from, accepted) {
             return false;
         }
-        match reply {
-            Reply::Record(siblings) if from_issuer => {
-                self.replicate(request, stage, from, &siblings, out);
-                self.written = Some(siblings);
-            }
-            _ => {}
+        if from_issuer && let Reply::Record(siblings) = reply {
+            self.replicate(request, stage, from, siblings, out);
         }
         true
     }
@@ -165,9 +162,8 @@ impl Put {
 
     /// Returns the replicas that have not acknowledged the write.
     pub(super) fn stale_replicas(&self) -> Vec<NodeId> {
-        let stored: Vec<NodeId> = self.quorum.acked_replicas().collect();
-        let replicas = self.quorum.replicas();
-        replicas.filter(|node| !stored.contains(node)).collect()
+        let is_stale = |node: &NodeId| self.quorum.acked_replicas().all(|acked| acked != *node);
+        self.quorum.replicas().filter(is_stale).collect()
     }
 
     /// Sends the write to the next candidate. Returns `false` if none is left.
@@ -234,19 +230,20 @@ impl Put {
     }
 
     /// Sends the issuer's record to all other replicas.
-    fn replicate(
-        &self,
+    pub(super) fn replicate(
+        &mut self,
         request: RequestId,
         stage: Stage,
         issuer: NodeId,
-        written: &Siblings,
+        written: Siblings,
         out: &mut Outbox<'_>,
     ) {
         let others = self.quorum.replicas().filter(|&node| node != issuer);
         let replicas: Vec<NodeId> = others.collect();
         for &node in &replicas {
-            out.send(node, self.replicate_message(request, stage, written, None));
+            out.send(node, self.replicate_message(request, stage, &written, None));
         }
+        self.written = Some(written);
         if !replicas.is_empty() {
             let needed = self.quorum.needed();
             out.observe(Event::Asked {

@@ -59,6 +59,7 @@ fn run(
 
 fn view(layout: &Layout) -> ClusterView<'_> {
     ClusterView {
+        may_have_missed_commit: false,
         layout,
         settings: &SETTINGS,
         unix_millis: 0,

@@ -5,6 +5,7 @@
 //! the message addresses it as an owner of the key.
 
 use crate::ring::NodeId;
+use crate::store::model::level::Level;
 use crate::store::model::pair::Key;
 use crate::store::model::settings::{Epoch, Merge};
 use crate::store::model::version::Siblings;
@@ -121,8 +122,15 @@ impl<D: Disk> Node<D> {
                     self.timestamp_next_dot(write.merge, out.now);
                     self.membership
                         .track_unowned(&key, intended, stage, &mut self.replica, out);
-                    self.replica
+                    let written = self
+                        .replica
                         .write(from, request, &key, intended, &write, out);
+                    if let Some(siblings) = written
+                        && (from, intended) == (self.id, None)
+                        && self.may_replicate_before_sync()
+                    {
+                        self.coordinator.handle_local_dot(request, siblings, out);
+                    }
                 } else {
                     out.send(from, Message::Declined { request });
                 }
@@ -146,6 +154,13 @@ impl<D: Disk> Node<D> {
             // The callers handle all other messages.
             _ => {}
         }
+    }
+
+    /// Returns whether a dot may leave this node before its write is synced. A crash could then
+    /// erase it here, so the next run must use another actor. That is certain once the journal,
+    /// which holds the generation, is durable.
+    fn may_replicate_before_sync(&self) -> bool {
+        self.level >= Level::V3 && self.replica.is_journal_synced()
     }
 
     /// Makes the next dot's counter a timestamp under last-writer-wins, which ranks concurrent

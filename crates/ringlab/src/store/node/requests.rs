@@ -85,8 +85,10 @@ impl<D: Disk> Node<D> {
                 if self.membership.state() != NodeState::Removed && !is_draining(layout) =>
             {
                 let durable = self.membership.durable_layout(layout, &self.replica);
+                let coordinated = durable.as_ref().unwrap_or(layout);
                 let view = ClusterView {
-                    layout: durable.as_ref().unwrap_or(layout),
+                    layout: coordinated,
+                    may_have_missed_commit: self.may_have_missed_commit(coordinated.stage()),
                     settings: self.config.settings(),
                     unix_millis: self.expiry_clock(out.now),
                     health: &|node| health(&self.gossip, layout, self.id, node),

@@ -333,6 +333,9 @@ impl<D: Disk> Node<D> {
             ..Resync::default()
         };
         self.membership.delete_unowned(&mut self.replica);
+        if self.replica.is_restored() {
+            self.restored_version = self.layout().map(|layout| layout.stage().version);
+        }
         self.replica.finish_resync(out);
         self.membership.send_batches(&mut self.replica, out);
     }

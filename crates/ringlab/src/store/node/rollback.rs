@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use crate::store::model::checkpoint::Checkpoint;
 use crate::store::model::level::Level;
+use crate::store::protocol::layout::{Stage, Step};
 use crate::store::protocol::outbox::Outbox;
 use crate::store::protocol::{Input, Message, PeerMessage, Timer, TimerId};
 use crate::store::replica::journal::CheckpointEntry;
@@ -53,6 +54,14 @@ impl<D: Disk> Node<D> {
     #[must_use]
     pub const fn is_verifying(&self) -> bool {
         self.verification.is_some()
+    }
+
+    /// Returns whether this node, at `stage`, may have taken the commit step and lost it with its disk.
+    /// Its peers would not wait for it again before they stop writing to the old owners.
+    pub(super) fn may_have_missed_commit(&self, stage: Stage) -> bool {
+        let is_restored =
+            self.replica.is_restored() || self.restored_version == Some(stage.version);
+        self.level >= Level::V2 && stage.step == Step::Announced && is_restored
     }
 
     /// Starts the node, after verifying its disk if it has run before.

@@ -188,6 +188,11 @@ impl<D: Disk> Replica<D> {
         append.0 < self.durable_appends
     }
 
+    /// Returns whether every journal entry is durable.
+    pub(crate) const fn is_journal_synced(&self) -> bool {
+        self.journal.buffered_bytes() == 0
+    }
+
     /// Returns whether the journal is too long or its hint ages are out of date.
     pub(crate) fn journal_needs_compaction(&self, now: Instant) -> bool {
         self.journal.needs_compaction()

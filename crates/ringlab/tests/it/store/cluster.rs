@@ -33,6 +33,8 @@ pub(super) struct Cluster {
     disks: Vec<SharedDisk>,
     /// Nodes whose messages are dropped, in both directions.
     pub(super) isolated: BTreeSet<u32>,
+    /// Nodes whose syncs never complete.
+    pub(super) stalled: BTreeSet<u32>,
     /// The node of each resync so far.
     pub(super) resyncs: Vec<u32>,
     /// The number of records that resyncs have been sent so far.
@@ -75,6 +77,7 @@ impl Cluster {
             nodes: Vec::new(),
             disks: ids.clone().map(|_| SharedDisk::default()).collect(),
             isolated: BTreeSet::new(),
+            stalled: BTreeSet::new(),
             resyncs: Vec::new(),
             fetched: 0,
             now: Instant::ZERO,
@@ -328,7 +331,9 @@ impl Cluster {
                 Effect::SetTimer { id: timer, at } => drop(self.timers.insert((id, timer), at)),
                 Effect::CancelTimer(timer) => drop(self.timers.remove(&(id, timer))),
                 Effect::Observe(Event::DataLost { .. }) => self.resyncs.push(id),
-                Effect::Sync => self.inputs.push_back((id, Input::Sync)),
+                Effect::Sync if !self.stalled.contains(&id) => {
+                    self.inputs.push_back((id, Input::Sync))
+                }
                 _ => {}
             }
         }

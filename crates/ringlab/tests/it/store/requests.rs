@@ -78,3 +78,37 @@ fn a_level_1_coordinator_understands_that_siblings_are_too_large() {
         Outcome::Refused(refusal)
     );
 }
+
+#[test]
+fn a_coordinator_replicates_before_its_own_sync_but_does_not_count_itself() {
+    for (level, w, is_stored) in [
+        (Level::V3, 2, true),
+        (Level::V3, 3, false),
+        (Level::V2, 2, false),
+    ] {
+        let mut cluster = Cluster::with_levels(&[level; 3]);
+        cluster.stalled.insert(0);
+        let options = Options {
+            w: Some(w),
+            ..Options::default()
+        };
+        let outcome = cluster.request(0, put("cart", "tea").with_options(options));
+        assert_eq!(
+            matches!(outcome, Outcome::Stored(_)),
+            is_stored,
+            "{outcome:?}"
+        );
+    }
+}
+
+#[test]
+fn a_dot_that_its_issuer_lost_in_a_crash_is_not_reused() {
+    let mut cluster = Cluster::new(3);
+    cluster.stalled.insert(0);
+    cluster.write(0, put("cart", "tea"));
+    cluster.stalled.clear();
+    cluster.restart(0, Level::LATEST);
+    assert_eq!(cluster.copies(0, "cart"), 0);
+    cluster.request(0, put("cart", "jam"));
+    assert_eq!(cluster.values(1, "cart"), ["jam", "tea"]);
+}

@@ -47,6 +47,7 @@ impl Fixture {
         let out = &mut Outbox::new(COORDINATOR, self.now, &mut zeros, &mut effects);
         let view = ClusterView {
             layout: &self.layout,
+            may_have_missed_commit: false,
             settings: &self.settings,
             unix_millis: 0,
             health: &|_| Health::Up,
