@@ -3,6 +3,7 @@
 mod export;
 mod import;
 mod reader;
+mod uploads;
 
 pub(crate) use export::Export;
 pub(crate) use import::Import;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use futures_util::future::BoxFuture;
+use futures_util::future::{BoxFuture, join_all};
 use ringlab::store::api::{Operation, Page, Quorum, Reply, Scan, Versions, Write, Written};
 
 use crate::api_error::ApiResult;
@@ -26,6 +26,11 @@ pub(crate) trait Backend: Send + Sync {
 
     /// Stores a write W times.
     fn write<'a>(&'a self, write: &'a Write) -> BoxFuture<'a, ApiResult<Written>>;
+
+    /// Stores writes to distinct keys concurrently, and returns their results in order.
+    fn write_all<'a>(&'a self, writes: Vec<&'a Write>) -> BoxFuture<'a, Vec<ApiResult<Written>>> {
+        Box::pin(join_all(writes.into_iter().map(|write| self.write(write))))
+    }
 
     /// Scans a bounded part of the store, so a page may be empty without being the last.
     fn scan<'a>(&'a self, scan: &'a Scan) -> BoxFuture<'a, ApiResult<Page>>;

@@ -10,6 +10,7 @@ mod node_dir;
 mod supervisor;
 mod view;
 mod keys;
+mod grouped_writes;
 mod ordering;
 mod scan;
 mod write_logs;

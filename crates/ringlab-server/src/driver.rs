@@ -132,10 +132,12 @@ impl Driver {
                     self.handle(Input::Message { from, message });
                 }
             }
-            Job::Request(request, reply) => {
-                if !reply.is_closed() {
-                    let id = self.requests.add_client(reply);
-                    self.handle(Input::Request { id, request });
+            Job::Requests(requests) => {
+                for (request, reply) in requests {
+                    if !reply.is_closed() {
+                        let id = self.requests.add_client(reply);
+                        self.handle(Input::Request { id, request });
+                    }
                 }
             }
             Job::Admin(command, reply) => {

@@ -28,7 +28,6 @@ use axum::extract::{MatchedPath, Request, State};
 use axum::http::{HeaderValue, Method, Uri, header};
 use axum::middleware::{self, Next};
 use axum::response::{IntoResponse, Response};
-use tower_http::set_header::SetResponseHeaderLayer;
 use utoipa_axum::router::OpenApiRouter;
 
 use self::body::Buffers;
@@ -98,17 +97,10 @@ pub(crate) fn router(config: &Config, store: Store, watches: Arc<Watches>) -> Ro
         metrics: RequestMetrics::new(),
         openapi: openapi::finish(document),
     });
-    let no_sniffing = SetResponseHeaderLayer::overriding(
-        header::X_CONTENT_TYPE_OPTIONS,
-        HeaderValue::from_static("nosniff"),
-    );
     router
         .fallback(unknown_route)
         .method_not_allowed_fallback(unknown_method)
-        .layer((
-            no_sniffing,
-            middleware::from_fn_with_state(app.clone(), admit),
-        ))
+        .layer(middleware::from_fn_with_state(app.clone(), admit))
         .with_state(app)
 }
 
@@ -123,7 +115,7 @@ async fn admit(State(app): AppState, mut request: Request, next: Next) -> Respon
     if matches!(permission, Ok(Permission::Full)) && !method.is_safe() {
         permission = app.recent_requests.check(request.headers()).and(permission);
     }
-    let response = match permission {
+    let mut response = match permission {
         Ok(Permission::Full) => conditions::run(route, request, next).await,
         Ok(limited) => {
             request.extensions_mut().insert(limited);
@@ -131,6 +123,10 @@ async fn admit(State(app): AppState, mut request: Request, next: Next) -> Respon
         }
         Err(error) => ErrorBody::from(error).into_response(),
     };
+    let no_sniffing = HeaderValue::from_static("nosniff");
+    response
+        .headers_mut()
+        .insert(header::X_CONTENT_TYPE_OPTIONS, no_sniffing);
     let (status, elapsed) = (response.status().as_u16(), started.elapsed());
     tracing::debug!(%method, route, status, ?elapsed, "request");
     app.metrics.record(&method, route, status, elapsed);

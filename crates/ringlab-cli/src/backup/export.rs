@@ -104,7 +104,7 @@ fn copy(response: Response, to: impl Write, bar: ProgressBar) -> Result<u64> {
     while let Some(line) = reader.advance()? {
         match line {
             Line::Header { estimated_keys } => set_total(&bar, estimated_keys),
-            Line::Record => bar.inc(1),
+            Line::Record { .. } => bar.inc(1),
             Line::End | Line::Blank => {}
         }
         to.write_all(reader.bytes())?;

@@ -3,7 +3,9 @@
 
 use std::fs::File;
 use std::io::{self, IsTerminal, Read};
+use std::mem::replace;
 use std::path::{Path, PathBuf};
+use std::thread;
 
 use anyhow::{Context, Result, ensure};
 use clap::Args;
@@ -13,6 +15,7 @@ use ringlab_client::{Batch, Imported};
 use serde_json::json;
 
 use super::reader::{Line, Reader};
+use super::uploads::{Lines, Uploads};
 use crate::ClientCommand;
 use crate::output::{Output, key_count, set_total};
 
@@ -68,41 +71,42 @@ impl Import {
         client: &Client,
         bar: &ProgressBar,
     ) -> Result<Vec<String>> {
-        let mut skipped = Vec::new();
-        let mut send = |batch: &mut Vec<u8>, first_line: u64| -> Result<()> {
-            let imported = self
-                .send(client, std::mem::take(batch))
-                .with_context(|| format!("batch starting at line {first_line}"))?;
-            bar.inc(imported.keys);
-            skipped.extend(imported.skipped);
-            Ok(())
-        };
-        let (mut batch, mut first_line) = (Vec::new(), 1);
-        loop {
-            let line = reader.advance();
-            let bytes = match line {
-                Ok(Some(Line::Record)) => reader.bytes(),
-                // Blank lines keep the server's line numbers in step with the file's.
-                _ => b"\n",
-            };
-            if !batch.is_empty() && batch.len() + bytes.len() > Batch::PROXY_BYTES_MAX {
-                send(&mut batch, first_line)?;
-                first_line = reader.number();
+        let send = |lines| self.send(client, lines);
+        thread::scope(|scope| {
+            let mut uploads = Uploads::new(scope, &send, bar);
+            let mut batch = Lines::starting_at(1);
+            loop {
+                let line = reader.advance();
+                let bytes = match line {
+                    Ok(Some(Line::Record { .. })) => reader.bytes(),
+                    // Blank lines keep the server's line numbers in step with the file's.
+                    _ => b"\n",
+                };
+                if !batch.bytes.is_empty()
+                    && batch.bytes.len() + bytes.len() > Batch::PROXY_BYTES_MAX
+                {
+                    uploads.start(replace(&mut batch, Lines::starting_at(reader.number())))?;
+                }
+                batch.bytes.extend_from_slice(bytes);
+                match &line {
+                    Ok(Some(Line::Header { estimated_keys })) => {
+                        set_total(bar, bar.position().saturating_add(*estimated_keys));
+                    }
+                    Ok(Some(Line::Record { key })) => batch.add_key(key),
+                    Ok(Some(_)) => {}
+                    // The intact part of a damaged backup is restored before the damage is reported.
+                    Ok(None) | Err(_) => {
+                        uploads.start(batch)?;
+                        let skipped = uploads.finish()?;
+                        return line.map(|_| skipped);
+                    }
+                }
+                let next = reader.number() + 1;
+                if next - batch.first >= BATCH_LINES {
+                    uploads.start(replace(&mut batch, Lines::starting_at(next)))?;
+                }
             }
-            batch.extend_from_slice(bytes);
-            if let Ok(Some(Line::Header { estimated_keys })) = line {
-                set_total(bar, bar.position().saturating_add(estimated_keys));
-            }
-            // The intact part of a damaged backup is restored before the damage is reported.
-            let lines = reader.number() + 1 - first_line;
-            if lines >= BATCH_LINES || !matches!(line, Ok(Some(_))) {
-                send(&mut batch, first_line)?;
-                first_line = reader.number() + 1;
-            }
-            if line?.is_none() {
-                return Ok(skipped);
-            }
-        }
+        })
     }
 
     fn send(&self, client: &Client, batch: Vec<u8>) -> Result<Imported> {

@@ -5,14 +5,14 @@ use std::io::{BufRead, BufReader, Read};
 use anyhow::{Context, Result, bail, ensure};
 use ringlab_client::ApiError;
 use serde::Deserialize;
-use serde::de::IgnoredAny;
+use serde_json::Value;
 
 /// Holds the default maximum of 100 siblings of 1 MiB each, in base64.
 const LINE_BYTES_MAX: u64 = 256 << 20;
 
 pub(super) enum Line {
     Header { estimated_keys: u64 },
-    Record,
+    Record { key: Value },
     End,
     Blank,
 }
@@ -24,7 +24,7 @@ struct Fields {
     format: Option<String>,
     version: u64,
     estimated_keys: u64,
-    key: Option<IgnoredAny>,
+    key: Option<Value>,
     end: bool,
     keys: u64,
     error: Option<ApiError>,
@@ -125,8 +125,8 @@ impl<R: Read> Reader<R> {
             );
             return Ok(Line::End);
         }
-        ensure!(fields.key.is_some(), "the record has no `key`");
+        let key = fields.key.context("the record has no `key`")?;
         self.records = self.records.map(|count| count + 1);
-        Ok(Line::Record)
+        Ok(Line::Record { key })
     }
 }

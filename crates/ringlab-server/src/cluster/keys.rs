@@ -16,7 +16,7 @@ use tokio::sync::{Semaphore, SemaphorePermit, oneshot};
 use tokio::time::{Instant, timeout};
 
 use super::Cluster;
-use super::ordering::await_reply;
+use super::ordering::await_replies;
 use super::status::problem;
 use super::view::no_node;
 use crate::api_error::{ApiError, ApiResult, Code};
@@ -56,6 +56,10 @@ impl Backend for Cluster {
         })
     }
 
+    fn write_all<'a>(&'a self, writes: Vec<&'a Write>) -> BoxFuture<'a, Vec<ApiResult<Written>>> {
+        Box::pin(async move { self.write_grouped(&writes).await })
+    }
+
     fn scan<'a>(&'a self, scan: &'a Scan) -> BoxFuture<'a, ApiResult<Page>> {
         Box::pin(self.scan_page(scan))
     }
@@ -88,40 +92,52 @@ impl Cluster {
         Deployment::new(self.id, self.write_order.is_some())
     }
 
-    async fn execute(&self, request: Request) -> ApiResult<Siblings> {
+    pub(super) async fn execute(&self, request: Request) -> ApiResult<Siblings> {
         let token = request.command().key().token();
-        let kind = request.command().kind();
-        let is_write = kind != RequestKind::Get;
         // The turn comes first, so that the writes waiting for one busy key hold no slots.
-        let mut turn = match &self.write_order {
-            Some(order) if is_write => Some(order.wait_for_turn(&request).await?),
-            _ => None,
+        let mut turns = match &self.write_order {
+            Some(order) if is_write(&request) => vec![order.wait_for_turn(&request).await?],
+            _ => Vec::new(),
         };
-        let _slot = acquire(&self.request_slots).await?;
+        let _slot = acquire(&self.request_slots, 1).await?;
         let mut departed = Vec::new();
         loop {
             let (coordinator, deadline) = self
                 .pick_coordinator(token, &departed)
                 .ok_or_else(|| self.no_coordinator())?;
-            let (reply, completion) = oneshot::channel();
-            self.send(coordinator, Job::Request(request.clone(), reply))?;
-            // The coordinator enforces the deadline of each leg, unless its disk hangs.
-            let deadline = Instant::now() + 2 * deadline + QUEUE_TIME_MAX;
-            let Some(outcome) = await_reply(completion, deadline, &mut turn).await else {
-                return Err(no_answer(coordinator).uncertain_if(is_write));
-            };
-            match outcome {
-                Outcome::Refused(Refusal::NotInCluster) => departed.push(coordinator),
-                Outcome::QuorumUnreachable { .. } => {
-                    return record_of(outcome).map_err(|error| self.explain(error, token, kind));
-                }
-                _ => return record_of(outcome),
+            let (sender, reply) = oneshot::channel();
+            self.send(coordinator, Job::Requests(vec![(request.clone(), sender)]))?;
+            let mut outcomes =
+                await_replies(vec![reply], reply_deadline(deadline), &mut turns).await;
+            match outcomes.pop().flatten() {
+                Some(Outcome::Refused(Refusal::NotInCluster)) => departed.push(coordinator),
+                outcome => return self.result_of(&request, coordinator, outcome),
             }
         }
     }
 
+    /// Turns the outcome of a request, or the lack of one, into the resulting record or an error.
+    pub(super) fn result_of(
+        &self,
+        request: &Request,
+        coordinator: NodeId,
+        outcome: Option<Outcome>,
+    ) -> ApiResult<Siblings> {
+        let command = request.command();
+        match outcome {
+            None => Err(no_answer(coordinator).uncertain_if(is_write(request))),
+            Some(outcome @ Outcome::QuorumUnreachable { .. }) => record_of(outcome)
+                .map_err(|error| self.explain(error, command.key().token(), command.kind())),
+            Some(outcome) => record_of(outcome),
+        }
+    }
+
     /// Picks one of the nodes of this process, and returns it with its request deadline.
-    fn pick_coordinator(&self, token: Token, excluded: &[NodeId]) -> Option<(NodeId, Duration)> {
+    pub(super) fn pick_coordinator(
+        &self,
+        token: Token,
+        excluded: &[NodeId],
+    ) -> Option<(NodeId, Duration)> {
         let state = self.state();
         let report = |id| Some(state.nodes.get(&id)?.report());
         let is_serving =
@@ -175,9 +191,19 @@ impl Cluster {
     }
 }
 
-/// Waits for a slot. The connection limit bounds the number of waiters.
-pub(super) async fn acquire(slots: &Semaphore) -> ApiResult<SemaphorePermit<'_>> {
-    match timeout(QUEUE_TIME_MAX, slots.acquire()).await {
+fn is_write(request: &Request) -> bool {
+    request.command().kind() != RequestKind::Get
+}
+
+/// Returns when to give up on a coordinator. It enforces `deadline` for the read and for the write
+/// of a request, unless its disk hangs.
+pub(super) fn reply_deadline(deadline: Duration) -> Instant {
+    Instant::now() + 2 * deadline + QUEUE_TIME_MAX
+}
+
+/// Waits for `count` slots. The connection limit bounds the number of waiters.
+pub(super) async fn acquire(slots: &Semaphore, count: usize) -> ApiResult<SemaphorePermit<'_>> {
+    match timeout(QUEUE_TIME_MAX, slots.acquire_many(count as u32)).await {
         Ok(Ok(slot)) => Ok(slot),
         _ => Err(Refusal::Overloaded.into()),
     }

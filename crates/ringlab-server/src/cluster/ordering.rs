@@ -24,19 +24,25 @@ pub(crate) struct Turn {
     key: Key,
 }
 
-/// Waits for a coordinator's reply. If the client disconnects meanwhile, the write keeps its turn
-/// until that reply arrives, because it may still be stored.
-struct PendingReply<'a> {
-    /// `None` once the wait is over.
-    reply: Option<oneshot::Receiver<Outcome>>,
+/// Waits for a coordinator's replies. If the client disconnects meanwhile, its writes keep their
+/// turns until those replies arrive, because they may still be stored.
+struct PendingReplies<'a> {
+    /// The replies that have not been received.
+    replies: Vec<oneshot::Receiver<Outcome>>,
     deadline: Instant,
-    turn: &'a mut Option<Turn>,
+    turns: &'a mut Vec<Turn>,
 }
 
 impl WriteOrder {
     pub(super) async fn wait_for_turn(&self, write: &Request) -> ApiResult<Turn> {
         let admit = |ticket| self.sequencer().admit(write, ticket);
         self.wait(write.command().key(), admit).await
+    }
+
+    /// Returns the turn of `write` if it need not wait.
+    pub(super) fn try_turn(&self, write: &Request) -> Option<Turn> {
+        let is_admitted = self.sequencer().try_admit(write);
+        is_admitted.then(|| self.turn(write.command().key()))
     }
 
     /// Waits for a turn that no other write to `key` shares.
@@ -92,33 +98,48 @@ impl Drop for Turn {
     }
 }
 
-/// Returns the reply, or `None` if the node stops or misses the deadline. If the future is dropped,
-/// a task takes over `turn` and holds it until then.
-pub(super) async fn await_reply(
-    reply: oneshot::Receiver<Outcome>,
+/// Returns each reply, or `None` if the node stops or misses the deadline. If the future is dropped,
+/// a task takes over `turns` and holds them until then.
+pub(super) async fn await_replies(
+    replies: Vec<oneshot::Receiver<Outcome>>,
     deadline: Instant,
-    turn: &mut Option<Turn>,
-) -> Option<Outcome> {
-    let mut pending = PendingReply {
-        reply: Some(reply),
+    turns: &mut Vec<Turn>,
+) -> Vec<Option<Outcome>> {
+    let mut pending = PendingReplies {
+        replies,
         deadline,
-        turn,
+        turns,
     };
-    let outcome = timeout_at(deadline, pending.reply.as_mut()?).await;
-    pending.reply = None;
-    outcome.ok()?.ok()
+    receive_all(&mut pending.replies, deadline).await
 }
 
-impl Drop for PendingReply<'_> {
+/// Empties `replies`, and returns their outcomes in order. It starts with the last, which usually
+/// arrives last, so that the task is woken only once.
+async fn receive_all(
+    replies: &mut Vec<oneshot::Receiver<Outcome>>,
+    deadline: Instant,
+) -> Vec<Option<Outcome>> {
+    let mut outcomes = Vec::with_capacity(replies.len());
+    while let Some(reply) = replies.last_mut() {
+        let outcome = timeout_at(deadline, reply).await;
+        outcomes.push(outcome.ok().and_then(Result::ok));
+        replies.pop();
+    }
+    outcomes.reverse();
+    outcomes
+}
+
+impl Drop for PendingReplies<'_> {
     fn drop(&mut self) {
-        if let Some(reply) = self.reply.take()
-            && let Some(turn) = self.turn.take()
+        if !self.replies.is_empty()
+            && !self.turns.is_empty()
             && let Ok(runtime) = Handle::try_current()
         {
-            let deadline = self.deadline;
+            let (mut replies, deadline) = (std::mem::take(&mut self.replies), self.deadline);
+            let turns = std::mem::take(self.turns);
             runtime.spawn(async move {
-                let _outcome = timeout_at(deadline, reply).await;
-                drop(turn);
+                receive_all(&mut replies, deadline).await;
+                drop(turns);
             });
         }
     }

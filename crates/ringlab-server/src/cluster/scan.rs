@@ -24,7 +24,7 @@ const ATTEMPTS_MAX: u32 = 3;
 
 impl Cluster {
     pub(super) async fn scan_page(&self, scan: &Scan) -> ApiResult<Page> {
-        let _slot = acquire(&self.scan_slots).await?;
+        let _slot = acquire(&self.scan_slots, 1).await?;
         let mut attempts = 0;
         loop {
             let view = self.view();

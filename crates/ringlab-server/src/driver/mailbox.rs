@@ -25,7 +25,7 @@ pub(crate) enum Job {
         from: NodeId,
         messages: Vec<PeerMessage>,
     },
-    Request(Request, oneshot::Sender<Outcome>),
+    Requests(Vec<(Request, oneshot::Sender<Outcome>)>),
     Admin(AdminCommand, AdminReply),
     /// A rare input that needs no reply.
     Input(Input),
@@ -70,7 +70,13 @@ impl Mailbox {
                 messages.iter().map(PeerMessage::bytes).sum(),
                 MESSAGE_BACKLOG_MAX,
             ),
-            Job::Request(request, _) => (request_bytes(request), REQUEST_BACKLOG_MAX),
+            Job::Requests(requests) => (
+                requests
+                    .iter()
+                    .map(|(request, _)| request_bytes(request))
+                    .sum(),
+                REQUEST_BACKLOG_MAX,
+            ),
             Job::Admin(..) | Job::Inspect(_) => (0, MESSAGE_BACKLOG_MAX),
             Job::Input(_) | Job::Stop => (0, u64::MAX),
         };

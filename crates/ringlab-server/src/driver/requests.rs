@@ -1,8 +1,8 @@
 //! Matches a node's replies to the clients and operators that wait for them.
 
-use std::collections::HashMap;
 use std::sync::mpsc;
 
+use foldhash::HashMap;
 use ringlab::store::{AdminError, Outcome, RequestId};
 use tokio::sync::oneshot;
 
@@ -22,8 +22,8 @@ impl Requests {
     pub(super) fn new(random: u64) -> Self {
         Self {
             last_number: random / 2,
-            clients: HashMap::new(),
-            operators: HashMap::new(),
+            clients: HashMap::default(),
+            operators: HashMap::default(),
             outcomes: Vec::new(),
             results: Vec::new(),
         }

@@ -5,8 +5,9 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use axum::extract::{Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
+use futures_util::future::{join, join_all};
 use ringlab::store::api::batch::{BYTES_MAX, OPERATIONS_MAX, ResponseSize};
-use ringlab::store::api::{Arguments, Operation, Quorum, Reply};
+use ringlab::store::api::{Arguments, Operation, Quorum, Reply, Written};
 use ringlab::store::protocol::RequestKind;
 use ringlab_client::{Batch, BatchResults, OperationKind, OperationResult};
 use serde::Deserialize;
@@ -127,7 +128,9 @@ impl Run<'_> {
         let keys: Vec<&[u8]> = valid.iter().map(|operation| operation.key()).collect();
         let deadline = Instant::now() + self.app.batch_time_max;
         let scheduler = &self.app.scheduler;
-        let executing = scheduler.run(&keys, Some(deadline), |index| self.execute(valid[index]));
+        let executing = scheduler.run(&keys, Some(deadline), |indexes| {
+            self.execute_group(indexes.into_iter().map(|index| valid[index]).collect())
+        });
         let mut executed = executing.await.into_iter();
         let results = operations.iter().filter_map(|operation| match operation {
             Ok(_) => executed.next(),
@@ -138,8 +141,36 @@ impl Run<'_> {
             .collect()
     }
 
-    async fn execute(&self, operation: &Operation) -> ApiResult<OperationResult> {
-        self.memory().values.admit(operation)?;
+    /// Runs operations on distinct keys concurrently, and returns their results in order.
+    async fn execute_group(&self, group: Vec<&Operation>) -> Vec<ApiResult<OperationResult>> {
+        let (mut writes, mut write_indexes, mut others) = (Vec::new(), Vec::new(), Vec::new());
+        for (index, operation) in group.into_iter().enumerate() {
+            let admission = self.memory().values.admit(operation);
+            match (operation, admission) {
+                (Operation::Write(write), Ok(())) => {
+                    writes.push(write);
+                    write_indexes.push(index);
+                }
+                (_, admission) => {
+                    others.push(async move { (index, self.execute(operation, admission).await) })
+                }
+            }
+        }
+        let (written, mut results) =
+            join(self.app.backend.write_all(writes), join_all(others)).await;
+        let encode = |written: Written| encode_result(Ok(written.into()));
+        let written = written.into_iter().map(|result| result.map(encode));
+        results.extend(write_indexes.into_iter().zip(written));
+        results.sort_by_key(|(index, _)| *index);
+        results.into_iter().map(|(_, result)| result).collect()
+    }
+
+    async fn execute(
+        &self,
+        operation: &Operation,
+        admission: ApiResult<()>,
+    ) -> ApiResult<OperationResult> {
+        admission?;
         let reply = self.app.backend.execute(operation).await?;
         self.reserve(operation.key(), &reply)?;
         Ok(encode_result(Ok(reply)))

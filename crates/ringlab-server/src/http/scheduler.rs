@@ -1,7 +1,7 @@
-//! Runs the operations of batches and imports concurrently, so that their writes share syncs.
+//! Runs the operations of batches and imports in groups, so that their writes share messages and syncs.
 //!
 //! All of them together have a fixed number of slots, so a single request never queues behind more
-//! than that many operations. Each batch asks for one slot at a time, so batches take turns.
+//! than that many operations. Each batch asks for one group's slots at a time, so batches take turns.
 
 use std::pin::pin;
 
@@ -13,52 +13,58 @@ use tokio::time::{Instant, timeout_at};
 
 use crate::api_error::{ApiResult, Code};
 
+/// How many full groups fit in the slots. While one waits for a sync, the nodes work on the others.
+const GROUPS_IN_FLIGHT: usize = 4;
+
 pub(super) struct Scheduler {
     slots: Semaphore,
+    group_size: usize,
 }
 
 impl Scheduler {
     pub(super) fn new(slots: usize) -> Self {
         Self {
             slots: Semaphore::new(slots),
+            group_size: slots.div_ceil(GROUPS_IN_FLIGHT),
         }
     }
 
-    /// Runs `operation` for each index of `keys`, and returns the results in that order.
+    /// Calls `run_group` on groups of the indexes of `keys`, and returns the results in index order.
+    /// `run_group` must return one result per index.
     ///
     /// Operations on equal keys run one after another, in order. One that has not started by the
     /// `deadline` fails without effect. One that has started is never cancelled, because its
     /// outcome would be lost.
-    pub(super) async fn run<T, F: Future<Output = ApiResult<T>>>(
+    pub(super) async fn run<T, F: Future<Output = Vec<ApiResult<T>>>>(
         &self,
         keys: &[&[u8]],
         deadline: Option<Instant>,
-        operation: impl Fn(usize) -> F,
+        run_group: impl Fn(Vec<usize>) -> F,
     ) -> Vec<ApiResult<T>> {
-        let operation = &operation;
+        let run_group = &run_group;
         let mut running = FuturesUnordered::new();
         let mut results = Vec::with_capacity(keys.len());
-        for indexes in group_by_key(keys.iter().copied()) {
-            let mut acquiring = pin!(self.acquire(deadline));
-            let mut first_slot = loop {
+        for sequence in self.sequences(keys) {
+            let mut acquiring = pin!(self.acquire(sequence[0].len(), deadline));
+            let mut first_slots = loop {
                 tokio::select! {
                     biased;
-                    slot = &mut acquiring => break Some(slot),
+                    slots = &mut acquiring => break Some(slots),
                     Some(finished) = running.next() => results.extend(finished),
                 }
             };
             running.push(async move {
-                let mut finished = Vec::with_capacity(indexes.len());
-                for index in indexes {
-                    let slot = match first_slot.take() {
-                        Some(slot) => slot,
-                        None => self.acquire(deadline).await,
+                let mut finished = Vec::new();
+                for group in sequence {
+                    let slots = match first_slots.take() {
+                        Some(slots) => slots,
+                        None => self.acquire(group.len(), deadline).await,
                     };
-                    let result = match slot {
-                        Ok(_slot) => operation(index).await,
-                        Err(error) => Err(error),
+                    let outcomes = match slots {
+                        Ok(_slots) => run_group(group.clone()).await,
+                        Err(error) => group.iter().map(|_| Err(error.clone())).collect(),
                     };
-                    finished.push((index, result));
+                    finished.extend(group.into_iter().zip(outcomes));
                 }
                 finished
             });
@@ -66,17 +72,38 @@ impl Scheduler {
         while let Some(finished) = running.next().await {
             results.extend(finished);
         }
-        results.sort_unstable_by_key(|(index, _)| *index);
+        results.sort_by_key(|(index, _)| *index);
         results.into_iter().map(|(_, result)| result).collect()
     }
 
-    async fn acquire(&self, deadline: Option<Instant>) -> ApiResult<SemaphorePermit<'_>> {
-        let slot = match deadline {
-            None => Some(self.slots.acquire().await),
+    /// Divides the indexes of `keys` into independent sequences of groups, ordered by their first
+    /// index. Keys that occur once share groups. A repeated key has a sequence to itself.
+    fn sequences(&self, keys: &[&[u8]]) -> Vec<Vec<Vec<usize>>> {
+        let (mut unique, mut sequences) = (Vec::new(), Vec::<Vec<_>>::new());
+        for indexes in group_by_key(keys.iter().copied()) {
+            match indexes[..] {
+                [index] => unique.push(index),
+                _ => sequences.push(indexes.into_iter().map(|index| vec![index]).collect()),
+            }
+        }
+        let groups = unique.chunks(self.group_size);
+        sequences.extend(groups.map(|group| vec![group.to_vec()]));
+        sequences.sort_by_key(|sequence| sequence[0][0]);
+        sequences
+    }
+
+    async fn acquire(
+        &self,
+        count: usize,
+        deadline: Option<Instant>,
+    ) -> ApiResult<SemaphorePermit<'_>> {
+        let acquiring = self.slots.acquire_many(count as u32);
+        let slots = match deadline {
+            None => Some(acquiring.await),
             Some(deadline) if deadline <= Instant::now() => None,
-            Some(deadline) => timeout_at(deadline, self.slots.acquire()).await.ok(),
+            Some(deadline) => timeout_at(deadline, acquiring).await.ok(),
         };
-        slot.and_then(Result::ok).ok_or_else(|| {
+        slots.and_then(Result::ok).ok_or_else(|| {
             Code::Overloaded
                 .error("the batch ran out of time before this operation started; send it again")
         })

@@ -52,6 +52,15 @@ enum Access {
     Exclusive,
 }
 
+impl Access {
+    fn of(write: &Request) -> Self {
+        match write.condition() {
+            Some(_) => Self::Exclusive,
+            None => Self::Shared,
+        }
+    }
+}
+
 impl<T> Default for Sequencer<T> {
     fn default() -> Self {
         Self {
@@ -64,11 +73,14 @@ impl<T> Sequencer<T> {
     /// Returns `ticket` if `write` may be sent to a coordinator now. Otherwise a later call to
     /// [`finish`](Self::finish) returns it. Reads need not be admitted.
     pub fn admit(&mut self, write: &Request, ticket: T) -> Option<T> {
-        let access = match write.condition() {
-            Some(_) => Access::Exclusive,
-            None => Access::Shared,
-        };
-        self.enqueue(write.command().key().clone(), access, ticket)
+        self.enqueue(write.command().key().clone(), Access::of(write), ticket)
+    }
+
+    /// Like [`admit`](Self::admit), but never queues `write`. Returns whether it may be sent now.
+    pub fn try_admit(&mut self, write: &Request) -> bool {
+        let access = Access::of(write);
+        let queue = self.queue(write.command().key().clone(), access);
+        queue.waiting.is_empty() && queue.try_start(access)
     }
 
     /// Like [`admit`](Self::admit), for any work on `key` that must run alone.
@@ -76,12 +88,16 @@ impl<T> Sequencer<T> {
         self.enqueue(key.clone(), Access::Exclusive, ticket)
     }
 
-    fn enqueue(&mut self, key: Key, access: Access, ticket: T) -> Option<T> {
-        let queue = self.queues.entry(key).or_insert_with(|| Queue {
+    fn queue(&mut self, key: Key, access: Access) -> &mut Queue<T> {
+        self.queues.entry(key).or_insert_with(|| Queue {
             running: 0,
             access,
             waiting: VecDeque::new(),
-        });
+        })
+    }
+
+    fn enqueue(&mut self, key: Key, access: Access, ticket: T) -> Option<T> {
+        let queue = self.queue(key, access);
         if queue.waiting.is_empty() && queue.try_start(access) {
             return Some(ticket);
         }

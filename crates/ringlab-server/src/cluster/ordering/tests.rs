@@ -21,13 +21,22 @@ async fn skips_any_number_of_waiters_that_have_gone() {
 }
 
 #[tokio::test]
+async fn a_refused_attempt_leaves_nothing_in_the_queue() {
+    let (order, write) = (WriteOrder::default(), conditional());
+    let first = order.try_turn(&write).unwrap();
+    assert!(order.try_turn(&write).is_none());
+    drop(first);
+    assert!(order.sequencer().is_idle());
+}
+
+#[tokio::test]
 async fn a_write_keeps_its_turn_after_its_client_has_gone() {
     let (order, write) = (WriteOrder::default(), conditional());
-    let mut turn = Some(order.wait_for_turn(&write).await.unwrap());
+    let mut turn = vec![order.wait_for_turn(&write).await.unwrap()];
     let (coordinator, reply) = oneshot::channel();
     let deadline = Instant::now() + Duration::from_secs(3600);
     assert!(
-        await_reply(reply, deadline, &mut turn)
+        await_replies(vec![reply], deadline, &mut turn)
             .now_or_never()
             .is_none()
     );

@@ -8,6 +8,7 @@ use axum::Json;
 use axum::body::Body;
 use axum::extract::State;
 use axum::http::Uri;
+use futures_util::future::join_all;
 use ringlab::store::api::{Object, Quorum, Write};
 use ringlab_client::Imported;
 use serde::Deserialize;
@@ -229,25 +230,58 @@ impl Import<'_> {
         self.batch_bytes = 0;
         self.has_written = true;
         let (this, has_failed) = (&*self, &AtomicBool::new(false));
-        let store = |index: usize| async move {
+        let store = |indexes: Vec<usize>| async move {
             if has_failed.load(Relaxed) {
-                return Ok(());
+                return indexes.iter().map(|_| Ok(())).collect();
             }
-            let record = &batch[index];
-            with_retries(|| this.store(record)).await.map_err(|error| {
-                has_failed.store(true, Relaxed);
-                at_line(record.line, error)
-            })
+            let group = indexes.into_iter().map(|index| &batch[index]).collect();
+            let results = this.store_group(group).await;
+            has_failed.fetch_or(results.iter().any(Result::is_err), Relaxed);
+            results
         };
         let keys: Vec<&[u8]> = batch.iter().map(|record| &record.key[..]).collect();
         let results = this.app.scheduler.run(&keys, None, store).await;
         results.into_iter().collect()
     }
 
+    /// Stores records with distinct keys, and returns their results in order. Those with at most
+    /// one value are written together. The others, and any that failed, are then stored singly.
+    async fn store_group(&self, group: Vec<&Pending>) -> Vec<ApiResult<()>> {
+        let is_simple = |record: &Pending| record.objects.len() <= 1;
+        let simple = group.iter().filter(|record| is_simple(record));
+        let writes: Vec<Write> = simple.map(|record| self.first_write(record)).collect();
+        let written = self.app.backend.write_all(writes.iter().collect()).await;
+        let mut written = written.into_iter();
+        let finish =
+            |record: &'_ Pending| is_simple(record) && matches!(written.next(), Some(Ok(_)));
+        let stored: Vec<bool> = group.iter().copied().map(finish).collect();
+        let store_rest = group
+            .iter()
+            .zip(stored)
+            .map(|(record, is_stored)| async move {
+                if is_stored {
+                    return Ok(());
+                }
+                let result = Box::pin(with_retries(|| self.store(record))).await;
+                result.map_err(|error| at_line(record.line, error))
+            });
+        join_all(store_rest).await
+    }
+
+    /// Returns the write that replaces a key's values with the record's first value.
+    fn first_write(&self, record: &Pending) -> Write {
+        Write::replacing(
+            record.key.clone(),
+            record.objects.first().cloned(),
+            self.quorum,
+        )
+    }
+
     /// Writes all values with the same context, so they replace the old ones but not each other.
-    async fn store(&self, Pending { key, objects, .. }: &Pending) -> ApiResult<()> {
+    async fn store(&self, record: &Pending) -> ApiResult<()> {
+        let Pending { key, objects, .. } = record;
         let (backend, quorum) = (&self.app.backend, self.quorum);
-        let mut write = Write::replacing(key.clone(), objects.first().cloned(), quorum);
+        let mut write = self.first_write(record);
         if objects.len() <= 1 {
             return backend.write(&write).await.map(drop);
         }

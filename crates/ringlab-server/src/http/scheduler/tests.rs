@@ -12,7 +12,8 @@ const DISTINCT: [&[u8]; 8] = [b"a", b"b", b"c", b"d", b"e", b"f", b"g", b"h"];
 async fn fills_its_slots_but_runs_each_key_in_order() {
     let keys: [&[u8]; 7] = [b"a", b"a", b"b", b"c", b"a", b"d", b"b"];
     let (running, peak, finished) = (&Cell::new(0), &Cell::new(0), &RefCell::new(Vec::new()));
-    let operation = |index: usize| async move {
+    let operation = |group: Vec<usize>| async move {
+        let index = group[0];
         running.set(running.get() + 1);
         peak.set(peak.get().max(running.get()));
         // Later operations are faster, so they would overtake earlier ones.
@@ -21,7 +22,7 @@ async fn fills_its_slots_but_runs_each_key_in_order() {
         }
         running.set(running.get() - 1);
         finished.borrow_mut().push(index);
-        Ok(index)
+        vec![Ok(index)]
     };
     let results = Scheduler::new(3).run(&keys, None, operation).await;
     assert!(results.into_iter().flatten().eq(0..keys.len()));
@@ -32,13 +33,27 @@ async fn fills_its_slots_but_runs_each_key_in_order() {
 }
 
 #[tokio::test]
+async fn groups_only_keys_that_occur_once() {
+    let keys: [&[u8]; 7] = [b"a", b"b", b"c", b"b", b"d", b"e", b"f"];
+    let groups = &RefCell::new(Vec::new());
+    let operation = |group: Vec<usize>| async move {
+        groups.borrow_mut().push(group.clone());
+        group.into_iter().map(Ok).collect()
+    };
+    let scheduler = Scheduler::new(3 * GROUPS_IN_FLIGHT);
+    let results = scheduler.run(&keys, None, operation).await;
+    assert!(results.into_iter().flatten().eq(0..keys.len()));
+    assert_eq!(groups.take(), [vec![0, 2, 4], vec![1], vec![3], vec![5, 6]]);
+}
+
+#[tokio::test]
 async fn a_small_batch_does_not_wait_for_a_large_one() {
     let (scheduler, started) = (Scheduler::new(2), &RefCell::new(Vec::new()));
     let operation = |batch| {
         move |_| async move {
             started.borrow_mut().push(batch);
             yield_now().await;
-            Ok(())
+            vec![Ok(())]
         }
     };
     tokio::join!(
@@ -52,7 +67,7 @@ async fn a_small_batch_does_not_wait_for_a_large_one() {
 #[tokio::test]
 async fn starts_nothing_after_the_deadline() {
     let started = &Cell::new(0);
-    let operation = |_| async move { Ok(started.replace(started.get() + 1)) };
+    let operation = |_| async move { vec![Ok(started.replace(started.get() + 1))] };
     let results = Scheduler::new(2)
         .run(&DISTINCT, Some(Instant::now()), operation)
         .await;

@@ -1,0 +1,127 @@
+//! Sends many writes to each coordinator as one job.
+//!
+//! The coordinator handles a job in one turn, so its writes travel to each replica together and share
+//! their syncs. Each write still has its own quorum and outcome.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use futures_util::future::{join, join_all};
+use ringlab::ring::NodeId;
+use ringlab::store::api::{Write, Written};
+use ringlab::store::model::version::Siblings;
+use ringlab::store::{Outcome, Refusal, Request};
+use tokio::sync::oneshot;
+
+use super::Cluster;
+use super::keys::{acquire, reply_deadline};
+use super::ordering::{Turn, await_replies};
+use crate::api_error::ApiResult;
+use crate::driver::Job;
+
+/// The writes for one coordinator.
+#[derive(Default)]
+struct Group {
+    /// Each write's position among all writes, and its request.
+    requests: Vec<(usize, Request)>,
+    turns: Vec<Turn>,
+    /// The coordinator's request deadline.
+    deadline: Duration,
+}
+
+impl Cluster {
+    /// Stores writes to distinct keys, and returns their results in order.
+    pub(super) async fn write_grouped(&self, writes: &[&Write]) -> Vec<ApiResult<Written>> {
+        let mut groups = BTreeMap::<NodeId, Group>::new();
+        let (mut results, mut singles) = (Vec::with_capacity(writes.len()), Vec::new());
+        for (index, write) in writes.iter().enumerate() {
+            match self.deployment().write_request(write) {
+                Ok(request) => singles.extend(self.add_to_group(&mut groups, index, request)),
+                Err(error) => results.push((index, Err(error))),
+            }
+        }
+        let groups = groups
+            .into_iter()
+            .map(|(id, group)| self.execute_group(id, group));
+        let (grouped, singles) = join(join_all(groups), self.execute_singly(singles)).await;
+        results.extend(grouped.into_iter().flatten().chain(singles));
+        results.sort_by_key(|(index, _)| *index);
+        let written = |(index, record): (usize, ApiResult<Siblings>)| {
+            Ok(self.deployment().written(writes[index], &record?))
+        };
+        results.into_iter().map(written).collect()
+    }
+
+    /// Adds a write to its coordinator's group, or returns it if it cannot start at once. A group
+    /// never waits for a turn, because two groups could then wait for each other.
+    fn add_to_group(
+        &self,
+        groups: &mut BTreeMap<NodeId, Group>,
+        index: usize,
+        request: Request,
+    ) -> Option<(usize, Request)> {
+        let coordinator = self.pick_coordinator(request.command().key().token(), &[]);
+        let turn = self
+            .write_order
+            .as_ref()
+            .map(|order| order.try_turn(&request));
+        let (Some((id, deadline)), None | Some(Some(_))) = (coordinator, &turn) else {
+            return Some((index, request));
+        };
+        let group = groups.entry(id).or_default();
+        group.requests.push((index, request));
+        group.turns.extend(turn.flatten());
+        group.deadline = deadline;
+        None
+    }
+
+    async fn execute_group(&self, id: NodeId, group: Group) -> Vec<(usize, ApiResult<Siblings>)> {
+        let Group {
+            requests,
+            turns,
+            deadline,
+        } = group;
+        let outcomes = match self.send_group(id, &requests, turns, deadline).await {
+            Ok(outcomes) => outcomes,
+            Err(error) => {
+                let fail = |(index, _)| (index, Err(error.clone()));
+                return requests.into_iter().map(fail).collect();
+            }
+        };
+        let (mut results, mut refused) = (Vec::with_capacity(requests.len()), Vec::new());
+        for ((index, request), outcome) in requests.into_iter().zip(outcomes) {
+            match outcome {
+                Some(Outcome::Refused(Refusal::NotInCluster)) => refused.push((index, request)),
+                outcome => results.push((index, self.result_of(&request, id, outcome))),
+            }
+        }
+        results.extend(self.execute_singly(refused).await);
+        results
+    }
+
+    /// Returns the outcome of each request, or `None` for one that the coordinator did not answer.
+    async fn send_group(
+        &self,
+        coordinator: NodeId,
+        requests: &[(usize, Request)],
+        mut turns: Vec<Turn>,
+        deadline: Duration,
+    ) -> ApiResult<Vec<Option<Outcome>>> {
+        let _slots = acquire(&self.request_slots, requests.len()).await?;
+        let with_reply = |(_, request): &(usize, Request)| {
+            let (sender, receiver) = oneshot::channel();
+            ((request.clone(), sender), receiver)
+        };
+        let (requests, replies) = requests.iter().map(with_reply).unzip();
+        self.send(coordinator, Job::Requests(requests))?;
+        Ok(await_replies(replies, reply_deadline(deadline), &mut turns).await)
+    }
+
+    async fn execute_singly(
+        &self,
+        requests: Vec<(usize, Request)>,
+    ) -> Vec<(usize, ApiResult<Siblings>)> {
+        let execute = |(index, request)| async move { (index, self.execute(request).await) };
+        join_all(requests.into_iter().map(execute)).await
+    }
+}
