@@ -30,13 +30,13 @@ pub(crate) async fn etcd(options: &Options, report: &mut Report) -> Result<()> {
             &load::fill(endpoints, 0..keys).await?,
         );
     }
-    for workload in [Workload::Put, Workload::Get] {
+    for (workload, goal) in [(Workload::Put, 4.0), (Workload::Get, 2.0)] {
         let [ours, leader, all] = rates(systems, workload, keys, options, report).await?;
         let name = format!(
             "{}, three nodes: rate relative to etcd's best",
             workload.name()
         );
-        report.target(name, Goal::AtLeast(2.0), ours / leader.max(all));
+        report.target(name, Goal::AtLeast(goal), ours / leader.max(all));
     }
     Ok(())
 }
@@ -59,7 +59,7 @@ pub(crate) async fn valkey(options: &Options, report: &mut Report) -> Result<()>
     }
     let [ours, theirs] = rates(systems, Workload::Put, keys, options, report).await?;
     let name = "put, one node: rate relative to Valkey";
-    report.target(name.into(), Goal::AtLeast(0.75), ours / theirs);
+    report.target(name.into(), Goal::AtLeast(0.85), ours / theirs);
     rates(systems, Workload::Get, keys, options, report).await?;
     Ok(())
 }

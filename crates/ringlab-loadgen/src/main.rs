@@ -6,6 +6,7 @@ mod comparison;
 mod processes;
 mod gateway;
 mod bulk;
+mod baseline;
 mod scale;
 mod load;
 mod protocol;
@@ -60,6 +61,13 @@ async fn run(options: &Options, report: &mut Report) -> Result<()> {
     }
     if options.selects("batch") {
         bulk::batches(options, report).await?;
+    }
+    if let Some(binary) = options
+        .baseline
+        .as_ref()
+        .filter(|_| options.selects("baseline"))
+    {
+        baseline::run(binary, options, report).await?;
     }
     if options.selects("import") {
         bulk::import(options, report).await?;

@@ -16,6 +16,7 @@ Sections (default: all):
   processes Three processes against three etcd members, at 1% of --keys
   failure   Five processes before and after one is killed or frozen, at 1% of --keys
   batch     Batches of 100 puts against single puts, at a tenth of --keys
+  baseline  Puts, gets and batches against those of --baseline, at a tenth of --keys
   import    `ringlab import` against that of --baseline, at a tenth of --keys
   scale     Throughput and memory at a tenth of --keys and at --keys
   changes   Latency and failures during a join, a leave and repairs, at --keys
@@ -26,20 +27,21 @@ Options:
   --rounds COUNT  Measurements per throughput figure; the median is shown [default: 3]
   --minutes M     Stop after this long and report what was measured [default: 8]
   --binary FILE   The ringlab executable [default: a fresh release build]
-  --baseline FILE An older ringlab executable for the import section [default: none]
+  --baseline FILE An older ringlab executable; the targets assume 83ff498e [default: none]
   --dir DIR       Where data and server.json go; must be on a real disk [default: target/bench]
 
 etcd and valkey-server come from PATH, or else from conda-forge through micromamba.
 nutcracker (twemproxy) must be on PATH.
 ";
 
-const SECTIONS: [&str; 9] = [
+const SECTIONS: [&str; 10] = [
     "etcd",
     "valkey",
     "gateway",
     "processes",
     "failure",
     "batch",
+    "baseline",
     "import",
     "scale",
     "changes",

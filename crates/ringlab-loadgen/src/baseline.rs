@@ -1,0 +1,46 @@
+//! Throughput next to an older build's.
+
+use std::path::Path;
+
+use anyhow::Result;
+
+use crate::comparison::rates;
+use crate::load::{self, BATCH_KEYS, Workload};
+use crate::options::Options;
+use crate::protocol::Endpoint;
+use crate::report::{Goal, Report};
+use crate::servers;
+
+pub(crate) async fn run(baseline: &Path, options: &Options, report: &mut Report) -> Result<()> {
+    let keys = options.keys / 10;
+    for nodes in [1, 3] {
+        let our_data = tempfile::tempdir_in(&options.directory)?;
+        let old_data = tempfile::tempdir_in(&options.directory)?;
+        let ours = servers::ringlab(&options.binary, nodes, our_data.path()).await?;
+        let old = servers::ringlab(baseline, nodes, old_data.path()).await?;
+        let systems: [(_, &[_]); 2] = [
+            ("this build", &[Endpoint::Ringlab(ours.address)]),
+            ("baseline", &[Endpoint::Ringlab(old.address)]),
+        ];
+        for (_, endpoints) in systems {
+            load::fill(endpoints, 0..keys).await?;
+        }
+        report.table(format!("Nodes: {nodes}, {keys} keys"));
+        let puts = rates(systems, Workload::Put, keys, options, report).await?;
+        let gets = rates(systems, Workload::Get, keys, options, report).await?;
+        for (name, [ours, old]) in [("put", puts), ("get", gets)] {
+            let name = format!("{name}, nodes: {nodes}: rate relative to the baseline");
+            report.target(name, Goal::AtLeast(1.0), ours / old);
+        }
+        if nodes > 1 {
+            let [batches, _] = rates(systems, Workload::Batch, keys, options, report).await?;
+            let name = "batches: keys/s relative to the baseline's single puts";
+            report.target(
+                name.into(),
+                Goal::AtLeast(5.0),
+                batches * BATCH_KEYS as f64 / puts[1],
+            );
+        }
+    }
+    Ok(())
+}
