@@ -110,7 +110,9 @@ fn corrupt_block_affects_only_its_range() {
 fn corrupt_last_write_is_not_mistaken_for_a_torn_one() {
     let mut dirs = Directories::create(1, &[]);
     dirs.put(1, "cart", &value());
-    let damage = Damage::new(&dirs, 1, "wal", |bytes| bytes.len() / 2);
+    // Preallocated zeros follow the record.
+    let middle = |bytes: &[u8]| bytes.iter().rposition(|&byte| byte != 0).unwrap() / 2;
+    let damage = Damage::new(&dirs, 1, "wal", middle);
     dirs.restart(1);
     dirs.settle();
     assert_eq!(dirs.get(1, "cart"), None);
