@@ -55,7 +55,10 @@ impl Damage {
     }
 
     fn assert_kept(&self) {
-        assert!(fs::read(&self.quarantine).unwrap() == self.bytes);
+        // Closing a log removes its preallocated zeros.
+        let kept = fs::read(&self.quarantine).unwrap();
+        let trimmed = self.bytes.strip_prefix(&kept[..]);
+        assert!(trimmed.is_some_and(|rest| rest.iter().all(|&byte| byte == 0)));
     }
 }
 
