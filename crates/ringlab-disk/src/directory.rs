@@ -37,6 +37,7 @@ pub struct Directory {
 #[derive(Debug)]
 struct OpenFile {
     file: File,
+    /// The size of the file's data, without preallocated zeros.
     length: u64,
     /// The offset up to which the file has been filled with zeros.
     preallocated: u64,
@@ -51,7 +52,8 @@ impl OpenFile {
         }
     }
 
-    /// Writes at or after the end of the appended bytes.
+    /// Writes `bytes` at `offset`, which must be at least `length`. If the disk is full, truncates the
+    /// file back to `length`.
     fn write(&mut self, offset: u64, bytes: &[u8]) -> io::Result<()> {
         let written = write_at(&self.file, offset, bytes);
         if written.as_ref().is_err_and(is_full) {
@@ -61,7 +63,7 @@ impl OpenFile {
         written
     }
 
-    /// Removes all that follows the appended bytes.
+    /// Truncates the file to `length`, which removes preallocated zeros and any partial write.
     fn trim(&mut self) -> io::Result<()> {
         self.preallocated = 0;
         self.file.set_len(self.length)

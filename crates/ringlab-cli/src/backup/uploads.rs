@@ -109,7 +109,8 @@ mod tests {
 
     use super::*;
 
-    /// Uploads one batch per key, with its index as the only byte, and calls `on_send` for each.
+    /// Uploads two batches of one key each to a fake server, which calls `on_send` with the batch's
+    /// number (0 or 1) and the progress bar.
     fn upload(keys: [&str; 2], on_send: impl Fn(u8, &ProgressBar) + Sync) {
         let bar = ProgressBar::hidden();
         let send = |bytes: Vec<u8>| {

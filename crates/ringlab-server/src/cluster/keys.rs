@@ -116,7 +116,8 @@ impl Cluster {
         }
     }
 
-    /// Turns the outcome of a request, or the lack of one, into the resulting record or an error.
+    /// Converts a coordinator's reply into the key's record or an API error. `outcome` is `None` if
+    /// the coordinator did not reply.
     pub(super) fn result_of(
         &self,
         request: &Request,

@@ -10,7 +10,7 @@ use foldhash::HashMap;
 use ringlab::store::Timer;
 use ringlab::time::Instant;
 
-/// How many entries the heap may have beyond twice the number of timers.
+/// The heap is rebuilt once its stale entries outnumber the pending timers by more than this.
 const SPARE_ENTRIES_MAX: usize = 1024;
 
 #[derive(Default)]

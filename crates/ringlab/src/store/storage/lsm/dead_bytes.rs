@@ -142,7 +142,8 @@ impl<D: Disk> Lsm<D> {
         Ok(())
     }
 
-    /// Counts the record that is hidden by the memtable's first entry for `key`.
+    /// Counts the older record of `key`, in the frozen memtable or a table, as dead. Call this only
+    /// when `key` is first added to the active memtable, so that the record is counted once.
     pub(super) fn count_overwrite(&mut self, key: &Key) {
         let frozen = self.frozen.as_ref();
         let frozen = frozen.and_then(|frozen| Some((FROZEN, frozen.record_bytes(key)?)));

@@ -26,7 +26,7 @@ pub(super) struct Flushed {
 /// A direct-mapped cache of results. `None` means that the tables have no record of the key.
 #[derive(Clone, Debug, Default)]
 pub(super) struct RecentLookups {
-    /// Empty until the first insertion.
+    /// Indexed by the key's token modulo the number of slots. Allocated on the first insertion.
     slots: Vec<Option<(Key, Option<Flushed>)>>,
 }
 
