@@ -3,7 +3,7 @@
 //! SUPSI-DTI-ISIN/java-consistent-hashing-algorithms.
 //!
 //! Measures memory, balance before and after resizing, monotonicity, and lookup, build and resize
-//! times. Writes the results to `docs/comparison.md`, with plots.
+//! times. Writes the results to `docs/comparison.md`, with plots and a CSV file.
 
 mod contender;
 mod exact;
@@ -52,7 +52,7 @@ impl Comparison {
     }
 }
 
-/// Runs the comparison, prints the page, and writes it and its plots to the docs directory.
+/// Runs the comparison, prints the page, and writes it, its plots and its data to the docs directory.
 pub(crate) fn run(options: &Options) -> Result<(), String> {
     let start = ThreadTime::now();
     let key_set = KeySet::new();
@@ -80,6 +80,7 @@ pub(crate) fn run(options: &Options) -> Result<(), String> {
     let with_path = |error: std::io::Error| format!("{}: {error}", plots.display());
     fs::create_dir_all(&plots).map_err(with_path)?;
     plot::write(&comparison, &plots)?;
+    fs::write(plots.join(page::CSV_FILE), page::csv(&comparison)).map_err(with_path)?;
     fs::write(options.docs.join("comparison.md"), page).map_err(with_path)
 }
 

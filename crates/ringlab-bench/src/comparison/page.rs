@@ -1,14 +1,21 @@
-//! Renders `docs/comparison.md`. The prose is fixed, so it must not quote measured results.
+//! Renders `docs/comparison.md` and its CSV file. The prose is fixed, so it must not quote measured
+//! results.
 
 use std::fmt::Write as _;
 
 use super::contender::Contender;
-use super::exact::{REMOVED_FRACTIONS, TRACKED_KEYS};
+use super::exact::TRACKED_KEYS;
 use super::measures::Shares;
 use super::plot::{FOLDER, PLOTS};
-use super::{Comparison, Row, SIZES};
+use super::timed::Timings;
+use super::{Comparison, Row};
 use crate::ring::key_set::KEYS;
 use crate::time::{median, median_ratio};
+
+/// The node count that the page's table shows.
+pub(super) const TABLE_NODES: usize = 100;
+/// The file with every result, beside the plots.
+pub(super) const CSV_FILE: &str = "results.csv";
 
 const INTRODUCTION: &str = "\
 # Comparison of placement algorithms
@@ -19,191 +26,155 @@ Comparison of Consistent Hashing Algorithms\", SEBD 2023, CEUR 3478, paper 3), a
 It covers all of that tool's algorithms and every placement that `ringlab::placement::Algorithm` names. For
 recommendations, see [choosing.md](choosing.md).
 
-`cargo xtask bench comparison` generates this page and its plots in under five minutes on one core. To change
-the text, edit `crates/ringlab-bench/src/comparison/page.rs`.
+`cargo xtask bench comparison` generates this page from `crates/ringlab-bench/src/comparison/page.rs`. Times are CPU
+time, as the median of interleaved rounds. The other results are identical on any 64-bit machine. The method differs
+from the tool's in these ways:
 
-| Metric | The survey's tool | This page |
-|---|---|---|
-| balance | minimum and maximum keys per node relative to the mean, with ten keys per node | a million keys at every size, because ten per node mostly measures sampling noise |
-| resize balance | balance after four rounds of random changes, between 50% and 150% of the initial size | the same, with a fixed seed |
-| monotonicity | keys moved from surviving nodes when the last 10%, 30% and 50% of nodes are removed and restored | the same, as a percentage of all keys |
-| memory | size of the algorithm's data structure | heap bytes retained after building, including node names |
-| init, lookup, resize time | averages from a Java harness | CPU time, median of interleaved rounds |
+- The ring has 160 virtual nodes per node instead of 1,000.
+- Anchor and dx have a capacity of twice the node count, and at least 64, instead of ten times.
+- Balance uses the same number of keys at every size, because the tool's ten per node mostly measure sampling noise.
 
-Other differences:
-
-- The tool's ring has 1,000 virtual nodes per node; this one has 160.
-- The tool gives anchor and dx a capacity of ten times the node count; here it is twice, and at least 64.
-- Dx, memento, flip, jump-back and binomial exist only in the benchmark, implemented from their papers or taken
-  from crates. They use Ringlab's hash, but unlike its placements do not check that names are unique.
-- The survey's own figures are not quoted, because they were measured in Java on other hardware.
-
-## Deterministic results
-
-These are identical in every run on any 64-bit machine.
+Dx, memento, flip, jump-back and binomial exist only in the benchmark, implemented from their papers or taken from
+crates. They use Ringlab's hash, but unlike its placements do not check that names are unique.
 ";
 
-const TIMING_INTRODUCTION: &str = "
-## Timings
+const TABLE_HEADER: &str = "\
+| Placement | Balance | Resize balance | Excess moves, % | Bytes per node | Lookup, ns | Build, µs | Resize, µs |
+|---|--:|--:|--:|--:|--:|--:|--:|
+";
 
-Compare times only within a table. The figure in parentheses is the time relative to Ringlab's ring,
-taken as the median of the per-round ratios.
+const CSV_HEADER: &str = "\
+placement,nodes,balance_min,balance_max,resize_balance_min,resize_balance_max,\
+excess_leave_10,excess_leave_30,excess_leave_50,\
+excess_return_10,excess_return_30,excess_return_50,\
+not_restored_10,not_restored_30,not_restored_50,\
+bytes_per_node,lookup_ns,build_us,resize_us,\
+lookup_vs_ring,build_vs_ring,resize_vs_ring
 ";
 
 /// Renders the whole page as Markdown.
 pub(super) fn page(comparison: &Comparison) -> String {
     let mut page = INTRODUCTION.to_owned();
-    exact(&mut page, comparison);
-    page.push_str(TIMING_INTRODUCTION);
-    let (machine, seconds) = (&comparison.machine, comparison.seconds);
-    append(
-        &mut page,
-        format_args!("\nMeasured on one core of {machine}, {seconds:.0} s of CPU time in total.\n"),
-    );
-    timed(&mut page, comparison);
+    table(&mut page, comparison);
+    metrics(&mut page);
     page
 }
 
-fn exact(page: &mut String, comparison: &Comparison) {
+/// Renders one line for each placement and node count.
+pub(super) fn csv(comparison: &Comparison) -> String {
+    let mut csv = CSV_HEADER.to_owned();
+    for row in &comparison.rows {
+        let (exact, timed) = (&row.exact, &row.timed);
+        let mut cells = vec![exact.contender.to_string(), exact.nodes.to_string()];
+        for shares in [exact.balance, exact.resized] {
+            cells.extend([shares.min, shares.max].map(|share| format!("{share:.2}")));
+        }
+        for fractions in [exact.leaving, exact.returning, exact.relocated] {
+            cells.extend(fractions.map(percent));
+        }
+        cells.push(bytes_per_node(row));
+        cells.extend(times(timed));
+        if let Some(ring) = comparison.row(Contender::RING, exact.nodes) {
+            cells.extend([
+                significant(median_ratio(&timed.lookup, &ring.timed.lookup)),
+                significant(median_ratio(&timed.build, &ring.timed.build)),
+                significant(median_ratio(&timed.resize, &ring.timed.resize)),
+            ]);
+        }
+        let cells: Vec<String> = cells.iter().map(|cell| cell.replace(',', "")).collect();
+        append(&mut csv, format_args!("{}\n", cells.join(",")));
+    }
+    csv
+}
+
+fn table(page: &mut String, comparison: &Comparison) {
+    let (machine, seconds) = (&comparison.machine, comparison.seconds);
+    append(
+        page,
+        format_args!(
+            "\n\
+             ## Results at {TABLE_NODES} nodes\n\
+             \n\
+             Measured on one core of {machine}, in {seconds:.0} s of CPU time. The sections below define each column.\n\
+             [{CSV_FILE}]({FOLDER}/{CSV_FILE}) has the results for every size in the plots.\n\n{TABLE_HEADER}"
+        ),
+    );
+    for row in Contender::all().filter_map(|contender| comparison.row(contender, TABLE_NODES)) {
+        let mut cells = vec![
+            row.exact.contender.to_string(),
+            spread(row.exact.balance),
+            spread(row.exact.resized),
+            percent(row.exact.leaving[0]),
+            bytes_per_node(row),
+        ];
+        cells.extend(times(&row.timed));
+        append(page, format_args!("| {} |\n", cells.join(" | ")));
+    }
+}
+
+fn metrics(page: &mut String) {
     let keys = thousands(KEYS as u64);
+    let tracked = thousands(TRACKED_KEYS as u64);
     section(
         page,
         "Balance",
         &format!(
-            "Minimum and maximum keys per node relative to the mean, for {keys} keys. 1 is even."
+            "The minimum and maximum keys per node relative to the mean, for {keys} keys. 1 is even."
         ),
-        &["balance"],
+        "balance",
     );
-    table(page, comparison, |row| spread(row.exact.balance));
     section(
         page,
         "Resize balance",
-        "Balance after random membership changes. Jump, flip, jump-back and binomial can remove \
-             only the last node.",
-        &["resize-balance"],
+        "Balance after four rounds of random changes, between 50% and 150% of the initial size, with a fixed seed.\n\
+             Jump, flip, jump-back and binomial can remove only the last node.",
+        "resize-balance",
     );
-    table(page, comparison, |row| spread(row.exact.resized));
-    let followed = thousands(TRACKED_KEYS as u64);
-    let fractions = REMOVED_FRACTIONS
-        .map(|fraction| format!("{:.0}", fraction * 100.0))
-        .join(", ");
     section(
         page,
         "Monotonicity",
         &format!(
-            "When {fractions} % of the nodes are removed: keys moved between surviving nodes, as a \
-             percentage of {followed}. Lower is better, and `.` is exactly 0. With bounded loads, \
-             every key is reassigned."
+            "Excess moves are keys that move between surviving nodes, as a percentage of {tracked} keys, when the last 10%\n\
+             of the nodes leave. With bounded loads, every key is reassigned. The CSV file adds 30% and 50%, the excess moves\n\
+             when those nodes return, and the keys that are then not restored to their original owner."
         ),
-        &["monotonicity"],
+        "monotonicity",
     );
-    table(page, comparison, |row| percents(row.exact.leaving));
-    page.push_str(
-        "\nPercentage of keys moved between surviving nodes when the removed nodes are restored. \
-             Placements that move none are omitted.\n",
-    );
-    nonzero_table(page, comparison, |row| row.exact.returning);
-    page.push_str("\nPercentage of keys that do not return to their original owner.\n");
-    nonzero_table(page, comparison, |row| row.exact.relocated);
     section(
         page,
         "Memory",
-        "Bytes per node. Modulo stores only the node list, so it serves as the baseline.",
-        &["memory"],
+        "Heap bytes retained after building, per node. Modulo stores only the node list, so it is the baseline.",
+        "memory",
     );
-    table(page, comparison, |row| {
-        thousands((row.exact.bytes as f64 / row.exact.nodes as f64).round() as u64)
-    });
-}
-
-fn timed(page: &mut String, comparison: &Comparison) {
-    let ratio = |row: &Row, times: fn(&Row) -> &[f64]| {
-        let ring = comparison.row(Contender::RING, row.exact.nodes);
-        ring.map_or(f64::NAN, |ring| median_ratio(times(row), times(ring)))
-    };
     section(
         page,
         "Lookup",
-        "Nanoseconds per key. For bounded loads this includes updating the load counter.",
-        &["lookup"],
+        "For bounded loads this includes updating the load counter. The CSV file also gives each time relative to the\n\
+             ring's, as the median of the per-round ratios.",
+        "lookup",
     );
-    table(page, comparison, |row| {
-        let nanoseconds = median(&row.timed.lookup);
-        time_and_ratio(nanoseconds, ratio(row, |row| &row.timed.lookup))
-    });
     section(
         page,
         "Build",
-        "Microseconds to build the placement.",
-        &["build"],
+        "The time to build a placement from its list of nodes.",
+        "build",
     );
-    table(page, comparison, |row| {
-        let microseconds = median(&row.timed.build) / 1_000.0;
-        time_and_ratio(microseconds, ratio(row, |row| &row.timed.build))
-    });
     section(
         page,
         "Resize",
-        "Microseconds per change, as the mean of adding a node and removing it.",
-        &["resize"],
+        "The mean of adding a node and removing it.",
+        "resize",
     );
-    table(page, comparison, |row| {
-        let microseconds = median(&row.timed.resize) / 1_000.0;
-        time_and_ratio(microseconds, ratio(row, |row| &row.timed.resize))
-    });
 }
 
-fn section(page: &mut String, title: &str, text: &str, plots: &[&str]) {
-    append(page, format_args!("\n### {title}\n\n{text}\n"));
-    for plot in PLOTS.iter().filter(|plot| plots.contains(&plot.name)) {
-        let (name, caption) = (plot.name, plot.title);
+/// Appends the definition of a metric, and the plot that is called `name`.
+fn section(page: &mut String, title: &str, text: &str, name: &str) {
+    append(page, format_args!("\n## {title}\n\n{text}\n"));
+    if let Some(plot) = PLOTS.iter().find(|plot| plot.name == name) {
+        let caption = plot.title;
         append(
             page,
             format_args!("\n![{caption}, by the number of nodes]({FOLDER}/{name}.svg)\n"),
-        );
-    }
-}
-
-/// Appends a table with a row for every placement.
-fn table(page: &mut String, comparison: &Comparison, cell: impl Fn(&Row) -> String) {
-    rows(page, comparison, Contender::all(), cell);
-}
-
-/// Appends a table that omits placements whose values are all zero.
-fn nonzero_table(page: &mut String, comparison: &Comparison, fractions: fn(&Row) -> [f64; 3]) {
-    let is_nonzero = |contender: &Contender| {
-        let rows = SIZES
-            .iter()
-            .filter_map(|&nodes| comparison.row(*contender, nodes));
-        rows.flat_map(fractions).any(|fraction| fraction > 0.0)
-    };
-    rows(
-        page,
-        comparison,
-        Contender::all().filter(is_nonzero),
-        |row| percents(fractions(row)),
-    );
-}
-
-fn rows(
-    page: &mut String,
-    comparison: &Comparison,
-    contenders: impl Iterator<Item = Contender>,
-    cell: impl Fn(&Row) -> String,
-) {
-    let sizes = SIZES.map(|nodes| thousands(nodes as u64)).join(" | ");
-    let rules = SIZES.map(|_| "--:").join("|");
-    append(page, format_args!("\n| nodes | {sizes} |\n|---|{rules}|\n"));
-    for contender in contenders {
-        let row = |&nodes| {
-            comparison
-                .row(contender, nodes)
-                .map_or_else(String::new, &cell)
-        };
-        let cells: Vec<String> = SIZES.iter().map(row).collect();
-        append(
-            page,
-            format_args!("| {contender} | {} |\n", cells.join(" | ")),
         );
     }
 }
@@ -217,16 +188,25 @@ fn spread(Shares { min, max }: Shares) -> String {
     format!("{min:.2} to {max:.2}")
 }
 
-fn percents(fractions: [f64; 3]) -> String {
-    let percent = |fraction: f64| match fraction * 100.0 {
-        0.0 => ".".to_owned(),
-        percent => significant(percent),
-    };
-    fractions.map(percent).join(" / ")
+fn percent(fraction: f64) -> String {
+    if fraction > 0.0 {
+        significant(fraction * 100.0)
+    } else {
+        "0".to_owned()
+    }
 }
 
-fn time_and_ratio(time: f64, ratio: f64) -> String {
-    format!("{} ({})", significant(time), significant(ratio))
+fn bytes_per_node(row: &Row) -> String {
+    thousands((row.exact.bytes as f64 / row.exact.nodes as f64).round() as u64)
+}
+
+/// Formats the median lookup time in nanoseconds, then those of a build and a resize in microseconds.
+fn times(timed: &Timings) -> [String; 3] {
+    [
+        significant(median(&timed.lookup)),
+        significant(median(&timed.build) / 1_000.0),
+        significant(median(&timed.resize) / 1_000.0),
+    ]
 }
 
 /// Formats a value with fewer decimals the larger it is.

@@ -165,7 +165,10 @@ fn resizing_stays_in_bounds_and_removes_from_end() {
 #[test]
 fn page_and_plots_cover_all_placements() {
     let sample = |contender| Row {
-        exact: measured(contender, 10),
+        exact: ExactResults {
+            nodes: page::TABLE_NODES,
+            ..measured(contender, 10)
+        },
         timed: Timings {
             lookup: vec![20.0],
             build: vec![3_000.0],
@@ -183,18 +186,11 @@ fn page_and_plots_cover_all_placements() {
         let rows = page
             .lines()
             .filter(|line| line.starts_with(&format!("| {contender} |")));
-        // Seven tables list every placement. The two about restoring nodes omit all-zero rows.
-        let actual = rows.count();
-        match contender {
-            Contender::Ringlab(Algorithm::Ring | Algorithm::Jump) | Contender::Published(_) => {
-                assert_eq!(actual, 7, "{contender}")
-            }
-            Contender::Ringlab(Algorithm::Modulo | Algorithm::Partitions) => {
-                assert_eq!(actual, 8, "{contender}")
-            }
-            _ => assert!((7..=9).contains(&actual), "{contender}"),
-        }
+        assert_eq!(rows.count(), 1, "{contender}");
     }
+    let csv = page::csv(&comparison);
+    let widths: Vec<usize> = csv.lines().map(|line| line.split(',').count()).collect();
+    assert_eq!(widths, vec![widths[0]; 1 + Contender::all().count()]);
     for plot in &plot::PLOTS {
         let svg = plot::svg(plot, &comparison).expect("the plot renders");
         assert!(
