@@ -1,5 +1,6 @@
 //! Measures the speed and balance of every placement, and compares lookups with equivalent crates.
 
+mod crates;
 mod pairs;
 mod qualities;
 

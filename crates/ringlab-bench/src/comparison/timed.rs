@@ -38,8 +38,8 @@ pub(super) fn measure(nodes: usize, key_set: &KeySet) -> Vec<Timings> {
         .collect();
     for round in 0..LOOKUPS {
         for (subject, keys, timed) in &mut running {
-            black_box(subject.look_up(key_set.slice(2 * round, *keys).text));
-            let slice = key_set.slice(2 * round + 1, *keys).text;
+            black_box(subject.look_up(key_set.slice(2 * round, *keys)));
+            let slice = key_set.slice(2 * round + 1, *keys);
             let elapsed = nanoseconds(|| subject.look_up(slice));
             timed.lookup.push(elapsed / *keys as f64);
         }
@@ -58,7 +58,7 @@ pub(super) fn measure(nodes: usize, key_set: &KeySet) -> Vec<Timings> {
 
 /// Estimates how many keys fit in a round's time budget.
 fn keys_per_round(subject: &mut Subject, key_set: &KeySet) -> usize {
-    let trial = key_set.slice(0, TRIAL_KEYS).text;
+    let trial = key_set.slice(0, TRIAL_KEYS);
     let trials: Vec<f64> = (0..3)
         .map(|_| nanoseconds(|| subject.look_up(trial)))
         .collect();

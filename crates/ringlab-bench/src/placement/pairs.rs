@@ -1,13 +1,12 @@
 //! Compares the lookup time of a Ringlab placement with a crate that implements the same algorithm.
 
-use std::collections::hash_map::RandomState;
-
 use ringlab::placement::{
     Anchor, Compatible, Jump, Maglev, MultiProbe, Placement, Rendezvous, System, WeightedNode,
 };
 
+use super::crates;
 use crate::options::Options;
-use crate::ring::competitors::{Competitor, ketama, maglev, ringless};
+use crate::ring::competitors::{Competitor, Pingora};
 use crate::ring::key_set::{KeySet, Keys, node_name};
 use crate::ring::measure::keys_per_round;
 use crate::time::{median, median_ratio, nanoseconds};
@@ -88,42 +87,42 @@ fn measure_pair(nodes: usize, rounds: usize, matchup: &Matchup, key_set: &KeySet
 fn matchups(names: &[&'static str]) -> Vec<Matchup> {
     let nodes = || names.iter().map(|name| valid(WeightedNode::named(name)));
     let compatible = |system| valid(Compatible::with_settings(system, nodes()));
-    let capacity = ringless::anchor_capacity(names.len());
+    let capacity = crates::anchor_capacity(names.len());
     vec![
         pair(
             ("nginx", "pingora-ketama"),
             compatible(System::Nginx),
-            ketama::Pingora::new(names),
+            Pingora::new(names),
         ),
         pair(
             ("libmemcached-weighted", "ketama"),
             compatible(System::LibmemcachedWeighted),
-            ketama::Ketama::new(names),
+            crates::Ketama::new(names),
         ),
         pair(
             ("maglev", "maglev-hash"),
             valid(Maglev::new(nodes())),
-            maglev::Maglev::new(names),
+            crates::Maglev::new(names),
         ),
         pair(
             ("jump", "jumpch"),
             valid(Jump::new(nodes())),
-            Jumpch(names.len() as u32),
+            crates::Jumpch(names.len() as u32),
         ),
         pair(
             ("anchor", "anchorhash"),
             valid(Anchor::new(capacity.into(), nodes())),
-            ringless::Anchor::new(names, RandomState::new()),
+            crates::Anchor::new(names),
         ),
         pair(
             ("multi-probe", "mpchash"),
             valid(MultiProbe::new(nodes())),
-            ringless::Mpchash::new(names),
+            crates::Mpchash::new(names),
         ),
         pair(
             ("rendezvous", "hrw-hash"),
             valid(Rendezvous::new(nodes())),
-            ringless::Hrw::new(names),
+            crates::Hrw::new(names),
         ),
     ]
 }
@@ -147,19 +146,8 @@ struct Adapter<P>(P);
 
 impl<P: Placement> Competitor for Adapter<P> {
     fn lookup(&self, keys: Keys<'_>) -> usize {
-        keys.text
-            .iter()
+        keys.iter()
             .filter_map(|key| self.0.primary(key.as_bytes()))
             .sum()
-    }
-}
-
-/// `jumpch` takes a precomputed hash. It gets SeaHash, which Ringlab also uses.
-struct Jumpch(u32);
-
-impl Competitor for Jumpch {
-    fn lookup(&self, keys: Keys<'_>) -> usize {
-        let bucket = |key: &&str| jumpch::hash(seahash::hash(key.as_bytes()), self.0) as usize;
-        keys.text.iter().map(bucket).sum()
     }
 }

@@ -1,15 +1,8 @@
-//! A common interface to every implementation under test. Adapters are grouped by data structure.
+//! A common interface to every implementation under test.
 
 mod baseline;
-pub(crate) mod ketama;
-pub(crate) mod maglev;
 mod ours;
-pub(crate) mod ringless;
-mod shared;
-mod trees;
-mod vectors;
-
-use std::collections::hash_map::RandomState;
+mod rivals;
 
 use hashring::DefaultHashBuilder;
 use ringlab::ring::hash::token;
@@ -19,6 +12,7 @@ use super::metric::Metric;
 
 use ours::RinglabBatched;
 pub(crate) use ours::{Ringlab, THREE_REPLICAS};
+pub(crate) use rivals::Pingora;
 
 /// Virtual nodes per node, for implementations that have them.
 pub(crate) const VIRTUAL_NODES: usize = 160;
@@ -66,8 +60,8 @@ pub(crate) trait Competitor {
 
 /// Implements [`Competitor::dependent_lookup`]: the previous result selects between a key and its neighbour.
 fn dependent_lookup(keys: Keys<'_>, node: impl Fn(&str) -> usize) -> usize {
-    (0..keys.text.len()).fold(0, |last, index| {
-        let key = keys.text.get(index ^ last & 1).unwrap_or(&keys.text[index]);
+    (0..keys.len()).fold(0, |last, index| {
+        let key = keys.get(index ^ last & 1).unwrap_or(&keys[index]);
         node(key)
     })
 }
@@ -134,81 +128,23 @@ pub(crate) const ENTRIES: &[Entry] = &[
         Box::new(baseline::Sorted::new(nodes))
     }),
     entry("consistent_hash_ring", Kind::Ring, |nodes| {
-        Box::new(vectors::ConsistentHashRing::new(nodes))
+        Box::new(rivals::ConsistentHashRing::new(nodes))
     }),
     entry("pingora-ketama", Kind::Ring, |nodes| {
-        Box::new(ketama::Pingora::new(nodes))
+        Box::new(Pingora::new(nodes))
     }),
     entry("hashring", Kind::Ring, |nodes| {
-        Box::new(vectors::Hashring::new(nodes, DefaultHashBuilder))
+        Box::new(rivals::Hashring::new(nodes, DefaultHashBuilder))
     }),
     entry("hashring with rapidhash", Kind::Ring, |nodes| {
         let hasher = rapidhash::fast::RandomState::new();
-        Box::new(vectors::Hashring::new(nodes, hasher))
-    }),
-    entry("consistent_hash", Kind::Ring, |nodes| {
-        Box::new(vectors::Static::new(nodes))
+        Box::new(rivals::Hashring::new(nodes, hasher))
     }),
     entry("hash-rings", Kind::Ring, |nodes| {
-        Box::new(trees::HashRings::new(nodes))
-    }),
-    entry("ringhash", Kind::Ring, |nodes| {
-        Box::new(shared::Ringhash::new(nodes))
-    }),
-    entry("rsbalancer", Kind::Ring, |nodes| {
-        Box::new(trees::Rsbalancer::new(nodes))
-    }),
-    entry("ringlet-hash", Kind::Ring, |nodes| {
-        Box::new(vectors::Ringlet::new(nodes))
-    }),
-    entry("rustyhash", Kind::Ring, |nodes| {
-        Box::new(shared::Rustyhash::new(nodes))
-    }),
-    entry("ketama", Kind::Ring, |nodes| {
-        Box::new(ketama::Ketama::new(nodes))
-    }),
-    entry("lfchring", Kind::Ring, |nodes| {
-        Box::new(shared::Lfchring::new(nodes))
-    }),
-    entry("conhash", Kind::Ring, |nodes| {
-        Box::new(trees::Conhash::new(nodes))
-    }),
-    entry("hash_ring", Kind::Ring, |nodes| {
-        Box::new(vectors::HashRing::new(nodes))
-    }),
-    entry("consistent_hasher", Kind::Ring, |nodes| {
-        Box::new(trees::ConsistentHasher::new(nodes))
-    }),
-    entry("hashring_coordinator", Kind::Ring, |nodes| {
-        Box::new(vectors::Coordinator::new(nodes))
-    }),
-    entry("maglev-hash", Kind::Other, |nodes| {
-        Box::new(maglev::Maglev::new(nodes))
-    }),
-    entry("anchorhash", Kind::Other, |nodes| {
-        Box::new(ringless::Anchor::new(nodes, RandomState::new()))
-    }),
-    entry("anchorhash with rapidhash", Kind::Other, |nodes| {
-        let hasher = rapidhash::fast::RandomState::new();
-        Box::new(ringless::Anchor::new(nodes, hasher))
+        Box::new(rivals::HashRings::new(nodes))
     }),
     entry("jump-back-hash", Kind::Other, |nodes| {
-        Box::new(ringless::JumpBack(nodes.len() as u32))
-    }),
-    entry("consistent-choose-k", Kind::Other, |nodes| {
-        Box::new(ringless::ChooseK(nodes.len()))
-    }),
-    entry("jumphash", Kind::Other, |nodes| {
-        Box::new(ringless::Jump::new(nodes))
-    }),
-    entry("mpchash", Kind::Other, |nodes| {
-        Box::new(ringless::Mpchash::new(nodes))
-    }),
-    entry("hrw-hash", Kind::Other, |nodes| {
-        Box::new(ringless::Hrw::new(nodes))
-    }),
-    entry("hrw", Kind::Other, |nodes| {
-        Box::new(ringless::Rendezvous::new(nodes))
+        Box::new(rivals::JumpBack(nodes.len() as u32))
     }),
 ];
 

@@ -39,7 +39,7 @@ pub(crate) fn count(key_set: &KeySet) -> ErrorCounts {
     let (without, with) = ours.with_one_more(node_name(65_000));
     let hash_differs = |key: &&&str| token(key.as_bytes()).0 != seahash::hash(key.as_bytes());
     let [joining, leaving] = [(&without, &with), (&with, &without)]
-        .map(|(before, after)| wrong_moves(before, after, keys.text));
+        .map(|(before, after)| wrong_moves(before, after, keys));
     ErrorCounts {
         allocations: allocated.count_total,
         wrong_owners: vector_mismatches(),

@@ -7,17 +7,12 @@ pub(crate) const SLICE: usize = 100_000;
 
 const KEY_BYTES: usize = "user:0001234:profile".len();
 
-/// A slice of keys, also available as `String`s for crates that require them.
-#[derive(Clone, Copy)]
-pub(crate) struct Keys<'a> {
-    pub(crate) text: &'a [&'static str],
-    pub(crate) owned: &'a [String],
-}
+/// The keys of one measurement.
+pub(crate) type Keys<'a> = &'a [&'static str];
 
 /// Keys of the form `user:0001234:profile`, shuffled and stored contiguously.
 pub(crate) struct KeySet {
     text: Vec<&'static str>,
-    owned: Vec<String>,
 }
 
 impl KeySet {
@@ -39,8 +34,7 @@ impl KeySet {
         let text: Vec<&str> = (0..KEYS)
             .map(|index| &packed[index * KEY_BYTES..][..KEY_BYTES])
             .collect();
-        let owned = text.iter().map(|&key| key.to_owned()).collect();
-        Self { text, owned }
+        Self { text }
     }
 
     /// Returns all keys.
@@ -51,10 +45,7 @@ impl KeySet {
     /// Returns the first `count` keys of the slice for `round`.
     pub(crate) fn slice(&self, round: usize, count: usize) -> Keys<'_> {
         let start = round % (KEYS / SLICE) * SLICE;
-        Keys {
-            text: &self.text[start..][..count],
-            owned: &self.owned[start..][..count],
-        }
+        &self.text[start..][..count]
     }
 }
 

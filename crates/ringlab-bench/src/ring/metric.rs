@@ -32,10 +32,6 @@ pub(crate) enum Metric {
     PlanLeave,
     /// Time to plan all transfers for three replicas when a node leaves.
     PlanLeaveReplicas,
-    /// Time to clone the ring, add a node and find the ranges that change primary.
-    PreviewAdd,
-    /// Time to clone the ring, remove a node and find the ranges that change primary.
-    PreviewRemove,
 }
 
 impl Metric {
@@ -57,8 +53,6 @@ impl Metric {
             Self::PlanJoinReplicas => "plan a join, three replicas",
             Self::PlanLeave => "plan a leave, primaries",
             Self::PlanLeaveReplicas => "plan a leave, three replicas",
-            Self::PreviewAdd => "clone, add a node and plan",
-            Self::PreviewRemove => "clone, remove a node and plan",
         }
     }
 }

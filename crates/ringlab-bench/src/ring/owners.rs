@@ -2,14 +2,13 @@
 
 use std::collections::HashMap;
 
-use super::competitors::{Competitor, Entry, Kind};
+use super::competitors::{Competitor, Entry};
 use super::metric::Metric;
 
 /// Number of keys compared between instances. Kept small because some crates are slow.
 const COMPARED: usize = 1_000;
 
-/// Returns no samples unless [`Competitor::owner`] is implemented. Balance is measured only for
-/// rings.
+/// Returns no samples unless [`Competitor::owner`] is implemented.
 pub(crate) fn samples(
     entry: &Entry,
     competitor: &dyn Competitor,
@@ -21,9 +20,7 @@ pub(crate) fn samples(
     }
     let disagreement = disagreement(competitor, &*(entry.build)(names), &keys[..COMPARED]);
     let mut samples = vec![(Metric::Disagreement, disagreement)];
-    if entry.kind != Kind::Other {
-        samples.extend(balance(competitor, names.len(), keys));
-    }
+    samples.extend(balance(competitor, names.len(), keys));
     samples
 }
 

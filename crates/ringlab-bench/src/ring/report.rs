@@ -76,22 +76,19 @@ fn print_balance(size: &Size) {
 }
 
 /// Columns of the membership change table.
-const CHANGES: [(&str, Metric); 8] = [
+const CHANGES: [(&str, Metric); 6] = [
     ("add", Metric::Add),
     ("remove", Metric::Remove),
     ("joining", Metric::PlanJoin),
     ("of 3", Metric::PlanJoinReplicas),
     ("leaving", Metric::PlanLeave),
     ("of 3", Metric::PlanLeaveReplicas),
-    ("try add", Metric::PreviewAdd),
-    ("try rem.", Metric::PreviewRemove),
 ];
 
 fn print_changes(size: &Size) {
     print_table(size, "changes, us", &CHANGES, 1_000.0);
     println!(
-        "  (add, remove: in place; joining, leaving: movement plan for primaries and for 3 replicas; \
-         try: includes cloning and changing the ring)"
+        "  (add, remove: in place; joining, leaving: movement plan for primaries and for 3 replicas)"
     );
 }
 

@@ -31,7 +31,7 @@ impl<H: Fn(&[u8]) -> u64> Floor<H> {
 
 impl<H: Fn(&[u8]) -> u64> Competitor for Floor<H> {
     fn lookup(&self, keys: Keys<'_>) -> usize {
-        keys.text.iter().map(|key| self.load(key)).sum()
+        keys.iter().map(|key| self.load(key)).sum()
     }
 
     fn dependent_lookup(&self, keys: Keys<'_>) -> Option<usize> {
@@ -44,7 +44,7 @@ pub(crate) struct Hash<H>(pub(crate) H);
 
 impl<H: Fn(&[u8]) -> u64> Competitor for Hash<H> {
     fn lookup(&self, keys: Keys<'_>) -> usize {
-        let hashes = keys.text.iter().map(|key| (self.0)(key.as_bytes()));
+        let hashes = keys.iter().map(|key| (self.0)(key.as_bytes()));
         hashes.fold(0, u64::wrapping_add) as usize
     }
 }
@@ -80,7 +80,7 @@ impl Sorted {
 
 impl Competitor for Sorted {
     fn lookup(&self, keys: Keys<'_>) -> usize {
-        let owners = keys.text.iter().map(|key| self.owners[self.start(key)]);
+        let owners = keys.iter().map(|key| self.owners[self.start(key)]);
         owners.fold(0, |sum, owner| sum + usize::from(owner))
     }
 
@@ -90,7 +90,7 @@ impl Competitor for Sorted {
     }
 
     fn first_three(&self, keys: Keys<'_>) -> Option<usize> {
-        let sum = keys.text.iter().fold(0, |sum, key| {
+        let sum = keys.iter().fold(0, |sum, key| {
             let (wrapped, ahead) = self.owners.split_at(self.start(key));
             let mut list = [u16::MAX; 3];
             let mut len = 0;

@@ -62,7 +62,7 @@ fn replica_moves(before: &Ring, after: &Ring) -> usize {
 
 impl Competitor for Ringlab {
     fn lookup(&self, keys: Keys<'_>) -> usize {
-        keys.text.iter().map(|key| self.primary_id(key)).sum()
+        keys.iter().map(|key| self.primary_id(key)).sum()
     }
 
     fn dependent_lookup(&self, keys: Keys<'_>) -> Option<usize> {
@@ -75,7 +75,7 @@ impl Competitor for Ringlab {
     }
 
     fn first_three(&self, keys: Keys<'_>) -> Option<usize> {
-        let sum = keys.text.iter().fold(0, |sum, key| {
+        let sum = keys.iter().fold(0, |sum, key| {
             let list = self
                 .ring
                 .preference_list(token(key.as_bytes()), THREE_REPLICAS);
@@ -106,20 +106,7 @@ impl Competitor for Ringlab {
             let (without, with) = self.with_one_more(name);
             Box::new(move || plan(&with, &without))
         };
-        let new = spec(self.next_id, name);
-        let try_to_add = move || {
-            let mut after = self.ring.clone();
-            after.add(new.clone()).expect("the node is new");
-            primaries(&self.ring, &after)
-        };
-        let try_to_remove = move || {
-            let mut after = self.ring.clone();
-            after.remove(NodeId(1)).expect("node 1 exists");
-            primaries(&self.ring, &after)
-        };
         vec![
-            (Metric::PreviewAdd, Box::new(try_to_add)),
-            (Metric::PreviewRemove, Box::new(try_to_remove)),
             (Metric::PlanJoin, joining(primaries)),
             (Metric::PlanJoinReplicas, joining(replica_moves)),
             (Metric::PlanLeave, leaving(primaries)),
@@ -136,7 +123,7 @@ impl Competitor for RinglabBatched {
         let mut tokens = [Token(0); BATCH_SIZE];
         let mut owners = [NodeId(0); BATCH_SIZE];
         let mut sum = 0;
-        for keys in keys.text.chunks(BATCH_SIZE) {
+        for keys in keys.chunks(BATCH_SIZE) {
             for (slot, key) in tokens.iter_mut().zip(keys) {
                 *slot = token(key.as_bytes());
             }
