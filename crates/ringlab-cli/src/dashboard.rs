@@ -1,22 +1,44 @@
-//! The dashboard's files, embedded at compile time by `cargo xtask dist`.
+//! `ringlab dashboard`: serves the page alone.
 
-use std::collections::BTreeMap;
+#[cfg(feature = "dashboard")]
+mod embedded;
 
-use include_dir::{Dir, include_dir};
+use std::io::{self, Write};
+use std::net::SocketAddr;
 
-static DIST: Dir<'_> = include_dir!("$RINGLAB_EMBED_DIR");
-// Unlike the macro above, this makes Cargo rebuild the crate when the variable changes.
-const _: &str = env!("RINGLAB_EMBED_DIR");
+use anyhow::{Context, Result, anyhow};
+use clap::Args;
 
-pub(crate) fn files() -> BTreeMap<String, &'static [u8]> {
-    let (mut files, mut folders) = (BTreeMap::new(), vec![&DIST]);
-    while let Some(folder) = folders.pop() {
-        folders.extend(folder.dirs());
-        files.extend(
-            folder
-                .files()
-                .map(|file| (file.path().display().to_string(), file.contents())),
-        );
+#[cfg(feature = "dashboard")]
+pub(crate) use self::embedded::files;
+use crate::address::resolve;
+use crate::signals::stop_signals;
+
+#[derive(Args)]
+pub(crate) struct Dashboard {
+    /// Address to listen on; the links of `ringlab/testing` point to the default
+    #[arg(long, value_name = "HOST:PORT", value_parser = resolve)]
+    #[arg(default_value = "127.0.0.1:8080")]
+    listen: SocketAddr,
+}
+
+impl Dashboard {
+    pub(crate) fn run(self) -> Result<()> {
+        let runtime = tokio::runtime::Runtime::new().context("cannot start the async runtime")?;
+        runtime.block_on(async {
+            let stop = stop_signals(1)?;
+            // The error's message already includes its sources.
+            let server = ringlab_server::Dashboard::bind(self.listen, &files())
+                .map_err(|error| anyhow!("{error}"))?;
+            writeln!(io::stdout(), "listening on http://{}", server.local_addr()).ok();
+            server.run(stop).await;
+            Ok(())
+        })
     }
-    files
+}
+
+/// Returns no files, because this build embeds none.
+#[cfg(not(feature = "dashboard"))]
+pub(crate) fn files() -> std::collections::BTreeMap<String, &'static [u8]> {
+    std::collections::BTreeMap::new()
 }

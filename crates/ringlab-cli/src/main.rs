@@ -12,8 +12,11 @@ mod compact;
 mod backup;
 mod planning;
 mod valkey;
-#[cfg(feature = "dashboard")]
 mod dashboard;
+mod completions;
+mod man;
+mod address;
+mod signals;
 mod connection;
 mod output;
 
@@ -39,6 +42,8 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 enum Command {
     /// Run a server
     Serve(Box<serve::Serve>),
+    /// Serve the dashboard alone, with a simulated cluster and no stored data
+    Dashboard(dashboard::Dashboard),
     /// Create the secret for a new cluster of processes
     Init(init::Init),
     /// Print a key's value
@@ -71,6 +76,10 @@ enum Command {
     Import(Remote<backup::Import>),
     #[command(flatten)]
     Planning(planning::Command),
+    /// Print a shell completion script
+    Completions(completions::Completions),
+    /// Write a man page for each command
+    Man(man::Man),
 }
 
 /// A subcommand that calls a running server.
@@ -99,8 +108,11 @@ impl<C: ClientCommand> Remote<C> {
 }
 
 fn main() -> ExitCode {
+    #[cfg(all(target_env = "gnu", target_os = "linux", target_feature = "crt-static"))]
+    address::use_built_in_sources();
     match Command::parse() {
         Command::Serve(command) => Output::default().finish(command.run()),
+        Command::Dashboard(command) => Output::default().finish(command.run()),
         Command::Init(command) => command.output.finish(command.run()),
         Command::Get(command) => command.run(),
         Command::Put(command) => command.run(),
@@ -117,5 +129,7 @@ fn main() -> ExitCode {
         Command::Export(command) => command.run(),
         Command::Import(command) => command.run(),
         Command::Planning(command) => command.run(),
+        Command::Completions(command) => Output::default().finish(command.run()),
+        Command::Man(command) => Output::default().finish(command.run()),
     }
 }

@@ -1,7 +1,7 @@
-//! `ringlab serve`: options, logging and signals.
+//! `ringlab serve`: options, logging and shutdown.
 
 use std::io::{self, Write};
-use std::net::{Ipv4Addr, SocketAddr, ToSocketAddrs};
+use std::net::{Ipv4Addr, SocketAddr};
 use std::path::PathBuf;
 use std::pin::pin;
 use std::time::Duration;
@@ -12,6 +12,9 @@ use ringlab_server::{Certificate, Config, Peering, Server, Tls};
 use rustix::process::Signal;
 use tokio::signal::unix::{self, SignalKind, signal};
 use tracing_subscriber::filter::LevelFilter;
+
+use crate::address::resolve;
+use crate::signals::stop_signals;
 
 #[derive(Args)]
 pub(crate) struct Serve {
@@ -171,8 +174,7 @@ impl Serve {
         config.cors_origins = access.cors_origin;
         config.tls = tls.map(|(cert, key)| Tls::new(cert, key));
         config.allowed_hosts = access.allow_host;
-        #[cfg(feature = "dashboard")]
-        config.dashboard.extend(crate::dashboard::files());
+        config.dashboard = crate::dashboard::files();
         config.connections_max = limits.max_connections;
         config.watches_max = limits.max_watches;
         config.buffer_bytes_max = limits.max_buffer_bytes;
@@ -234,29 +236,6 @@ async fn reload_on(mut hangups: unix::Signal, certificate: Option<Certificate>) 
             None => tracing::info!("ignoring SIGHUP: there is no TLS certificate to reload"),
         }
     }
-}
-
-/// Returns a future that completes once SIGINT or SIGTERM has arrived `count` times.
-fn stop_signals(count: usize) -> io::Result<impl Future<Output = ()>> {
-    let mut interrupt = signal(SignalKind::interrupt())?;
-    let mut terminate = signal(SignalKind::terminate())?;
-    Ok(async move {
-        for _ in 0..count {
-            tokio::select! {
-                _ = interrupt.recv() => {}
-                _ = terminate.recv() => {}
-            }
-        }
-    })
-}
-
-/// Resolves `HOST:PORT`, preferring IPv4 like the client's default URL.
-fn resolve(address: &str) -> Result<SocketAddr> {
-    address
-        .to_socket_addrs()
-        .map_err(|error| anyhow!("{error}; expected an address such as 127.0.0.1:3000"))?
-        .min_by_key(SocketAddr::is_ipv6)
-        .context("the host has no address")
 }
 
 fn assignment(text: &str) -> Result<(String, String)> {

@@ -1,7 +1,7 @@
 //! The HTTP API. The router and the OpenAPI document are built from the same list of handlers.
 
 mod duplicates;
-mod conditions;
+pub(crate) mod conditions;
 mod keys;
 mod listing;
 mod increment;
@@ -39,6 +39,7 @@ use crate::access::{Access, Permission};
 use crate::api_error::{Code, ErrorBody};
 use crate::backend::{BULK_OPERATIONS_MAX, Backend};
 use crate::cluster::WriteOrder;
+use crate::dashboard::Files;
 use crate::store::Store;
 use crate::watches::Watches;
 
@@ -50,7 +51,7 @@ struct App {
     backend: Arc<dyn Backend>,
     /// For administration and metrics. Keys are reached only through `backend`.
     store: Store,
-    dashboard: dashboard::Files,
+    dashboard: Files,
     access: Access,
     recent_requests: RecentRequests,
     buffers: Buffers,
@@ -86,7 +87,7 @@ pub(crate) fn router(config: &Config, store: Store, watches: Arc<Watches>) -> Ro
     let app = Arc::new(App {
         backend: store.backend(),
         store,
-        dashboard: dashboard::files(&config.dashboard),
+        dashboard: Files::new(&config.dashboard).with_live_view(),
         access: Access::new(config),
         recent_requests: RecentRequests::default(),
         buffers: Buffers::new(config),

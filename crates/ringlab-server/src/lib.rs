@@ -37,6 +37,7 @@ mod listener;
 mod gate;
 mod access;
 mod http;
+mod dashboard;
 mod api_error;
 mod backend;
 mod watches;
@@ -48,6 +49,7 @@ mod transport;
 mod peer;
 
 pub use config::{Config, Peering, Tls};
+pub use dashboard::Dashboard;
 pub use error::Error;
 pub use listener::Certificate;
 pub use server::Server;

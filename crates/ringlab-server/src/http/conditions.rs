@@ -25,7 +25,7 @@ pub(super) fn parse(headers: &HeaderMap) -> Conditions {
 }
 
 /// Runs a request for `route` unless its conditions are false.
-pub(super) async fn run(route: &str, request: Request, next: Next) -> Response {
+pub(crate) async fn run(route: &str, request: Request, next: Next) -> Response {
     let conditions = parse(request.headers());
     let method = request.method();
     if conditions.is_empty() || route == UNKNOWN_ROUTE || writes_key(method, route) {

@@ -1,0 +1,85 @@
+//! Serves the dashboard on its own, without a store.
+
+mod files;
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::net::SocketAddr;
+use std::sync::Arc;
+
+use axum::Router;
+use axum::extract::State;
+use axum::http::{HeaderMap, StatusCode, Uri};
+use axum::middleware;
+use axum::response::{IntoResponse, Response};
+use axum::routing::get;
+
+pub(crate) use self::files::Files;
+use crate::gate::Gate;
+use crate::http::conditions;
+use crate::listener::Listener;
+use crate::{Config, Error};
+
+pub(crate) const NOT_INCLUDED: &str = "this build of Ringlab does not include the dashboard; use \
+    the binary from the release archive or from npm, or run `cargo xtask dist` in a clone of the \
+    repository and unpack the archive that it writes to target/dist/";
+
+/// A server for the dashboard alone. It has no API and writes no files: the page simulates a
+/// cluster in the browser.
+pub struct Dashboard {
+    listener: Listener,
+}
+
+impl Dashboard {
+    /// Binds `address`, to serve the files of a built dashboard by their relative paths. Call this
+    /// inside a Tokio runtime.
+    ///
+    /// # Errors
+    ///
+    /// Fails if there are no files or the address is unavailable.
+    pub fn bind(
+        address: SocketAddr,
+        files: &BTreeMap<String, &'static [u8]>,
+    ) -> Result<Self, Error> {
+        if files.is_empty() {
+            return Err(Error::Config(NOT_INCLUDED.into()));
+        }
+        let config = Config {
+            listen: address,
+            ..Config::default()
+        };
+        let gate = Gate::new(&config);
+        let revalidate = middleware::from_fn(|request, next| conditions::run("/", request, next));
+        let router = Router::new().fallback(get(file)).layer(revalidate);
+        gate.open(router.with_state(Arc::new(Files::new(files))));
+        let listener = Listener::bind(&config, gate)?;
+        Ok(Self { listener })
+    }
+
+    /// Returns the bound address, with the actual port if port 0 was requested.
+    #[must_use]
+    pub fn local_addr(&self) -> SocketAddr {
+        self.listener.address()
+    }
+
+    /// Serves until `shutdown` completes, and then closes all connections.
+    pub async fn run(mut self, shutdown: impl Future<Output = ()>) {
+        self.listener.serve_while(shutdown).await;
+    }
+}
+
+impl fmt::Debug for Dashboard {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_tuple("Dashboard")
+            .field(&self.local_addr())
+            .finish()
+    }
+}
+
+async fn file(State(files): State<Arc<Files>>, uri: Uri, request: HeaderMap) -> Response {
+    let response = files
+        .respond(uri.path().trim_start_matches('/'), &request)
+        .await;
+    let message = "no such file; the dashboard is at /, and only `ringlab serve` has an API\n";
+    response.unwrap_or_else(|| (StatusCode::NOT_FOUND, message).into_response())
+}
