@@ -8,20 +8,16 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { copyFileSync, existsSync, mkdirSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { delimiter, dirname, join, resolve } from 'node:path';
+import { delimiter, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { gzipSync } from 'node:zlib';
 
 import { build } from 'esbuild';
 
 import { fingerprint } from './fingerprint.mjs';
+import { here, made, root, target, testProfile } from './paths.mjs';
 
-const here = dirname(fileURLToPath(import.meta.url));
-const root = resolve(here, '../../..');
-const dist = join(here, 'dist');
-const target = resolve(root, process.env.CARGO_TARGET_DIR ?? 'target');
-const testProfile = process.env.RINGLAB_NPM_PROFILE;
-const made = join(target, testProfile ? `npm-${testProfile}` : 'npm');
+const DIST = join(here, 'dist');
 
 // What each module has beside the ring, and how it is built.
 // Ring and placements are built for speed, all else small. Each
@@ -130,7 +126,7 @@ async function silence(from, to) {
 }
 
 // One entry: a script with everything in it but the wasm, or with the wasm too.
-function entry({ name, exported }, source, file, options) {
+function entry(dist, { name, exported }, source, file, options) {
   const paths = {
     '#wasm': join(made, name, `${name}.js`),
     '#package': join(here, 'src', exported),
@@ -167,12 +163,12 @@ function entry({ name, exported }, source, file, options) {
   });
 }
 
-async function entries(module) {
+async function entries(dist, module) {
   const name = module.entry ?? module.name;
-  await entry(module, 'file.mjs', `${name}.js`, {});
-  await entry(module, 'inline.mjs', `${name}.inline.js`, {});
-  await entry(module, 'inline.mjs', `${name}.cjs`, { format: 'cjs' });
-  await entry(module, 'workerd.mjs', `${name}.workerd.js`, { file: 'outside' });
+  await entry(dist, module, 'file.mjs', `${name}.js`, {});
+  await entry(dist, module, 'inline.mjs', `${name}.inline.js`, {});
+  await entry(dist, module, 'inline.mjs', `${name}.cjs`, { format: 'cjs' });
+  await entry(dist, module, 'workerd.mjs', `${name}.workerd.js`, { file: 'outside' });
   // One instance for `import` and for `require`.
   const names = Object.keys(createRequire(import.meta.url)(join(dist, `${name}.cjs`)));
   const again = `import all from './${name}.cjs';\n\nexport const { ${names.join(', ')} } = all;\n`;
@@ -180,7 +176,7 @@ async function entries(module) {
 }
 
 /** Bundles the entries without wasm. They are not minified, so that their stack traces can be read. */
-export async function buildScripts(outdir = dist) {
+async function buildScripts(outdir) {
   const entryPoints = SCRIPTS.map((name) => join(here, 'src', `${name}.mjs`));
   const options = { entryPoints, outdir, absWorkingDir: here, bundle: true, target: 'es2022', platform: 'neutral', logLevel: 'warning' };
   await build({ ...options, format: 'esm' });
@@ -189,7 +185,7 @@ export async function buildScripts(outdir = dist) {
 }
 
 // The same declarations for modules of both kinds.
-function declarations() {
+function declarations(dist) {
   for (const types of [...[...MODULES, TESTING].map((module) => module.types), ...SCRIPTS.map((name) => `${name}.d.ts`), ...SHARED_TYPES]) {
     const text = readFileSync(join(here, 'src', types), 'utf8');
     writeFileSync(join(dist, types), text);
@@ -201,7 +197,7 @@ function declarations() {
 }
 
 // What a browser downloads of each module.
-export function sizes() {
+export function sizes(dist = DIST) {
   return MODULES.flatMap(({ name }) =>
     [`${name}.wasm`, `${name}.js`].map((file) => {
       const bytes = readFileSync(join(dist, file));
@@ -248,21 +244,18 @@ async function compile() {
   writeFileSync(stamp, sources);
 }
 
-export async function buildPackage({ scriptsOnly = false } = {}) {
+export async function buildPackage({ dist = DIST, scriptsOnly = false } = {}) {
   if (!scriptsOnly) await compile();
   rmSync(dist, { recursive: true, force: true });
   mkdirSync(dist, { recursive: true });
   for (const module of MODULES) {
     const file = `${module.name}.wasm`;
     copyFileSync(join(made, module.name, file), join(dist, file));
-    await entries(module);
+    await entries(dist, module);
   }
-  await entries(TESTING);
-  await buildScripts();
-  declarations();
-  for (const licence of ['LICENSE-MIT', 'LICENSE-APACHE']) {
-    copyFileSync(join(root, licence), join(here, licence));
-  }
+  await entries(dist, TESTING);
+  await buildScripts(dist);
+  declarations(dist);
 }
 
 if (process.argv[1] && realpathSync(process.argv[1]) === fileURLToPath(import.meta.url)) {

@@ -3,13 +3,14 @@
 import { createRequire } from 'node:module';
 import { deflateSync, inflateSync } from 'node:zlib';
 
+import { staged } from '../../../crates/ringlab-wasm/npm/paths.mjs';
 import { expect, test } from '../support/cluster.mjs';
 import { runLink } from '../support/run-link.mjs';
 import { expectAccessible } from '../support/test.mjs';
 
 /** Gives the error of a failing test. `cargo xtask e2e` builds the package. */
 function failure(body, options) {
-  const { simulate } = createRequire(import.meta.url)('../../../crates/ringlab-wasm/npm/dist/testing.cjs');
+  const { simulate } = createRequire(import.meta.url)(`${staged}/dist/testing.cjs`);
   return simulate(body, { seed: 1, ...options }).catch((error) => error);
 }
 

@@ -34,7 +34,7 @@ export interface SimulateOptions {
   virtualTimers?: boolean;
   /** The most virtual milliseconds that one run may take, up to 30 days. Default: one day. */
   timeLimit?: number;
-  /** The dashboard's address, for the link. Default: `http://127.0.0.1:8080/`. */
+  /** The dashboard's address, for the link. Default: `http://127.0.0.1:8080/`, as for `ringlab dashboard`. */
   dashboard?: string;
   /** Where to save a failed run that is too long for a link. Default: the system's temporary directory. */
   directory?: string;

@@ -33,6 +33,11 @@ function serve(folder) {
 // Opens the page of a folder and gives what `use` makes of it.
 export async function onPage(folder, use) {
   const { address, stop } = await serve(folder);
+  return atUrl(address, use).finally(stop);
+}
+
+// Opens a URL and gives what `use` makes of the page.
+export async function atUrl(address, use) {
   const browser = await chromium.launch({ executablePath: process.env.CHROME ?? '/usr/bin/chromium' });
   const wrong = [];
   try {
@@ -44,7 +49,6 @@ export async function onPage(folder, use) {
     throw new Error([error.stack, ...wrong].join('\n'));
   } finally {
     await browser.close();
-    stop();
   }
 }
 

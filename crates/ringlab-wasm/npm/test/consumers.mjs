@@ -1,5 +1,5 @@
 // Builds and packs the package, and uses it from other runtimes, bundlers, libraries, TypeScript and a git URL.
-// Usage: node test/consumers.mjs [--built], which takes what is in dist/ already.
+// Usage: node test/consumers.mjs
 
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
@@ -7,7 +7,8 @@ import { join } from 'node:path';
 
 import { Miniflare } from 'miniflare';
 
-import { buildPackage, sizes } from '../build.mjs';
+import { sizes } from '../build.mjs';
+import { staged, testProfile } from '../paths.mjs';
 import { told } from './browser.mjs';
 import { examples } from './examples.mjs';
 import { expected, isExpected } from './expected.mjs';
@@ -16,11 +17,10 @@ import { check, report } from './harness.mjs';
 import { testingWithLibraries } from './testing-libraries.mjs';
 import { home, otherRuntimes, packed, run, tool } from './workspace.mjs';
 
-if (!process.argv.includes('--built')) await buildPackage();
 const { tarball, project, install } = await packed();
 
-if (!process.env.RINGLAB_NPM_PROFILE) {
-  for (const { file, packed: bytes } of sizes()) console.log(`${file}: ${bytes} bytes as gzip`);
+if (!testProfile) {
+  for (const { file, packed: bytes } of sizes(join(staged, 'dist'))) console.log(`${file}: ${bytes} bytes as gzip`);
 }
 check('publint finds nothing', async () => {
   const script = 'publint/src/cli.js';

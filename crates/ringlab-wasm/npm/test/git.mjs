@@ -6,6 +6,7 @@ import { createRequire } from 'node:module';
 import { basename, join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 
+import { version } from '../stage.mjs';
 import { check } from './harness.mjs';
 import { NPM, home, node, run, tool } from './workspace.mjs';
 
@@ -34,11 +35,12 @@ export function gitInstall(folder, reference, isExpected) {
     isExpected(await node(folder, 'main.cjs'));
     await tool(folder, 'typescript/bin/tsc', '--module', 'nodenext', '--moduleResolution', 'nodenext');
     assert.ok(!existsSync(join(folder, 'node_modules/ringlab/Cargo.toml')));
+    await assert.rejects(run(folder, 'node_modules/.bin/ringlab'), /cargo xtask dist/);
   });
 
   check('git: the version and every entry point are those of the tarball', () => {
     const [fromGit, fromTarball] = [folder, reference].map((project) => createRequire(join(project, 'package.json')));
-    assert.equal(fromGit('ringlab/package.json').version, manifest.version);
+    assert.equal(fromGit('ringlab/package.json').version, version);
     for (const entry of Object.keys(manifest.exports).map((path) => `ringlab${path.slice(1)}`)) {
       assert.equal(basename(fromGit.resolve(entry)), basename(fromTarball.resolve(entry)));
     }

@@ -1,10 +1,10 @@
 // Builds the package, packs it, installs it where nothing else is, and uses it from Node.
 // It needs none of the package's development dependencies.
-// Usage: node test/run.mjs [--built], which takes what is in dist/ already.
+// Usage: node test/run.mjs
 
-import { buildPackage } from '../build.mjs';
 import { behaviour } from './behaviour.mjs';
 import { recovery, warnings } from './cluster.mjs';
+import { contents } from './contents.mjs';
 import { isExpected } from './expected.mjs';
 import { check, report } from './harness.mjs';
 import { placements } from './placements.mjs';
@@ -13,10 +13,10 @@ import { testing } from './testing.mjs';
 import { tutorial } from './tutorial.mjs';
 import { node, packed } from './workspace.mjs';
 
-if (!process.argv.includes('--built')) await buildPackage();
 const { install } = await packed();
 
 const apart = await install('behaviour');
+contents(apart);
 behaviour(apart);
 placements(apart);
 recovery(apart);

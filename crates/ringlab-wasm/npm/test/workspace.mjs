@@ -7,6 +7,8 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 
+import { pack, stageLibrary } from '../stage.mjs';
+
 const started = promisify(execFile);
 export const NPM = process.platform === 'win32' ? 'npm.cmd' : 'npm';
 
@@ -41,13 +43,18 @@ export function otherRuntimes(denoPermission) {
   });
 }
 
-// Packs the package and gives what installs it into folders of their own.
-export async function packed() {
-  const root = mkdtempSync(join(tmpdir(), 'ringlab-'));
-  process.on('exit', () => rmSync(root, { recursive: true, force: true }));
+/** Creates a folder outside the checkout, which is deleted when this process ends. */
+export function temporaryFolder() {
+  const folder = mkdtempSync(join(tmpdir(), 'ringlab-'));
+  process.on('exit', () => rmSync(folder, { recursive: true, force: true }));
   for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => process.exit(1));
-  const [{ filename }] = JSON.parse(await run(home, NPM, 'pack', '--json', '--pack-destination', root));
-  const tarball = join(root, filename);
+  return folder;
+}
+
+// Builds and packs the package, and gives what installs it into folders of their own.
+export async function packed() {
+  const root = temporaryFolder();
+  const tarball = pack(await stageLibrary(), root);
   // A project with these files of `consumers/` in it.
   const project = (name, ...from) => {
     const folder = join(root, name);

@@ -72,9 +72,9 @@ export function simulationError({ failure, realTimeUses, recording }, { seed, re
       + 'Look for Math.random, Date.now, and state that is shared between runs.');
   }
   if (file) {
-    lines.push(`To see the failed run, drop this file on the dashboard at ${dashboard} (cargo xtask serve):`, file);
+    lines.push(`To see the failed run, start the dashboard (npx ringlab dashboard), open ${dashboard} and drop this file on it:`, file);
   } else if (link) {
-    lines.push('To see the failed run, start the dashboard (cargo xtask serve) and open:', link);
+    lines.push('To see the failed run, start the dashboard (npx ringlab dashboard) and open:', link);
   } else {
     lines.push(`The run is too long for a dashboard link, and ${problem}.`);
   }

@@ -1,6 +1,5 @@
 // Tests the packed client and its adapters against real servers.
-// Usage: node test/client/run.mjs RINGLAB_BINARY [--built] [--only=TEXT]
-// `--built` takes what is in dist/ already. Without it, wasm modules are compiled only if their sources changed.
+// Usage: node test/client/run.mjs RINGLAB_BINARY [--only=TEXT]
 
 import assert from 'node:assert/strict';
 import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -8,7 +7,6 @@ import { createRequire } from 'node:module';
 import { dirname, join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 
-import { buildPackage } from '../../build.mjs';
 import { check, report } from '../harness.mjs';
 import { home, node, packed, tool } from '../workspace.mjs';
 import { adapters } from './adapters.mjs';
@@ -19,10 +17,9 @@ import { Servers } from './servers.mjs';
 import { stores } from './stores.mjs';
 
 const root = resolve(home, '../../..');
-const options = { built: { type: 'boolean' }, only: { type: 'string', default: '' } };
-const { values: { built, only }, positionals: [binary] } = parseArgs({ options, allowPositionals: true });
+const options = { only: { type: 'string', default: '' } };
+const { values: { only }, positionals: [binary] } = parseArgs({ options, allowPositionals: true });
 
-if (!built) await buildPackage();
 const folder = await (await packed()).install('client', 'consumers/client');
 const linked = ['keyv', 'keyv6', 'unstorage', '@keyv/test-suite', 'timekeeper', 'vitest'].map((name) => [home, name]);
 for (const [owner, name] of [...linked, [root, '@types/node']]) {

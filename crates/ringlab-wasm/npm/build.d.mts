@@ -1,0 +1,2 @@
+/** Builds the package's scripts, declarations and wasm modules into `dist`, which it empties first. */
+export function buildPackage(options?: { dist?: string; scriptsOnly?: boolean }): Promise<void>;
