@@ -33,6 +33,8 @@ pub(crate) enum Task {
     Fuzz { rest: Vec<OsString> },
     /// Compare the public API with an earlier revision.
     Semver { rest: Vec<OsString> },
+    /// Build and try everything that a release publishes.
+    Release,
     /// Build the release archive.
     Dist,
     /// Install the tools that the test steps need.
@@ -71,6 +73,7 @@ pub(crate) fn parse(mut parser: Parser) -> Result<Task, Failure> {
         "semver" => Ok(Task::Semver {
             rest: rest(&mut parser)?,
         }),
+        "release" => without_options(parser, Task::Release),
         "dist" => without_options(parser, Task::Dist),
         "setup" => without_options(parser, Task::Setup),
         "setup-wasm" => without_options(parser, Task::SetupWasm),
@@ -121,8 +124,9 @@ Usage: cargo xtask TASK
   sim --check FILE        Check an exported history
   fuzz [TARGET...]        Fuzz the parsers; --minutes M sets the time per target
   semver [REVISION]       Check the public Rust API against the last release, or REVISION
-  dist                    Build an archive in target/dist/ whose binary embeds the dashboard
-  pack                    Build the npm package's tarball in target/npm/; needs no browser
+  release                 Build the archive, npm tarballs and crates in target/dist/, and try each
+  dist                    Build only the archive, whose binary embeds the dashboard
+  pack                    Build only the npm library's tarball, in target/npm/; needs no browser
   setup                   Install the tools that the steps need
   setup-wasm              Install only the wasm32 target and wasm-bindgen
 

@@ -4,9 +4,9 @@ use std::env;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use crate::apt;
 use crate::checkout::Checkout;
 use crate::process::Failure;
+use crate::{apt, files};
 
 /// Paths to the browser, its driver and the WebDriver settings for wasm-bindgen's test runner.
 pub(crate) struct Browser {
@@ -126,13 +126,7 @@ fn write_settings(path: &Path, chromium: &Path) -> Result<(), Failure> {
         chromium.display().to_string(),
         flags.join(", ")
     );
-    let folder = path.parent().expect("the settings file is in target/");
-    fs::create_dir_all(folder)
-        .and_then(|()| fs::write(path, text))
-        .map_err(|error| Failure::File {
-            path: path.to_path_buf(),
-            error,
-        })
+    files::write(path, &text)
 }
 
 #[cfg(test)]

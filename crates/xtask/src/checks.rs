@@ -8,7 +8,7 @@ use crate::checkout::Checkout;
 use crate::process::{self, Failure};
 use crate::profile::{self, Profile};
 use crate::tally::Tally;
-use crate::{dashboard, dist, node, output, services, tidy, tools};
+use crate::{dashboard, dist, node, output, release, services, tidy, tools};
 
 /// Crates in separate workspaces, which `--workspace` does not reach.
 const TOOLS_CRATE: &str = "crates/xtask/tools/Cargo.toml";
@@ -171,7 +171,8 @@ pub(crate) fn package(checkout: &Checkout) -> Result<Tally, Failure> {
             .args(args)
             .env("RUSTDOCFLAGS", "-D warnings"),
     );
-    // Builds the packaged sources on their own, without features.
+    release::package_crates(checkout)?;
+    // Builds the core's packaged sources on their own, without features.
     let args = ["package", "--package", "ringlab", "--allow-dirty"];
     tally += check(checkout.cargo().args(args).env("CARGO_INCREMENTAL", "0"));
     Ok(tally)
@@ -256,18 +257,18 @@ pub(crate) fn e2e(
         process::run(&mut build_beside_tests(checkout, "sim"))?;
     }
     // Some tests open the failed runs of `ringlab/testing`.
-    process::run(&mut npm_script(checkout, profile, "build.mjs")?)?;
-    process::count(&mut playwright)
+    process::run(&mut node::script(checkout, profile, "pack.mjs")?)?;
+    process::count(node::select_profile(&mut playwright, profile))
 }
 
 pub(crate) fn live(checkout: &Checkout, profile: Profile) -> Result<Tally, Failure> {
     services::install(checkout)?;
     let mut playwright = playwright(checkout, profile, &["live"])?;
-    process::count(playwright.env("RINGLAB_ARCHIVE", dist::build(checkout, profile)?))
+    process::count(playwright.env("RINGLAB_ARCHIVE", dist::build(checkout, profile)?.file))
 }
 
 pub(crate) fn npm(checkout: &Checkout, profile: Profile) -> Result<Tally, Failure> {
-    process::count(&mut npm_script(checkout, profile, "test/run.mjs")?)
+    process::count(&mut node::script(checkout, profile, "test/run.mjs")?)
 }
 
 pub(crate) fn npm_consumers(checkout: &Checkout, profile: Profile) -> Result<Tally, Failure> {
@@ -292,27 +293,13 @@ pub(crate) fn npm_client(checkout: &Checkout) -> Result<Tally, Failure> {
     process::count(tests.arg("target/debug/ringlab"))
 }
 
-/// Creates the command that runs a script of the npm package. Each script builds the package, but
-/// reuses wasm modules whose sources have not changed.
-fn npm_script(checkout: &Checkout, profile: Profile, script: &str) -> Result<Command, Failure> {
-    tools::wasm_target(checkout)?;
-    tools::wasm_bindgen(checkout)?;
-    node::packages(checkout)?;
-    let mut command = checkout.command("node");
-    command.arg(format!("{}/{script}", node::PACKAGE));
-    if profile == Profile::Test {
-        command.env("RINGLAB_NPM_PROFILE", profile::WASM_TEST);
-    }
-    Ok(command)
-}
-
-/// Like [`npm_script`], for one that also needs other runtimes, libraries and a browser.
+/// Like [`node::script`], for one that also needs other runtimes, libraries and a browser.
 fn consumer_script(
     checkout: &Checkout,
     profile: Profile,
     script: &str,
 ) -> Result<Command, Failure> {
-    let mut command = npm_script(checkout, profile, script)?;
+    let mut command = node::script(checkout, profile, script)?;
     node::consumers(checkout)?;
     command.env("CHROME", browser::browser(checkout)?.chromium);
     Ok(command)

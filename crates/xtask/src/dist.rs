@@ -1,29 +1,99 @@
-//! Builds the archive whose `ringlab` binary embeds the dashboard.
+//! Builds the archive: a `ringlab` binary that embeds the dashboard, and the files to install with it.
 
-use std::fs;
 use std::path::{Path, PathBuf};
 
 use crate::checkout::Checkout;
 use crate::process::{self, Failure};
 use crate::profile::Profile;
-use crate::{checks, dashboard, tools};
+use crate::{VERSION, checks, dashboard, files, notices, tools};
 
-const DOCUMENTS: [&str; 4] = ["README.md", "LICENSE-APACHE", "LICENSE-MIT", "docs"];
+/// What the archive takes from the repository.
+const COPIED: [&str; 7] = [
+    "README.md",
+    "CHANGELOG.md",
+    "LICENSE-APACHE",
+    "LICENSE-MIT",
+    "docs",
+    "packaging/Containerfile",
+    "packaging/ringlab.service",
+];
+/// Each shell, and the name under which it looks for the completion script.
+const COMPLETIONS: [(&str, &str); 3] = [
+    ("bash", "ringlab.bash"),
+    ("fish", "ringlab.fish"),
+    ("zsh", "_ringlab"),
+];
 
-/// Returns the path of the archive.
-pub(crate) fn build(checkout: &Checkout, profile: Profile) -> Result<PathBuf, Failure> {
+pub(crate) struct Archive {
+    /// The `.tar.gz` file.
+    pub(crate) file: PathBuf,
+    /// Its contents, unpacked.
+    pub(crate) folder: PathBuf,
+}
+
+/// Returns the folder that receives the archive and the rest of a release.
+pub(crate) fn output(checkout: &Checkout, profile: Profile) -> PathBuf {
+    checkout.path(match profile {
+        Profile::Test => "target/test-dist",
+        Profile::Release => "target/dist",
+    })
+}
+
+/// Builds the archive in the [`output`] folder, which it empties first.
+pub(crate) fn build(checkout: &Checkout, profile: Profile) -> Result<Archive, Failure> {
+    let host = tools::host(checkout)?;
+    let name = format!("ringlab-{VERSION}-{host}");
+    let output = output(checkout, profile);
+    let staging = output.with_extension("staging");
+    let (folder, file) = (staging.join(&name), output.join(format!("{name}.tar.gz")));
+    files::recreate(&output)?;
+    files::recreate(&folder)?;
+    if profile == Profile::Release {
+        let notices = notices::for_binary(checkout, &host)?;
+        files::write(&folder.join(notices::FILE_NAME), &notices)?;
+    }
+    let binary = build_binary(checkout, profile, &host)?;
+    let mut copy = checkout.command("cp");
+    process::run(copy.arg("-R").arg(&binary).args(COPIED).arg(&folder))?;
+    write_help(checkout, &binary, &folder)?;
+    let mut tar = checkout.command("tar");
+    if cfg!(target_os = "linux") {
+        // Otherwise root would unpack the files with the builder's user id.
+        tar.args(["--owner=0", "--group=0"]);
+    }
+    process::run(tar.current_dir(staging).arg("-czf").arg(&file).arg(name))?;
+    println!("Wrote {}", file.display());
+    Ok(Archive { file, folder })
+}
+
+/// Returns whether the release binary for `target` contains the C library.
+///
+/// On Linux it contains glibc rather than musl, so that it runs the same `memcpy` and `memcmp` as an
+/// ordinary build.
+pub(crate) fn contains_glibc(target: &str) -> bool {
+    target.ends_with("-linux-gnu")
+}
+
+fn build_binary(checkout: &Checkout, profile: Profile, host: &str) -> Result<PathBuf, Failure> {
     dashboard::build(checkout, profile)?;
-    let (mut cargo, binary, output) = match profile {
+    let (mut cargo, binary) = match profile {
         Profile::Test => {
             let cargo = checks::build_beside_tests(checkout, "ringlab");
-            (cargo, "target/debug/ringlab", "target/test-dist")
+            (cargo, "target/debug/ringlab".into())
         }
         Profile::Release => {
+            let mut flags = vec!["-Cstrip=symbols"];
+            if contains_glibc(host) {
+                flags.push("-Ctarget-feature=+crt-static");
+            }
             let mut cargo = checkout.cargo();
             cargo
                 .args(["build", "--release", "--locked", "--package=ringlab-cli"])
-                .arg("--target-dir=target");
-            (cargo, "target/release/ringlab", "target/dist")
+                // An explicit target keeps the flags away from build scripts and proc macros.
+                .args(["--target-dir=target", "--target", host])
+                // This also overrides RUSTFLAGS, which may select the builder's CPU.
+                .env("CARGO_ENCODED_RUSTFLAGS", flags.join("\x1f"));
+            (cargo, format!("target/{host}/release/ringlab"))
         }
     };
     let embedded = checkout.path(dashboard::directory(profile));
@@ -32,40 +102,20 @@ pub(crate) fn build(checkout: &Checkout, profile: Profile) -> Result<PathBuf, Fa
             .arg("--features=ringlab-cli/dashboard")
             .env("RINGLAB_EMBED_DIR", embedded),
     )?;
-    let name = format!(
-        "ringlab-{}-{}",
-        env!("CARGO_PKG_VERSION"),
-        tools::host(checkout)?
-    );
-    let output = checkout.path(output);
-    let (folder, archive) = (output.join(&name), output.join(format!("{name}.tar.gz")));
-    recreate(&folder)?;
-    process::run(
-        checkout
-            .command("cp")
-            .args(["-R", binary])
-            .args(DOCUMENTS)
-            .arg(folder),
-    )?;
-    process::run(
-        checkout
-            .command("tar")
-            .current_dir(output)
-            .arg("-czf")
-            .arg(&archive)
-            .arg(name),
-    )?;
-    println!("Wrote {}", archive.display());
-    Ok(archive)
+    Ok(checkout.path(&binary))
 }
 
-fn recreate(folder: &Path) -> Result<(), Failure> {
-    let failed = |error| Failure::File {
-        path: folder.to_owned(),
-        error,
-    };
-    if folder.exists() {
-        fs::remove_dir_all(folder).map_err(failed)?;
+/// Has the binary write its man pages and completion scripts into `folder`.
+fn write_help(checkout: &Checkout, binary: &Path, folder: &Path) -> Result<(), Failure> {
+    process::run(
+        checkout
+            .command(binary)
+            .arg("man")
+            .arg(folder.join("man/man1")),
+    )?;
+    for (shell, name) in COMPLETIONS {
+        let script = process::capture(checkout.command(binary).args(["completions", shell]))?;
+        files::write(&folder.join("completions").join(name), &script)?;
     }
-    fs::create_dir_all(folder).map_err(failed)
+    Ok(())
 }

@@ -8,12 +8,15 @@ mod checkout;
 mod checks;
 mod dashboard;
 mod dist;
+mod files;
 mod fuzz;
 mod node;
+mod notices;
 mod output;
 mod process;
 mod profile;
 mod program;
+mod release;
 mod runner;
 mod semver;
 mod serve;
@@ -29,6 +32,9 @@ use std::process::ExitCode;
 use arguments::Task;
 use checkout::Checkout;
 use profile::Profile;
+
+/// The version of the workspace, and so of the release.
+const VERSION: &str = env!("CARGO_PKG_VERSION");
 
 fn main() -> ExitCode {
     let checkout = Checkout::locate();
@@ -52,7 +58,11 @@ fn main() -> ExitCode {
         Ok(Task::Fuzz { rest }) => fuzz::run(&checkout, &rest),
         Ok(Task::Semver { rest }) => semver::run(&checkout, &rest).map(|()| true),
         Ok(Task::Dist) => dist::build(&checkout, Profile::Release).map(|_| true),
-        Ok(Task::Pack) => node::pack(&checkout).map(|()| true),
+        Ok(Task::Release) => release::run(&checkout, Profile::Release).map(runner::conclude),
+        Ok(Task::Pack) => {
+            let destination = checkout.path("target/npm");
+            node::pack(&checkout, Profile::Release, &destination, None).map(|()| true)
+        }
         Ok(Task::SetupWasm) => tools::wasm_target(&checkout)
             .and_then(|()| tools::wasm_bindgen(&checkout))
             .map(|()| true),

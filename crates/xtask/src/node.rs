@@ -1,15 +1,19 @@
 //! Checks the Node version, installs npm dependencies from their lock files and packs the package.
 
 use std::fs;
+use std::path::Path;
 use std::process::Command;
 
 use crate::checkout::Checkout;
 use crate::process::{self, Failure};
-use crate::tools::installing;
+use crate::profile::{self, Profile};
+use crate::tools::{self, installing};
+use crate::{files, notices};
 
 const MIN_NODE_VERSION: u32 = 20;
 /// A copy of the lock file from the last install, used to skip redundant installs.
 const INSTALLED: &str = "node_modules/.installed-package-lock.json";
+const PROFILE_VARIABLE: &str = "RINGLAB_NPM_PROFILE";
 /// The npm package that this repository publishes.
 pub(crate) const PACKAGE: &str = "crates/ringlab-wasm/npm";
 
@@ -39,24 +43,49 @@ pub(crate) fn consumers(checkout: &Checkout) -> Result<(), Failure> {
     install(checkout, PACKAGE, description, "40 seconds")
 }
 
-/// Builds the package and prints the path of its tarball.
-pub(crate) fn pack(checkout: &Checkout) -> Result<(), Failure> {
-    packages(checkout)?;
+/// Builds the package and writes its tarball to `destination`. Given the folder of an archive, also
+/// packs its binary as the platform package.
+pub(crate) fn pack(
+    checkout: &Checkout,
+    profile: Profile,
+    destination: &Path,
+    archive: Option<&Path>,
+) -> Result<(), Failure> {
+    let mut pack = script(checkout, profile, "pack.mjs")?;
+    pack.arg("--destination").arg(destination);
+    if let Some(archive) = archive {
+        pack.arg("--archive").arg(archive);
+    }
+    if profile == Profile::Release {
+        let path = checkout.path("target/npm").join(notices::FILE_NAME);
+        files::write(&path, &notices::for_modules(checkout)?)?;
+        pack.arg("--notices").arg(path);
+    }
     println!("Building the npm package. The first build takes several minutes.");
-    process::run(checkout.command("node").arg(format!("{PACKAGE}/build.mjs")))?;
-    let folder = checkout.path("target/npm");
-    fs::create_dir_all(&folder).map_err(|error| Failure::File {
-        path: folder.clone(),
-        error,
-    })?;
-    process::run(
-        npm(checkout)
-            .current_dir(checkout.path(PACKAGE))
-            .args(["pack", "--loglevel=error", "--pack-destination"])
-            .arg(&folder),
-    )?;
-    println!("The tarball is in {}.", folder.display());
-    Ok(())
+    process::run(&mut pack)
+}
+
+/// Creates the command that runs a script of the npm package. Each script builds the package, but
+/// reuses wasm modules whose sources have not changed.
+pub(crate) fn script(
+    checkout: &Checkout,
+    profile: Profile,
+    name: &str,
+) -> Result<Command, Failure> {
+    tools::wasm_target(checkout)?;
+    tools::wasm_bindgen(checkout)?;
+    packages(checkout)?;
+    let mut command = checkout.command("node");
+    select_profile(&mut command, profile).arg(format!("{PACKAGE}/{name}"));
+    Ok(command)
+}
+
+/// Tells the package's scripts which build to use, whatever the caller's environment says.
+pub(crate) fn select_profile(command: &mut Command, profile: Profile) -> &mut Command {
+    match profile {
+        Profile::Test => command.env(PROFILE_VARIABLE, profile::WASM_TEST),
+        Profile::Release => command.env_remove(PROFILE_VARIABLE),
+    }
 }
 
 fn install(

@@ -46,6 +46,16 @@ pub(crate) fn run(command: &mut Command) -> Result<(), Failure> {
     check_status(command, status)
 }
 
+/// Prints a command, runs it and returns its stdout.
+pub(crate) fn capture(command: &mut Command) -> Result<String, Failure> {
+    output::print(prompt_line(command));
+    let output = output::attach(command)
+        .and_then(|command| command.stdout(Stdio::piped()).spawn()?.wait_with_output())
+        .map_err(|error| not_started(command, error))?;
+    check_status(command, output.status)?;
+    Ok(String::from_utf8_lossy(&output.stdout).into_owned())
+}
+
 /// Replaces this process with `command` on Unix, so that signals reach it directly. Elsewhere, runs
 /// it as a child.
 pub(crate) fn exec(command: &mut Command) -> Result<(), Failure> {

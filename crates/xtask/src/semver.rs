@@ -4,18 +4,10 @@ use std::ffi::{OsStr, OsString};
 
 use crate::checkout::Checkout;
 use crate::process::{self, Failure};
-use crate::tools;
+use crate::{release, tools};
 
 const LAST_RELEASE: &str = "83ff498e";
-const CRATES: [&str; 7] = [
-    "ringlab",
-    "ringlab-client",
-    "ringlab-disk",
-    "ringlab-keyfile",
-    "ringlab-server",
-    "ringlab-sim",
-    "ringlab-wire",
-];
+
 /// Compares the library crates with the revision in `args`, or with the last release.
 pub(crate) fn run(checkout: &Checkout, args: &[OsString]) -> Result<(), Failure> {
     let revision = match args {
@@ -34,7 +26,7 @@ pub(crate) fn run(checkout: &Checkout, args: &[OsString]) -> Result<(), Failure>
             // A minor release may add and deprecate items, whatever the version numbers say.
             .args(["semver-checks", "--release-type", "minor", "--baseline-rev"])
             .arg(revision)
-            .args(CRATES.map(|name| format!("--package={name}")))
+            .args(release::LIBRARIES.map(|name| format!("--package={name}")))
             // The tool treats hidden items as removed, so this makes the aliases visible to it.
             .env("RUSTDOCFLAGS", "--cfg semver_checks"),
     )

@@ -1,10 +1,10 @@
 //! The table of test steps, and the commands that run each.
 
 use crate::checkout::Checkout;
-use crate::checks;
 use crate::process::Failure;
 use crate::profile::Profile;
 use crate::tally::Tally;
+use crate::{checks, release};
 
 /// A test step. Steps are independent, so each can run alone.
 #[derive(Debug)]
@@ -113,7 +113,7 @@ pub(crate) const STEPS: &[Step] = &[
     },
     Step {
         name: "package",
-        about: "library documentation and the packaged core crate",
+        about: "library documentation and the packaged crates",
         suite: Suite::Extended,
         lane: Lane::Native,
         run: checks::package,
@@ -187,6 +187,13 @@ pub(crate) const STEPS: &[Step] = &[
         suite: Suite::Extended,
         lane: Lane::Last,
         run: |checkout| checks::live(checkout, Profile::Test),
+    },
+    Step {
+        name: "install",
+        about: "test builds of the archive and the npm tarballs, installed and run without Rust",
+        suite: Suite::Extended,
+        lane: Lane::Last,
+        run: |checkout| release::run(checkout, Profile::Test),
     },
     Step {
         name: "build",

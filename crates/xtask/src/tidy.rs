@@ -6,6 +6,7 @@ mod manifests;
 mod paths;
 mod pins;
 mod repository;
+mod version;
 
 use std::fmt;
 use std::path::Path;
@@ -42,10 +43,16 @@ const RULES: &[fn(&Repository) -> Vec<Violation>] = &[
     dashboard::check,
     manifests::check,
     pins::check,
+    version::check,
 ];
 
 /// Returns every violation in the repository at `root`.
 pub(crate) fn check(root: &Path) -> Result<Vec<Violation>, Failure> {
     let repository = Repository::read(root)?;
     Ok(RULES.iter().flat_map(|rule| rule(&repository)).collect())
+}
+
+/// Returns the first place that does not have the workspace's version.
+pub(crate) fn version_mismatch(root: &Path) -> Result<Option<Violation>, Failure> {
+    Ok(version::check(&Repository::read(root)?).into_iter().next())
 }

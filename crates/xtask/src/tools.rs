@@ -14,6 +14,7 @@ use crate::process::{self, Failure};
 pub(crate) const TRUNK: &str = "0.21.14";
 /// Must match the crate version in `Cargo.toml`, or the generated glue will not fit the module.
 pub(crate) const WASM_BINDGEN: &str = "0.2.130";
+const CARGO_ABOUT: &str = "0.9.3";
 const CARGO_FUZZ: &str = "0.13.2";
 const CARGO_SEMVER_CHECKS: &str = "0.51.0";
 pub(crate) const WASM_TARGET: &str = "wasm32-unknown-unknown";
@@ -89,6 +90,22 @@ pub(crate) fn wasm_bindgen(checkout: &Checkout) -> Result<(), Failure> {
     }
     installing(&format!("wasm-bindgen {WASM_BINDGEN}"), "1 minute", || {
         install(checkout, &["--locked", "--path", "crates/xtask/tools"])
+    })
+}
+
+/// Installs cargo-about, which collects third-party licences.
+pub(crate) fn cargo_about(checkout: &Checkout) -> Result<(), Failure> {
+    if has_version(checkout, "cargo-about", CARGO_ABOUT) {
+        return Ok(());
+    }
+    let package = format!("cargo-about@{CARGO_ABOUT}");
+    // This crate compares each file with every known licence, which is very slow unoptimized.
+    let optimized = "--config=profile.dev.package.spdx.opt-level=2";
+    installing(&format!("cargo-about {CARGO_ABOUT}"), "2 minutes", || {
+        install(
+            checkout,
+            &["--locked", "--features=cli", optimized, &package],
+        )
     })
 }
 

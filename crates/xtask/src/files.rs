@@ -1,0 +1,31 @@
+//! File operations whose errors name the path.
+
+use std::path::Path;
+use std::{fs, io};
+
+use crate::process::Failure;
+
+pub(crate) fn read(path: &Path) -> Result<String, Failure> {
+    fs::read_to_string(path).map_err(failed(path))
+}
+
+/// Writes a file, creating its directory if necessary.
+pub(crate) fn write(path: &Path, contents: &str) -> Result<(), Failure> {
+    let folder = path.parent().expect("the path names a file");
+    fs::create_dir_all(folder)
+        .and_then(|()| fs::write(path, contents))
+        .map_err(failed(path))
+}
+
+/// Replaces `folder` with an empty one.
+pub(crate) fn recreate(folder: &Path) -> Result<(), Failure> {
+    if folder.exists() {
+        fs::remove_dir_all(folder).map_err(failed(folder))?;
+    }
+    fs::create_dir_all(folder).map_err(failed(folder))
+}
+
+fn failed(path: &Path) -> impl FnOnce(io::Error) -> Failure {
+    let path = path.to_owned();
+    |error| Failure::File { path, error }
+}
