@@ -128,7 +128,7 @@ pub struct Node<D = MemoryDisk> {
     /// Present while a restarted member waits for its witnesses.
     verification: Option<Verification>,
     trust: Trust,
-    /// The layout version at which the resync of an older copy of the disk ended in this run.
+    /// The layout version at which the resync of an older copy of the disk ended, or may have ended.
     restored_version: Option<u64>,
     /// Present if the node was started by [`Node::create`] or [`Node::recover`].
     options: Option<StartOptions>,

@@ -232,7 +232,8 @@ impl MembershipState {
 
     /// Carries out [`Leader::skip_departed`] if this node is the leader.
     pub(crate) fn skip_departed(&mut self, cx: &Context<'_, impl Disk>, out: &mut Outbox<'_>) {
-        let is_down = |node| cx.gossip.health(node) == Health::Down;
+        // A suspect counts too, because a node that hears from no peer declares none of them down.
+        let is_down = |node| cx.gossip.health(node) != Health::Up;
         let mut members = Vec::new();
         self.with_leader(out, |leader, out| {
             members = leader.skip_departed(is_down, out)

@@ -320,10 +320,9 @@ impl Leader {
     /// some steps and is sent the next one it needs, but only once the current decision is durable.
     pub(crate) fn handle_ack(&mut self, node: NodeId, stage: Stage, out: &mut Outbox<'_>) {
         let version = self.change.version;
-        if self.state == State::Transfer
-            && stage.version < version
-            && self.streaming.contains(&node)
-        {
+        // A source may have finished although its first reply was lost.
+        let is_awaited = self.streaming.contains(&node) || self.waiting.contains(&node);
+        if self.state == State::Transfer && stage.version < version && is_awaited {
             let announce = MembershipMessage::Announce(self.change.clone());
             out.send(node, Message::Membership(announce));
         }
@@ -381,8 +380,8 @@ impl Leader {
     /// A leader that is leaving does not wait for any node that is down, once one member has released.
     /// The members no longer know the change, so none of them could take it over.
     ///
-    /// A restarted leader repeats the step before `Released`. So if only such nodes hold that step
-    /// up, this returns the members to ask whether they have already released.
+    /// A restarted leader repeats its takeover or the step before `Released`. So if only such nodes hold
+    /// that up, this returns the members to ask whether they have already released.
     pub(crate) fn skip_departed(
         &mut self,
         is_down: impl Fn(NodeId) -> bool,
@@ -406,7 +405,9 @@ impl Leader {
                 self.waiting.retain(is_needed);
                 self.advance(out);
             }
-            (State::Abort | State::Retire, _) if !self.waiting.iter().any(is_needed) => {
+            (State::Abort | State::Retire | State::Gather, _)
+                if !self.waiting.iter().any(is_needed) =>
+            {
                 let members = outcome.ring.nodes().map(|node| node.id);
                 return members.filter(|&node| node != out.id).collect();
             }

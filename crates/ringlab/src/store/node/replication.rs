@@ -218,12 +218,18 @@ impl<D: Disk> Node<D> {
 
     /// Returns whether the local data for `key` is complete. It never is on a node without a
     /// layout, which is joining or was wiped.
+    ///
+    /// Nor is it if the node's own layout does not give it the key, even if the sender's later one
+    /// does. The node has then lost the change that copied the key here.
     fn has_complete_data(&self, key: &Key, intended: Option<NodeId>) -> bool {
-        let is_readable = match intended {
-            Some(_) => self.replica.can_read(),
-            None => self.replica.can_serve(key.token()),
+        let Some(layout) = self.membership.layout() else {
+            return false;
         };
-        self.membership.layout().is_some() && is_readable
+        if intended.is_some() {
+            return self.replica.can_read();
+        }
+        self.replica.can_serve(key.token())
+            && (self.level < Level::V2 || layout.serves(self.id, key.token()))
     }
 
     /// Returns whether this node is responsible for `key` and has capacity for a write.

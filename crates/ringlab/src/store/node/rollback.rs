@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use crate::store::model::checkpoint::Checkpoint;
 use crate::store::model::level::Level;
-use crate::store::protocol::layout::{Stage, Step};
+use crate::store::protocol::layout::{Layout, Stage, Step};
 use crate::store::protocol::outbox::Outbox;
 use crate::store::protocol::{Input, Message, PeerMessage, Timer, TimerId};
 use crate::store::replica::journal::CheckpointEntry;
@@ -69,6 +69,11 @@ impl<D: Disk> Node<D> {
         self.started_at = out.now;
         if self.level < Level::V2 {
             return self.start(out);
+        }
+        if self.replica.was_ever_reset() {
+            // The journal does not say when that happened, so it may have been during this change.
+            let change = self.layout().and_then(Layout::change);
+            self.restored_version = change.map(|change| change.version);
         }
         self.verification = Some(Verification::default());
         self.update_witnesses(out);

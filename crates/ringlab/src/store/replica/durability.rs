@@ -263,6 +263,11 @@ impl<D: Disk> Replica<D> {
         self.is_restored
     }
 
+    /// Returns whether the disk was ever wiped or restored, in this run or an earlier one.
+    pub(crate) const fn was_ever_reset(&self) -> bool {
+        self.generation >= FIRST_GENERATION_AFTER_WIPE
+    }
+
     /// Picks a random generation because the previous one is unknown. Reusing it would repeat dots,
     /// hint IDs and settings epochs.
     fn skip_generations(&mut self, out: &mut Outbox<'_>) {
