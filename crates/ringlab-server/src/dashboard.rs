@@ -49,7 +49,9 @@ impl Dashboard {
             ..Config::default()
         };
         let gate = Gate::new(&config);
-        let revalidate = middleware::from_fn(|request, next| conditions::run("/", request, next));
+        let revalidate = middleware::from_fn(|request, next: middleware::Next| {
+            conditions::run("/", request, |request| next.run(request))
+        });
         let router = Router::new().fallback(get(file)).layer(revalidate);
         gate.open(router.with_state(Arc::new(Files::new(files))));
         let listener = Listener::bind(&config, gate)?;

@@ -4,16 +4,16 @@
 use std::convert::Infallible;
 use std::sync::Arc;
 
-use axum::Router;
+use axum::body::Body;
 use axum::http::{HeaderValue, Method, Request, Uri, header};
 use axum::response::{IntoResponse, Response};
 use hyper::body::Incoming;
 use tokio::sync::watch;
-use tower_service::Service;
 
 use crate::Config;
 use crate::access::Access;
 use crate::api_error::{Code, ErrorBody};
+use crate::http::Api;
 
 const STOPPING: &str = "this process is shutting down; use another node";
 
@@ -33,9 +33,9 @@ enum Phase {
     Starting,
     /// The process waits for this, which may take any time.
     Waiting(String),
-    Open(Router),
+    Open(Api),
     /// Requests are served, but load balancers are told to send no more.
-    Draining(Router),
+    Draining(Api),
 }
 
 impl Gate {
@@ -59,14 +59,14 @@ impl Gate {
         }
     }
 
-    pub(crate) fn open(&self, router: Router) {
-        self.phase.send_replace(Phase::Open(router));
+    pub(crate) fn open(&self, api: Api) {
+        self.phase.send_replace(Phase::Open(api));
     }
 
     pub(crate) fn drain(&self) {
         self.phase.send_modify(|phase| {
             *phase = match phase {
-                Phase::Open(router) | Phase::Draining(router) => Phase::Draining(router.clone()),
+                Phase::Open(api) | Phase::Draining(api) => Phase::Draining(api.clone()),
                 _ => Phase::Waiting(STOPPING.to_owned()),
             };
         });
@@ -105,18 +105,20 @@ impl Gate {
             let next = phases.wait_for(|phase| !matches!(phase, Phase::Starting));
             phase = next.await.map_or(Phase::Starting, |next| next.clone());
         }
-        let reason = match &mut phase {
-            Phase::Open(router) => return router.call(request).await,
-            Phase::Draining(router) if !is_readiness => {
-                let mut response = router.call(request).await?;
-                let close = HeaderValue::from_static("close");
-                response.headers_mut().insert(header::CONNECTION, close);
+        let is_draining = matches!(phase, Phase::Draining(_));
+        let reason = match phase {
+            Phase::Open(api) | Phase::Draining(api) if !(is_draining && is_readiness) => {
+                let mut response = api.call(request.map(Body::new)).await;
+                if is_draining {
+                    let close = HeaderValue::from_static("close");
+                    response.headers_mut().insert(header::CONNECTION, close);
+                }
                 return Ok(response);
             }
-            Phase::Draining(_) => STOPPING,
+            Phase::Draining(_) => STOPPING.to_owned(),
             // The reason names addresses and files, and the readiness routes need no token.
             Phase::Waiting(reason) if !is_readiness => reason,
-            _ => "this process has not joined its cluster yet; see its log",
+            _ => "this process has not joined its cluster yet; see its log".to_owned(),
         };
         let error = match self.access.check(request.method(), path, request.headers()) {
             Err(error) => error,

@@ -28,6 +28,7 @@ use axum::extract::{MatchedPath, Request, State};
 use axum::http::{HeaderValue, Method, Uri, header};
 use axum::middleware::{self, Next};
 use axum::response::{IntoResponse, Response};
+use tower_service::Service;
 use utoipa_axum::router::OpenApiRouter;
 
 use self::body::Buffers;
@@ -68,7 +69,26 @@ struct App {
 type AppState = State<Arc<App>>;
 type Routes = OpenApiRouter<Arc<App>>;
 
-pub(crate) fn router(config: &Config, store: Store, watches: Arc<Watches>) -> Router {
+/// Serves all routes.
+#[derive(Clone)]
+pub(crate) struct Api {
+    app: Arc<App>,
+    router: Router,
+}
+
+impl Api {
+    pub(crate) async fn call(mut self, request: Request) -> Response {
+        if !keys::is_common(&request) {
+            let Ok(response) = self.router.call(request).await;
+            return response;
+        }
+        // These requests are most of the traffic, and the router would add a tenth to their cost.
+        let handler = |request| keys::serve_common(&self.app, request);
+        admit(&self.app, keys::ROUTE, request, handler).await
+    }
+}
+
+pub(crate) fn api(config: &Config, store: Store, watches: Arc<Watches>) -> Api {
     let (router, document) = Routes::with_openapi(openapi::base())
         .merge(keys::routes())
         .merge(listing::routes())
@@ -98,29 +118,40 @@ pub(crate) fn router(config: &Config, store: Store, watches: Arc<Watches>) -> Ro
         metrics: RequestMetrics::new(),
         openapi: openapi::finish(document),
     });
-    router
+    let router = router
         .fallback(unknown_route)
         .method_not_allowed_fallback(unknown_method)
-        .layer(middleware::from_fn_with_state(app.clone(), admit))
-        .with_state(app)
+        .layer(middleware::from_fn_with_state(app.clone(), admit_routed))
+        .with_state(app.clone());
+    Api { app, router }
+}
+
+async fn admit_routed(State(app): AppState, request: Request, next: Next) -> Response {
+    let matched = request.extensions().get::<MatchedPath>().cloned();
+    let route = matched.as_ref().map_or(UNKNOWN_ROUTE, MatchedPath::as_str);
+    admit(&app, route, request, |request| next.run(request)).await
 }
 
 /// Applies access control and conditions to every request, and records its outcome.
-async fn admit(State(app): AppState, mut request: Request, next: Next) -> Response {
+async fn admit<F: Future<Output = Response>>(
+    app: &App,
+    route: &str,
+    mut request: Request,
+    handler: impl FnOnce(Request) -> F,
+) -> Response {
     let started = Instant::now();
     let method = request.method().clone();
-    let matched = request.extensions().get::<MatchedPath>().cloned();
-    let route = matched.as_ref().map_or(UNKNOWN_ROUTE, MatchedPath::as_str);
     let mut permission = app.access.check(&method, route, request.headers());
     // Only writers may add ids, which push older ones out.
     if matches!(permission, Ok(Permission::Full)) && !method.is_safe() {
         permission = app.recent_requests.check(request.headers()).and(permission);
     }
     let mut response = match permission {
-        Ok(Permission::Full) => conditions::run(route, request, next).await,
-        Ok(limited) => {
-            request.extensions_mut().insert(limited);
-            conditions::run(route, request, next).await
+        Ok(permission) => {
+            if !matches!(permission, Permission::Full) {
+                request.extensions_mut().insert(permission);
+            }
+            conditions::run(route, request, handler).await
         }
         Err(error) => ErrorBody::from(error).into_response(),
     };

@@ -85,7 +85,7 @@ impl Server {
     pub async fn run(mut self, shutdown: impl Future<Output = ()>) {
         let (config, gate) = (&self.config, &self.gate);
         let watches = Arc::new(Watches::new(config.watches_max));
-        gate.open(http::router(config, self.store.clone(), watches.clone()));
+        gate.open(http::api(config, self.store.clone(), watches.clone()));
         let mut store = Some(self.store);
         let running = async {
             let shutdown = async {
@@ -135,7 +135,7 @@ async fn supervise(
         match reopened.await {
             Ok(opened) => {
                 let opened = store.insert(opened).clone();
-                gate.open(http::router(config, opened, watches.clone()));
+                gate.open(http::api(config, opened, watches.clone()));
             }
             Err(error) => {
                 gate.refuse(error.to_string());

@@ -204,6 +204,9 @@ pub(super) fn reply_deadline(deadline: Duration) -> Instant {
 
 /// Waits for `count` slots. The connection limit bounds the number of waiters.
 pub(super) async fn acquire(slots: &Semaphore, count: usize) -> ApiResult<SemaphorePermit<'_>> {
+    if let Ok(slots) = slots.try_acquire_many(count as u32) {
+        return Ok(slots);
+    }
     match timeout(QUEUE_TIME_MAX, slots.acquire_many(count as u32)).await {
         Ok(Ok(slot)) => Ok(slot),
         _ => Err(Refusal::Overloaded.into()),

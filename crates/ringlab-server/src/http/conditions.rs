@@ -5,11 +5,10 @@
 use axum::body::Body;
 use axum::extract::Request;
 use axum::http::{HeaderMap, HeaderName, Method, StatusCode, header};
-use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use ringlab::store::api::{Conditions, Evaluation};
 
-use super::{UNKNOWN_ROUTE, classic};
+use super::{UNKNOWN_ROUTE, classic, keys};
 use crate::api_error::{Code, ErrorBody};
 
 pub(super) fn parse(headers: &HeaderMap) -> Conditions {
@@ -25,26 +24,31 @@ pub(super) fn parse(headers: &HeaderMap) -> Conditions {
 }
 
 /// Runs a request for `route` unless its conditions are false.
-pub(crate) async fn run(route: &str, request: Request, next: Next) -> Response {
+pub(crate) async fn run<F: Future<Output = Response>>(
+    route: &str,
+    request: Request,
+    handler: impl FnOnce(Request) -> F,
+) -> Response {
     let conditions = parse(request.headers());
     let method = request.method();
-    if conditions.is_empty() || route == UNKNOWN_ROUTE || writes_key(method, route) {
-        return next.run(request).await;
-    }
-    if matches!(*method, Method::GET | Method::HEAD) {
-        return apply_to_read(&conditions, route, next.run(request).await);
-    }
+    let applies = !conditions.is_empty() && route != UNKNOWN_ROUTE && !writes_key(method, route);
+    let is_read = matches!(*method, Method::GET | Method::HEAD);
     // Of the other resources that can be changed, only the settings can also be read.
-    match conditions.evaluate(route == "/v1/admin/settings", None) {
-        Evaluation::Holds => next.run(request).await,
-        _ => failed(route),
+    let holds = || conditions.evaluate(route == "/v1/admin/settings", None) == Evaluation::Holds;
+    if applies && !is_read && !holds() {
+        return failed(route);
     }
+    let response = handler(request).await;
+    if applies && is_read {
+        return apply_to_read(&conditions, route, response);
+    }
+    response
 }
 
 /// Returns whether the route passes the conditions to the store, which checks them atomically.
 fn writes_key(method: &Method, route: &str) -> bool {
     match route {
-        "/v1/keys/{*key}" => matches!(*method, Method::PUT | Method::DELETE),
+        keys::ROUTE => matches!(*method, Method::PUT | Method::DELETE),
         "/v1/keys" | "/client/put/{key}" | "/coordinator/{key}" => method == Method::POST,
         _ => false,
     }

@@ -1,9 +1,11 @@
 //! `/v1/keys`: reading, writing and deleting one key.
 
+use std::sync::Arc;
+
 use axum::body::Body;
 use axum::extract::{Request, State};
 use axum::http::request::Parts;
-use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode, Uri, header};
+use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode, Uri, header};
 use axum::response::{IntoResponse, IntoResponseParts, Response};
 use bytes::Bytes;
 use ringlab::store::api::{Arguments, Object, Reply, TTL_SECONDS};
@@ -20,6 +22,8 @@ use super::query::{Query, QuorumParams};
 use super::{App, AppState, Routes, conditions};
 use crate::api_error::{ApiError, ApiResult, Code, ErrorBody, HttpResult, status_code};
 
+pub(super) const ROUTE: &str = "/v1/keys/{*key}";
+const PREFIX: &str = "/v1/keys/";
 const CONTEXT: HeaderName = HeaderName::from_static("ringlab-context");
 const EXPIRES_AT: HeaderName = HeaderName::from_static("ringlab-expires-at");
 /// A copy of `ETag`, which proxies change or remove when they compress a response.
@@ -29,6 +33,22 @@ pub(super) fn routes() -> Routes {
     Routes::default()
         .routes(routes!(get_key, head_key, put_key, delete_key))
         .routes(routes!(post_key))
+}
+
+/// Returns whether `request` is a `GET` or `PUT` of [`ROUTE`].
+pub(super) fn is_common(request: &Request) -> bool {
+    let key = request.uri().path().strip_prefix(PREFIX);
+    matches!(*request.method(), Method::GET | Method::PUT) && key.is_some_and(|key| !key.is_empty())
+}
+
+/// Serves a request for which [`is_common`] is true.
+pub(super) async fn serve_common(app: &Arc<App>, request: Request) -> Response {
+    let app = State(app.clone());
+    let result = match *request.method() {
+        Method::GET => get_key(app, request.into_parts().0).await,
+        _ => put_key(app, request).await,
+    };
+    result.into_response()
 }
 
 /// Concurrent values. A write with `context` replaces them all.
@@ -202,7 +222,7 @@ async fn post_key(State(app): AppState, request: Request) -> HttpResult<Response
 
 /// Parses the key from the raw path, because axum's `Path` accepts only UTF-8.
 fn target<'a>(uri: &'a Uri, parameters: &[&str]) -> ApiResult<(Vec<u8>, Query<'a>)> {
-    let key = decode_key(uri.path().strip_prefix("/v1/keys/").unwrap_or_default())?;
+    let key = decode_key(uri.path().strip_prefix(PREFIX).unwrap_or_default())?;
     Ok((key, Query::parse(uri, parameters)?))
 }
 
