@@ -1,12 +1,17 @@
 //! A [`Disk`] backed by a file system directory.
 
-use std::cell::RefCell;
+mod sync_thread;
+
+use std::cell::{OnceCell, RefCell};
 use std::collections::BTreeMap;
 use std::fs::{self, File, OpenOptions, TryLockError};
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use ringlab::store::storage::disk::{Disk, DiskError, Operation};
+
+use self::sync_thread::SyncThread;
 
 /// Name of the file that is locked while the directory is in use.
 const LOCK_FILE: &str = ".lock";
@@ -30,13 +35,16 @@ pub struct Directory {
     files: RefCell<BTreeMap<String, OpenFile>>,
     /// The directory itself, kept open so that syncing it needs no free descriptor.
     handle: Option<File>,
+    sync_thread: OnceCell<SyncThread>,
+    /// The name of the file that the thread is syncing.
+    syncing: Option<String>,
     /// Holds the directory lock. Closing the file releases it.
     _lock: File,
 }
 
 #[derive(Debug)]
 struct OpenFile {
-    file: File,
+    file: Arc<File>,
     /// The size of the file's data, without preallocated zeros.
     length: u64,
     /// The offset up to which the file has been filled with zeros.
@@ -44,9 +52,9 @@ struct OpenFile {
 }
 
 impl OpenFile {
-    const fn new(file: File, length: u64) -> Self {
+    fn new(file: File, length: u64) -> Self {
         Self {
-            file,
+            file: Arc::new(file),
             length,
             preallocated: 0,
         }
@@ -108,6 +116,8 @@ impl Directory {
             handle: open_directory(&path).map_err(lock_error)?,
             path,
             files: RefCell::default(),
+            sync_thread: OnceCell::new(),
+            syncing: None,
             _lock: lock,
         };
         // A killed process may have left a rename unsynced, and recovery deletes files based on it.
@@ -119,6 +129,20 @@ impl Directory {
     #[must_use]
     pub fn is_locked_error(error: &DiskError) -> bool {
         matches!(error, DiskError::Failed { reason, .. } if reason == LOCKED)
+    }
+
+    /// Starts a thread for [`Disk::start_sync`], which otherwise waits for the disk. The thread calls
+    /// `on_synced` after each sync. A second call does nothing.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the thread cannot be started.
+    pub fn sync_in_background(&self, on_synced: impl Fn() + Send + 'static) -> io::Result<()> {
+        if self.sync_thread.get().is_none() {
+            let thread = SyncThread::spawn(on_synced)?;
+            self.sync_thread.get_or_init(|| thread);
+        }
+        Ok(())
     }
 
     /// Runs `action` on the file `name`, opening the file on first use.
@@ -186,6 +210,23 @@ impl Disk for Directory {
     fn sync(&mut self, name: &str) -> Result<(), DiskError> {
         let synced = self.with_file(name, Operation::Sync, |open| Ok(open.file.sync_data()))?;
         synced.map_err(|error| indeterminate(Operation::Sync, name, &error))
+    }
+
+    fn start_sync(&mut self, name: &str) -> Result<(), DiskError> {
+        let Some(thread) = self.sync_thread.get() else {
+            return self.sync(name);
+        };
+        thread.start(self.with_file(name, Operation::Sync, |open| Ok(open.file.clone()))?);
+        self.syncing = Some(name.to_owned());
+        Ok(())
+    }
+
+    fn finish_sync(&mut self) -> Result<(), DiskError> {
+        let (Some(thread), Some(name)) = (self.sync_thread.get(), self.syncing.take()) else {
+            return Ok(());
+        };
+        let synced = thread.finish();
+        synced.map_err(|error| indeterminate(Operation::Sync, &name, &error))
     }
 
     fn read(&self, name: &str, offset: u64, bytes: &mut [u8]) -> Result<(), DiskError> {

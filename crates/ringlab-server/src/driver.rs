@@ -1,7 +1,8 @@
 //! Runs one node on its own thread.
 //!
-//! Each turn handles the queued jobs and due timers, then syncs once for all their writes (group
-//! commit). Messages and replies leave in batches, before and after the sync.
+//! Each turn handles the queued jobs and due timers, then starts one sync for all their writes (group
+//! commit). Another thread waits for the disk, and writes that arrive meanwhile share the next sync.
+//! Messages and replies leave in batches.
 
 mod handle;
 mod mailbox;
@@ -60,6 +61,8 @@ struct Driver {
     /// The tokens written in this turn.
     written: Vec<Token>,
     needs_sync: bool,
+    /// Whether a sync runs in the background. The next one waits for it.
+    is_syncing: bool,
     is_stopping: bool,
 }
 
@@ -79,6 +82,7 @@ impl Driver {
             write_log: WriteLog::new(),
             written: Vec::new(),
             needs_sync: false,
+            is_syncing: false,
             is_stopping: false,
         }
     }
@@ -107,7 +111,7 @@ impl Driver {
 
     fn take_jobs(&mut self, inbox: &Inbox) {
         let idle = match self.timers.next_deadline() {
-            _ if self.needs_sync => Duration::ZERO,
+            _ if self.needs_sync && !self.is_syncing => Duration::ZERO,
             Some(deadline) => deadline.since(self.now()).min(IDLE_MAX),
             None => IDLE_MAX,
         };
@@ -145,6 +149,10 @@ impl Driver {
                 self.handle(Input::Admin { id, command });
             }
             Job::Input(input) => self.handle(input),
+            Job::Synced => {
+                self.is_syncing = false;
+                self.handle(Input::FinishSync);
+            }
             Job::Inspect(inspect) => inspect(&self.node),
             Job::Stop => self.is_stopping = true,
         }
@@ -165,12 +173,22 @@ impl Driver {
     }
 
     fn commit(&mut self) {
-        if std::mem::take(&mut self.needs_sync) {
+        let is_due = match self.is_syncing {
+            true => self.is_stopping,
+            false => self.needs_sync,
+        };
+        if is_due {
+            self.needs_sync = false;
             // A failed request is explained from the report, so that goes first.
             self.publish(false);
             // Peers can work on these while this node waits for its disk.
             self.flush();
-            self.handle(Input::Sync);
+            // A node that is stopping cannot wait for the end of a background sync.
+            self.handle(if self.is_stopping {
+                Input::Sync
+            } else {
+                Input::StartSync
+            });
             self.reporter.count_sync();
             self.write_log.append(&self.written);
             self.written.clear();
@@ -215,6 +233,7 @@ impl Driver {
                     self.written.extend(keys.map(Key::token));
                 }
                 Effect::Sync => self.needs_sync = true,
+                Effect::SyncStarted => self.is_syncing = true,
                 Effect::Observe(event) => self.reporter.observe(event),
                 _ => {}
             }

@@ -147,3 +147,25 @@ fn preallocated_zeros_are_hidden_overwritten_and_removed_on_close() {
     drop(disk);
     assert_eq!(on_disk(), b"left-pad");
 }
+
+#[test]
+fn reports_the_end_of_each_background_sync() {
+    let folder = TempDir::new().unwrap();
+    let mut disk = Directory::open(folder.path()).unwrap();
+    let (sender, notices) = std::sync::mpsc::channel();
+    let on_synced = move || sender.send(()).unwrap();
+    disk.sync_in_background(on_synced).unwrap();
+    let missing = DiskError::Missing { name: "a".into() };
+    assert_eq!(disk.start_sync("a"), Err(missing));
+    disk.create("a").unwrap();
+    for _ in 0..2 {
+        disk.append("a", b"x").unwrap();
+        disk.start_sync("a").unwrap();
+        disk.append("a", b"y").unwrap();
+        notices.recv().unwrap();
+        assert_eq!(disk.finish_sync(), Ok(()));
+    }
+    assert_eq!(disk.read_all("a").unwrap(), b"xyxy");
+    drop(disk);
+    assert_eq!(notices.iter().count(), 0);
+}

@@ -52,6 +52,10 @@ impl AttachedNode {
             inbox,
             mut handle,
         } = self;
+        let mailbox = handle.mailbox.clone();
+        let disk = driver.node.storage().engine().disk();
+        // Sending fails only if the node has exited.
+        disk.sync_in_background(move || drop(mailbox.send(Job::Synced)))?;
         let thread = thread::Builder::new().name(format!("node-{}", driver.node.id().0));
         handle.thread = Some(thread.spawn(move || driver.run(&inbox))?);
         Ok(handle)

@@ -29,6 +29,8 @@ pub(crate) enum Job {
     Admin(AdminCommand, AdminReply),
     /// A rare input that needs no reply.
     Input(Input),
+    /// The background sync has completed.
+    Synced,
     Inspect(Box<dyn FnOnce(&Node) + Send>),
     Stop,
 }
@@ -78,7 +80,7 @@ impl Mailbox {
                 REQUEST_BACKLOG_MAX,
             ),
             Job::Admin(..) | Job::Inspect(_) => (0, MESSAGE_BACKLOG_MAX),
-            Job::Input(_) | Job::Stop => (0, u64::MAX),
+            Job::Input(_) | Job::Synced | Job::Stop => (0, u64::MAX),
         };
         if self.backlog.load(Ordering::Relaxed) >= limit {
             return Err(Code::Overloaded.error("a node's queue is full; try again later"));

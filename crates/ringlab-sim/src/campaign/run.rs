@@ -173,14 +173,19 @@ impl Trial {
         };
         if let Startup::Server { old_releases } = &self.startup {
             origin.cells = self.initial_records().collect();
-            Cluster::like_server(
+            let mut cluster = Cluster::like_server(
                 origin,
                 WorldOptions::DATA_CENTRE,
                 START_TIME,
                 seed,
                 old_releases.clone(),
                 self.disk_bytes(),
-            )
+            );
+            // About a third of the seeds. The modulus is odd so that they include every kind of trial.
+            if self.seed % 11 >= 7 {
+                cluster.sync_in_background();
+            }
+            cluster
         } else {
             origin.keyspace = Arc::new(preloaded_keyspace(setup.rows));
             Cluster::new(origin, WorldOptions::DATA_CENTRE, START_TIME, seed)

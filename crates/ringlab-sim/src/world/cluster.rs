@@ -119,6 +119,8 @@ pub struct Cluster {
     disk_bytes: u64,
     /// Whether a node gives up its unrecoverable data without waiting for an operator.
     accepts_losses: bool,
+    /// Whether nodes are asked to sync in the background.
+    syncs_in_background: bool,
     /// Latency multipliers of slow disks.
     slow_disks: SortedMap<NodeId, u32>,
     /// One client per user.
@@ -336,6 +338,7 @@ impl Cluster {
             Effect::CancelTimer(id) => self.timers.cancel(node, id),
             Effect::Append { id, record } => self.handle_append(node, id, record),
             Effect::Sync => self.sync(node),
+            Effect::SyncStarted => self.schedule_sync_end(node),
             Effect::Stored(last) => self.handle_stored(node, last),
             Effect::Observe(event) => self.observe(node, event),
             // The simulated operator asks for no replies.

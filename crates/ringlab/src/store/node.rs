@@ -6,6 +6,7 @@ mod admin;
 mod anti_entropy;
 mod checkpoints;
 mod clock;
+mod commit;
 mod downtime;
 mod expiry;
 mod fetch;
@@ -207,7 +208,8 @@ impl<D: Disk> Node<D> {
     /// - Pass [`Input::Timer`] when a timer from [`Effect::SetTimer`] expires. Setting the same
     ///   timer again replaces its deadline, and [`Effect::CancelTimer`] removes it.
     /// - Answer each [`Effect::Sync`] with [`Input::Sync`]. Writes are not acknowledged until then.
-    ///   Handling other inputs first lets their writes share one sync.
+    ///   Handling other inputs first lets their writes share one sync. To keep the node
+    ///   responsive during the sync, answer with [`Input::StartSync`] instead.
     ///
     /// [`Effect::Append`], [`Effect::Stored`] and [`Effect::Observe`] are informational.
     ///
@@ -292,6 +294,8 @@ impl<D: Disk> Node<D> {
             Input::Message { from, message } => self.receive(from, message.0, out),
             Input::Request { id, request } => self.coordinate(id, id, request, out),
             Input::Sync => self.sync(out),
+            Input::StartSync => self.start_sync(out),
+            Input::FinishSync => self.finish_sync(out),
             Input::Timer(timer) => self.handle_timeout(timer.0, out),
             Input::Start => self.verify_and_start(out),
             Input::Admin { id, command } => self.administer(id, command, out),

@@ -8,6 +8,7 @@
 pub mod handoff;
 pub mod journal;
 
+mod background_sync;
 mod dedup;
 mod durability;
 pub(super) mod hint_storage;
@@ -39,6 +40,7 @@ use crate::store::storage::{
 };
 use crate::time::Instant;
 
+use self::background_sync::BackgroundSync;
 pub use self::dedup::DEDUP_WINDOW;
 use self::dedup::WriteDedup;
 use self::durability::DiskState;
@@ -79,13 +81,14 @@ pub(crate) struct Replica<D> {
     dedup: WriteDedup,
     /// Messages to send after the next successful sync.
     pending_replies: VecDeque<(NodeId, Message)>,
-    /// Tokens of the records modified since the last sync.
+    /// Tokens of the records modified since the last sync began.
     unsynced: BTreeSet<Token>,
     appends: u64,
     /// The number of appends that have been synced.
     durable_appends: u64,
     /// Whether a requested sync is outstanding.
     sync_requested: bool,
+    background_sync: Option<BackgroundSync>,
     state: DiskState,
     /// Storage errors to handle after the current input.
     storage_errors: Vec<LsmError>,
@@ -134,6 +137,7 @@ impl<D: Disk> Replica<D> {
             appends: 0,
             durable_appends: 0,
             sync_requested: false,
+            background_sync: None,
             state: DiskState::Healthy,
             storage_errors: Vec::new(),
             corrupt_ranges,
@@ -220,7 +224,7 @@ impl<D: Disk> Replica<D> {
             Some(siblings) => Message::ReadReply { request, siblings },
             None => Message::Declined { request },
         };
-        if !self.unsynced.contains(&key.token()) {
+        if !self.is_unsynced(key.token()) {
             out.send(from, reply);
         } else if self.pending_replies.len() < APPENDS_WAITING_MAX {
             self.pending_replies.push_back((from, reply));

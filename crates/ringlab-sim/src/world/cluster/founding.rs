@@ -158,6 +158,7 @@ impl Cluster {
             wall_clocks: Default::default(),
             disk_bytes: u64::MAX,
             accepts_losses: true,
+            syncs_in_background: false,
             paused: SortedMap::new(),
             slow_disks: SortedMap::new(),
             clients: vec![Client::default(); USERS],

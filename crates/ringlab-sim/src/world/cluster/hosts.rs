@@ -182,8 +182,26 @@ impl Cluster {
         } else {
             self.now + delay
         };
-        self.schedule
-            .push(at, ScheduledEvent::Input(node, Input::Sync));
+        let input = if self.syncs_in_background {
+            Input::StartSync
+        } else {
+            Input::Sync
+        };
+        self.schedule.push(at, ScheduledEvent::Input(node, input));
+    }
+
+    /// Lets the nodes sync in the background, and so handle other inputs during a sync.
+    pub(crate) const fn sync_in_background(&mut self) {
+        self.syncs_in_background = true;
+    }
+
+    /// Schedules the end of a background sync. Its duration is random, so that the next sync is
+    /// sometimes due before it ends.
+    pub(super) fn schedule_sync_end(&mut self, node: NodeId) {
+        let factor = self.slow_disks.get(&node).copied().unwrap_or(1);
+        let at = self.now + self.world.disk.sync * factor * self.rng.up_to(8) / 4;
+        let finish = ScheduledEvent::Input(node, Input::FinishSync);
+        self.schedule.push(at, finish);
     }
 
     fn completes_syncs_early(&self) -> bool {

@@ -124,6 +124,8 @@ pub struct SimulatedDisk {
     written: u64,
     /// The number of mutating operations left before a scheduled power cut.
     power: Option<u64>,
+    /// The file of the running background sync, and its length when that sync started.
+    syncing: Option<(String, usize)>,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -167,6 +169,7 @@ impl SimulatedDisk {
             reads: Cell::new(0),
             written: 0,
             power: None,
+            syncing: None,
         }
     }
 
@@ -260,7 +263,7 @@ impl SimulatedDisk {
 
     /// Discards a random part of each file's unsynced data, then restores the power.
     pub fn crash(&mut self) {
-        self.power = None;
+        (self.power, self.syncing) = (None, None);
         let rng = self.rng.get_mut();
         let counts = self.counts.get_mut();
         for (name, file) in self.files.iter_mut() {
@@ -363,6 +366,26 @@ impl SimulatedDisk {
 
     fn file(&self, name: &str) -> Result<&File, DiskError> {
         self.files.get(name).ok_or_else(|| missing(name))
+    }
+
+    /// Makes the first `length` bytes of a file durable.
+    fn sync_prefix(&mut self, name: &str, length: usize) -> Result<(), DiskError> {
+        self.spend_power(Operation::Sync, name)?;
+        self.spend_time(self.options.sync, 0);
+        self.maybe_fail(name, Operation::Sync, self.faults.sync_error)?;
+        let lies = self.roll(self.faults.lying_sync);
+        self.counts.get_mut().lying_syncs += u64::from(lies);
+        let file = self.files.get_mut(name).ok_or_else(|| missing(name))?;
+        let synced = length.min(file.bytes.len());
+        file.reported_synced = synced;
+        if !lies {
+            file.synced = synced;
+            let is_detectable =
+                |corruption: &Corruption| corruption.witness_end.is_some_and(|end| end <= synced);
+            file.corruption
+                .retain(|corruption| !is_detectable(corruption));
+        }
+        Ok(())
     }
 
     /// Appends `bytes`, possibly flipping a bit or misdirecting the write. `is_complete` is `false`
@@ -496,22 +519,18 @@ impl Disk for SimulatedDisk {
     }
 
     fn sync(&mut self, name: &str) -> Result<(), DiskError> {
-        self.spend_power(Operation::Sync, name)?;
-        self.spend_time(self.options.sync, 0);
-        self.maybe_fail(name, Operation::Sync, self.faults.sync_error)?;
-        let lies = self.roll(self.faults.lying_sync);
-        self.counts.get_mut().lying_syncs += u64::from(lies);
-        let file = self.files.get_mut(name).ok_or_else(|| missing(name))?;
-        file.reported_synced = file.bytes.len();
-        if !lies {
-            file.synced = file.bytes.len();
-            let synced = file.synced;
-            let is_detectable =
-                |corruption: &Corruption| corruption.witness_end.is_some_and(|end| end <= synced);
-            file.corruption
-                .retain(|corruption| !is_detectable(corruption));
-        }
+        self.sync_prefix(name, usize::MAX)
+    }
+
+    fn start_sync(&mut self, name: &str) -> Result<(), DiskError> {
+        assert!(self.syncing.is_none(), "a background sync is running");
+        self.syncing = Some((name.into(), self.file(name)?.bytes.len()));
         Ok(())
+    }
+
+    fn finish_sync(&mut self) -> Result<(), DiskError> {
+        let syncing = self.syncing.take();
+        syncing.map_or(Ok(()), |(name, length)| self.sync_prefix(&name, length))
     }
 
     fn read(&self, name: &str, offset: u64, bytes: &mut [u8]) -> Result<(), DiskError> {

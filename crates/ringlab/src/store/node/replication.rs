@@ -7,14 +7,13 @@
 use crate::ring::NodeId;
 use crate::store::model::level::Level;
 use crate::store::model::pair::Key;
-use crate::store::model::settings::{Epoch, Merge};
+use crate::store::model::settings::Merge;
 use crate::store::model::version::Siblings;
 use crate::store::protocol::layout::{Layout, Stage, Step};
 use crate::store::protocol::outbox::Outbox;
-use crate::store::protocol::{Event, MembershipMessage, Message, NodeState};
+use crate::store::protocol::{Message, NodeState};
 use crate::store::replica::handoff::HintKey;
 use crate::store::replica::hint_storage::HintDelivery;
-use crate::store::replica::journal::Entry;
 use crate::store::storage::disk::Disk;
 use crate::time::{Instant, micros};
 
@@ -235,34 +234,5 @@ impl<D: Disk> Node<D> {
     /// Returns whether this node is responsible for `key` and has capacity for a write.
     fn accepts_write(&self, key: &Key, intended: Option<NodeId>, stage: Stage) -> bool {
         self.is_responsible(key, intended, stage) && self.replica.has_room(intended)
-    }
-
-    /// Syncs the disk, sends the replies that were waiting for it and compacts the journal if due.
-    pub(super) fn sync(&mut self, out: &mut Outbox<'_>) {
-        let Some(replies) = self.replica.sync(out) else {
-            return;
-        };
-        for (to, message) in replies {
-            match &message {
-                Message::Written { request, .. } | Message::Replicated { request } => {
-                    out.observe(Event::Stored { request: *request });
-                }
-                Message::Membership(MembershipMessage::AdvanceAck(stage)) => {
-                    self.membership.handle_release_synced(*stage, out)
-                }
-                _ => {}
-            }
-            out.send(to, message);
-        }
-        self.publish_checkpoint(out);
-        if self.replica.take_journal_request() || self.replica.journal_needs_compaction(out.now) {
-            let is_versioned = self.epoch > Epoch::default();
-            let settings = is_versioned.then(|| Entry::Settings(self.versioned_config()));
-            let mut entries = self.replica.journal_entries(out.now);
-            entries.extend(self.membership.journal_entries(settings));
-            entries.extend(self.heartbeat(out.now));
-            entries.extend(self.checkpoints.journaled.entries());
-            self.replica.compact_journal(&entries, out.now);
-        }
     }
 }

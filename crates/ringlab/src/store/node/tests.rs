@@ -5,6 +5,7 @@
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
 mod abort;
+mod background_sync;
 mod catch_up;
 mod corruption;
 mod fencing;

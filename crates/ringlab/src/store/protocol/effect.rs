@@ -59,6 +59,9 @@ pub enum Effect {
         /// Success means that the effect is on this node's disk.
         result: Result<(), AdminError>,
     },
+    /// Reports that a sync runs in the background. Pass [`Input::FinishSync`](super::Input::FinishSync)
+    /// when the disk has completed it.
+    SyncStarted,
 }
 
 /// Identifies a log append. [`Effect::Stored`] reports when it is durable.

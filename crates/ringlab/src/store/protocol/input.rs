@@ -57,6 +57,12 @@ pub enum Input {
         /// earlier one in effect.
         unix_time: Option<Duration>,
     },
+    /// Like [`Input::Sync`], but lets the node sync in the background if it only has records to
+    /// commit. It then emits [`Effect::SyncStarted`](super::Effect::SyncStarted). While one sync
+    /// runs, this input blocks like `Sync`.
+    StartSync,
+    /// Makes the node wait for its background sync, and acknowledge the writes that it covers.
+    FinishSync,
 }
 
 /// A random number source, seeded by the driver. Implemented for every `FnMut() -> u64`.

@@ -137,6 +137,10 @@ impl<'a> Outbox<'a> {
         self.effects.push(Effect::Sync);
     }
 
+    pub(crate) fn sync_started(&mut self) {
+        self.effects.push(Effect::SyncStarted);
+    }
+
     pub(crate) fn stored(&mut self, id: AppendId) {
         self.effects.push(Effect::Stored(id));
     }

@@ -116,16 +116,20 @@ impl<D: Disk> Replica<D> {
             self.state = DiskState::Healthy;
             out.observe(Event::DiskHasRoom);
         }
-        if let Some(last) = self.appends.checked_sub(1)
-            && self.durable_appends < self.appends
-        {
-            self.durable_appends = self.appends;
-            out.stored(AppendId(last));
-        }
+        self.mark_durable(self.appends, out);
         self.unsynced.clear();
+        self.background_sync = None;
         self.salvage_corrupt_files(out);
         self.set_work_timer(out);
         Some(std::mem::take(&mut self.pending_replies))
+    }
+
+    /// Records that the first `appends` appends are durable.
+    pub(super) fn mark_durable(&mut self, appends: u64, out: &mut Outbox<'_>) {
+        if self.durable_appends < appends {
+            self.durable_appends = appends;
+            out.stored(AppendId(appends - 1));
+        }
     }
 
     /// Runs a slice of background storage work, or retries the sync if the disk was full.
@@ -360,7 +364,7 @@ impl<D: Disk> Replica<D> {
         let engine = self.storage.engine_mut();
         engine.sync()?;
         self.journal.sync(engine.disk_mut())?;
-        Ok(self.write_watermarks()?)
+        Ok(self.write_watermarks(self.journal.watermark())?)
     }
 
     /// Schedules background work if the engine has deferred any.
@@ -416,6 +420,7 @@ impl<D: Disk> Replica<D> {
             self.state = DiskState::Failed;
             self.pending_replies.clear();
             self.unsynced.clear();
+            self.background_sync = None;
             let reason = error.to_string();
             out.observe(Event::DiskFailed { reason });
         }

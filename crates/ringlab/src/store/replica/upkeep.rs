@@ -7,6 +7,7 @@ use crate::store::model::pair::Key;
 use crate::store::model::version::{Siblings, Version};
 use crate::store::protocol::TimerId;
 use crate::store::protocol::outbox::Outbox;
+use crate::store::storage::disk::log::LogPosition;
 use crate::store::storage::disk::{Disk, DiskError, ignore_full};
 use crate::time::Instant;
 
@@ -91,15 +92,20 @@ impl<D: Disk> Replica<D> {
         self.storage.engine_mut().admit(bytes)
     }
 
-    /// Records the ends of both logs, which must have just been synced.
-    pub(super) fn write_watermarks(&mut self) -> Result<(), DiskError> {
+    /// Records the synced end of the write-ahead log, and `journal`, up to which the journal is synced.
+    pub(super) fn write_watermarks(&mut self, journal: LogPosition) -> Result<(), DiskError> {
         let Some(upkeep) = &mut self.upkeep else {
             return Ok(());
         };
         let engine = self.storage.engine_mut();
-        let (wal, journal) = (engine.watermark(), self.journal.watermark());
+        let wal = engine.watermark();
         let marks = Watermarks { wal, journal };
         ignore_full(upkeep.watermarks.write(engine.disk_mut(), marks))
+    }
+
+    /// Returns whether the journal is to be compacted early.
+    pub(super) fn has_journal_request(&self) -> bool {
+        (self.upkeep.as_ref()).is_some_and(|upkeep| upkeep.is_journal_due)
     }
 
     /// Returns whether the journal is to be compacted early, and withdraws that request.

@@ -8,7 +8,7 @@
 //! - `create`, `rename` and `delete` are atomic, and durable once they return.
 //!
 //! Callers must detect all other faults, such as bit flips, misdirected writes and I/O errors.
-//! Every operation blocks, so run a node on a thread that may block.
+//! Operations block, so run a node on a thread that may block.
 
 pub(crate) mod checksum;
 pub(crate) mod log;
@@ -80,6 +80,28 @@ pub trait Disk {
     /// Returns [`DiskError::Missing`] or [`DiskError::Failed`], the latter also for a full disk. It
     /// is then unknown which bytes are durable, even if a retry succeeds.
     fn sync(&mut self, name: &str) -> Result<(), DiskError>;
+
+    /// Starts to sync the bytes appended to a file so far, and may return before they are durable.
+    /// The default waits, like [`sync`](Self::sync).
+    ///
+    /// Call [`finish_sync`](Self::finish_sync) before starting another, and before syncing, renaming
+    /// or deleting this file.
+    ///
+    /// # Errors
+    ///
+    /// The same as for [`sync`](Self::sync).
+    fn start_sync(&mut self, name: &str) -> Result<(), DiskError> {
+        self.sync(name)
+    }
+
+    /// Waits for the sync that [`start_sync`](Self::start_sync) began.
+    ///
+    /// # Errors
+    ///
+    /// The same as for [`sync`](Self::sync).
+    fn finish_sync(&mut self) -> Result<(), DiskError> {
+        Ok(())
+    }
 
     /// Fills `bytes` from a file, starting at `offset`.
     ///
@@ -188,6 +210,14 @@ impl<D: Disk> Disk for Rc<RefCell<D>> {
 
     fn sync(&mut self, name: &str) -> Result<(), DiskError> {
         self.borrow_mut().sync(name)
+    }
+
+    fn start_sync(&mut self, name: &str) -> Result<(), DiskError> {
+        self.borrow_mut().start_sync(name)
+    }
+
+    fn finish_sync(&mut self) -> Result<(), DiskError> {
+        self.borrow_mut().finish_sync()
     }
 
     fn read(&self, name: &str, offset: u64, bytes: &mut [u8]) -> Result<(), DiskError> {

@@ -31,6 +31,7 @@ mod work;
 mod recovery;
 mod quarantine;
 mod scrub;
+mod sync;
 
 use std::borrow::Cow;
 use std::cell::RefCell;
@@ -131,6 +132,8 @@ pub struct Lsm<D> {
     written_end: LogPosition,
     /// Where the last synced write ends.
     synced_end: LogPosition,
+    /// The values of `written` and `written_end` when the running background sync started.
+    syncing: Option<(u64, LogPosition)>,
     /// The oldest segment with writes that have not been flushed to a table.
     first_log: u64,
     /// The oldest segment with writes in `memtable`.
@@ -260,11 +263,13 @@ impl<D: Disk> Lsm<D> {
             .collect()
     }
 
-    pub(crate) const fn disk(&self) -> &D {
+    /// Returns the underlying disk.
+    #[must_use]
+    pub const fn disk(&self) -> &D {
         &self.disk
     }
 
-    /// Returns the underlying disk.
+    /// Returns the underlying disk for writing.
     pub const fn disk_mut(&mut self) -> &mut D {
         &mut self.disk
     }
@@ -508,11 +513,8 @@ impl<D: Disk> StorageEngine for Lsm<D> {
     }
 
     fn sync(&mut self) -> Result<SequenceNumber, LsmError> {
-        self.ensure_running()?;
-        if self.may_preallocate() {
-            let preallocated = self.log.preallocate(&mut self.disk);
-            self.stop_on_error(preallocated.map_err(LsmError::from))?;
-        }
+        self.finish_sync()?;
+        self.preallocate_log()?;
         let synced = self.log.sync(&mut self.disk);
         self.stop_on_error(synced.map_err(LsmError::from))?;
         (self.durable, self.synced_end) = (self.written, self.written_end);

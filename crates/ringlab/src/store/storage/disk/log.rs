@@ -55,6 +55,8 @@ pub(crate) struct Log {
     written: u64,
     /// Number of bytes known to be durable.
     synced: u64,
+    /// Number of bytes that the running background sync makes durable.
+    syncing: Option<u64>,
     /// The offset up to which the file has been filled with zeros.
     preallocated: u64,
     has_file: bool,
@@ -84,6 +86,7 @@ impl Log {
             name: format.file_name(number),
             written: 0,
             synced: 0,
+            syncing: None,
             preallocated: 0,
             has_file: false,
             pending: Vec::new(),
@@ -137,8 +140,26 @@ impl Log {
         ignore_full(disk.preallocate(&self.name, self.preallocated))
     }
 
+    /// Starts to make all records durable, without waiting for the disk.
+    pub(crate) fn start_sync(&mut self, disk: &mut impl Disk) -> Result<(), DiskError> {
+        self.write_out(disk)?;
+        disk.start_sync(&self.name)?;
+        self.syncing = Some(self.written);
+        Ok(())
+    }
+
+    /// Waits for the background sync, if one is running.
+    pub(crate) fn finish_sync(&mut self, disk: &mut impl Disk) -> Result<(), DiskError> {
+        if let Some(length) = self.syncing.take() {
+            disk.finish_sync()?;
+            self.synced = length;
+        }
+        Ok(())
+    }
+
     /// Makes all records durable.
     pub(crate) fn sync(&mut self, disk: &mut impl Disk) -> Result<(), DiskError> {
+        self.finish_sync(disk)?;
         self.write_out(disk)?;
         if self.synced < self.written {
             disk.sync(&self.name)?;

@@ -359,6 +359,7 @@ fn empty<D>(disk: D, settings: LsmSettings, log_format: LogFormat, log: Log) -> 
         log_format,
         log,
         written_end: start,
+        syncing: None,
         synced_end: start,
         disk,
         settings,

@@ -1,0 +1,62 @@
+//! Syncs the node's logs, and sends the replies that were waiting for that.
+
+use std::collections::VecDeque;
+
+use crate::ring::NodeId;
+use crate::store::model::settings::Epoch;
+use crate::store::protocol::outbox::Outbox;
+use crate::store::protocol::{Event, MembershipMessage, Message};
+use crate::store::replica::journal::Entry;
+use crate::store::storage::disk::Disk;
+
+use super::Node;
+
+impl<D: Disk> Node<D> {
+    /// Syncs the disk, sends the replies that were waiting for it and compacts the journal if due.
+    pub(super) fn sync(&mut self, out: &mut Outbox<'_>) {
+        let Some(replies) = self.replica.sync(out) else {
+            return;
+        };
+        self.send_synced_replies(replies, out);
+        self.publish_checkpoint(out);
+        if self.replica.take_journal_request() || self.replica.journal_needs_compaction(out.now) {
+            let is_versioned = self.epoch > Epoch::default();
+            let settings = is_versioned.then(|| Entry::Settings(self.versioned_config()));
+            let mut entries = self.replica.journal_entries(out.now);
+            entries.extend(self.membership.journal_entries(settings));
+            entries.extend(self.heartbeat(out.now));
+            entries.extend(self.checkpoints.journaled.entries());
+            self.replica.compact_journal(&entries, out.now);
+        }
+    }
+
+    /// Starts a sync in the background if that is possible, and otherwise syncs at once.
+    pub(super) fn start_sync(&mut self, out: &mut Outbox<'_>) {
+        if self.replica.may_sync_in_background(out.now) {
+            self.replica.start_sync(out);
+        } else {
+            self.sync(out);
+        }
+    }
+
+    pub(super) fn finish_sync(&mut self, out: &mut Outbox<'_>) {
+        if let Some(replies) = self.replica.finish_sync(out) {
+            self.send_synced_replies(replies, out);
+        }
+    }
+
+    fn send_synced_replies(&mut self, replies: VecDeque<(NodeId, Message)>, out: &mut Outbox<'_>) {
+        for (to, message) in replies {
+            match &message {
+                Message::Written { request, .. } | Message::Replicated { request } => {
+                    out.observe(Event::Stored { request: *request });
+                }
+                Message::Membership(MembershipMessage::AdvanceAck(stage)) => {
+                    self.membership.handle_release_synced(*stage, out)
+                }
+                _ => {}
+            }
+            out.send(to, message);
+        }
+    }
+}
