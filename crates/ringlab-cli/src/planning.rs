@@ -3,50 +3,51 @@
 mod algorithms;
 mod cluster;
 mod change;
+mod sides;
+mod help;
 mod keys;
+mod locate;
+mod spool;
 mod artifacts;
 mod reshard;
 mod present;
 mod units;
 
-use std::ffi::OsString;
-use std::os::unix::ffi::OsStringExt;
 use std::path::Path;
 use std::process::ExitCode;
 
-use anyhow::{Result, ensure};
+use anyhow::Result;
 use clap::{Args, Subcommand};
-use ringlab::keyspace::KeyError;
 use ringlab::plan::{self, Measure, Options};
 
 use self::artifacts::Artifacts;
 use self::change::ChangeArgs;
 use self::cluster::{Cluster, ClusterArgs};
 use self::keys::KeyArgs;
+use self::locate::Locate;
 use self::present::{Presentation, name_flag};
 use crate::output::Output;
 
-/// `locate` holds its whole table in memory.
-const LOCATE_KEYS_MAX: u64 = 1_000_000;
-
 #[derive(Subcommand)]
 pub(crate) enum Command {
-    /// Show which nodes own some keys, in any supported system
+    /// Show which node or Kafka partition has a key
+    #[command(mut_args = help::brief)]
     #[command(after_help = "Example: ringlab locate --topology nginx.conf /index.html /cart")]
     Locate(Box<Invocation<Locate>>),
     /// Show what a change moves or, with no change, today's balance and hot keys
-    #[command(
-        after_help = "Example: ringlab plan --topology nutcracker.yml --keys hot-keys.csv \
-                            --add 192.0.2.9:6379 --remove cache-2"
-    )]
+    #[command(mut_args = help::brief)]
+    #[command(after_help = "Example: ringlab plan --topology nutcracker.yml --remove cache-2")]
     Plan(Box<Invocation<Plan>>),
     /// Propose weights or slot moves that relieve the busiest node
+    #[command(mut_args = help::brief)]
     #[command(after_help = "Example: ringlab balance --topology haproxy.cfg --keys access.log")]
     Balance(Box<Invocation<Balance>>),
     /// Show what losing each node or Kafka broker, pair or zone costs
+    #[command(mut_args = help::brief)]
     #[command(after_help = "Example: ringlab failures --topology ring.txt --replicas east=3")]
     Failures(Box<Invocation<Failures>>),
-    /// Compare placement algorithms and virtual-node counts on the same keys
+    /// Compare algorithms, clients and virtual-node counts on the same keys
+    #[command(mut_args = help::brief)]
     #[command(after_help = "Example: seq 100000 | ringlab compare --nodes 8 --keys -")]
     Compare(Box<Invocation<Compare>>),
     /// List the placements that --algorithm and --algorithms accept
@@ -67,6 +68,9 @@ impl Command {
 }
 
 pub(crate) trait Question: Args {
+    /// Whether the answer covers every Kafka topic in the file, unless one is chosen.
+    const COVERS_ALL_TOPICS: bool = false;
+
     /// Returns the file of the topology to change to.
     fn target(&self) -> Option<&Path> {
         None
@@ -98,38 +102,9 @@ impl<Q: Question> Invocation<Q> {
         let Self { question, common } = self;
         let result = common
             .cluster
-            .open(&common.keys, question.target())
+            .open(&common.keys, question.target(), Q::COVERS_ALL_TOPICS)
             .and_then(|cluster| question.answer(&common, cluster));
         common.presentation.output.finish(result.map_err(name_flag))
-    }
-}
-
-#[derive(Args)]
-pub(crate) struct Locate {
-    /// Keys to look up, instead of --keys
-    #[arg(conflicts_with = "keys")]
-    key: Vec<OsString>,
-}
-
-impl Question for Locate {
-    fn answer(self, common: &Common, mut cluster: Cluster) -> Result<()> {
-        let mut keys: Vec<_> = self.key.into_iter().map(OsString::into_vec).collect();
-        if keys.is_empty() {
-            cluster.keys.read(&mut |key, _, _| {
-                if keys.len() as u64 == LOCATE_KEYS_MAX {
-                    return Err(KeyError::TooMany {
-                        limit: LOCATE_KEYS_MAX,
-                    });
-                }
-                keys.push(key.to_vec());
-                Ok(())
-            })?;
-        }
-        ensure!(!keys.is_empty(), "no keys; name some, or give --keys FILE");
-        common
-            .presentation
-            .unabridged()
-            .print(&plan::locate(&cluster.topology, keys), &cluster)
     }
 }
 
@@ -189,7 +164,7 @@ pub(crate) struct Balance {
     /// Share of the keys that may move
     #[arg(long, value_name = "SHARE", default_value = "10%", value_parser = units::share)]
     budget: f64,
-    /// Aim for loads in proportion to today's weights, instead of equal loads
+    /// Aim for loads in proportion to today's weights
     #[arg(long)]
     weights_are_capacity: bool,
     #[command(flatten)]
@@ -217,10 +192,12 @@ pub(crate) struct Failures {
     /// Copies that a read needs [default: a majority, or 1 for Redis, Graphite and Kafka]
     #[arg(short, long, value_name = "COUNT")]
     read_quorum: Option<usize>,
-    /// Copies that a write needs [default: a majority, 1 for Redis and Graphite, or Kafka's min.insync.replicas]
+    /// Copies that a write needs
+    ///
+    /// [default: a majority, 1 for Redis and Graphite, or Kafka's min.insync.replicas]
     #[arg(short, long, value_name = "COUNT")]
     write_quorum: Option<usize>,
-    /// Count only the copies in the client's datacenter, as Cassandra's LOCAL_QUORUM does
+    /// Count only one datacenter's copies, like LOCAL_QUORUM
     #[arg(long)]
     local_quorum: bool,
     /// The clients' datacenter; implies --local-quorum [default: the one that suffers most]
@@ -232,6 +209,8 @@ pub(crate) struct Failures {
 }
 
 impl Question for Failures {
+    const COVERS_ALL_TOPICS: bool = true;
+
     fn answer(self, common: &Common, mut cluster: Cluster) -> Result<()> {
         let mut options = Options::default();
         (options.read_quorum, options.write_quorum) = (self.read_quorum, self.write_quorum);
@@ -249,7 +228,7 @@ pub(crate) struct Compare {
     /// Load to report on: keys, bytes or requests
     #[arg(long, value_name = "MEASURE", default_value = "keys")]
     by: Measure,
-    /// Algorithms to compare [default: all general-purpose ones]
+    /// Algorithms or clients to compare [default: all that fit]
     #[arg(long, value_name = "NAME,...", value_delimiter = ',')]
     algorithms: Vec<String>,
     #[command(flatten)]

@@ -30,7 +30,11 @@ impl Charset {
                     )
                 })?
             }
-            None if head.contains(&0) => utf_16(head).ok_or(ImportError::NotText)?,
+            None if head.contains(&0) => match utf_16(head) {
+                Some(encoding) => encoding,
+                None if options.has_records() => binary_dump(head)?,
+                None => return Err(ImportError::NotText.into()),
+            },
             None => UTF_8,
         };
         report.encoding = encoding.name().to_owned();
@@ -60,6 +64,19 @@ impl Charset {
         }
         Ok(&self.buffer)
     }
+}
+
+/// Accepts a dump of Kafka records whose values are binary, as long as its first key is text.
+fn binary_dump(head: &[u8]) -> Result<&'static Encoding, ReadError> {
+    let before_zero = head.split(|&byte| byte == 0).next().unwrap_or_default();
+    if before_zero.contains(&b'\t') {
+        return Ok(UTF_8);
+    }
+    Err(ReadError::Invalid(
+        "the file is not text; print binary keys with a key.deserializer or as hexadecimal, and \
+         set the key type"
+            .into(),
+    ))
 }
 
 /// Recognizes UTF-16 by its byte order mark, or by the zero half of each ASCII character.

@@ -1,5 +1,6 @@
 //! Decides which columns hold the keys, requests and bytes.
 
+pub(super) mod composite;
 mod names;
 
 pub(super) use self::names::STANDARD_NAMES;
@@ -20,6 +21,10 @@ pub(crate) struct Mapping {
     /// The most columns that a row may have.
     pub(super) width: usize,
     pub(super) key: usize,
+    /// The other columns of a composite key, in order.
+    pub(super) key_rest: Vec<usize>,
+    /// The column of the Kafka partition in which each record was found.
+    pub(super) partition: Option<usize>,
     pub(super) requests: Option<usize>,
     pub(super) bytes: Option<usize>,
     /// The bytes in the unit of the size column.
@@ -30,7 +35,7 @@ pub(crate) struct Mapping {
 
 impl Mapping {
     pub(super) fn column(&self, role: Role) -> Option<usize> {
-        [Some(self.key), self.requests, self.bytes][role as usize]
+        [Some(self.key), self.requests, self.bytes, self.partition][role as usize]
     }
 }
 
@@ -76,10 +81,25 @@ pub(super) fn map(
         .map(|row| row.iter().map(|field| excerpt(field.as_bytes())).collect())
         .collect();
 
+    let (key_column, key_rest) = match columns.composite(syntax, options)?.as_deref() {
+        Some([first, rest @ ..]) => (Some((first + 1).to_string()), rest.to_vec()),
+        _ => (columns.hashed_column(syntax, options)?, Vec::new()),
+    };
     let options = &Options {
-        key_column: columns.hashed_column(syntax, options)?,
+        key_column,
         ..options.clone()
     };
+    let has_partitions = syntax == Syntax::KafkaConsole
+        || options.has_records() && !matches!(syntax, Syntax::Json | Syntax::JsonLines);
+    let partition = columns.free().find(|&column| {
+        let is_chosen = Role::ALL.iter().any(|&role| {
+            options
+                .column(role)
+                .is_some_and(|choice| columns.find(role, choice) == Ok(Some(column)))
+        });
+        has_partitions && !is_chosen && columns.names[column].eq_ignore_ascii_case("partition")
+    });
+    columns.taken.extend(key_rest.iter().chain(&partition));
     let [key, requests, bytes] = columns.assign(options)?;
     let key = key.ok_or_else(|| needs("keyColumn", "the keys need a column"))?;
     let is_padded = |row: &Vec<String>| {
@@ -94,6 +114,8 @@ pub(super) fn map(
             .len()
             .max(if columns.is_named { 0 } else { Role::ALL.len() }),
         key,
+        key_rest,
+        partition,
         requests,
         bytes,
         unit: bytes
@@ -353,7 +375,9 @@ impl<'a> Columns<'a> {
         for (index, column) in report.columns.iter_mut().enumerate() {
             column.role = Role::ALL
                 .into_iter()
-                .find(|&role| mapping.column(role) == Some(index));
+                .find(|&role| mapping.column(role) == Some(index))
+                .or(mapping.key_rest.contains(&index).then_some(Role::Key))
+                .or((mapping.partition == Some(index)).then_some(Role::Partition));
         }
         let unused = self.list(self.free().filter(|&column| {
             self.is_numeric(column) && !names::is_unrelated(&self.names[column])

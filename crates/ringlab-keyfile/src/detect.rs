@@ -1,12 +1,15 @@
 //! Detects a key file's format, and where its rows start.
 
+mod records;
+
 use std::collections::BTreeSet;
 
+use ringlab::placement::topology::KeyKind;
 use serde::de::IgnoredAny;
 
 use super::number::is_number;
 use super::options::needs;
-use super::split::{json, logs, redis, text};
+use super::split::{json, kafka, logs, redis, text};
 use super::{Options, ReadError, Report, Role, Syntax, noise};
 
 const SAMPLE_LINES: usize = 200;
@@ -66,6 +69,7 @@ pub(super) fn body<'a>(
         .iter()
         .copied()
         .filter(|line| !line.is_empty() && !noise::is_footer(line))
+        .filter(|line| !kafka::is_status(line.as_bytes()))
         .take(SAMPLE_LINES)
         .collect();
     let declared = raw[..start]
@@ -96,6 +100,12 @@ pub(super) fn body<'a>(
             .any(|line| line.contains([',', ';', '\t', ' ']))
     {
         report.note("Each whole line is a key, including its commas and spaces. If there are columns, set the format.");
+    } else if syntax == Syntax::Lines
+        && options.format.is_none()
+        && options.has_records()
+        && sample.iter().any(|line| line.starts_with(['{', '[', '"']))
+    {
+        report.note("Each whole line is a key, including its quotes and braces. If only a field is the key, set the key column.");
     }
     report.format = Some(syntax);
     Ok(Body {
@@ -140,6 +150,23 @@ fn syntax(head: &[u8], lines: &[&str], options: &Options) -> Result<Syntax, Read
     let Some(first) = lines.first() else {
         return Ok(Syntax::Lines);
     };
+    let layout = kafka::Layout::of(head);
+    if layout.is_evident() && (layout.has_tabs() || options.has_records()) {
+        return Ok(Syntax::KafkaConsole);
+    } else if options.has_records()
+        && let Some(syntax) = records::syntax(head, lines, options)?
+    {
+        return Ok(syntax);
+    } else if *options.kind() == KeyKind::Metric && mostly(lines, |line| line.ends_with(".wsp")) {
+        if !mostly(lines, |line| text::metric(line.as_bytes()).is_some()) {
+            return Err(ReadError::Invalid(
+                "these whisper paths do not show their metrics; run `find . -name '*.wsp'` in the \
+                 storage directory, and list tagged series by name"
+                    .into(),
+            ));
+        }
+        return Ok(Syntax::Whisper);
+    }
     if let Some(syntax) = json_syntax(head, lines).or(tool_syntax(head, lines)?) {
         return Ok(syntax);
     }
@@ -159,6 +186,7 @@ fn syntax(head: &[u8], lines: &[&str], options: &Options) -> Result<Syntax, Read
         return Ok(Syntax::JsonLines);
     }
     let has_columns = options.header == Some(true)
+        || options.has_records() && options.requests_column.is_some()
         || options
             .key_column
             .as_ref()

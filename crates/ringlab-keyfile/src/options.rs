@@ -3,7 +3,7 @@
 use std::fmt;
 use std::str::FromStr;
 
-use ringlab::placement::topology::Hashed;
+use ringlab::placement::topology::{Hashed, KeyKind};
 use serde::{Deserialize, Serialize};
 
 use super::Role;
@@ -24,7 +24,7 @@ pub struct Options {
     pub skip_lines: Option<u32>,
     /// Whether the first row names the columns.
     pub header: Option<bool>,
-    /// The column of the keys.
+    /// The column of the keys. For a composite key, its columns with commas between them.
     pub key_column: Option<String>,
     /// The column of the request counts. Without one, each row is one request.
     pub requests_column: Option<String>,
@@ -34,8 +34,8 @@ pub struct Options {
     pub decimal: Option<char>,
     /// Reads a row such as `Total` as a key.
     pub keep_totals: bool,
-    /// What the topology hashes, which picks the default column of a log.
-    #[serde(skip)]
+    /// What the topology hashes, which picks the default column of a log, and tells whether the
+    /// keys are those of Kafka records, Graphite metrics or composite ones.
     pub hashed: Option<Hashed>,
 }
 
@@ -72,6 +72,10 @@ pub enum Syntax {
     Metadump,
     /// A log of TCP connections, as from HAProxy or nginx's `stream` module.
     TcpLog,
+    /// The records that Kafka's console consumer or `kcat -J` prints.
+    KafkaConsole,
+    /// The paths of Graphite's whisper files, each of which stands for its metric.
+    Whisper,
 }
 
 /// The reason that a key file cannot be read.
@@ -102,6 +106,16 @@ pub(super) fn needs(option: &'static str, message: impl Into<String>) -> ReadErr
 }
 
 impl Options {
+    pub(super) fn kind(&self) -> &KeyKind {
+        self.hashed
+            .as_ref()
+            .map_or(&KeyKind::Plain, |hashed| &hashed.kind)
+    }
+
+    pub(super) fn has_records(&self) -> bool {
+        *self.kind() == KeyKind::Record
+    }
+
     pub(super) fn column(&self, role: Role) -> Option<&str> {
         [&self.key_column, &self.requests_column, &self.bytes_column][role as usize].as_deref()
     }
@@ -124,6 +138,8 @@ impl Syntax {
         Self::AccessLog,
         Self::Metadump,
         Self::TcpLog,
+        Self::KafkaConsole,
+        Self::Whisper,
     ];
 
     /// Returns the name that [`FromStr`] accepts.
@@ -144,6 +160,8 @@ impl Syntax {
             Self::AccessLog => "access-log",
             Self::Metadump => "metadump",
             Self::TcpLog => "tcp-log",
+            Self::KafkaConsole => "kafka-console",
+            Self::Whisper => "whisper",
         }
     }
 

@@ -1,6 +1,6 @@
 //! How a key file was read.
 
-use ringlab::plan::format;
+use ringlab::plan::{Dump, format};
 use serde::{Deserialize, Serialize};
 
 use super::Syntax;
@@ -35,6 +35,9 @@ pub struct Report {
     pub first_bad: Vec<BadRow>,
     /// Skipped titles and totals, and anything that the user should check.
     pub notes: Vec<String>,
+    /// What a dump of Kafka records tells besides its keys. It is not serialized.
+    #[serde(skip)]
+    pub dump: Dump,
 }
 
 /// A column of a key file.
@@ -58,13 +61,16 @@ pub enum Role {
     Requests,
     /// Their sizes.
     Bytes,
+    /// The Kafka partitions in which they were found.
+    Partition,
 }
 
 impl Role {
+    /// The roles that an option can give to a column.
     pub(super) const ALL: [Self; 3] = [Self::Key, Self::Requests, Self::Bytes];
 
     pub(super) const fn noun(self) -> &'static str {
-        ["keys", "requests", "bytes"][self as usize]
+        ["keys", "requests", "bytes", "partitions"][self as usize]
     }
 
     pub(super) const fn option(self) -> &'static str {

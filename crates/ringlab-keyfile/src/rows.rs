@@ -1,11 +1,13 @@
 //! Turns records into rows, and reports those that are bad or are not data.
 
-use ringlab::keyspace::KeyError;
+use std::borrow::Cow;
+
+use ringlab::keyspace::{KEY_BYTES_MAX, KeyError};
 
 use super::charset::Fallback;
-use super::columns::Mapping;
+use super::columns::{Mapping, composite};
 use super::report::excerpt;
-use super::split::{Fields, Record};
+use super::split::{Fields, Record, kafka};
 use super::{Options, ReadError, Report, Sink, Syntax, noise, number};
 use crate::{BAD_ROWS_KEPT_MAX, BadRow, BadRowReason, ImportError};
 
@@ -29,17 +31,25 @@ pub(super) struct Rows {
     fallback: Fallback,
     /// The requests and bytes so far, which a total row would repeat.
     sums: [u64; 2],
+    /// Whether the rows are Kafka records, in which `null` means no key.
+    has_records: bool,
 }
 
 struct Row<'a> {
-    key: &'a [u8],
+    key: Cow<'a, [u8]>,
+    partition: Option<u32>,
     requests: Option<u64>,
     bytes: Option<u64>,
 }
 
 impl Rows {
     pub(super) fn new(mapping: Mapping, fallback: Fallback, options: &Options) -> Self {
+        // JSON has a null of its own, and the format `lines` takes every line as it is.
+        let is_literal = matches!(mapping.syntax, Syntax::Json | Syntax::JsonLines)
+            || options.format == Some(Syntax::Lines);
         Self {
+            has_records: mapping.syntax == Syntax::KafkaConsole
+                || options.has_records() && !is_literal,
             mapping,
             options: options.clone(),
             fallback,
@@ -61,7 +71,7 @@ impl Rows {
         }
         let outcome = match record.and_then(|fields| self.parse(&fields)) {
             Ok(row) if self.is_total(&row, report) => {
-                report.skip(line, row.key, "a total");
+                report.skip(line, &row.key, "a total");
                 return Ok(());
             }
             row => row.and_then(|row| self.deliver(line, &row, report, sink)),
@@ -91,20 +101,39 @@ impl Rows {
         report: &mut Report,
         sink: &mut Sink<'_>,
     ) -> Result<(), BadRowReason> {
+        let (key, requests) = (&*row.key, row.requests.unwrap_or(1));
+        let is_dump = matches!(
+            self.mapping.syntax,
+            Syntax::KafkaConsole | Syntax::Lines | Syntax::Uniq
+        );
+        let is_opaque = self.has_records && is_dump;
+        if self.has_records && key == kafka::NULL {
+            report.dump.keyless = report.dump.keyless.saturating_add(requests);
+            return Ok(());
+        } else if is_opaque && key.is_empty() {
+            report.dump.empty = report.dump.empty.saturating_add(requests);
+            return Ok(());
+        }
         let key = match self.mapping.syntax {
             // Its escapes stand for exact bytes.
-            Syntax::RedisCli | Syntax::Metadump => row.key.into(),
-            _ if row.key.contains(&0) => return Err(BadRowReason::ZeroByte),
-            _ if self.options.encoding.is_some() => row.key.into(),
-            _ => self.fallback.decode(row.key, line, report),
+            Syntax::RedisCli | Syntax::Metadump => key.into(),
+            _ if key.contains(&0) => return Err(BadRowReason::ZeroByte),
+            _ if self.options.encoding.is_some() || is_opaque => key.into(),
+            _ => self.fallback.decode(key, line, report),
         };
+        if let Some(partition) = row
+            .partition
+            .filter(|_| (1..=KEY_BYTES_MAX).contains(&key.len()))
+        {
+            report.dump.observe(&key, partition);
+        }
         for (sum, amount) in self.sums.iter_mut().zip([row.requests, row.bytes]) {
             *sum = sum.saturating_add(amount.unwrap_or(0));
         }
         let outcome = if key.is_empty() {
             Err(KeyError::Empty)
         } else {
-            sink(&key, row.requests.unwrap_or(1), row.bytes)
+            sink(&key, requests, row.bytes)
         };
         outcome.map_err(BadRowReason::Key)
     }
@@ -118,9 +147,10 @@ impl Rows {
         if *syntax == Syntax::Lines {
             let may_be_noise =
                 matches!(fields.bytes.last(), Some(b' ' | b'>' | b'$' | b'#' | b'`'));
-            return may_be_noise
-                && self.options.format.is_none()
-                && (is_alone(noise::is_prompt) || is_alone(noise::is_fence));
+            return self.has_records && kafka::is_status(fields.bytes)
+                || may_be_noise
+                    && self.options.format.is_none()
+                    && (is_alone(noise::is_prompt) || is_alone(noise::is_fence));
         }
         let may_repeat = header.len() > 1 || *syntax == Syntax::Table;
         let names = fields
@@ -131,7 +161,7 @@ impl Rows {
 
     /// `total` can be a real key, so in lower case it must also add up.
     fn is_total(&self, row: &Row<'_>, report: &Report) -> bool {
-        let label = row.key.strip_suffix(b":").unwrap_or(row.key).trim_ascii();
+        let label = row.key.strip_suffix(b":").unwrap_or(&row.key).trim_ascii();
         let is_label = TOTALS
             .iter()
             .any(|total| total.as_bytes().eq_ignore_ascii_case(label));
@@ -139,6 +169,7 @@ impl Rows {
             && (row.requests == Some(self.sums[0]) || row.bytes == Some(self.sums[1]));
         let is_heading = is_label && label[0].is_ascii_uppercase() && self.mapping.header.len() > 1;
         !self.options.keep_totals
+            && self.mapping.syntax != Syntax::KafkaConsole
             && (is_heading || (adds_up && (is_label || matches!(label, b"" | b"NULL"))))
     }
 
@@ -169,9 +200,23 @@ impl Rows {
                         .ok_or_else(|| excerpt(field)),
                 }
             };
-        let key = fields.get(key).ok_or(BadRowReason::NoKey)?;
+        let value = |column: usize| {
+            let field = fields.get(column).ok_or(BadRowReason::NoKey)?;
+            Ok(if trims_keys { unquote(field) } else { field })
+        };
+        let key = match &self.mapping.key_rest[..] {
+            [] => value(key)?.into(),
+            rest => {
+                let values = [key].into_iter().chain(rest.iter().copied()).map(value);
+                composite::join(values.collect::<Result<Vec<_>, _>>()?.into_iter()).into()
+            }
+        };
         Ok(Row {
-            key: if trims_keys { unquote(key) } else { key },
+            key,
+            partition: self
+                .mapping
+                .partition
+                .and_then(|column| kafka::partition(fields.get(column)?)),
             requests: amount(requests, number::parse, 1)
                 .map_err(|text| BadRowReason::Requests { text })?,
             bytes: amount(bytes, number::parse_size, unit)

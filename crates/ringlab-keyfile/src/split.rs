@@ -3,6 +3,7 @@
 mod delimited;
 pub(super) mod json;
 mod json_document;
+pub(super) mod kafka;
 mod lines;
 pub(super) mod logs;
 pub(super) mod redis;
@@ -110,6 +111,7 @@ struct Parser {
     syntax: Syntax,
     selection: Selection,
     redis: redis::Output,
+    kafka: kafka::Layout,
     buffer: Buffer,
 }
 
@@ -128,6 +130,7 @@ impl Splitter {
             syntax: body.syntax,
             selection: Selection::default(),
             redis: redis::Output::of(body.text),
+            kafka: kafka::Layout::of(body.text),
             buffer: Buffer::default(),
         };
         Self { framing, parser }
@@ -189,6 +192,8 @@ impl Parser {
             Syntax::RedisCli => &["key"],
             Syntax::AccessLog => &logs::REQUEST_COLUMNS,
             Syntax::TcpLog => &["client"],
+            Syntax::KafkaConsole => &self.kafka.names,
+            Syntax::Whisper => &["path"],
             Syntax::Metadump => &["key", "size"],
             _ => return None,
         };
@@ -209,6 +214,11 @@ impl Parser {
         let buffer = &mut self.buffer;
         let record = match self.syntax {
             Syntax::Lines => Ok(buffer.fill([line])),
+            Syntax::KafkaConsole if kafka::is_status(line) => return Ok(()),
+            Syntax::KafkaConsole => match self.kafka.record(line, buffer) {
+                Err(_) if is(noise::is_footer) => return Ok(()),
+                record => record,
+            },
             Syntax::Uniq if !is(noise::is_prompt) => Ok(buffer.fill(text::counted(line))),
             Syntax::Table | Syntax::Spaces if is(noise::is_rule) => return Ok(()),
             Syntax::Table => Ok(buffer.fill(text::cells(line))),
@@ -217,6 +227,9 @@ impl Parser {
             Syntax::Metadump if line.trim_ascii() == b"END" => return Ok(()),
             Syntax::Metadump => text::item(line)
                 .map(|fields| buffer.fill(fields))
+                .ok_or(BadRowReason::NoKey),
+            Syntax::Whisper => text::metric(line)
+                .map(|metric| buffer.fill([metric]))
                 .ok_or(BadRowReason::NoKey),
             Syntax::TcpLog => logs::connection(line)
                 .map(|client| buffer.fill([client]))

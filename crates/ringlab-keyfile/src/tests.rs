@@ -1,5 +1,7 @@
 //! Key files in the forms in which people get them.
 
+mod systems;
+
 use std::collections::BTreeSet;
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]

@@ -22,6 +22,7 @@ struct Options {
     virtual_nodes: Option<u32>,
     key_type: Option<String>,
     allow_unassigned_slots: Option<bool>,
+    all_topics: bool,
 }
 
 #[wasm_bindgen]
@@ -72,15 +73,20 @@ pub(crate) fn parse_topology(text: &[u8], options: &Object) -> Result<Topology, 
         .map(|name| name.parse::<KeyType>())
         .transpose();
     options.key_type = key_type.map_err(|cause| option_error("keyType", &cause.to_string()))?;
+    options.all_topics = given.all_topics;
     options.pool = given.pool;
     options.replicas = given.replicas;
     options.datacenters = given.datacenters;
     options.virtual_nodes = given.virtual_nodes;
     options.allow_unassigned_slots = given.allow_unassigned_slots.unwrap_or_default();
-    Topology::parse(text, &options).map_err(|cause| match cause {
+    Topology::parse(text, &options).map_err(topology_error)
+}
+
+pub(crate) fn topology_error(cause: TopologyError) -> JsValue {
+    match cause {
         TopologyError::Text(cause) => import_error(&cause),
         TopologyError::Placement(cause) => placement_error(&cause),
         TopologyError::Option { option, message } => option_error(option, &message),
         other => error("BAD_TOPOLOGY", &other.to_string()),
-    })
+    }
 }

@@ -24,7 +24,7 @@ mod rebuilt;
 mod redis;
 pub mod registry;
 mod rendezvous;
-mod system;
+pub(crate) mod system;
 pub mod topology;
 mod virtual_nodes;
 

@@ -21,7 +21,11 @@
 //! ```
 
 mod options;
+mod terms;
+mod dump;
 mod analysis;
+mod clients;
+mod health;
 mod change;
 mod shares;
 mod diff;
@@ -44,11 +48,13 @@ pub use self::analysis::{Analysis, HotKey, Input, Step};
 pub use self::balance::{Balance, WeightChange, balance};
 pub use self::change::Change;
 pub use self::compare::{Comparison, Contender, CurvePoint, KeyTrace, compare};
-pub use self::document::{Cell, Document, Report, Table};
+pub use self::document::{Cell, Document, Report, Style, Table};
+pub use self::dump::{Dump, PartitionCheck};
 pub use self::failures::{Failures, Heir, Outage, failures};
-pub use self::locate::{Location, Locations, locate};
+pub use self::locate::{Location, Locations, Locator, locate};
 pub use self::migration::{KeyMove, Migration, MoveFormat};
 pub use self::movement::{BrokerLoad, Plan, plan};
 pub use self::options::{Measure, Options, PlanError};
 pub use self::slots::SlotMove;
 pub use self::tally::{NodeLoad, Transfer};
+pub use self::terms::Terms;

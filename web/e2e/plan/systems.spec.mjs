@@ -1,7 +1,10 @@
 // Kafka, Graphite, logs and answers without keys in Plan.
 
+import { readFileSync } from 'node:fs';
+
 import { expect, file, test } from '../support/plan.mjs';
 
+const report = (name) => readFileSync(new URL(`../../../crates/ringlab/vectors/reports/${name}`, import.meta.url), 'utf8');
 const upstream = (key) => `upstream a { hash ${key} consistent; server a:80; server b:80; }`;
 const LOG = Array.from(
   { length: 30 },
@@ -17,6 +20,32 @@ test('the Kafka example loses brokers and gains a partition', async ({ plan }) =
   await plan.role('tab', 'Migration').click();
   await plan.addNode();
   await expect(plan.results).toContainText('lose their order across the change');
+});
+
+test('a Kafka dump is read as records, whether it or the topic comes first', { tag: '@long' }, async ({ plan }) => {
+  await plan.use(file('keys.txt', report('dump-json-keys.txt')));
+  await plan.text.fill(report('describe.txt'));
+  await expect(plan.keys).toContainText('{"id":501}');
+  await plan.load(file('nulls.txt', report('dump-null-keys.txt')));
+  await expect(plan.results).toContainText('20 of 40 records have no key');
+  await plan.load(file('dump.txt', report('dump-other-client.txt')));
+  await expect(plan.results).toContainText('written by the librdkafka partitioner on 7 partitions');
+});
+
+test('brokers go down in every topic, also through a link', { tag: '@long' }, async ({ plan, page }) => {
+  await plan.text.fill(report('describe-two-topics.txt'));
+  await plan.role('tab', 'Failure impact').click();
+  await expect(plan.results).toContainText('25.0% of the partitions without a copy, in topic audit');
+  await plan.role('tab', 'Migration').click();
+  await plan.click('Take down broker 1');
+  await expect(plan.results).toContainText('The change takes partition audit-0 offline');
+  const before = await plan.json();
+  const link = await plan.copyLink();
+  await plan.choose('Example', 'nginx');
+  await page.goto('about:blank');
+  await page.goto(`./${link}`);
+  await expect(plan.text).toHaveValue(/ringlabTopology/);
+  expect(await plan.json()).toEqual(before);
 });
 
 test('the Graphite example is answered in shares of the hash space', { tag: '@long' }, async ({ plan }) => {

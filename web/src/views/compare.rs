@@ -43,12 +43,7 @@ pub(super) fn view(comparison: &Comparison, pictures: &[(String, f64, Placement)
         });
         bars.collect()
     };
-    let is_recommended = |row: &&Contender| {
-        let mention = format!(" is {}, ", row.label());
-        comparison.summary.contains(&mention)
-    };
-    let recommended = comparison.contenders.iter().find(is_recommended);
-    let recommended = recommended.map(|row| row.name.clone());
+    let recommended = comparison.recommended.clone();
     let catch = recommended
         .as_ref()
         .and_then(|name| Some((name, catch_of(name)?)));

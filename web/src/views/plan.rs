@@ -6,6 +6,7 @@ mod examples;
 mod topology;
 mod changes;
 pub(super) mod answer;
+mod reading;
 mod log_column;
 mod document;
 mod migration;

@@ -2,7 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use ringlab::plan::{Balance, Comparison, Failures, Measure, Plan};
+use ringlab::placement::topology::Hashed;
+use ringlab::plan::{Balance, Comparison, Failures, Measure, Plan, Terms};
 use ringlab_sim::engine::protocol::ClusterSpec;
 use serde::{Deserialize, Serialize};
 
@@ -74,7 +75,7 @@ pub(crate) struct Config {
     pub factors: BTreeMap<String, usize>,
     /// Whether Cassandra uses SimpleStrategy, whose one factor is under [`WHOLE_CLUSTER`].
     pub is_simple: bool,
-    /// The CQL type of Cassandra's partition key. Empty means text.
+    /// The type of Cassandra's or Kafka's keys. Empty means text.
     pub key_type: String,
     pub is_local_quorum: bool,
 }
@@ -93,10 +94,12 @@ impl Config {
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) enum Staged {
-    /// A node in the system's own syntax.
+    /// A node in the system's own syntax, or the number of Kafka's new last partition.
     Add(String),
     Remove(String),
     Reweight(String, f64),
+    /// Takes a Kafka broker down.
+    Disable(String),
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
@@ -147,7 +150,11 @@ pub(crate) struct Choices {
     pub pool: Option<String>,
     /// The datacenters, if the system needs replication factors.
     pub datacenters: Option<Vec<String>>,
-    pub has_key_type: bool,
+    /// Whether the pools are Kafka topics, which the failure impact can cover all at once.
+    pub has_topics: bool,
+    pub has_local_quorum: bool,
+    /// Examples of a key type, if the system has those.
+    pub key_types: Option<String>,
 }
 
 /// A topology before the change.
@@ -156,12 +163,14 @@ pub(crate) struct Outline {
     pub description: String,
     pub nodes: Vec<NodeRow>,
     pub has_weights: bool,
-    /// Whether the nodes are Kafka partitions, which can only be added.
-    pub is_kafka: bool,
+    pub terms: Terms,
+    pub can_remove: bool,
+    /// The Kafka brokers, each with what it leads.
+    pub brokers: Vec<NodeRow>,
     /// A plausible node to add.
     pub next_node: String,
-    /// What the system hashes, as a noun phrase.
-    pub hashed: String,
+    /// `None` until a topology has been read.
+    pub hashed: Option<Hashed>,
     /// The column of an access log that supplies it, if any does.
     pub log_column: Option<String>,
 }

@@ -90,6 +90,11 @@ pub(super) fn load_file(worker: &Rc<WorkerState>, file: File, options: Options) 
                 options,
                 report: keys.report().clone(),
             };
+            if let Ok(Loaded { keyspace, .. }) = &loaded {
+                task.worker
+                    .planner
+                    .attach(keyspace, reading.report.dump.clone());
+            }
             task.worker.last_file.replace(Some((file, reading)));
         }
         let source = |keys| KeySource::Own { label, keys };

@@ -1,7 +1,6 @@
 //! The planner's worker, which serves the Plan and Compare views.
 
 pub(super) mod link;
-mod rewrite;
 mod run;
 mod topology;
 mod outline;
@@ -10,7 +9,7 @@ mod picture;
 use std::sync::Arc;
 
 use ringlab::keyspace::{Keyspace, KeyspaceBuilder};
-use ringlab::plan::PlanError;
+use ringlab::plan::{Dump, PlanError};
 use wasm_bindgen_futures::spawn_local;
 
 use self::run::Run;
@@ -25,6 +24,7 @@ use crate::wire::plan::{Problem, Reply, Request};
 pub(super) struct Server {
     jobs: Jobs,
     keys: Arc<Keyspace>,
+    dump: Arc<Dump>,
     /// The keys that are being received.
     incoming: Option<KeyspaceBuilder>,
 }
@@ -59,10 +59,17 @@ impl From<PlanError> for Stop {
 impl Server {
     pub(super) fn handle(&mut self, message: ToPlanner) {
         match message {
-            ToPlanner::Keys { rows, is_last } => self.add_keys(rows, is_last),
+            ToPlanner::Keys { rows, dump } => self.add_keys(rows, dump),
             ToPlanner::Plan(Request::Cancel, _) => self.jobs.cancel(),
             ToPlanner::Plan(Request::Run { id, inputs, task }, spec) => {
-                let run = Run::new(id, self.jobs.start(), *inputs, spec, self.keys.clone());
+                let run = Run::new(
+                    id,
+                    self.jobs.start(),
+                    *inputs,
+                    spec,
+                    self.keys.clone(),
+                    self.dump.clone(),
+                );
                 spawn_local(async move {
                     match run.perform(task).await {
                         Ok(reply) => Planner::reply(&(id, reply)),
@@ -80,7 +87,7 @@ impl Server {
         }
     }
 
-    fn add_keys(&mut self, rows: Vec<(Vec<u8>, u64, u64)>, is_last: bool) {
+    fn add_keys(&mut self, rows: Vec<(Vec<u8>, u64, u64)>, dump: Option<Dump>) {
         self.keys = Arc::default();
         let builder = self
             .incoming
@@ -90,8 +97,10 @@ impl Server {
                 .push(&key, requests, Some(bytes))
                 .expect("the rows come from a keyspace");
         }
-        if let Some(builder) = self.incoming.take_if(|_| is_last) {
-            self.keys = Arc::new(builder.finish());
+        if let Some(dump) = dump
+            && let Some(builder) = self.incoming.take()
+        {
+            (self.keys, self.dump) = (Arc::new(builder.finish()), Arc::new(dump));
         }
     }
 }

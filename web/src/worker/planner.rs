@@ -8,6 +8,7 @@ use std::sync::{Arc, Weak};
 use gloo::events::EventListener;
 use js_sys::{Array, Uint8Array};
 use ringlab::keyspace::Keyspace;
+use ringlab::plan::Dump;
 use ringlab_sim::engine::protocol::ClusterSpec;
 use serde::{Deserialize, Serialize};
 use wasm_bindgen::JsCast;
@@ -33,7 +34,8 @@ pub(super) enum ToPlanner {
     /// Keys with their requests and bytes. The last message replaces the planner's keys with them.
     Keys {
         rows: Vec<(Vec<u8>, u64, u64)>,
-        is_last: bool,
+        /// Present in the last message, and empty unless the keys are from a Kafka dump.
+        dump: Option<Dump>,
     },
     /// A request of the Plan or Compare view.
     Plan(Request, Arc<ClusterSpec>),
@@ -59,6 +61,8 @@ struct Connection {
     unsent: Vec<(ToPlanner, Option<Arc<Keyspace>>)>,
     /// The keys that the planner has.
     keys: Weak<Keyspace>,
+    /// The keys of the latest file, and what else it told.
+    dump: (Weak<Keyspace>, Dump),
 }
 
 impl PlannerHandle {
@@ -70,6 +74,11 @@ impl PlannerHandle {
             connection.worker = self.start();
         }
         connection.flush();
+    }
+
+    /// Keeps `dump` to be sent along with `keys`.
+    pub(super) fn attach(&self, keys: &Arc<Keyspace>, dump: Dump) {
+        self.0.borrow_mut().dump = (Arc::downgrade(keys), dump);
     }
 
     fn start(&self) -> Option<Worker> {
@@ -114,7 +123,9 @@ impl Connection {
         }
         for (message, keys) in self.unsent.drain(..) {
             if let Some(keys) = keys.filter(|keys| Arc::as_ptr(keys) != self.keys.as_ptr()) {
-                post_keys(worker, &keys);
+                let (dumped, dump) = &self.dump;
+                let dump = (Arc::as_ptr(&keys) == dumped.as_ptr()).then(|| dump.clone());
+                post_keys(worker, &keys, &dump.unwrap_or_default());
                 self.keys = Arc::downgrade(&keys);
             }
             post(worker, &message);
@@ -122,7 +133,7 @@ impl Connection {
     }
 }
 
-fn post_keys(worker: &Worker, keys: &Keyspace) {
+fn post_keys(worker: &Worker, keys: &Keyspace, dump: &Dump) {
     for first in (0..=keys.len()).step_by(KEYS_PER_MESSAGE as usize) {
         let end = keys.len().min(first + KEYS_PER_MESSAGE);
         let rows = (first..end).map(|row| {
@@ -134,7 +145,7 @@ fn post_keys(worker: &Worker, keys: &Keyspace) {
             worker,
             &ToPlanner::Keys {
                 rows: rows.collect(),
-                is_last,
+                dump: is_last.then(|| dump.clone()),
             },
         );
     }

@@ -1,7 +1,6 @@
 //! Writes the files that carry out a plan: the keys to migrate, and a resharding script.
 
-use std::fs::File;
-use std::io::{self, BufRead, BufReader, BufWriter, Read, Seek, Write};
+use std::io::{self, BufWriter, Write};
 use std::path::{self, Path, PathBuf};
 
 use anyhow::{Context, Result, ensure};
@@ -12,6 +11,7 @@ use tempfile::NamedTempFile;
 
 use super::cluster::Cluster;
 use super::reshard;
+use super::spool::Spool;
 
 #[derive(Args)]
 #[command(next_help_heading = "Output")]
@@ -48,7 +48,8 @@ impl Artifacts {
             moves: self.moves.map(create).transpose()?,
             commands: self.commands.map(create).transpose()?,
         };
-        cluster.keys.spool = files.moves.as_ref().map(Spool::beside).transpose()?;
+        let beside = |output: &Pending| tempfile::tempfile_in(output.path.with_file_name(""));
+        cluster.keys.spool = files.moves.as_ref().map(beside).map(Spool::new);
         Ok(files)
     }
 }
@@ -143,41 +144,5 @@ impl Pending {
     fn save(self) -> Result<PathBuf> {
         self.temporary.persist(&self.path)?;
         Ok(self.path)
-    }
-}
-
-/// Keys on disk, each after its length. Stdin cannot be read twice, and which keys move may be
-/// known only after the last.
-pub(super) struct Spool(io::Result<BufWriter<File>>);
-
-impl Spool {
-    fn beside(output: &Pending) -> io::Result<Self> {
-        Ok(Self(Ok(BufWriter::new(tempfile::tempfile_in(
-            output.path.with_file_name(""),
-        )?))))
-    }
-
-    /// An error is kept for [`Self::replay`].
-    pub(super) fn push(&mut self, key: &[u8]) {
-        if let Ok(file) = &mut self.0
-            && let Err(error) = file
-                .write_all(&(key.len() as u32).to_le_bytes())
-                .and_then(|()| file.write_all(key))
-        {
-            self.0 = Err(error);
-        }
-    }
-
-    fn replay(self, mut visit: impl FnMut(&[u8]) -> io::Result<()>) -> io::Result<()> {
-        let (mut file, mut length, mut key) =
-            (BufReader::new(self.0?.into_inner()?), [0; 4], Vec::new());
-        file.rewind()?;
-        while !file.fill_buf()?.is_empty() {
-            file.read_exact(&mut length)?;
-            key.resize(u32::from_le_bytes(length) as usize, 0);
-            file.read_exact(&mut key)?;
-            visit(&key)?;
-        }
-        Ok(())
     }
 }

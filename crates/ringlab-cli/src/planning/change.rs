@@ -2,9 +2,9 @@
 
 use std::path::PathBuf;
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Context, Result};
 use clap::Args;
-use ringlab::placement::topology::{Edit, Node, Topology};
+use ringlab::placement::topology::{Edit, Topology};
 use ringlab::plan::Change;
 
 use super::cluster::Cluster;
@@ -12,23 +12,25 @@ use super::cluster::Cluster;
 #[derive(Args)]
 #[command(next_help_heading = "Change (each flag can be repeated)")]
 pub(super) struct ChangeArgs {
-    /// Add a node: HOST:PORT, optionally followed by name=, weight=, zone= or tokens=
+    /// Add a node, or a broker of a described Kafka topic
+    ///
+    /// A node is HOST:PORT, optionally followed by name=, weight=, zone= or tokens=
     #[arg(long, value_name = "NODE")]
     add: Vec<String>,
-    /// Remove a node, by name or address
+    /// Remove a node or broker, by name, address or id
     #[arg(long, value_name = "NODE")]
     remove: Vec<String>,
     /// Set a node's weight
     #[arg(long, value_name = "NODE=WEIGHT", value_parser = weight)]
     reweight: Vec<Edit>,
-    /// Mark a node as down or disabled, keeping its line in the configuration
+    /// Take a node or broker down, but keep it configured
     #[arg(long, value_name = "NODE")]
     disable: Vec<String>,
-    /// Return a node to service
+    /// Return a node or broker to service
     #[arg(long, value_name = "NODE")]
     enable: Vec<String>,
     /// Grow a Kafka topic to this many partitions
-    #[arg(long, value_name = "COUNT", conflicts_with_all = ["add", "to"])]
+    #[arg(long, value_name = "COUNT", conflicts_with = "to")]
     to_partitions: Option<u16>,
     /// Change to the topology in this file instead
     #[arg(long, value_name = "FILE")]
@@ -43,17 +45,14 @@ impl ChangeArgs {
         }
         // Removals come first, so that a new node can take over a name.
         let mut edits: Vec<_> = self.remove.into_iter().map(Edit::Remove).collect();
-        if let Some(count) = self.to_partitions.map(usize::from) {
-            let current = cluster.topology.nodes().len();
-            ensure!(
-                cluster.topology.is_kafka(),
-                "--to-partitions is only for Kafka; use --add"
-            );
-            ensure!(
-                count > current,
-                "--to-partitions must be above today's {current}, because Kafka can only add partitions"
-            );
-            edits.extend((current..count).map(|number| Edit::Add(Node::new(number.to_string()))));
+        if let Some(count) = self.to_partitions {
+            let edit = [Edit::Partitions(count.into())];
+            cluster
+                .topology
+                .clone()
+                .apply(&edit)
+                .context("--to-partitions")?;
+            edits.extend(edit);
         }
         for node in &self.add {
             edits.push(add(&cluster.topology, node).with_context(|| format!("--add {node}"))?);

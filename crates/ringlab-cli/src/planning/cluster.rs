@@ -9,19 +9,22 @@ use clap::Args;
 use ringlab::placement::PlacementError;
 use ringlab::placement::import::IMPORT_BYTES_MAX;
 use ringlab::placement::registry::{self, Descriptor, Family};
-use ringlab::placement::topology::{
-    Contents, KeyType, ParseOptions, Source, Topology, TopologyError,
-};
+use ringlab::placement::topology::{KeyType, ParseOptions, Source, Topology, TopologyError};
 use ringlab::ring::RingError;
 
 use super::keys::{KeyArgs, Keys, Live, open};
+use super::sides::divide;
 use crate::valkey::Certificates;
+
+const LIVE: &str = "Live cluster";
 
 #[derive(Args)]
 #[command(next_help_heading = "Cluster")]
 pub(super) struct ClusterArgs {
-    /// A node list, or the configuration or status of twemproxy, nginx, HAProxy, Envoy, Redis
-    /// Cluster, Cassandra, Kafka or Graphite; - for stdin
+    /// A node list, or a system's configuration or status
+    ///
+    /// It may come from twemproxy, nginx, HAProxy, Envoy, Redis Cluster, Cassandra, Kafka or
+    /// Graphite; - for stdin
     #[arg(long, value_name = "FILE", conflicts_with_all = ["nodes", "from"])]
     topology: Option<PathBuf>,
     /// A number of nodes, or their names
@@ -30,15 +33,6 @@ pub(super) struct ClusterArgs {
     /// Number of partitions of a Kafka topic
     #[arg(long, value_name = "COUNT", conflicts_with_all = ["topology", "nodes", "from", "algorithm"])]
     partitions: Option<NonZeroU16>,
-    /// Kafka producer: java, librdkafka, sarama or kafkajs-legacy [default: java]
-    #[arg(long, value_name = "NAME", value_parser = partitioner, conflicts_with_all = ["nodes", "from", "algorithm"])]
-    partitioner: Option<Descriptor>,
-    /// Read slots, keys and sizes from a live Valkey or Redis Cluster, without changing it
-    #[arg(long, env = "RINGLAB_FROM", hide_env_values = true, value_name = "URL")]
-    from: Option<String>,
-    /// Keys to read per second with --from
-    #[arg(long, value_name = "COUNT", default_value = "10000")]
-    rate: NonZeroU32,
     /// System that the topology belongs to [default: detected]
     #[arg(long, value_name = "NAME")]
     system: Option<Source>,
@@ -48,16 +42,28 @@ pub(super) struct ClusterArgs {
     /// Copies of each key: 3, or east=3,west=2 for Cassandra datacenters
     #[arg(long, value_name = "COUNT", value_delimiter = ',')]
     replicas: Vec<String>,
-    /// Algorithm for a node list; `ringlab algorithms` lists them [default: ring]
-    #[arg(long, value_name = "NAME")]
+    /// Algorithm or client for a node list; `ringlab algorithms` lists them [default: ring]
+    #[arg(long, value_name = "NAME", help_heading = "Hashing")]
     algorithm: Option<Descriptor>,
     /// Virtual nodes per unit of weight, for a node list on the ring [default: 160]
-    #[arg(long, value_name = "COUNT")]
+    #[arg(long, value_name = "COUNT", help_heading = "Hashing")]
     virtual_nodes: Option<u32>,
-    /// CQL type of a Cassandra partition key, such as uuid or text,int [default: text]
-    #[arg(long, value_name = "TYPE,...")]
+    /// Kafka producer: java, librdkafka, sarama or kafkajs-legacy, or a name such as kafkajs or
+    /// murmur2_random [default: java]
+    #[arg(long, value_name = "NAME", value_parser = partitioner, conflicts_with_all = ["nodes", "from", "algorithm"])]
+    #[arg(help_heading = "Hashing")]
+    partitioner: Option<Descriptor>,
+    /// Type of the keys: for Kafka integer, long or hex; for Cassandra in CQL, such as uuid or
+    /// text,int [default: text]
+    #[arg(long, value_name = "TYPE,...", help_heading = "Hashing")]
     key_type: Option<KeyType>,
-    #[command(flatten)]
+    /// Read slots, keys and sizes from a live Valkey or Redis Cluster, without changing it
+    #[arg(long, env = "RINGLAB_FROM", hide_env_values = true, value_name = "URL", help_heading = LIVE)]
+    from: Option<String>,
+    /// Keys to read per second with --from
+    #[arg(long, value_name = "COUNT", default_value = "10000", help_heading = LIVE)]
+    rate: NonZeroU32,
+    #[command(flatten, next_help_heading = LIVE)]
     certificates: Certificates,
 }
 
@@ -71,7 +77,12 @@ pub(crate) struct Cluster {
 }
 
 impl ClusterArgs {
-    pub(super) fn open(&self, keys: &KeyArgs, target: Option<&Path>) -> Result<Cluster> {
+    pub(super) fn open(
+        &self,
+        keys: &KeyArgs,
+        target: Option<&Path>,
+        all_topics: bool,
+    ) -> Result<Cluster> {
         let inputs = [self.topology.as_deref(), keys.keys.as_deref(), target];
         let inputs: Vec<_> = inputs.into_iter().flatten().map(Path::to_owned).collect();
         ensure!(
@@ -81,6 +92,7 @@ impl ClusterArgs {
         let connect = |url: &String| Live::connect(&self.certificates.options(url), self.rate);
         let live = self.from.as_ref().map(connect).transpose()?;
         let mut options = self.options()?;
+        options.all_topics = all_topics && self.pool.is_none();
         let text = match (&self.topology, &self.nodes, self.partitions, &live) {
             (Some(path), ..) => Text::read(path)?,
             (_, Some(nodes), ..) => Text::node_list("--nodes", node_list(nodes)),
@@ -99,12 +111,15 @@ impl ClusterArgs {
             ),
         };
         let target = target.map(Text::read).transpose()?;
-        let topology = text.parse(options.clone(), target.as_ref())?;
+        let [before, after] = match &target {
+            Some(target) => divide(&options, &text, target),
+            None => [options.clone(), options],
+        };
+        let flag = self.partitioner.map_or("algorithm", |_| "partitioner");
+        let topology = text.parse(before, flag)?;
         Ok(Cluster {
             keys: Keys::new(keys, &topology, live),
-            target: target
-                .map(|target| target.parse(options, Some(&text)))
-                .transpose()?,
+            target: target.map(|target| target.parse(after, flag)).transpose()?,
             topology,
             inputs,
         })
@@ -141,11 +156,11 @@ impl ClusterArgs {
 }
 
 /// A topology's text, and the file or flag that it came from.
-struct Text {
+pub(super) struct Text {
     origin: String,
-    bytes: Vec<u8>,
+    pub(super) bytes: Vec<u8>,
     /// The system, if the flag implies it.
-    system: Option<Source>,
+    pub(super) system: Option<Source>,
 }
 
 impl Text {
@@ -178,34 +193,20 @@ impl Text {
         })
     }
 
-    /// Leaves out the options that apply only to the `other` side of a change.
-    fn parse(&self, mut options: ParseOptions, other: Option<&Self>) -> Result<Topology> {
-        let inspect =
-            |text: &Self| Topology::inspect(&text.bytes, text.system.or(options.system)).ok();
-        if let Some(other) = other.and_then(inspect)
-            && let Some(own) = inspect(self)
-        {
-            let is_theirs = |applies: &dyn Fn(&Contents) -> bool| applies(&other) && !applies(&own);
-            let has_pool = |file: &Contents| {
-                file.pools
-                    .iter()
-                    .any(|(name, _)| Some(name) == options.pool.as_ref())
-            };
-            if is_theirs(&has_pool) {
-                options.pool = None;
-            }
-            if is_theirs(&|file| !file.placements.is_empty()) {
-                (options.placement, options.virtual_nodes) = (None, None);
-            }
-            if is_theirs(&|file| file.system == Source::Cassandra) {
-                (options.key_type, options.datacenters) = (None, Vec::new());
-            }
-        }
+    /// `algorithm_flag` names the flag that chose the placement, for errors.
+    fn parse(&self, mut options: ParseOptions, algorithm_flag: &'static str) -> Result<Topology> {
         options.system = self.system.or(options.system);
         match Topology::parse(&self.bytes, &options) {
             Err(TopologyError::Placement(PlacementError::Name(
                 error @ RingError::VirtualNodes { .. },
             ))) if options.virtual_nodes.is_some() => bail!("--virtual-nodes: {error}"),
+            Err(TopologyError::Option {
+                option: "algorithm",
+                message,
+            }) => {
+                let option = algorithm_flag;
+                Err(TopologyError::Option { option, message }).context(self.origin.clone())
+            }
             // Its message already includes its source.
             Err(TopologyError::Placement(error)) => bail!("{}: {error}", self.origin),
             result => result.with_context(|| self.origin.clone()),
@@ -216,9 +217,10 @@ impl Text {
 fn partitioner(name: &str) -> Result<Descriptor> {
     let short = |entry: Descriptor| entry.name().trim_start_matches("kafka-");
     let all = registry::all().filter(|entry| entry.family() == Family::Kafka);
-    let found = all
-        .clone()
-        .find(|&entry| name == short(entry) || name == entry.name());
+    let found = name
+        .parse()
+        .ok()
+        .filter(|entry| all.clone().any(|known| known == *entry));
     found.ok_or_else(|| {
         anyhow!(
             "expected one of {}",

@@ -18,7 +18,7 @@ use ringlab_keyfile::{Options, Reader, Report, Sink, Syntax};
 use ringlab_server::valkey::{self, Survey};
 use tokio::runtime::Runtime;
 
-use super::artifacts::Spool;
+use super::spool::Spool;
 use crate::output::{Output, set_total, style};
 
 const CHUNK_BYTES: usize = 256 << 10;
@@ -28,11 +28,13 @@ const REQUESTED_KEYS_MAX: u64 = 5_000_000;
 #[derive(Args)]
 #[command(next_help_heading = "Keys (detected unless given)")]
 pub(super) struct KeyArgs {
-    /// A list, table, JSON file or access log, optionally gzipped; - for stdin
+    /// A list, table, log or Kafka dump; - for stdin
+    ///
+    /// It may be gzipped
     #[arg(long, value_name = "FILE")]
     pub(super) keys: Option<PathBuf>,
     /// Format of the key file: lines, csv, tsv, semicolon-csv, pipes, spaces, uniq, table, json,
-    /// json-lines, redis-cli, access-log, tcp-log or metadump
+    /// json-lines, redis-cli, access-log, tcp-log, metadump, kafka-console or whisper
     #[arg(long, value_name = "NAME")]
     format: Option<Syntax>,
     /// Character encoding, such as windows-1251; utf-8 takes the bytes as they are
@@ -45,7 +47,7 @@ pub(super) struct KeyArgs {
     #[arg(long, value_name = "yes|no", value_parser = clap::builder::BoolishValueParser::new())]
     #[arg(hide_possible_values = true)]
     header: Option<bool>,
-    /// Column of the keys, by name or number
+    /// Column of the keys, by name or number; several for a composite key
     #[arg(long, value_name = "COLUMN")]
     key_column: Option<String>,
     /// Column of the request counts, or none
@@ -121,6 +123,9 @@ impl Keys {
             }
             Ok(())
         })?;
+        if let Some(report) = &self.report {
+            analysis.add_dump(&report.dump)?;
+        }
         self.spool = spool;
         let bar = ProgressBar::new(1_000).with_style(style("{bar:24} analyzing, {elapsed}"));
         // One step can take seconds, such as building a ring of millions of points.

@@ -1,16 +1,18 @@
 //! Prints a report in the chosen format, and errors with the flag that settles them.
 
-use std::io::{self, Write};
+use std::io::{self, BufWriter, Write};
 
 use anyhow::{Error, Result, anyhow, ensure};
 use clap::Args;
 use ringlab::placement::topology::TopologyError;
-use ringlab::plan::{PlanError, Report, Table};
+use ringlab::plan::format::count;
+use ringlab::plan::{Document, Location, PlanError, Report, Style};
 use ringlab_keyfile::{self as keyfile, ImportError, ReadError};
 use serde::Serialize;
 use serde_json::{Value, json};
 
 use super::cluster::Cluster;
+use super::locate::Listing;
 use crate::output::{Output, escape};
 
 const ROWS: usize = 40;
@@ -35,11 +37,10 @@ pub(super) struct Presentation {
 }
 
 impl Presentation {
-    pub(super) fn unabridged(&self) -> Self {
-        Self {
-            rows: self.rows.or(Some(usize::MAX)),
-            ..self.clone()
-        }
+    /// Returns the number of keys that `locate` lists.
+    pub(super) fn row_limit(&self) -> usize {
+        let limit = self.rows.filter(|_| !self.csv && !self.output.json);
+        limit.unwrap_or(usize::MAX)
     }
 
     pub(super) fn print(
@@ -47,19 +48,78 @@ impl Presentation {
         result: &(impl Report + Serialize),
         cluster: &Cluster,
     ) -> Result<()> {
-        let key_file = cluster.keys.report.as_ref();
         if self.output.json {
-            let mut document = json!(result);
-            document["keyFile"] = key_file.map(to_json).into();
-            if let Some(notes) = document["notes"].as_array_mut() {
-                notes.extend(cluster.keys.notes.iter().map(|note| json!(note)));
-            }
-            return self.output.print(&document, &[]);
+            return self.output.print(&json_of(result, cluster), &[]);
         }
+        let document = self.document(result, cluster)?;
+        let text = self.render(&document, self.rows.unwrap_or(ROWS));
+        Ok(io::stdout().write_all(text.as_bytes())?)
+    }
+
+    /// Prints the report on the first keys, with the rows of the others inserted as they are located.
+    pub(super) fn print_listing(&self, listing: Listing, cluster: &Cluster) -> Result<()> {
+        let Listing {
+            locator,
+            head,
+            rest,
+            total,
+            limit,
+            ..
+        } = listing;
+        let (mut report, mut out) = (locator.report(head), BufWriter::new(io::stdout().lock()));
+        // Scripts take the partition from the last column.
+        report.has_brokers &= !self.csv;
+        let print = |start: &str, row: &dyn Fn(&Location) -> String, end: &str| -> Result<()> {
+            out.write_all(start.as_bytes())?;
+            if let Some(rest) = rest {
+                rest.replay(|key| out.write_all(row(&locator.locate(key)).as_bytes()))?;
+            }
+            out.write_all(end.as_bytes())?;
+            Ok(out.flush()?)
+        };
+        if self.output.json {
+            let mut others = json_of(&report, cluster);
+            let keys = others
+                .as_object_mut()
+                .and_then(|fields| fields.remove("keys"));
+            let (keys, others) = (keys.unwrap_or_default().to_string(), others.to_string());
+            let start = format!("{{\"keys\":{}", &keys[..keys.len() - 1]);
+            let row = |location: &Location| format!(",{}", json!(location));
+            return print(&start, &row, &format!("],{}\n", &others[1..]));
+        }
+        let mut document = self.document(&report, cluster)?;
+        if total > limit {
+            document.tables[0].title += &format!(" (first {limit} of {})", count(total as u64));
+        }
+        let (whole, render_row) = (
+            self.render(&document, usize::MAX),
+            document.tables[0].row_renderer(self.style()),
+        );
+        document.notes.clear();
+        let (start, notes) = whole.split_at(self.render(&document, usize::MAX).len());
+        print(start, &|location| render_row(&report.row(location)), notes)
+    }
+
+    const fn style(&self) -> Style {
+        if self.csv {
+            Style::Csv
+        } else if self.markdown {
+            Style::Markdown
+        } else {
+            Style::Text
+        }
+    }
+
+    /// Returns the document with the notes on the keys. With CSV, its sentences go to stderr.
+    fn document(&self, result: &impl Report, cluster: &Cluster) -> Result<Document> {
         let mut document = result.document();
         document.notes.splice(
             ..0,
-            key_file.into_iter().flat_map(keyfile::Report::sentences),
+            cluster
+                .keys
+                .report
+                .iter()
+                .flat_map(keyfile::Report::sentences),
         );
         document.notes.extend(cluster.keys.notes.clone());
         if let Some(name) = &self.table {
@@ -75,25 +135,34 @@ impl Presentation {
             );
             document.tables.retain(|table| table.id == *name);
         }
-        let text = if self.csv {
+        if self.csv {
             // The summary carries the caveats that could invalidate the tables.
             writeln!(io::stderr(), "{}", escape(&document.summary))?;
             for note in &document.notes {
                 writeln!(io::stderr(), "Note: {}", escape(note))?;
             }
-            // A chosen table has its header even if it has no rows.
-            document
-                .tables
-                .first()
-                .filter(|_| self.table.is_some())
-                .map_or_else(|| document.csv(), Table::csv)
-        } else if self.markdown {
-            document.markdown(self.rows.unwrap_or(ROWS))
-        } else {
-            document.text(self.rows.unwrap_or(ROWS))
-        };
-        Ok(io::stdout().write_all(text.as_bytes())?)
+        }
+        Ok(document)
     }
+
+    fn render(&self, document: &Document, max_rows: usize) -> String {
+        match (self.style(), document.tables.first()) {
+            // A chosen table has its header even if it has no rows.
+            (Style::Csv, Some(table)) if self.table.is_some() => table.csv(),
+            (Style::Csv, _) => document.csv(),
+            (Style::Markdown, _) => document.markdown(max_rows),
+            _ => document.text(max_rows),
+        }
+    }
+}
+
+fn json_of(result: &impl Serialize, cluster: &Cluster) -> Value {
+    let mut document = json!(result);
+    document["keyFile"] = cluster.keys.report.as_ref().map(to_json).into();
+    if let Some(notes) = document["notes"].as_array_mut() {
+        notes.extend(cluster.keys.notes.iter().map(|note| json!(note)));
+    }
+    document
 }
 
 fn to_json(report: &keyfile::Report) -> Value {
@@ -128,5 +197,12 @@ pub(super) fn name_flag(error: Error) -> Error {
         .source()
         .map(|_| format!("{error}: "))
         .unwrap_or_default();
-    anyhow!("{place}{message}; set --{}", heck::AsKebabCase(option))
+    let flag = match *option {
+        "pool" if message.contains("topic") => "topic".to_owned(),
+        option => heck::AsKebabCase(option).to_string(),
+    };
+    match message.strip_suffix(TopologyError::LEAVE_OUT) {
+        Some(problem) => anyhow!("{place}{problem}leave out --{flag}"),
+        None => anyhow!("{place}{message}; set --{flag}"),
+    }
 }

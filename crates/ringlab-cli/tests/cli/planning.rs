@@ -3,6 +3,7 @@
 mod answers;
 mod real_services;
 mod released_json;
+mod reports;
 
 use std::fs;
 
@@ -50,6 +51,55 @@ fn lists_each_moving_key_from_stdin_once() {
     assert_eq!(plan["moved"]["requests"], 2 * moving.len());
     assert_eq!(plan["seconds"], moving.len() as f64);
     assert_eq!(plan["keyFile"]["format"], "lines");
+}
+
+#[test]
+fn a_long_listing_has_every_key_in_every_format() {
+    let keys: Vec<_> = (100_000..112_000).map(|n| n.to_string()).collect();
+    let cli = workspace(&[("keys", &keys.join("\n"))]);
+    let ring = HashRing::builder()
+        .nodes(["a", "b"])
+        .virtual_nodes(160)
+        .build()
+        .unwrap();
+    let rows: Vec<_> = keys
+        .iter()
+        .map(|key| [key, ring.primary(key).unwrap()])
+        .collect();
+    for (flag, [start, middle, end]) in [
+        ("", ["  ", "  ", ""]),
+        (" --csv", ["", ",", ""]),
+        (" --markdown", ["| ", " | ", " |"]),
+    ] {
+        let lines = rows
+            .iter()
+            .map(|[key, owner]| format!("{start}{key}{middle}{owner}{end}\n"));
+        let output = cli.ok(&words(&format!("locate --nodes a,b --keys keys{flag}")));
+        assert!(output.contains(&lines.collect::<String>()), "{flag}");
+    }
+    let json = cli.json(&words("locate --nodes a,b --keys keys"));
+    let listed = json["keys"].as_array().unwrap().iter();
+    assert!(
+        listed
+            .map(|row| [&row["key"], &row["owners"][0]].map(|text| text.as_str().unwrap()))
+            .eq(rows)
+    );
+    let abridged = cli.ok(&words("locate --nodes a,b --keys keys --rows 2"));
+    assert!(abridged.starts_with("12,000 keys go to 2 of 2 nodes"));
+    assert!(abridged.contains("(first 2 of 12,000)") && !abridged.contains("100002"));
+}
+
+#[test]
+fn short_help_fits_one_screen() {
+    let cli = workspace(&[]);
+    for command in ["locate", "plan", "balance", "failures", "compare"] {
+        let help = cli.ok(&[command, "-h"]);
+        assert!(
+            help.lines().count() <= 24 && help.contains("Example:"),
+            "{help}"
+        );
+        assert!(cli.ok(&[command, "--help"]).contains("--key-column"));
+    }
 }
 
 #[test]

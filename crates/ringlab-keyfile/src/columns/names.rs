@@ -45,6 +45,7 @@ impl Role {
             _ if is_unrelated(name) => None,
             Self::Requests => (!is_size && has(&words, REQUEST_WORDS)).then_some(1),
             Self::Bytes => is_size.then_some(1),
+            Self::Partition => None,
         }
     }
 }

@@ -1,6 +1,8 @@
-//! Splits the lines of `uniq -c`, of tables with rules and of `metadump`.
+//! Splits the lines of `uniq -c`, of tables with rules, of `metadump` and of lists of whisper files.
 
 use std::borrow::Cow;
+
+use ringlab::placement::topology::whisper_metric;
 
 pub(super) fn words(line: &[u8]) -> impl Iterator<Item = &[u8]> {
     line.split(u8::is_ascii_whitespace)
@@ -43,4 +45,9 @@ pub(crate) fn item(line: &[u8]) -> Option<[Cow<'_, [u8]>; 2]> {
         percent_encoding::percent_decode(field(b"key=")?).into(),
         field(b"size=").unwrap_or_default().into(),
     ])
+}
+
+/// Returns the metric of the whisper file whose path ends a line, as from `find`, `du` or `ls -l`.
+pub(crate) fn metric(line: &[u8]) -> Option<String> {
+    whisper_metric(str::from_utf8(words(line).last()?).ok()?)
 }

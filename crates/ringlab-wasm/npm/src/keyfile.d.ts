@@ -5,7 +5,7 @@ export type FileContents = ByteStream | Uint8Array | Blob;
 
 export type KeyFileFormat =
   | 'lines' | 'csv' | 'tsv' | 'semicolon-csv' | 'pipes' | 'spaces' | 'uniq' | 'table' | 'json' | 'json-lines'
-  | 'redis-cli' | 'access-log' | 'metadump' | 'tcp-log';
+  | 'redis-cli' | 'access-log' | 'metadump' | 'tcp-log' | 'kafka-console' | 'whisper';
 
 /** Overrides what is otherwise detected. A column is a name or a number from 1; `'none'` leaves it out. */
 export interface KeyFileOptions {
@@ -32,7 +32,7 @@ export interface KeyFileReport {
   readonly gzip: boolean;
   readonly headerLine: number | null;
   /** Every column. An ignored one has no role. */
-  readonly columns: Array<{ readonly name: string; readonly role: 'key' | 'requests' | 'bytes' | null }>;
+  readonly columns: Array<{ readonly name: string; readonly role: 'key' | 'requests' | 'bytes' | 'partition' | null }>;
   /** The first few rows, shortened. */
   readonly preview: string[][];
   /** All rows, including repeated and bad ones. */

@@ -40,6 +40,11 @@ export type Algorithm =
   | 'c-relay-carbon_ch'
   | 'c-relay-fnv1a_ch';
 
+/** Other names for some of those: a client's, for its default, and librdkafka's partitioners. */
+export type AlgorithmAlias =
+  | 'pylibmc' | 'libmemcached' | 'java' | 'kafkajs' | 'kafka-python' | 'murmur2' | 'murmur2_random' | 'librdkafka'
+  | 'confluent-kafka' | 'kcat' | 'consistent_random' | 'sarama' | 'fnv1a_random' | 'kafkajs-legacy';
+
 /** A node as a placement is told of it. */
 export interface WeightedNode {
   /** 1 to 128 bytes of text, as the algorithm hashes it. */
@@ -75,7 +80,7 @@ export class Placement {
    * algorithm does not have, and `BAD_TOPOLOGY` where two nodes of HAProxy have one id.
    */
   constructor(
-    algorithm: Algorithm,
+    algorithm: Algorithm | AlgorithmAlias,
     nodes?: Iterable<string | WeightedNode>,
     options?: PlacementOptions,
   );

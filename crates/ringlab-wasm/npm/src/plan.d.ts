@@ -1,18 +1,18 @@
 import type { System } from './import.js';
 import type { Bytes, Key, KeyRow, Keyspace, NodeSpec } from './index.js';
 import type { FileContents, KeyFileOptions } from './keyfile.js';
-import type { Algorithm } from './placement.js';
+import type { Algorithm, AlgorithmAlias } from './placement.js';
 import type { Balance, Comparison, Failures, Locations, Measure, Plan } from './reports.js';
 
 export * from './index.js';
 export * from './keyfile.js';
 export * from './reports.js';
-export type { Algorithm, System };
+export type { Algorithm, AlgorithmAlias, System };
 
 export interface TopologyOptions {
   readonly nodes: Iterable<string | NodeSpec>;
   /** Defaults to `ring`, the placement of `HashRing`. */
-  readonly algorithm?: Algorithm;
+  readonly algorithm?: Algorithm | AlgorithmAlias;
   /** The copies of each key. For `nodetool ring`, the factor of `SimpleStrategy`. */
   readonly replicas?: number;
   /** For `ring`: the points per unit of weight. Defaults to 160. */
@@ -22,11 +22,11 @@ export interface TopologyOptions {
 export interface ParseOptions extends Omit<TopologyOptions, 'nodes'> {
   /** Detected by default. `nodes` is a plain list of nodes. */
   readonly system?: System | 'kafka' | 'graphite' | 'nodes';
-  /** The pool, upstream, backend or Envoy cluster, if there are several. */
+  /** The pool, upstream, backend, cluster or topic, if there are several. `failures` can cover all Kafka topics. */
   readonly pool?: string;
   /** The replication factors of Cassandra's `NetworkTopologyStrategy`. */
   readonly datacenters?: Readonly<Record<string, number>>;
-  /** The CQL type of Cassandra's partition key, such as `uuid` or `text,int`. Defaults to `text`. */
+  /** For Cassandra a CQL type, such as `uuid` or `text,int`; for Kafka `integer`, `long` or `hex`. Defaults to `text`. */
   readonly keyType?: string;
   /** Accepts a Redis Cluster with missing slots, which usually mean that the text is truncated. */
   readonly allowUnassignedSlots?: boolean;
@@ -57,6 +57,8 @@ export class Topology implements Disposable {
   /** The most copies of any key. */
   readonly replicas: number;
   readonly nodes: TopologyNode[];
+  /** The ids of the Kafka brokers, if the text names them. */
+  readonly brokers: string[];
   readonly warnings: string[];
 
   free(): void;
@@ -76,7 +78,7 @@ export interface NewNode extends Partial<NodeSpec> {
   readonly tokens?: ReadonlyArray<bigint | string>;
 }
 
-/** Edits that are made at once. Existing nodes go by name or address. */
+/** Edits that are made at once. Existing nodes go by name or address. If there are `brokers`, edits name those. */
 export interface Change {
   /** A string is written as on the command line: `'192.0.2.9:6379 weight=2'`. */
   readonly add?: string | NewNode | ReadonlyArray<string | NewNode>;
@@ -85,6 +87,8 @@ export interface Change {
   /** Keeps a node's line but takes it out of service, like nginx's `down`. */
   readonly disable?: string | readonly string[];
   readonly enable?: string | readonly string[];
+  /** The number of partitions to which a Kafka topic grows. */
+  readonly partitions?: number;
   /** The topology to move to, instead of edits. */
   readonly to?: Topology;
 }
@@ -138,9 +142,14 @@ export interface FailureOptions extends InputOptions {
   readonly pairs?: number;
 }
 
+export interface LocateOptions {
+  /** Other clients to show the keys under. `all` stands for the system's other clients and settings. */
+  readonly algorithms?: ReadonlyArray<Algorithm | AlgorithmAlias | 'all'>;
+}
+
 export interface CompareOptions extends Change, InputOptions, Pick<PlanOptions, 'by'> {
-  /** Defaults to all general-purpose algorithms. */
-  readonly algorithms?: readonly Algorithm[];
+  /** Defaults to the general-purpose algorithms, and the system's other clients and settings. */
+  readonly algorithms?: LocateOptions['algorithms'];
 }
 
 export interface Proposal {
@@ -157,7 +166,7 @@ export interface KeyMove {
 }
 
 /** Finds the owners of keys. */
-export function locate(topology: Topology, keys: Key | Iterable<Key>): Locations;
+export function locate(topology: Topology, keys: Key | Iterable<Key>, options?: LocateOptions): Locations;
 /** Counts what a change moves. Without a change, reports today's balance and hot keys. With `null` as
  * the keys, this and the other analyses answer in shares of the hash space. */
 export function plan(topology: Topology, keys: Keys | null, options?: PlanOptions): Promise<Plan & Proposal>;

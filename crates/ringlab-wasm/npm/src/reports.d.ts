@@ -45,6 +45,27 @@ export interface Input {
   readonly unhashed: Load;
   /** Whether random keys stand for the hash space. */
   readonly isHashSpace: boolean;
+  readonly terms: Terms;
+  /** The Kafka records that have no key. They are requests in `total` and `unhashed`. */
+  readonly keylessRecords: number;
+  /** Present if the keys come from a dump of Kafka records with their partitions. */
+  readonly partitionCheck: PartitionCheck | null;
+}
+
+/** The system's nouns: for Kafka `partition`, `partition` and `broker`. */
+export interface Terms {
+  readonly node: string;
+  readonly owner: string;
+  readonly machine: string;
+}
+
+/** How the partitions in a dump compare with the computed ones. */
+export interface PartitionCheck {
+  readonly summary: string;
+  readonly checked: number;
+  readonly matching: number;
+  /** The partitioner that explains the keys which are elsewhere, if one surely does. */
+  readonly writer: string | null;
 }
 
 export interface HotKey {
@@ -60,8 +81,17 @@ export interface HotKey {
 export interface Locations extends Report {
   /** The keys, in the order given. */
   readonly keys: Location[];
-  /** The answer in words, after any warnings. */
+  /** The answer in words, and any warnings. */
   readonly summary: string;
+  /** Assumptions and caveats. */
+  readonly notes: string[];
+  readonly terms: Terms;
+  /** The most owners of any of the keys. */
+  readonly copies: number;
+  /** Whether the owners are Kafka partitions whose brokers are known. */
+  readonly hasBrokers: boolean;
+  /** The other placements under which the keys are shown. */
+  readonly algorithms: string[];
   /** What the system hashes. */
   readonly hashed: string;
 }
@@ -73,6 +103,10 @@ export interface Location {
   readonly owners: string[];
   /** Its slot in a Redis Cluster. */
   readonly slot: number | null;
+  /** The Kafka broker that leads its partition, if one is known to. */
+  readonly leader: string | null;
+  /** Its owner under each of `algorithms`. */
+  readonly alternatives: Array<string | null>;
 }
 
 export interface Plan extends Analysis {
@@ -84,8 +118,12 @@ export interface Plan extends Analysis {
   readonly peakBefore: number;
   /** The same after the change. */
   readonly peakAfter: number;
-  /** The keys that get at least one new copy. */
+  /** The keys that one node gives up and another gets. */
   readonly moved: Load;
+  /** The keys that get a new copy, and stay on all their nodes. */
+  readonly gained: Load;
+  /** The keys that keep some copies, but no longer a majority, or Kafka's `min.insync.replicas`. */
+  readonly lostQuorum: Load;
   /** Whether the change takes a Redis Cluster's majority of masters away. */
   readonly stopsCluster: boolean;
   /** The keys that lose their only server. */
@@ -135,6 +173,9 @@ export interface NodeLoad {
   readonly sent: Load;
   /** The copies that it receives. */
   readonly received: Load;
+  /** If it is a Kafka partition, the broker that leads it. */
+  readonly leaderBefore: string | null;
+  readonly leaderAfter: string | null;
 }
 
 export interface Transfer {
@@ -193,6 +234,8 @@ export interface Failures extends Analysis {
   readonly alreadyDown: string[];
   /** Whether the nodes are a Kafka topic's brokers. */
   readonly hasBrokers: boolean;
+  /** The Kafka topics, if there are several. Shares and loads are then of partitions, not of keys. */
+  readonly topics: string[];
   readonly nodes: Outage[];
   readonly pairs: Outage[];
   /** Every zone and datacenter. */
@@ -217,6 +260,8 @@ export interface Outage {
   readonly stopsCluster: boolean;
   /** Whether the zone is a whole datacenter. */
   readonly isDatacenter: boolean;
+  /** Among several Kafka topics, those with a partition that lacks a quorum. */
+  readonly topics: string[];
   /** The keys that these nodes served and others take over. */
   readonly inherited: Load;
   /** The number of nodes that take over keys. */
@@ -236,6 +281,8 @@ export interface Comparison extends Analysis {
   readonly by: Measure;
   /** The share of keys that a perfectly even placement would move. */
   readonly idealShare: number;
+  /** The most even placement that the system offers and that moves little more, if it has a choice. */
+  readonly recommended: string | null;
   /** The topology's own placement, then each algorithm with its default settings. */
   readonly contenders: Contender[];
   /** The ring's peak load on today's nodes, by number of virtual nodes. */
@@ -247,6 +294,8 @@ export interface Contender {
   readonly name: string;
   /** Whether this is the topology's own placement. */
   readonly isCurrent: boolean;
+  /** Whether the topology's own software can be set to use it. */
+  readonly isOffered: boolean;
   /** The share of keys whose owner changes. */
   readonly movedShare: number | null;
   /** For another client of the same servers, the share of keys that it sends elsewhere today. */

@@ -19,7 +19,7 @@ declare module '#wasm' {
   export class Topology {
     constructor(text: Uint8Array, options: object);
     describe(): object;
-    locate(keys: Uint8Array[]): Rendered;
+    locate(keys: Uint8Array[], options: object): Rendered;
     edits(edits: object): Change;
     asTarget(): Change;
     apply(change: Change, slotMoves: SlotMove[]): Topology;

@@ -1,6 +1,7 @@
 // `ringlab/plan` and key files. Results are checked against key-by-key counts.
 
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
@@ -22,6 +23,7 @@ export function planning(folder) {
   changes(entry);
   analyses(entry);
   keyFiles(entry);
+  kafka(entry);
   badInput(entry);
   check('an imported placement detects its system and encoding', () => {
     const placement = installed('ringlab/import').Placement.parse(Buffer.from(`\ufeff${POOL}`, 'utf16le'));
@@ -35,6 +37,33 @@ export function planning(folder) {
       assert.deepEqual(owners(usual), owners(undefined));
       assert.notDeepEqual(owners(101), owners(usual));
     }
+  });
+}
+
+function kafka({ Topology, failures, locate, plan }) {
+  const report = (name) => readFileSync(new URL(`../../../ringlab/vectors/reports/${name}`, import.meta.url));
+  check('a Kafka dump is read as it is, and checked against its partitions', async () => {
+    const topic = new Topology({ nodes: Array.from('0123456'), algorithm: 'kafkajs' });
+    const { input } = await plan(topic, { file: report('dump-other-client.txt') });
+    assert.equal(input.partitionCheck.writer, 'kafka-librdkafka');
+    assert.equal((await plan(topic, { file: report('dump-null-keys.txt') })).input.keylessRecords, 20);
+    const { nodes } = await plan(topic, { file: report('dump-json-keys.txt') });
+    const recorded = Object.values(JSON.parse(report('owners.json'))['json-keys']);
+    for (const { name, before } of nodes) assert.equal(before.keys, recorded.filter((owner) => owner === name).length);
+    assert.deepEqual(locate(topic, 'truck-0', { algorithms: ['librdkafka'] }).keys[0].alternatives, ['3']);
+  });
+  check('edits of a described topic name brokers', async () => {
+    const topic = Topology.parse(report('describe.txt'));
+    const { stranded, nodes } = await plan(topic, KEYS, { disable: '1' });
+    assert.deepEqual([stranded.keys, nodes[2].leaderBefore, nodes[2].leaderAfter], [0, '1', '2']);
+    assert.deepEqual((await plan(topic, KEYS, { add: '3' })).apply().brokers, ['0', '1', '2', '3']);
+    assert.equal((await plan(topic, KEYS, { partitions: 5 })).apply().nodes.length, 5);
+  });
+  check('failures covers all topics, and placing keys needs one', async () => {
+    const cluster = Topology.parse(report('describe-two-topics.txt'));
+    assert.deepEqual((await failures(cluster, null)).nodes[0].topics, ['audit']);
+    assert.throws(() => locate(cluster, 'a'), { code: 'BAD_OPTION' });
+    await assert.rejects(plan(cluster, KEYS), { code: 'BAD_OPTION' });
   });
 }
 

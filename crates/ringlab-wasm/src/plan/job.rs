@@ -5,13 +5,14 @@ use std::sync::Arc;
 use js_sys::{Array, Object, Uint8Array};
 use ringlab::keyspace::{self, KeyError};
 use ringlab::placement::topology::Hashed;
-use ringlab::plan::{self, Analysis, KeyMove, Migration, Report};
+use ringlab::plan::{self, Analysis, Dump, KeyMove, Migration, Report};
 use ringlab_sim::dataset::reader::{self, Reader};
 use serde::Serialize;
 use wasm_bindgen::prelude::*;
 
 use super::{Change, Topology, plan_error};
 use crate::errors::{error, key_error};
+use crate::import::topology_error;
 use crate::keyfile::{read_error, report_to_js};
 use crate::keyspace::Keyspace;
 use crate::objects::{parse_options, to_js};
@@ -28,6 +29,10 @@ pub struct Job {
 
 trait Task {
     fn push(&mut self, key: &[u8], requests: u64, bytes: Option<u64>) -> Result<(), KeyError>;
+
+    fn add_dump(&mut self, _: &Dump) -> Result<(), KeyError> {
+        Ok(())
+    }
 
     fn with_hash_space(self: Box<Self>) -> Box<dyn Task>;
 
@@ -69,12 +74,20 @@ impl Job {
     }
 
     /// Starts appending `[key, source, target]` to `moves` for each copy that a change needs.
-    #[must_use]
-    pub fn migration(before: &Topology, after: &Topology, moves: Array) -> Self {
-        Self::new(
-            Moves(Migration::new(&before.0, &after.0), moves),
-            before.0.hashed(),
-        )
+    ///
+    /// # Errors
+    ///
+    /// Fails if a topology stands for several Kafka topics.
+    pub fn migration(before: &Topology, after: &Topology, moves: Array) -> Result<Self, JsValue> {
+        let (before, after) = (&before.0, &after.0);
+        before
+            .require_topic()
+            .and(after.require_topic())
+            .map_err(topology_error)?;
+        Ok(Self::new(
+            Moves(Migration::new(before, after), moves),
+            before.hashed(),
+        ))
     }
 
     /// Adds one row.
@@ -137,6 +150,9 @@ impl Job {
         self.reader
             .finish(&mut |key, requests, bytes| self.task.push(key, requests, bytes))
             .map_err(read_error)?;
+        self.task
+            .add_dump(&self.reader.report().dump)
+            .map_err(key_error)?;
         report_to_js(self.reader.report())
     }
 
@@ -174,6 +190,10 @@ impl<R: Report + Serialize + 'static> Task for Analysis<R> {
 
     fn push(&mut self, key: &[u8], requests: u64, bytes: Option<u64>) -> Result<(), KeyError> {
         Analysis::push(self, key, requests, bytes)
+    }
+
+    fn add_dump(&mut self, dump: &Dump) -> Result<(), KeyError> {
+        Analysis::add_dump(self, dump)
     }
 
     fn finish(

@@ -30,6 +30,7 @@ struct Edits {
     reweight: Vec<(String, f64)>,
     disable: Vec<String>,
     enable: Vec<String>,
+    partitions: Option<usize>,
 }
 
 #[derive(Serialize)]
@@ -40,6 +41,7 @@ struct Description<'a> {
     replicas: usize,
     warnings: &'a [String],
     nodes: Vec<NodeDescription<'a>>,
+    brokers: Vec<String>,
 }
 
 #[derive(Serialize)]
@@ -79,6 +81,7 @@ impl Topology {
             replicas: self.0.replicas(),
             warnings: self.0.warnings(),
             nodes: self.0.nodes().iter().map(describe_node).collect(),
+            brokers: self.0.brokers(),
         })
     }
 
@@ -86,9 +89,11 @@ impl Topology {
     ///
     /// # Errors
     ///
-    /// Fails if they cannot be converted to a JavaScript object.
-    pub fn locate(&self, keys: Vec<Uint8Array>) -> Result<JsValue, JsValue> {
-        let locations = plan::locate(&self.0, keys.into_iter().map(|key| key.to_vec()));
+    /// Fails like [`plan::Locator::new`].
+    pub fn locate(&self, keys: Vec<Uint8Array>, options: &Object) -> Result<JsValue, JsValue> {
+        let options: plan::Options = parse_options(options)?;
+        let locator = plan::Locator::new(&self.0, &options.algorithms).map_err(plan_error)?;
+        let locations = locator.locate_all(keys.into_iter().map(|key| key.to_vec()));
         to_js(&(&locations, locations.document()))
     }
 
@@ -142,6 +147,7 @@ impl Edits {
         );
         edits.extend(self.disable.into_iter().map(Edit::Disable));
         edits.extend(self.enable.into_iter().map(Edit::Enable));
+        edits.extend(self.partitions.map(Edit::Partitions));
         Ok(edits)
     }
 }

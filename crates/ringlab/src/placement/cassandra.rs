@@ -51,6 +51,8 @@ pub struct CassandraNode {
 /// # Ok::<(), Box<dyn std::error::Error>>(())
 /// ```
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
+#[cfg_attr(feature = "serde", serde(rename_all = "camelCase"))]
 pub enum CassandraStrategy {
     /// `SimpleStrategy` with this replication factor: the first distinct nodes clockwise.
     Simple(usize),

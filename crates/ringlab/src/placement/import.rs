@@ -29,7 +29,7 @@ mod tests;
 
 pub use self::cassandra::cassandra_ring;
 pub use self::cassandra_ranges::cassandra_ranges;
-pub(crate) use self::config::{Balancing, NamedConfig, Settings};
+pub(crate) use self::config::{Balancing, NamedConfig};
 pub(crate) use self::embedded::embedded;
 pub use self::format::Format;
 pub use self::haproxy::haproxy_backends;
@@ -41,7 +41,7 @@ pub use self::source::Source;
 pub(crate) use self::text::decode;
 pub use self::twemproxy::twemproxy_pools;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::error::PlacementError;
 use super::nodes::WeightedNode;
@@ -88,6 +88,8 @@ impl Pool {
 /// The contents of a file.
 pub(crate) enum Imported {
     Pools(Vec<NamedConfig>),
+    /// The topics, and the ids of all brokers.
+    Kafka(Vec<NamedConfig>, BTreeSet<u32>),
     Redis(SlotMap),
     Cassandra(cassandra::TokenRing),
     Nodes(NodeList),
@@ -101,7 +103,7 @@ pub(crate) fn read(text: &str, source: Source) -> Result<Imported, ImportError> 
         Source::Haproxy => Imported::Pools(haproxy::read(text)?),
         Source::Envoy => Imported::Pools(envoy::read(text)?),
         Source::Graphite => Imported::Pools(graphite::read(text)?),
-        Source::Kafka => Imported::Pools(kafka::read(text)?),
+        Source::Kafka => kafka::read(text)?,
         Source::Redis => Imported::Redis(redis::read(text)?),
         Source::Cassandra if text.contains("TokenRange") => {
             Imported::Cassandra(cassandra_ranges::read(text)?)

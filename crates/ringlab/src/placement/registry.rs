@@ -19,7 +19,8 @@ use std::str::FromStr;
 
 use self::Family::{General, Graphite, Kafka, Library, Memcached, Proxy};
 use super::system::graphite::Relay;
-use super::system::{HAPROXY_WEIGHT_MAX, kafka, memcached};
+use super::system::kafka::Partitioner;
+use super::system::{HAPROXY_WEIGHT_MAX, memcached};
 use super::topology::{Failover, WeightRange};
 use super::{Algorithm, Placement, PlacementError, System, TableSize, WeightedNode};
 use crate::ring::WEIGHT_MAX;
@@ -53,14 +54,29 @@ static REGISTRY: &[Descriptor] = &[
     Descriptor::new("libmemcached-modulo", Memcached, UNWEIGHTED, memcached::libmemcached_modulo, "libmemcached's default distribution").without_failover(),
     Descriptor::new("pymemcache", Memcached, UNWEIGHTED, memcached::pymemcache, "pymemcache's HashClient, with str keys"),
     Descriptor::new("dalli", Memcached, ANY, memcached::dalli, "Ruby's Dalli"),
-    Descriptor::new("kafka-java", Kafka, UNWEIGHTED, kafka::java, "Kafka's Java client, and KafkaJS 2").without_failover(),
-    Descriptor::new("kafka-librdkafka", Kafka, UNWEIGHTED, kafka::librdkafka, "librdkafka and the clients built on it").without_failover(),
-    Descriptor::new("kafka-sarama", Kafka, UNWEIGHTED, kafka::sarama, "Go's Sarama").without_failover(),
-    Descriptor::new("kafka-kafkajs-legacy", Kafka, UNWEIGHTED, kafka::kafkajs_legacy, "KafkaJS 1, and its LegacyPartitioner").without_failover(),
+    Descriptor::new("kafka-java", Kafka, UNWEIGHTED, |nodes| Partitioner::JAVA.place(nodes), "Kafka's Java client, and KafkaJS 2").without_failover(),
+    Descriptor::new("kafka-librdkafka", Kafka, UNWEIGHTED, |nodes| Partitioner::LIBRDKAFKA.place(nodes), "librdkafka and the clients built on it").without_failover(),
+    Descriptor::new("kafka-sarama", Kafka, UNWEIGHTED, |nodes| Partitioner::SARAMA.place(nodes), "Go's Sarama").without_failover(),
+    Descriptor::new("kafka-kafkajs-legacy", Kafka, UNWEIGHTED, |nodes| Partitioner::KAFKAJS_LEGACY.place(nodes), "KafkaJS 1, and its LegacyPartitioner").without_failover(),
     Descriptor::new("carbon_ch", Graphite, UNWEIGHTED, |nodes| Relay::CARBON.place(nodes), "carbon-relay's default hash").without_failover(),
     Descriptor::new("fnv1a_ch", Graphite, UNWEIGHTED, |nodes| Relay::FNV1A.place(nodes), "carbon-relay with fnv1a_ch").without_failover(),
     Descriptor::new("c-relay-carbon_ch", Graphite, UNWEIGHTED, |nodes| Relay::C_CARBON.place(nodes), "carbon-c-relay with carbon_ch").without_failover(),
     Descriptor::new("c-relay-fnv1a_ch", Graphite, UNWEIGHTED, |nodes| Relay::C_FNV1A.place(nodes), "carbon-c-relay with fnv1a_ch").without_failover(),
+];
+
+/// Other names by which people know a placement: a client's, for its default, and the values of
+/// librdkafka's `partitioner` setting.
+const ALIASES: [(&str, &str); 10] = [
+    ("pylibmc", "libmemcached-modulo"),
+    ("libmemcached", "libmemcached-modulo"),
+    ("kafkajs", "kafka-java"),
+    ("kafka-python", "kafka-java"),
+    ("murmur2", "kafka-java"),
+    ("murmur2_random", "kafka-java"),
+    ("confluent-kafka", "kafka-librdkafka"),
+    ("kcat", "kafka-librdkafka"),
+    ("consistent_random", "kafka-librdkafka"),
+    ("fnv1a_random", "kafka-sarama"),
 ];
 
 const UNWEIGHTED: Option<WeightRange> = None;
@@ -178,6 +194,13 @@ impl Descriptor {
         self.name
     }
 
+    /// Iterates over the other names that [`FromStr`] accepts. A Kafka partitioner may also go
+    /// without its prefix.
+    pub fn aliases(self) -> impl Iterator<Item = &'static str> {
+        let aliases = ALIASES.iter().filter(move |(_, name)| *name == self.name);
+        aliases.map(|(alias, _)| *alias)
+    }
+
     /// Describes the placement in one line.
     #[must_use]
     pub const fn summary(self) -> &'static str {
@@ -238,7 +261,11 @@ impl FromStr for Descriptor {
     type Err = PlacementError;
 
     fn from_str(name: &str) -> Result<Self, PlacementError> {
-        let found = all().find(|entry| entry.name == name);
+        let alias = ALIASES.iter().find(|(alias, _)| *alias == name);
+        let wanted = alias.map_or(name, |(_, registered)| registered);
+        let found = all().find(|entry| {
+            entry.name == wanted || entry.name.strip_prefix("kafka-") == Some(wanted)
+        });
         found.ok_or_else(|| PlacementError::UnknownAlgorithm(name.to_owned()))
     }
 }

@@ -7,7 +7,7 @@ pub(super) mod envoy;
 pub(super) mod graphite;
 pub(super) mod hashes;
 pub(super) mod hashkit;
-pub(super) mod kafka;
+pub(crate) mod kafka;
 pub(super) mod ketama;
 mod libraries;
 pub(super) mod memcached;

@@ -414,7 +414,11 @@ fn topology_agrees_with_bare_placement() {
         for changed in [&mut topology as &mut dyn Placement, &mut *placement] {
             changed.add(node(5)).unwrap();
         }
-        assert_eq!(owners(&topology), owners(&*placement), "{entry}");
+        // A topology cleanses what carbon-c-relay would, so these keys are plain text.
+        for number in 0..KEYS {
+            let key = format!("key{number}").into_bytes();
+            assert_eq!(topology.primary(&key), placement.primary(&key), "{entry}");
+        }
     }
 }
 

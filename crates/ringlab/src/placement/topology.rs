@@ -3,31 +3,43 @@
 //! [`Topology`] holds the nodes and applies [`Edit`]s. Everything specific to one system is behind
 //! the `Router` trait. See `docs/topologies.md` for the supported files and settings.
 
+mod brokers;
 mod edit;
 mod hashed;
 mod key_type;
 mod layout;
 mod node;
 mod parse;
+mod profile;
 pub(super) mod router;
+#[cfg(feature = "serde")]
+mod saved;
+pub(super) mod settings;
 
 use std::fmt;
 use std::net::Ipv4Addr;
 use std::sync::Arc;
 
+pub use self::brokers::Brokers;
+pub(crate) use self::brokers::{KafkaCluster, Partition};
 pub use self::edit::Edit;
-pub use self::hashed::{Hashed, LogField, Unhashed};
+pub use self::hashed::{Hashed, KeyKind, LogField, Unhashed, whisper_metric};
 pub use self::key_type::KeyType;
 pub use self::layout::{Layout, LayoutKind, OwnedRange};
-pub use self::node::{Brokers, Node, Role, WeightRange};
+pub(crate) use self::node::list;
+pub use self::node::{Node, Role, WeightRange};
 pub use self::parse::{Contents, ParseOptions, TopologyError};
+pub use self::profile::Profile;
+pub(crate) use self::profile::software;
+pub(crate) use self::router::{Altered, Kafka};
 pub use super::import::Source;
 
-use self::router::{RingRouter, Router};
+use self::router::{Graphite, RingRouter, Router};
+use self::settings::Settings;
 use super::nodes::Nodes;
 use super::registry::{Descriptor, Family};
 use super::{Algorithm, Placement, PlacementError, WeightedNode};
-use crate::ring::{REPLICAS_MAX, Replication, Ring};
+use crate::ring::{REPLICAS_MAX, Replication, Ring, Spread};
 
 /// Any placement, Ringlab's or imported, with its nodes. Clones share the lookup tables.
 ///
@@ -56,6 +68,9 @@ pub struct Topology {
     /// The number of copies, unless the router dictates it.
     replicas: usize,
     pool: Option<String>,
+    /// Whether the pool stands in for several Kafka topics, because none was chosen.
+    lacks_topic: bool,
+    kafka: Arc<KafkaCluster>,
     /// The importer's description of the key, if it has one.
     hashed: Option<Hashed>,
     warnings: Vec<String>,
@@ -103,7 +118,9 @@ impl Topology {
         virtual_nodes: u32,
         nodes: Vec<Node>,
     ) -> Result<Self, PlacementError> {
-        Self::build(nodes, |nodes| RingRouter::build(virtual_nodes, nodes))
+        Self::build(nodes, |nodes| {
+            RingRouter::build(virtual_nodes, Spread::Zones, nodes)
+        })
     }
 
     /// Wraps a store's ring. Nodes keep the order of [`Ring::nodes`].
@@ -133,6 +150,8 @@ impl Topology {
             nodes,
             replicas: 1,
             pool: None,
+            lacks_topic: false,
+            kafka: Arc::default(),
             hashed: None,
             warnings: Vec::new(),
         })
@@ -181,6 +200,17 @@ impl Topology {
         &self.warnings
     }
 
+    /// Returns the warnings, and any surprises in the current state.
+    pub(crate) fn notes(&self) -> Vec<String> {
+        [self.warnings.clone(), self.router.notes()].concat()
+    }
+
+    /// Returns the system's terms and abilities.
+    #[must_use]
+    pub fn profile(&self) -> Profile {
+        self.router.profile()
+    }
+
     /// Returns what the system hashes.
     #[must_use]
     pub fn hashed(&self) -> Hashed {
@@ -191,6 +221,11 @@ impl Topology {
     #[must_use]
     pub fn unhashed(&self, key: &[u8]) -> Option<Unhashed> {
         self.router.unhashed(key)
+    }
+
+    /// Returns the form in which `key` is hashed, if the system changes it first.
+    pub(crate) fn altered(&self, key: &[u8]) -> Option<Altered> {
+        self.router.altered(key)
     }
 
     /// Names the types that `key` seems to have, if it is hashed as text only for want of a type.
@@ -204,7 +239,9 @@ impl Topology {
             return key_type.random_key(random);
         }
         let text = format!("k{random:x}");
-        if self.unhashed(text.as_bytes()).is_none() {
+        if self.family() == Some(Family::Graphite) {
+            format!("{}{text}", Graphite::RANDOM_KEY_PREFIX)
+        } else if self.unhashed(text.as_bytes()).is_none() {
             text
         } else if self.unhashed(b"0").is_none() {
             (random as i32).to_string()
@@ -213,9 +250,41 @@ impl Topology {
         }
     }
 
-    /// Returns whether nodes that are down still get requests, as in Envoy's panic mode.
-    pub(crate) fn ignores_health(&self) -> bool {
-        self.router.ignores_health()
+    /// Returns what identifies the machine behind a node, whatever the node is called.
+    pub(crate) fn identity(&self, node: &Node) -> String {
+        match self.family() {
+            Some(Family::Graphite) => Graphite::identity(&node.name),
+            _ => node.endpoint().to_owned(),
+        }
+    }
+
+    /// Returns how keys become partitions, if this is a Kafka topic.
+    pub(crate) fn kafka_settings(&self) -> Option<Kafka> {
+        match self.router.settings() {
+            Some(Settings::Kafka(kafka)) => Some(kafka),
+            _ => None,
+        }
+    }
+
+    /// Returns the same servers as another client would place keys on them.
+    pub(crate) fn under(&self, client: Descriptor) -> Result<Self, PlacementError> {
+        if let Some(kafka) = self.kafka_settings() {
+            let kafka = Kafka::new(client, kafka.key_type.as_ref())?;
+            return Self::build(self.nodes.clone(), |nodes| kafka.build(nodes));
+        }
+        let is_member = |node: &&Node| node.role == Role::Active && node.weight > 0.0;
+        let mut nodes: Vec<_> = self.nodes.iter().filter(is_member).cloned().collect();
+        let are_equal = nodes.array_windows().all(|[a, b]| a.weight == b.weight);
+        for node in &mut nodes {
+            // Other software does not know the names in this one's configuration.
+            if self.pool.is_some() && software(client.name()) != software(self.name()) {
+                node.name = node.endpoint().to_owned();
+            }
+            if are_equal && client.weights().is_none() {
+                node.weight = 1.0;
+            }
+        }
+        Self::with_placement(client, nodes)
     }
 
     /// Returns the copies in each datacenter that has some, if Cassandra places them by datacenter.
@@ -239,7 +308,7 @@ impl Topology {
     /// Returns this Kafka topic with its brokers as the nodes, and in-sync replicas as the copies.
     /// A partition whose brokers are unknown has no copy.
     pub(crate) fn by_broker(&self) -> Result<Self, PlacementError> {
-        let (brokers, router) = router::by_broker(self.router.clone(), &self.nodes);
+        let (brokers, router) = router::by_broker(self);
         Ok(Self {
             warnings: self.warnings.clone(),
             ..Self::build(brokers, |_| Ok(router))?
@@ -247,7 +316,7 @@ impl Topology {
     }
 
     pub(crate) fn family(&self) -> Option<Family> {
-        self.descriptor().map(Descriptor::family)
+        self.router.family()
     }
 
     /// Returns the number of points or buckets, if weights can make it large.
@@ -452,15 +521,15 @@ impl Placement for Topology {
 
     fn add(&mut self, node: WeightedNode) -> Result<(), PlacementError> {
         self.router.check_automatic()?;
-        self.apply(&[Edit::Add(Node::from(&node))])
+        self.edit_members(vec![Edit::Add(Node::from(&node))])
     }
 
     fn remove(&mut self, name: &str) -> Result<(), PlacementError> {
-        self.apply(&[Edit::Remove(self.changeable(name)?)])
+        self.edit_members(vec![Edit::Remove(self.changeable(name)?)])
     }
 
     fn reweight(&mut self, name: &str, weight: u32) -> Result<(), PlacementError> {
-        self.apply(&[Edit::Reweight(self.changeable(name)?, weight.into())])
+        self.edit_members(vec![Edit::Reweight(self.changeable(name)?, weight.into())])
     }
 
     fn boxed(&self) -> Box<dyn Placement> {

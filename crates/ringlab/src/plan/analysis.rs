@@ -12,14 +12,14 @@ use std::fmt;
 use std::sync::Arc;
 
 use self::batch::Batch;
-pub(super) use self::caveats::Caveats;
+pub(super) use self::caveats::{Caveats, quoted};
 pub(super) use self::context::Context;
 pub(super) use self::distinct::{Distinct, Seen};
 use self::heavy::HeavyKeys;
 use self::sample::Sampler;
 pub(super) use self::table::Row;
-use super::options::invalid;
-use super::{Measure, Options, PlanError};
+use super::options::{invalid, require_topic};
+use super::{Dump, Measure, Options, PartitionCheck, PlanError, Terms};
 use crate::keyspace::{KEY_BYTES_MAX, KeyError, Keyspace, LOAD_MAX, Load};
 use crate::placement::topology::{Node, Topology};
 use crate::ring::hash::token;
@@ -73,6 +73,15 @@ pub struct Input {
     /// Whether the keys are random ones that stand for the hash space, so that only shares matter.
     #[cfg_attr(feature = "serde", serde(default))]
     pub is_hash_space: bool,
+    /// The system's nouns.
+    #[cfg_attr(feature = "serde", serde(default))]
+    pub terms: Terms,
+    /// The Kafka records that have no key. They are requests in `total` and `unhashed`.
+    #[cfg_attr(feature = "serde", serde(default))]
+    pub keyless_records: u64,
+    /// How the partitions in a dump of Kafka records compare with the computed ones.
+    #[cfg_attr(feature = "serde", serde(default))]
+    pub partition_check: Option<PartitionCheck>,
 }
 
 /// A key with an above-average load.
@@ -116,6 +125,7 @@ impl<R> Analysis<R> {
         task: impl Task<R> + 'static,
     ) -> Result<Self, PlanError> {
         options.check()?;
+        require_topic(topology)?;
         check_serving(topology)?;
         Ok(Self {
             collectors: Some(Collectors {
@@ -132,14 +142,21 @@ impl<R> Analysis<R> {
                 options: options.clone(),
                 input: Input {
                     hashed: topology.hashed().description,
+                    terms: topology.profile().into(),
                     ..Input::default()
                 },
-                caveats: Caveats::default(),
+                caveats: Caveats::new(topology),
                 hot_keys: Vec::new(),
                 sample: Vec::new(),
             },
             source: None,
         })
+    }
+
+    /// Checks the keys against `topic`, for an analysis that runs on its brokers.
+    pub(super) fn of_topic(mut self, topic: &Topology) -> Self {
+        self.context.caveats = Caveats::new(topic);
+        self
     }
 
     /// Reads `keyspace` during the first steps. Its loads count as given, except that if it has no
@@ -179,15 +196,50 @@ impl<R> Analysis<R> {
     ///
     /// Panics if called after [`step`](Self::step).
     pub fn push(&mut self, key: &[u8], requests: u64, bytes: Option<u64>) -> Result<(), KeyError> {
+        if key.is_empty() {
+            return Err(KeyError::Empty);
+        }
+        self.add_row(key, requests, bytes)
+    }
+
+    /// Adds what a dump of Kafka records tells besides its keys. Call it at most once.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the total of requests would overflow.
+    ///
+    /// # Panics
+    ///
+    /// May panic if called after [`step`](Self::step).
+    pub fn add_dump(&mut self, dump: &Dump) -> Result<(), KeyError> {
+        self.count_batch();
+        let Context { input, caveats, .. } = &mut self.context;
+        let empty = caveats.add_dump(dump);
+        let keyless = Load {
+            requests: caveats.keyless(),
+            ..Load::default()
+        };
+        if keyless.requests > LOAD_MAX - input.total.requests {
+            return Err(KeyError::TooMuchLoad { limit: LOAD_MAX });
+        }
+        input.total += keyless;
+        input.unhashed += keyless;
+        input.keyless_records = keyless.requests;
+        input.partition_check.clone_from(&caveats.partition_check);
+        if empty > 0 {
+            self.add_row(b"", empty, None)?;
+        }
+        Ok(())
+    }
+
+    fn add_row(&mut self, key: &[u8], requests: u64, bytes: Option<u64>) -> Result<(), KeyError> {
         let Collectors { batch, .. } = self
             .collectors
             .as_mut()
             .expect("keys come before the first step");
         let size = bytes.or(self.context.options.default_bytes).unwrap_or(0);
         let total = self.context.input.total + batch.load;
-        if key.is_empty() {
-            return Err(KeyError::Empty);
-        } else if key.len() > KEY_BYTES_MAX {
+        if key.len() > KEY_BYTES_MAX {
             return Err(KeyError::TooLong {
                 bytes: key.len() as u64,
             });
@@ -278,7 +330,7 @@ impl<R> Analysis<R> {
             input.rows += 1;
             input.unchecked_rows += u64::from(seen == Seen::Unknown);
             input.total += load;
-            if !caveats.check(topology, key, load) {
+            if !caveats.check(key, load) {
                 input.unhashed += load;
                 continue;
             }

@@ -9,7 +9,9 @@ use super::analysis::{Context, Task};
 use super::shares::peak;
 use super::slots::SlotLoads;
 use super::tally::Tally;
-use super::{Analysis, Change, Measure, NodeLoad, Options, PlanError, SlotMove, Step, format};
+use super::{
+    Analysis, Change, Measure, NodeLoad, Options, PlanError, SlotMove, Step, format, health,
+};
 use crate::keyspace::Load;
 use crate::placement::Topology;
 
@@ -146,12 +148,11 @@ fn report(
         .iter()
         .filter(|node| node.weight_after != node.weight_before);
     let mut notes = context.notes(&[topology]);
-    if topology.is_kafka() {
-        notes.push("Partitions have no weights; plan more partitions instead.".to_owned());
-    } else if topology.weights().is_none() && topology.slots().is_none() {
+    if topology.weights().is_none() && topology.slots().is_none() {
         notes.push(format!(
-            "{} has no weights to adjust; plan a change of nodes or tokens instead.",
-            topology.name()
+            "{} has no weights to adjust; plan {} instead.",
+            topology.name(),
+            topology.profile().instead_of_weights
         ));
     }
     let mut balance = Balance {
@@ -185,6 +186,8 @@ fn report(
         nodes,
         hot_keys: context.hot_keys.clone(),
     };
-    balance.summary = context.headline(balance.summarize());
+    let mut sentences = health::partitions(topology);
+    sentences.push(balance.summarize());
+    balance.summary = context.headline(sentences.join(" "));
     balance
 }

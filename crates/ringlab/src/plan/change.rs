@@ -1,6 +1,7 @@
 //! The change to plan for.
 
 use super::analysis::check_serving;
+use super::options::require_topic;
 use super::{PlanError, SlotMove};
 use crate::placement::topology::{Edit, Role, Topology};
 
@@ -61,6 +62,7 @@ impl Change {
                 after
             }
         };
+        require_topic(&after)?;
         check_serving(&after)?;
         Ok(after)
     }

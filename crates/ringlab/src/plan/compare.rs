@@ -8,12 +8,11 @@ use self::curve::Curve;
 pub use self::report::{Comparison, Contender, CurvePoint, KeyTrace};
 use self::trial::{Trial, members};
 use super::analysis::{Context, Task};
-use super::options::invalid;
 use super::slots::SlotLoads;
 use super::tally::Tally;
-use super::{Analysis, Change, Options, PlanError, Step, shares};
+use super::{Analysis, Change, Options, PlanError, Step, clients, shares};
 use crate::keyspace::Load;
-use crate::placement::registry::{self, Descriptor, Family};
+use crate::placement::registry::{Descriptor, Family};
 use crate::placement::topology::{Edit, Node, Topology};
 
 /// Compares the topology's own placement with other algorithms on the same nodes. With no edits,
@@ -27,25 +26,18 @@ pub fn compare(
     change: &Change,
     options: &Options,
 ) -> Result<Analysis<Comparison>, PlanError> {
-    let parse = |name: &String| {
-        let partitioner = format!("kafka-{name}").parse::<Descriptor>();
-        partitioner
-            .or_else(|_| name.parse::<Descriptor>())
-            .map_err(|error| invalid("algorithms", error.to_string()))
+    let is_relevant = |&algorithm: &Descriptor| {
+        algorithm.family() == Family::General && !topology.profile().has_partitions
+            || clients::is_rival(algorithm, topology)
+            || clients::is_offered(algorithm, topology)
     };
     let algorithms = match options.algorithms.as_slice() {
-        [] => registry::all()
-            .filter(|&algorithm| {
-                algorithm.family() == Family::General && !topology.is_kafka()
-                    || is_rival(algorithm, topology)
-            })
-            .filter(|algorithm| algorithm.name() != topology.name())
-            .collect(),
-        names => names.iter().map(parse).collect::<Result<_, _>>()?,
+        [] => clients::others(topology).filter(is_relevant).collect(),
+        names => clients::parse(names, topology)?,
     };
     let is_example = change.is_empty();
     let change = if is_example {
-        Change::Edits(vec![Edit::Add(example_node(topology)?)])
+        Change::Edits(vec![example_edit(topology)?])
     } else {
         change.clone()
     };
@@ -68,25 +60,15 @@ pub fn compare(
     Analysis::new(topology, options, task)
 }
 
-/// Returns whether another client of the same servers could be using `algorithm`.
-fn is_rival(algorithm: Descriptor, topology: &Topology) -> bool {
-    topology.family() == Some(algorithm.family())
-        && match algorithm.family() {
-            Family::Kafka | Family::Graphite => true,
-            Family::Memcached => topology.pool().is_none(),
-            _ => false,
-        }
-}
-
-/// Returns a new node like the first that serves keys. In Cassandra it gets random tokens.
-fn example_node(topology: &Topology) -> Result<Node, PlanError> {
+/// Adds a node like the first that serves keys. In Cassandra it gets random tokens.
+fn example_edit(topology: &Topology) -> Result<Edit, PlanError> {
     let model = topology
         .nodes()
         .iter()
         .find(|node| node.is_serving())
         .ok_or(PlanError::NoNodes)?;
-    if topology.is_kafka() {
-        return Ok(Node::new(topology.nodes().len().to_string()));
+    if topology.profile().has_partitions {
+        return Ok(Edit::Partitions(topology.nodes().len() + 1));
     }
     let mut names = (1..).map(|port| format!("new-node:{port}"));
     let name = names
@@ -102,13 +84,13 @@ fn example_node(topology: &Topology) -> Result<Node, PlanError> {
             i128::from(random.cast_signed())
         }
     };
-    Ok(Node {
+    Ok(Edit::Add(Node {
         tokens: (0..model.tokens.len()).map(token).collect(),
         name,
         address: None,
         id: None,
         ..model.clone()
-    })
+    }))
 }
 
 struct Comparing {
@@ -150,15 +132,19 @@ impl Task<Comparison> for Comparing {
         } else if self.contenders.is_empty() {
             self.trial = Some(Trial::current(before, &self.after));
         } else if let Some(&algorithm) = self.algorithms.get(self.contenders.len() - 1) {
+            // Whoever names another system's placement wants to know whether the two agree.
+            let is_client = clients::is_rival(algorithm, before)
+                || algorithm.family() != Family::General && !context.options.algorithms.is_empty();
+            let client = is_client.then(|| before.under(algorithm).ok()).flatten();
             match Trial::of(algorithm, before, &self.after) {
-                Ok(trial) => self.trial = Some(trial),
+                Ok(trial) => self.trial = Some(trial.compared_with(client)),
                 Err(error) => self.contenders.push(Contender {
                     name: algorithm.to_string(),
                     note: Some(error.to_string()),
                     ..Contender::default()
                 }),
             }
-        } else if before.is_kafka() {
+        } else if before.profile().has_partitions {
             return Ok(Step::Done(self.report(context, Vec::new())));
         } else {
             let curve = self
@@ -180,7 +166,10 @@ impl Comparing {
         let nodes = Tally::new(&context.topology, &self.after).nodes;
         let mut notes = context.notes(&[&context.topology]);
         if self.is_example {
-            notes.push("No change was given, so the comparison adds one node.".to_owned());
+            let node = &context.input.terms.node;
+            notes.push(format!(
+                "No change was given, so the comparison adds one {node}."
+            ));
         }
         let mut comparison = Comparison {
             summary: String::new(),
@@ -193,9 +182,11 @@ impl Comparing {
                     .iter()
                     .map(|node| (node.share_before, node.share_after)),
             ),
+            recommended: None,
             contenders: self.contenders.clone(),
             curve,
         };
+        comparison.recommended = comparison.best().map(|row| row.name.clone());
         comparison.summary = context.headline(comparison.summarize(self.is_example));
         comparison
     }

@@ -39,10 +39,17 @@ impl Diff {
                 names.len() - 1
             })
         };
+        let machine = |node: &Node| {
+            if before.family() == after.family() {
+                before.identity(node)
+            } else {
+                node.endpoint().to_owned()
+            }
+        };
         let numbers = after
             .nodes()
             .iter()
-            .zip(match_nodes(before.nodes(), after.nodes()))
+            .zip(match_nodes(before.nodes(), after.nodes(), machine))
             .map(&mut number)
             .collect();
         Self {
@@ -82,6 +89,11 @@ impl Diff {
         self.finish_locating();
     }
 
+    /// Returns whether some node gives the key up.
+    pub(super) fn drops_copy(&self) -> bool {
+        self.old.iter().any(|node| !self.new.contains(node))
+    }
+
     /// Returns the source and target of each new copy. A node that gives the key up is the source,
     /// or else the key's owner.
     pub(super) fn copies(&self) -> impl Iterator<Item = (usize, usize)> {
@@ -94,8 +106,11 @@ impl Diff {
 
 /// Finds each new node among the old. Data stays with a machine, so a name that now has another
 /// address is a new node, and an address that now has another name is not.
-pub(super) fn match_nodes(old: &[Node], new: &[Node]) -> Vec<Option<usize>> {
-    let endpoint = |node: &Node| node.address.clone().unwrap_or_else(|| node.name.clone());
+pub(super) fn match_nodes(
+    old: &[Node],
+    new: &[Node],
+    machine: impl Fn(&Node) -> String,
+) -> Vec<Option<usize>> {
     let mut by_name: BTreeMap<_, _> = old.iter().map(|node| &node.name).zip(0..).collect();
     let mut same_name = |node: &Node| {
         let known: &Node = &old[*by_name.get(&node.name)?];
@@ -107,11 +122,11 @@ pub(super) fn match_nodes(old: &[Node], new: &[Node]) -> Vec<Option<usize>> {
     let matches: Vec<_> = new.iter().map(&mut same_name).collect();
     let mut by_address: BTreeMap<_, _> = by_name
         .into_values()
-        .map(|index| (endpoint(&old[index]), index))
+        .map(|index| (machine(&old[index]), index))
         .collect();
     new.iter()
         .zip(matches)
-        .map(|(node, found)| found.or_else(|| by_address.remove(&endpoint(node))))
+        .map(|(node, found)| found.or_else(|| by_address.remove(&machine(node))))
         .collect()
 }
 

@@ -3,7 +3,7 @@
 mod table;
 
 pub(super) use self::table::Builder;
-pub use self::table::{Cell, Table};
+pub use self::table::{Cell, Style, Table};
 use super::format::{markdown, printable};
 
 /// A result that can be presented.
@@ -54,7 +54,10 @@ impl Document {
             printable(&self.summary) + "\n",
             lines("", &self.details, printable),
         ];
-        blocks.extend(self.filled().map(|table| table.text(max_rows)));
+        blocks.extend(
+            self.filled()
+                .map(|table| table.section(Style::Text, max_rows)),
+        );
         blocks.push(lines("Note: ", &self.notes, printable));
         join(blocks)
     }
@@ -66,7 +69,10 @@ impl Document {
             format!("# {}\n\n{}\n", self.title, markdown(&self.summary)),
             lines("- ", &self.details, markdown),
         ];
-        blocks.extend(self.filled().map(|table| table.markdown(max_rows)));
+        blocks.extend(
+            self.filled()
+                .map(|table| table.section(Style::Markdown, max_rows)),
+        );
         if !self.notes.is_empty() {
             blocks.push(format!(
                 "## Notes\n\n{}",

@@ -10,12 +10,12 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BinaryHeap};
 
 use self::groups::{Groups, Losses};
-use self::kafka::Topic;
+use self::kafka::Topics;
 use self::quorums::Quorums;
 pub use self::report::{Failures, Heir, Outage};
 use super::analysis::{Context, Task};
 use super::majority::Masters;
-use super::{Analysis, Options, PlanError, Step};
+use super::{Analysis, Input, Options, PlanError, Step};
 use crate::keyspace::Load;
 use crate::placement::topology::{Failover, Topology};
 
@@ -26,25 +26,26 @@ type Severity = (bool, Losses);
 const HEIRS_MAX: usize = 10;
 
 /// Evaluates every node, pair of nodes and zone. Nodes that are down or have failed stay down.
-/// For Kafka, the nodes are the topic's brokers, and the copies its in-sync replicas.
+/// For Kafka, the nodes are the brokers, and the copies the in-sync replicas. If the topology covers
+/// several topics, their partitions are counted instead of keys.
 ///
 /// # Errors
 ///
 /// Fails if an option is invalid, such as a quorum above the number of copies, or if a Kafka topic
 /// does not name its brokers.
 pub fn failures(topology: &Topology, options: &Options) -> Result<Analysis<Failures>, PlanError> {
-    if topology.is_kafka() {
-        let topic = Topic::new(topology)?;
-        outages(&topology.by_broker()?, &topic.quorums(options), Some(topic))
-    } else {
-        outages(topology, options, None)
+    if !topology.profile().has_partitions {
+        return outages(topology, options, None);
     }
+    let brokers = topology.by_broker()?;
+    let topics = Topics::new(topology, &brokers, options)?;
+    Ok(outages(&brokers, &topics.quorums(options), Some(topics))?.of_topic(topology))
 }
 
 fn outages(
     topology: &Topology,
     options: &Options,
-    topic: Option<Topic>,
+    topics: Option<Topics>,
 ) -> Result<Analysis<Failures>, PlanError> {
     let down: Vec<_> = (0..topology.nodes().len())
         .filter(|&node| !topology.nodes()[node].is_live())
@@ -54,10 +55,14 @@ fn outages(
     let live: Vec<_> = (0..topology.nodes().len())
         .filter(|&node| !topology.nodes()[node].is_down)
         .collect();
+    let mut groups = quorums.groups(topology);
+    if let Some(topics) = topics.as_ref().filter(|topics| topics.are_several()) {
+        topics.add_partitions(&mut groups[0]);
+    }
     let task = Outages {
-        groups: quorums.groups(topology),
+        groups,
         masters: Masters::new(topology),
-        topic,
+        topics,
         reroutes: matches!(topology.failover(), Failover::NextNode | Failover::Rehash),
         rows_by_owner: Vec::new(),
         zones: zones(topology, &live),
@@ -112,8 +117,8 @@ struct Outages {
     /// See [`Quorums::groups`].
     groups: Vec<Groups>,
     masters: Masters,
-    /// The Kafka topic, if the nodes are its brokers.
-    topic: Option<Topic>,
+    /// The Kafka topics, if the nodes are their brokers.
+    topics: Option<Topics>,
     /// Whether a failed node's keys go to nodes that have no copy, as in a cache.
     reroutes: bool,
     /// Indices into the sample.
@@ -132,6 +137,9 @@ impl Task<Failures> for Outages {
     }
 
     fn count(&mut self, topology: &Topology, key: &[u8], load: Load) {
+        if self.several_topics().is_some() {
+            return;
+        }
         for groups in &mut self.groups {
             groups.add(topology, key, load);
         }
@@ -139,7 +147,9 @@ impl Task<Failures> for Outages {
 
     /// Evaluates one outage.
     fn step(&mut self, context: &Context) -> Result<Step<Failures>, PlanError> {
-        context.require_keys()?;
+        if self.several_topics().is_none() {
+            context.require_keys()?;
+        }
         let done = self.report.nodes.len();
         if done == 0 {
             self.index(context);
@@ -164,20 +174,43 @@ impl Task<Failures> for Outages {
 }
 
 impl Outages {
+    /// Returns the topics whose partitions are counted instead of keys.
+    fn several_topics(&self) -> Option<&Topics> {
+        self.topics.as_ref().filter(|topics| topics.are_several())
+    }
+
+    fn input(&self, context: &Context) -> Input {
+        let topics = self.several_topics();
+        topics.map_or_else(
+            || context.input.clone(),
+            |topics| topics.input(&context.input),
+        )
+    }
+
     fn finish(&self, context: &Context) -> Result<Failures, PlanError> {
-        let (mut report, topic) = (self.report.clone(), self.topic.as_ref());
-        report.sort();
-        let today = self.outage(context, &[])?;
-        let mut notes = context.notes(&[&context.topology]);
-        notes.push(headline::model(&context.topology, topic).to_owned());
-        Ok(Failures {
-            summary: context.headline(headline::summary(context, &report, &today, topic)),
+        let topics = self.topics.as_ref();
+        let mut report = Failures {
             placement: context.topology.description(),
-            input: context.input.clone(),
-            notes,
-            has_brokers: topic.is_some(),
-            ..report
-        })
+            input: self.input(context),
+            has_brokers: topics.is_some(),
+            topics: topics
+                .map(|topics| topics.names.clone())
+                .unwrap_or_default(),
+            ..self.report.clone()
+        };
+        report.sort();
+        let summary = headline::summary(context, &report, &self.outage(context, &[])?, topics);
+        (report.summary, report.notes) = match self.several_topics() {
+            Some(topics) => (summary, topics.notes()),
+            None => (
+                context.headline(summary),
+                context.notes(&[&context.topology]),
+            ),
+        };
+        report
+            .notes
+            .push(headline::model(&context.topology).to_owned());
+        Ok(report)
     }
 
     fn index(&mut self, context: &Context) {
@@ -226,9 +259,10 @@ impl Outages {
         };
         let mut heirs = Vec::from_iter(inherited);
         heirs.sort_by_key(|(_, load)| Reverse((load.requests, load.keys)));
+        let total = self.input(context).total.keys as f64;
         let [no_copy, no_write_quorum, no_read_quorum] =
             worst(self.groups.iter().map(|groups| groups.losses(down)))
-                .map(|keys| keys as f64 / context.input.total.keys as f64);
+                .map(|keys| keys as f64 / total);
         Ok(Outage {
             name: nodes.join(" + "),
             nodes,
@@ -237,6 +271,9 @@ impl Outages {
             no_copy,
             stops_cluster,
             is_datacenter: false,
+            topics: self
+                .several_topics()
+                .map_or_else(Vec::new, |topics| topics.affected(down)),
             inherited: heirs.iter().map(|&(_, load)| load).sum(),
             heir_count: heirs.len(),
             heirs: heirs

@@ -74,6 +74,19 @@ pub fn plural(number: u64, noun: &str) -> String {
     )
 }
 
+/// Puts the first letter in upper case.
+#[must_use]
+pub fn capitalized(text: &str) -> String {
+    let mut chars = text.chars();
+    let initial = chars.next().into_iter().flat_map(char::to_uppercase);
+    initial.chain(chars).collect()
+}
+
+/// Picks the form of a verb that agrees with `number`.
+pub(super) const fn verb<'a>(number: u64, singular: &'a str, plural: &'a str) -> &'a str {
+    if number == 1 { singular } else { plural }
+}
+
 /// Formats a size in decimal units.
 #[must_use]
 pub fn bytes(bytes: u64) -> String {

@@ -1,113 +1,249 @@
 //! Finds the owners of given keys.
 
-use super::analysis::Caveats;
-use super::{Cell, Document, Report, Table, format};
+mod report;
+
+use std::borrow::Cow;
+
+pub use self::report::{Location, Locations};
+use super::analysis::{Caveats, quoted};
+use super::format::{count, plural, verb};
+use super::options::{invalid, require_topic};
+use super::{Dump, PlanError, clients};
 use crate::keyspace::Load;
-use crate::placement::{Topology, redis_slot};
+use crate::placement::topology::{KeyKind, Topology, whisper_metric};
 
-pub(super) const PANIC_NOTE: &str = "With so few healthy hosts Envoy is in panic mode, and sends requests to the unhealthy ones too.";
-
-/// The owners of some keys.
-#[derive(Clone, Debug, PartialEq)]
-#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
-#[cfg_attr(feature = "serde", serde(rename_all = "camelCase"))]
-#[non_exhaustive]
-pub struct Locations {
-    /// The answer in words.
-    #[cfg_attr(feature = "serde", serde(default))]
-    pub summary: String,
-    /// What the system hashes.
-    #[cfg_attr(feature = "serde", serde(default))]
-    pub hashed: String,
-    /// The system and its settings.
-    pub placement: String,
-    /// Assumptions and caveats.
-    pub notes: Vec<String>,
-    /// The keys, in the order given.
-    pub keys: Vec<Location>,
-}
-
-/// The owners of one key.
-#[derive(Clone, Debug, PartialEq)]
-#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
-#[cfg_attr(feature = "serde", serde(rename_all = "camelCase"))]
-#[non_exhaustive]
-pub struct Location {
-    /// The key, in printable form.
-    pub key: String,
-    /// The node that serves it, then those with other copies. Empty if none does.
-    pub owners: Vec<String>,
-    /// Its slot in a Redis Cluster.
-    pub slot: Option<u16>,
-}
+/// The most keys that the summary answers for one by one.
+const SPELLED_OUT_MAX: u64 = 3;
 
 /// Finds the owners of `keys`.
 pub fn locate(topology: &Topology, keys: impl IntoIterator<Item = impl AsRef<[u8]>>) -> Locations {
-    let mut caveats = Caveats::default();
-    let mut locate = |key: &[u8]| {
-        caveats.check(
-            topology,
-            key,
-            Load {
-                keys: 1,
-                requests: 1,
-                bytes: 0,
-            },
-        );
-        Location::new(topology, key)
-    };
-    let keys: Vec<_> = keys.into_iter().map(|key| locate(key.as_ref())).collect();
-    let (placement, hashed) = (topology.description(), topology.hashed().description);
-    let summary = format!(
-        "{} under {placement}, which hashes {hashed}.",
-        format::plural(keys.len() as u64, "key")
-    );
-    let mut notes = topology.warnings().to_vec();
-    notes.extend(topology.ignores_health().then(|| PANIC_NOTE.to_owned()));
-    Locations {
-        summary: caveats.before(topology, summary),
-        hashed,
-        placement,
-        notes,
-        keys,
-    }
+    Locator::under_one(topology).locate_all(keys)
 }
 
-impl Location {
-    /// Finds the owners of `key`.
-    #[must_use]
-    pub fn new(topology: &Topology, key: &[u8]) -> Self {
-        let mut owners = vec![0; topology.replicas()];
-        let found = topology.owners(key, &mut owners);
+/// Finds owners one key at a time, in bounded memory, and under several placements at once.
+///
+/// [`count`](Self::count) every key for the summary, and [`locate`](Self::locate) those to list.
+#[derive(Debug)]
+pub struct Locator {
+    topology: Topology,
+    has_metrics: bool,
+    alternatives: Vec<Alternative>,
+    caveats: Caveats,
+    keys: u64,
+    /// The number of keys that each node serves.
+    served: Vec<u64>,
+    /// The most owners of any key so far.
+    copies: usize,
+    owners: Vec<usize>,
+}
+
+#[derive(Debug)]
+struct Alternative {
+    name: &'static str,
+    topology: Topology,
+    /// The number of keys that it places elsewhere.
+    disputed: u64,
+}
+
+impl Locator {
+    /// Prepares to locate keys in `topology`, and on its nodes under each of `algorithms`. `all`
+    /// stands for the system's other clients and settings.
+    ///
+    /// # Errors
+    ///
+    /// Fails if an algorithm is unknown or cannot place keys on these nodes, and like
+    /// [`Topology::require_topic`].
+    pub fn new(topology: &Topology, algorithms: &[String]) -> Result<Self, PlanError> {
+        require_topic(topology)?;
+        let mut locator = Self::under_one(topology);
+        for placement in clients::parse(algorithms, topology)? {
+            match topology.under(placement) {
+                Ok(topology) => locator.alternatives.push(Alternative {
+                    name: placement.name(),
+                    topology,
+                    disputed: 0,
+                }),
+                // Not every client takes the nodes' weights.
+                Err(_) if algorithms == ["all"] => {}
+                Err(error) => return Err(invalid("algorithms", error.to_string())),
+            }
+        }
+        Ok(locator)
+    }
+
+    fn under_one(topology: &Topology) -> Self {
         Self {
-            key: format::key(key),
-            owners: owners[..found]
-                .iter()
-                .map(|&node| topology.nodes()[node].name.clone())
-                .collect(),
-            slot: topology.slots().map(|_| redis_slot(key)),
+            topology: topology.clone(),
+            has_metrics: topology.hashed().kind == KeyKind::Metric,
+            alternatives: Vec::new(),
+            caveats: Caveats::new(topology),
+            keys: 0,
+            served: vec![0; topology.nodes().len()],
+            copies: 0,
+            owners: vec![0; topology.replicas()],
         }
     }
-}
 
-impl Report for Locations {
-    fn document(&self) -> Document {
-        let table = Table::of("keys", "Owners", &self.keys)
-            .column("Key", |row| Cell::text(&row.key))
-            .column("Slot", |row| {
-                row.slot
-                    .map_or(Cell::Empty, |slot| Cell::Number(slot.into()))
-            })
-            .column("Owner", |row| {
-                Cell::text(row.owners.first().map_or("(none)", String::as_str))
-            })
-            .column("Other copies", |row| {
-                Cell::list(row.owners.get(1..).unwrap_or_default())
-            });
-
-        Document {
-            notes: self.notes.clone(),
-            ..Document::new("Key locations", &self.summary, [table.build()])
+    /// Counts `key` for the summary. `requests` is the number of requests or records that have it.
+    pub fn count(&mut self, key: &[u8], requests: u64) {
+        let key = self.resolve(key);
+        let load = Load {
+            keys: 1,
+            requests,
+            bytes: 0,
+        };
+        self.caveats.check(&key, load);
+        self.keys += 1;
+        let found = self.topology.owners(&key, &mut self.owners);
+        self.copies = self.copies.max(found);
+        if found > 0 {
+            self.served[self.owners[0]] += 1;
         }
+        for other in &mut self.alternatives {
+            other.disputed += u64::from(!clients::agree(&self.topology, &other.topology, &key));
+        }
+    }
+
+    /// Adds what a dump of Kafka records tells besides its keys. Returns `true` if it has an empty
+    /// key, which is then counted, and should be listed too.
+    pub fn add_dump(&mut self, dump: &Dump) -> bool {
+        let empty = self.caveats.add_dump(dump);
+        if empty > 0 {
+            self.count(b"", empty);
+        }
+        empty > 0
+    }
+
+    /// Finds the owners of `key`, without counting it.
+    #[must_use]
+    pub fn locate(&self, key: &[u8]) -> Location {
+        let key = self.resolve(key);
+        let owner = |Alternative { topology, .. }: &Alternative| {
+            Some(topology.nodes()[topology.owner(&key)?].name.clone())
+        };
+        Location {
+            alternatives: self.alternatives.iter().map(owner).collect(),
+            ..Location::new(&self.topology, &key)
+        }
+    }
+
+    /// Counts and lists all of `keys`.
+    pub fn locate_all(mut self, keys: impl IntoIterator<Item = impl AsRef<[u8]>>) -> Locations {
+        let mut located = Vec::new();
+        for key in keys {
+            self.count(key.as_ref(), 1);
+            located.push(self.locate(key.as_ref()));
+        }
+        self.report(located)
+    }
+
+    /// Summarizes the counted keys, and lists `keys`: all of them, or the first.
+    #[must_use]
+    pub fn report(&self, keys: Vec<Location>) -> Locations {
+        let answers = if self.keys <= SPELLED_OUT_MAX && self.keys == keys.len() as u64 {
+            keys.iter().map(|key| self.answer(key)).collect()
+        } else {
+            self.totals()
+        };
+        let confirmation = Vec::from_iter(self.caveats.confirmation());
+        let mut sentences = [answers, self.caveats.warnings(), confirmation].concat();
+        if sentences.is_empty() {
+            sentences.push("There are no keys to place.".to_owned());
+        }
+        Locations {
+            summary: sentences.join(" "),
+            hashed: self.topology.hashed().description,
+            placement: self.topology.description(),
+            notes: [self.topology.notes(), self.caveats.notes()].concat(),
+            terms: self.topology.profile().into(),
+            copies: self.copies,
+            has_brokers: self.topology.partitions().next().is_some(),
+            algorithms: self
+                .alternatives
+                .iter()
+                .map(|other| other.name.to_owned())
+                .collect(),
+            partition_check: self.caveats.partition_check.clone(),
+            keys,
+        }
+    }
+
+    /// Lets the path of a whisper file stand for its metric.
+    fn resolve<'a>(&self, key: &'a [u8]) -> Cow<'a, [u8]> {
+        let path = self.has_metrics.then(|| str::from_utf8(key).ok()).flatten();
+        let metric = path
+            .filter(|path| path.contains('/'))
+            .and_then(whisper_metric);
+        metric.map_or(key.into(), |metric| metric.into_bytes().into())
+    }
+
+    fn answer(&self, location: &Location) -> String {
+        let profile = self.topology.profile();
+        let place = |owner: Option<&String>| match owner {
+            Some(owner) if profile.has_partitions => format!("is in partition {owner}"),
+            Some(owner) => format!("is on {owner}"),
+            None => format!("has no {}", profile.owner),
+        };
+        let owner = location.owners.first();
+        let mut answer = format!("{} {}", quoted(location.key.as_bytes()), place(owner));
+        answer.extend(location.slot.map(|slot| format!(" (slot {slot})")));
+        let node = owner.and_then(|owner| self.topology.find(owner).ok());
+        let is_described = node.is_some_and(|node| self.topology.nodes()[node].brokers.is_some());
+        match (&location.leader, &location.owners[..]) {
+            (Some(leader), _) => answer += &format!(", whose leader is broker {leader}"),
+            (None, _) if is_described => answer += ", which has no leader and is offline",
+            (None, [_, other]) => answer += &format!(", with a copy on {other}"),
+            (None, [_, others @ ..]) if !others.is_empty() => {
+                answer += &format!(", with copies on {}", others.join(", "));
+            }
+            _ => {}
+        }
+        for (other, owner) in self.alternatives.iter().zip(&location.alternatives) {
+            answer += &format!("; under {} it {}", other.name, place(owner.as_ref()));
+        }
+        answer + "."
+    }
+
+    fn totals(&self) -> Vec<String> {
+        let (profile, placed) = (self.topology.profile(), self.served.iter().sum::<u64>());
+        let busiest = self
+            .served
+            .iter()
+            .enumerate()
+            .rev()
+            .max_by_key(|&(_, keys)| keys);
+        let Some((busiest, &most)) = busiest.filter(|_| placed > 0) else {
+            return vec![format!(
+                "None of the {} has any {}.",
+                plural(self.keys, "key"),
+                profile.owner
+            )];
+        };
+        let used = self.served.iter().filter(|&&keys| keys > 0).count() as u64;
+        let serving = self
+            .topology
+            .nodes()
+            .iter()
+            .filter(|node| node.is_serving());
+        let mut sentences = vec![format!(
+            "{} {} to {} of {}. The most, {}, {} to {}{}.",
+            plural(placed, "key"),
+            verb(placed, "goes", "go"),
+            count(used),
+            plural(used.max(serving.count() as u64), profile.node),
+            count(most),
+            verb(most, "goes", "go"),
+            if profile.has_partitions {
+                "partition "
+            } else {
+                ""
+            },
+            self.topology.nodes()[busiest].name
+        )];
+        sentences.extend(self.alternatives.iter().map(|other| match other.disputed {
+            0 => format!("{} agrees on every key.", other.name),
+            keys => format!("{} disagrees on {}.", other.name, plural(keys, "key")),
+        }));
+        sentences
     }
 }

@@ -1,5 +1,6 @@
 //! Counts what a change moves.
 
+mod headline;
 mod kafka;
 mod report;
 
@@ -94,8 +95,9 @@ impl Planning {
         let mut notes = context.notes(&[&context.topology, &tally.diff.after]);
         if tally.unserved > 0 {
             let keys = format::plural(tally.unserved, "key");
+            let node = context.topology.profile().node;
             notes.push(format!(
-                "No node serves {keys} today, so no transfer includes them."
+                "No {node} serves {keys} today, so no transfer includes them."
             ));
         }
         if tally.unhashed > 0 {
@@ -103,8 +105,9 @@ impl Planning {
                 format::plural(tally.unhashed, "key"),
                 tally.diff.after.hashed().description,
             );
+            let owner = tally.diff.after.profile().owner;
             notes.push(format!(
-                "The new system hashes {hashed}, so it has no fixed owner for {keys}."
+                "The new system hashes {hashed}, and has no fixed {owner} for {keys}."
             ));
         }
         let is_stopped = |topology| Masters::new(topology).lack_majority(&[]);
@@ -125,6 +128,8 @@ impl Planning {
                     .map(|node| (by.of(node.after), node.share_after)),
             ),
             moved: tally.moved,
+            gained: tally.gained,
+            lost_quorum: tally.lost_quorum,
             stops_cluster: !is_stopped(&context.topology) && is_stopped(&tally.diff.after),
             stranded: tally.stranded,
             degraded: tally.degraded,
@@ -150,10 +155,11 @@ impl Planning {
             hot_keys: context.hot_keys.clone(),
             notes,
         };
-        if context.topology.is_kafka() && tally.diff.after.is_kafka() {
-            kafka::adapt(&mut plan, &context.topology, &tally.diff.after);
+        let sides = [&context.topology, &tally.diff.after];
+        if sides.iter().all(|side| !side.profile().moves_data) {
+            kafka::adapt(&mut plan, sides);
         }
-        plan.summary = context.headline(plan.summarize());
+        plan.summary = context.headline(headline::summary(&plan, tally, sides));
         plan
     }
 }

@@ -4,7 +4,7 @@ use std::fmt;
 use std::str::FromStr;
 
 use crate::keyspace::{KeyError, Load};
-use crate::placement::PlacementError;
+use crate::placement::{PlacementError, Topology};
 
 /// A way to measure load.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -49,7 +49,8 @@ pub struct Options {
     pub datacenter: Option<String>,
     /// The number of worst pairs that `failures` lists. It evaluates all.
     pub pairs: usize,
-    /// The names of the algorithms for `compare`. Defaults to all general-purpose ones.
+    /// The names of the algorithms for `compare`. Defaults to the general-purpose ones, and the other
+    /// clients and settings of the same system. `all` stands for those clients and settings.
     pub algorithms: Vec<String>,
     /// The number of distinct keys whose repeats are recognized, at about 11 bytes each.
     pub tracked_keys: usize,
@@ -180,6 +181,13 @@ impl Options {
     pub(super) fn measure(&self) -> Measure {
         self.by.unwrap_or(Measure::Keys)
     }
+}
+
+/// Fails if the topology stands for several Kafka topics, of which none was chosen.
+pub(super) fn require_topic(topology: &Topology) -> Result<(), PlanError> {
+    topology
+        .require_topic()
+        .map_err(|error| invalid("pool", error.to_string()))
 }
 
 pub(super) fn invalid(option: &'static str, message: impl Into<String>) -> PlanError {

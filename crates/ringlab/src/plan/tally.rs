@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use super::Measure;
 use super::diff::Diff;
+use super::majority::{copies, default_quorum, quorum_base};
 use super::shares::fair_shares;
 use crate::keyspace::Load;
 use crate::placement::topology::{Node, Topology};
@@ -34,6 +35,12 @@ pub struct NodeLoad {
     pub sent: Load,
     /// The copies that it receives.
     pub received: Load,
+    /// If it is a Kafka partition, the broker that leads it before the change.
+    #[cfg_attr(feature = "serde", serde(default))]
+    pub leader_before: Option<String>,
+    /// The same after the change.
+    #[cfg_attr(feature = "serde", serde(default))]
+    pub leader_after: Option<String>,
 }
 
 /// The copies that one node sends to another.
@@ -56,8 +63,16 @@ pub(super) struct Tally {
     pub(super) nodes: Vec<NodeLoad>,
     transfers: BTreeMap<(usize, usize), Load>,
     pub(super) total: Load,
-    /// The keys that get at least one new copy.
+    /// The keys that one node gives up and another gets.
     pub(super) moved: Load,
+    /// The keys that get a new copy, and stay on all their nodes.
+    pub(super) gained: Load,
+    /// The copies that a request needs, before and after.
+    pub(super) quorums: [usize; 2],
+    /// The keys that have no live copy today, and those that have some but no quorum.
+    pub(super) unavailable: [Load; 2],
+    /// The keys that have a quorum before the change, and only some copies after.
+    pub(super) lost_quorum: Load,
     /// The number of keys that no node serves before the change.
     pub(super) unserved: u64,
     /// The keys that have a server before the change, and none after.
@@ -98,6 +113,12 @@ impl Tally {
             transfers: BTreeMap::new(),
             total: Load::default(),
             moved: Load::default(),
+            gained: Load::default(),
+            quorums: [before, after].map(|topology| {
+                default_quorum(topology, quorum_base(topology, copies(topology), None))
+            }),
+            unavailable: Default::default(),
+            lost_quorum: Load::default(),
             unserved: 0,
             stranded: Load::default(),
             degraded: Load::default(),
@@ -119,7 +140,7 @@ impl Tally {
         self.diff.locate(key);
         if self.diff.new.is_empty() && self.diff.after.unhashed(key).is_some() {
             self.unhashed += load.keys;
-            self.diff.copy_counts[1] = self.diff.copy_counts[0];
+            self.diff.copy_counts[1] = self.diff.copy_counts[0].max(self.quorums[1]);
         }
         self.add_located(load);
     }
@@ -139,9 +160,17 @@ impl Tally {
             [before, after] if after < before => self.degraded += load,
             _ => {}
         }
+        match self.diff.copy_counts {
+            [0, _] => self.unavailable[0] += load,
+            [before, _] if before < self.quorums[0] => self.unavailable[1] += load,
+            [_, after] if (1..self.quorums[1]).contains(&after) => self.lost_quorum += load,
+            _ => {}
+        }
         for (copy, (from, to)) in self.diff.copies().enumerate() {
-            if copy == 0 {
+            if copy == 0 && self.diff.drops_copy() {
                 self.moved += load;
+            } else if copy == 0 {
+                self.gained += load;
             }
             self.nodes[from].sent += load;
             self.nodes[to].received += load;

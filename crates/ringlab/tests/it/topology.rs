@@ -1,10 +1,13 @@
 //! `Topology` on configuration files and command output.
 
+mod formats;
 mod headlines;
 mod keys;
 mod limits;
 mod outages;
 mod recorded;
+#[cfg(feature = "serde")]
+mod saved;
 mod settings;
 
 use ringlab::placement::topology::{Edit, ParseOptions, Topology, TopologyError};

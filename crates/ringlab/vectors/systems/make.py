@@ -8,7 +8,7 @@ from make import keys
 SYSTEMS = [
     "libmemcached", "hashring", "uhashring", "nginx", "haproxy", "twemproxy", "redis_cluster",
     "cassandra", "groupcache", "envoy", "kafka", "memcached_clients", "graphite",
-    "requests", "key_types",
+    "requests", "key_types", "running_relay",
 ]
 
 

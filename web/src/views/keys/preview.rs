@@ -35,6 +35,9 @@ pub(super) fn Preview(Props { id }: &Props) -> Html {
         report,
         reread: Callback::from(move |options| sender.send(&KeysRequest::Reread(options))),
     };
+    let mut automatic = Options::default();
+    automatic.hashed.clone_from(&options.hashed);
+    let has_overrides = *options != automatic;
     let has_failed = matches!(shared.report.as_deref(), Some(LoadOutcome::Failed { .. }));
     html! {
         <div class="stack preview">
@@ -45,7 +48,7 @@ pub(super) fn Preview(Props { id }: &Props) -> Html {
                 { form.column("Bytes column", Role::Bytes, |options| &mut options.bytes_column) }
             }
             for note in &report.notes { <p class="muted small">{ note }</p> }
-            <details open={has_failed || *options != Options::default()}>
+            <details open={has_failed || has_overrides}>
                 <summary>{ "Format options" }</summary>
                 { form.format(id) }
             </details>

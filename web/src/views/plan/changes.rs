@@ -2,6 +2,7 @@
 
 use std::rc::Rc;
 
+use ringlab::plan::format::capitalized;
 use yew::prelude::*;
 
 use super::IdProps;
@@ -48,7 +49,7 @@ pub(super) fn ChangesCard(IdProps { id }: &IdProps) -> Html {
             <form class="plan-add" {onsubmit}>
                 <input ref={input} class="input" aria-label="Node to add" spellcheck="false" placeholder={results.outline.next_node.clone()}
                     value={(*typed).clone()} oninput={store(&typed)} />
-                <button class="button primary" {disabled}>{ if results.outline.is_kafka { "Add partition" } else { "Add node" } }</button>
+                <button class="button primary" {disabled}>{ format!("Add {}", results.outline.terms.node) }</button>
             </form>
             if !changes.is_empty() {
                 <ul class="plan-staged" aria-label="Staged changes">
@@ -75,6 +76,7 @@ fn staged(id: &str, draft: &DraftHandle, index: usize) -> Html {
     let (verb, tone, text) = match change {
         Staged::Add(text) => ("Add", Tone::Good, text.clone()),
         Staged::Remove(name) => ("Remove", Tone::Bad, name.clone()),
+        Staged::Disable(name) => ("Down", Tone::Bad, format!("broker {name}")),
         Staged::Reweight(name, weight) => ("Weight", Tone::Warn, format!("{name} to {weight}")),
     };
     let on_commit = Callback::from(move |text| {
@@ -103,10 +105,15 @@ struct NodesProps {
 #[component]
 fn Nodes(NodesProps { id, outline }: &NodesProps) -> Html {
     let (draft, filter) = (use_draft(), use_state_eq(String::new));
-    let has_filter = outline.nodes.len() > UNFILTERED_MAX;
+    // A Kafka topic lists its brokers, since nothing can be done to a partition.
+    let (listed, noun) = if outline.brokers.is_empty() {
+        (&outline.nodes, &outline.terms.node)
+    } else {
+        (&outline.brokers, &outline.terms.machine)
+    };
+    let has_filter = listed.len() > UNFILTERED_MAX;
     let wanted = filter.trim().to_lowercase();
-    let matches: Vec<_> = outline
-        .nodes
+    let matches: Vec<_> = listed
         .iter()
         .filter(|node| !has_filter || node.name.to_lowercase().contains(&wanted))
         .collect();
@@ -118,12 +125,12 @@ fn Nodes(NodesProps { id, outline }: &NodesProps) -> Html {
     html! {
         <div class="stack plan-nodes">
             if has_filter {
-                <input class="input" type="search" aria-label="Find a node" placeholder="Find a node" value={(*filter).clone()} oninput={store(&filter)} />
+                <input class="input" type="search" aria-label={format!("Find a {noun}")} placeholder={format!("Find a {noun}")} value={(*filter).clone()} oninput={store(&filter)} />
             }
-            <Table label="Current nodes">
+            <Table label={format!("Current {noun}s")}>
                 <thead>
                     <tr>
-                        <th>{ if outline.is_kafka { "Partition" } else { "Node" } }</th>
+                        <th>{ capitalized(noun) }</th>
                         if outline.has_weights { <th>{ "Weight" }</th> }
                         <th><span class="hidden">{ "Action" }</span></th>
                     </tr>
@@ -143,14 +150,27 @@ fn node_row(id: String, draft: &DraftHandle, node: &NodeRow, outline: &Outline) 
         .changes
         .iter()
         .find(|change| target(change) == Some(&node.name));
-    let is_removed = matches!(change, Some(Staged::Remove(_)));
+    let is_removed = matches!(change, Some(Staged::Remove(_) | Staged::Disable(_)));
     let weight = if let Some(Staged::Reweight(_, weight)) = change {
         *weight
     } else {
         node.weight
     };
     let stage = on(draft, |change| DraftAction::Stage(vec![change]));
-    let (name, removal) = (node.name.clone(), Staged::Remove(node.name.clone()));
+    let name = node.name.clone();
+    let (action, label, removal) = if outline.brokers.is_empty() {
+        (
+            "Remove",
+            format!("Remove {name}"),
+            Staged::Remove(name.clone()),
+        )
+    } else {
+        (
+            "Take down",
+            format!("Take down broker {name}"),
+            Staged::Disable(name.clone()),
+        )
+    };
     let onclick = stage.reform(move |_| removal.clone());
     let on_commit = Callback::from(move |text: String| {
         let weight = text
@@ -173,9 +193,9 @@ fn node_row(id: String, draft: &DraftHandle, node: &NodeRow, outline: &Outline) 
                 </td>
             }
             <td class="number">
-                if !outline.is_kafka {
-                    <button class="button quiet small" aria-label={format!("Remove {}", node.name)} aria-disabled={is_removed.to_string()} {onclick}>
-                        { "Remove" }
+                if outline.can_remove || !outline.brokers.is_empty() {
+                    <button class="button quiet small" aria-label={label} aria-disabled={is_removed.to_string()} {onclick}>
+                        { action }
                     </button>
                 }
             </td>

@@ -1,6 +1,6 @@
 //! The figures and charts of the failure impact.
 
-use ringlab::plan::format::count;
+use ringlab::plan::format::{capitalized, count};
 use ringlab::plan::{Failures, Measure, Outage};
 use yew::prelude::*;
 
@@ -12,13 +12,13 @@ const WORST_SHOWN: usize = 10;
 pub(super) fn view(failures: &Failures) -> Html {
     let harmful =
         |outages: &[Outage]| outages.iter().filter(|outage| loss(outage) > 0.0).count() as u64;
+    let (unit, machines) = (
+        failures.unit(),
+        capitalized(&failures.input.terms.machine) + "s",
+    );
     let kinds = [
         (
-            if failures.has_brokers {
-                "Brokers"
-            } else {
-                "Nodes"
-            },
+            machines.as_str(),
             &failures.nodes,
             harmful(&failures.nodes),
             failures.nodes.len() as u64,
@@ -44,16 +44,20 @@ pub(super) fn view(failures: &Failures) -> Html {
     html! {
         <>
             <dl class="stats">
-                <Stat label="Copies of a key" value={failures.copies.to_string()}
-                    note={format!("a read needs {}, a write {}", failures.read_quorum, failures.write_quorum)} />
+                if failures.topics.is_empty() {
+                    <Stat label="Copies of a key" value={failures.copies.to_string()}
+                        note={format!("a read needs {}, a write {}", failures.read_quorum, failures.write_quorum)} />
+                } else {
+                    <Stat label="Topics" value={count(failures.topics.len() as u64)} note={format!("with {} partitions", count(failures.input.total.keys))} />
+                }
                 for (kind, _, harmful, all) in kinds.into_iter().filter(|&(.., all)| all > 0) {
                     <Stat label={format!("{kind} that can fail")} value={format!("{} of {}", count(all - harmful), count(all))}
-                        note={format!("with {lost} left for every key")} tone={if harmful == 0 { Tone::Good } else { Tone::Warn }} />
+                        note={format!("with {lost} left for every {unit}")} tone={if harmful == 0 { Tone::Good } else { Tone::Warn }} />
                 }
             </dl>
             <div class="plan-charts">
                 for (kind, outages, ..) in kinds {
-                    { worst(format!("Worst {}: keys without {lost}", kind.to_lowercase()), outages) }
+                    { worst(format!("Worst {}: {unit}s without {lost}", kind.to_lowercase()), outages) }
                 }
                 { heirs(failures) }
             </div>
@@ -102,7 +106,12 @@ fn heirs(failures: &Failures) -> Option<Html> {
         })
         .collect();
     let kind = if failures.has_brokers { "broker " } else { "" };
+    let load = if failures.topics.is_empty() {
+        "requests"
+    } else {
+        "partitions"
+    };
     Some(
-        html! { <BarChart title={format!("Who takes the requests of {kind}{}", outage.name)} {bars} unit={Unit::Percent} export=true /> },
+        html! { <BarChart title={format!("Who takes the {load} of {kind}{}", outage.name)} {bars} unit={Unit::Percent} export=true /> },
     )
 }

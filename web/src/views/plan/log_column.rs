@@ -5,20 +5,16 @@ use ringlab_sim::engine::protocol::KeySource;
 use yew::prelude::*;
 
 use super::planner::use_planner;
-use crate::hooks::{use_channel, use_shared};
+use super::reading::use_reading;
+use crate::hooks::use_shared;
 use crate::ui::widgets::{Notice, Tone};
-use crate::wire::keys::{KeysChannel, KeysRequest, Reading};
+use crate::wire::keys::{KeysRequest, Reading};
 
 /// All views share the keys, so a new topology does not replace them unasked.
 #[component]
 pub(super) fn LogColumnNotice() -> Html {
     let (shared, outline) = (use_shared(), use_planner().results.outline);
-    let reading = use_state_eq(|| None::<Reading>);
-    let setter = reading.setter();
-    let sender = use_channel::<KeysChannel>(move |reading| setter.set(reading));
-    use_effect_with((shared.load_count, sender.clone()), |(_, sender)| {
-        sender.send(&KeysRequest::Describe)
-    });
+    let (reading, send) = use_reading();
     let is_in_use = |reading: &&Reading| match shared.spec.as_ref().map(|spec| &spec.keys) {
         Some(KeySource::Own { label, .. }) => *label == reading.label,
         _ => false,
@@ -34,14 +30,14 @@ pub(super) fn LogColumnNotice() -> Html {
         .columns
         .iter()
         .find(|column| column.role == Some(Role::Key));
-    let Some(used) = used.filter(|_| is_log && !outline.hashed.is_empty()) else {
+    let Some((used, hashed)) = used.filter(|_| is_log).zip(outline.hashed.as_ref()) else {
         return Html::default();
     };
     let wanted = (report.columns.iter().zip(1..))
         .find(|(column, _)| Some(&column.name) == outline.log_column.as_ref());
     let problem = format!(
         "The keys are the log's {} column, but this topology hashes {}",
-        used.name, outline.hashed
+        used.name, hashed.description
     );
     match wanted {
         Some((column, _)) if column.name == used.name => Html::default(),
@@ -50,7 +46,7 @@ pub(super) fn LogColumnNotice() -> Html {
         Some((column, number)) => {
             let mut options = options.clone();
             options.key_column = Some(format!("{number}"));
-            let onclick = move |_| sender.send(&KeysRequest::Reread(options.clone()));
+            let onclick = move |_| send.emit(KeysRequest::Reread(options.clone()));
             html! {
                 <Notice tone={Tone::Warn}>
                     { format!("{problem}. ") }

@@ -13,17 +13,24 @@ use crate::ui::widgets::{Notice, Stat, Tone};
 use crate::wire::placement::Placement;
 
 pub(super) fn view(plan: &Plan, placement: &Placement, assumed_bytes: Option<u64>) -> Html {
+    let owner = if plan.records_stay {
+        &plan.input.terms.owner
+    } else {
+        "primary"
+    };
     html! {
         <>
             if plan.has_change {
                 { costs(plan, assumed_bytes) }
+            } else if plan.records_stay {
+                <Notice>{ "This is the topic today. Add a partition or take a broker down to get a plan." }</Notice>
             } else {
                 <Notice>{ "This is the cluster today. Add or remove a node, or change a weight, to get a migration plan." }</Notice>
             }
             <div class="plan-charts">
                 // The picture draws the loaded keys.
                 if !plan.input.is_hash_space {
-                    <PlacementFigure title={if plan.has_change { "Keys that change primary" } else { "Keys by primary" }} placement={Rc::new(placement.clone())} export=true />
+                    <PlacementFigure title={if plan.has_change { format!("Keys that change {owner}") } else { format!("Keys by {owner}") }} placement={Rc::new(placement.clone())} export=true />
                 }
                 { loads(&plan.nodes, &plan.input, plan.by, plan.has_change, |node| node.share_after) }
                 if !plan.transfers.is_empty() { { transfers(plan) } }
@@ -100,7 +107,7 @@ pub(super) fn loads(
     let title = match (has_replicas(nodes, input), by) {
         (true, Measure::Keys) => "Copies per node".to_owned(),
         (true, _) => format!("Load per node, in {by} of all copies"),
-        (false, _) => format!("Load per node, in {by}"),
+        (false, _) => format!("Load per {}, in {by}", input.terms.node),
     };
     html! { <BarChart {title} bars={bars.collect::<Vec<_>>()} unit={unit(by)} export=true /> }
 }

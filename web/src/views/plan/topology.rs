@@ -2,6 +2,7 @@
 
 use js_sys::Uint8Array;
 use ringlab::placement::import::IMPORT_BYTES_MAX;
+use ringlab::plan::format;
 use wasm_bindgen_futures::{JsFuture, spawn_local};
 use web_sys::{File, HtmlInputElement, HtmlTextAreaElement, TextDecoder};
 use yew::prelude::*;
@@ -43,11 +44,6 @@ pub(super) fn TopologyCard(IdProps { id }: &IdProps) -> Html {
     let oninput = configure(&draft, |config, event: InputEvent| {
         config.text = event.target_unchecked_into::<HtmlTextAreaElement>().value()
     });
-    let (one, many) = if outline.is_kafka {
-        ("partition", "partitions")
-    } else {
-        ("node", "nodes")
-    };
     let (value, placeholder) = displayed(&config.text);
     let error = match &planner.results.status {
         Status::Failed(Problem::Topology(message)) => Some(reason(message)),
@@ -73,7 +69,7 @@ pub(super) fn TopologyCard(IdProps { id }: &IdProps) -> Html {
                     } else if !outline.nodes.is_empty() {
                         <p class="muted">
                             if config.is_simulated() { { "Using the simulated cluster. " } }
-                            { format!("{}, {}.", plural(outline.nodes.len() as u64, one, many), outline.description) }
+                            { format!("{}, {}.", format::plural(outline.nodes.len() as u64, &outline.terms.node), outline.description) }
                         </p>
                     }
                 </div>
@@ -136,15 +132,26 @@ fn example_picker(draft: &DraftHandle) -> Html {
 /// Asks for what the text leaves open.
 fn choices(draft: &DraftHandle, choices: &Choices) -> Html {
     let config = &draft.inputs.config;
-    let (systems, pools) = (choices.systems.clone(), choices.pools.clone());
+    let systems = choices.systems.clone();
+    let all_topics = choices.has_topics.then_some(None);
+    let pools: Vec<_> = all_topics
+        .into_iter()
+        .chain(choices.pools.iter().cloned().map(Some))
+        .collect();
+    let pool_names: Vec<_> = pools
+        .iter()
+        .map(|name| name.as_deref().unwrap_or("All topics").to_owned())
+        .collect();
+    let chosen = if choices.has_topics {
+        &config.pool
+    } else {
+        &choices.pool
+    };
     let system = systems
         .iter()
         .position(|name| config.system.as_ref() == Some(name))
         .unwrap_or(systems.len());
-    let pool = pools
-        .iter()
-        .position(|name| choices.pool.as_ref() == Some(name))
-        .unwrap_or(0);
+    let pool = pools.iter().position(|name| name == chosen).unwrap_or(0);
     let on_system = configure(draft, move |config, index: usize| {
         config.system = systems.get(index).cloned()
     });
@@ -161,8 +168,11 @@ fn choices(draft: &DraftHandle, choices: &Choices) -> Html {
     let on_key_type = configure(draft, |config, event: Event| {
         config.key_type = event.target_unchecked_into::<HtmlInputElement>().value()
     });
+    let on_quorum = configure(draft, |config, index: usize| {
+        config.is_local_quorum = index == 1
+    });
     let on_pool = configure(draft, move |config, index: usize| {
-        config.pool = pools.get(index).cloned()
+        config.pool = pools.get(index).cloned().flatten()
     });
     html! {
         <>
@@ -172,14 +182,15 @@ fn choices(draft: &DraftHandle, choices: &Choices) -> Html {
             if !choices.algorithms.is_empty() {
                 { choice("Hashing", ["Default"].into_iter().chain(choices.algorithms.iter().map(String::as_str)), algorithm, on_algorithm) }
             }
-            if !choices.pools.is_empty() { { choice("Pool", &choices.pools, pool, on_pool) } }
-            if choices.has_key_type {
+            if !choices.pools.is_empty() { { choice(if choices.has_topics { "Topic" } else { "Pool" }, pool_names, pool, on_pool) } }
+            if let Some(examples) = &choices.key_types {
                 <label class="option">
                     { "Key type" }
-                    <input class="input" placeholder="text, uuid or text,int" value={config.key_type.clone()} onchange={on_key_type} />
+                    <input class="input" placeholder={examples.clone()} value={config.key_type.clone()} onchange={on_key_type} />
                 </label>
             }
             if let Some(datacenters) = &choices.datacenters { { replication(draft, datacenters) } }
+            if choices.has_local_quorum { { choice("Consistency", ["QUORUM", "LOCAL_QUORUM"], config.is_local_quorum.into(), on_quorum) } }
         </>
     }
 }
@@ -198,9 +209,6 @@ fn replication(draft: &DraftHandle, datacenters: &[String]) -> Html {
             on_change,
         )
     };
-    let on_quorum = configure(draft, |config, index: usize| {
-        config.is_local_quorum = index == 1
-    });
     let on_strategy = configure(draft, |config, index: usize| config.is_simple = index == 1);
     html! {
         <>
@@ -209,7 +217,6 @@ fn replication(draft: &DraftHandle, datacenters: &[String]) -> Html {
                 { factor(WHOLE_CLUSTER) }
             } else {
                 { for datacenters.iter().map(|name| factor(name)) }
-                if datacenters.len() > 1 { { choice("Consistency", ["QUORUM", "LOCAL_QUORUM"], config.is_local_quorum.into(), on_quorum) } }
             }
         </>
     }

@@ -1,4 +1,6 @@
-//! Links to a plan: `plan1.`, the plan as zlib-compressed JSON in base64url, a dot and the run's link.
+//! Links to a plan: `plan2.`, the plan as zlib-compressed JSON in base64url, a dot and the run's link.
+//!
+//! Its topology is a saved one. In `plan1.` links, which still open, it is a text of its own system.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
@@ -8,13 +10,14 @@ use ringlab_sim::engine::protocol::ClusterSpec;
 use ringlab_sim::lab::protocol::LinkError;
 use ringlab_sim::spec::FRAGMENT_BYTES_MAX;
 
-use super::rewrite::rewrite;
+use super::topology::save;
 use crate::wire::link::SharedPlan;
 
 #[cfg(test)]
 mod tests;
 
-const PREFIX: &str = "plan1.";
+const PREFIX: &str = "plan2.";
+const FIRST_PREFIX: &str = "plan1.";
 /// Maximum decompressed size, so that a small link cannot exhaust memory.
 const JSON_BYTES_MAX: usize = 4 << 20;
 const COMPRESSION_LEVEL: u8 = 6;
@@ -25,7 +28,7 @@ pub(crate) fn encode(
     spec: &ClusterSpec,
     run: &str,
 ) -> Result<String, String> {
-    plan.inputs.config = rewrite(&plan.inputs, spec)?;
+    plan.inputs.config = save(&plan.inputs.config, spec)?;
     let json = serde_json::to_vec(&plan).map_err(|error| error.to_string())?;
     let packed = URL_SAFE_NO_PAD.encode(compress_to_vec_zlib(&json, COMPRESSION_LEVEL));
     if json.len() > JSON_BYTES_MAX || packed.len() > FRAGMENT_BYTES_MAX {
@@ -38,7 +41,8 @@ pub(crate) fn encode(
 
 /// Splits a fragment into its plan, if it has one, and the link of its run.
 pub(crate) fn decode(fragment: &str) -> Result<(Option<SharedPlan>, &str), LinkError> {
-    let Some(rest) = fragment.strip_prefix(PREFIX) else {
+    let rest = fragment.strip_prefix(PREFIX);
+    let Some(rest) = rest.or(fragment.strip_prefix(FIRST_PREFIX)) else {
         return Ok((None, fragment));
     };
     let (packed, run) = rest.split_once('.').ok_or(LinkError::Broken)?;

@@ -4,6 +4,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use ringlab::placement::topology::{LogField, Node, Role, Topology};
+use ringlab::plan::format::plural;
 
 use super::topology::median_weight;
 use crate::wire::plan::{NodeRow, Outline, Staged};
@@ -21,12 +22,34 @@ pub(super) fn describe(topology: &Topology, changes: &[Staged]) -> Outline {
             LogField::Client => Some("client".to_owned()),
             _ => None,
         },
-        hashed: hashed.description,
+        hashed: Some(hashed),
         description: topology.description(),
         nodes: topology.nodes().iter().map(row).collect(),
-        is_kafka: topology.is_kafka(),
+        terms: topology.profile().into(),
+        can_remove: !topology.profile().has_partitions,
+        brokers: topology
+            .brokers()
+            .into_iter()
+            .map(|id| broker_row(topology, id))
+            .collect(),
         has_weights: topology.weights().is_some(),
         next_node: next_node(topology, &all).unwrap_or_default(),
+    }
+}
+
+fn broker_row(topology: &Topology, id: String) -> NodeRow {
+    let partitions = topology
+        .nodes()
+        .iter()
+        .filter_map(|node| node.brokers.as_ref());
+    let led = partitions
+        .filter(|brokers| brokers.leader() == Some(&id))
+        .count();
+    let topic = topology.pool().unwrap_or_default();
+    NodeRow {
+        name: id,
+        weight: 1.0,
+        remark: format!("leads {} of {topic}", plural(led as u64, "partition")),
     }
 }
 

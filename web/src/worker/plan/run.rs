@@ -5,7 +5,8 @@ use std::sync::Arc;
 use ringlab::keyspace::Keyspace;
 use ringlab::placement::Topology;
 use ringlab::plan::{
-    self, Analysis, Change, Migration, MoveFormat, NodeLoad, Options, Plan, PlanError, Step, format,
+    self, Analysis, Change, Dump, Migration, MoveFormat, NodeLoad, Options, Plan, PlanError, Step,
+    format,
 };
 use ringlab_sim::engine::protocol::ClusterSpec;
 use ringlab_sim::lab::sampling::stride;
@@ -28,6 +29,7 @@ pub(super) struct Run {
     inputs: Inputs,
     spec: Arc<ClusterSpec>,
     keys: Arc<Keyspace>,
+    dump: Arc<Dump>,
     options: Options,
 }
 
@@ -38,6 +40,7 @@ impl Run {
         inputs: Inputs,
         spec: Arc<ClusterSpec>,
         keys: Arc<Keyspace>,
+        dump: Arc<Dump>,
     ) -> Self {
         let (assumed, mut options) = (inputs.assumptions, Options::default());
         options.by = Some(assumed.by);
@@ -59,6 +62,7 @@ impl Run {
             inputs,
             spec,
             keys,
+            dump,
             options,
         }
     }
@@ -112,6 +116,8 @@ impl Run {
                 format::bytes(size)
             )
         });
+        let topic = before.pool().filter(|_| !before.topics().is_empty());
+        let topic_note = topic.map(|topic| format!("The keys are placed in topic {topic}."));
         let staged_note = (!change.is_empty())
             .then(|| "This is the cluster after the staged changes.".to_owned());
         Ok(match question {
@@ -119,12 +125,15 @@ impl Run {
                 let mut plan = self
                     .analyze(plan::plan(before, change, &self.options)?)
                     .await?;
-                plan.notes.extend(size_note);
+                plan.notes.extend(size_note.into_iter().chain(topic_note));
                 let after = plan
                     .has_change
                     .then(|| change.apply(before, &plan.slot_moves))
                     .transpose()?;
-                if let Some(after) = after.as_ref().filter(|_| !self.keys.is_empty()) {
+                if let Some(after) = after
+                    .as_ref()
+                    .filter(|_| !self.keys.is_empty() && plan.gained.keys == 0)
+                {
                     self.distinguish_primaries(&mut plan, before, after).await?;
                 }
                 let after = after.as_ref().unwrap_or(before);
@@ -151,13 +160,14 @@ impl Run {
                 let mut balance = self.analyze(analysis).await?;
                 balance
                     .notes
-                    .extend(staged_note.into_iter().chain(size_note));
+                    .extend([staged_note, size_note, topic_note].into_iter().flatten());
                 Finding::Balance(balance)
             }
             Question::Comparison => {
                 self.options.traced_keys = TRACED_KEYS;
                 let analysis = plan::compare(before, change, &self.options)?;
-                let comparison = self.analyze(analysis).await?;
+                let mut comparison = self.analyze(analysis).await?;
+                comparison.notes.extend(topic_note);
                 let pictures = comparison.contenders.iter().filter_map(|row| {
                     Some((row.label(), row.moved_share?, picture::of_trace(&row.trace)))
                 });
@@ -229,6 +239,8 @@ impl Run {
         }
         if self.inputs.assumptions.uses_hash_space {
             analysis = analysis.with_hash_space();
+        } else {
+            analysis.add_dump(&self.dump).map_err(PlanError::from)?;
         }
         loop {
             match analysis.step()? {

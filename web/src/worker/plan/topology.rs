@@ -2,6 +2,7 @@
 
 use std::error::Error;
 
+use ringlab::placement::PlacementError;
 use ringlab::placement::topology::{Edit, Node, ParseOptions, Source, Topology};
 use ringlab::plan::{Change, PlanError};
 use ringlab::ring::{NodeId, NodeSpec, Ring, RingError, Weight};
@@ -10,13 +11,42 @@ use ringlab_sim::engine::protocol::ClusterSpec;
 
 use crate::wire::plan::{Choices, Config, Staged, WHOLE_CLUSTER};
 
-pub(super) fn system(config: &Config) -> Option<Source> {
+/// The first field of a saved topology.
+const SAVED_MARK: &str = "\"ringlabTopology\"";
+
+/// Returns a config whose text is the parsed topology and nothing else, so that it can be shared
+/// without the passwords, comments and other pools of the pasted text.
+pub(super) fn save(config: &Config, spec: &ClusterSpec) -> Result<Config, String> {
+    if config.is_simulated() {
+        return Ok(Config::default());
+    }
+    let topology =
+        open(config, &choices(config), spec).map_err(|_| "correct the topology first")?;
+    Ok(Config {
+        text: serde_json::to_string_pretty(&topology).map_err(|error| error.to_string())?,
+        is_local_quorum: config.is_local_quorum,
+        ..Config::default()
+    })
+}
+
+/// Returns `None` unless the text is a saved topology.
+fn restore(config: &Config) -> Option<serde_json::Result<Topology>> {
+    let fields = config.text.trim_start().strip_prefix('{')?.trim_start();
+    fields
+        .starts_with(SAVED_MARK)
+        .then(|| serde_json::from_str(&config.text))
+}
+
+fn system(config: &Config) -> Option<Source> {
     config.system.as_ref()?.parse().ok()
 }
 
 pub(super) fn choices(config: &Config) -> Choices {
     let mut choices = Choices::default();
     if config.is_simulated() {
+        return choices;
+    } else if let Some(saved) = restore(config) {
+        choices.has_local_quorum = saved.is_ok_and(|topology| topology.datacenters().len() > 1);
         return choices;
     }
     let contents = Topology::inspect(config.text.as_bytes(), system(config));
@@ -29,7 +59,10 @@ pub(super) fn choices(config: &Config) -> Choices {
     let Ok(contents) = contents else {
         return choices;
     };
-    choices.has_key_type = contents.system == Source::Cassandra;
+    choices.key_types = contents.key_types.map(str::to_owned);
+    choices.has_topics = contents.system == Source::Kafka;
+    choices.has_local_quorum =
+        contents.needs_replicas && contents.datacenters.len() > 1 && !config.is_simple;
     choices.algorithms = contents
         .placements
         .iter()
@@ -37,10 +70,14 @@ pub(super) fn choices(config: &Config) -> Choices {
         .collect();
     if contents.pools.len() > 1 {
         // The chosen pool may have been edited away. The first usable one is next best.
-        let best = contents
-            .pools
-            .iter()
-            .min_by_key(|(name, error)| (config.pool.as_ref() != Some(name), error.is_some()));
+        let best = contents.pools.iter().min_by_key(|(name, error)| {
+            let is_internal = name.starts_with("__");
+            (
+                config.pool.as_ref() != Some(name),
+                error.is_some(),
+                is_internal,
+            )
+        });
         choices.pool = best.map(|(name, _)| name.clone());
         choices.pools = contents.pools.into_iter().map(|(name, _)| name).collect();
     }
@@ -57,7 +94,11 @@ pub(super) fn open(
         let ring = Ring::with_nodes(spec.settings.virtual_nodes, spec.nodes.iter().cloned())?;
         return Ok(Topology::from_ring(ring, spec.settings.replication()));
     }
+    if let Some(saved) = restore(config) {
+        return Ok(saved?);
+    }
     let mut options = ParseOptions::default();
+    options.all_topics = config.pool != choices.pool;
     options.system = system(config);
     // The choice may be left over from another text.
     let algorithm = config
@@ -65,7 +106,7 @@ pub(super) fn open(
         .as_ref()
         .filter(|name| choices.algorithms.contains(name));
     options.placement = algorithm.map(|name| name.parse()).transpose()?;
-    if choices.has_key_type && !config.key_type.trim().is_empty() {
+    if choices.key_types.is_some() && !config.key_type.trim().is_empty() {
         options.key_type = Some(config.key_type.parse()?);
     }
     options.pool.clone_from(&choices.pool);
@@ -100,6 +141,16 @@ pub(super) fn is_topology(text: &str) -> bool {
 
 pub(super) fn change(topology: &Topology, changes: &[Staged]) -> Result<Change, PlanError> {
     let edits = changes.iter().cloned().map(|change| match change {
+        // The page offers to add partitions, where the planner would take the number for a broker's.
+        Staged::Add(text) if topology.profile().has_partitions => {
+            let expected = format!("expected the number of a new partition, found {text:?}");
+            let last: u16 = text
+                .trim()
+                .parse()
+                .map_err(|_| PlacementError::Topology(expected))?;
+            Ok(Edit::Partitions(usize::from(last) + 1))
+        }
+        Staged::Disable(name) => Ok(Edit::Disable(name)),
         Staged::Add(text) => topology.new_node(&text).map(Edit::Add),
         Staged::Remove(name) => Ok(Edit::Remove(name)),
         Staged::Reweight(name, weight) => Ok(Edit::Reweight(name, weight)),

@@ -34,10 +34,14 @@ export const compare = (topology, keys, options) => analyze('compare', topology,
 /**
  * @param {Topology} topology
  * @param {Key | Iterable<Key>} keys
+ * @param {import('../plan.js').LocateOptions} [options]
  */
-export function locate(topology, keys) {
+export function locate(topology, keys, options) {
+  const given = named(options);
+  checkOptions('locate', given, ['algorithms']);
   const list = typeof keys === 'string' || isBytes(keys) ? [keys] : listed(keys, 'BAD_KEY', 'a list of keys');
-  return new Report(rawOf(topology, Topology).locate(Array.from(list, bytesOf)));
+  const [raw, bytes] = [rawOf(topology, Topology), Array.from(list, bytesOf)];
+  return new Report(attempt(() => raw.locate(bytes, given)));
 }
 
 /**
@@ -50,7 +54,7 @@ export async function* keysToMove(before, after, keys) {
   const moves = [];
   const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
   const drain = () => moves.splice(0).map(([keyBytes, from, to]) => ({ key: decoder.decode(keyBytes), keyBytes, from, to }));
-  const job = Job.migration(rawOf(before, Topology), rawOf(after, Topology), moves);
+  const job = attempt(() => Job.migration(rawOf(before, Topology), rawOf(after, Topology), moves));
   for await (const report of feed(job, keys)) {
     yield* drain();
     if (report?.badRows) globalThis.console.warn(`ringlab: keysToMove skipped bad rows. ${report.sentences.join(' ')}`);

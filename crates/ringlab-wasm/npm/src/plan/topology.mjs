@@ -10,7 +10,7 @@ import { checkFields, checkOptions } from '../options.mjs';
 
 /** @import { Change, NewNode, ParseOptions, TopologyOptions } from '../plan.js' */
 
-export const CHANGE_OPTIONS = ['add', 'remove', 'reweight', 'disable', 'enable', 'to'];
+export const CHANGE_OPTIONS = ['add', 'remove', 'reweight', 'disable', 'enable', 'partitions', 'to'];
 const LIST_OPTIONS = ['algorithm', 'replicas', 'virtualNodes'];
 const PARSE_OPTIONS = ['system', 'pool', 'datacenters', 'keyType', 'allowUnassignedSlots', ...LIST_OPTIONS];
 
@@ -36,7 +36,7 @@ export class Topology extends Handle {
     const { datacenters, ...others } = named(options);
     checkOptions('Topology.parse', options, PARSE_OPTIONS);
     const factors = Object.entries(named(datacenters, 'an object that maps datacenters to replication factors'));
-    return new Topology(attempt(() => new RawTopology(bytesOf(text), { ...others, datacenters: factors })));
+    return new Topology(attempt(() => new RawTopology(bytesOf(text), { ...others, datacenters: factors, allTopics: others.pool === undefined })));
   }
 }
 
@@ -45,7 +45,7 @@ export class Topology extends Handle {
  * @param {RawTopology} topology
  * @param {Change} change
  */
-export function rawChange(topology, { add = [], remove = [], reweight, disable = [], enable = [], to }) {
+export function rawChange(topology, { add = [], remove = [], reweight, disable = [], enable = [], partitions, to }) {
   const edits = {
     add: [add].flat().map(nodeText),
     remove: [remove].flat(),
@@ -53,7 +53,8 @@ export function rawChange(topology, { add = [], remove = [], reweight, disable =
     disable: [disable].flat(),
     enable: [enable].flat(),
   };
-  if (to === undefined) return attempt(() => topology.edits(edits));
+  if (to === undefined) return attempt(() => topology.edits({ ...edits, partitions }));
+  if (partitions !== undefined) throw wrong('BAD_OPTION', '`to` to be the only change', 'partitions');
   const edit = Object.entries(edits).find(([, list]) => list.length > 0);
   if (edit) throw wrong('BAD_OPTION', '`to` to be the only change', edit[0]);
   return rawOf(to, Topology).asTarget();

@@ -3,7 +3,7 @@
 use super::words::Word;
 use super::{ImportError, Pool, Pools, Position};
 use crate::placement::WeightedNode;
-use crate::placement::topology::router::{Graphite, Proxy};
+pub(super) use crate::placement::topology::settings::Settings;
 use crate::placement::topology::{Hashed, Node};
 
 /// A pool, upstream, backend or Envoy cluster, whether or not it can be placed.
@@ -28,12 +28,6 @@ pub(crate) struct Config {
     pub(crate) hashed: Option<Hashed>,
     pub(crate) nodes: Vec<Node>,
     pub(crate) warnings: Vec<String>,
-}
-
-pub(crate) enum Settings {
-    Proxy(Proxy),
-    Graphite(Graphite),
-    Kafka,
 }
 
 impl NamedConfig {

@@ -38,7 +38,11 @@ pub(super) fn read(text: &str) -> Result<Vec<NamedConfig>, ImportError> {
         clusters.push(match policy(cluster) {
             Ok((is_ring, settings)) => NamedConfig::new(
                 name.word(),
-                Balancing::Consistent,
+                if resources.routes.is_only_mirror(name.text()) {
+                    Balancing::Other
+                } else {
+                    Balancing::Consistent
+                },
                 config(&resources, name.text(), cluster, is_ring, settings),
             ),
             Err(error) => NamedConfig::new(name.word(), Balancing::Other, Err(error)),

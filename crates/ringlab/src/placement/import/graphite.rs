@@ -1,7 +1,9 @@
 //! Parsers for the configurations of Graphite's two relays, and what they share.
 
 mod c_relay;
+mod c_relay_rules;
 mod carbon_relay;
+mod ini;
 
 use super::config::{Config, NamedConfig, Settings};
 use super::text::check_not_elided;
@@ -13,11 +15,25 @@ use crate::placement::topology::router::Graphite;
 use crate::ring::REPLICAS_MAX;
 
 pub(super) fn matches(text: &str) -> bool {
-    carbon_relay::matches(text) || c_relay::matches(text)
+    carbon_relay::matches(text) || c_relay::matches(text) || relay_ng_route(text).is_some()
+}
+
+/// Finds a route of carbon-relay-ng, in TOML or as a command.
+fn relay_ng_route(text: &str) -> Option<Word<'_>> {
+    whole_lines(text).find(|line| {
+        let start = line.text.trim_start_matches([' ', '\t', '"', '\'']);
+        start.starts_with("addRoute ") || start.starts_with("[[route]]")
+    })
 }
 
 pub(super) fn read(text: &str) -> Result<Vec<NamedConfig>, ImportError> {
     whole_lines(text).try_for_each(check_not_elided)?;
+    if let Some(route) = relay_ng_route(text) {
+        return Err(route.error(
+            "this is a route of carbon-relay-ng, whose hashing is not reproduced: only \
+             carbon-relay and carbon-c-relay are supported",
+        ));
+    }
     let pools = if carbon_relay::matches(text) {
         carbon_relay::read(text)?
     } else {
@@ -26,7 +42,7 @@ pub(super) fn read(text: &str) -> Result<Vec<NamedConfig>, ImportError> {
     if pools.is_empty() {
         return Err(ImportError::new(
             Position::START,
-            "the input has neither a [relay] section nor a cluster",
+            "the input has neither a [relay] section nor a cluster; section names are in lower case",
         ));
     }
     Ok(pools)

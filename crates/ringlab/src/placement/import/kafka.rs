@@ -1,157 +1,174 @@
-//! Parser for the output of `kafka-topics --describe`. Each topic is a pool.
+//! Parsers for descriptions of a Kafka cluster, and what they share. Each topic is a pool.
+
+mod describe;
+mod kcat;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::num::NonZeroUsize;
 
 use super::config::{Balancing, Config, NamedConfig, Settings};
 use super::text::check_not_elided;
 use super::words::{Word, whole_lines};
-use super::{ImportError, Position};
-use crate::placement::topology::{Brokers, Node};
+use super::yaml::Yaml;
+use super::{ImportError, Imported, Position};
+use crate::placement::system::kafka::Partitioner;
+use crate::placement::topology::{Brokers, Kafka, Node};
 
 /// The most brokers in one list.
 const REPLICAS_MAX: usize = 1_000;
+/// The topics that brokers write themselves.
+const INTERNAL_TOPICS: [&str; 3] = [
+    "__consumer_offsets",
+    "__transaction_state",
+    "__share_group_state",
+];
 
-struct Topic<'a> {
-    name: Word<'a>,
-    /// The declared number of partitions, unless the heading is missing.
-    count: Option<usize>,
-    /// The value of `Configs:`, which lists the settings that are not at their defaults.
-    settings: Option<Word<'a>>,
-    partitions: BTreeMap<usize, Brokers>,
+#[derive(Default)]
+struct Description {
+    /// The brokers that are listed apart from the partitions.
+    brokers: BTreeSet<u32>,
+    topics: BTreeMap<String, Topic>,
 }
 
-pub(super) fn read(text: &str) -> Result<Vec<NamedConfig>, ImportError> {
-    let mut topics = BTreeMap::new();
-    for line in whole_lines(text) {
-        check_not_elided(line)?;
-        let Some(name) = field(line, "Topic:") else {
-            continue;
-        };
-        let topic = topics.entry(name.text).or_insert(Topic {
-            name,
-            count: None,
-            settings: None,
-            partitions: BTreeMap::new(),
-        });
-        if let Some(count) = field(line, "PartitionCount:") {
-            topic.count = Some(count.number("a number of partitions")?);
-            topic.settings = field(line, "Configs:");
+struct Topic {
+    position: Position,
+    /// The declared number of partitions, unless the heading is missing.
+    count: Option<usize>,
+    min_in_sync: usize,
+    partitions: BTreeMap<usize, Brokers>,
+    warnings: Vec<String>,
+}
+
+pub(super) fn read(text: &str) -> Result<Imported, ImportError> {
+    whole_lines(text).try_for_each(check_not_elided)?;
+    let mut cluster = Description::default();
+    if kcat::matches(text) {
+        if text.trim_start().starts_with('{') {
+            kcat::read_json(
+                &Yaml::parse(text, "the output of kcat -L -J")?,
+                &mut cluster,
+            )?;
         } else {
-            let (number, brokers) = partition(line)?;
-            topic.partitions.insert(number, brokers);
+            kcat::read(text, &mut cluster)?;
         }
+        let warning = "kcat does not show min.insync.replicas, so 1 is assumed; \
+                       `kafka-topics --describe` shows it";
+        for topic in cluster.topics.values_mut() {
+            topic.warnings.push(warning.to_owned());
+        }
+    } else {
+        describe::read(text, &mut cluster)?;
     }
+    let Description {
+        mut brokers,
+        topics,
+    } = cluster;
     if topics.is_empty() {
         return Err(ImportError::new(
             Position::START,
-            "the input has no topic: run `kafka-topics --describe`",
+            "the input has no topic: run `kafka-topics --describe` or `kcat -L`",
         ));
     }
-    let named =
-        |topic: Topic<'_>| NamedConfig::new(topic.name, Balancing::Consistent, topic.config());
-    Ok(topics.into_values().map(named).collect())
+    for partition in topics.values().flat_map(|topic| topic.partitions.values()) {
+        let ids = partition.replicas.iter().chain(&partition.in_sync);
+        brokers.extend(ids.flat_map(|id| id.parse::<u32>()));
+    }
+    let pools = topics.into_iter().map(|(name, topic)| topic.pool(&name));
+    Ok(Imported::Kafka(pools.collect(), brokers))
 }
 
-/// Returns the possibly empty word after `label`, which old releases print without a space.
-fn field<'a>(line: Word<'a>, label: &str) -> Option<Word<'a>> {
-    let (before, rest) = line.text.split_once(label)?;
-    // After an empty list comes the next label, which a tab precedes unless the text was pasted.
-    let is_label = |word: &&str| word.ends_with(':') || *word == "Adding";
-    let value = rest
-        .split_whitespace()
-        .next()
-        .filter(|word| !is_label(word));
-    Some(
-        line.slice_from(before.len())
-            .with_text(value.unwrap_or_default()),
-    )
+impl Description {
+    /// Returns the topic with this name, which is added if it is new.
+    fn topic(&mut self, Word { text, line, column }: Word<'_>) -> &mut Topic {
+        self.topics.entry(text.to_owned()).or_insert(Topic {
+            position: Position { line, column },
+            count: None,
+            min_in_sync: 1,
+            partitions: BTreeMap::new(),
+            warnings: Vec::new(),
+        })
+    }
 }
 
-fn partition(line: Word<'_>) -> Result<(usize, Brokers), ImportError> {
-    let required = |label| {
-        let missing = || {
-            line.error(format!(
-                "expected {label:?} on this line: provide all of it"
-            ))
-        };
-        field(line, label).ok_or_else(missing)
-    };
-    let ids = |list: Word<'_>| {
-        let ids = list.text.split(',').filter(|_| !list.text.is_empty());
-        let ids = ids
-            .map(|id| list.with_text(id).number("a broker id"))
-            .collect::<Result<Vec<u32>, _>>()?;
+/// Parses a possibly empty list of broker ids.
+fn ids(list: Word<'_>) -> Result<Vec<u32>, ImportError> {
+    let ids = list.text.split(',').filter(|_| !list.text.is_empty());
+    ids.map(|id| list.with_text(id).number("a broker id"))
+        .collect()
+}
+
+fn brokers(
+    leader: Word<'_>,
+    replicas: Vec<u32>,
+    in_sync: Vec<u32>,
+) -> Result<Brokers, ImportError> {
+    let names = |ids: Vec<u32>| {
         if ids.len() > REPLICAS_MAX || BTreeSet::from_iter(&ids).len() < ids.len() {
-            return Err(list.error(format!("expected up to {REPLICAS_MAX} different brokers")));
+            let message = format!("expected up to {REPLICAS_MAX} different brokers in each list");
+            return Err(leader.error(message));
         }
         Ok(ids.iter().map(u32::to_string).collect::<Vec<_>>())
     };
-    let number = required("Partition:")?.number("a partition number")?;
-    let (leader, replicas) = (required("Leader:")?, ids(required("Replicas:")?)?);
-    let mut followers = ids(required("Isr:")?)?;
-    // A partition without a leader still lists its last in-sync replica, which is down.
-    let mut in_sync = Vec::new();
-    if !matches!(leader.text, "none" | "-1") {
-        in_sync.push(leader.number::<u32>("a broker id")?.to_string());
-        followers.retain(|id| *id != in_sync[0]);
-        // Kafka elects the first in-sync replica in the order of assignment.
-        followers.sort_by_cached_key(|id| replicas.iter().position(|replica| replica == id));
-        in_sync.extend(followers);
-    }
-    let brokers = Brokers {
-        replicas,
-        in_sync,
+    let mut brokers = Brokers {
+        replicas: names(replicas)?,
+        in_sync: names(in_sync)?,
+        eligible: Vec::new(),
         min_in_sync: 1,
+        configured_min_in_sync: 1,
     };
-    Ok((number, brokers))
+    if matches!(leader.text, "none" | "-1") {
+        // A partition without a leader still lists its last in-sync replica, which is down.
+        brokers.eligible = std::mem::take(&mut brokers.in_sync);
+    } else {
+        let leader = leader.number::<u32>("a broker id")?.to_string();
+        brokers.in_sync.retain(|id| *id != leader);
+        brokers.in_sync.insert(0, leader);
+        brokers.sort_followers();
+    }
+    Ok(brokers)
 }
 
-impl Topic<'_> {
-    fn setting(&self, name: &str) -> Option<Word<'_>> {
-        let settings = self.settings?;
-        let mut pairs = settings.text.split(',');
-        let value = pairs.find_map(|pair| pair.strip_prefix(name)?.strip_prefix('='))?;
-        Some(settings.with_text(value))
+impl Topic {
+    fn pool(self, text: &str) -> NamedConfig {
+        let Position { line, column } = self.position;
+        let name = Word { text, line, column };
+        // Any other topic is preferred to an internal one.
+        let (balancing, partitioner) = if INTERNAL_TOPICS.contains(&text) {
+            (Balancing::Hashed, Partitioner::COORDINATOR)
+        } else {
+            (Balancing::Consistent, Partitioner::JAVA)
+        };
+        NamedConfig::new(name, balancing, self.config(name, partitioner))
     }
 
-    fn config(self) -> Result<Config, ImportError> {
+    fn config(self, name: Word<'_>, partitioner: Partitioner) -> Result<Config, ImportError> {
         let Some(count) = self.count else {
-            return Err(self.name.error(
+            return Err(name.error(
                 "the line with this topic's PartitionCount is missing: provide all of the output",
             ));
         };
         if !self.partitions.keys().copied().eq(0..count) {
-            return Err(self.name.error(format!(
+            return Err(name.error(format!(
                 "this topic has {count} partitions, but the text lists {}: provide all of it",
                 self.partitions.len()
             )));
         }
-        let min_in_sync = self.setting("min.insync.replicas").map_or(Ok(1), |count| {
-            count.number("a number of replicas").map(NonZeroUsize::get)
-        })?;
-        let unclean = self
-            .setting("unclean.leader.election.enable")
-            .filter(|flag| flag.text == "true")
-            .map(|flag| {
-                flag.warning(
-                    "with unclean.leader.election.enable, a partition that has no in-sync replica \
-                     comes back on a stale one and loses records",
-                )
-            });
         let node = |(number, brokers): (usize, Brokers)| Node {
             brokers: Some(Box::new(Brokers {
-                // Kafka lowers the minimum to the replication factor.
-                min_in_sync: min_in_sync.min(brokers.replicas.len()).max(1),
+                // Since 3.7, Kafka lowers the minimum to the replication factor.
+                min_in_sync: self.min_in_sync.min(brokers.replicas.len()).max(1),
+                configured_min_in_sync: self.min_in_sync,
                 ..brokers
             })),
             ..Node::new(number.to_string())
         };
         Ok(Config {
-            settings: Settings::Kafka,
+            settings: Settings::Kafka(Kafka {
+                partitioner,
+                key_type: None,
+            }),
             hashed: None,
             nodes: self.partitions.into_iter().map(node).collect(),
-            warnings: Vec::from_iter(unclean),
+            warnings: self.warnings,
         })
     }
 }

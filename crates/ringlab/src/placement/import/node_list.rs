@@ -1,7 +1,9 @@
 //! Parser for plain lists of nodes: one per line, a table with a header, JSON or YAML.
 
+use std::net::Ipv6Addr;
+
 use super::text::check_not_elided;
-use super::words::{Names, Word, whole_lines};
+use super::words::{Names, Word};
 use super::yaml::Yaml;
 use super::{ImportError, Position};
 use crate::placement::registry::Descriptor;
@@ -64,18 +66,84 @@ fn is_document(text: &str) -> bool {
     })
 }
 
-/// Iterates over the lines that are not blank, without their comments.
+/// Iterates over the lines that are not blank, without their comments. A quoted cell may continue
+/// a line.
 fn entries(text: &str) -> impl Iterator<Item = Word<'_>> {
-    let lines = whole_lines(text).filter(|line| !line.text.trim_start().starts_with('#'));
-    lines
-        .map(|line| line.with_text(line.text.split(" #").next().unwrap_or_default()))
-        .filter(|line| {
-            !line
-                .text
-                .trim_matches(['\t', ';', ',', ' ', '"'])
-                .is_empty()
-                && !line.text.starts_with("sep=")
-        })
+    let (mut rest, mut number) = (text, 1);
+    let lines = std::iter::from_fn(move || {
+        let (content, length) = (!rest.is_empty()).then(|| record(rest))?;
+        let line = Word {
+            text: content.trim_end_matches('\r'),
+            line: number,
+            column: 1,
+        };
+        number += rest[..length].matches('\n').count();
+        rest = &rest[length..];
+        Some(line)
+    });
+    lines.filter(|line| {
+        !line
+            .text
+            .trim_matches(['\t', ';', ',', ' ', '"'])
+            .is_empty()
+            && !line.text.starts_with("sep=")
+    })
+}
+
+/// Returns the first record of `text` without its comment, and the length of all of it.
+fn record(text: &str) -> (&str, usize) {
+    let line_end = |from: usize| {
+        text[from..]
+            .find('\n')
+            .map_or(text.len(), |at| from + at + 1)
+    };
+    if text.trim_start_matches([' ', '\t']).starts_with('#') {
+        return ("", line_end(0));
+    }
+    let mut at = 0;
+    while let Some(&byte) = text.as_bytes().get(at) {
+        let starts_cell = at == 0 || b",;\t".contains(&text.as_bytes()[at - 1]);
+        match byte {
+            b'\n' => break,
+            b' ' if text[at..].starts_with(" #") => break,
+            b'"' if starts_cell => at += quoted_length(&text[at..]).unwrap_or(1),
+            _ => at += 1,
+        }
+    }
+    (&text[..at], line_end(at))
+}
+
+/// Returns the length of the quoted cell that starts `text`, unless the quote is a stray one.
+fn quoted_length(text: &str) -> Option<usize> {
+    let mut end = 1;
+    loop {
+        end += text[end..].find('"')? + 1;
+        match text.as_bytes().get(end) {
+            Some(b'"') => end += 1,
+            None | Some(b',' | b';' | b'\t' | b'\r' | b'\n') => return Some(end),
+            Some(_) => return None,
+        }
+    }
+}
+
+/// Appends `port` to the node's address, or else to its name.
+fn add_port(node: &mut Node, port: &str) -> Result<(), String> {
+    let port: u16 = port
+        .parse()
+        .map_err(|_| format!("expected a port, found {port:?}"))?;
+    let host = node.address.as_mut().unwrap_or(&mut node.name);
+    if host.parse::<Ipv6Addr>().is_ok() {
+        *host = format!("[{host}]:{port}");
+    } else if !host.contains(':') || host.ends_with(']') {
+        *host += &format!(":{port}");
+    } else if !host.ends_with(&format!(":{port}")) {
+        return Err(format!("{host:?} has another port than {port}: keep one"));
+    }
+    Ok(())
+}
+
+fn is_known(column: &str) -> bool {
+    column == "port" || Node::ATTRIBUTES.contains(&column)
 }
 
 /// Returns whether the text has a header of delimited columns, perhaps below a title.
@@ -133,7 +201,7 @@ impl Header {
             header
                 .columns
                 .iter()
-                .filter(|column| Node::ATTRIBUTES.contains(&column.as_str()))
+                .filter(|column| is_known(column))
                 .count()
         };
         let candidates = headers.filter(|(index, header)| {
@@ -155,7 +223,7 @@ impl Header {
                 cells.len()
             ));
         }
-        let mut node = Node::new("");
+        let (mut node, mut port) = (Node::new(""), None);
         for (column, cell) in self
             .columns
             .iter()
@@ -169,10 +237,12 @@ impl Header {
                     ));
                 }
                 ("weight", _) => node.set(column, &cell.replace(',', "."))?,
+                ("port", _) => port = Some(cell),
                 (known, _) if Node::ATTRIBUTES.contains(&known) => node.set(column, cell)?,
                 _ => {}
             }
         }
+        port.map_or(Ok(()), |port| add_port(&mut node, port))?;
         Ok(node)
     }
 }
@@ -191,7 +261,7 @@ impl NodeList {
             for column in header
                 .columns
                 .iter()
-                .filter(|column| !column.is_empty() && !Node::ATTRIBUTES.contains(&column.as_str()))
+                .filter(|column| !column.is_empty() && !is_known(column))
             {
                 // Ignoring a column such as "Weight (GB)" would silently give every node weight 1.
                 let word = line.with_text(column);
@@ -259,10 +329,14 @@ impl NodeList {
             if let Ok(attributes) = item.entries("a node") {
                 for (key, value) in attributes
                     .iter()
-                    .filter(|(_, value)| value.text() != "null")
+                    .filter(|(key, value)| key.text() != "port" && value.text() != "null")
                 {
                     let result = node.set(key.text(), value.scalar("a name or a number")?);
                     result.map_err(|message| key.word().error(message))?;
+                }
+                if let Some(port) = item.get("port").filter(|port| port.text() != "null") {
+                    add_port(&mut node, port.text())
+                        .map_err(|message| port.word().error(message))?;
                 }
             } else {
                 item.scalar("a node")?.clone_into(&mut node.name);

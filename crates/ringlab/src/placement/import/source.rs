@@ -26,7 +26,7 @@ pub enum Source {
     Nodes,
     /// A configuration of carbon-relay or carbon-c-relay.
     Graphite,
-    /// The output of `kafka-topics --describe`.
+    /// The output of `kafka-topics --describe` or `kcat -L`.
     Kafka,
 }
 
@@ -79,7 +79,9 @@ impl Source {
             ],
         ) {
             Some(Self::Envoy)
-        } else if has_any(text, &["PartitionCount:", "Partition: "]) && has_any(text, &["Topic:"]) {
+        } else if has_any(text, &["PartitionCount:", "Partition: "]) && has_any(text, &["Topic:"])
+            || has_any(text, &[", isrs:", "\"isrs\""])
+        {
             Some(Self::Kafka)
         } else {
             graphite::matches(text).then_some(Self::Graphite)
@@ -108,7 +110,9 @@ impl Source {
             Some(Format::RedisNodes | Format::RedisGroups) => Self::Redis,
             // Excerpts and one-line files lack the lines that `Format` looks for.
             None if has_any(&["upstream ", "proxy_pass ", "http {", " consistent;"]) => Self::Nginx,
-            None if has_any(&["servers:", "listen:"]) => Self::Twemproxy,
+            None if has_any(&["servers:", "listen:", "\"servers\":", "'servers':"]) => {
+                Self::Twemproxy
+            }
             None if has_any(&["hash-type ", "balance ", "timeout ", "maxconn "])
                 || text.trim() == "global" =>
             {

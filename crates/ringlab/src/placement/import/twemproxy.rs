@@ -150,10 +150,7 @@ fn set(proxy: &mut Twemproxy, setting: &str, value: Word<'_>) -> Result<(), Impo
                     KeyHash::ALL.map(|hash| hash.name).join(", ")
                 ))
             };
-            proxy.hash = KeyHash::ALL
-                .into_iter()
-                .find(|hash| hash.name == name)
-                .ok_or_else(unknown)?;
+            proxy.hash = KeyHash::named(name).ok_or_else(unknown)?;
         }
         ("hash_tag", tag) => {
             proxy.hash_tag = Some(

@@ -1,10 +1,12 @@
-//! The rings of Graphite's carbon-relay and of carbon-c-relay, which have 65,536 positions. Nodes
-//! are named `host:port` or `host:port:instance`.
+//! The rings of Graphite's carbon-relay and of carbon-c-relay, which have 65,536 positions, and the
+//! latter's jump hash. Nodes are named `host:port` or `host:port:instance`.
+
+use std::cmp::Ordering;
 
 use super::super::nodes::require_unit_weights;
 use super::super::registry::Placed;
-use super::super::{PlacementError, Rebuilt, Table, WeightedNode};
-use super::hashes::{fnv1a, md5_high};
+use super::super::{PlacementError, Rebuilt, Table, WeightedNode, jump_bucket};
+use super::hashes::{fnv1a, fnv1a_64, md5_high};
 use super::{Continuum, Rule, numbered};
 
 const POINTS: usize = 100;
@@ -15,6 +17,8 @@ const DEFAULT_PORT: &str = "2003";
 
 /// A relay and its hash type.
 #[derive(Clone, Copy, PartialEq, Eq)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
+#[cfg_attr(feature = "serde", serde(rename_all = "camelCase"))]
 pub(crate) struct Relay {
     pub(crate) is_c_relay: bool,
     pub(crate) is_fnv1a: bool,
@@ -128,6 +132,52 @@ impl Relay {
             (true, None) => format!("{index}-None"),
         }
     }
+}
+
+/// The buckets of carbon-c-relay's `jump_fnv1a_ch`, as node indices.
+pub(crate) struct JumpBuckets(Vec<usize>);
+
+impl JumpBuckets {
+    /// Sorts the nodes by instance. Those without one come last, in configuration order.
+    pub(crate) fn new(nodes: &[WeightedNode]) -> Result<Self, PlacementError> {
+        require_unit_weights("Graphite", nodes)?;
+        let instance = |node: usize| Destination::new(nodes[node].name.as_str()).instance;
+        let mut buckets = Vec::new();
+        // Numbers mixed with names have no total order, so this inserts one by one like the relay.
+        for node in 0..nodes.len() {
+            let is_later =
+                |&other: &usize| compare_instances(instance(other), instance(node)).is_gt();
+            let position = buckets.iter().position(is_later);
+            buckets.insert(position.unwrap_or(buckets.len()), node);
+        }
+        Ok(Self(buckets))
+    }
+
+    /// Each further owner is drawn from the remaining buckets, with the hash scrambled again.
+    pub(crate) fn first(&self, key: &[u8], owners: &mut [usize]) -> usize {
+        let (mut hash, mut remaining) = (fnv1a_64(key), self.0.clone());
+        let found = owners.len().min(remaining.len());
+        for owner in &mut owners[..found] {
+            *owner = remaining.swap_remove(jump_bucket(hash, remaining.len() as u32) as usize);
+            hash = xorshift_star(hash);
+        }
+        found
+    }
+}
+
+fn compare_instances(one: Option<&str>, other: Option<&str>) -> Ordering {
+    let number = |instance: Option<&str>| instance?.parse::<i64>().ok();
+    match number(one).zip(number(other)) {
+        Some((one, other)) => one.cmp(&other),
+        None => (one.is_none(), one).cmp(&(other.is_none(), other)),
+    }
+}
+
+/// Takes one step of Vigna's xorshift64* generator.
+fn xorshift_star(state: u64) -> u64 {
+    let state = state ^ (state >> 12);
+    let state = state ^ (state << 25);
+    (state ^ (state >> 27)).wrapping_mul(0x2545_f491_4f6c_dd1d)
 }
 
 #[derive(Clone)]

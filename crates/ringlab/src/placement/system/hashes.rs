@@ -87,6 +87,12 @@ pub(super) fn fnv1a(data: &[u8]) -> u32 {
     data.iter().fold(FNV_BASIS, step)
 }
 
+/// Computes the 64-bit FNV-1a.
+pub(super) fn fnv1a_64(data: &[u8]) -> u64 {
+    let step = |hash: u64, &byte: &u8| (hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3);
+    data.iter().fold(0xcbf2_9ce4_8422_2325, step)
+}
+
 /// Computes twemproxy's `fnv1a_64`, which truncates the 64-bit offset basis and prime to 32 bits.
 pub(crate) fn fnv1a_64_low(data: &[u8]) -> u32 {
     const OFFSET_BASIS: u32 = 0xcbf2_9ce4_8422_2325_u64 as u32;

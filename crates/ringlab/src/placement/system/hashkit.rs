@@ -35,6 +35,10 @@ impl KeyHash {
         Self::new("jenkins", lookup3),
     ];
 
+    pub(crate) fn named(name: &str) -> Option<Self> {
+        Self::ALL.into_iter().find(|hash| hash.name == name)
+    }
+
     const fn new(name: &'static str, function: fn(&[u8]) -> u32) -> Self {
         Self { name, function }
     }

@@ -1,5 +1,8 @@
 //! The memcached clients that do not use ketama: Dalli, pymemcache and libmemcached's default.
 
+use std::borrow::Cow;
+
+use md5::Md5;
 use sha1::{Digest, Sha1};
 
 use super::super::distinct::first_distinct;
@@ -13,6 +16,9 @@ use super::{Continuum, Rule, check_point_limit, numbered, remainder, total_weigh
 const DALLI_POINTS: u64 = 160;
 /// The number of times that Dalli hashes a key again while it finds a server down.
 const DALLI_RETRIES: u8 = 19;
+/// The most characters in a key that Dalli leaves alone, and those that it keeps of a longer one.
+const DALLI_KEY_MAX: usize = 250;
+const DALLI_PREFIX: usize = 212;
 
 pub(crate) fn libmemcached_modulo(nodes: Vec<WeightedNode>) -> Placed {
     remainder::place(
@@ -28,6 +34,22 @@ pub(crate) fn dalli(nodes: Vec<WeightedNode>) -> Placed {
 
 pub(crate) fn pymemcache(nodes: Vec<WeightedNode>) -> Placed {
     Ok(Box::new(Rebuilt::<Pymemcache>::new(nodes)?))
+}
+
+/// Returns the key that Dalli sends and hashes. A long one becomes a prefix and a digest.
+pub(crate) fn dalli_key(key: &[u8]) -> Cow<'_, [u8]> {
+    if key.len() <= DALLI_KEY_MAX {
+        return key.into();
+    }
+    let offset = |characters: usize| match str::from_utf8(key) {
+        Ok(text) => text.char_indices().nth(characters).map(|(at, _)| at),
+        Err(_) => Some(characters),
+    };
+    let Some(end) = offset(DALLI_KEY_MAX).and(offset(DALLI_PREFIX)) else {
+        return key.into();
+    };
+    let suffix = format!(":md5:{:032x}", u128::from_be_bytes(Md5::digest(key).into()));
+    [&key[..end], suffix.as_bytes()].concat().into()
 }
 
 /// Returns the text that Dalli and pymemcache hash for a server: `host:port`, or a socket's path.
@@ -74,11 +96,12 @@ impl Table for Dalli {
     }
 
     fn primary(&self, key: &[u8]) -> Option<usize> {
-        self.0.owner(self.0.hash(key))
+        self.0.owner(self.0.hash(&dalli_key(key)))
     }
 
     /// Each retry prefixes the key with its number. The servers that no retry reaches come last.
     fn first(&self, key: &[u8], owners: &mut [usize]) -> usize {
+        let key = &*dalli_key(key);
         let retry = |number: u8| {
             let digits = [b'0' + number / 10, b'0' + number % 10];
             let mut digest = CRC32.digest();

@@ -1,12 +1,15 @@
 //! Changes to a topology, with the effect that editing the system's configuration would have.
 
 use std::ops::RangeInclusive;
+use std::sync::Arc;
 
 use super::node::find;
 use super::{Node, Role, Topology, invalid};
 use crate::placement::PlacementError;
+use crate::ring::NODES_MAX;
 
-/// One change. Nodes are named as for [`Topology::find`].
+/// One change. Nodes are named as for [`Topology::find`]. If a Kafka topic names its
+/// [brokers](Topology::brokers), it is those that are added, removed, disabled and enabled.
 #[derive(Clone, Debug, PartialEq)]
 #[non_exhaustive]
 pub enum Edit {
@@ -30,6 +33,8 @@ pub enum Edit {
         /// The new master.
         to: String,
     },
+    /// Grows a Kafka topic to this many partitions.
+    Partitions(usize),
 }
 
 impl Topology {
@@ -55,8 +60,21 @@ impl Topology {
     ///
     /// Fails if a node is unknown or already exists, or the system cannot make the change.
     pub fn apply(&mut self, edits: &[Edit]) -> Result<(), PlacementError> {
-        let mut nodes = self.nodes.clone();
         let mut edits = edits.to_vec();
+        if self.kafka.is_empty() {
+            return self.edit_members(edits);
+        }
+        let mut changed = self.clone();
+        let warnings = Arc::make_mut(&mut changed.kafka).apply(&mut changed.nodes, &mut edits)?;
+        changed.warnings.extend(warnings);
+        changed.edit_members(edits)?;
+        *self = changed;
+        Ok(())
+    }
+
+    /// Applies edits that name the topology's own nodes.
+    pub(super) fn edit_members(&mut self, mut edits: Vec<Edit>) -> Result<(), PlacementError> {
+        let mut nodes = self.nodes.clone();
         self.replace_in_place(&mut nodes, &mut edits)?;
         for edit in &mut edits {
             self.edit_nodes(&mut nodes, edit)?;
@@ -64,6 +82,8 @@ impl Topology {
         let mut changed = Self::build(nodes, |nodes| self.router.rebuilt(nodes, &edits))?;
         changed.replicas = self.replicas;
         changed.pool = self.pool.take();
+        changed.lacks_topic = self.lacks_topic;
+        changed.kafka = self.kafka.clone();
         changed.hashed = self.hashed.take();
         changed.warnings = std::mem::take(&mut self.warnings);
         for warning in edits.iter().filter_map(|edit| self.warning(edit)) {
@@ -134,6 +154,20 @@ impl Topology {
                     return Err(self.unable("move slots: only Redis Cluster has them"));
                 }
                 resolve(nodes, to)?;
+            }
+            &mut Edit::Partitions(count) => {
+                if !self.profile().has_partitions {
+                    return Err(
+                        self.unable("add partitions: only Kafka has them, so add nodes instead")
+                    );
+                } else if count <= nodes.len() || count > NODES_MAX {
+                    return Err(invalid(format!(
+                        "Kafka can only add partitions: expected more than today's {} and at most \
+                         {NODES_MAX}, found {count}",
+                        nodes.len()
+                    )));
+                }
+                nodes.extend((nodes.len()..count).map(|number| Node::new(number.to_string())));
             }
         }
         Ok(())

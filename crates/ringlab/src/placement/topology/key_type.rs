@@ -1,4 +1,5 @@
-//! The CQL types of a Cassandra partition key. Cassandra hashes a key's stored bytes, not its text.
+//! The types of Cassandra's partition keys and Kafka's record keys. Both systems hash a key's
+//! serialized bytes, not its text.
 
 use std::borrow::Cow;
 use std::fmt;
@@ -62,7 +63,18 @@ static TYPES: [(&str, Encode); 17] = [
     }),
 ];
 
-/// The types of a partition key's columns. Parse one from `uuid` or `text,int`.
+/// The names that Kafka's serializers give to some of [`TYPES`].
+const ALIASES: [(&str, &str); 6] = [
+    ("string", "text"),
+    ("short", "smallint"),
+    ("integer", "int"),
+    ("long", "bigint"),
+    ("bytes", "blob"),
+    ("hex", "blob"),
+];
+
+/// The types of a key's columns. Parse one from CQL, as in `uuid` or `text,int`, or from the name
+/// of a Kafka serializer, such as `long`.
 ///
 /// Keys are written as cqlsh prints them. As for `nodetool getendpoints`, a colon separates the
 /// columns of a composite key, and `\:` is a colon within one.
@@ -73,8 +85,20 @@ pub struct KeyType {
 }
 
 impl KeyType {
+    /// Returns the number of columns.
+    #[must_use]
+    pub const fn width(&self) -> usize {
+        self.columns.len()
+    }
+
+    /// Returns whether `key` is a value of this type.
+    #[must_use]
+    pub fn accepts(&self, key: &[u8]) -> bool {
+        self.encode(key).is_some()
+    }
+
     /// Returns the stored bytes, or `None` if the key is not of this type.
-    pub(super) fn encode<'a>(&self, key: &'a [u8]) -> Option<Cow<'a, [u8]>> {
+    pub(crate) fn encode<'a>(&self, key: &'a [u8]) -> Option<Cow<'a, [u8]>> {
         if self.columns == [0] {
             return Some(key.into());
         }
@@ -146,6 +170,9 @@ impl FromStr for KeyType {
 
     fn from_str(text: &str) -> Result<Self, PlacementError> {
         let find = |name: &str| {
+            let mut aliases = ALIASES.iter();
+            let alias = aliases.find(|(alias, _)| alias.eq_ignore_ascii_case(name.trim()));
+            let name = alias.map_or(name, |(_, known)| known);
             let found = TYPES
                 .iter()
                 .position(|(known, _)| known.eq_ignore_ascii_case(name.trim()));
@@ -154,7 +181,7 @@ impl FromStr for KeyType {
                 invalid(format!("unknown key type {:?}: expected one of {names}, or several with commas between them", name.trim()))
             })
         };
-        let names = text.trim().trim_matches(['(', ')']).split(',');
+        let names = text.trim().trim_matches(['(', ')']).split([',', ':']);
         if names.clone().count() > COLUMNS_MAX {
             return Err(invalid(format!(
                 "a key type can have at most {COLUMNS_MAX} columns"

@@ -1,6 +1,6 @@
 //! The nodes of a topology, and the one-line syntax that describes one.
 
-use super::invalid;
+use super::{Brokers, invalid};
 use crate::placement::{PlacementError, WeightedNode};
 use crate::ring::{NodeName, NodeSpec, Zone};
 
@@ -9,49 +9,77 @@ const LISTED_MAX: usize = 12;
 
 /// A server in a [`Topology`](super::Topology).
 #[derive(Clone, Debug, PartialEq)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
+#[cfg_attr(feature = "serde", serde(rename_all = "camelCase"))]
 #[non_exhaustive]
 pub struct Node {
     /// The unique name by which the system knows the node.
     pub name: String,
     /// The address, if the configuration gives one besides the name.
+    #[cfg_attr(
+        feature = "serde",
+        serde(default, skip_serializing_if = "Option::is_none")
+    )]
     pub address: Option<String>,
     /// The weight in the configuration's units. Redis masters have 1 and replicas 0. For Cassandra
     /// it is the number of tokens.
     pub weight: f64,
     /// The availability zone or rack.
+    #[cfg_attr(
+        feature = "serde",
+        serde(default, skip_serializing_if = "Option::is_none")
+    )]
     pub zone: Option<String>,
     /// The Cassandra datacenter.
+    #[cfg_attr(
+        feature = "serde",
+        serde(default, skip_serializing_if = "Option::is_none")
+    )]
     pub datacenter: Option<String>,
     /// When the node serves keys.
     pub role: Role,
     /// Whether the node is configured but out of service.
+    #[cfg_attr(
+        feature = "serde",
+        serde(default, skip_serializing_if = "std::ops::Not::not")
+    )]
     pub is_down: bool,
     /// Whether the cluster reported the node as failed. It keeps its keys, but is not a live copy.
+    #[cfg_attr(
+        feature = "serde",
+        serde(default, skip_serializing_if = "std::ops::Not::not")
+    )]
     pub has_failed: bool,
     /// Whether this is a Redis replica that never takes over from its master by itself.
+    #[cfg_attr(
+        feature = "serde",
+        serde(default, skip_serializing_if = "std::ops::Not::not")
+    )]
     pub no_failover: bool,
     /// An explicit HAProxy server id, or a Redis node id.
+    #[cfg_attr(
+        feature = "serde",
+        serde(default, skip_serializing_if = "Option::is_none")
+    )]
     pub id: Option<String>,
     /// The Cassandra tokens.
+    #[cfg_attr(
+        feature = "serde",
+        serde(default, skip_serializing_if = "Vec::is_empty")
+    )]
     pub tokens: Vec<i128>,
     /// The brokers of a Kafka partition, if they are known.
+    #[cfg_attr(
+        feature = "serde",
+        serde(default, skip_serializing_if = "Option::is_none")
+    )]
     pub brokers: Option<Box<Brokers>>,
-}
-
-/// The brokers of a Kafka partition, by id.
-#[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
-pub struct Brokers {
-    /// Those that are assigned a replica.
-    pub replicas: Vec<String>,
-    /// The in-sync replicas, the leader first. Empty if the partition has no leader.
-    pub in_sync: Vec<String>,
-    /// The in-sync replicas that a write with `acks=all` needs.
-    pub min_in_sync: usize,
 }
 
 /// When a [`Node`] serves keys.
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
+#[cfg_attr(feature = "serde", serde(rename_all = "camelCase"))]
 #[non_exhaustive]
 pub enum Role {
     /// The node owns keys.
@@ -143,7 +171,7 @@ impl Node {
         matches!(&self.role, Role::Replica { of } if of == master)
     }
 
-    pub(super) fn endpoint(&self) -> &str {
+    pub(crate) fn endpoint(&self) -> &str {
         self.address.as_deref().unwrap_or(&self.name)
     }
 
@@ -355,10 +383,10 @@ pub(super) fn find(nodes: &[Node], name: &str) -> Result<usize, PlacementError> 
 }
 
 /// Joins names for a message, abbreviating a long list.
-pub(super) fn list<'a>(names: impl IntoIterator<Item = &'a String>) -> String {
+pub(crate) fn list(names: impl IntoIterator<Item = impl AsRef<str>>) -> String {
     let mut names = names
         .into_iter()
-        .map(|name| name.escape_debug().to_string());
+        .map(|name| name.as_ref().escape_debug().to_string());
     let shown = names
         .by_ref()
         .take(LISTED_MAX)

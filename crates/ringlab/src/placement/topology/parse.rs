@@ -1,12 +1,15 @@
 //! Builds a topology from a configuration file, command output or node list.
 
 use std::collections::BTreeSet;
+use std::fmt::Display;
+use std::sync::Arc;
 
 use super::node::list;
-use super::router::{SlotRouter, TokenRouter};
-use super::{KeyType, Node, Source, Topology};
+use super::router::{Kafka, SlotRouter, TokenRouter};
+use super::settings::Settings;
+use super::{KafkaCluster, KeyType, Node, Source, Topology};
 use crate::placement::import::{
-    self, Balancing, ImportError, Imported, NamedConfig, NodeList, Settings, SlotMap,
+    self, Balancing, ImportError, Imported, NamedConfig, NodeList, SlotMap,
 };
 use crate::placement::registry::{self, Descriptor, Family};
 use crate::placement::{Algorithm, CassandraStrategy, PlacementError, REDIS_SLOTS};
@@ -28,13 +31,16 @@ pub struct ParseOptions {
     pub algorithm: Option<Algorithm>,
     /// Like `algorithm`, for any placement in the registry. It wins if both are set.
     pub placement: Option<Descriptor>,
-    /// The type of Cassandra's partition key. Defaults to text.
+    /// The type of Cassandra's partition key or Kafka's record key. Defaults to text.
     pub key_type: Option<KeyType>,
     /// The points per unit of weight, for a node list on Ringlab's ring.
     pub virtual_nodes: Option<u32>,
     /// Accepts, with a warning, a Redis Cluster in which some slots have no master. That is
     /// otherwise an error, because truncated output looks the same.
     pub allow_unassigned_slots: bool,
+    /// Keeps every topic of a Kafka cluster, for questions about its brokers. The pool may then be
+    /// omitted, but placing keys still needs one: see [`Topology::require_topic`].
+    pub all_topics: bool,
 }
 
 /// The choices that a file leaves open. See [`Topology::inspect`].
@@ -51,6 +57,14 @@ pub struct Contents {
     pub needs_replicas: bool,
     /// The values that [`ParseOptions::placement`] can take. Empty if the file defines its own.
     pub placements: Vec<&'static str>,
+    /// Examples of [`ParseOptions::key_type`], if the system has key types.
+    pub key_types: Option<&'static str>,
+    /// The placement that a node list names itself.
+    pub placement: Option<&'static str>,
+    /// Whether the file itself says how many copies a key has.
+    pub has_replicas: bool,
+    /// Whether a node list gives its own number of virtual nodes.
+    pub has_virtual_nodes: bool,
 }
 
 /// Why a file does not yield a topology.
@@ -66,11 +80,20 @@ pub enum TopologyError {
     /// An option is missing or does not fit the file.
     #[error("{message}")]
     Option {
-        /// `"system"`, `"pool"`, `"replicas"`, `"algorithm"` or `"key_type"`.
+        /// `"system"`, `"pool"`, `"replicas"`, `"algorithm"`, `"virtual_nodes"` or `"key_type"`.
         option: &'static str,
         /// A description of the problem.
         message: String,
     },
+}
+
+impl TopologyError {
+    /// Ends the message about an option that does not apply, as opposed to one that needs a value.
+    pub const LEAVE_OUT: &str = "leave this option out";
+}
+
+fn inapplicable(option: &'static str, problem: &str) -> TopologyError {
+    bad_option(option, format!("{problem}; {}", TopologyError::LEAVE_OUT))
 }
 
 fn bad_option(option: &'static str, message: impl Into<String>) -> TopologyError {
@@ -94,6 +117,9 @@ impl Topology {
             Imported::Nodes(list) => Self::from_list(list, options),
             Imported::Pools(pools) => {
                 Self::from_pools(pools, options)?.replicated(options.replicas)
+            }
+            Imported::Kafka(topics, brokers) => {
+                Self::from_topics(topics, brokers, options)?.replicated(options.replicas)
             }
             Imported::Redis(map) => Self::from_slots(map, options)?.replicated(options.replicas),
             Imported::Cassandra(ring) => {
@@ -126,9 +152,17 @@ impl Topology {
                 .filter(|&entry| accepts(system, entry))
                 .map(Descriptor::name)
                 .collect(),
+            key_types: match system {
+                Source::Cassandra => Some("text, uuid or text,int"),
+                Source::Kafka => Some("string, integer, long or hex"),
+                _ => None,
+            },
+            placement: None,
+            has_replicas: matches!(system, Source::Redis | Source::Kafka | Source::Graphite),
+            has_virtual_nodes: false,
         };
         match imported {
-            Imported::Pools(pools) => {
+            Imported::Pools(pools) | Imported::Kafka(pools, _) => {
                 contents.pools = pools
                     .into_iter()
                     .map(|pool| (pool.name.clone(), pool.into_config().err()))
@@ -137,10 +171,32 @@ impl Topology {
             Imported::Cassandra(ring) => {
                 contents.datacenters = datacenters(&ring.nodes).into_iter().cloned().collect();
                 contents.needs_replicas = ring.listed.is_none();
+                contents.has_replicas = ring.listed.is_some();
             }
-            Imported::Redis(_) | Imported::Nodes(_) => {}
+            Imported::Nodes(list) => {
+                contents.placement = list.placement.map(Descriptor::name);
+                contents.has_replicas = list.replicas.is_some();
+                contents.has_virtual_nodes = list.virtual_nodes.is_some();
+            }
+            Imported::Redis(_) => {}
         }
         Ok(contents)
+    }
+
+    /// Checks that the topology is one Kafka topic, or no Kafka topic at all.
+    ///
+    /// # Errors
+    ///
+    /// Fails if it was parsed with [`ParseOptions::all_topics`], and no topic was the obvious choice.
+    pub fn require_topic(&self) -> Result<(), TopologyError> {
+        if !self.lacks_topic {
+            return Ok(());
+        }
+        let topics = list(self.topics());
+        Err(bad_option(
+            "pool",
+            format!("a topic name is required; choose one of: {topics}"),
+        ))
     }
 
     fn from_pools(
@@ -148,7 +204,7 @@ impl Topology {
         options: &ParseOptions,
     ) -> Result<Self, TopologyError> {
         let wanted = options.pool.as_deref();
-        let pool = pools.remove(choose(&pools, wanted)?);
+        let pool = pools.remove(choose(&pools, wanted, "pool")?);
         let name = pool.name.clone();
         let mut config = pool.into_config()?;
         pools.retain(|other| other.balancing != Balancing::Other);
@@ -158,28 +214,67 @@ impl Topology {
                 list(pools.iter().map(|pool| &pool.name))
             ));
         }
-        let topology = match config.settings {
-            Settings::Proxy(proxy) => Self::build(config.nodes, |nodes| proxy.build(nodes))?,
-            Settings::Graphite(graphite) => {
-                Self::build(config.nodes, |nodes| graphite.build(nodes))?
-            }
-            Settings::Kafka => {
-                if options.chosen().is_none() {
-                    config.warnings.push(
-                        "the producers choose the partitioner, and Java's is assumed".to_owned(),
-                    );
-                }
-                Self::with_placement(
-                    options.chosen().map_or_else(|| "kafka-java".parse(), Ok)?,
-                    config.nodes,
-                )?
-            }
-        };
         Ok(Self {
             pool: Some(name),
             hashed: config.hashed,
             warnings: config.warnings,
-            ..topology
+            ..Self::build(config.nodes, |nodes| config.settings.build(nodes))?
+        })
+    }
+
+    fn from_topics(
+        mut topics: Vec<NamedConfig>,
+        brokers: BTreeSet<u32>,
+        options: &ParseOptions,
+    ) -> Result<Self, TopologyError> {
+        topics.sort_by_key(|topic| topic.balancing);
+        let chosen = choose(&topics, options.pool.as_deref(), "topic");
+        let lacks_topic = chosen.is_err() && options.all_topics && options.pool.is_none();
+        let topic = topics.remove(if lacks_topic { 0 } else { chosen? });
+        let name = topic.name.clone();
+        let mut config = topic.into_config()?;
+        let mut warnings = config.warnings.clone();
+        if !lacks_topic && options.pool.is_none() && !topics.is_empty() {
+            config.warnings.push(format!(
+                "keys are placed in topic {name:?}; the file also has: {}",
+                list(topics.iter().map(|topic| &topic.name))
+            ));
+        }
+        let mut other_topics = Vec::new();
+        for topic in topics.into_iter().filter(|_| options.all_topics) {
+            let name = topic.name.clone();
+            let mut other = topic.into_config()?;
+            other.warnings.retain(|warning| !warnings.contains(warning));
+            warnings.extend(other.warnings);
+            let partitions = other
+                .nodes
+                .into_iter()
+                .filter_map(|node| Some(*node.brokers?));
+            other_topics.push((name, partitions.collect()));
+        }
+        if matches!(&config.settings, Settings::Kafka(kafka) if kafka.is_internal()) {
+            config.warnings.push(format!(
+                "brokers write {name} themselves, and place an id by its Java hashCode; no \
+                 partitioner or key type applies"
+            ));
+        } else {
+            config.settings = Settings::Kafka(options.producer(options.chosen())?);
+            if options.chosen().is_none() && !lacks_topic {
+                config
+                    .warnings
+                    .push("the producers choose the partitioner, and Java's is assumed".to_owned());
+            }
+        }
+        Ok(Self {
+            pool: Some(name),
+            lacks_topic,
+            kafka: Arc::new(KafkaCluster {
+                brokers,
+                other_topics,
+                warnings,
+            }),
+            warnings: config.warnings,
+            ..Self::build(config.nodes, |nodes| config.settings.build(nodes))?
         })
     }
 
@@ -221,27 +316,59 @@ impl Topology {
         ) {
             (Some(Algorithm::Ring), Some(count)) => Self::with_virtual_nodes(count, list.nodes)?,
             _ if options.virtual_nodes.is_some() => {
-                return Err(bad_option(
-                    "algorithm",
+                return Err(inapplicable(
+                    "virtual_nodes",
                     "only the ring algorithm has virtual nodes",
                 ));
             }
+            _ if placement.family() == Family::Kafka => {
+                let kafka = options.producer(Some(placement))?;
+                Self::build(list.nodes, |nodes| kafka.build(nodes))?
+            }
             _ => Self::with_placement(placement, list.nodes)?,
         };
+        if options.key_type.is_some() && placement.family() != Family::Kafka {
+            return Err(inapplicable("key_type", "a node list has no key types"));
+        }
+        let warnings = [
+            overridden("algorithm", list.placement, options.chosen()),
+            overridden("replicas", list.replicas, options.replicas),
+            overridden("virtual nodes", list.virtual_nodes, options.virtual_nodes),
+        ];
         Self {
-            warnings: list.warnings,
+            warnings: list
+                .warnings
+                .into_iter()
+                .chain(warnings.into_iter().flatten())
+                .collect(),
             ..topology
         }
         .replicated(options.replicas.or(list.replicas))
     }
 
     fn replicated(mut self, replicas: Option<usize>) -> Result<Self, TopologyError> {
-        if let Some(replicas) = replicas {
-            self.set_replicas(replicas)
-                .map_err(|error| bad_option("replicas", error.to_string()))?;
+        match replicas.map(|replicas| self.set_replicas(replicas)) {
+            Some(Err(error @ PlacementError::Unable { .. })) => {
+                Err(inapplicable("replicas", &error.to_string()))
+            }
+            Some(Err(error)) => Err(bad_option("replicas", error.to_string())),
+            _ => Ok(self),
         }
-        Ok(self)
     }
+}
+
+/// Warns if an option replaces what a node list says.
+fn overridden<T: PartialEq + Display>(
+    setting: &str,
+    listed: Option<T>,
+    given: Option<T>,
+) -> Option<String> {
+    let (listed, given) = listed
+        .zip(given)
+        .filter(|(listed, given)| listed != given)?;
+    Some(format!(
+        "used {given} for the {setting}, although the file says {listed}"
+    ))
 }
 
 impl ParseOptions {
@@ -249,21 +376,35 @@ impl ParseOptions {
         self.placement.or(self.algorithm.map(Descriptor::from))
     }
 
+    /// Returns the settings of a Kafka producer, which is Java's by default.
+    fn producer(&self, partitioner: Option<Descriptor>) -> Result<Kafka, TopologyError> {
+        let partitioner = partitioner.map_or_else(|| "kafka-java".parse(), Ok)?;
+        Kafka::new(partitioner, self.key_type.as_ref())
+            .map_err(|error| bad_option("key_type", error.to_string()))
+    }
+
     /// Rejects options that would have no effect.
     fn check(&self, system: Source) -> Result<(), TopologyError> {
+        let is_foreign = self.chosen().is_some_and(|entry| !accepts(system, entry));
         let (option, problem) = match system {
             Source::Redis | Source::Cassandra | Source::Nodes if self.pool.is_some() => {
                 ("pool", "has no pools")
             }
-            Source::Kafka if self.chosen().is_some_and(|entry| !accepts(system, entry)) => {
-                ("algorithm", "needs one of Kafka's partitioners")
+            Source::Kafka if is_foreign => {
+                let names = registry::all().filter(|&entry| accepts(system, entry));
+                let names = list(names.map(Descriptor::name));
+                return Err(bad_option(
+                    "algorithm",
+                    format!("a Kafka topic needs one of Kafka's partitioners: {names}"),
+                ));
             }
-            _ if self.chosen().is_some_and(|entry| !accepts(system, entry))
-                || system != Source::Nodes && self.virtual_nodes.is_some() =>
+            _ if is_foreign => ("algorithm", "defines its own algorithm"),
+            _ if system != Source::Nodes && self.virtual_nodes.is_some() => {
+                ("virtual_nodes", "defines its own algorithm")
+            }
+            _ if !matches!(system, Source::Cassandra | Source::Kafka | Source::Nodes)
+                && self.key_type.is_some() =>
             {
-                ("algorithm", "defines its own algorithm")
-            }
-            _ if system != Source::Cassandra && self.key_type.is_some() => {
                 ("key_type", "has no key types")
             }
             _ if system != Source::Cassandra && !self.datacenters.is_empty() => {
@@ -271,9 +412,9 @@ impl ParseOptions {
             }
             _ => return Ok(()),
         };
-        Err(bad_option(
+        Err(inapplicable(
             option,
-            format!("this {system} topology {problem}"),
+            &format!("this {system} topology {problem}"),
         ))
     }
 
@@ -285,7 +426,7 @@ impl ParseOptions {
         let known = datacenters(nodes);
         let problem = match (listed, self.replicas, &self.datacenters[..]) {
             (Some(listed), None, []) => return Ok(listed),
-            (Some(_), ..) => return Err(bad_option("replicas", "`nodetool describering` already lists the replicas")),
+            (Some(_), ..) => return Err(inapplicable("replicas", "`nodetool describering` already lists the replicas")),
             (None, Some(factor), []) => return Ok(CassandraStrategy::Simple(factor)),
             (None, None, []) => "`nodetool ring` omits the keyspace's replication factor: give one in total, or one per datacenter".to_owned(),
             (None, Some(_), _) => "give a replication factor in total or per datacenter, not both".to_owned(),
@@ -347,7 +488,7 @@ fn read(bytes: &[u8], system: Option<Source>) -> Result<(Source, Imported), Topo
 }
 
 /// Returns the index of the wanted pool, or else of the only one of the preferred kind.
-fn choose(pools: &[NamedConfig], wanted: Option<&str>) -> Result<usize, TopologyError> {
+fn choose(pools: &[NamedConfig], wanted: Option<&str>, noun: &str) -> Result<usize, TopologyError> {
     let preferred = pools.iter().map(|pool| pool.balancing).min();
     let none_hashes = preferred == Some(Balancing::Other);
     let fits = |pool: &NamedConfig| {
@@ -360,8 +501,8 @@ fn choose(pools: &[NamedConfig], wanted: Option<&str>) -> Result<usize, Topology
         ([only], _) => return Ok(*only),
         // Its error says why it cannot be placed.
         ([first, ..], None) if none_hashes => return Ok(*first),
-        (_, None) => "a pool name is required".to_owned(),
-        ([], Some(name)) => format!("no pool is named {name:?}"),
+        (_, None) => format!("a {noun} name is required"),
+        ([], Some(name)) => format!("no {noun} is named {name:?}"),
         (_, Some(name)) => {
             return Err(bad_option(
                 "pool",

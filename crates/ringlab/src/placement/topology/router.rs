@@ -10,31 +10,54 @@ mod kafka;
 mod key;
 mod nginx;
 mod redis;
+mod replicas;
 mod ring;
 mod table;
 mod twemproxy;
 
+use std::borrow::Cow;
 use std::sync::Arc;
 
 pub(crate) use self::cassandra::TokenRouter;
 pub(crate) use self::envoy::{Envoy, EnvoyPolicy};
-pub(crate) use self::graphite::Graphite;
+pub(crate) use self::graphite::{Action, Graphite, Rule};
 pub(crate) use self::haproxy::{Haproxy, HaproxyHash};
-pub(super) use self::kafka::by_broker;
+pub(crate) use self::kafka::Kafka;
 pub(crate) use self::key::{Case, Dialect, KeyPart, Piece};
 pub(crate) use self::nginx::{Nginx, NginxMethod};
 pub(crate) use self::redis::SlotRouter;
+pub(super) use self::replicas::by_broker;
 pub(crate) use self::ring::RingRouter;
 pub(crate) use self::twemproxy::Twemproxy;
 
-use super::{Edit, Failover, Hashed, KeyType, Layout, Node, Unhashed, WeightRange, invalid};
+use super::settings::Settings;
+use super::{
+    Edit, Failover, Hashed, KeyType, Layout, Node, Profile, Unhashed, WeightRange, invalid,
+};
 use crate::placement::algorithm::VIRTUAL_NODES;
 use crate::placement::registry::{Descriptor, Family};
 use crate::placement::system::{Recipe, ketama, proxies};
 use crate::placement::{Algorithm, PlacementError, System, SystemTable, WeightedNode};
-use crate::ring::Ring;
+use crate::ring::{Ring, Spread};
 
 pub(crate) type Built = Result<Arc<dyn Router>, PlacementError>;
+
+/// A key that the system changes before it hashes it.
+#[derive(Debug)]
+pub(crate) struct Altered {
+    pub(crate) hashed: Vec<u8>,
+    /// A sentence without its full stop.
+    pub(crate) reason: &'static str,
+}
+
+impl Altered {
+    fn new(key: &[u8], hashed: Cow<'_, [u8]>, reason: &'static str) -> Option<Self> {
+        (*hashed != *key).then(|| Self {
+            hashed: hashed.into_owned(),
+            reason,
+        })
+    }
+}
 
 /// An immutable lookup structure over a node list. Undocumented methods back those of the same name
 /// on [`Topology`](super::Topology).
@@ -54,6 +77,22 @@ pub(crate) trait Router: Send + Sync {
     /// Returns the registry's entry for this placement, if it has one.
     fn descriptor(&self) -> Option<Descriptor> {
         self.algorithm().map(Descriptor::from)
+    }
+
+    fn family(&self) -> Option<Family> {
+        self.descriptor().map(Descriptor::family)
+    }
+
+    fn profile(&self) -> Profile {
+        Profile::GENERAL
+    }
+
+    /// Returns what builds this router again, unless that takes its past edits too.
+    fn settings(&self) -> Option<Settings>;
+
+    /// Describes surprises in the current state.
+    fn notes(&self) -> Vec<String> {
+        Vec::new()
     }
 
     fn weights(&self) -> Option<WeightRange> {
@@ -76,7 +115,11 @@ pub(crate) trait Router: Send + Sync {
         None
     }
 
-    /// Returns the type of Cassandra's partition key, if one was given.
+    fn altered(&self, _key: &[u8]) -> Option<Altered> {
+        None
+    }
+
+    /// Returns the type of the keys, if one was given.
     fn key_type(&self) -> Option<&KeyType> {
         None
     }
@@ -159,6 +202,8 @@ pub(crate) trait Router: Send + Sync {
 
 /// A proxy's placement settings, as read from its configuration.
 #[derive(Clone)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
+#[cfg_attr(feature = "serde", serde(rename_all = "camelCase"))]
 pub(crate) enum Proxy {
     Twemproxy(Twemproxy),
     Nginx(Nginx),
@@ -201,12 +246,13 @@ impl Proxy {
 /// Builds the router of a registered placement.
 pub(super) fn for_descriptor(descriptor: Descriptor, nodes: &[Node]) -> Built {
     match descriptor.algorithm() {
-        Some(Algorithm::Ring) => RingRouter::build(VIRTUAL_NODES, nodes),
+        Some(Algorithm::Ring) => RingRouter::build(VIRTUAL_NODES, Spread::Zones, nodes),
         Some(Algorithm::Compatible(system)) => match system.recipe() {
             Recipe::Ring(_) => client::build(system, nodes),
             Recipe::Proxy(proxy) => proxy.build(nodes),
         },
-        _ if descriptor.family() == Family::Kafka => kafka::build(descriptor, nodes),
+        _ if descriptor.family() == Family::Kafka => Kafka::new(descriptor, None)?.build(nodes),
+        _ if descriptor.family() == Family::Graphite => Graphite::new(descriptor).build(nodes),
         _ => general::build(descriptor, nodes),
     }
 }

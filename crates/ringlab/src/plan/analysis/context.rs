@@ -2,7 +2,6 @@
 
 use super::{Caveats, Collectors, HASH_SPACE_KEYS, HotKey, Input, Row};
 use crate::placement::Topology;
-use crate::plan::locate::PANIC_NOTE;
 use crate::plan::{Location, Options, PlanError, format};
 
 /// Everything that a task knows once the input has ended.
@@ -46,7 +45,7 @@ impl Context {
     }
 
     pub(crate) fn require_keys(&self) -> Result<(), PlanError> {
-        if self.input.rows == 0 {
+        if self.input.rows == 0 && self.input.keyless_records == 0 {
             Err(PlanError::NoKeys)
         } else if self.input.unhashed == self.input.total {
             Err(PlanError::NotHashed(
@@ -61,7 +60,7 @@ impl Context {
 
     /// Puts whatever could invalidate `summary` in front of it.
     pub(crate) fn headline(&self, summary: String) -> String {
-        self.caveats.before(&self.topology, summary)
+        self.caveats.around(summary)
     }
 
     /// Returns the caveats of the input and of `topologies`.
@@ -82,13 +81,13 @@ impl Context {
                 format::count(HASH_SPACE_KEYS)
             ));
         }
-        for warning in topologies.iter().flat_map(|topology| topology.warnings()) {
-            if !notes.contains(warning) {
-                notes.push(warning.clone());
+        for warning in topologies.iter().flat_map(|topology| topology.notes()) {
+            if !notes.contains(&warning) {
+                notes.push(warning);
             }
         }
-        if topologies.iter().any(|topology| topology.ignores_health()) {
-            notes.push(PANIC_NOTE.to_owned());
+        if !is_hash_space {
+            notes.extend(self.caveats.notes());
         }
         if rows > total.keys && !is_hash_space {
             notes.push(format!(

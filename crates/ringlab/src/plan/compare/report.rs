@@ -23,6 +23,9 @@ pub struct Comparison {
     pub by: Measure,
     /// The share of keys that a perfectly even placement would move.
     pub ideal_share: f64,
+    /// The most even placement that the system offers and that moves little more, if it has a choice.
+    #[cfg_attr(feature = "serde", serde(default))]
+    pub recommended: Option<String>,
     /// The topology's own placement, then each algorithm with its default settings.
     pub contenders: Vec<Contender>,
     /// The ring's peak load on today's nodes, by number of virtual nodes.
@@ -39,6 +42,9 @@ pub struct Contender {
     pub name: String,
     /// Whether this is the topology's own placement.
     pub is_current: bool,
+    /// Whether the topology's own software can be set to use it.
+    #[cfg_attr(feature = "serde", serde(default))]
+    pub is_offered: bool,
     /// The share of keys whose owner changes.
     pub moved_share: Option<f64>,
     /// The highest load of any node relative to its share by weight.
@@ -85,6 +91,8 @@ pub struct CurvePoint {
 /// The summary does not recommend an algorithm that moves more than this many times as many keys
 /// as the current placement.
 const SIMILAR_MOVEMENT: f64 = 1.25;
+/// The current placement counts as moving at most this many times what is necessary.
+const WASTEFUL_MOVEMENT: f64 = 1.5;
 
 impl Contender {
     /// Returns the name, marked if this is the topology's own placement.
@@ -99,6 +107,21 @@ impl Contender {
 }
 
 impl Comparison {
+    /// Returns the contender to recommend.
+    pub(super) fn best(&self) -> Option<&Contender> {
+        let offered = self.contenders.iter().filter(|row| row.is_offered);
+        let figures = offered
+            .clone()
+            .filter_map(|row| Some((row.moved_share?, row.peak_after?, row)));
+        let least = figures.clone().map(|(moved, ..)| moved).reduce(f64::min)?;
+        let current = self.contenders.first()?.moved_share?;
+        // A placement that moves nearly everything is no yardstick for the others.
+        let limit = SIMILAR_MOVEMENT * current.min(WASTEFUL_MOVEMENT * least.max(self.ideal_share));
+        let similar = figures.filter(|&(moved, ..)| moved <= limit);
+        let (.., best) = similar.min_by(|a, b| a.1.total_cmp(&b.1))?;
+        (offered.count() > 1).then_some(best)
+    }
+
     /// `is_example` means that the change is the default one, of adding a node.
     pub(super) fn summarize(&self, is_example: bool) -> String {
         let moved = self
@@ -128,29 +151,28 @@ impl Comparison {
             return summary.trim_end().to_owned();
         }
         let subject = if is_example {
-            "If one node is added, the"
+            format!("If one {} is added, the", self.input.terms.node)
         } else {
-            "The"
+            "The".to_owned()
         };
         summary += &format!(
             "{subject} current placement moves {} of the keys; an ideal one moves {}.",
             percent(moved.unwrap_or_default()),
             percent(self.ideal_share)
         );
-        let peaks = self
-            .contenders
-            .iter()
-            .filter_map(|row| Some((row.peak_after?, row.moved_share?, row)))
-            .filter(|&(_, share, _)| share <= SIMILAR_MOVEMENT * moved.unwrap_or(1.0));
-        if let Some((peak, moved, row)) = peaks.min_by(|a, b| a.0.total_cmp(&b.0))
-            && !has_only_rivals
-        {
-            summary += &format!(
-                " The most even without much more movement is {}, which peaks at {} a fair share and moves {}.",
-                row.label(),
-                factor(peak),
-                percent(moved)
-            );
+        match self.best() {
+            Some(row) => {
+                summary += &format!(
+                    " The most even without much more movement is {}, which peaks at {} a fair share and moves {}.",
+                    row.label(),
+                    factor(row.peak_after.unwrap_or_default()),
+                    percent(row.moved_share.unwrap_or_default())
+                );
+            }
+            None if !has_only_rivals => {
+                summary += " This system offers none of the other placements listed."
+            }
+            None => {}
         }
         summary
     }
@@ -188,8 +210,8 @@ impl Report for Comparison {
                 self.placement, self.input.hashed
             ),
             format!(
-                "Peak: the busiest node's {} relative to its share by weight, counting primaries",
-                self.by
+                "Peak: the busiest {}'s {} relative to its share by weight, counting primaries",
+                self.input.terms.node, self.by
             ),
         ];
         Document {

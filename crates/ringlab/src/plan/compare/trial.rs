@@ -1,14 +1,14 @@
 //! Runs the keys through one algorithm, before and after the change.
 
-use super::{Contender, KeyTrace, is_rival};
+use super::{Contender, KeyTrace};
 use crate::keyspace::Load;
-use crate::placement::registry::Descriptor;
+use crate::placement::registry::{Descriptor, Family};
 use crate::placement::topology::{Node, Topology};
 use crate::placement::{Algorithm, Placement, PlacementError, WeightedNode};
-use crate::plan::Measure;
 use crate::plan::analysis::{Context, STEP_KEYS};
 use crate::plan::diff::match_nodes;
 use crate::plan::shares::{fair_shares, peak, serving_weight};
+use crate::plan::{Measure, clients};
 use crate::ring::hash::token;
 
 /// The largest factor used to turn relative weights into whole numbers.
@@ -22,8 +22,8 @@ pub(super) struct Trial {
     indices: Vec<usize>,
     next_row: usize,
     moved: Load,
-    /// The keys whose owner today is another than the topology's, if this is a rival client.
-    disputed: Option<Load>,
+    /// Today's nodes under this placement if it is another client's, and the keys that it disputes.
+    client: Option<(Topology, Load)>,
 }
 
 type Lookup = Box<dyn FnMut(&[u8]) -> Option<usize> + Send>;
@@ -39,6 +39,7 @@ impl Trial {
         let contender = Contender {
             name: before.name().to_owned(),
             is_current: true,
+            is_offered: true,
             ..Contender::default()
         };
         Self::new(contender, before.clone().into(), after.clone().into())
@@ -51,9 +52,15 @@ impl Trial {
     ) -> Result<Self, PlacementError> {
         let mut contender = Contender {
             name: algorithm.to_string(),
+            is_offered: clients::is_offered(algorithm, before),
             ..Contender::default()
         };
-        let disputed = is_rival(algorithm, before).then(Load::default);
+        // These systems prepare a key before they hash it, which a bare placement does not.
+        let prepares_keys = matches!(algorithm.family(), Family::Kafka | Family::Graphite);
+        if prepares_keys && [before, after].map(Topology::family) == [Some(algorithm.family()); 2] {
+            let (old, new) = (before.under(algorithm)?, after.under(algorithm)?);
+            return Ok(Self::new(contender, old.into(), new.into()));
+        }
         let (old, new) = (members(before, before), members(after, before));
         if algorithm.algorithm() == Some(Algorithm::Ring) {
             return Ok(Self::new(
@@ -76,16 +83,23 @@ impl Trial {
             contender.note = Some(format!("rebuilt from scratch, because {error}"));
             algorithm.place(new)
         })?;
-        Ok(Self {
-            disputed,
-            ..Self::new(contender, before.into(), after.into())
-        })
+        Ok(Self::new(contender, before.into(), after.into()))
+    }
+
+    pub(super) fn compared_with(self, client: Option<Topology>) -> Self {
+        Self {
+            client: client.map(|client| (client, Load::default())),
+            ..self
+        }
     }
 
     fn new(mut contender: Contender, before: Side, after: Side) -> Self {
         let nodes = &mut contender.trace.nodes;
         nodes.extend(before.nodes.iter().map(|node| (node.name.clone(), 0.0)));
-        let matches = match_nodes(&before.nodes, &after.nodes).into_iter();
+        let matches = match_nodes(&before.nodes, &after.nodes, |node| {
+            node.endpoint().to_owned()
+        })
+        .into_iter();
         let indices = matches.zip(&after.nodes).map(|(previous, node)| {
             let index = previous.unwrap_or_else(|| {
                 nodes.push((node.name.clone(), 0.0));
@@ -101,7 +115,7 @@ impl Trial {
             after,
             next_row: 0,
             moved: Load::default(),
-            disputed: None,
+            client: None,
         }
     }
 
@@ -122,14 +136,10 @@ impl Trial {
             {
                 traced.push((token(&row.key), old, new));
             }
-            if let Some(disputed) = &mut self.disputed {
-                let current = context
-                    .topology
-                    .owner(&row.key)
-                    .map(|node| &context.topology.nodes()[node].name);
-                if current != old.map(|node| &self.before.nodes[node].name) {
-                    *disputed += row.load;
-                }
+            if let Some((client, disputed)) = &mut self.client
+                && !clients::agree(&context.topology, client, &row.key)
+            {
+                *disputed += row.load;
             }
             self.next_row += 1;
         }
@@ -137,7 +147,7 @@ impl Trial {
             moved_share: Some(
                 Measure::Keys.share(self.moved, context.sample.iter().map(|row| row.load).sum()),
             ),
-            disputed_share: self.disputed.map(|load| {
+            disputed_share: self.client.as_ref().map(|&(_, load)| {
                 Measure::Keys.share(load, context.sample.iter().map(|row| row.load).sum())
             }),
             peak_before: Some(self.before.peak(context.options.measure())),

@@ -46,6 +46,24 @@ pub enum Cell {
     Number(f64),
 }
 
+/// A way to render a table.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Style {
+    /// Aligned columns, for a terminal.
+    Text,
+    /// Markdown.
+    Markdown,
+    /// CSV.
+    Csv,
+}
+
+struct Layout {
+    style: Style,
+    /// Each column's width, and whether it is aligned to the right.
+    columns: Vec<(usize, bool)>,
+}
+
 /// Builds a table column by column.
 pub(crate) struct Builder<'a, T> {
     table: Table,
@@ -81,52 +99,46 @@ impl Table {
     /// Renders as CSV that is safe to open in a spreadsheet. Shares are fractions of 1.
     #[must_use]
     pub fn csv(&self) -> String {
-        self.grid(usize::MAX, Cell::csv)
-            .iter()
-            .map(|row| row.join(",") + "\n")
-            .collect()
+        self.section(Style::Csv, usize::MAX)
     }
 
-    pub(super) fn text(&self, max_rows: usize) -> String {
-        let mut grid = self.grid(max_rows, Cell::to_string);
-        for column in 0..self.columns.len() {
-            let width = grid
-                .iter()
-                .map(|row| row[column].chars().count())
-                .fold(0, usize::max)
-                .min(WIDTH_MAX);
-            let is_numeric = self.is_numeric(column);
-            for cell in grid.iter_mut().map(|row| &mut row[column]) {
-                *cell = if is_numeric {
-                    format!("{cell:>width$}")
-                } else {
-                    format!("{cell:width$}")
-                };
-            }
-        }
-        let rows: String = grid
-            .iter()
-            .map(|row| format!("  {}\n", row.join("  ").trim_end()))
-            .collect();
-        format!("{}\n{rows}", self.heading(max_rows))
+    /// Returns a function that renders further rows as lines below this table, so that a long one
+    /// need not be held in memory. A wider cell overflows its column.
+    pub fn row_renderer(&self, style: Style) -> impl Fn(&[Cell]) -> String + use<> {
+        let layout = self.layout(style, usize::MAX);
+        move |row| layout.line(row.iter().map(|cell| style.render(cell)))
     }
 
-    pub(super) fn markdown(&self, max_rows: usize) -> String {
-        let mut grid = self.grid(max_rows, |cell| format::markdown(&cell.to_string()));
-        let rule = |column| {
-            if self.is_numeric(column) {
-                "--:"
-            } else {
-                "---"
+    /// Renders the heading, the header and the first rows.
+    pub(super) fn section(&self, style: Style, max_rows: usize) -> String {
+        let layout = self.layout(style, max_rows);
+        let header = layout.line(self.columns.iter().cloned());
+        let mut text = match style {
+            Style::Text => format!("{}\n{header}", self.heading(max_rows)),
+            Style::Markdown => {
+                let rule = |&(_, is_numeric): &_| if is_numeric { "--:" } else { "---" }.to_owned();
+                let rules = layout.line(layout.columns.iter().map(rule));
+                format!("## {}\n\n{header}{rules}", self.heading(max_rows))
             }
-            .to_owned()
+            Style::Csv => header,
         };
-        grid.insert(1, (0..self.columns.len()).map(rule).collect());
-        let rows: String = grid
-            .iter()
-            .map(|row| format!("| {} |\n", row.join(" | ")))
-            .collect();
-        format!("## {}\n\n{rows}", self.heading(max_rows))
+        for row in self.rows.iter().take(max_rows) {
+            text += &layout.line(row.iter().map(|cell| style.render(cell)));
+        }
+        text
+    }
+
+    fn layout(&self, style: Style, max_rows: usize) -> Layout {
+        let column = |(index, name): (usize, &String)| {
+            let rows = self.rows.iter().take(max_rows);
+            let widths = rows.map(|row| row[index].to_string().chars().count());
+            let width = widths.fold(name.chars().count(), usize::max);
+            (width.min(WIDTH_MAX), self.is_numeric(index))
+        };
+        Layout {
+            style,
+            columns: self.columns.iter().enumerate().map(column).collect(),
+        }
     }
 
     fn heading(&self, max_rows: usize) -> String {
@@ -139,15 +151,31 @@ impl Table {
             _ => self.title.clone(),
         }
     }
+}
 
-    /// Returns the header and the rendered rows.
-    fn grid(&self, max_rows: usize, render: fn(&Cell) -> String) -> Vec<Vec<String>> {
-        let rows = self
-            .rows
-            .iter()
-            .take(max_rows)
-            .map(|row| row.iter().map(render).collect());
-        std::iter::once(self.columns.clone()).chain(rows).collect()
+impl Style {
+    fn render(self, cell: &Cell) -> String {
+        match self {
+            Self::Text => cell.to_string(),
+            Self::Markdown => format::markdown(&cell.to_string()),
+            Self::Csv => cell.csv(),
+        }
+    }
+}
+
+impl Layout {
+    fn line(&self, cells: impl Iterator<Item = String>) -> String {
+        let pad = |(cell, &(width, is_numeric))| match self.style {
+            Style::Text if is_numeric => format!("{cell:>width$}"),
+            Style::Text => format!("{cell:width$}"),
+            Style::Markdown | Style::Csv => cell,
+        };
+        let cells: Vec<String> = cells.zip(&self.columns).map(pad).collect();
+        match self.style {
+            Style::Text => format!("  {}\n", cells.join("  ").trim_end()),
+            Style::Markdown => format!("| {} |\n", cells.join(" | ")),
+            Style::Csv => cells.join(",") + "\n",
+        }
     }
 }
 
@@ -181,6 +209,10 @@ impl Cell {
         } else {
             Self::Text(text.to_owned())
         }
+    }
+
+    pub(crate) fn key(key: &str) -> Self {
+        Self::text(if key.is_empty() { "(empty)" } else { key })
     }
 
     pub(crate) fn list(items: &[String]) -> Self {

@@ -11,7 +11,7 @@ use crate::placement::topology::{Node, Topology};
 pub(super) type Losses = [i64; 3];
 
 pub(super) struct Groups {
-    /// The copies needed to avoid each kind of loss.
+    /// The copies that a key needs to avoid each kind of loss.
     needed: [usize; 3],
     /// Whether each node's copies count.
     is_counted: Vec<bool>,
@@ -27,6 +27,7 @@ pub(super) struct Groups {
 
 struct Group {
     owners: Box<[usize]>,
+    needed: [usize; 3],
     load: Load,
 }
 
@@ -54,14 +55,21 @@ impl Groups {
     }
 
     pub(super) fn add(&mut self, topology: &Topology, key: &[u8], load: Load) {
-        self.buffer.resize(topology.replicas(), 0);
-        let found = topology.owners(key, &mut self.buffer);
-        self.buffer.truncate(found);
-        self.buffer.retain(|&node| self.is_counted[node]);
-        let (owners, groups) = (&self.buffer[..], &mut self.groups);
+        let mut owners = std::mem::take(&mut self.buffer);
+        owners.resize(topology.replicas(), 0);
+        let found = topology.owners(key, &mut owners);
+        owners.truncate(found);
+        owners.retain(|&node| self.is_counted[node]);
+        self.add_owned(&owners, self.needed, load);
+        self.buffer = owners;
+    }
+
+    /// Adds a load whose live owners are known, and that has its own quorums.
+    pub(super) fn add_owned(&mut self, owners: &[usize], needed: [usize; 3], load: Load) {
+        let groups = &mut self.groups;
         let entry = self.by_owners.entry(
             hash(owners),
-            |&index| *groups[index].owners == *owners,
+            |&index| *groups[index].owners == *owners && groups[index].needed == needed,
             |&index| hash(&groups[index].owners),
         );
         let index = *entry.or_insert(groups.len()).get();
@@ -69,6 +77,7 @@ impl Groups {
             Some(group) => group.load += load,
             None => groups.push(Group {
                 owners: owners.into(),
+                needed,
                 load,
             }),
         }
@@ -77,7 +86,7 @@ impl Groups {
     /// Prepares for queries. Call it once, after the last key.
     pub(super) fn index(&mut self) {
         for (index, group) in self.groups.iter().enumerate() {
-            let [none, one] = [0, 1].map(|down| self.lost(group, down));
+            let [none, one] = [0, 1].map(|down| group.lost(down));
             self.base = plus(self.base, none);
             for &node in &group.owners {
                 self.by_node[node].push(index);
@@ -97,10 +106,7 @@ impl Groups {
                     .filter(|owner| down.binary_search(owner).is_ok());
                 // Count each group once, at its first failed owner.
                 if failed.next() == Some(node) {
-                    losses = plus(
-                        losses,
-                        minus(self.lost(group, 1 + failed.count()), self.lost(group, 0)),
-                    );
+                    losses = plus(losses, minus(group.lost(1 + failed.count()), group.lost(0)));
                 }
             }
         }
@@ -117,7 +123,7 @@ impl Groups {
             .map(|&added| plus(alone, added))
             .collect();
         for group in self.of(first) {
-            let [none, one, two] = [0, 1, 2].map(|down| self.lost(group, down));
+            let [none, one, two] = [0, 1, 2].map(|down| group.lost(down));
             for &second in &group.owners {
                 losses[second] = plus(losses[second], minus(minus(two, one), minus(one, none)));
             }
@@ -143,11 +149,13 @@ impl Groups {
     fn of(&self, node: usize) -> impl Iterator<Item = &Group> {
         self.by_node[node].iter().map(|&index| &self.groups[index])
     }
+}
 
-    fn lost(&self, group: &Group, down: usize) -> Losses {
+impl Group {
+    fn lost(&self, down: usize) -> Losses {
         self.needed.map(|needed| {
-            if group.owners.len() < needed + down {
-                group.load.keys as i64
+            if self.owners.len() < needed.saturating_add(down) {
+                self.load.keys as i64
             } else {
                 0
             }

@@ -1,31 +1,34 @@
 //! Puts the worst outages into words.
 
-use super::kafka::Topic;
+use super::kafka::Topics;
 use super::{Failures, Outage};
-use crate::placement::topology::{Failover, Topology};
+use crate::placement::topology::{Failover, Topology, list};
 use crate::plan::analysis::Context;
-use crate::plan::format::percent;
+use crate::plan::format::{percent, verb};
+use crate::plan::health;
 
 /// `report` has its worst outages first, and `today` is the outage of no further node.
 pub(super) fn summary(
     context: &Context,
     report: &Failures,
     today: &Outage,
-    topic: Option<&Topic>,
+    topics: Option<&Topics>,
 ) -> String {
-    let mut sentences = Vec::from_iter(premise(context, report));
-    let damage = match &report.already_down[..] {
-        [] => topic.and_then(Topic::damage),
-        [only] => Some(format!("{only} is already down")),
-        all => Some(format!("{} nodes are already down", all.len())),
-    };
+    let (machine, unit) = (report.input.terms.machine.as_str(), report.unit());
+    let effect = |outage| effect(outage, unit);
+    let mut sentences = topics
+        .map(|topics| topics.damage.clone())
+        .unwrap_or_default();
+    let damage = health::down_nodes(&report.already_down, machine);
     sentences.extend(match (damage, effect(today)) {
         (Some(damage), Some(effect)) => Some(format!("{damage}, which {effect}.")),
         (Some(damage), None) => Some(format!("{damage}.")),
+        (None, Some(effect)) if topics.is_some() => Some(format!("Today's state {effect}.")),
         (None, effect) => {
             effect.map(|effect| format!("Even with every node up, the cluster {effect}."))
         }
     });
+    sentences.extend(premise(context, report));
     let nodes = context.topology.nodes();
     let has_racks = nodes.iter().any(|node| node.datacenter.is_some());
     let zone = |is_datacenter| {
@@ -33,15 +36,19 @@ pub(super) fn summary(
         zones.find(|zone| zone.is_datacenter == is_datacenter)
     };
     let worst = [
-        (topic.map_or("node", |_| "broker"), report.nodes.first()),
+        (machine, report.nodes.first()),
         ("pair", report.pairs.first()),
         (if has_racks { "rack" } else { "zone" }, zone(false)),
         ("datacenter", zone(true)),
     ];
     for (kind, outage) in worst {
         sentences.extend(outage.map(|outage| match effect(outage) {
+            Some(effect) if outage.severity() == today.severity() => format!(
+                "Losing the worst {kind}, {}, {effect}. That is no worse than today.",
+                outage.name
+            ),
             Some(effect) => format!("Losing the worst {kind}, {}, {effect}.", outage.name),
-            None => format!("Every key keeps its quorums if any one {kind} fails."),
+            None => format!("Every {unit} keeps its quorums if any one {kind} fails."),
         }));
     }
     sentences.join(" ")
@@ -69,7 +76,7 @@ fn premise(context: &Context, report: &Failures) -> Option<String> {
 }
 
 /// Completes a sentence about the outage, unless it is harmless.
-fn effect(outage: &Outage) -> Option<String> {
+fn effect(outage: &Outage, unit: &str) -> Option<String> {
     if outage.stops_cluster {
         return Some("stops the whole cluster, which needs a majority of its masters".to_owned());
     }
@@ -80,17 +87,25 @@ fn effect(outage: &Outage) -> Option<String> {
         (outage.no_read_quorum, "a read quorum"),
     ] {
         if share > most {
-            losses.push(format!("{} of the keys without {what}", percent(share)));
+            losses.push(format!("{} of the {unit}s without {what}", percent(share)));
             most = share;
         }
     }
-    (most > 0.0).then(|| format!("leaves {}", losses.join(", and ")))
+    let topics = match outage.topics.len() as u64 {
+        0 => String::new(),
+        number => format!(
+            ", in {} {}",
+            verb(number, "topic", "topics"),
+            list(&outage.topics)
+        ),
+    };
+    (most > 0.0).then(|| format!("leaves {}{topics}", losses.join(", and ")))
 }
 
 /// Describes how the system is taken to react to a failure.
-pub(super) fn model(topology: &Topology, topic: Option<&Topic>) -> &'static str {
+pub(super) fn model(topology: &Topology) -> &'static str {
     match topology.failover() {
-        _ if topic.is_some() => {
+        _ if topology.profile().has_partitions => {
             "Only in-sync replicas count as copies. Unless you give a write quorum, it is the \
              topic's min.insync.replicas, as for acks=all. The controllers are assumed to stay up."
         }

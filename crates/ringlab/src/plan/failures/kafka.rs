@@ -1,58 +1,134 @@
-//! What the analysis of a Kafka topic's brokers needs to know about its partitions.
+//! What the analysis of Kafka's brokers needs to know about their partitions.
 
+use std::collections::BTreeSet;
+
+use super::groups::Groups;
+use crate::keyspace::Load;
 use crate::placement::{PlacementError, Topology};
-use crate::plan::format::{count, plural};
-use crate::plan::{Options, PlanError};
+use crate::plan::format::plural;
+use crate::plan::{Input, Options, PlanError, health};
 
-pub(super) struct Topic {
-    partitions: u64,
-    under_replicated: u64,
+/// Among several topics, each partition counts like one key.
+const ONE_PARTITION: Load = Load {
+    keys: 1,
+    requests: 1,
+    bytes: 0,
+};
+
+pub(super) struct Topics {
+    /// The sentences about what is already wrong.
+    pub(super) damage: Vec<String>,
+    /// Empty if there is only one topic, whose keys are then counted instead of partitions.
+    pub(super) names: Vec<String>,
+    partitions: Vec<Replicated>,
+    warnings: Vec<String>,
     min_in_sync: usize,
 }
 
-impl Topic {
-    /// Fails unless the brokers of every partition are known.
-    pub(super) fn new(topology: &Topology) -> Result<Self, PlanError> {
-        let mut topic = Self {
-            partitions: topology.nodes().len() as u64,
-            under_replicated: 0,
-            min_in_sync: usize::MAX,
-        };
-        for partition in topology.nodes() {
-            let brokers = partition.brokers.as_ref().ok_or_else(|| {
-                PlacementError::Topology(format!(
-                    "the brokers of partition {} are unknown: use the output of \
-                     `kafka-topics --describe` as the topology, and add no partitions",
-                    partition.name
-                ))
-            })?;
-            let lags = brokers.in_sync.len() < brokers.replicas.len();
-            topic.under_replicated += u64::from(lags || partition.is_down);
-            topic.min_in_sync = topic.min_in_sync.min(brokers.min_in_sync);
+struct Replicated {
+    topic: String,
+    /// Indices into the topology of brokers, the leader first.
+    in_sync: Vec<usize>,
+    /// The replicas that avoid each kind of [loss](super::groups::Losses).
+    needed: [usize; 3],
+}
+
+impl Topics {
+    /// Fails unless the brokers of every partition are known. `brokers` has them as its nodes.
+    pub(super) fn new(
+        topic: &Topology,
+        brokers: &Topology,
+        options: &Options,
+    ) -> Result<Self, PlanError> {
+        if let Some(partition) = topic.nodes().iter().find(|node| node.brokers.is_none()) {
+            return Err(PlacementError::Topology(format!(
+                "the brokers of partition {} are unknown: use the output of \
+                 `kafka-topics --describe` or `kcat -L` as the topology, and add no partitions",
+                partition.name
+            ))
+            .into());
         }
-        Ok(topic)
+        let partitions = topic.partitions().map(|partition| Replicated {
+            topic: partition.topic.to_owned(),
+            in_sync: partition
+                .brokers
+                .in_sync
+                .iter()
+                .flat_map(|id| brokers.find(id))
+                .collect(),
+            needed: [
+                1,
+                options
+                    .write_quorum
+                    .unwrap_or(partition.brokers.min_in_sync),
+                options.read_quorum.unwrap_or(1),
+            ],
+        });
+        let minimums = topic
+            .partitions()
+            .map(|partition| partition.brokers.min_in_sync);
+        Ok(Self {
+            damage: health::partitions(topic),
+            names: topic.topics(),
+            partitions: partitions.collect(),
+            warnings: topic.broker_warnings().to_vec(),
+            min_in_sync: minimums.min().unwrap_or(1),
+        })
     }
 
-    /// Fills in the default quorums: a read needs the leader, and a write `min.insync.replicas`.
+    pub(super) const fn are_several(&self) -> bool {
+        !self.names.is_empty()
+    }
+
+    /// Fills in the default write quorum, which is `min.insync.replicas`.
     pub(super) fn quorums(&self, options: &Options) -> Options {
         Options {
-            read_quorum: options.read_quorum.or(Some(1)),
             write_quorum: options.write_quorum.or(Some(self.min_in_sync)),
             ..options.clone()
         }
     }
 
-    /// Says what is already wrong, if anything is.
-    pub(super) fn damage(&self) -> Option<String> {
-        let verb = match self.under_replicated {
-            0 => return None,
-            1 => "is",
-            _ => "are",
+    pub(super) fn add_partitions(&self, groups: &mut Groups) {
+        for Replicated {
+            in_sync, needed, ..
+        } in &self.partitions
+        {
+            groups.add_owned(in_sync, *needed, ONE_PARTITION);
+        }
+    }
+
+    /// Describes the partitions as the input, in place of the `keys` that were given.
+    pub(super) fn input(&self, keys: &Input) -> Input {
+        Input {
+            rows: self.partitions.len() as u64,
+            total: self.partitions.iter().map(|_| ONE_PARTITION).sum(),
+            hashed: keys.hashed.clone(),
+            terms: keys.terms.clone(),
+            ..Input::default()
+        }
+    }
+
+    pub(super) fn notes(&self) -> Vec<String> {
+        let note = format!(
+            "These are shares of the {} of {}. To count keys instead, choose one topic.",
+            plural(self.partitions.len() as u64, "partition"),
+            plural(self.names.len() as u64, "topic")
+        );
+        [vec![note], self.warnings.clone()].concat()
+    }
+
+    /// Lists the topics that have a partition without a quorum while the `down` brokers are.
+    pub(super) fn affected(&self, down: &[usize]) -> Vec<String> {
+        let suffers = |partition: &&Replicated| {
+            let live = partition
+                .in_sync
+                .iter()
+                .filter(|broker| !down.contains(broker))
+                .count();
+            partition.needed.iter().any(|&needed| live < needed)
         };
-        Some(format!(
-            "{} of {} {verb} already under-replicated",
-            count(self.under_replicated),
-            plural(self.partitions, "partition")
-        ))
+        let topics = self.partitions.iter().filter(suffers);
+        let topics: BTreeSet<_> = topics.map(|partition| &partition.topic).collect();
+        topics.into_iter().cloned().collect()
     }
 }

@@ -1,10 +1,9 @@
 //! How many copies a request needs.
 
 use super::groups::Groups;
-use crate::placement::registry::Family;
-use crate::placement::topology::{Node, Topology};
+use crate::placement::topology::{Node, Topology, TopologyError};
 use crate::plan::options::invalid;
-use crate::plan::{Options, PlanError};
+use crate::plan::{Options, PlanError, majority};
 
 /// The quorums. If they are local, the sizes are those of the datacenter with the most copies.
 pub(super) struct Quorums {
@@ -17,12 +16,9 @@ pub(super) struct Quorums {
 
 impl Quorums {
     pub(super) fn new(topology: &Topology, options: &Options) -> Result<Self, PlanError> {
-        let needs_one = topology.slots().is_some() || topology.family() == Some(Family::Graphite);
         let sizes = |copies: usize, datacenter: Option<&str>| {
-            let copies = topology
-                .replication_factor(datacenter)
-                .map_or(copies, |factor| factor.max(copies));
-            let default = if needs_one { 1 } else { copies / 2 + 1 };
+            let copies = majority::quorum_base(topology, copies, datacenter);
+            let default = majority::default_quorum(topology, copies);
             let size = |option, given: Option<usize>| match given.unwrap_or(default) {
                 quorum if (1..=copies).contains(&quorum) => Ok(quorum),
                 _ => Err(invalid(
@@ -34,7 +30,7 @@ impl Quorums {
             Ok::<_, PlanError>([size("write_quorum", options.write_quorum)?, read])
         };
         let datacenters = local_datacenters(topology, options)?;
-        let all = topology.replicas().min(topology.nodes().len()).max(1);
+        let all = majority::copies(topology);
         let mut largest = None;
         let mut local = Vec::new();
         for (name, copies) in datacenters {
@@ -80,6 +76,14 @@ fn local_datacenters(
     let (all, wanted) = (topology.datacenters(), options.datacenter.as_ref());
     if !options.local_quorum && wanted.is_none() {
         return Ok(Vec::new());
+    } else if topology.replication_factor(None).is_none() && all.is_empty() {
+        return Err(invalid(
+            wanted.map_or("local_quorum", |_| "datacenter"),
+            format!(
+                "only Cassandra has local quorums; {}",
+                TopologyError::LEAVE_OUT
+            ),
+        ));
     } else if all.is_empty() {
         return Err(invalid(
             "replicas",

@@ -3,6 +3,7 @@
 use std::cmp::Ordering;
 
 use crate::keyspace::Load;
+use crate::placement::topology::list;
 use crate::plan::format::count;
 use crate::plan::{Cell, Document, Input, Measure, Report, Table};
 
@@ -32,6 +33,9 @@ pub struct Failures {
     /// Whether the nodes are a Kafka topic's brokers.
     #[cfg_attr(feature = "serde", serde(default))]
     pub has_brokers: bool,
+    /// The Kafka topics, if there are several. Shares and loads are then of partitions, not of keys.
+    #[cfg_attr(feature = "serde", serde(default))]
+    pub topics: Vec<String>,
     /// Every other node.
     pub nodes: Vec<Outage>,
     /// The worst pairs.
@@ -66,6 +70,9 @@ pub struct Outage {
     /// Whether the zone is a whole datacenter.
     #[cfg_attr(feature = "serde", serde(default))]
     pub is_datacenter: bool,
+    /// Among several Kafka topics, those with a partition that lacks a quorum.
+    #[cfg_attr(feature = "serde", serde(default))]
+    pub topics: Vec<String>,
     /// The keys that these nodes served and others take over.
     pub inherited: Load,
     /// The number of nodes that take over keys.
@@ -87,7 +94,7 @@ pub struct Heir {
 }
 
 impl Outage {
-    fn severity(&self) -> (bool, [f64; 3]) {
+    pub(super) fn severity(&self) -> (bool, [f64; 3]) {
         (
             self.stops_cluster,
             [self.no_copy, self.no_write_quorum, self.no_read_quorum],
@@ -96,6 +103,16 @@ impl Outage {
 }
 
 impl Failures {
+    /// Returns the noun for what the shares count: `key`, or `partition` among several Kafka topics.
+    #[must_use]
+    pub const fn unit(&self) -> &'static str {
+        if self.topics.is_empty() {
+            "key"
+        } else {
+            "partition"
+        }
+    }
+
     /// Puts the worst outage of each kind first.
     pub(super) fn sort(&mut self) {
         for outages in [&mut self.nodes, &mut self.pairs, &mut self.zones] {
@@ -110,6 +127,11 @@ impl Failures {
 
     fn table(&self, id: &str, title: &str, outages: &[Outage]) -> Table {
         let share = |heir: &Heir| Cell::Share(Measure::Requests.share(heir.load, self.input.total));
+        let gain = if self.topics.is_empty() {
+            "Requests it gains"
+        } else {
+            "Partitions it gains"
+        };
         Table::of(id, title, outages)
             .column("Down", |row| Cell::text(&row.name))
             .column("No read quorum", |row| Cell::Share(row.no_read_quorum))
@@ -121,36 +143,40 @@ impl Failures {
                     .first()
                     .map_or(Cell::Empty, |heir| Cell::text(&heir.name))
             })
-            .column("Requests it gains", |row| {
-                row.heirs.first().map_or(Cell::Empty, share)
-            })
+            .column(gain, |row| row.heirs.first().map_or(Cell::Empty, share))
+            .column("Topics", |row| Cell::text(&list(&row.topics)))
             .build()
     }
 }
 
 impl Report for Failures {
     fn document(&self) -> Document {
-        let node = if self.has_brokers { "broker" } else { "node" };
+        let node = &self.input.terms.machine;
         let tables = [
             self.table("nodes", &format!("One {node}"), &self.nodes),
             self.table("pairs", &format!("Two {node}s"), &self.pairs),
             self.table("zones", "One zone", &self.zones),
         ];
-        let details = vec![
-            format!(
-                "Placement: {}, which hashes {}",
-                self.placement, self.input.hashed
-            ),
-            format!(
-                "Copies: {}; a read needs {} and a write {}",
-                self.copies, self.read_quorum, self.write_quorum
-            ),
-            format!(
-                "Pairs that cost some key its quorum: {} of {}",
-                count(self.pairs_with_losses),
-                count(self.pairs_evaluated)
-            ),
-        ];
+        let mut details = if self.topics.is_empty() {
+            vec![
+                format!(
+                    "Placement: {}, which hashes {}",
+                    self.placement, self.input.hashed
+                ),
+                format!(
+                    "Copies: {}; a read needs {} and a write {}",
+                    self.copies, self.read_quorum, self.write_quorum
+                ),
+            ]
+        } else {
+            vec![format!("Topics: {}", list(&self.topics))]
+        };
+        details.push(format!(
+            "Pairs that cost some {} its quorum: {} of {}",
+            self.unit(),
+            count(self.pairs_with_losses),
+            count(self.pairs_evaluated)
+        ));
         Document {
             details,
             notes: self.notes.clone(),

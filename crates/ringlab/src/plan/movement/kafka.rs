@@ -4,7 +4,9 @@ use std::collections::BTreeMap;
 
 use super::Plan;
 use crate::keyspace::Load;
-use crate::placement::Topology;
+use crate::placement::topology::{Brokers, Topology};
+
+pub(super) const UNASSIGNED: &str = "unassigned";
 
 /// The load on the partitions that a Kafka broker leads.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -20,33 +22,53 @@ pub struct BrokerLoad {
     pub after: Load,
 }
 
-/// Removes the copies, since old records stay where they are, and totals the load by leader.
-pub(super) fn adapt(plan: &mut Plan, before: &Topology, after: &Topology) {
+/// Removes the copies, since old records stay where they are, and adds what follows from the
+/// partitions' brokers. `sides` are the topologies before and after the change.
+pub(super) fn adapt(plan: &mut Plan, sides: [&Topology; 2]) {
     (plan.records_stay, plan.copied, plan.minimum_copies) = (true, Load::default(), 0);
     (plan.seconds, plan.peak_extra_bytes) = (None, None);
-    let leader = |topology: &Topology, partition: &str| {
-        let node = &topology.nodes()[topology.find(partition).ok()?];
-        let leader = node
-            .brokers
-            .iter()
-            .find_map(|brokers| brokers.in_sync.first());
-        Some(leader.map_or("unassigned", String::as_str).to_owned())
-    };
-    let mut brokers = BTreeMap::<String, BrokerLoad>::new();
+    let ids = sides.iter().flat_map(|side| side.brokers());
+    let mut loads: BTreeMap<_, _> = ids.map(|id| (id, BrokerLoad::default())).collect();
+    let has_brokers = !loads.is_empty();
     for partition in &mut plan.nodes {
         (partition.sent, partition.received) = Default::default();
-        if let Some(name) = leader(before, &partition.name) {
-            brokers.entry(name).or_default().before += partition.before;
+        let nodes = sides.map(|side| Some(&side.nodes()[side.find(&partition.name).ok()?]));
+        let brokers = nodes.map(|node| node?.brokers.as_deref());
+        let [old, new] = brokers.map(|brokers| Some(brokers?.leader()?.to_owned()));
+        let name =
+            |leader: &Option<String>| leader.clone().unwrap_or_else(|| UNASSIGNED.to_owned());
+        if nodes[0].is_some() {
+            loads.entry(name(&old)).or_default().before += partition.before;
         }
-        if let Some(name) = leader(after, &partition.name) {
-            brokers.entry(name).or_default().after += partition.after;
+        if nodes[1].is_some() {
+            loads.entry(name(&new)).or_default().after += partition.after;
+        }
+        (partition.leader_before, partition.leader_after) = (old, new);
+        if let [Some(old), Some(new)] = brokers
+            && new.in_sync.len() < old.in_sync.len()
+        {
+            if new.leader().is_none() {
+                plan.stranded += partition.after;
+            } else {
+                plan.degraded += partition.after;
+            }
+        }
+        if let [Some(old), Some(new)] = brokers
+            && loses_writes(old, new)
+        {
+            plan.lost_quorum += partition.after;
         }
     }
-    if before.nodes().iter().any(|node| node.brokers.is_some()) {
-        plan.brokers = brokers
-            .into_iter()
+    if has_brokers {
+        let loads = loads.into_iter();
+        plan.brokers = loads
             .map(|(name, load)| BrokerLoad { name, ..load })
             .collect();
         plan.brokers.sort_by_key(|broker| broker.name.len());
     }
+}
+
+/// Returns whether a partition keeps a leader, but can no longer take writes with `acks=all`.
+pub(super) fn loses_writes(old: &Brokers, new: &Brokers) -> bool {
+    old.is_writable() && !new.is_writable() && new.leader().is_some()
 }

@@ -1,8 +1,10 @@
 //! The result of planning a change.
 
+use super::kafka::UNASSIGNED;
 use crate::keyspace::Load;
 use crate::plan::document::Builder;
-use crate::plan::format::{bytes, count, duration, factor, percent, plural};
+use crate::plan::format::{bytes, capitalized, count, duration, factor, percent};
+use crate::plan::shares::peak;
 use crate::plan::{
     BrokerLoad, Cell, Document, HotKey, Input, Measure, NodeLoad, Report, SlotMove, Table, Transfer,
 };
@@ -29,8 +31,14 @@ pub struct Plan {
     pub peak_before: f64,
     /// The same after the change.
     pub peak_after: f64,
-    /// The keys that get at least one new copy.
+    /// The keys that one node gives up and another gets.
     pub moved: Load,
+    /// The keys that get a new copy, and stay on all their nodes.
+    #[cfg_attr(feature = "serde", serde(default))]
+    pub gained: Load,
+    /// The keys that keep some copies, but no longer a majority, or Kafka's `min.insync.replicas`.
+    #[cfg_attr(feature = "serde", serde(default))]
+    pub lost_quorum: Load,
     /// Whether the change takes a Redis Cluster's majority of masters away.
     #[cfg_attr(feature = "serde", serde(default))]
     pub stops_cluster: bool,
@@ -69,133 +77,63 @@ pub struct Plan {
 }
 
 impl Plan {
-    pub(super) fn summarize(&self) -> String {
-        let total = self.input.total;
-        if total.keys == 0 {
-            let slots = self.slot_moves.iter().map(|slots| u64::from(slots.slots));
-            return match slots.sum() {
-                0 => "There are no keys to place.".to_owned(),
-                slots => format!("The change moves {}.", plural(slots, "slot")),
-            };
-        }
-        if self.input.unhashed == total {
-            // The caveats in front of the summary say why.
-            return String::new();
-        }
-        let is_empty = |node: &NodeLoad| node.before.keys + node.after.keys == 0;
-        if self.nodes.iter().all(is_empty) {
-            return "None of these keys has an owner; check that they are what this placement hashes.".to_owned();
-        }
-        let mut sentences = if self.has_change {
-            [self.losses(), self.movement()].concat()
-        } else {
-            Vec::from_iter(self.busiest())
-        };
-        if self.has_replicas() {
-            sentences.push("Replicas are included.".to_owned());
-        }
-        sentences.join(" ")
+    /// Returns whether the input counts requests, instead of one for each key.
+    pub(super) const fn has_requests(&self) -> bool {
+        let Load { keys, requests, .. } = self.input.total;
+        requests != keys && requests > 0 && !self.input.is_hash_space
     }
 
-    /// Returns whether keys have several copies, so that the nodes' loads add up to more than the input.
-    fn has_replicas(&self) -> bool {
-        self.nodes.iter().map(|node| node.before.keys).sum::<u64>() > self.input.total.keys
+    /// Returns whether requests are reported besides the measure that was asked for.
+    pub(super) fn adds_requests(&self) -> bool {
+        self.by == Measure::Keys && self.has_requests()
     }
 
-    fn busiest(&self) -> Option<String> {
-        let by = self.by;
-        let busiest = self.nodes.iter().max_by_key(|node| by.of(node.before))?;
-        let noun = if self.records_stay {
-            "partition"
+    /// Describes a peak before the change and, if there is one, after it.
+    fn peak_line(&self, label: &str, by: Measure, [before, after]: [f64; 2]) -> String {
+        let today = format!("{label}: {} a fair share of the {by}", factor(before));
+        if self.has_change {
+            format!("{today} before, {} after", factor(after))
         } else {
-            "node"
-        };
-        let whole = if self.input.is_hash_space {
-            "hash space".to_owned()
-        } else {
-            by.to_string()
-        };
-        let copy = if by != Measure::Requests && self.has_replicas() {
-            "a copy of "
-        } else {
-            ""
-        };
-        Some(format!(
-            "The busiest of {} is {}, with {copy}{} of the {whole}.",
-            plural(self.nodes.len() as u64, noun),
-            busiest.name,
-            percent(by.share(busiest.before, self.input.total))
-        ))
+            today
+        }
     }
 
-    fn losses(&self) -> Vec<String> {
-        let outage = "The change stops the whole cluster, which needs a majority of its masters, \
-                      unless you fail them over first.";
-        let mut sentences = Vec::from_iter(self.stops_cluster.then(|| outage.to_owned()));
-        for (load, loss) in [
-            (self.stranded, "without a server"),
-            (self.degraded, "with fewer copies than today"),
-        ] {
-            if load.keys > 0 {
-                sentences.push(format!("The change leaves {} {loss}.", self.amount(load)));
-            }
-        }
-        sentences
-    }
-
-    fn movement(&self) -> Vec<String> {
-        let total = self.input.total;
-        let verb = if self.records_stay {
-            "gives another partition to"
+    fn peaks(&self) -> Vec<String> {
+        let mut lines =
+            vec![self.peak_line("Peak load", self.by, [self.peak_before, self.peak_after])];
+        let by = if self.adds_requests() {
+            Measure::Requests
         } else {
-            "moves"
+            self.by
         };
-        let mut sentence = format!("The change {verb} {}", self.amount(self.moved));
-        if total.requests != total.keys && !self.input.is_hash_space {
-            let share = percent(Measure::Requests.share(self.moved, total));
-            sentence += &format!(", which get {share} of the requests");
+        if by != self.by {
+            let nodes = self.nodes.iter();
+            let before = peak(
+                nodes
+                    .clone()
+                    .map(|node| (by.of(node.before), node.share_before)),
+            );
+            let after = peak(nodes.map(|node| (by.of(node.after), node.share_after)));
+            lines.push(self.peak_line("Peak traffic", by, [before, after]));
         }
-        let mut sentences = vec![sentence + "."];
-        if self.records_stay && self.moved.keys > 0 {
-            let order = "Their old records stay where they are, so those keys lose their order \
-                         across the change.";
-            sentences.push(order.to_owned());
+        if !self.brokers.is_empty() && !self.has_change {
+            let leaders = self
+                .brokers
+                .iter()
+                .filter(|broker| broker.name != UNASSIGNED);
+            let today = peak(leaders.map(|broker| (by.of(broker.before), 1.0)));
+            lines.push(self.peak_line("Peak load of a broker", by, [today; 2]));
         }
-        sentences
-    }
-
-    fn amount(&self, load: Load) -> String {
-        let total = self.input.total;
-        let share = percent(Measure::Keys.share(load, total));
-        if self.input.is_hash_space {
-            format!("{share} of the hash space")
-        } else {
-            format!(
-                "{} of {} ({share})",
-                count(load.keys),
-                plural(total.keys, "key")
-            )
-        }
+        lines
     }
 
     fn details(&self) -> Vec<String> {
-        let (before, after) = (factor(self.peak_before), factor(self.peak_after));
         let mut details = vec![format!(
             "Placement: {}, which hashes {}",
             self.placement, self.input.hashed
         )];
-        if !self.has_change {
-            details.push(format!(
-                "Peak load: {before} a fair share of the {}",
-                self.by
-            ));
-            return details;
-        }
-        details.push(format!(
-            "Peak load: {before} a fair share of the {} before, {after} after",
-            self.by
-        ));
-        if self.records_stay {
+        details.extend(self.peaks());
+        if self.records_stay || !self.has_change {
             return details;
         } else if self.input.is_hash_space {
             details.push(format!(
@@ -239,9 +177,13 @@ impl Report for Plan {
         let (title, nodes) = if self.has_change {
             ("Migration plan", node_table(&self.nodes, input))
         } else {
-            let nodes = Table::of("nodes", "Nodes", &self.nodes)
-                .column("Node", |row| Cell::text(&row.name))
-                .column("Weight", |row| Cell::Number(row.weight_before))
+            let weight = |row: &NodeLoad| match self.records_stay {
+                true => Cell::Empty,
+                false => Cell::Number(row.weight_before),
+            };
+            let nodes = named_nodes(&self.nodes, input)
+                .column("Leader", |row| Cell::list(row.leader_before.as_slice()))
+                .column("Weight", weight)
                 .loads(input, |row| row.before);
             ("Current balance", nodes.build())
         };
@@ -259,7 +201,6 @@ impl Report for Plan {
             hot_key_table(&self.hot_keys, input),
         ];
         if self.records_stay {
-            (tables[0].title, tables[0].columns[0]) = ("Partitions".into(), "Partition".into());
             tables[1].title = "Keys that change partition".into();
             tables.insert(1, brokers.build());
         }
@@ -272,8 +213,19 @@ impl Report for Plan {
 }
 
 pub(crate) fn node_table(nodes: &[NodeLoad], input: &Input) -> Table {
-    let table = Table::of("nodes", "Nodes", nodes).column("Node", |row| Cell::text(&row.name));
+    let table = named_nodes(nodes, input)
+        .column("Leader before", |row| {
+            Cell::list(row.leader_before.as_slice())
+        })
+        .column("Leader after", |row| {
+            Cell::list(row.leader_after.as_slice())
+        });
     before_and_after(table, input, |row| [row.before, row.after]).build()
+}
+
+fn named_nodes<'a>(nodes: &'a [NodeLoad], input: &Input) -> Builder<'a, NodeLoad> {
+    let noun = capitalized(&input.terms.node);
+    Table::of("nodes", &format!("{noun}s"), nodes).column(&noun, |row| Cell::text(&row.name))
 }
 
 fn before_and_after<'a, T>(
@@ -312,8 +264,10 @@ pub(crate) fn slot_table(moves: &[SlotMove], input: &Input) -> Table {
 
 pub(crate) fn hot_key_table(keys: &[HotKey], input: &Input) -> Table {
     Table::of("hot-keys", "Hot keys", keys)
-        .column("Key", |row| Cell::text(&row.key))
-        .column("Owner", |row| Cell::list(row.owner.as_slice()))
+        .column("Key", |row| Cell::key(&row.key))
+        .column(&capitalized(&input.terms.owner), |row| {
+            Cell::list(row.owner.as_slice())
+        })
         .column("Bytes", |row| Cell::load(Measure::Bytes, row.load, input))
         .column("Requests", |row| Cell::Count(row.load.requests))
         .column("Share of requests", |row| {

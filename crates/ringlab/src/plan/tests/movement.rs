@@ -18,7 +18,7 @@ fn checked_plan(before: &Topology, change: &Change, options: &Options) -> Plan {
         );
         assert_eq!(node.after, new.get(&node.name).copied().unwrap_or_default());
     }
-    assert_eq!(plan.moved, moved(before, &after, &keys));
+    assert_eq!(plan.moved + plan.gained, moved(before, &after, &keys));
 
     let (mut migration, mut transfers) =
         (Migration::new(before, &after), BTreeMap::<_, Load>::new());

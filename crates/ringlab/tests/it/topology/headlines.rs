@@ -66,8 +66,20 @@ fn headlines_follow_from_the_owners() {
                 percent(keys as f64 / KEYS as f64)
             )
         };
+        let copies = replicas.min(after.nodes().len());
+        let quorum = if algorithm == "carbon_ch" {
+            1
+        } else {
+            copies / 2 + 1
+        };
+        let is_short = |key: &String| (1..quorum).contains(&owners(&after, key).len());
+        let without_quorum = keys().filter(is_short).count() as u64;
         let losses = [
             (keys_where(|_, new| new.is_empty()), "without a server"),
+            (
+                without_quorum,
+                &format!("without a quorum of {quorum} copies"),
+            ),
             (
                 keys_where(|old, new| (1..old.len()).contains(&new.len())),
                 "with fewer copies than today",
@@ -80,9 +92,10 @@ fn headlines_follow_from_the_owners() {
             .collect();
         expected += &format!(
             "The change moves {}.",
-            amount(keys_where(|old, new| new
-                .iter()
-                .any(|node| !old.contains(node))))
+            amount(keys_where(|old, new| {
+                new.iter().any(|node| !old.contains(node))
+                    && old.iter().any(|node| !new.contains(node))
+            }))
         );
         let summary = run(plan::plan(&before, &change, &Options::default()).unwrap()).summary;
         prop_assert!(summary.starts_with(&expected), "{summary}\n{expected}");

@@ -83,11 +83,19 @@ fn graphite_configurations_give_the_relays_replicas() {
             let mut owners = [0; 4];
             let found = topology.owners(key.as_bytes(), &mut owners);
             let all = b"0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
+            let recorded: Vec<_> = digits.by_ref().take(topology.replicas()).collect();
+            // This recording is of the relay's test mode, which does not cleanse names.
+            let is_clean = |part: &str| {
+                !part.is_empty()
+                    && part
+                        .chars()
+                        .all(|c| c.is_alphanumeric() || "-_:#".contains(c))
+            };
+            if name.starts_with("c-relay") && !key.split('.').all(is_clean) {
+                continue;
+            }
             assert!(
-                owners[..found]
-                    .iter()
-                    .map(|&node| all[node])
-                    .eq(digits.by_ref().take(topology.replicas())),
+                owners[..found].iter().map(|&node| all[node]).eq(recorded),
                 "{name}: {key}"
             );
         }

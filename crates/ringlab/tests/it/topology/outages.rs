@@ -68,6 +68,7 @@ fn check(report: &Failures, node: &str, live: usize, effect: impl Fn(&[String]) 
     }
     let claims_loss_today = report.summary.contains(", which leaves")
         || report.summary.contains(", which stops")
+        || report.summary.contains("Today's state leaves")
         || report.summary.contains("Even with every node up");
     assert_eq!(
         claims_loss_today,
@@ -92,7 +93,7 @@ fn check_disabling(
     };
     let summary = run(analysis).summary;
     assert_eq!(
-        summary.starts_with("The change stops"),
+        summary.contains("The change stops"),
         stops_cluster,
         "{summary}"
     );
@@ -277,10 +278,12 @@ fn kafka_headlines_follow_from_the_in_sync_replicas() {
         let report = run(plan::failures(&topic, &Options::default())?);
         let lagging = partitions
             .iter()
-            .filter(|flags| flags.contains(&false))
+            .filter(|flags| flags.contains(&false) && flags.contains(&true))
             .count();
         let claim = format!("{lagging} of {} partitions", partitions.len());
-        prop_assert_eq!(report.summary.starts_with(&claim), lagging > 0);
+        prop_assert_eq!(report.summary.contains(&claim), lagging > 0);
+        let first = report.summary.split('.').next().unwrap();
+        prop_assert_eq!(first.ends_with("offline"), partitions.contains(&[false; 3]));
         check(&report, "broker", 5, |down| {
             let survivors = |key: &str| {
                 let brokers = in_sync(topic.owner(key.as_bytes()).unwrap());

@@ -117,8 +117,8 @@ fn refusals_name_their_cause() {
             "provide all",
         ),
         (
-            "cluster a jump_fnv1a_ch h:1;".into(),
-            "carbon_ch or fnv1a_ch",
+            "cluster a any_of h:1;".into(),
+            "fnv1a_ch or jump_fnv1a_ch",
         ),
         ("cluster a carbon_ch h:1".into(), "expected \";\""),
         (haproxy("stick on src"), "stick table"),

@@ -3,8 +3,15 @@
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
+use ringlab::placement::Topology;
+
+use super::super::topology::{choices, open};
 use super::*;
-use crate::wire::plan::{Inputs, Question, Staged};
+use crate::wire::plan::{Config, Inputs, Question, Staged};
+
+fn topology(config: &Config) -> Topology {
+    open(config, &choices(config), &ClusterSpec::fresh(1)).unwrap()
+}
 
 fn share(text: &str, changes: Vec<Staged>) -> Result<SharedPlan, String> {
     let mut inputs = Inputs {
@@ -36,6 +43,7 @@ fn every_system_is_shared_without_the_pasted_text() {
         include_str!("../../../views/plan/examples/cassandra.txt"),
         include_str!("../../../views/plan/examples/nodes.csv"),
         "upstream a { server x:80 down; server y:80; server z:80 backup; hash $arg_id; }\nserver { auth_basic hunter2; }",
+        "upstream a { hash $uri; server x:80; server y:80; server x:80; }",
         "upstream a { ip_hash; server 10.0.0.1; server 10.0.0.2 weight=3; }",
         "backend b\n balance source\n stats auth me:hunter2\n default-server weight 5\n server a 10.0.0.1:80 cookie hunter2\n server b 10.0.0.2:80 disabled",
         "backend b\n mode http\n balance url_param id # hunter2\n hash-type consistent djb2\n server a 10.0.0.1:80\n server b 10.0.0.2:80",
@@ -53,15 +61,9 @@ fn every_system_is_shared_without_the_pasted_text() {
 }
 
 #[test]
-fn a_topology_that_would_place_keys_differently_is_refused() {
-    // One line with the total weight would put the server's buckets in another order.
-    let text = "upstream a { hash $uri; server x:80; server y:80; server x:80; }";
-    assert!(share(text, Vec::new()).unwrap_err().contains("cannot hold"));
-    assert!(
-        share("upstream a {", Vec::new())
-            .unwrap_err()
-            .contains("correct the topology")
-    );
+fn an_invalid_topology_is_not_shared() {
+    let error = share("upstream a {", Vec::new()).unwrap_err();
+    assert!(error.contains("correct the topology"));
 }
 
 #[test]
@@ -78,6 +80,7 @@ fn the_first_format_still_opens() {
     let (plan, run) = decode(fragment.trim()).unwrap();
     let SharedPlan { inputs, tab } = plan.unwrap();
     assert!(inputs.config.text.contains("- 10.0.0.6:11211:1 cache6"));
+    assert_eq!(topology(&inputs.config).name(), "twemproxy");
     assert!(matches!(
         inputs.changes[..],
         [Staged::Add(_), Staged::Remove(_), Staged::Reweight(_, 2.0)]

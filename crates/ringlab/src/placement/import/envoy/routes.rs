@@ -14,6 +14,8 @@ const NO_ROUTE: &str = "the file has no route to this cluster, so each key must 
 pub(super) struct Routes<'a> {
     /// Each route, TCP proxy or Redis proxy, with the name of a cluster that it leads to.
     routes: Vec<(&'a str, Route<'a>)>,
+    /// The names of the clusters that get copies of HTTP requests.
+    mirrors: Vec<&'a Yaml>,
     rewrites: Rewrites<'a>,
 }
 
@@ -48,6 +50,7 @@ impl<'a> Routes<'a> {
     /// Records `value` if it routes to clusters or changes requests, and returns whether it routes.
     pub(super) fn visit(&mut self, value: &'a Yaml) -> bool {
         self.rewrites.note(value);
+        self.note_mirrors(value);
         let is_filter = |name| {
             value
                 .get("@type")
@@ -78,9 +81,32 @@ impl<'a> Routes<'a> {
                 .chain(target.get("cluster"))
                 .map(|name| (name.text(), route)),
         );
-        target
+        // The Redis proxy hashes the keys of mirrored requests too.
+        let mirrors = match route {
+            Route::Policy(_) => self.note_mirrors(target),
+            Route::Redis(_) => None,
+        };
+        for child in target.children() {
+            if !mirrors.is_some_and(|mirrors| std::ptr::eq(mirrors, child)) {
+                self.record(child, route);
+            }
+        }
+    }
+
+    /// Records the clusters to which `value` mirrors requests, and returns its list of them.
+    fn note_mirrors(&mut self, value: &'a Yaml) -> Option<&'a Yaml> {
+        let policies = field(value, "request_mirror_policies")?;
+        let clusters = policies
             .children()
-            .for_each(|child| self.record(child, route));
+            .filter_map(|policy| policy.get("cluster"));
+        self.mirrors.extend(clusters);
+        Some(policies)
+    }
+
+    /// Returns whether the cluster gets mirrored requests and no others.
+    pub(super) fn is_only_mirror(&self, cluster: &str) -> bool {
+        self.mirrors.iter().any(|name| name.text() == cluster)
+            && self.routes.iter().all(|(name, _)| *name != cluster)
     }
 
     /// Sets how `proxy` reads keys, and describes it. A policy in one of the cluster's `own`
@@ -99,6 +125,15 @@ impl<'a> Routes<'a> {
             if !message.list("hash_policy")?.is_empty() {
                 deciding = vec![Route::Policy(message)];
             }
+        }
+        if let Some(mirror) = self.mirrors.iter().find(|name| name.text() == cluster) {
+            let problem = "Envoy does not apply a route's hash_policy to mirrored requests, and picks their host at random";
+            if deciding.is_empty() {
+                return Err(mirror.word().error(format!(
+                    "{problem}, so keys have no owners here: choose the cluster of the route itself"
+                )));
+            }
+            warnings.push(mirror.word().warning(problem));
         }
         let Some(rule) = common_rule(&deciding, warnings)? else {
             warnings.push(NO_ROUTE.to_owned());

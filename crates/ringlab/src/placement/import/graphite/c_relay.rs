@@ -2,6 +2,7 @@
 
 use super::super::config::{Balancing, Config, NamedConfig};
 use super::super::words::{Word, lines};
+use super::c_relay_rules::rules;
 use super::{ImportError, config, replicas};
 use crate::placement::system::graphite::Relay;
 use crate::placement::topology::router::Graphite;
@@ -47,7 +48,7 @@ fn statements(text: &str) -> Vec<Vec<Word<'_>>> {
             .take_while(|word| !word.text.starts_with('#'))
     }) {
         let bare = word.text.trim_end_matches(';');
-        current.extend((!bare.is_empty()).then(|| word.with_text(bare.trim_matches('"'))));
+        current.extend((!bare.is_empty()).then(|| word.with_text(bare)));
         if bare.len() < word.text.len() {
             statements.push(std::mem::take(&mut current));
         }
@@ -61,21 +62,12 @@ pub(super) fn read(text: &str) -> Result<Vec<NamedConfig>, ImportError> {
     if let Some(word) = statements.last().and_then(|rest| rest.last()) {
         return Err(word.expected_after("\";\""));
     }
-    let mut warnings = vec![
-        "carbon-c-relay replaces unusual characters in a name before it hashes, so keys must \
-         be as they are stored"
-            .to_owned(),
-    ];
-    let rewrites = statements
-        .iter()
-        .flatten()
-        .filter(|word| matches!(word.text, "rewrite" | "using"));
-    warnings.extend(rewrites.take(1).map(|word| {
-        word.warning("this rule changes what is hashed, so keys must be in the changed form")
-    }));
     let mut pools = Vec::new();
     for words in &statements {
-        if let [first, name, kind, rest @ ..] = &words[..]
+        let unquoted = words
+            .iter()
+            .map(|word| word.with_text(word.text.trim_matches('"')));
+        if let [first, name, kind, rest @ ..] = &unquoted.collect::<Vec<_>>()[..]
             && first.text == "cluster"
         {
             let hashes = kind.text.ends_with("_ch");
@@ -86,7 +78,7 @@ pub(super) fn read(text: &str) -> Result<Vec<NamedConfig>, ImportError> {
                 } else {
                     Balancing::Other
                 },
-                cluster(*kind, rest, warnings.clone()),
+                cluster(name.text, *kind, rest, &statements),
             ));
         }
     }
@@ -94,17 +86,18 @@ pub(super) fn read(text: &str) -> Result<Vec<NamedConfig>, ImportError> {
 }
 
 fn cluster(
+    name: &str,
     kind: Word<'_>,
     words: &[Word<'_>],
-    warnings: Vec<String>,
+    statements: &[Vec<Word<'_>>],
 ) -> Result<Config, ImportError> {
     let relay = match kind.text {
         "carbon_ch" => Relay::C_CARBON,
-        "fnv1a_ch" => Relay::C_FNV1A,
+        "fnv1a_ch" | "jump_fnv1a_ch" => Relay::C_FNV1A,
         _ => {
-            return Err(
-                kind.expected("carbon_ch or fnv1a_ch, the cluster types that can be placed")
-            );
+            return Err(kind.expected(
+                "carbon_ch, fnv1a_ch or jump_fnv1a_ch, the cluster types that can be placed",
+            ));
         }
     };
     let (replicas, members) = match words {
@@ -127,13 +120,12 @@ fn cluster(
         .iter()
         .copied()
         .filter(|word| !CONNECTION.contains(&word.text));
-    config(
-        Graphite {
-            relay,
-            replicas,
-            is_diverse: false,
-        },
-        destinations,
-        warnings,
-    )
+    let mut warnings = Vec::new();
+    let settings = Graphite {
+        is_jump: kind.text == "jump_fnv1a_ch",
+        replicas: Some(replicas),
+        rules: rules(statements, name, &mut warnings)?,
+        ..Graphite::of(relay)
+    };
+    config(settings, destinations, warnings)
 }

@@ -6,8 +6,8 @@ use std::sync::Arc;
 use md5::{Digest, Md5};
 
 use super::super::node::list;
-use super::super::{Edit, Failover, Hashed, KeyType, Layout, LogField, Node, Unhashed, invalid};
-use super::{Built, Router, fill, require_active};
+use super::super::{Edit, Failover, Hashed, KeyKind, KeyType, Layout, Node, Unhashed, invalid};
+use super::{Built, Router, Settings, fill, require_active};
 use crate::placement::cassandra::{FIXED_TOPOLOGY, unsigned};
 use crate::placement::{
     Cassandra, CassandraNode, CassandraStrategy, PlacementError, cassandra_token,
@@ -246,7 +246,14 @@ impl Router for TokenRouter {
             .key_type
             .as_ref()
             .map_or_else(|| "text".to_owned(), KeyType::to_string);
-        Hashed::new(LogField::Uri, format!("the partition key, of type {name}"))
+        let composite = self
+            .key_type
+            .clone()
+            .filter(|key_type| key_type.width() > 1);
+        Hashed::of_kind(
+            composite.map_or(KeyKind::Plain, KeyKind::Composite),
+            format!("the partition key, of type {name}"),
+        )
     }
 
     fn unhashed(&self, key: &[u8]) -> Option<Unhashed> {
@@ -292,6 +299,13 @@ impl Router for TokenRouter {
 
     fn position(&self, key: &[u8]) -> Option<u64> {
         Some(self.partitioner.position(self.token(key)?))
+    }
+
+    fn settings(&self) -> Option<Settings> {
+        Some(Settings::Cassandra {
+            strategy: self.strategy.clone(),
+            key_type: self.key_type.clone(),
+        })
     }
 
     fn rebuilt(&self, nodes: &[Node], edits: &[Edit]) -> Built {

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use super::super::{Edit, Failover, Layout, Node};
-use super::{Built, Router, require_active};
+use super::{Built, Router, Settings, require_active};
 use crate::placement::{Algorithm, Continuum, System, SystemTable, Table};
 
 struct Client {
@@ -53,6 +53,10 @@ impl Router for Client {
 
     fn position(&self, key: &[u8]) -> Option<u64> {
         Some(self.ring.hash(key))
+    }
+
+    fn settings(&self) -> Option<Settings> {
+        Some(Settings::Registered(self.name().to_owned()))
     }
 
     fn rebuilt(&self, nodes: &[Node], _: &[Edit]) -> Built {

@@ -4,12 +4,14 @@ use std::sync::Arc;
 
 use super::super::{Edit, Failover, Layout, Node, Role, Unhashed, WeightRange};
 use super::table::{Shape, Table};
-use super::{Built, KeyPart, Router, select};
+use super::{Built, KeyPart, Proxy, Router, Settings, select};
 use crate::placement::system::envoy::{EnvoyMaglevTable, RING_MAX, ring_hash};
 use crate::placement::system::hashes::{murmur2_64, xxh64};
 use crate::placement::{Algorithm, PlacementError, System, SystemTable, TableSize, WeightedNode};
 
 #[derive(Clone)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
+#[cfg_attr(feature = "serde", serde(rename_all = "camelCase"))]
 pub(crate) struct Envoy {
     pub(crate) policy: EnvoyPolicy,
     pub(crate) key: KeyPart,
@@ -24,6 +26,8 @@ pub(crate) struct Envoy {
 }
 
 #[derive(Clone, Copy)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
+#[cfg_attr(feature = "serde", serde(rename_all = "camelCase"))]
 pub(crate) enum EnvoyPolicy {
     Ring { minimum: u32, maximum: u32 },
     Maglev(TableSize),
@@ -160,12 +164,21 @@ impl Router for Cluster {
         self.panics
     }
 
+    fn notes(&self) -> Vec<String> {
+        let note = "With so few healthy hosts Envoy is in panic mode, and sends requests to the unhealthy ones too.";
+        Vec::from_iter(self.panics.then(|| note.to_owned()))
+    }
+
     fn layout(&self) -> Option<Layout> {
         Some(self.table.layout())
     }
 
     fn position(&self, key: &[u8]) -> Option<u64> {
         Some(self.table.position(self.hash(key)?))
+    }
+
+    fn settings(&self) -> Option<Settings> {
+        Some(Settings::Proxy(Proxy::Envoy(self.settings.clone())))
     }
 
     fn rebuilt(&self, nodes: &[Node], _: &[Edit]) -> Built {

@@ -5,9 +5,10 @@ use std::sync::Arc;
 
 use super::super::layout::entry_position;
 use super::super::{Edit, Failover, Layout, LayoutKind, Node};
-use super::{Built, Router, require_active};
+use super::{Altered, Built, Router, Settings, require_active};
 use crate::placement::algorithm::{PARTITIONS, VIRTUAL_NODES};
 use crate::placement::registry::Descriptor;
+use crate::placement::system::memcached::dalli_key;
 use crate::placement::{Algorithm, Maglev, Partitions, Placement};
 use crate::ring::hash::token;
 
@@ -15,6 +16,7 @@ use crate::ring::hash::token;
 struct General {
     descriptor: Descriptor,
     state: State,
+    is_edited: bool,
 }
 
 /// The algorithms with a table keep their type, so that the table can be drawn.
@@ -36,7 +38,11 @@ pub(super) fn build(descriptor: Descriptor, nodes: &[Node]) -> Built {
         Some(Algorithm::Maglev) => State::Maglev(Maglev::new(nodes)?),
         _ => State::Other(descriptor.place(nodes)?),
     };
-    Ok(Arc::new(General { descriptor, state }))
+    Ok(Arc::new(General {
+        descriptor,
+        state,
+        is_edited: false,
+    }))
 }
 
 impl General {
@@ -90,6 +96,18 @@ impl Router for General {
         self.placement().first(key, nodes)
     }
 
+    fn altered(&self, key: &[u8]) -> Option<Altered> {
+        if self.name() != "dalli" {
+            return None;
+        }
+        Altered::new(
+            key,
+            dalli_key(key),
+            "Dalli shortens keys of over 250 characters. With its namespace option it keeps one \
+             more character, so give those keys as they are stored",
+        )
+    }
+
     fn size(&self) -> usize {
         let weight: usize = self
             .placement()
@@ -125,9 +143,18 @@ impl Router for General {
         self.table().map(|_| token(key).0)
     }
 
+    fn settings(&self) -> Option<Settings> {
+        match self.algorithm() {
+            Some(Algorithm::Anchor | Algorithm::Partitions) if self.is_edited => None,
+            Some(Algorithm::BoundedLoads { factor }) => Some(Settings::BoundedLoads { factor }),
+            _ => Some(Settings::Registered(self.name().to_owned())),
+        }
+    }
+
     fn rebuilt(&self, nodes: &[Node], edits: &[Edit]) -> Built {
         require_active(self.name(), nodes)?;
         let mut changed = self.clone();
+        changed.is_edited = true;
         let placement = changed.placement_mut();
         for edit in edits {
             match edit {

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::super::{Edit, Failover, Layout, Node, Unhashed, WeightRange, invalid};
 use super::table::{Shape, Table};
-use super::{Built, Case, KeyPart, Router};
+use super::{Built, Case, KeyPart, Proxy, Router, Settings};
 use crate::placement::system::{HAPROXY_WEIGHT_MAX, hashes, proxies, total_weight};
 use crate::placement::{Algorithm, Continuum, PlacementError, System, WeightedNode};
 
@@ -12,6 +12,8 @@ use crate::placement::{Algorithm, Continuum, PlacementError, System, WeightedNod
 const MAP_STEPS_MAX: u64 = 1 << 28;
 
 #[derive(Clone, Default)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
+#[cfg_attr(feature = "serde", serde(rename_all = "camelCase"))]
 pub(crate) struct Haproxy {
     pub(crate) is_consistent: bool,
     pub(crate) hash: HaproxyHash,
@@ -25,6 +27,8 @@ pub(crate) struct Haproxy {
 }
 
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
+#[cfg_attr(feature = "serde", serde(rename_all = "camelCase"))]
 pub(crate) enum HaproxyHash {
     #[default]
     Sdbm,
@@ -258,6 +262,10 @@ impl Router for Backend {
 
     fn position(&self, key: &[u8]) -> Option<u64> {
         Some(self.table.position(self.hash(key)?))
+    }
+
+    fn settings(&self) -> Option<Settings> {
+        Some(Settings::Proxy(Proxy::Haproxy(self.settings.clone())))
     }
 
     fn rebuilt(&self, nodes: &[Node], _: &[Edit]) -> Built {

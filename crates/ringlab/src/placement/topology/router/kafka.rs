@@ -1,56 +1,142 @@
 //! A Kafka topic. Its nodes are its partitions, each named by its number.
 
-use std::collections::BTreeSet;
+use std::borrow::Cow;
 use std::sync::Arc;
 
-use super::super::{Edit, Failover, Hashed, Layout, LogField, Node, invalid};
-use super::{Built, Router, fill, require_active};
-use crate::placement::Placement;
-use crate::placement::registry::Descriptor;
+use super::super::{
+    Edit, Failover, Hashed, KeyKind, KeyType, Layout, Node, Profile, Unhashed, invalid,
+};
+use super::{Built, Router, Settings, fill, require_active};
+use crate::placement::PlacementError;
+use crate::placement::nodes::require_unit_weights;
+use crate::placement::registry::{Descriptor, Family};
+use crate::placement::system::kafka::Partitioner;
 
-struct Topic {
-    partitioner: Descriptor,
-    placement: Box<dyn Placement>,
+/// How a topic's keys become partitions.
+#[derive(Clone)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
+#[cfg_attr(feature = "serde", serde(rename_all = "camelCase"))]
+pub(crate) struct Kafka {
+    pub(crate) partitioner: Partitioner,
+    /// `None` means text, for want of a type.
+    pub(crate) key_type: Option<KeyType>,
 }
 
-pub(super) fn build(partitioner: Descriptor, nodes: &[Node]) -> Built {
-    require_active("Kafka", nodes)?;
-    if let Some((number, node)) = nodes
-        .iter()
-        .enumerate()
-        .find(|(number, node)| node.name != number.to_string())
-    {
-        return Err(invalid(format!(
-            "Kafka numbers its partitions from 0: expected {number}, found {:?}",
-            node.name
-        )));
+impl Kafka {
+    /// Fails unless Kafka has this partitioner, and a serializer for this type.
+    pub(crate) fn new(
+        partitioner: Descriptor,
+        key_type: Option<&KeyType>,
+    ) -> Result<Self, PlacementError> {
+        let serialized = |key_type: &KeyType| match key_type.to_string().as_str() {
+            // Kafka's serializer writes a UUID as text, unlike Cassandra.
+            "text" | "varchar" | "ascii" | "uuid" | "timeuuid" => "text".parse(),
+            "smallint" | "int" | "bigint" | "float" | "double" | "boolean" | "blob" => {
+                Ok(key_type.clone())
+            }
+            other => Err(invalid(format!(
+                "Kafka has no serializer for {other}: expected string, uuid, short, integer, \
+                 long, float, double, boolean or hex"
+            ))),
+        };
+        Ok(Self {
+            partitioner: Partitioner::named(partitioner.name())
+                .ok_or_else(|| invalid(format!("{partitioner} is not a Kafka partitioner")))?,
+            key_type: key_type.map(serialized).transpose()?,
+        })
     }
-    let placement =
-        partitioner.place(nodes.iter().map(Node::weighted).collect::<Result<_, _>>()?)?;
-    Ok(Arc::new(Topic {
-        partitioner,
-        placement,
-    }))
+
+    pub(crate) fn build(self, nodes: &[Node]) -> Built {
+        require_active("Kafka", nodes)?;
+        if let Some((number, node)) = nodes
+            .iter()
+            .enumerate()
+            .find(|(number, node)| node.name != number.to_string())
+        {
+            return Err(invalid(format!(
+                "Kafka numbers its partitions from 0: expected {number}, found {:?}",
+                node.name
+            )));
+        }
+        let weighted: Result<Vec<_>, _> = nodes.iter().map(Node::weighted).collect();
+        require_unit_weights("Kafka", &weighted?)?;
+        Ok(Arc::new(Topic {
+            settings: self,
+            partitions: nodes.len(),
+        }))
+    }
+
+    /// Returns the partition of `key` in a topic that has this many.
+    pub(crate) fn partition(&self, key: &[u8], partitions: usize) -> Option<usize> {
+        self.partitioner
+            .partition(&self.serialize(key).ok()?, partitions)
+    }
+
+    pub(crate) fn is_internal(&self) -> bool {
+        self.partitioner == Partitioner::COORDINATOR
+    }
+
+    /// Names the serializer of the keys.
+    pub(crate) fn serializer(&self) -> String {
+        let name = self.key_type.as_ref().map(KeyType::to_string);
+        let name = match name.as_deref() {
+            None | Some("text") => "a string",
+            Some("smallint") => "a short",
+            Some("int") => "an integer",
+            Some("bigint") => "a long",
+            Some("blob") => "a byte array",
+            Some(other) => return format!("a {other} serializer"),
+        };
+        format!("{name} serializer")
+    }
+
+    fn serialize<'a>(&self, key: &'a [u8]) -> Result<Cow<'a, [u8]>, Unhashed> {
+        match &self.key_type {
+            _ if key.is_empty() && !self.partitioner.hashes_empty_key => Err(Unhashed::Absent),
+            Some(key_type) if !key.is_empty() => key_type.encode(key).ok_or(Unhashed::Mismatched),
+            _ => Ok(key.into()),
+        }
+    }
+}
+
+struct Topic {
+    settings: Kafka,
+    partitions: usize,
 }
 
 impl Router for Topic {
     fn name(&self) -> &'static str {
-        self.partitioner.name()
+        self.settings.partitioner.name
     }
 
     fn description(&self) -> String {
+        if self.settings.is_internal() {
+            return "Kafka (internal topic)".to_owned();
+        }
         format!(
             "Kafka ({} partitioner)",
-            self.name().trim_start_matches("kafka-")
+            self.settings.partitioner.short_name()
         )
     }
 
     fn descriptor(&self) -> Option<Descriptor> {
-        Some(self.partitioner)
+        self.name().parse().ok()
+    }
+
+    fn family(&self) -> Option<Family> {
+        Some(Family::Kafka)
+    }
+
+    fn profile(&self) -> Profile {
+        Profile::KAFKA
+    }
+
+    fn settings(&self) -> Option<Settings> {
+        Some(Settings::Kafka(self.settings.clone()))
     }
 
     fn failover(&self) -> Failover {
-        self.partitioner.failover()
+        Failover::Unavailable
     }
 
     /// Brokers replicate a partition, but a record is in only one.
@@ -59,18 +145,37 @@ impl Router for Topic {
     }
 
     fn hashed(&self) -> Hashed {
-        Hashed::new(
-            LogField::Uri,
-            "the record's key, as a string serializer writes it",
-        )
+        let description = if self.settings.is_internal() {
+            "the id of the group or transaction".to_owned()
+        } else {
+            format!(
+                "the record's key, as {} writes it",
+                self.settings.serializer()
+            )
+        };
+        Hashed::of_kind(KeyKind::Record, description)
+    }
+
+    fn unhashed(&self, key: &[u8]) -> Option<Unhashed> {
+        self.settings.serialize(key).err()
+    }
+
+    fn key_type(&self) -> Option<&KeyType> {
+        self.settings.key_type.as_ref()
+    }
+
+    fn assumes_text(&self) -> bool {
+        self.settings.key_type.is_none() && !self.settings.is_internal()
     }
 
     fn owner(&self, key: &[u8]) -> Option<usize> {
-        self.placement.primary(key)
+        self.settings.partition(key, self.partitions)
     }
 
     fn preference(&self, key: &[u8], nodes: &mut [usize]) -> usize {
-        self.placement.first(key, nodes)
+        self.owner(key).map_or(0, |owner| {
+            fill(nodes, (owner..self.partitions).chain(0..owner))
+        })
     }
 
     fn layout(&self) -> Option<Layout> {
@@ -87,88 +192,6 @@ impl Router for Topic {
                 "Kafka cannot remove a partition: that takes a new topic",
             ));
         }
-        build(self.partitioner, nodes)
-    }
-}
-
-/// A topic whose nodes are its brokers.
-struct Replicas {
-    topic: Arc<dyn Router>,
-    /// The in-sync replicas of each partition, the leader first.
-    in_sync: Vec<Vec<usize>>,
-    factor: usize,
-}
-
-/// Returns the brokers of `partitions`, and a router that finds a key's in-sync replicas.
-pub(crate) fn by_broker(
-    topic: Arc<dyn Router>,
-    partitions: &[Node],
-) -> (Vec<Node>, Arc<dyn Router>) {
-    let known = || partitions.iter().flat_map(|partition| &partition.brokers);
-    // Shorter ids first is numeric order.
-    let ids: BTreeSet<_> = known()
-        .flat_map(|brokers| brokers.replicas.iter().chain(&brokers.in_sync))
-        .map(|id| (id.len(), id))
-        .collect();
-    let ids = Vec::from_iter(ids);
-    let in_sync = |partition: &Node| {
-        let brokers = partition.brokers.iter().filter(|_| !partition.is_down);
-        brokers
-            .flat_map(|brokers| &brokers.in_sync)
-            .filter_map(|id| ids.binary_search(&(id.len(), id)).ok())
-            .collect()
-    };
-    let router = Replicas {
-        topic,
-        in_sync: partitions.iter().map(in_sync).collect(),
-        factor: known()
-            .map(|brokers| brokers.replicas.len().max(brokers.in_sync.len()))
-            .fold(1, usize::max),
-    };
-    let nodes = ids.iter().map(|&(_, id)| Node::new(id)).collect();
-    (nodes, Arc::new(router))
-}
-
-impl Router for Replicas {
-    fn name(&self) -> &'static str {
-        self.topic.name()
-    }
-
-    fn description(&self) -> String {
-        self.topic.description()
-    }
-
-    fn failover(&self) -> Failover {
-        Failover::Replicas
-    }
-
-    fn replicas(&self) -> Option<usize> {
-        Some(self.factor)
-    }
-
-    fn hashed(&self) -> Hashed {
-        self.topic.hashed()
-    }
-
-    fn owner(&self, key: &[u8]) -> Option<usize> {
-        self.in_sync[self.topic.owner(key)?].first().copied()
-    }
-
-    fn preference(&self, key: &[u8], nodes: &mut [usize]) -> usize {
-        self.topic.owner(key).map_or(0, |partition| {
-            fill(nodes, self.in_sync[partition].iter().copied())
-        })
-    }
-
-    fn layout(&self) -> Option<Layout> {
-        None
-    }
-
-    fn position(&self, _: &[u8]) -> Option<u64> {
-        None
-    }
-
-    fn rebuilt(&self, _: &[Node], _: &[Edit]) -> Built {
-        Err(invalid("Kafka assigns replicas to brokers explicitly"))
+        self.settings.clone().build(nodes)
     }
 }

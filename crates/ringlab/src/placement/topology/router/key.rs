@@ -14,6 +14,8 @@ use crate::placement::redis::hash_tag;
 
 /// How a key becomes the bytes to hash.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
+#[cfg_attr(feature = "serde", serde(rename_all = "camelCase"))]
 pub(crate) enum KeyPart {
     #[default]
     Whole,
@@ -47,6 +49,8 @@ pub(crate) enum KeyPart {
 
 /// A case conversion before hashing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
+#[cfg_attr(feature = "serde", serde(rename_all = "camelCase"))]
 pub(crate) enum Case {
     Lower,
     Upper,

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use super::super::{Edit, Failover, Layout, Node, Role, Unhashed, WeightRange};
 use super::table::{Shape, Table};
-use super::{Built, KeyPart, Router, select};
+use super::{Built, KeyPart, Proxy, Router, Settings, select};
 use crate::placement::distinct::first_distinct;
 use crate::placement::system::hashes::{CRC32, crc32};
 use crate::placement::system::proxies;
@@ -16,6 +16,8 @@ use crate::placement::{Algorithm, PlacementError, System};
 const ATTEMPTS: u8 = 21;
 
 #[derive(Clone, Default)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
+#[cfg_attr(feature = "serde", serde(rename_all = "camelCase"))]
 pub(crate) struct Nginx {
     pub(crate) method: NginxMethod,
     pub(crate) key: KeyPart,
@@ -25,6 +27,8 @@ pub(crate) struct Nginx {
 }
 
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
+#[cfg_attr(feature = "serde", serde(rename_all = "camelCase"))]
 pub(crate) enum NginxMethod {
     #[default]
     Consistent,
@@ -193,6 +197,10 @@ impl Router for Upstream {
 
     fn position(&self, key: &[u8]) -> Option<u64> {
         Some(self.table.position(self.hash(key, 0, None)?))
+    }
+
+    fn settings(&self) -> Option<Settings> {
+        Some(Settings::Proxy(Proxy::Nginx(self.settings.clone())))
     }
 
     fn rebuilt(&self, nodes: &[Node], edits: &[Edit]) -> Built {

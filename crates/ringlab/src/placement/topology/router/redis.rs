@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::super::layout::entry_position;
-use super::super::{Edit, Failover, Hashed, Layout, LayoutKind, Node, Role, invalid};
-use super::{Built, Router, fill};
+use super::super::{Edit, Failover, Hashed, Layout, LayoutKind, Node, Profile, Role, invalid};
+use super::{Built, Router, Settings, fill};
 use crate::placement::redis::FIXED_TOPOLOGY;
 use crate::placement::{PlacementError, REDIS_SLOTS, redis_slot};
 
@@ -66,6 +66,10 @@ impl Router for SlotRouter {
         "Redis Cluster".to_owned()
     }
 
+    fn profile(&self) -> Profile {
+        Profile::WITHOUT_QUORUMS
+    }
+
     fn failover(&self) -> Failover {
         Failover::Replicas
     }
@@ -99,6 +103,18 @@ impl Router for SlotRouter {
 
     fn slots(&self) -> Option<&[Option<u16>]> {
         Some(&self.slots)
+    }
+
+    fn settings(&self) -> Option<Settings> {
+        let (mut ranges, mut first) = (Vec::new(), 0);
+        for run in self.slots.chunk_by(|a, b| a == b) {
+            let last = first + run.len() as u16 - 1;
+            ranges.extend(
+                run[0].map(|master| (first, last, self.names[usize::from(master)].clone())),
+            );
+            first = last + 1;
+        }
+        Some(Settings::Redis(ranges))
     }
 
     fn rebuilt(&self, nodes: &[Node], edits: &[Edit]) -> Built {

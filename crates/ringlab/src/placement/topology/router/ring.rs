@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use super::super::{Edit, Failover, Layout, Node};
-use super::{Built, Router, fill, require_active};
+use super::{Built, Router, Settings, fill, require_active};
 use crate::placement::distinct::first_distinct;
 use crate::placement::{Algorithm, PlacementError};
 use crate::ring::hash::{Token, token};
@@ -33,11 +33,8 @@ impl RingRouter {
         Self { ring, spread }
     }
 
-    pub(crate) fn build(virtual_nodes: u32, nodes: &[Node]) -> Built {
-        Ok(Arc::new(Self::new(
-            ring_of(virtual_nodes, nodes)?,
-            Spread::Zones,
-        )))
+    pub(crate) fn build(virtual_nodes: u32, spread: Spread, nodes: &[Node]) -> Built {
+        Ok(Arc::new(Self::new(ring_of(virtual_nodes, nodes)?, spread)))
     }
 }
 
@@ -112,8 +109,14 @@ impl Router for RingRouter {
         Some(&self.ring)
     }
 
+    fn settings(&self) -> Option<Settings> {
+        Some(Settings::Ring {
+            virtual_nodes: self.ring.virtual_nodes(),
+            spread: self.spread,
+        })
+    }
+
     fn rebuilt(&self, nodes: &[Node], _: &[Edit]) -> Built {
-        let ring = ring_of(self.ring.virtual_nodes(), nodes)?;
-        Ok(Arc::new(Self::new(ring, self.spread)))
+        Self::build(self.ring.virtual_nodes(), self.spread, nodes)
     }
 }

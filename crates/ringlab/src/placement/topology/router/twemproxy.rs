@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::super::{Edit, Failover, Hashed, Layout, Node, WeightRange};
 use super::table::{Shape, Table};
-use super::{Built, Router, require_active, select};
+use super::{Built, Proxy, Router, Settings, require_active, select};
 use crate::placement::redis::hash_tag;
 
 use crate::placement::system::hashkit::KeyHash;
@@ -12,6 +12,8 @@ use crate::placement::system::ketama::{self, without_default_port};
 use crate::placement::{Algorithm, Continuum, PlacementError, System, WeightedNode};
 
 #[derive(Clone, Copy)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
+#[cfg_attr(feature = "serde", serde(rename_all = "camelCase"))]
 pub(crate) struct Twemproxy {
     pub(crate) hash: KeyHash,
     pub(crate) hash_tag: Option<[u8; 2]>,
@@ -165,6 +167,10 @@ impl Router for Pool {
 
     fn position(&self, key: &[u8]) -> Option<u64> {
         Some(self.table.position(self.hash(key)))
+    }
+
+    fn settings(&self) -> Option<Settings> {
+        Some(Settings::Proxy(Proxy::Twemproxy(self.settings)))
     }
 
     fn rebuilt(&self, nodes: &[Node], _: &[Edit]) -> Built {

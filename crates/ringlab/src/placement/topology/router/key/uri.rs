@@ -16,6 +16,8 @@ pub(super) struct Uri<'a> {
 
 /// Whose rules find a parameter. The first match wins, and no proxy decodes it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
+#[cfg_attr(feature = "serde", serde(rename_all = "camelCase"))]
 pub(crate) enum Dialect {
     /// The name's case is ignored.
     Nginx,
@@ -29,6 +31,8 @@ pub(crate) enum Dialect {
 
 /// A part of a hashed expression.
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
+#[cfg_attr(feature = "serde", serde(rename_all = "camelCase"))]
 pub(crate) enum Piece {
     Text(String),
     Scheme,

@@ -1,0 +1,90 @@
+//! Files whose meaning depends on the system: Kafka dumps, whisper paths and composite keys.
+
+#[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
+use wasm_bindgen_test::wasm_bindgen_test as test;
+
+use super::*;
+
+const RECORD: &str = r#""record""#;
+
+fn read_as(kind: &str, file: &str) -> Result<(Vec<Row>, Report), ReadError> {
+    let options = format!(r#"{{"hashed": {{"description": "", "field": "uri", "kind": {kind}}}}}"#);
+    read(file.as_bytes(), &options)
+}
+
+#[track_caller]
+fn keys(kind: &str, file: &str) -> Vec<String> {
+    let (rows, _) = read_as(kind, file).unwrap_or_else(|error| panic!("{error}\n{file}"));
+    rows.into_iter().map(|(key, ..)| key).collect()
+}
+
+#[test]
+#[rustfmt::skip]
+fn a_kafka_key_is_taken_as_it_is() {
+    for pair in [[r#"{"id":1}"#, r#"{"id":2}"#], [r#""A""#, r#""B""#], [r#"["a",1]"#, "[2]"], [" a ", "b, c"], ["user:1", "Total"]] {
+        for line in [
+            "@",
+            "@\t5",
+            "@\t{\"speed\":5}",
+            "@\t\0\u{1}avro",
+            "Partition:3\t@",
+            "CreateTime:17\tPartition:3\tOffset:9\t@\tnull",
+            "NO_TIMESTAMP\tOffset:9\tNO_HEADERS\t@\ta\tb",
+            "Partition:3\ta:1,b:2\t@\t5",
+        ] {
+            let lines = pair.map(|key| line.replace('@', key)).join("\r\n");
+            let (rows, _) = read_as(RECORD, &(lines + "\r\nProcessed a total of 2 messages\r\n")).unwrap();
+            assert_eq!(rows, pair.map(|key| (key.to_owned(), 1, None)), "{line:?}");
+        }
+    }
+    assert_eq!(keys(RECORD, r#"{"id":501}"#), [r#"{"id":501}"#]);
+    assert_eq!(keys(RECORD, "Partition:1 | a b | c | d\n"), ["a b"]);
+}
+
+#[test]
+fn null_and_empty_keys_are_counted_apart() {
+    let (rows, report) = read_as(RECORD, "a\tx\nnull\tx\n\tx\n\tx\n").unwrap();
+    assert_eq!(
+        (rows.len(), report.dump.keyless, report.dump.empty),
+        (1, 1, 2)
+    );
+    let kcat = r#"{"topic":"t","partition":2,"offset":1,"key":null,"payload":"x"}
+{"topic":"t","partition":2,"offset":2,"key":"{\"id\":1}","payload":"x"}"#;
+    let (rows, report) = read_as(RECORD, kcat).unwrap();
+    assert_eq!((&*rows[0].0, report.dump.keyless), (r#"{"id":1}"#, 1));
+}
+
+#[test]
+fn kafka_keys_may_still_come_in_a_table() {
+    for file in [
+        "key,requests\na,5\nb,6\n",
+        "user_id\thits\na\t5\nb\t6\n",
+        "a,5,100\nb,6,100\n",
+        "      5 a\n      6 b\n",
+        "{\"key\":\"a\",\"requests\":5}\n{\"key\":\"b\",\"requests\":6}\n",
+    ] {
+        let (rows, _) = read_as(RECORD, file).unwrap();
+        assert_eq!((&*rows[1].0, rows[1].1), ("b", 6), "{file}");
+    }
+    let error = read_as(RECORD, "eu,1\nus,2\n").unwrap_err();
+    assert!(error.to_string().contains("set the format"));
+}
+
+#[test]
+fn whisper_paths_are_metrics() {
+    let file = "/var/lib/graphite/whisper/a/b.wsp\n12\t./c/d.wsp\n";
+    assert_eq!(keys(r#""metric""#, file), ["a.b", "c.d"]);
+    assert!(read_as(r#""metric""#, "/data/a/b.wsp\n").is_err());
+}
+
+#[test]
+fn a_composite_key_takes_the_first_columns() {
+    let kind = r#"{"composite": "text,int"}"#;
+    let table = " region | bucket | note\n--------+--------+------\n    a:b |      1 |    x\n     us |      2 |    y\n\n(2 rows)\n";
+    assert_eq!(keys(kind, table), [r"a\:b:1", "us:2"]);
+    assert_eq!(keys(kind, "eu,1\nus,2\n"), ["eu:1", "us:2"]);
+    assert_eq!(
+        keys(kind, "key,requests\neu:1,5\nus:2,6\n"),
+        ["eu:1", "us:2"]
+    );
+}
