@@ -53,7 +53,7 @@ impl Dashboard {
             conditions::run("/", request, |request| next.run(request))
         });
         let router = Router::new().fallback(get(file)).layer(revalidate);
-        gate.open(router.with_state(Arc::new(Files::new(files))));
+        gate.open(router.with_state(Arc::new(Files::new(files))).into());
         let listener = Listener::bind(&config, gate)?;
         Ok(Self { listener })
     }

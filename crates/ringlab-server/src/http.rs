@@ -69,22 +69,29 @@ struct App {
 type AppState = State<Arc<App>>;
 type Routes = OpenApiRouter<Arc<App>>;
 
-/// Serves all routes.
+/// Serves a set of routes.
 #[derive(Clone)]
 pub(crate) struct Api {
-    app: Arc<App>,
+    /// Present if the routes include those for keys.
+    app: Option<Arc<App>>,
     router: Router,
+}
+
+impl From<Router> for Api {
+    fn from(router: Router) -> Self {
+        Self { app: None, router }
+    }
 }
 
 impl Api {
     pub(crate) async fn call(mut self, request: Request) -> Response {
-        if !keys::is_common(&request) {
+        let Some(app) = self.app.filter(|_| keys::is_common(&request)) else {
             let Ok(response) = self.router.call(request).await;
             return response;
-        }
+        };
         // These requests are most of the traffic, and the router would add a tenth to their cost.
-        let handler = |request| keys::serve_common(&self.app, request);
-        admit(&self.app, keys::ROUTE, request, handler).await
+        let handler = |request| keys::serve_common(&app, request);
+        admit(&app, keys::ROUTE, request, handler).await
     }
 }
 
@@ -123,6 +130,7 @@ pub(crate) fn api(config: &Config, store: Store, watches: Arc<Watches>) -> Api {
         .method_not_allowed_fallback(unknown_method)
         .layer(middleware::from_fn_with_state(app.clone(), admit_routed))
         .with_state(app.clone());
+    let app = Some(app);
     Api { app, router }
 }
 
