@@ -1,5 +1,5 @@
 // Tries the files of a release outside the checkout. `cargo xtask release` and `cargo xtask install` run this.
-// Usage: node run.mjs FOLDER [archive | npm | crates | container]...
+// Usage: node run.mjs FOLDER [archive | npm | container | crates]...
 
 import { resolve } from 'node:path';
 
@@ -14,7 +14,7 @@ import { npm } from './npm.mjs';
 const [folder, ...selected] = process.argv.slice(2);
 const release = resolve(folder);
 // A test build has no crates, and its binary is not static.
-const trials = testProfile ? { archive, npm } : { archive, npm, crates, container };
+const trials = testProfile ? { archive, npm } : { archive, npm, container, crates };
 
 check('the checksums match', () => run(release, 'sha256sum', '--check', '--strict', 'SHA256SUMS'));
 for (const [name, register] of Object.entries(trials)) {
