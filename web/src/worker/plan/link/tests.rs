@@ -5,7 +5,7 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use ringlab::placement::Topology;
 
-use super::super::topology::{choices, open};
+use super::super::topology::{change, choices, open};
 use super::*;
 use crate::wire::plan::{Config, Inputs, Question, Staged};
 
@@ -64,6 +64,22 @@ fn every_system_is_shared_without_the_pasted_text() {
 fn an_invalid_topology_is_not_shared() {
     let error = share("upstream a {", Vec::new()).unwrap_err();
     assert!(error.contains("correct the topology"));
+}
+
+#[test]
+fn the_second_format_still_opens() {
+    let fragment =
+        include_str!("../../../../../crates/ringlab-compat/fixtures/link-plan2/link.txt");
+    let Inputs {
+        config, changes, ..
+    } = decode(fragment.trim()).unwrap().0.unwrap().inputs;
+    let topic = topology(&config);
+    assert_eq!(topic.topics(), ["audit", "trips"]);
+    let after = change(&topic, &changes)
+        .unwrap()
+        .apply(&topic, &[])
+        .unwrap();
+    assert_eq!(after.nodes()[0].brokers.as_ref().unwrap().leader(), None);
 }
 
 #[test]
