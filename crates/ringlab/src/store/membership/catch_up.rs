@@ -71,6 +71,15 @@ impl MembershipState {
             {
                 return self.handle_announce(peer, change.clone(), cx, out);
             }
+            // A node that is still in a much older change cannot take up this one by itself.
+            (
+                MembershipMessage::Announce(change)
+                | MembershipMessage::Abort(change, _)
+                | MembershipMessage::Takeover(change, _),
+                Some(layout),
+            ) if layout.change().is_some() && layout.stage().version + 1 < change.version => {
+                change.version
+            }
             (MembershipMessage::Advance(stage), _) => stage.version,
             (MembershipMessage::Stream { version }, _) => *version,
             (MembershipMessage::Batch(batch), _) => batch.version,

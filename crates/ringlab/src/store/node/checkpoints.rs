@@ -210,7 +210,7 @@ impl<D: Disk> Node<D> {
         self.choose_witnesses(unlisted.into_iter().collect())
     }
 
-    fn choose_witnesses(&self, mut peers: Vec<NodeId>) -> Vec<NodeId> {
+    pub(super) fn choose_witnesses(&self, mut peers: Vec<NodeId>) -> Vec<NodeId> {
         peers.retain(|&peer| peer != self.id && self.may_share_level(peer, Level::V2));
         peers.sort_by_key(|peer| peer.0.wrapping_sub(self.id.0));
         peers.truncate(WITNESSES_MAX);

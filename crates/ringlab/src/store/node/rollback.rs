@@ -159,7 +159,9 @@ impl<D: Disk> Node<D> {
         }
         if verification.is_rolled_back || is_flagged {
             self.record_rollback(verification.latest, out);
-            for peer in self.unlisted_witnesses() {
+            // The resync asks only the other replicas for a later layout, and there may be none.
+            let members = self.choose_witnesses(self.membership.members().to_vec());
+            for peer in members.into_iter().chain(self.unlisted_witnesses()) {
                 self.membership.inquire(peer, &self.replica, out);
             }
         }
