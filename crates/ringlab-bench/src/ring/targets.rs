@@ -1,4 +1,4 @@
-//! Checks results against the performance targets in `docs/speed.md`. A missed target is reported
+//! Checks results against the ring's performance targets. A missed target is reported
 //! but does not fail the run. The npm benchmark checks the npm target.
 
 use std::fmt;

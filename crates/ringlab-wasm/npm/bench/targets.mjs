@@ -1,4 +1,4 @@
-// Checks results against the two targets in docs/speed.md that apply to the npm package.
+// Checks results against the npm package's two targets.
 
 const PACKAGES = ['consistent-hash 1.2.2', 'node-hashring 1.0.2', 'effect 4.2.1', 'ketama 1.0.0', 'hashring 3.2.0'];
 
