@@ -39,7 +39,8 @@ pub(crate) fn output(checkout: &Checkout, profile: Profile) -> PathBuf {
     })
 }
 
-/// Builds the archive in the [`output`] folder, which it empties first.
+/// Builds the `.tar.gz` archive of the `ringlab` binary. Deletes everything in the [`output`] folder,
+/// and then writes the archive there.
 pub(crate) fn build(checkout: &Checkout, profile: Profile) -> Result<Archive, Failure> {
     let host = tools::host(checkout)?;
     let name = format!("ringlab-{VERSION}-{host}");

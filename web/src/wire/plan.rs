@@ -75,7 +75,8 @@ pub(crate) struct Config {
     pub factors: BTreeMap<String, usize>,
     /// Whether Cassandra uses SimpleStrategy, whose one factor is under [`WHOLE_CLUSTER`].
     pub is_simple: bool,
-    /// The type of Cassandra's or Kafka's keys. Empty means text.
+    /// The key type, such as `int`, which determines the bytes that Cassandra or Kafka hashes.
+    /// An empty string means that keys are text.
     pub key_type: String,
     pub is_local_quorum: bool,
 }

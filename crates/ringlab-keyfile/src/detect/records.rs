@@ -71,7 +71,7 @@ fn has_header(lines: &[&str], has_tabs: bool) -> bool {
         || !has_tabs && is_lone_header(lines.iter().map(|line| line.trim_matches('"')))
 }
 
-/// Returns whether most lines are a key and this many numbers.
+/// Returns whether most lines consist of a key followed by exactly `columns` numeric fields.
 fn has_counts(lines: &[&str], syntax: Syntax, columns: usize) -> bool {
     mostly(lines, |line| {
         let fields = fields(line, syntax);

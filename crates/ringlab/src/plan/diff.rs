@@ -89,13 +89,13 @@ impl Diff {
         self.finish_locating();
     }
 
-    /// Returns whether some node gives the key up.
+    /// Returns whether any node holds the key before the change but not after it.
     pub(super) fn drops_copy(&self) -> bool {
         self.old.iter().any(|node| !self.new.contains(node))
     }
 
-    /// Returns the source and target of each new copy. A node that gives the key up is the source,
-    /// or else the key's owner.
+    /// Returns the source and target of each new copy. The source is a node that no longer holds
+    /// the key after the change or, if none is left, the key's previous primary.
     pub(super) fn copies(&self) -> impl Iterator<Item = (usize, usize)> {
         let leaving = self.old.iter().filter(|node| !self.new.contains(node));
         let sources = leaving.chain(self.old.first().into_iter().cycle());

@@ -30,9 +30,9 @@ pub struct Locator {
     alternatives: Vec<Alternative>,
     caveats: Caveats,
     keys: u64,
-    /// The number of keys that each node serves.
+    /// For each node index, how many of the keys located so far have that node as their first owner.
     served: Vec<u64>,
-    /// The most owners of any key so far.
+    /// The largest number of owners found for any one key so far.
     copies: usize,
     owners: Vec<usize>,
 }

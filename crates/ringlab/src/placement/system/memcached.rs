@@ -16,8 +16,9 @@ use super::{Continuum, Rule, check_point_limit, numbered, remainder, total_weigh
 const DALLI_POINTS: u64 = 160;
 /// The number of times that Dalli hashes a key again while it finds a server down.
 const DALLI_RETRIES: u8 = 19;
-/// The most characters in a key that Dalli leaves alone, and those that it keeps of a longer one.
+/// Dalli, the Ruby memcached client, shortens keys that are longer than this many characters.
 const DALLI_KEY_MAX: usize = 250;
+/// The number of leading characters that Dalli keeps when it shortens a key.
 const DALLI_PREFIX: usize = 212;
 
 pub(crate) fn libmemcached_modulo(nodes: Vec<WeightedNode>) -> Placed {

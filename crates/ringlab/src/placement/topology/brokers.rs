@@ -18,7 +18,7 @@ pub struct Brokers {
     pub in_sync: Vec<String>,
     /// If it has no leader, those that have all its records and can lead once they return.
     pub eligible: Vec<String>,
-    /// The in-sync replicas that a write with `acks=all` needs.
+    /// The minimum number of in-sync replicas for a write with `acks=all` to succeed.
     pub min_in_sync: usize,
     /// The topic's `min.insync.replicas`, which may exceed the number of replicas.
     pub configured_min_in_sync: usize,

@@ -59,11 +59,11 @@ pub struct Contents {
     pub placements: Vec<&'static str>,
     /// Examples of [`ParseOptions::key_type`], if the system has key types.
     pub key_types: Option<&'static str>,
-    /// The placement that a node list names itself.
+    /// The placement algorithm, if the file is a node list that specifies one.
     pub placement: Option<&'static str>,
-    /// Whether the file itself says how many copies a key has.
+    /// Whether the topology file specifies a replication factor.
     pub has_replicas: bool,
-    /// Whether a node list gives its own number of virtual nodes.
+    /// Whether the file is a node list that specifies the number of virtual nodes.
     pub has_virtual_nodes: bool,
 }
 

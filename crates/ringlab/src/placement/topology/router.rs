@@ -42,11 +42,12 @@ use crate::ring::{Ring, Spread};
 
 pub(crate) type Built = Result<Arc<dyn Router>, PlacementError>;
 
-/// A key that the system changes before it hashes it.
+/// The bytes that are hashed in place of a key, when the modelled system rewrites the key first.
+/// For example, Dalli shortens long keys.
 #[derive(Debug)]
 pub(crate) struct Altered {
     pub(crate) hashed: Vec<u8>,
-    /// A sentence without its full stop.
+    /// Why the key is rewritten, as a sentence without a final full stop.
     pub(crate) reason: &'static str,
 }
 

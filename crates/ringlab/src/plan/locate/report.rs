@@ -6,13 +6,13 @@ use crate::plan::{Cell, Document, PartitionCheck, Report, Table, Terms};
 
 const NONE: &str = "(none)";
 
-/// The owners of some keys.
+/// The result of `locate`: the nodes or partitions that hold each requested key.
 #[derive(Clone, Debug, PartialEq)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 #[cfg_attr(feature = "serde", serde(rename_all = "camelCase"))]
 #[non_exhaustive]
 pub struct Locations {
-    /// The answer in words.
+    /// A sentence that summarizes the result.
     #[cfg_attr(feature = "serde", serde(default))]
     pub summary: String,
     /// What the system hashes.
@@ -22,10 +22,10 @@ pub struct Locations {
     pub placement: String,
     /// Assumptions and caveats.
     pub notes: Vec<String>,
-    /// The system's nouns.
+    /// The words that the system uses in reports, such as "partition" for Kafka.
     #[cfg_attr(feature = "serde", serde(default))]
     pub terms: Terms,
-    /// The most owners of any of the keys.
+    /// The largest number of owners that any one key has.
     #[cfg_attr(feature = "serde", serde(default))]
     pub copies: usize,
     /// Whether the owners are Kafka partitions whose brokers are known.

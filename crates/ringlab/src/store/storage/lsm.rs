@@ -269,7 +269,7 @@ impl<D: Disk> Lsm<D> {
         &self.disk
     }
 
-    /// Returns the underlying disk for writing.
+    /// Returns a mutable reference to the underlying disk.
     pub const fn disk_mut(&mut self) -> &mut D {
         &mut self.disk
     }
