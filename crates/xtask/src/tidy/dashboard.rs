@@ -9,6 +9,8 @@ const SHARED: &[&str] = &[
     "ringlab::keyspace",
     "ringlab::placement::import::IMPORT_BYTES_MAX",
     "ringlab::placement::redis_slot",
+    "ringlab::placement::topology::Hashed",
+    "ringlab::placement::topology::KeyKind",
     "ringlab::plan",
     "ringlab::ring",
     "ringlab::store::model",
