@@ -18,6 +18,8 @@ pub(super) struct Layouts {
     stages: BTreeMap<NodeId, (Stage, Option<NodeId>)>,
     active: Option<ActiveChange>,
     begun: BTreeSet<u64>,
+    /// The nodes that have been wiped or restored.
+    damaged: BTreeSet<NodeId>,
     /// Each node's commit or abort decision, by version and planner. Two changes to the same
     /// version always have different planners.
     decided: BTreeMap<(u64, NodeId), BTreeMap<NodeId, Step>>,
@@ -88,6 +90,13 @@ impl Layouts {
             let message =
                 format!("the change to layout {version} started during the change to {before}");
             violations.report(Check::OneChangeAtATime, context.now(), message);
+        }
+        // A version is free again if restores have erased it from every node.
+        let has_reached = |layout: &Layout| layout.stage().version >= version;
+        let mut peers = context.cluster.nodes().filter(|node| node.id() != leader);
+        if self.damaged.len() > 1 && !peers.any(|node| node.layout().is_some_and(has_reached)) {
+            self.begun.retain(|&begun| begun < version);
+            self.decided.retain(|&(decided, _), _| decided < version);
         }
         if !self.begun.insert(version) {
             let message = format!("two changes target layout {version}");
@@ -175,6 +184,7 @@ impl Invariant for Layouts {
             }
             // A change ceases to exist if its leader is wiped before any other node has stored it.
             Observed::Wiped(node) => {
+                self.damaged.insert(*node);
                 let knows = |other: &Node| {
                     let change = other.layout().and_then(Layout::change);
                     other.id() != *node && change.is_some_and(|change| change.leader == *node)

@@ -187,6 +187,9 @@ impl Run<'_> {
     fn settle(&mut self, mut from: Instant) -> bool {
         while let Some(message) = self.pending_work() {
             let now = self.cluster.now();
+            if now.since(from) > SETTLE_TIMEOUT && self.upgrade_stuck_leader() {
+                from = now;
+            }
             if now.since(from) > SETTLE_TIMEOUT && self.ever_lost && !self.is_victim_abandoned {
                 (self.dead, self.is_victim_abandoned, from) = (self.victim, true, now);
             }

@@ -1,10 +1,11 @@
 //! The operator once all faults have ended, who does what the status advises and nothing else.
 
 use ringlab::ring::NodeId;
-use ringlab::store::AdminCommand;
 use ringlab::store::supervision::{NodeReport, Problem};
+use ringlab::store::{AdminCommand, Level};
 
 use super::Run;
+use crate::world::cluster::Node;
 use crate::world::fault::Fault;
 
 impl Run<'_> {
@@ -24,10 +25,7 @@ impl Run<'_> {
         for (node, problem) in state.problems().collect::<Vec<_>>() {
             match problem {
                 Problem::Unrecoverable => self.accept_loss(node),
-                Problem::Outdated => {
-                    self.cluster.inject(Fault::Upgrade(node));
-                    self.cluster.inject(Fault::Restart(node));
-                }
+                Problem::Outdated => self.upgrade(node),
                 // Every node but the dead one has been started, and the disks have room for the data.
                 Problem::Down | Problem::DiskFull | Problem::LowOnSpace => {}
                 Problem::Verifying | Problem::Refilling => {}
@@ -36,6 +34,21 @@ impl Run<'_> {
         if let Some((node, _)) = warning {
             self.accept_loss(node);
         }
+    }
+
+    /// Upgrades the leader of a stuck change if it runs an old release, and returns whether it did.
+    /// Old releases wait forever in some states that this one resolves.
+    pub(super) fn upgrade_stuck_leader(&mut self) -> bool {
+        let is_stuck =
+            |node: &&Node| node.level() < Level::LATEST && !node.awaited_nodes().is_empty();
+        let leader = self.cluster.nodes().find(is_stuck).map(Node::id);
+        let leader = leader.filter(|&id| self.cluster.is_server() && self.cluster.is_up(id));
+        leader.map(|id| self.upgrade(id)).is_some()
+    }
+
+    fn upgrade(&mut self, node: NodeId) {
+        self.cluster.inject(Fault::Upgrade(node));
+        self.cluster.inject(Fault::Restart(node));
     }
 
     /// Lists the problems in the status, for the message of a violation.

@@ -65,6 +65,9 @@ impl MembershipState {
                     Message::Membership(MembershipMessage::AdvanceAck(stage)),
                 );
             }
+            (MembershipMessage::Poll { stage, .. }, _) if *stage == NO_LAYOUT => {
+                return self.with_leader(out, |leader, _| leader.note_wiped(peer));
+            }
             (MembershipMessage::Takeover(change, _), Some(layout))
                 if self.missed_version == Some(change.version)
                     && layout.stage().version < change.version =>

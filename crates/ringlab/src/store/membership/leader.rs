@@ -47,6 +47,8 @@ pub(crate) struct Leader {
     term: u64,
     /// Nodes declared lost during the change. The leader does not wait for them.
     lost: SortedSet<NodeId>,
+    /// Nodes that have reported having no layout since the current request was last sent.
+    wiped: SortedSet<NodeId>,
     /// The latest step that any follower reported during a takeover.
     furthest: Step,
     /// Followers that reported having no record of the change.
@@ -124,6 +126,7 @@ impl Leader {
             is_aborted: false,
             term: 0,
             lost: SortedSet::new(),
+            wiped: SortedSet::new(),
             furthest: Step::Announced,
             unaware: SortedSet::new(),
             awaits_unaware: false,
@@ -183,6 +186,11 @@ impl Leader {
     /// Returns whether every node has finished the change.
     pub(crate) fn is_done(&self) -> bool {
         self.state == State::Ended
+    }
+
+    /// Returns whether a takeover is still collecting the followers' steps.
+    pub(crate) fn is_taking_over(&self) -> bool {
+        self.state == State::Gather
     }
 
     /// Requests `stage` from the peers, now that it is durable on this node.
@@ -373,6 +381,11 @@ impl Leader {
         }
     }
 
+    /// Records that `node` runs without a layout. Like a node that is down, it has nothing to hand over.
+    pub(crate) fn note_wiped(&mut self, node: NodeId) {
+        self.wiped.insert(node);
+    }
+
     /// Stops waiting for nodes that are down and no part of the outcome, once only `Released`
     /// remains. Such a node has nothing left to hand over, and may have been switched off for good.
     /// If it returns, gossip brings it the layout.
@@ -387,6 +400,8 @@ impl Leader {
         is_down: impl Fn(NodeId) -> bool,
         out: &mut Outbox<'_>,
     ) -> Vec<NodeId> {
+        let wiped = std::mem::take(&mut self.wiped);
+        let is_down = |node| is_down(node) || wiped.contains(&node);
         let outcome = if self.is_aborted {
             &self.change.before
         } else {
@@ -493,6 +508,7 @@ impl Leader {
         self.waiting = &self.recipients(out.id) - &self.lost;
         self.may_send = !self.state.is_decision();
         self.silent.clear();
+        self.wiped.clear();
         self.retries = 0;
         out.cancel_timer(TimerId::Step);
         if let Some(phase) = self.state.phase() {

@@ -329,7 +329,8 @@ impl MembershipState {
             return self.remind_leader(from, cx.replica, out);
         }
         if stage.step == Step::Released {
-            return self.release(cx, out);
+            self.release(cx, out);
+            return self.end_obsolete_takeover(out);
         }
         let is_behind =
             self.acknowledged < Some(current) && !cx.replica.corrupt_ranges().is_empty();

@@ -182,6 +182,20 @@ impl MembershipState {
         layout.lead() == Some(lead)
     }
 
+    /// Ends a takeover of a change that this node has finished since. The `Released` step waits
+    /// while ranges are deleted, and the takeover may have started during that wait.
+    pub(super) fn end_obsolete_takeover(&mut self, out: &mut Outbox<'_>) {
+        let is_finished = self.layout().and_then(Layout::change).is_none();
+        let is_obsolete = |leader: &&Leader| is_finished && leader.is_taking_over();
+        let Some(leader) = self.leader.as_ref().filter(is_obsolete) else {
+            return;
+        };
+        for follower in leader.followers() {
+            self.send_layout(follower, out);
+        }
+        self.step_down(out);
+    }
+
     /// Stops leading, because another node has taken over or the change has ended.
     pub(super) fn step_down(&mut self, out: &mut Outbox<'_>) {
         if self.leader.take().is_some() {
