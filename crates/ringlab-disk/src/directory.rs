@@ -1,6 +1,7 @@
 //! A [`Disk`] backed by a file system directory.
 
 mod sync_thread;
+mod task_thread;
 
 use std::cell::{OnceCell, RefCell};
 use std::collections::BTreeMap;
@@ -9,9 +10,11 @@ use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use ringlab::store::storage::Task;
 use ringlab::store::storage::disk::{Disk, DiskError, Operation};
 
 use self::sync_thread::SyncThread;
+use self::task_thread::TaskThread;
 
 /// Name of the file that is locked while the directory is in use.
 const LOCK_FILE: &str = ".lock";
@@ -38,8 +41,10 @@ pub struct Directory {
     sync_thread: OnceCell<SyncThread>,
     /// The name of the file that the thread is syncing.
     syncing: Option<String>,
-    /// Holds the directory lock. Closing the file releases it.
-    _lock: File,
+    /// Declared before the lock, so that it is dropped first.
+    task_thread: OnceCell<TaskThread>,
+    /// Holds the directory lock. Closing the file releases it. The task thread's copy has none.
+    _lock: Option<File>,
 }
 
 #[derive(Debug)]
@@ -112,17 +117,24 @@ impl Directory {
             TryLockError::WouldBlock => lock_error(io::Error::other(LOCKED)),
             TryLockError::Error(error) => lock_error(error),
         })?;
-        let directory = Self {
-            handle: open_directory(&path).map_err(lock_error)?,
-            path,
-            files: RefCell::default(),
-            sync_thread: OnceCell::new(),
-            syncing: None,
-            _lock: lock,
-        };
+        let mut directory = Self::unlocked(path.clone());
+        directory.handle = open_directory(&path).map_err(lock_error)?;
+        directory._lock = Some(lock);
         // A killed process may have left a rename unsynced, and recovery deletes files based on it.
         directory.sync_names(LOCK_FILE, Ok(()))?;
         Ok(directory)
+    }
+
+    fn unlocked(path: PathBuf) -> Self {
+        Self {
+            path,
+            files: RefCell::default(),
+            handle: None,
+            sync_thread: OnceCell::new(),
+            syncing: None,
+            task_thread: OnceCell::new(),
+            _lock: None,
+        }
     }
 
     /// Returns whether `error`, from [`Directory::open`], means that the directory is already open.
@@ -141,6 +153,20 @@ impl Directory {
         if self.sync_thread.get().is_none() {
             let thread = SyncThread::spawn(on_synced)?;
             self.sync_thread.get_or_init(|| thread);
+        }
+        Ok(())
+    }
+
+    /// Starts a thread for [`Disk::start_task`], so that a node's flushes and compactions do not delay
+    /// its requests. A second call does nothing.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the thread cannot be started.
+    pub fn compact_in_background(&self) -> io::Result<()> {
+        if self.task_thread.get().is_none() {
+            let thread = TaskThread::spawn(Self::unlocked(self.path.clone()))?;
+            self.task_thread.get_or_init(|| thread);
         }
         Ok(())
     }
@@ -227,6 +253,25 @@ impl Disk for Directory {
         };
         let synced = thread.finish();
         synced.map_err(|error| indeterminate(Operation::Sync, &name, &error))
+    }
+
+    fn start_task(&mut self, task: Box<Task>) -> Result<(), Box<Task>> {
+        let Some(thread) = self.task_thread.get_mut() else {
+            return Err(task);
+        };
+        // The cached length of the file is about to be out of date.
+        self.files.get_mut().remove(task.output());
+        thread.start(task)
+    }
+
+    fn is_task_finished(&mut self) -> bool {
+        self.task_thread
+            .get_mut()
+            .is_none_or(TaskThread::is_finished)
+    }
+
+    fn finish_task(&mut self) -> Option<Box<Task>> {
+        self.task_thread.get_mut()?.finish()
     }
 
     fn read(&self, name: &str, offset: u64, bytes: &mut [u8]) -> Result<(), DiskError> {

@@ -8,8 +8,9 @@ use ringlab::store::api::{Operation, Page, Quorum, Reply, Scan, Versions, Write,
 use crate::api_error::ApiResult;
 use crate::watches::Writes;
 
-/// Maximum number of reads and writes that all batches and imports together have in progress.
-pub(crate) const BULK_OPERATIONS_MAX: usize = 256;
+/// The slots for the operations that all batches and imports together have in progress. A slot
+/// holds one operation, or [several small writes](Backend::writes_per_slot).
+pub(crate) const BULK_SLOTS: usize = 256;
 
 /// A key-value store. Every read, write and scan must finish within a deadline.
 ///
@@ -32,6 +33,11 @@ pub(crate) trait Backend: Send + Sync {
         Box::pin(join_all(writes.into_iter().map(|write| self.write(write))))
     }
 
+    /// Returns how many writes with values of up to `value_bytes` may share a slot.
+    fn writes_per_slot(&self, _value_bytes: usize) -> usize {
+        1
+    }
+
     /// Scans a bounded part of the store, so a page may be empty without being the last.
     fn scan<'a>(&'a self, scan: &'a Scan) -> BoxFuture<'a, ApiResult<Page>>;
 
@@ -52,6 +58,12 @@ pub(crate) type WriteReport<'a> = &'a (dyn Fn(Writes) + Sync);
 
 /// Keys and their sizes in bytes.
 pub(crate) type KeySizes = BTreeMap<Vec<u8>, u64>;
+
+/// Returns the size of the largest value among `writes`.
+pub(crate) fn largest_value<'a>(writes: impl IntoIterator<Item = &'a Write>) -> usize {
+    let objects = writes.into_iter().flat_map(|write| &write.object);
+    objects.map(|object| object.bytes.len()).max().unwrap_or(0)
+}
 
 impl dyn Backend {
     pub(crate) async fn execute(&self, operation: &Operation) -> ApiResult<Reply> {

@@ -2,7 +2,7 @@
 //!
 //! Each turn handles the queued jobs and due timers, then starts one sync for all their writes (group
 //! commit). Another thread waits for the disk, and writes that arrive meanwhile share the next sync.
-//! Messages and replies leave in batches.
+//! The messages of a turn reach each peer as one job, and the requests of a job get one reply.
 
 mod handle;
 mod mailbox;
@@ -20,7 +20,7 @@ use ringlab::ring::NodeId;
 use ringlab::ring::hash::Token;
 use ringlab::store::api::Watch;
 use ringlab::store::model::pair::Key;
-use ringlab::store::{Effect, Input, PeerMessage};
+use ringlab::store::{Effect, Input, PeerMessage, Request, RequestId};
 use ringlab::time;
 use ringlab_disk::directory::Directory;
 
@@ -29,6 +29,7 @@ use self::mailbox::Inbox;
 pub(crate) use self::mailbox::{Job, Mailbox};
 pub(crate) use self::report::Report;
 use self::report::Reporter;
+pub(crate) use self::requests::Outcomes;
 use self::requests::Requests;
 use self::timers::Timers;
 use crate::transport::Transport;
@@ -36,6 +37,8 @@ use crate::watches::WriteLog;
 
 /// How long a turn keeps taking jobs before it syncs.
 const BATCH_TIME_MAX: Duration = Duration::from_millis(2);
+/// How many requests are collected from separate jobs before the node handles them.
+const BATCH_REQUESTS_MAX: usize = 64;
 /// The pause after a slice of background work, as a multiple of the slice's duration. If compaction
 /// falls behind as a result, the engine makes writes share the work.
 const SLICE_REST_FACTOR: u32 = 2;
@@ -52,6 +55,8 @@ struct Driver {
     rng: ChaCha8Rng,
     timers: Timers,
     requests: Requests,
+    /// Requests from consecutive jobs, which the node will get as one input.
+    batch: Vec<(RequestId, Request)>,
     reporter: Reporter,
     transport: Arc<dyn Transport>,
     outgoing: BTreeMap<NodeId, Vec<PeerMessage>>,
@@ -73,6 +78,7 @@ impl Driver {
             node,
             started: Instant::now(),
             requests: Requests::new(rng.next_u64()),
+            batch: Vec::new(),
             rng,
             timers: Timers::default(),
             reporter,
@@ -127,22 +133,25 @@ impl Driver {
         {
             self.run_job(job);
         }
+        self.handle_batch();
+    }
+
+    fn handle_batch(&mut self) {
+        if !self.batch.is_empty() {
+            let requests = std::mem::take(&mut self.batch);
+            self.handle(Input::Requests(requests));
+        }
     }
 
     fn run_job(&mut self, job: Job) {
+        if self.batch.len() >= BATCH_REQUESTS_MAX || !matches!(job, Job::Requests(..)) {
+            self.handle_batch();
+        }
         match job {
-            Job::Messages { from, messages } => {
-                for message in messages {
-                    self.handle(Input::Message { from, message });
-                }
-            }
-            Job::Requests(requests) => {
-                for (request, reply) in requests {
-                    if !reply.is_closed() {
-                        let id = self.requests.add_client(reply);
-                        self.handle(Input::Request { id, request });
-                    }
-                }
+            Job::Messages { from, messages } => self.handle(Input::Messages { from, messages }),
+            Job::Requests(_, reply) if reply.is_closed() => {}
+            Job::Requests(requests, reply) => {
+                self.batch.extend(self.requests.add_client(requests, reply));
             }
             Job::Admin(command, reply) => {
                 let id = Some(self.requests.add_operator(reply));
@@ -247,9 +256,8 @@ impl Driver {
                 .filter_map(|message| self.node.rejection_of(message));
             let rejections: Vec<_> = rejections.collect();
             if !self.transport.send(self.node.id(), to, messages) {
-                for message in rejections {
-                    self.handle(Input::Message { from: to, message });
-                }
+                let (from, messages) = (to, rejections);
+                self.handle(Input::Messages { from, messages });
             }
         }
         self.requests.reply_to_clients();

@@ -38,7 +38,7 @@ use self::scheduler::Scheduler;
 use crate::Config;
 use crate::access::{Access, Permission};
 use crate::api_error::{Code, ErrorBody};
-use crate::backend::{BULK_OPERATIONS_MAX, Backend};
+use crate::backend::{BULK_SLOTS, Backend};
 use crate::cluster::WriteOrder;
 use crate::dashboard::Files;
 use crate::store::Store;
@@ -118,7 +118,7 @@ pub(crate) fn api(config: &Config, store: Store, watches: Arc<Watches>) -> Api {
         access: Access::new(config),
         recent_requests: RecentRequests::default(),
         buffers: Buffers::new(config),
-        scheduler: Scheduler::new(BULK_OPERATIONS_MAX),
+        scheduler: Scheduler::new(BULK_SLOTS),
         increments: WriteOrder::default(),
         watches,
         batch_time_max: config.client_timeout,
@@ -148,6 +148,9 @@ async fn admit<F: Future<Output = Response>>(
     handler: impl FnOnce(Request) -> F,
 ) -> Response {
     let started = Instant::now();
+    if route == keys::ROUTE {
+        app.scheduler.note_single_request(started);
+    }
     let method = request.method().clone();
     let mut permission = app.access.check(&method, route, request.headers());
     // Only writers may add ids, which push older ones out.

@@ -1,7 +1,7 @@
 //! Sends many writes to each coordinator as one job.
 //!
-//! The coordinator handles a job in one turn, so its writes travel to each replica together and share
-//! their syncs. Each write still has its own quorum and outcome.
+//! The coordinator handles a job as one input, so its writes travel to each replica together and share
+//! their timers and syncs. Each write still has its own quorum and outcome.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -17,7 +17,8 @@ use super::Cluster;
 use super::keys::{acquire, reply_deadline};
 use super::ordering::{Turn, await_replies};
 use crate::api_error::ApiResult;
-use crate::driver::Job;
+use crate::backend::{Backend, largest_value};
+use crate::driver::{Job, Outcomes};
 
 /// The writes for one coordinator.
 #[derive(Default)]
@@ -32,6 +33,7 @@ struct Group {
 impl Cluster {
     /// Stores writes to distinct keys, and returns their results in order.
     pub(super) async fn write_grouped(&self, writes: &[&Write]) -> Vec<ApiResult<Written>> {
+        let per_slot = self.writes_per_slot(largest_value(writes.iter().copied()));
         let mut groups = BTreeMap::<NodeId, Group>::new();
         let (mut results, mut singles) = (Vec::with_capacity(writes.len()), Vec::new());
         for (index, write) in writes.iter().enumerate() {
@@ -42,7 +44,7 @@ impl Cluster {
         }
         let groups = groups
             .into_iter()
-            .map(|(id, group)| self.execute_group(id, group));
+            .map(|(id, group)| self.execute_group(id, group, per_slot));
         let (grouped, singles) = join(join_all(groups), self.execute_singly(singles)).await;
         results.extend(grouped.into_iter().flatten().chain(singles));
         results.sort_by_key(|(index, _)| *index);
@@ -75,22 +77,28 @@ impl Cluster {
         None
     }
 
-    async fn execute_group(&self, id: NodeId, group: Group) -> Vec<(usize, ApiResult<Siblings>)> {
+    async fn execute_group(
+        &self,
+        id: NodeId,
+        group: Group,
+        per_slot: usize,
+    ) -> Vec<(usize, ApiResult<Siblings>)> {
         let Group {
             requests,
             turns,
             deadline,
         } = group;
-        let outcomes = match self.send_group(id, &requests, turns, deadline).await {
-            Ok(outcomes) => outcomes,
+        let slots = requests.len().div_ceil(per_slot);
+        let mut outcomes = match self.send_group(id, &requests, slots, turns, deadline).await {
+            Ok(outcomes) => outcomes.into_iter(),
             Err(error) => {
                 let fail = |(index, _)| (index, Err(error.clone()));
                 return requests.into_iter().map(fail).collect();
             }
         };
         let (mut results, mut refused) = (Vec::with_capacity(requests.len()), Vec::new());
-        for ((index, request), outcome) in requests.into_iter().zip(outcomes) {
-            match outcome {
+        for (index, request) in requests {
+            match outcomes.next().flatten() {
                 Some(Outcome::Refused(Refusal::NotInCluster)) => refused.push((index, request)),
                 outcome => results.push((index, self.result_of(&request, id, outcome))),
             }
@@ -99,22 +107,19 @@ impl Cluster {
         results
     }
 
-    /// Returns the outcome of each request, or `None` for one that the coordinator did not answer.
     async fn send_group(
         &self,
         coordinator: NodeId,
         requests: &[(usize, Request)],
+        slots: usize,
         mut turns: Vec<Turn>,
         deadline: Duration,
-    ) -> ApiResult<Vec<Option<Outcome>>> {
-        let _slots = acquire(&self.request_slots, requests.len()).await?;
-        let with_reply = |(_, request): &(usize, Request)| {
-            let (sender, receiver) = oneshot::channel();
-            ((request.clone(), sender), receiver)
-        };
-        let (requests, replies) = requests.iter().map(with_reply).unzip();
-        self.send(coordinator, Job::Requests(requests))?;
-        Ok(await_replies(replies, reply_deadline(deadline), &mut turns).await)
+    ) -> ApiResult<Outcomes> {
+        let _slots = acquire(&self.request_slots, slots).await?;
+        let requests = requests.iter().map(|(_, request)| request.clone());
+        let (sender, reply) = oneshot::channel();
+        self.send(coordinator, Job::Requests(requests.collect(), sender))?;
+        Ok(await_replies(reply, reply_deadline(deadline), &mut turns).await)
     }
 
     async fn execute_singly(

@@ -60,6 +60,15 @@ impl Backend for Cluster {
         Box::pin(async move { self.write_grouped(&writes).await })
     }
 
+    fn writes_per_slot(&self, value_bytes: usize) -> usize {
+        let state = self.state();
+        let stored = state
+            .nodes
+            .values()
+            .map(|node| node.report().largest_record_bytes);
+        api::writes_per_slot(stored.fold(value_bytes as u64, u64::max))
+    }
+
     fn scan<'a>(&'a self, scan: &'a Scan) -> BoxFuture<'a, ApiResult<Page>> {
         Box::pin(self.scan_page(scan))
     }
@@ -106,9 +115,8 @@ impl Cluster {
                 .pick_coordinator(token, &departed)
                 .ok_or_else(|| self.no_coordinator())?;
             let (sender, reply) = oneshot::channel();
-            self.send(coordinator, Job::Requests(vec![(request.clone(), sender)]))?;
-            let mut outcomes =
-                await_replies(vec![reply], reply_deadline(deadline), &mut turns).await;
+            self.send(coordinator, Job::Requests(vec![request.clone()], sender))?;
+            let mut outcomes = await_replies(reply, reply_deadline(deadline), &mut turns).await;
             match outcomes.pop().flatten() {
                 Some(Outcome::Refused(Refusal::NotInCluster)) => departed.push(coordinator),
                 outcome => return self.result_of(&request, coordinator, outcome),

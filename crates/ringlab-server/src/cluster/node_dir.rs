@@ -95,7 +95,9 @@ impl NodeDir {
 
     fn options(&self) -> StartOptions {
         let unix_time = UNIX_EPOCH.elapsed().unwrap_or_default();
-        StartOptions::new(self.id, self.cluster, unix_time, random())
+        let mut options = StartOptions::new(self.id, self.cluster, unix_time, random());
+        options.traces_requests = false;
+        options
     }
 
     fn resources(&self) -> Result<NodeResources<Directory>, Error> {

@@ -3,13 +3,14 @@
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use ringlab::store::model::pair::Key;
-use ringlab::store::{Outcome, Request, Sequencer};
+use ringlab::store::{Request, Sequencer};
 use tokio::runtime::Handle;
 use tokio::sync::oneshot;
 use tokio::time::{Instant, timeout, timeout_at};
 
 use super::keys::QUEUE_TIME_MAX;
 use crate::api_error::{ApiResult, Code};
+use crate::driver::Outcomes;
 
 type Ticket = oneshot::Sender<Turn>;
 
@@ -27,8 +28,8 @@ pub(crate) struct Turn {
 /// Waits for a coordinator's replies. If the client disconnects meanwhile, its writes keep their
 /// turns until those replies arrive, because they may still be stored.
 struct PendingReplies<'a> {
-    /// The replies that have not been received.
-    replies: Vec<oneshot::Receiver<Outcome>>,
+    /// `None` once the wait is over.
+    reply: Option<oneshot::Receiver<Outcomes>>,
     deadline: Instant,
     turns: &'a mut Vec<Turn>,
 }
@@ -98,47 +99,32 @@ impl Drop for Turn {
     }
 }
 
-/// Returns each reply, or `None` if the node stops or misses the deadline. If the future is dropped,
-/// a task takes over `turns` and holds them until then.
+/// Returns the outcomes of a job, or none if the node never took it or misses the deadline. If the
+/// future is dropped, a task takes over `turns` and holds them until then.
 pub(super) async fn await_replies(
-    replies: Vec<oneshot::Receiver<Outcome>>,
+    reply: oneshot::Receiver<Outcomes>,
     deadline: Instant,
     turns: &mut Vec<Turn>,
-) -> Vec<Option<Outcome>> {
+) -> Outcomes {
     let mut pending = PendingReplies {
-        replies,
+        reply: None,
         deadline,
         turns,
     };
-    receive_all(&mut pending.replies, deadline).await
-}
-
-/// Empties `replies`, and returns their outcomes in order. It starts with the last, which usually
-/// arrives last, so that the task is woken only once.
-async fn receive_all(
-    replies: &mut Vec<oneshot::Receiver<Outcome>>,
-    deadline: Instant,
-) -> Vec<Option<Outcome>> {
-    let mut outcomes = Vec::with_capacity(replies.len());
-    while let Some(reply) = replies.last_mut() {
-        let outcome = timeout_at(deadline, reply).await;
-        outcomes.push(outcome.ok().and_then(Result::ok));
-        replies.pop();
-    }
-    outcomes.reverse();
-    outcomes
+    let outcomes = timeout_at(deadline, pending.reply.insert(reply)).await;
+    pending.reply = None;
+    outcomes.ok().and_then(Result::ok).unwrap_or_default()
 }
 
 impl Drop for PendingReplies<'_> {
     fn drop(&mut self) {
-        if !self.replies.is_empty()
+        if let Some(reply) = self.reply.take()
             && !self.turns.is_empty()
             && let Ok(runtime) = Handle::try_current()
         {
-            let (mut replies, deadline) = (std::mem::take(&mut self.replies), self.deadline);
-            let turns = std::mem::take(self.turns);
+            let (turns, deadline) = (std::mem::take(self.turns), self.deadline);
             runtime.spawn(async move {
-                receive_all(&mut replies, deadline).await;
+                let _ = timeout_at(deadline, reply).await;
                 drop(turns);
             });
         }

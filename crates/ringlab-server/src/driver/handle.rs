@@ -56,6 +56,7 @@ impl AttachedNode {
         let disk = driver.node.storage().engine().disk();
         // Sending fails only if the node has exited.
         disk.sync_in_background(move || drop(mailbox.send(Job::Synced)))?;
+        disk.compact_in_background()?;
         let thread = thread::Builder::new().name(format!("node-{}", driver.node.id().0));
         handle.thread = Some(thread.spawn(move || driver.run(&inbox))?);
         Ok(handle)

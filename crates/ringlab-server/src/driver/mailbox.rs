@@ -6,11 +6,11 @@ use std::time::Duration;
 
 use ringlab::ring::NodeId;
 use ringlab::store::protocol::Command;
-use ringlab::store::{AdminCommand, Input, Outcome, PeerMessage, Request};
+use ringlab::store::{AdminCommand, Input, PeerMessage, Request};
 use tokio::sync::oneshot;
 
 use super::Node;
-use super::requests::AdminReply;
+use super::requests::{AdminReply, Outcomes};
 use crate::api_error::{ApiResult, Code};
 
 /// The backlog at which new requests are refused.
@@ -25,7 +25,7 @@ pub(crate) enum Job {
         from: NodeId,
         messages: Vec<PeerMessage>,
     },
-    Requests(Vec<(Request, oneshot::Sender<Outcome>)>),
+    Requests(Vec<Request>, oneshot::Sender<Outcomes>),
     Admin(AdminCommand, AdminReply),
     /// A rare input that needs no reply.
     Input(Input),
@@ -72,11 +72,8 @@ impl Mailbox {
                 messages.iter().map(PeerMessage::bytes).sum(),
                 MESSAGE_BACKLOG_MAX,
             ),
-            Job::Requests(requests) => (
-                requests
-                    .iter()
-                    .map(|(request, _)| request_bytes(request))
-                    .sum(),
+            Job::Requests(requests, _) => (
+                requests.iter().map(request_bytes).sum(),
                 REQUEST_BACKLOG_MAX,
             ),
             Job::Admin(..) | Job::Inspect(_) => (0, MESSAGE_BACKLOG_MAX),

@@ -51,6 +51,8 @@ pub(crate) struct Report {
     pub(crate) counters: Counters,
     pub(crate) details: Details,
     pub(crate) extended: ExtendedDetails,
+    /// See [`Node::largest_record_bytes`]. Only a local node has it.
+    pub(crate) largest_record_bytes: u64,
     /// The time by which values expire, as of `published`. Only a local node has it.
     expiry_clock: Option<u64>,
     published: Instant,
@@ -86,6 +88,7 @@ impl Report {
             counters: Counters::default(),
             details: Details::default(),
             extended: ExtendedDetails::default(),
+            largest_record_bytes: 0,
             expiry_clock: None,
             published: Instant::now(),
         }
@@ -246,6 +249,7 @@ impl Reporter {
             draft.keys_copied = 0;
         }
         draft.load = node.load();
+        draft.largest_record_bytes = node.largest_record_bytes();
         draft.hints = node.hints();
         draft.incomplete.clone_from(node.corrupt_ranges());
         draft.details.is_verifying =

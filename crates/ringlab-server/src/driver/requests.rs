@@ -1,20 +1,41 @@
 //! Matches a node's replies to the clients and operators that wait for them.
 
+use std::collections::BTreeMap;
 use std::sync::mpsc;
 
 use foldhash::HashMap;
-use ringlab::store::{AdminError, Outcome, RequestId};
+use ringlab::store::{AdminError, Outcome, Request, RequestId};
 use tokio::sync::oneshot;
 
 pub(crate) type AdminReply = mpsc::SyncSender<Result<(), AdminError>>;
 
+/// The outcomes of a job's requests, in order. One is `None` if the node stopped before answering it.
+pub(crate) type Outcomes = Vec<Option<Outcome>>;
+
 /// The requests in flight, whose number the node limits.
 pub(super) struct Requests {
     last_number: u64,
-    clients: HashMap<u64, oneshot::Sender<Outcome>>,
+    /// By the number of a client's first request. Its others follow consecutively.
+    clients: BTreeMap<u64, Client>,
     operators: HashMap<u64, AdminReply>,
-    outcomes: Vec<(RequestId, Outcome)>,
+    answered: Vec<Client>,
     results: Vec<(u64, Result<(), AdminError>)>,
+}
+
+/// A client that waits for the outcomes of one job. Dropping it sends those that have arrived.
+struct Client {
+    outcomes: Outcomes,
+    unanswered: usize,
+    reply: Option<oneshot::Sender<Outcomes>>,
+}
+
+impl Drop for Client {
+    fn drop(&mut self) {
+        if let Some(reply) = self.reply.take() {
+            // The client may have gone.
+            let _ = reply.send(std::mem::take(&mut self.outcomes));
+        }
+    }
 }
 
 impl Requests {
@@ -22,20 +43,29 @@ impl Requests {
     pub(super) fn new(random: u64) -> Self {
         Self {
             last_number: random / 2,
-            clients: HashMap::default(),
+            clients: BTreeMap::new(),
             operators: HashMap::default(),
-            outcomes: Vec::new(),
+            answered: Vec::new(),
             results: Vec::new(),
         }
     }
 
-    pub(super) fn add_client(&mut self, reply: oneshot::Sender<Outcome>) -> RequestId {
-        self.last_number += 1;
-        self.clients.insert(self.last_number, reply);
-        RequestId {
-            number: self.last_number,
-            leg: 0,
-        }
+    /// Registers a job of at least one request, and returns the requests with their new IDs.
+    pub(super) fn add_client(
+        &mut self,
+        requests: Vec<Request>,
+        reply: oneshot::Sender<Outcomes>,
+    ) -> impl Iterator<Item = (RequestId, Request)> + use<> {
+        let client = Client {
+            outcomes: vec![None; requests.len()],
+            unanswered: requests.len(),
+            reply: Some(reply),
+        };
+        let first = self.last_number + 1;
+        self.last_number += requests.len() as u64;
+        self.clients.insert(first, client);
+        let ids = (first..).map(|number| RequestId { number, leg: 0 });
+        ids.zip(requests)
     }
 
     pub(super) fn add_operator(&mut self, reply: AdminReply) -> u64 {
@@ -45,7 +75,16 @@ impl Requests {
     }
 
     pub(super) fn queue_outcome(&mut self, id: RequestId, outcome: Outcome) {
-        self.outcomes.push((id, outcome));
+        let Some((&first, client)) = self.clients.range_mut(..=id.number).next_back() else {
+            return;
+        };
+        if let Some(slot @ None) = client.outcomes.get_mut((id.number - first) as usize) {
+            *slot = Some(outcome);
+            client.unanswered -= 1;
+        }
+        if client.unanswered == 0 {
+            self.answered.extend(self.clients.remove(&first));
+        }
     }
 
     pub(super) fn queue_result(&mut self, id: u64, result: Result<(), AdminError>) {
@@ -53,12 +92,7 @@ impl Requests {
     }
 
     pub(super) fn reply_to_clients(&mut self) {
-        for (id, outcome) in self.outcomes.drain(..) {
-            if let Some(client) = self.clients.remove(&id.number) {
-                // The client may have gone.
-                let _ = client.send(outcome);
-            }
-        }
+        self.answered.clear();
     }
 
     pub(super) fn reply_to_operators(&mut self) {

@@ -22,6 +22,7 @@ use super::query::{Query, QuorumParams};
 use super::{App, AppState, Routes};
 use crate::access::Permission;
 use crate::api_error::{ApiResult, Code, HttpResult};
+use crate::backend::largest_value;
 
 /// The memory reserved for each result, apart from its values.
 const RESULT_BYTES: usize = 512;
@@ -128,9 +129,12 @@ impl Run<'_> {
         let keys: Vec<&[u8]> = valid.iter().map(|operation| operation.key()).collect();
         let deadline = Instant::now() + self.app.batch_time_max;
         let scheduler = &self.app.scheduler;
-        let executing = scheduler.run(&keys, Some(deadline), |indexes| {
-            self.execute_group(indexes.into_iter().map(|index| valid[index]).collect())
-        });
+        let executing = scheduler.run(
+            &keys,
+            self.operations_per_slot(&valid),
+            Some(deadline),
+            |indexes| self.execute_group(indexes.into_iter().map(|index| valid[index]).collect()),
+        );
         let mut executed = executing.await.into_iter();
         let results = operations.iter().filter_map(|operation| match operation {
             Ok(_) => executed.next(),
@@ -139,6 +143,18 @@ impl Run<'_> {
         results
             .map(|result| result.unwrap_or_else(|error| encode_result(Err(error))))
             .collect()
+    }
+
+    /// Lets operations share slots only if all are writes, because reads are not grouped.
+    fn operations_per_slot(&self, operations: &[&Operation]) -> usize {
+        let writes = operations.iter().map(|operation| match operation {
+            Operation::Write(write) => Some(write),
+            Operation::Read(..) => None,
+        });
+        let writes: Option<Vec<_>> = writes.collect();
+        writes.map_or(1, |writes| {
+            self.app.backend.writes_per_slot(largest_value(writes))
+        })
     }
 
     /// Runs operations on distinct keys concurrently, and returns their results in order.

@@ -1,9 +1,12 @@
 //! Runs the operations of batches and imports in groups, so that their writes share messages and syncs.
 //!
-//! All of them together have a fixed number of slots, so a single request never queues behind more
-//! than that many operations. Each batch asks for one group's slots at a time, so batches take turns.
+//! All of them together have a fixed number of slots, which limits how many operations a single request
+//! queues behind. Small writes share slots, but only while no single requests arrive. Each batch asks
+//! for one group's slots at a time, so batches take turns.
 
 use std::pin::pin;
+use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
+use std::time::{self, Duration};
 
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
@@ -15,22 +18,39 @@ use crate::api_error::{ApiResult, Code};
 
 /// How many full groups fit in the slots. While one waits for a sync, the nodes work on the others.
 const GROUPS_IN_FLIGHT: usize = 4;
+/// How long operations keep a slot each after a single request.
+const SINGLE_REQUEST_PRIORITY: Duration = Duration::from_secs(2);
 
 pub(super) struct Scheduler {
     slots: Semaphore,
-    group_size: usize,
+    group_slots: usize,
+    created: time::Instant,
+    /// When operations may share slots again, in milliseconds since `created`.
+    sharing_resumes_ms: AtomicU64,
 }
 
 impl Scheduler {
     pub(super) fn new(slots: usize) -> Self {
         Self {
             slots: Semaphore::new(slots),
-            group_size: slots.div_ceil(GROUPS_IN_FLIGHT),
+            group_slots: slots.div_ceil(GROUPS_IN_FLIGHT),
+            created: time::Instant::now(),
+            sharing_resumes_ms: AtomicU64::new(0),
         }
     }
 
+    /// Records that a request for a single key arrived at `now`.
+    pub(super) fn note_single_request(&self, now: time::Instant) {
+        let resumes = self.millis_at(now + SINGLE_REQUEST_PRIORITY);
+        self.sharing_resumes_ms.store(resumes, Relaxed);
+    }
+
+    fn millis_at(&self, time: time::Instant) -> u64 {
+        time.duration_since(self.created).as_millis() as u64
+    }
+
     /// Calls `run_group` on groups of the indexes of `keys`, and returns the results in index order.
-    /// `run_group` must return one result per index.
+    /// `run_group` must return one result per index. Up to `per_slot` operations may share a slot.
     ///
     /// Operations on equal keys run one after another, in order. One that has not started by the
     /// `deadline` fails without effect. One that has started is never cancelled, because its
@@ -38,14 +58,19 @@ impl Scheduler {
     pub(super) async fn run<T, F: Future<Output = Vec<ApiResult<T>>>>(
         &self,
         keys: &[&[u8]],
+        per_slot: usize,
         deadline: Option<Instant>,
         run_group: impl Fn(Vec<usize>) -> F,
     ) -> Vec<ApiResult<T>> {
+        let may_share =
+            self.millis_at(time::Instant::now()) >= self.sharing_resumes_ms.load(Relaxed);
+        let per_slot = if may_share { per_slot } else { 1 };
+        let acquire = |group: &[usize]| self.acquire(group.len().div_ceil(per_slot), deadline);
         let run_group = &run_group;
         let mut running = FuturesUnordered::new();
         let mut results = Vec::with_capacity(keys.len());
-        for sequence in self.sequences(keys) {
-            let mut acquiring = pin!(self.acquire(sequence[0].len(), deadline));
+        for sequence in sequences(keys, self.group_slots * per_slot) {
+            let mut acquiring = pin!(acquire(&sequence[0]));
             let mut first_slots = loop {
                 tokio::select! {
                     biased;
@@ -58,7 +83,7 @@ impl Scheduler {
                 for group in sequence {
                     let slots = match first_slots.take() {
                         Some(slots) => slots,
-                        None => self.acquire(group.len(), deadline).await,
+                        None => acquire(&group).await,
                     };
                     let outcomes = match slots {
                         Ok(_slots) => run_group(group.clone()).await,
@@ -74,22 +99,6 @@ impl Scheduler {
         }
         results.sort_by_key(|(index, _)| *index);
         results.into_iter().map(|(_, result)| result).collect()
-    }
-
-    /// Divides the indexes of `keys` into independent sequences of groups, ordered by their first
-    /// index. Keys that occur once share groups. A repeated key has a sequence to itself.
-    fn sequences(&self, keys: &[&[u8]]) -> Vec<Vec<Vec<usize>>> {
-        let (mut unique, mut sequences) = (Vec::new(), Vec::<Vec<_>>::new());
-        for indexes in group_by_key(keys.iter().copied()) {
-            match indexes[..] {
-                [index] => unique.push(index),
-                _ => sequences.push(indexes.into_iter().map(|index| vec![index]).collect()),
-            }
-        }
-        let groups = unique.chunks(self.group_size);
-        sequences.extend(groups.map(|group| vec![group.to_vec()]));
-        sequences.sort_by_key(|sequence| sequence[0][0]);
-        sequences
     }
 
     async fn acquire(
@@ -108,6 +117,22 @@ impl Scheduler {
                 .error("the batch ran out of time before this operation started; send it again")
         })
     }
+}
+
+/// Divides the indexes of `keys` into independent sequences of groups, ordered by their first
+/// index. Keys that occur once share groups. A repeated key has a sequence to itself.
+fn sequences(keys: &[&[u8]], group_size: usize) -> Vec<Vec<Vec<usize>>> {
+    let (mut unique, mut sequences) = (Vec::new(), Vec::<Vec<_>>::new());
+    for indexes in group_by_key(keys.iter().copied()) {
+        match indexes[..] {
+            [index] => unique.push(index),
+            _ => sequences.push(indexes.into_iter().map(|index| vec![index]).collect()),
+        }
+    }
+    let groups = unique.chunks(group_size);
+    sequences.extend(groups.map(|group| vec![group.to_vec()]));
+    sequences.sort_by_key(|sequence| sequence[0][0]);
+    sequences
 }
 
 #[cfg(test)]

@@ -185,6 +185,10 @@ impl Trial {
             if self.seed % 11 >= 7 {
                 cluster.sync_in_background();
             }
+            if self.has_batches {
+                cluster.send_in_batches();
+                cluster.compact_in_background();
+            }
             cluster
         } else {
             origin.keyspace = Arc::new(preloaded_keyspace(setup.rows));

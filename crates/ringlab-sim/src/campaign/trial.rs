@@ -27,6 +27,8 @@ const SALT: u64 = 0x0074_7269_616c;
 const SHORT_DOWNTIME: Duration = Duration::from_millis(20);
 /// The most that a filling disk has left: twice what a node with a small memtable reserves.
 const FREE_BYTES_MAX: u32 = 128 << 10;
+/// A memtable that fills many times in a run, so that flushes and compactions meet the faults.
+const SMALL_MEMTABLE_BYTES: u64 = 1 << 10;
 
 /// A limit on the size of siblings that only two huge values exceed.
 pub(super) const SIBLING_BYTES_LIMIT: u64 = HUGE_BYTES as u64 * 3 / 2;
@@ -51,6 +53,8 @@ pub struct Trial {
     pub(super) has_widespread_damage: bool,
     /// Whether every node starts with enough data to fill 80% of its disk.
     pub(super) has_tight_disks: bool,
+    /// Whether requests and messages travel in batches, and nodes compact in the background.
+    pub(super) has_batches: bool,
     /// In chronological order.
     pub(super) steps: Vec<(Duration, TrialAction)>,
 }
@@ -97,6 +101,16 @@ impl Trial {
     /// Generates the trial for `seed`. It is based on [`Script::from_seed`].
     #[must_use]
     pub fn from_seed(seed: u64) -> Self {
+        let mut trial = Self::without_batches(seed);
+        // The modulus is odd so that these seeds include every kind of trial.
+        trial.has_batches = seed % 7 >= 4;
+        if seed % 7 == 6 && !trial.has_tight_disks {
+            trial.setup.settings.memtable_bytes = SMALL_MEMTABLE_BYTES;
+        }
+        trial
+    }
+
+    pub(super) fn without_batches(seed: u64) -> Self {
         let mut trial = Self::from(&Script::from_seed(seed));
         let mut rng = SimRng::new(seed ^ SALT);
         trial.add_zones(&mut rng);
@@ -331,6 +345,7 @@ impl From<&Script> for Trial {
             has_unsafe_restores: false,
             has_widespread_damage: false,
             has_tight_disks: false,
+            has_batches: false,
             steps: steps.collect(),
         }
     }
@@ -351,6 +366,9 @@ impl fmt::Display for Trial {
         }
         if self.has_tight_disks {
             f.write_str(", disks 80% full")?;
+        }
+        if self.has_batches {
+            f.write_str(", in batches")?;
         }
         Ok(())
     }

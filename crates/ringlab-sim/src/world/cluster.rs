@@ -1,6 +1,7 @@
 //! The simulated cluster: an event loop that feeds inputs to real nodes and applies their effects
 //! in simulated time.
 
+mod batches;
 mod clients;
 mod copies;
 mod hosts;
@@ -36,7 +37,7 @@ use ringlab::store::model::settings::Settings;
 use ringlab::store::model::version::Siblings;
 use ringlab::store::protocol::{AppendId, message};
 use ringlab::store::storage::{LsmSettings, RangeSet};
-use ringlab::store::{AdminCommand, Effect, Event, Input, Outcome, RequestId, Timer};
+use ringlab::store::{AdminCommand, Effect, Event, Input, Outcome, PeerMessage, RequestId, Timer};
 use ringlab::time::Instant;
 
 use crate::world::clock::Clock;
@@ -46,6 +47,7 @@ use crate::world::network::{Endpoint, Network, NetworkOptions};
 use crate::world::random::SimRng;
 use crate::world::schedule::{Schedule, Slot};
 
+use self::batches::{Batches, messages_in};
 use self::hosts::Host;
 pub(crate) use self::interceptor::Interceptor;
 pub use self::interceptor::Tampered;
@@ -121,6 +123,10 @@ pub struct Cluster {
     accepts_losses: bool,
     /// Whether nodes are asked to sync in the background.
     syncs_in_background: bool,
+    /// Whether the disks take slices of flushes and compactions as tasks.
+    compacts_in_background: bool,
+    /// Present if requests and messages travel in batches.
+    batches: Option<Batches>,
     /// Latency multipliers of slow disks.
     slow_disks: SortedMap<NodeId, u32>,
     /// One client per user.
@@ -165,6 +171,8 @@ enum ScheduledEvent {
     ClientTimeout(RequestId),
     /// A node's appends up to this one become durable. Scheduled only for injected bugs.
     Stored(NodeId, AppendId),
+    /// The requests that have been collected leave for their coordinator.
+    SendBatch,
 }
 
 impl WorldOptions {
@@ -204,6 +212,7 @@ impl Cluster {
             ScheduledEvent::ClientRetry(number) => self.retry_request(number),
             ScheduledEvent::ClientTimeout(id) => self.notify_client(id, message::Outcome::NoAnswer),
             ScheduledEvent::Stored(node, last) => self.mark_durable(node, last),
+            ScheduledEvent::SendBatch => self.send_batched_requests(),
         }
     }
 
@@ -241,8 +250,10 @@ impl Cluster {
     #[must_use]
     pub fn has_messages_in_flight(&self) -> bool {
         self.schedule.events().any(|(_, event)| match event {
-            ScheduledEvent::Input(_, Input::Message { message, .. }) => !message.is_periodic(),
-            ScheduledEvent::Input(_, Input::Request { .. }) => true,
+            ScheduledEvent::Input(_, Input::Request { .. } | Input::Requests(_))
+            | ScheduledEvent::SendBatch => true,
+            ScheduledEvent::Input(_, input) => messages_in(input)
+                .is_some_and(|(_, messages)| !messages.iter().all(PeerMessage::is_periodic)),
             _ => false,
         })
     }
@@ -251,7 +262,7 @@ impl Cluster {
     #[must_use]
     pub fn last_arrival(&self) -> Instant {
         let arrival = |(at, event): (_, &_)| match event {
-            ScheduledEvent::Input(_, Input::Message { .. }) => Some(at),
+            ScheduledEvent::Input(_, input) => messages_in(input).map(|_| at),
             _ => None,
         };
         let arrivals = self.schedule.events().filter_map(arrival);
@@ -325,6 +336,7 @@ impl Cluster {
             self.apply_effect(id, effect);
         }
         self.effects = effects;
+        self.send_batched_messages(id);
         if loses_power {
             self.crash(id);
         }

@@ -46,7 +46,7 @@ pub use self::ordered::{IndexRequest, IndexSlice, OrderedPlan};
 pub use self::precondition::{Conditions, Evaluation, Precondition};
 pub use self::refusals::record_of;
 pub use self::reply::{Reply, Versions, Written};
-pub use self::routing::{REQUESTS_MAX, pick_coordinator};
+pub use self::routing::{REQUESTS_MAX, pick_coordinator, writes_per_slot};
 pub use self::scan::{Presentation, ScanPlan, Slice};
 pub use self::watch::Watch;
 

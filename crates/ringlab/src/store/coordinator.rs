@@ -27,6 +27,7 @@
 
 mod candidates;
 mod config;
+mod deadlines;
 mod get;
 mod in_flight;
 mod latencies;
@@ -45,12 +46,14 @@ use crate::store::protocol::outbox::Outbox;
 use crate::store::protocol::{
     Command, Event, NewVersion, Outcome, OutcomeSummary, Refusal, Request, RequestId, TimerId,
 };
+use crate::time::Instant;
 
 pub use self::candidates::FALLBACKS_MAX;
 pub(crate) use self::candidates::fallbacks;
 
 use self::candidates::{dot_issuers, is_quorum_impossible};
 use self::config::RequestConfig;
+use self::deadlines::Deadlines;
 use self::get::Get;
 use self::in_flight::{InFlight, Operation};
 use self::latencies::Latencies;
@@ -91,6 +94,7 @@ pub(crate) struct Coordinator {
     /// The number of in-flight requests per membership stage. The oldest stage limits which steps
     /// the node may acknowledge.
     stages: BTreeMap<Stage, u64>,
+    deadlines: Deadlines,
     /// Recent read latencies, for hedging.
     latencies: Latencies,
     /// The process generations that replicas have reported. Others are assumed to be 0.
@@ -132,7 +136,7 @@ impl Coordinator {
         } else {
             (request.command, None)
         };
-        out.observe(Event::RequestBegan {
+        out.trace(|| Event::RequestBegan {
             request: id,
             kind: command.kind(),
             token: command.key().token(),
@@ -150,20 +154,21 @@ impl Coordinator {
         let stage = view.layout.stage();
         let is_sloppy = config.is_sloppy();
         let operation = self.dispatch(id, command, config, quorum, view, out);
-        let in_flight = InFlight {
+        let mut in_flight = Box::new(InFlight {
             stage,
             config,
+            deadline_timer: TimerId::Request(id),
             started_at: out.now,
             answered: false,
             is_sloppy,
             operation,
             reply_to,
             next_write,
-        };
+        });
         in_flight.set_fallback_timer(id, out);
-        self.in_flight.insert(id, Box::new(in_flight));
+        in_flight.deadline_timer = self.deadlines.start(id, out.now + config.deadline, out);
+        self.in_flight.insert(id, in_flight);
         *self.stages.entry(stage).or_default() += 1;
-        out.set_timer(TimerId::Request(id), out.now + config.deadline);
         self.progress(id, out);
     }
 
@@ -302,10 +307,10 @@ impl Coordinator {
             in_flight.set_fallback_timer(id, out);
         }
         if is_counted && in_flight.answered {
-            out.observe(Event::RepliedLate { request: id, from });
+            out.trace(|| Event::RepliedLate { request: id, from });
         } else if is_counted && accepted {
             let quorum = in_flight.operation.quorum();
-            out.observe(Event::Replied {
+            out.trace(|| Event::Replied {
                 request: id,
                 from,
                 counted: quorum.counted(),
@@ -363,6 +368,20 @@ impl Coordinator {
         if let Some(in_flight) = self.in_flight.get_mut(&id) {
             in_flight.answer_unreachable(id, out);
             self.finish(id, out);
+        }
+    }
+
+    /// Ends the requests from batches whose deadline is `at`.
+    pub(crate) fn handle_shared_deadline(&mut self, at: Instant, out: &mut Outbox<'_>) {
+        for id in self.deadlines.sharing(at) {
+            // A finished request's ID may be in use again, by a duplicate with a later deadline.
+            let timer = self
+                .in_flight
+                .get(&id)
+                .map(|request| request.deadline_timer);
+            if timer == Some(TimerId::SharedDeadline(at)) {
+                self.handle_deadline(id, out);
+            }
         }
     }
 
@@ -491,7 +510,7 @@ impl Coordinator {
                 self.stages.remove(&in_flight.stage);
             }
         }
-        out.cancel_timer(TimerId::Request(id));
+        self.deadlines.finish(in_flight.deadline_timer, out);
         if in_flight.config.is_sloppy() {
             out.cancel_timer(TimerId::Fallback(id));
         }
@@ -499,7 +518,7 @@ impl Coordinator {
             out.cancel_timer(TimerId::Hedge(id));
         }
         let stale = in_flight.operation.stale_replicas();
-        out.observe(Event::Finished {
+        out.trace(|| Event::Finished {
             request: id,
             behind: stale.clone(),
         });
@@ -538,7 +557,7 @@ fn too_large(command: &Command, settings: &Settings) -> Option<Refusal> {
 /// Rejects a request without contacting any replica.
 pub(crate) fn refuse(id: RequestId, reply_to: RequestId, refusal: Refusal, out: &mut Outbox<'_>) {
     let outcome = OutcomeSummary::Refused(refusal);
-    out.observe(Event::Answered {
+    out.trace(|| Event::Answered {
         request: id,
         outcome,
     });

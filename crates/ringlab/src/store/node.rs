@@ -213,6 +213,12 @@ impl<D: Disk> Node<D> {
     ///
     /// [`Effect::Append`], [`Effect::Stored`] and [`Effect::Observe`] are informational.
     ///
+    /// # Batches
+    ///
+    /// For throughput, pass many requests as one [`Input::Requests`], and deliver all that a step
+    /// sends to one peer as one [`Input::Messages`]. Each stage of the batch then takes one
+    /// delivery per replica, one timer and one sync.
+    ///
     /// # Blocking
     ///
     /// This method calls the [`Disk`] synchronously. Any input may read or write files,
@@ -229,6 +235,32 @@ impl<D: Disk> Node<D> {
         out: &mut Vec<Effect>,
     ) {
         let out = &mut Outbox::new(self.id, now, rng, out);
+        out.traces_requests = self
+            .options
+            .as_ref()
+            .is_none_or(|options| options.traces_requests);
+        self.handle_input(input, out);
+    }
+
+    fn handle_input(&mut self, input: Input, out: &mut Outbox<'_>) {
+        match input {
+            Input::Requests(requests) => {
+                out.is_batch = requests.len() > 1;
+                for (id, request) in requests {
+                    self.handle_single(Input::Request { id, request }, out);
+                }
+            }
+            Input::Messages { from, messages } => {
+                out.is_batch = messages.len() > 1;
+                for message in messages {
+                    self.handle_single(Input::Message { from, message }, out);
+                }
+            }
+            input => self.handle_single(input, out),
+        }
+    }
+
+    fn handle_single(&mut self, input: Input, out: &mut Outbox<'_>) {
         if let Some(input) = self.hold_while_verifying(input, out) {
             self.dispatch(input, out);
         }
@@ -293,6 +325,7 @@ impl<D: Disk> Node<D> {
         match input {
             Input::Message { from, message } => self.receive(from, message.0, out),
             Input::Request { id, request } => self.coordinate(id, id, request, out),
+            Input::Requests(_) | Input::Messages { .. } => self.handle_input(input, out),
             Input::Sync => self.sync(out),
             Input::StartSync => self.start_sync(out),
             Input::FinishSync => self.finish_sync(out),
@@ -316,6 +349,7 @@ impl<D: Disk> Node<D> {
         match timer {
             TimerId::Hedge(id) => self.coordinator.handle_hedge_timeout(id, out),
             TimerId::Request(id) => self.coordinator.handle_deadline(id, out),
+            TimerId::SharedDeadline(at) => self.coordinator.handle_shared_deadline(at, out),
             TimerId::Fallback(id) => {
                 if let Some(layout) = self.membership.layout() {
                     let view = ClusterView {

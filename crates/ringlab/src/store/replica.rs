@@ -19,6 +19,8 @@ use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
+use smallvec::SmallVec;
+
 use crate::ring::NodeId;
 use crate::ring::hash::Token;
 use crate::sorted::SortedSet;
@@ -272,7 +274,7 @@ impl<D: Disk> Replica<D> {
             out.send(from, Message::Declined { request });
             return None;
         };
-        let unread: Vec<Dot> = siblings.unread(&write.context).collect();
+        let unread: SmallVec<[Dot; 2]> = siblings.unread(&write.context).collect();
         let (versions, limit) = (unread.len() as u32 + 1, write.siblings_max);
         let mut context = write.context.clone();
         if write.merge == Merge::LastWriterWins {
@@ -310,13 +312,13 @@ impl<D: Disk> Replica<D> {
             write.value.clone(),
             write.clock_pairs as usize,
         );
-        out.observe(Event::DotAssigned { request, dot });
+        out.trace(|| Event::DotAssigned { request, dot });
         let Some(record) = self.store(key, intended, &siblings, out) else {
             out.send(from, Message::Declined { request });
             return None;
         };
         if write.merge == Merge::LastWriterWins && !unread.is_empty() {
-            let versions = unread;
+            let versions = unread.into_vec();
             out.observe(Event::Dropped { request, versions });
         }
         let written = Message::Written {

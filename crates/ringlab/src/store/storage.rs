@@ -42,7 +42,8 @@ pub use engine::{SequenceNumber, Stats, StorageEngine, Work};
 pub(crate) use index::{KeyRange, OrderedRecords, boundary};
 pub use lsm::{
     BLOCK_BYTES, CACHE_BYTES, Corruption, FILTER_ONE_IN, LOG_SEGMENT_BYTES, Lsm, LsmError,
-    LsmSettings, MEMTABLE_BYTES, MERGE_WIDTH, OutOfBounds, Part, Recovery, TABLES_MAX, TornTail,
+    LsmSettings, MEMTABLE_BYTES, MERGE_WIDTH, OutOfBounds, Part, Recovery, TABLES_MAX, Task,
+    TornTail,
 };
 pub(crate) use lsm::{Safeguards, ScrubCursor, ballast, is_engine_file};
 pub use memory::MemoryEngine;

@@ -1,6 +1,7 @@
 //! Tests of the store through `Node::step`, on a small cluster with an instant network.
 
 mod admin;
+mod batches;
 mod cluster;
 mod conditions;
 mod expiry;

@@ -36,7 +36,7 @@ async fn a_write_keeps_its_turn_after_its_client_has_gone() {
     let (coordinator, reply) = oneshot::channel();
     let deadline = Instant::now() + Duration::from_secs(3600);
     assert!(
-        await_replies(vec![reply], deadline, &mut turn)
+        await_replies(reply, deadline, &mut turn)
             .now_or_never()
             .is_none()
     );

@@ -240,7 +240,10 @@ impl Import<'_> {
             results
         };
         let keys: Vec<&[u8]> = batch.iter().map(|record| &record.key[..]).collect();
-        let results = this.app.scheduler.run(&keys, None, store).await;
+        let objects = batch.iter().flat_map(|record| &record.objects);
+        let largest = objects.map(|object| object.bytes.len()).max().unwrap_or(0);
+        let per_slot = this.app.backend.writes_per_slot(largest);
+        let results = this.app.scheduler.run(&keys, per_slot, None, store).await;
         results.into_iter().collect()
     }
 

@@ -24,7 +24,7 @@ async fn fills_its_slots_but_runs_each_key_in_order() {
         finished.borrow_mut().push(index);
         vec![Ok(index)]
     };
-    let results = Scheduler::new(3).run(&keys, None, operation).await;
+    let results = Scheduler::new(3).run(&keys, 1, None, operation).await;
     assert!(results.into_iter().flatten().eq(0..keys.len()));
     assert_eq!(peak.get(), 3);
     let mut order = finished.take();
@@ -41,7 +41,7 @@ async fn groups_only_keys_that_occur_once() {
         group.into_iter().map(Ok).collect()
     };
     let scheduler = Scheduler::new(3 * GROUPS_IN_FLIGHT);
-    let results = scheduler.run(&keys, None, operation).await;
+    let results = scheduler.run(&keys, 1, None, operation).await;
     assert!(results.into_iter().flatten().eq(0..keys.len()));
     assert_eq!(groups.take(), [vec![0, 2, 4], vec![1], vec![3], vec![5, 6]]);
 }
@@ -57,8 +57,8 @@ async fn a_small_batch_does_not_wait_for_a_large_one() {
         }
     };
     tokio::join!(
-        scheduler.run(&DISTINCT, None, operation("large")),
-        scheduler.run(&DISTINCT[..1], None, operation("small")),
+        scheduler.run(&DISTINCT, 1, None, operation("large")),
+        scheduler.run(&DISTINCT[..1], 1, None, operation("small")),
     );
     let position = started.borrow().iter().position(|&batch| batch == "small");
     assert!(position.is_some_and(|at| at <= 4), "{position:?}");
@@ -69,9 +69,24 @@ async fn starts_nothing_after_the_deadline() {
     let started = &Cell::new(0);
     let operation = |_| async move { vec![Ok(started.replace(started.get() + 1))] };
     let results = Scheduler::new(2)
-        .run(&DISTINCT, Some(Instant::now()), operation)
+        .run(&DISTINCT, 1, Some(Instant::now()), operation)
         .await;
     let errors = results.into_iter().filter_map(Result::err);
     let refused = errors.filter(|error| error.code == Code::Overloaded && !error.may_be_stored);
     assert_eq!((refused.count(), started.get()), (DISTINCT.len(), 0));
+}
+
+#[tokio::test]
+async fn small_writes_share_slots_until_a_single_request_arrives() {
+    let (scheduler, sizes) = (Scheduler::new(GROUPS_IN_FLIGHT), &RefCell::new(Vec::new()));
+    let operation = |group: Vec<usize>| async move {
+        sizes.borrow_mut().push(group.len());
+        group.into_iter().map(Ok).collect()
+    };
+    scheduler.run(&DISTINCT, 4, None, operation).await;
+    assert_eq!(sizes.take(), [4, 4]);
+    // In the future, so that a slow machine cannot outlast the priority.
+    scheduler.note_single_request(time::Instant::now() + Duration::from_secs(3600));
+    scheduler.run(&DISTINCT, 4, None, operation).await;
+    assert_eq!(sizes.take(), [1; 8]);
 }

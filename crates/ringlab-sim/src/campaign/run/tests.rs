@@ -145,6 +145,48 @@ impl Invariant for Recorder {
     }
 }
 
+/// Counts the requests that begin together with another, and those that begin during a disk's task.
+struct Concurrency {
+    last_start: Option<(NodeId, Instant, u64)>,
+    counts: Rc<RefCell<[u32; 2]>>,
+}
+
+impl Invariant for Concurrency {
+    fn observe(&mut self, observation: &Observed, context: &CheckContext<'_>, _: &mut Violations) {
+        let Observed::Event(node, Event::RequestBegan { request, .. }) = observation else {
+            return;
+        };
+        let last = self
+            .last_start
+            .replace((*node, context.now(), request.number));
+        let is_batched = last.is_some_and(|(other, at, number)| {
+            (other, at) == (*node, context.now()) && number != request.number
+        });
+        let disk = context.cluster.disk(*node);
+        let [batched, during_tasks] = &mut *self.counts.borrow_mut();
+        *batched += u32::from(is_batched);
+        *during_tasks += u32::from(disk.is_some_and(|disk| disk.borrow().has_task()));
+    }
+}
+
+#[test]
+fn some_seeds_have_batches_and_background_compaction() {
+    let counts = Rc::<RefCell<[u32; 2]>>::default();
+    for trial in [6, 13, 20].map(Trial::from_seed) {
+        let mut run = Run::new(&trial, None);
+        run.checkers.push(Box::new(Concurrency {
+            last_start: None,
+            counts: counts.clone(),
+        }));
+        assert_eq!(run.execute(&Keep::All).violations, []);
+    }
+    let [batched, during_tasks] = counts.take();
+    assert!(
+        batched > 100 && during_tasks > 0,
+        "{batched} and {during_tasks}"
+    );
+}
+
 #[test]
 fn catches_replacing_write_that_misses_a_version() {
     let misses = |violation: &Violation| violation.what.contains("does not replace");
@@ -205,11 +247,9 @@ fn seeds_that_once_failed_pass() {
         778_098_304,
         898_283_231,
     ] {
-        assert_eq!(
-            Trial::from_seed(seed).run(&Keep::All).violations,
-            [],
-            "seed {seed}"
-        );
+        // Batches change the timing that these failures depend on.
+        let trial = Trial::without_batches(seed);
+        assert_eq!(trial.run(&Keep::All).violations, [], "seed {seed}");
     }
 }
 

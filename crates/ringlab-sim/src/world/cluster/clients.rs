@@ -163,6 +163,9 @@ impl Cluster {
     }
 
     fn transmit_request(&mut self, coordinator: NodeId, id: RequestId, request: Request) {
+        let Some(request) = self.add_to_batch(coordinator, id, request) else {
+            return;
+        };
         self.record(|| Observed::Requested(coordinator, id, request.clone()));
         let bytes = request_bytes(request.command());
         let input = Input::Request { id, request };
@@ -172,7 +175,7 @@ impl Cluster {
 }
 
 /// Estimates the wire size of a request in bytes.
-fn request_bytes(command: &Command) -> u64 {
+pub(super) fn request_bytes(command: &Command) -> u64 {
     let value = match command {
         Command::Put { value, .. } => value.bytes().len(),
         Command::Get { .. } | Command::Delete { .. } => 0,

@@ -1,11 +1,11 @@
 //! Finds the copies that outlive an erased disk, and destroys the preloaded rows that have none.
 
-use ringlab::store::Input;
 use ringlab::store::model::pair::Key;
 use ringlab::store::model::version::Siblings;
 use ringlab::store::protocol::contents::Message;
 use ringlab::store::storage::RangeSet;
 
+use super::batches::messages_in;
 use super::hosts::Host;
 use super::{Cluster, Node, ScheduledEvent};
 
@@ -31,17 +31,15 @@ impl Cluster {
             _ => None,
         });
         let queued = self.paused.values().flat_map(|(_, inputs)| inputs);
-        sent.chain(queued).filter_map(|input| {
-            let Input::Message { message, .. } = input else {
-                return None;
-            };
-            match message.contents() {
+        let packets = sent.chain(queued).filter_map(messages_in);
+        packets
+            .flat_map(|(_, messages)| messages)
+            .filter_map(|message| match message.contents() {
                 Message::Replicate { key, siblings, .. }
                 | Message::Repair { key, siblings, .. }
                 | Message::Hint { key, siblings, .. } => Some((key.clone(), siblings.clone())),
                 _ => None,
-            }
-        })
+            })
     }
 }
 

@@ -1,8 +1,8 @@
 //! Injection of network faults, clock faults and process pauses.
 
 use ringlab::ring::NodeId;
-use ringlab::store::Input;
 
+use super::batches::messages_in;
 use super::{Cluster, Observed, ScheduledEvent};
 use crate::world::clock::Clock;
 use crate::world::network::Network;
@@ -25,8 +25,8 @@ impl Cluster {
     /// Drops the messages in flight between two nodes, in both directions.
     pub fn reset_connection(&mut self, a: NodeId, b: NodeId) {
         let is_lost = |event: &ScheduledEvent| match event {
-            ScheduledEvent::Input(to, Input::Message { from, .. }) => {
-                [(a, b), (b, a)].contains(&(*from, *to))
+            ScheduledEvent::Input(to, input) => {
+                messages_in(input).is_some_and(|(from, _)| [(a, b), (b, a)].contains(&(from, *to)))
             }
             _ => false,
         };

@@ -159,6 +159,8 @@ impl Cluster {
             disk_bytes: u64::MAX,
             accepts_losses: true,
             syncs_in_background: false,
+            compacts_in_background: false,
+            batches: None,
             paused: SortedMap::new(),
             slow_disks: SortedMap::new(),
             clients: vec![Client::default(); USERS],

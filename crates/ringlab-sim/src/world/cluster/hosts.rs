@@ -97,6 +97,9 @@ impl Cluster {
         host.unsynced = Unsynced::default();
         host.disk.borrow_mut().crash();
         self.paused.remove(&node);
+        if let Some(batches) = &mut self.batches {
+            batches.handle_crash(node);
+        }
         self.timers.retain(|owner| owner != node);
         self.record(|| Observed::Crashed(node));
     }
@@ -193,6 +196,14 @@ impl Cluster {
     /// Lets the nodes sync in the background, and so handle other inputs during a sync.
     pub(crate) const fn sync_in_background(&mut self) {
         self.syncs_in_background = true;
+    }
+
+    /// Lets present and future nodes flush and compact in the background.
+    pub(crate) fn compact_in_background(&mut self) {
+        self.compacts_in_background = true;
+        for host in self.hosts.values() {
+            host.disk.borrow_mut().take_tasks();
+        }
     }
 
     /// Schedules the end of a background sync. Its duration is random, so that the next sync is

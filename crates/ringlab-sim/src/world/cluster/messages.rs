@@ -54,6 +54,10 @@ impl Cluster {
         let Some(message) = message else {
             return;
         };
+        // An interceptor can forge messages from other nodes than the one that is running.
+        if let Some(batches) = self.batches.as_mut().filter(|_| self.interceptor.is_none()) {
+            return batches.add_message(to, message);
+        }
         let bytes = message.bytes();
         let arrival = ScheduledEvent::Input(to, Input::Message { from, message });
         self.transmit((Endpoint::Node(from), Endpoint::Node(to)), bytes, arrival);

@@ -229,6 +229,9 @@ impl Cluster {
 
     fn start_host(&mut self, id: NodeId, mut host: Host) {
         host.destroy_rows(&self.destroyed_rows);
+        if self.compacts_in_background {
+            host.disk.borrow_mut().take_tasks();
+        }
         self.hosts.insert(id, Box::new(host));
         self.handle(id, Input::Start);
         self.connect(id);

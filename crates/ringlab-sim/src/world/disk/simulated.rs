@@ -7,6 +7,7 @@ use std::ops::Range;
 use std::time::Duration;
 
 use ringlab::sorted::SortedMap;
+use ringlab::store::storage::Task;
 use ringlab::store::storage::disk::{Disk, DiskError, Operation};
 
 use self::contents::Contents;
@@ -126,6 +127,10 @@ pub struct SimulatedDisk {
     power: Option<u64>,
     /// The file of the running background sync, and its length when that sync started.
     syncing: Option<(String, usize)>,
+    /// Whether the disk takes tasks, as if it had a thread for them.
+    takes_tasks: bool,
+    /// The task that was started. It runs when the node asks for it back.
+    task: Option<Box<Task>>,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -170,6 +175,8 @@ impl SimulatedDisk {
             written: 0,
             power: None,
             syncing: None,
+            takes_tasks: false,
+            task: None,
         }
     }
 
@@ -181,6 +188,16 @@ impl SimulatedDisk {
             files: self.files.clone(),
             ..Self::new(self.options, self.faults, seed)
         }
+    }
+
+    /// Makes the disk accept [tasks](Disk::start_task).
+    pub(crate) const fn take_tasks(&mut self) {
+        self.takes_tasks = true;
+    }
+
+    #[cfg(test)]
+    pub(crate) const fn has_task(&self) -> bool {
+        self.task.is_some()
     }
 
     /// Deletes all files and restores the power.
@@ -263,7 +280,7 @@ impl SimulatedDisk {
 
     /// Discards a random part of each file's unsynced data, then restores the power.
     pub fn crash(&mut self) {
-        (self.power, self.syncing) = (None, None);
+        (self.power, self.syncing, self.task) = (None, None, None);
         let rng = self.rng.get_mut();
         let counts = self.counts.get_mut();
         for (name, file) in self.files.iter_mut() {
@@ -531,6 +548,24 @@ impl Disk for SimulatedDisk {
     fn finish_sync(&mut self) -> Result<(), DiskError> {
         let syncing = self.syncing.take();
         syncing.map_or(Ok(()), |(name, length)| self.sync_prefix(&name, length))
+    }
+
+    fn start_task(&mut self, task: Box<Task>) -> Result<(), Box<Task>> {
+        if !self.takes_tasks {
+            return Err(task);
+        }
+        self.task = Some(task);
+        Ok(())
+    }
+
+    fn is_task_finished(&mut self) -> bool {
+        self.roll(MILLION / 2)
+    }
+
+    fn finish_task(&mut self) -> Option<Box<Task>> {
+        let mut task = self.task.take()?;
+        task.run(self);
+        Some(task)
     }
 
     fn read(&self, name: &str, offset: u64, bytes: &mut [u8]) -> Result<(), DiskError> {

@@ -8,6 +8,18 @@ use crate::store::protocol::layout::Placement;
 /// It leaves room for single requests beside those of batches and imports.
 pub const REQUESTS_MAX: usize = 384;
 
+/// Returns how many writes of a batch count as one request towards [`REQUESTS_MAX`], if no record that
+/// they read or write exceeds `record_bytes`.
+#[must_use]
+pub const fn writes_per_slot(record_bytes: u64) -> usize {
+    const SMALL_RECORD_BYTES: u64 = 16 << 10;
+    if record_bytes <= SMALL_RECORD_BYTES {
+        8
+    } else {
+        1
+    }
+}
+
 /// Picks the first healthy replica of `token`, or else one of the driver's `nodes`. An unhealthy
 /// node is picked only if no healthy one is serving.
 ///

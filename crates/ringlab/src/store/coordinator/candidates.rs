@@ -1,5 +1,7 @@
 //! Selects the dot issuers and fallbacks for a request, taking peer health into account.
 
+use smallvec::SmallVec;
+
 use crate::ring::hash::Token;
 use crate::ring::{NodeId, REPLICAS_MAX};
 use crate::store::model::health::Health;
@@ -41,9 +43,9 @@ pub(super) fn dot_issuers<K: Ord>(
     key: &Key,
     is_sloppy: bool,
     rank: impl Fn(NodeId) -> K,
-) -> Vec<(NodeId, Option<NodeId>)> {
+) -> SmallVec<[(NodeId, Option<NodeId>); 4]> {
     let owners = || quorum.first_list().map(|node| (node, None));
-    let mut available = Vec::with_capacity(quorum.voters().count());
+    let mut available = SmallVec::<[_; 4]>::new();
     available.extend(owners().filter(|&(node, _)| (view.health)(node) != Health::Down));
     available.sort_by_key(|&(node, _)| (rank(node), (view.health)(node)));
     if !available.is_empty() {

@@ -4,6 +4,8 @@
 //! hedged read starts with only the R fastest. Stale replicas are repaired after the response or,
 //! with [`ReadRepair::Blocking`], before it.
 
+use smallvec::SmallVec;
+
 use crate::ring::NodeId;
 use crate::store::model::pair::Key;
 use crate::store::model::quorum::{Fallback, Quorum, State};
@@ -25,11 +27,11 @@ pub(super) struct Get {
     /// Replicas whose replies the response waits for, even once it has a quorum.
     awaited: Vec<NodeId>,
     /// The versions returned by each node.
-    replies: Vec<(NodeId, Siblings)>,
+    replies: SmallVec<[(NodeId, Siblings); 3]>,
     /// The merge of all replies.
     merged: Siblings,
     /// During blocking read repair, the pending answer and the quorum of nodes that have stored it.
-    blocking_repair: Option<(Answer, Quorum)>,
+    blocking_repair: Option<Box<(Answer, Quorum)>>,
 }
 
 impl Get {
@@ -48,7 +50,7 @@ impl Get {
             repair,
             held_back,
             awaited: Vec::new(),
-            replies: Vec::new(),
+            replies: SmallVec::new(),
             merged: Siblings::default(),
             blocking_repair: None,
         };
@@ -114,7 +116,7 @@ impl Get {
         replicas: impl Iterator<Item = NodeId> + Clone,
         out: &mut Outbox<'_>,
     ) {
-        out.observe(Event::Asked {
+        out.trace(|| Event::Asked {
             request,
             replicas: replicas.clone().collect(),
             needed: self.quorum.needed(),
@@ -160,7 +162,7 @@ impl Get {
                 None
             }
         };
-        if let (None, Some((_, repair_quorum))) = (&siblings, &mut self.blocking_repair) {
+        if let (None, Some((_, repair_quorum))) = (&siblings, self.blocking_repair.as_deref_mut()) {
             repair_quorum.vote(from, false);
         }
         if !self.quorum.vote(from, siblings.is_some()) {
@@ -181,7 +183,7 @@ impl Get {
     /// Returns the quorum that gates the response: the repair quorum during blocking read repair,
     /// otherwise the read quorum.
     pub(super) fn deciding_quorum(&self) -> &Quorum {
-        match &self.blocking_repair {
+        match self.blocking_repair.as_deref() {
             Some((_, quorum)) => quorum,
             None => &self.quorum,
         }
@@ -196,7 +198,7 @@ impl Get {
     }
 
     pub(super) fn answer(&self) -> Answer {
-        match &self.blocking_repair {
+        match self.blocking_repair.as_deref() {
             Some((answer, _)) => answer.clone(),
             None => self.merged_answer(),
         }
@@ -237,7 +239,7 @@ impl Get {
 
     /// Records that a node has stored a blocking repair.
     fn handle_repair_ack(&mut self, from: NodeId) {
-        let Some((answer, repair_quorum)) = &mut self.blocking_repair else {
+        let Some((answer, repair_quorum)) = self.blocking_repair.as_deref_mut() else {
             return;
         };
         repair_quorum.vote(from, true);
@@ -259,7 +261,7 @@ impl Get {
         let stand_in = fallbacks.filter(|fallback| fallback.node == node).last();
         let siblings = self.replies.iter().find(|entry| entry.0 == node);
         let (Some((answer, repair_quorum)), Some((_, siblings))) =
-            (&mut self.blocking_repair, siblings)
+            (self.blocking_repair.as_deref_mut(), siblings)
         else {
             return false;
         };
@@ -291,7 +293,10 @@ impl Get {
         if !is_needed || self.state() != State::Reached {
             return;
         }
-        self.blocking_repair = Some((self.merged_answer(), self.quorum.without_votes()));
+        self.blocking_repair = Some(Box::new((
+            self.merged_answer(),
+            self.quorum.without_votes(),
+        )));
         let replied: Vec<NodeId> = self.replies.iter().map(|(node, _)| *node).collect();
         let replicas: Vec<NodeId> = replied
             .into_iter()

@@ -20,6 +20,7 @@ use super::{ClusterView, Reply};
 pub(super) struct InFlight {
     pub(super) stage: Stage,
     pub(super) config: RequestConfig,
+    pub(super) deadline_timer: TimerId,
     pub(super) started_at: Instant,
     pub(super) answered: bool,
     /// Whether fallbacks may still be contacted.
@@ -55,7 +56,7 @@ impl InFlight {
         if self.answered {
             return;
         }
-        out.observe(Event::QuorumReached { request: id });
+        out.trace(|| Event::QuorumReached { request: id });
         let mut answer = match &self.operation {
             Operation::Get(get) => self.apply_merge_policy(id, get.answer(), out),
             Operation::Put(put) => put.answer(),
@@ -132,7 +133,7 @@ impl InFlight {
             return;
         }
         self.answered = true;
-        out.observe(Event::Answered {
+        out.trace(|| Event::Answered {
             request: id,
             outcome: outcome.summary(),
         });

@@ -12,6 +12,8 @@
 
 use std::sync::Arc;
 
+use smallvec::SmallVec;
+
 use crate::ring::NodeId;
 use crate::store::model::pair::Key;
 use crate::store::model::quorum::{Fallback, Quorum};
@@ -28,7 +30,7 @@ pub(super) struct Put {
     write: Arc<NewVersion>,
     quorum: Quorum,
     /// The remaining candidates, with the next one last.
-    issuers: Vec<DotIssuer>,
+    issuers: SmallVec<[DotIssuer; 3]>,
     /// The candidate that the write was last sent to.
     current_issuer: Option<DotIssuer>,
     /// The issuer's record, including the new version. `None` until the dot is assigned.
@@ -53,7 +55,7 @@ impl Put {
         key: Key,
         write: NewVersion,
         quorum: Quorum,
-        mut issuers: Vec<DotIssuer>,
+        mut issuers: SmallVec<[DotIssuer; 3]>,
         out: &mut Outbox<'_>,
     ) -> Self {
         issuers.reverse();
@@ -175,7 +177,7 @@ impl Put {
         if let Some(intended) = issuer.intended {
             self.quorum.add_fallback(intended, issuer.node);
         }
-        out.observe(Event::Asked {
+        out.trace(|| Event::Asked {
             request,
             replicas: vec![issuer.node],
             needed: self.quorum.needed(),
@@ -238,20 +240,18 @@ impl Put {
         written: Siblings,
         out: &mut Outbox<'_>,
     ) {
-        let others = self.quorum.replicas().filter(|&node| node != issuer);
-        let replicas: Vec<NodeId> = others.collect();
-        for &node in &replicas {
+        let others = || self.quorum.replicas().filter(move |&node| node != issuer);
+        for node in others() {
             out.send(node, self.replicate_message(request, stage, &written, None));
         }
-        self.written = Some(written);
-        if !replicas.is_empty() {
-            let needed = self.quorum.needed();
-            out.observe(Event::Asked {
+        if others().next().is_some() {
+            out.trace(|| Event::Asked {
                 request,
-                replicas,
-                needed,
+                replicas: others().collect(),
+                needed: self.quorum.needed(),
             });
         }
+        self.written = Some(written);
     }
 
     fn replicate_message(

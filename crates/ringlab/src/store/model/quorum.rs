@@ -2,6 +2,8 @@
 
 mod config;
 
+use smallvec::SmallVec;
+
 use crate::ring::NodeId;
 
 pub use self::config::{QuorumConfig, QuorumConfigError};
@@ -48,7 +50,7 @@ pub struct Quorum {
     /// Votes required from each list. The second is 0 if there is only one list.
     needed: [u32; 2],
     /// The distinct replicas in list order, followed by the fallbacks.
-    voters: Vec<Voter>,
+    voters: SmallVec<[Voter; 4]>,
 }
 
 #[derive(Clone, Debug)]
@@ -68,7 +70,7 @@ impl Quorum {
     pub fn new(required: u32, list: &[NodeId]) -> Self {
         let mut quorum = Self {
             needed: [0; 2],
-            voters: Vec::with_capacity(list.len()),
+            voters: SmallVec::with_capacity(list.len()),
         };
         quorum.add_list(0, required, list);
         quorum

@@ -38,6 +38,9 @@ pub struct StartOptions {
     /// Values to apply on top of the settings that the node is started with, including those that
     /// `Settings` lacks. Defaults to none.
     pub settings: Vec<(Parameter, u64)>,
+    /// Whether to emit the events that follow each request from `RequestBegan` to `Finished`. A
+    /// driver that ignores them saves their cost. Defaults to `true`.
+    pub traces_requests: bool,
 }
 
 /// An error from starting a node. Except after [`Self::Open`], the disk is unchanged.
@@ -102,6 +105,7 @@ impl StartOptions {
             stale: false,
             level: Level::LATEST,
             settings: Vec::new(),
+            traces_requests: true,
         }
     }
 

@@ -89,7 +89,7 @@ impl<D: Disk> Node<D> {
                 intended,
             } => {
                 if self.is_responsible(&key, intended, stage)
-                    && self.has_complete_data(&key, intended)
+                    && self.has_complete_data(&key, intended, stage)
                 {
                     self.replica.read(from, request, &key, intended, out);
                 } else {
@@ -116,7 +116,7 @@ impl<D: Disk> Node<D> {
                 } else if !self.replica.register_write(from, request) {
                     // A duplicate write: the reply to the first copy stands.
                 } else if self.accepts_write(&key, intended, stage)
-                    && self.has_complete_data(&key, intended)
+                    && self.has_complete_data(&key, intended, stage)
                 {
                     self.timestamp_next_dot(write.merge, out.now);
                     self.membership
@@ -220,15 +220,18 @@ impl<D: Disk> Node<D> {
     ///
     /// Nor is it if the node's own layout does not give it the key, even if the sender's later one
     /// does. The node has then lost the change that copied the key here.
-    fn has_complete_data(&self, key: &Key, intended: Option<NodeId>) -> bool {
+    ///
+    /// The caller must have checked [`Self::is_responsible`], which covers all other senders.
+    fn has_complete_data(&self, key: &Key, intended: Option<NodeId>, stage: Stage) -> bool {
         let Some(layout) = self.membership.layout() else {
             return false;
         };
         if intended.is_some() {
             return self.replica.can_read();
         }
+        let is_sender_ahead = self.level >= Level::V2 && stage > layout.stage();
         self.replica.can_serve(key.token())
-            && (self.level < Level::V2 || layout.serves(self.id, key.token()))
+            && (!is_sender_ahead || layout.serves(self.id, key.token()))
     }
 
     /// Returns whether this node is responsible for `key` and has capacity for a write.

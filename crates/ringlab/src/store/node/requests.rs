@@ -45,10 +45,9 @@ impl<D: Disk> Node<D> {
             context.join(&local.context());
             found.join(&local);
         }
-        let versions = found.versions().iter().map(|version| version.dot).collect();
-        out.observe(Event::Replacing {
+        out.trace(|| Event::Replacing {
             request: id,
-            versions,
+            versions: found.versions().iter().map(|version| version.dot).collect(),
         });
         request.is_replacing = false;
         let leg = id.leg.wrapping_add(1);

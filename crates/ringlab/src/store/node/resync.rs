@@ -12,6 +12,8 @@
 //! Such a copy may also hold values whose tombstones have been purged since. The node then resyncs
 //! twice, and between the passes deletes the ranges that the first found intact on all other replicas.
 
+mod lanes;
+
 use std::collections::VecDeque;
 use std::time::Duration;
 
@@ -43,7 +45,8 @@ pub(super) struct Resync {
     /// The stage and generation that `sources` was computed for. The resync restarts if either
     /// changes, and newly found corruption always starts a new generation.
     scope: Option<(Stage, u64)>,
-    /// Replicas that still have data to send. The first is the one being fetched from.
+    /// Replicas that still have data to send. The first is the one being fetched from, and may be
+    /// listed twice: see [`lanes`].
     sources: VecDeque<Source>,
     /// All replicas that this pass fetches from.
     replicas: Vec<NodeId>,
@@ -143,6 +146,7 @@ impl<D: Disk> Node<D> {
         }
         let scope = Some((layout.stage(), self.replica.generation()));
         self.resync.drop_lost_sources(layout);
+        self.resync.merge_lanes();
         if self.resync.scope == scope {
             // The current source may be down for a long time, so try the next one meanwhile.
             let first = self.resync.sources.pop_front();
@@ -260,7 +264,10 @@ impl<D: Disk> Node<D> {
             self.resync.scope = None;
             return schedule_resync(out);
         }
-        self.fetch_next(out);
+        if self.level < Level::V3 || until.is_none() && !self.resync.is_awaiting(from) {
+            return self.fetch_next(out);
+        }
+        self.fetch_in_lanes(from, out);
     }
 
     /// Sends the next fetch request, or completes the resync if no source remains.
@@ -281,9 +288,15 @@ impl<D: Disk> Node<D> {
             self.membership.inquire(source.node, &self.replica, out);
             return schedule_resync(out);
         }
+        self.request_page(0, out);
+    }
+
+    /// Asks the source at `index` for its next page, or repeats that request.
+    fn request_page(&mut self, index: usize, out: &mut Outbox<'_>) {
+        let source = &mut self.resync.sources[index];
         let number = source.pending.unwrap_or_else(|| {
             // The random generation after a wipe can reach the flag's bit.
-            let first = (generation << 32) & !INCOMPLETE;
+            let first = (self.replica.generation() << 32) & !INCOMPLETE;
             self.resync.number = (self.resync.number + 1).max(first);
             self.resync.number
         });

@@ -28,6 +28,13 @@ impl<D: Disk> Node<D> {
         self.level
     }
 
+    /// Returns an upper bound on the size of a stored key with its values. Deleting the largest
+    /// one lowers it only after a restart.
+    #[must_use]
+    pub const fn largest_record_bytes(&self) -> u64 {
+        self.replica.storage().largest_record_bytes()
+    }
+
     /// Returns this node's lifecycle state.
     #[must_use]
     pub const fn state(&self) -> NodeState {

@@ -63,6 +63,17 @@ pub enum Input {
     StartSync,
     /// Makes the node wait for its background sync, and acknowledge the writes that it covers.
     FinishSync,
+    /// Several [requests](Self::Request), handled in order. Each has its own quorum and reply, but
+    /// they share a timer for their deadline.
+    Requests(Vec<(RequestId, Request)>),
+    /// Several [messages](Self::Message) from one peer, handled in order. The writes that they let
+    /// proceed share a timer for their deadline.
+    Messages {
+        /// The sender.
+        from: NodeId,
+        /// The messages.
+        messages: Vec<PeerMessage>,
+    },
 }
 
 /// A random number source, seeded by the driver. Implemented for every `FnMut() -> u64`.

@@ -18,6 +18,10 @@ pub(crate) struct Outbox<'a> {
     pub(crate) id: NodeId,
     /// The time of the input being handled.
     pub(crate) now: Instant,
+    /// Whether the input is a batch of requests or messages.
+    pub(crate) is_batch: bool,
+    /// Whether [`Self::trace`] emits its events.
+    pub(crate) traces_requests: bool,
     rng: &'a mut dyn Random,
     effects: &'a mut Vec<Effect>,
     /// Messages from the node to itself, handled before the effects are returned. A request queues
@@ -49,6 +53,8 @@ impl<'a> Outbox<'a> {
         Self {
             id,
             now,
+            is_batch: false,
+            traces_requests: true,
             rng,
             start: effects.len(),
             effects,
@@ -147,5 +153,12 @@ impl<'a> Outbox<'a> {
 
     pub(crate) fn observe(&mut self, event: Event) {
         self.effects.push(Effect::Observe(event));
+    }
+
+    /// Emits an event that describes a normal step of a request, unless the driver has turned those off.
+    pub(crate) fn trace(&mut self, event: impl FnOnce() -> Event) {
+        if self.traces_requests {
+            self.observe(event());
+        }
     }
 }

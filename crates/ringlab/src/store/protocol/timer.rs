@@ -1,6 +1,7 @@
 //! The timers of a node.
 
 use crate::ring::NodeId;
+use crate::time::Instant;
 
 use super::RequestId;
 
@@ -58,4 +59,6 @@ pub(crate) enum TimerId {
     Repair,
     /// The next exchange of the reports of possible data loss.
     LossLog,
+    /// The deadline of all requests from batches that expire at this time.
+    SharedDeadline(Instant),
 }

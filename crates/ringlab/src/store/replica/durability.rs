@@ -149,7 +149,7 @@ impl<D: Disk> Replica<D> {
                 }
                 self.continue_recount(out);
                 let engine = self.storage.engine_mut();
-                let result = engine.work(WORK_BYTES * engine.urgency().unwrap_or(1));
+                let result = engine.work_in_background(WORK_BYTES * engine.urgency().unwrap_or(1));
                 let is_full = matches!(result, Err(LsmError::Disk(DiskError::Full)));
                 if is_full && !engine.has_pending_work() {
                     // Only a compaction failed. It can wait, and writes have as much space as

@@ -17,6 +17,8 @@ mod memory;
 use std::cell::RefCell;
 use std::rc::Rc;
 
+use super::Task;
+
 pub use memory::{MemoryDisk, read_within};
 
 /// Maximum length of a file name, in bytes.
@@ -101,6 +103,27 @@ pub trait Disk {
     /// The same as for [`sync`](Self::sync).
     fn finish_sync(&mut self) -> Result<(), DiskError> {
         Ok(())
+    }
+
+    /// Starts to [run](Task::run) `task` on another thread, which must see the same files. The caller
+    /// leaves the task's output file alone until it has called [`finish_task`](Self::finish_task), and
+    /// starts no other task before that.
+    ///
+    /// # Errors
+    ///
+    /// Returns the task if there is no such thread, which is the default. The caller then does the work.
+    fn start_task(&mut self, task: Box<Task>) -> Result<(), Box<Task>> {
+        Err(task)
+    }
+
+    /// Returns whether [`finish_task`](Self::finish_task) would return without waiting.
+    fn is_task_finished(&mut self) -> bool {
+        true
+    }
+
+    /// Waits for the task that was started, and returns it.
+    fn finish_task(&mut self) -> Option<Box<Task>> {
+        None
     }
 
     /// Fills `bytes` from a file, starting at `offset`.
@@ -218,6 +241,18 @@ impl<D: Disk> Disk for Rc<RefCell<D>> {
 
     fn finish_sync(&mut self) -> Result<(), DiskError> {
         self.borrow_mut().finish_sync()
+    }
+
+    fn start_task(&mut self, task: Box<Task>) -> Result<(), Box<Task>> {
+        self.borrow_mut().start_task(task)
+    }
+
+    fn is_task_finished(&mut self) -> bool {
+        self.borrow_mut().is_task_finished()
+    }
+
+    fn finish_task(&mut self) -> Option<Box<Task>> {
+        self.borrow_mut().finish_task()
     }
 
     fn read(&self, name: &str, offset: u64, bytes: &mut [u8]) -> Result<(), DiskError> {

@@ -12,6 +12,8 @@ use std::collections::BTreeMap;
 use std::ops::Bound::{Excluded, Included, Unbounded};
 use std::ops::Range;
 
+use smallvec::SmallVec;
+
 use crate::ring::hash::token;
 use crate::store::model::pair::Key;
 use crate::store::model::version::Siblings;
@@ -19,6 +21,9 @@ use crate::store::model::version::Siblings;
 use super::engine::ENTRY_COST_BYTES;
 use super::{RangeSet, Storage, StorageEngine};
 use block::Block;
+
+/// A key or a block's bound. A short one is stored inline, so comparing it follows no pointer.
+type InlineKey = SmallVec<[u8; 24]>;
 
 /// The keys from `start` up to `end`, in one direction.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -43,7 +48,7 @@ pub(crate) struct OrderedRecords {
 #[derive(Clone, Debug, Default)]
 pub(super) struct KeyIndex {
     /// Each block has the keys from its own bound up to that of the next. None is empty.
-    blocks: BTreeMap<Box<[u8]>, Block>,
+    blocks: BTreeMap<InlineKey, Block>,
 }
 
 /// Collects distinct keys in any order. Sorting them once is faster than inserting each.
@@ -129,7 +134,7 @@ impl KeyIndex {
     pub(super) fn insert(&mut self, key: &[u8]) {
         let mut earlier = self.blocks.range_mut::<[u8], _>((Unbounded, Included(key)));
         let Some((_, block)) = earlier.next_back() else {
-            self.blocks.insert(Box::default(), Block::new(&[key]));
+            self.blocks.insert(InlineKey::new(), Block::new(&[key]));
             return;
         };
         block.insert(key);
@@ -161,7 +166,7 @@ impl KeyIndex {
     }
 
     /// Returns the keys in `range`, in its direction.
-    fn keys<'a>(&'a self, range: &'a KeyRange) -> impl Iterator<Item = Vec<u8>> + 'a {
+    fn keys<'a>(&'a self, range: &'a KeyRange) -> impl Iterator<Item = InlineKey> + 'a {
         let start = &range.start[..];
         let mut earlier = self.blocks.range::<[u8], _>((Unbounded, Included(start)));
         let first = earlier.next_back().map_or(start, |(bound, _)| bound);

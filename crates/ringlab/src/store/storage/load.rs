@@ -17,6 +17,8 @@ use super::{Lsm, LsmError, RangeSet, Storage, StorageEngine, Work};
 #[derive(Clone, Debug, Default)]
 pub(super) struct LoadCounter {
     total: Load,
+    /// The most bytes that one key has had since startup.
+    largest_bytes: u64,
     recount: Option<Recount>,
 }
 
@@ -31,6 +33,7 @@ impl LoadCounter {
     /// Accounts for a change to one key.
     pub(super) fn replace_key(&mut self, key: &Key, before: Load, after: Load) {
         self.total = replaced(self.total, before, after);
+        self.largest_bytes = self.largest_bytes.max(after.bytes);
         if let Some(recount) = &mut self.recount
             && recount.counted.contains(key.token())
         {
@@ -62,6 +65,11 @@ impl<C: StorageEngine> Storage<C> {
     #[must_use]
     pub const fn load(&self) -> Load {
         self.load.total
+    }
+
+    /// Returns the size of the largest key with its values that has been stored since startup.
+    pub(crate) const fn largest_record_bytes(&self) -> u64 {
+        self.load.largest_bytes
     }
 
     /// Recomputes the total load with a full scan. O(records).
@@ -191,15 +199,15 @@ impl<D: Disk> Storage<Lsm<D>> {
     /// Counts the load and the engine's dead bytes and builds the index, in one scan. No preloaded
     /// rows may be held yet.
     pub(crate) fn count_at_startup(&mut self) -> Result<(), LsmError> {
-        let (mut total, mut index) = (Load::default(), IndexBuilder::default());
+        let (mut counted, mut index) = (LoadCounter::default(), IndexBuilder::default());
         self.engine.count_dead_bytes(|key, record| {
-            total += load_of(key, None, Some(record));
+            counted.replace_key(key, Load::default(), load_of(key, None, Some(record)));
             if has_value(record) {
                 index.push(key.bytes());
             }
         })?;
         self.index = index.finish();
-        self.load.total = total;
+        (self.load.total, self.load.largest_bytes) = (counted.total, counted.largest_bytes);
         Ok(())
     }
 }

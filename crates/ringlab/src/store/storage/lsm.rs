@@ -32,6 +32,7 @@ mod recovery;
 mod quarantine;
 mod scrub;
 mod sync;
+mod background;
 
 use std::borrow::Cow;
 use std::cell::RefCell;
@@ -50,6 +51,7 @@ use crate::store::storage::disk::{Disk, DiskError, checksum};
 
 use super::engine::{ENTRY_COST_BYTES, SequenceNumber, Stats, StorageEngine, Work, spans};
 use super::memory::keys_of;
+use background::RunningTask;
 use cache::Cache;
 use compaction::Job;
 use dead_bytes::DeadBytes;
@@ -62,6 +64,7 @@ use space::Space;
 use sstable::cursor::Cursor;
 use sstable::{BlockValue, Table};
 
+pub use background::Task;
 pub use error::{Corruption, LsmError, Part};
 pub use recovery::{Recovery, TornTail};
 pub(crate) use recovery::{Safeguards, is_engine_file};
@@ -125,7 +128,7 @@ pub struct Lsm<D> {
     settings: LsmSettings,
     memtable: Memtable,
     /// A full memtable that is waiting for its flush to finish.
-    frozen: Option<Memtable>,
+    frozen: Option<Arc<Memtable>>,
     log_format: log::LogFormat,
     log: Log,
     /// Where the last write ends in the log.
@@ -146,6 +149,8 @@ pub struct Lsm<D> {
     /// Tables with a corrupt block. Compaction skips them, since it would fail again.
     corrupt_tables: SortedSet<u64>,
     job: Option<Job>,
+    /// Present in place of `job` while another thread runs a slice of it.
+    task: Option<RunningTask>,
     /// A stack of compactions paused in favour of flushes. The last one has the newest inputs and
     /// resumes first.
     paused_jobs: Vec<Job>,
@@ -197,6 +202,7 @@ impl<D: Disk> Lsm<D> {
     #[must_use]
     pub const fn has_pending_work(&self) -> bool {
         self.job.is_some()
+            || self.task.is_some()
             || !self.paused_jobs.is_empty()
             || self.frozen.is_some()
             || !self.garbage.is_empty()
@@ -240,7 +246,7 @@ impl<D: Disk> Lsm<D> {
     /// Returns the entries that have not been flushed, and their size in memory.
     #[must_use]
     pub fn memtable_stats(&self) -> Stats {
-        let memtables = || self.frozen.iter().chain([&self.memtable]);
+        let memtables = || self.frozen.as_deref().into_iter().chain([&self.memtable]);
         Stats {
             cells: memtables().map(Memtable::len).sum(),
             bytes: memtables().map(Memtable::bytes).sum(),
@@ -332,7 +338,7 @@ impl<D: Disk> Lsm<D> {
 
     /// Merges the memtables and tables, newest first, over the tokens `from` to at least `to`.
     fn merged(&self, from: Token, to: Token) -> Result<Merge<'_>, LsmError> {
-        let memory = [Some(&self.memtable), self.frozen.as_ref()];
+        let memory = [Some(&self.memtable), self.frozen.as_deref()];
         let memory = memory.into_iter().flatten();
         let memory = memory.map(|table| table.range(keys_of(from, to)).peekable());
         let tables = self.tables.iter().rev();
@@ -396,7 +402,7 @@ impl<D: Disk> Lsm<D> {
     /// Freezes the memtable for flushing, and starts a new memtable and log segment.
     fn freeze(&mut self) -> Result<(), LsmError> {
         self.rotate_log()?;
-        self.frozen = Some(std::mem::take(&mut self.memtable));
+        self.frozen = Some(Arc::new(std::mem::take(&mut self.memtable)));
         self.memtable_log = self.log.number();
         self.logged = 0;
         self.dead.freeze();
@@ -408,7 +414,7 @@ impl<D: Disk> Lsm<D> {
         let Some(frozen) = self.frozen.take() else {
             return;
         };
-        let newer = std::mem::replace(&mut self.memtable, frozen);
+        let newer = std::mem::replace(&mut self.memtable, Arc::unwrap_or_clone(frozen));
         for (key, entry) in newer.after(None) {
             self.memtable.insert(key, entry.clone());
         }
@@ -526,7 +532,7 @@ impl<D: Disk> StorageEngine for Lsm<D> {
     }
 
     fn stats(&self) -> Stats {
-        let memory = [Some(&self.memtable), self.frozen.as_ref()];
+        let memory = [Some(&self.memtable), self.frozen.as_deref()];
         let memory = memory.into_iter().flatten();
         let memory = memory.map(|table| (table.len(), table.stored_bytes()));
         let tables = self.tables.iter();
@@ -541,13 +547,7 @@ impl<D: Disk> StorageEngine for Lsm<D> {
     }
 
     fn work(&mut self, budget: u64) -> Result<Work, LsmError> {
-        self.ensure_running()?;
-        if !self.garbage.is_empty() {
-            self.garbage.free_some(&mut self.disk, budget)?;
-            return Ok(Work::More);
-        }
-        self.pause_compaction_for_flush();
-        self.work_step(budget)
+        self.run_slice(budget, false)
     }
 }
 

@@ -198,6 +198,36 @@ impl Cluster {
         self.run_until(|cluster| cluster.outcomes.remove(&id))
     }
 
+    /// Passes `requests` to a node as one input, and returns their IDs.
+    pub(super) fn start_batch(&mut self, node: u32, requests: Vec<Request>) -> Vec<RequestId> {
+        let ids = (self.last_id + 1..).map(|number| RequestId { number, leg: 0 });
+        let batch: Vec<_> = ids.zip(requests).collect();
+        self.last_id += batch.len() as u64;
+        let ids = batch.iter().map(|&(id, _)| id).collect();
+        self.step(node, Input::Requests(batch));
+        ids
+    }
+
+    pub(super) fn await_outcomes(&mut self, ids: &[RequestId]) -> Vec<Outcome> {
+        let outcome = |id| self.run_until(|cluster| cluster.outcomes.remove(id));
+        ids.iter().map(outcome).collect()
+    }
+
+    pub(super) fn pending_timers(&self) -> BTreeSet<(u32, Timer)> {
+        self.timers.keys().copied().collect()
+    }
+
+    /// Returns the number of a resync's requests that have been sent and not yet delivered.
+    pub(super) fn queued_fetches(&self) -> usize {
+        let is_fetch = |(_, input): &&(u32, Input)| {
+            matches!(input, Input::Message { message, .. } if matches!(
+                message.contents(),
+                Message::AntiEntropy(AntiEntropyMessage::FetchIfDifferent { .. })
+            ))
+        };
+        self.inputs.iter().filter(is_fetch).count()
+    }
+
     /// Returns the nodes that replicate a key, in order of preference.
     pub(super) fn replicas(&self, name: &str) -> Vec<u32> {
         let placement = self.node(0).layout().unwrap().placement();

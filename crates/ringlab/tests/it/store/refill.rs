@@ -11,12 +11,17 @@ use super::cluster::{Cluster, put};
 const KEYS: usize = 2_000;
 const SETTLING_TIME: Duration = Duration::from_secs(30);
 
-/// Wipes node 0 after `edit`, and returns the cluster once the node has refilled.
-fn refilled(levels: [Level; 3], edit: impl FnOnce(&mut Cluster)) -> Cluster {
+fn filled(levels: [Level; 3]) -> Cluster {
     let mut cluster = Cluster::with_levels(&levels);
     for number in 0..KEYS {
         cluster.write(0, put(&format!("key-{number}"), &"v".repeat(1_000)));
     }
+    cluster
+}
+
+/// Wipes node 0 after `edit`, and returns the cluster once the node has refilled.
+fn refilled(levels: [Level; 3], edit: impl FnOnce(&mut Cluster)) -> Cluster {
+    let mut cluster = filled(levels);
     edit(&mut cluster);
     cluster.restore(0, &MemoryDisk::default());
     cluster.run_for(SETTLING_TIME);
@@ -29,6 +34,20 @@ fn a_wiped_node_is_sent_each_record_once_unless_a_peer_is_older() {
     assert_eq!(refilled([Level::LATEST; 3], |_| {}).fetched, KEYS);
     let mixed = [Level::LATEST, Level::V2, Level::V2];
     assert_eq!(refilled(mixed, |_| {}).fetched, 2 * KEYS);
+}
+
+#[test]
+fn two_pages_are_in_flight_and_both_are_requested_again_if_lost() {
+    let mut cluster = filled([Level::LATEST; 3]);
+    cluster.restore(0, &MemoryDisk::default());
+    cluster.run_until(|cluster| (cluster.queued_fetches() == 2).then_some(()));
+    cluster.isolated.insert(0);
+    cluster.run_for(Duration::from_secs(1));
+    assert!(cluster.fetched < KEYS);
+    cluster.isolated.clear();
+    cluster.run_for(SETTLING_TIME);
+    assert!(cluster.node(0).corrupt_ranges().is_empty());
+    assert_eq!(cluster.node(0).load().keys, KEYS as u64);
 }
 
 #[test]

@@ -1,5 +1,7 @@
 //! Actors, dots and version vectors.
 
+use smallvec::SmallVec;
+
 use crate::ring::NodeId;
 
 /// The lowest [`Actor::since`] that denotes a hint's actor.
@@ -63,7 +65,8 @@ impl Dot {
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct VersionVector {
     /// Sorted by actor, without duplicates or zero counters, so equal vectors encode identically.
-    pub(super) counters: Vec<(Actor, u64)>,
+    /// Most keys have been written through one actor only.
+    pub(super) counters: SmallVec<[(Actor, u64); 1]>,
 }
 
 impl VersionVector {

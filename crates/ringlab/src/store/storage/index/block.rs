@@ -6,9 +6,11 @@
 use std::ops::Range;
 use std::sync::Arc;
 
+use smallvec::SmallVec;
+
 use crate::codec::{Reader, write_bytes, write_varint};
 
-use super::{boundary, common_prefix};
+use super::{InlineKey, boundary, common_prefix};
 
 /// The number of keys at which a block is split.
 const KEYS_MAX: usize = 64;
@@ -48,11 +50,13 @@ impl Block {
         self.len == 0
     }
 
-    pub(super) fn keys(&self) -> Vec<Vec<u8>> {
-        let mut keys: Vec<Vec<u8>> = Vec::with_capacity(self.len);
+    pub(super) fn keys(&self) -> Vec<InlineKey> {
+        let mut keys: Vec<InlineKey> = Vec::with_capacity(self.len);
         for entry in self.entries_from(0) {
             let prefix = keys.last().map_or(&[][..], |last| &last[..entry.shared]);
-            keys.push([prefix, entry.rest].concat());
+            let mut key = InlineKey::from_slice(prefix);
+            key.extend_from_slice(entry.rest);
+            keys.push(key);
         }
         keys
     }
@@ -60,7 +64,7 @@ impl Block {
     pub(super) fn insert(&mut self, key: &[u8]) {
         let (shared, next) = self.seek(key);
         let (rest, end) = (&key[shared..], self.entries.len());
-        let mut new = Vec::new();
+        let mut new = Vec::with_capacity(2 * key.len());
         write_entry(&mut new, shared, rest);
         let replaced = match next {
             None => end..end,
@@ -135,8 +139,10 @@ impl Block {
     }
 
     fn replace(&mut self, old: Range<usize>, new: &[u8]) {
-        let parts = [&self.entries[..old.start], new, &self.entries[old.end..]];
-        self.entries = parts.concat().into();
+        let mut entries = SmallVec::<[u8; 1024]>::from_slice(&self.entries[..old.start]);
+        entries.extend_from_slice(new);
+        entries.extend_from_slice(&self.entries[old.end..]);
+        self.entries = entries[..].into();
     }
 }
 

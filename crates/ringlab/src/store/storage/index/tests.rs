@@ -61,7 +61,8 @@ fn the_index_matches_a_sorted_set() {
                 if range.reverse {
                     expected.reverse();
                 }
-                prop_assert_eq!(Vec::from_iter(index.keys(range)), expected);
+                let keys = index.keys(range).map(InlineKey::into_vec);
+                prop_assert_eq!(Vec::from_iter(keys), expected);
             }
         }
         Ok(())
@@ -77,7 +78,13 @@ fn assert_exact(storage: &Storage) {
     let live = storage.records().filter(|(_, record)| has_value(record));
     let expected = BTreeSet::from_iter(live.map(|(key, _)| key.bytes().to_vec()));
     assert!(!expected.is_empty());
-    assert!(storage.index.keys(&KeyRange::default()).eq(expected));
+    assert!(
+        storage
+            .index
+            .keys(&KeyRange::default())
+            .map(InlineKey::into_vec)
+            .eq(expected)
+    );
 }
 
 #[test]

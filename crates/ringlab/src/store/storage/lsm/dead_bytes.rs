@@ -103,7 +103,7 @@ impl<D: Disk> Lsm<D> {
             &dead.retained,
         ];
         let hidden = counts.into_iter().flat_map(ByTable::values).copied();
-        let memtables = self.frozen.iter().chain([&self.memtable]);
+        let memtables = self.frozen.as_deref().into_iter().chain([&self.memtable]);
         let markers = memtables.map(|memtable| memtable.markers());
         let dead = sum(hidden.chain(markers));
         self.stats().bytes.saturating_sub(dead.bytes)

@@ -7,6 +7,7 @@ use crate::store::storage::StorageEngine;
 use crate::store::storage::disk::Disk;
 use crate::store::storage::engine::ENTRY_COST_BYTES;
 
+use super::compaction::Job;
 use super::memtable::Memtable;
 use super::{Lsm, LsmError, TABLES_MAX};
 
@@ -49,8 +50,11 @@ impl<D: Disk> Lsm<D> {
 
     fn has_backlog(&self) -> bool {
         let jobs = self.job.iter().chain(&self.paused_jobs);
-        let compacting: u64 = jobs.map(|job| self.table_bytes(job.inputs())).sum();
-        let flushing = self.frozen.as_ref().map_or(0, Memtable::bytes);
+        let inputs = jobs
+            .map(Job::inputs)
+            .chain(self.task.iter().map(|task| &task.inputs[..]));
+        let compacting: u64 = inputs.map(|inputs| self.table_bytes(inputs)).sum();
+        let flushing = self.frozen.as_deref().map_or(0, Memtable::bytes);
         !self.garbage.is_empty() || compacting + flushing > SMALL_JOB_BYTES
     }
 

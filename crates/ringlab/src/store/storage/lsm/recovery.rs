@@ -372,6 +372,7 @@ fn empty<D>(disk: D, settings: LsmSettings, log_format: LogFormat, log: Log) -> 
         next_table: 1,
         corrupt_tables: SortedSet::new(),
         job: None,
+        task: None,
         paused_jobs: Vec::new(),
         salvage_job: None,
         garbage: Garbage::default(),

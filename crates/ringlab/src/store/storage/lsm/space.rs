@@ -85,9 +85,16 @@ impl<D: Disk> Lsm<D> {
         let available = available.saturating_sub(self.log.buffered_bytes());
         // An unfinished job's output will replace its input, so that space is only borrowed.
         let jobs = self.job.iter().chain(&self.paused_jobs);
-        let free = available + jobs.map(|job| job.writer.file_bytes()).sum::<u64>();
+        let outputs = jobs.map(|job| job.writer.file_bytes());
+        let outputs = outputs.chain(self.task.iter().map(|task| task.file_bytes));
+        let free = available + outputs.sum::<u64>();
         let share = (free + self.stats().bytes) / TABLES_PER_CAPACITY;
-        let memtables = self.frozen.iter().chain([&self.memtable]).map(flush_bytes);
+        let memtables = self
+            .frozen
+            .as_deref()
+            .into_iter()
+            .chain([&self.memtable])
+            .map(flush_bytes);
         let tables = self.tables.iter().map(|table| self.rewritten_bytes(table));
         // A table from a time when the disk had more room must not claim most of what is left.
         let largest = memtables.chain(tables).max().unwrap_or(0).min(2 * share);

@@ -109,7 +109,11 @@ impl Table {
         key: &[u8],
         mut block: impl FnMut(usize) -> Result<Arc<[u8]>, LsmError>,
     ) -> Result<Option<BlockValue>, LsmError> {
-        if !self.filter.may_contain(token) {
+        // The tables of a refill or a join hold disjoint ranges, so this spares most of their filters.
+        let bounds = self.blocks.first().zip(self.blocks.last());
+        let is_in_range =
+            bounds.is_some_and(|(low, high)| (low.first..=high.last).contains(&token));
+        if !is_in_range || !self.filter.may_contain(token) {
             return Ok(None);
         }
         let mut index = self.block_of(token);

@@ -104,6 +104,8 @@ impl<D: Disk> Lsm<D> {
     pub fn abort_jobs(&mut self) {
         // The next open deletes any file that this leaves behind.
         let _ = self.garbage.free_all(&mut self.disk);
+        // The slice's output is about to be deleted, so its result does not matter.
+        let _ = self.finish_task();
         for job in self
             .job
             .take()
@@ -142,8 +144,36 @@ impl<D: Disk> Lsm<D> {
         Ok(())
     }
 
+    /// Does about `budget` bytes of background work, or starts it on another thread if that is allowed.
+    pub(super) fn run_slice(
+        &mut self,
+        budget: u64,
+        may_start_task: bool,
+    ) -> Result<Work, LsmError> {
+        self.ensure_running()?;
+        let stepped = self.finish_task();
+        if self.handle_slice(stepped)? {
+            return Ok(Work::More);
+        }
+        if !self.garbage.is_empty() {
+            self.garbage.free_some(&mut self.disk, budget)?;
+            return Ok(Work::More);
+        }
+        self.pause_compaction_for_flush();
+        self.work_step(budget, may_start_task)
+    }
+
+    /// Handles the result of a slice of the current job. Returns whether that finished the job.
+    fn handle_slice(&mut self, stepped: Result<bool, LsmError>) -> Result<bool, LsmError> {
+        let is_done = stepped.map_err(|error| self.fail_job(error))?;
+        if let Some(job) = self.job.take_if(|_| is_done) {
+            self.finish(job)?;
+        }
+        Ok(is_done)
+    }
+
     /// Pauses the current compaction if a flush is due, because writes may stall on the flush.
-    pub(super) fn pause_compaction_for_flush(&mut self) {
+    fn pause_compaction_for_flush(&mut self) {
         let is_flush_due = self.frozen.is_some() || self.is_full();
         if is_flush_due && self.job.as_ref().is_some_and(Job::is_merge) {
             self.paused_jobs.extend(self.job.take());
@@ -151,7 +181,7 @@ impl<D: Disk> Lsm<D> {
     }
 
     /// Advances the current or next job by about `budget` bytes.
-    pub(super) fn work_step(&mut self, budget: u64) -> Result<Work, LsmError> {
+    fn work_step(&mut self, budget: u64, may_start_task: bool) -> Result<Work, LsmError> {
         self.measure_space();
         if self.job.as_ref().is_some_and(|job| self.is_crowding(job)) {
             self.reclaim.back_off();
@@ -161,17 +191,17 @@ impl<D: Disk> Lsm<D> {
         if self.job.is_none() {
             self.job = self.next_job()?;
         }
+        if may_start_task && self.start_task(budget) {
+            return Ok(Work::More);
+        }
         let Some(job) = &mut self.job else {
             return Ok(Work::Idle);
         };
         let neighbours = self
             .manages_space
             .then(|| Neighbours::of(job.inputs(), &self.tables));
-        let stepped = job.step(&mut self.disk, self.frozen.as_ref(), neighbours, budget);
-        let is_done = stepped.map_err(|error| self.fail_job(error))?;
-        if let Some(job) = self.job.take_if(|_| is_done) {
-            self.finish(job)?;
-        }
+        let stepped = job.step(&mut self.disk, self.frozen.as_deref(), neighbours, budget);
+        self.handle_slice(stepped)?;
         Ok(Work::More)
     }
 
@@ -317,7 +347,7 @@ impl<D: Disk> Lsm<D> {
         self.lookups.take();
         let logs = std::mem::replace(&mut self.first_log, first_log)..first_log;
         if flushed {
-            self.garbage.memtable = self.frozen.take().unwrap_or_default();
+            self.garbage.memtable = Arc::unwrap_or_clone(self.frozen.take().unwrap_or_default());
         }
         for number in &inputs {
             self.corrupt_tables.remove(number);

@@ -21,6 +21,8 @@ const SETTINGS: LsmSettings = LsmSettings {
 struct LimitedDisk {
     files: MemoryDisk,
     capacity: u64,
+    /// The task that was started. It runs when the engine asks for it back.
+    task: Option<Box<Task>>,
 }
 
 impl LimitedDisk {
@@ -44,6 +46,17 @@ impl Disk for LimitedDisk {
 
     fn sync(&mut self, name: &str) -> Result<(), DiskError> {
         self.files.sync(name)
+    }
+
+    fn start_task(&mut self, task: Box<Task>) -> Result<(), Box<Task>> {
+        self.task = Some(task);
+        Ok(())
+    }
+
+    fn finish_task(&mut self) -> Option<Box<Task>> {
+        let mut task = self.task.take()?;
+        task.run(self);
+        Some(task)
     }
 
     fn read(&self, name: &str, offset: u64, bytes: &mut [u8]) -> Result<(), DiskError> {
@@ -85,7 +98,15 @@ fn open(disk: LimitedDisk, watermark: Option<LogPosition>, settings: LsmSettings
 
 fn create(capacity: u64, settings: LsmSettings) -> Engine {
     let files = MemoryDisk::default();
-    open(LimitedDisk { files, capacity }, None, settings)
+    open(
+        LimitedDisk {
+            files,
+            capacity,
+            task: None,
+        },
+        None,
+        settings,
+    )
 }
 
 fn reopen(lsm: Engine) -> Engine {
@@ -148,6 +169,7 @@ enum Op {
     Put(u8, u64),
     Remove(u8),
     Work(u64),
+    WorkInBackground(u64),
     Tick,
     Compact,
     /// Leaves this many bytes free.
@@ -159,7 +181,8 @@ fn ops() -> impl Strategy<Value = Vec<Op>> {
     let op = prop_oneof![
         20 => (0..40_u8, 0..600_u64).prop_map(|(key, bytes)| Op::Put(key, bytes)),
         8 => (0..40_u8).prop_map(Op::Remove),
-        12 => (1..2_000_u64).prop_map(Op::Work),
+        6 => (1..2_000_u64).prop_map(Op::Work),
+        6 => (1..250_u64).prop_map(Op::WorkInBackground),
         3 => Just(Op::Tick),
         1 => Just(Op::Compact),
         2 => prop_oneof![Just(0), 0..20 * KIB, Just(1 << 30)].prop_map(Op::Resize),
@@ -190,6 +213,9 @@ fn keeps_records_and_counts_live_bytes_exactly() {
                     }
                 }
                 Op::Work(budget) => drop(is_done(lsm.work(budget).map(drop))),
+                Op::WorkInBackground(budget) => {
+                    is_done(lsm.work_in_background(budget).map(drop));
+                }
                 Op::Tick => lsm.tick(),
                 Op::Compact => lsm.request_compaction(),
                 Op::Resize(free) => lsm.disk.capacity = lsm.disk.used() + free,

@@ -1,0 +1,59 @@
+//! The timers for the deadlines of requests. Requests that start in one batch expire at the same
+//! time, so they share a timer.
+
+use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
+
+use crate::store::protocol::outbox::Outbox;
+use crate::store::protocol::{RequestId, TimerId};
+use crate::time::Instant;
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Deadlines {
+    shared: BTreeMap<Instant, SharedDeadline>,
+}
+
+#[derive(Clone, Debug, Default)]
+struct SharedDeadline {
+    /// Includes the requests that have finished.
+    requests: Vec<RequestId>,
+    unfinished: usize,
+}
+
+impl Deadlines {
+    /// Makes a request expire `at` a time, and returns the timer that will report it.
+    pub(super) fn start(&mut self, id: RequestId, at: Instant, out: &mut Outbox<'_>) -> TimerId {
+        if !out.is_batch {
+            out.set_timer(TimerId::Request(id), at);
+            return TimerId::Request(id);
+        }
+        let timer = TimerId::SharedDeadline(at);
+        let shared = self.shared.entry(at).or_insert_with(|| {
+            out.set_timer(timer, at);
+            SharedDeadline::default()
+        });
+        shared.requests.push(id);
+        shared.unfinished += 1;
+        timer
+    }
+
+    /// Records that a request has finished, and cancels its `timer` unless others still need it.
+    pub(super) fn finish(&mut self, timer: TimerId, out: &mut Outbox<'_>) {
+        if let TimerId::SharedDeadline(at) = timer
+            && let Entry::Occupied(mut shared) = self.shared.entry(at)
+        {
+            shared.get_mut().unfinished -= 1;
+            if shared.get().unfinished > 0 {
+                return;
+            }
+            shared.remove();
+        }
+        out.cancel_timer(timer);
+    }
+
+    /// Returns the requests that were started with the shared deadline `at`.
+    pub(super) fn sharing(&self, at: Instant) -> Vec<RequestId> {
+        let shared = self.shared.get(&at);
+        shared.map_or_else(Vec::new, |shared| shared.requests.clone())
+    }
+}
