@@ -117,7 +117,7 @@ fn headlines_answer_the_question() {
         ("plan --topology describe-offline.txt", "Partition 2 has no leader and is offline", ""),
         ("plan --topology describe-offline.txt --enable 3", "Partition 2 has no leader", "brings partition 2 back online"),
         ("plan --topology describe-offline.txt --enable 4", "Partition 2 has no leader and is offline. No key", ""),
-        ("failures --topology describe-offline.txt", "Partition 2 has no leader and is offline", "no worse than today"),
+        ("failures --topology describe-offline.txt", "Partition 2 has no leader and is offline", "no worse than without this failure"),
         ("plan --topology describe-one-leader.txt", "Broker 2 leads every partition", ""),
         ("failures --topology describe-two-topics.txt", "Losing the worst broker, 1, leaves 25.0% of the partitions without a copy, in topic audit.", ""),
         ("failures --topology describe-two-topics.txt --topic trips", "Every key keeps its quorums if any one broker fails", ""),

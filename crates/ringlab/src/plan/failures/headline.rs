@@ -23,7 +23,9 @@ pub(super) fn summary(
     sentences.extend(match (damage, effect(today)) {
         (Some(damage), Some(effect)) => Some(format!("{damage}, which {effect}.")),
         (Some(damage), None) => Some(format!("{damage}.")),
-        (None, Some(effect)) if topics.is_some() => Some(format!("Today's state {effect}.")),
+        (None, Some(effect)) if topics.is_some() => {
+            Some(format!("With no further failure, the cluster {effect}."))
+        }
         (None, effect) => {
             effect.map(|effect| format!("Even with every node up, the cluster {effect}."))
         }
@@ -44,7 +46,7 @@ pub(super) fn summary(
     for (kind, outage) in worst {
         sentences.extend(outage.map(|outage| match effect(outage) {
             Some(effect) if outage.severity() == today.severity() => format!(
-                "Losing the worst {kind}, {}, {effect}. That is no worse than today.",
+                "Losing the worst {kind}, {}, {effect}. That is no worse than without this failure.",
                 outage.name
             ),
             Some(effect) => format!("Losing the worst {kind}, {}, {effect}.", outage.name),

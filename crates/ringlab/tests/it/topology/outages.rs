@@ -68,7 +68,9 @@ fn check(report: &Failures, node: &str, live: usize, effect: impl Fn(&[String]) 
     }
     let claims_loss_today = report.summary.contains(", which leaves")
         || report.summary.contains(", which stops")
-        || report.summary.contains("Today's state leaves")
+        || report
+            .summary
+            .contains("With no further failure, the cluster leaves")
         || report.summary.contains("Even with every node up");
     assert_eq!(
         claims_loss_today,
