@@ -80,7 +80,8 @@ impl Layouts {
             // A node whose disk lost the outcome is back in the change until a peer corrects it.
             let tolerated = usize::from(context.lost_by.is_some());
             let nodes = context.cluster.nodes();
-            let participants = nodes.filter(|node| !change.lost.contains(&node.id()));
+            let is_excused = |id| change.lost.contains(&id) || self.damaged.contains(&id);
+            let participants = nodes.filter(|node| !is_excused(node.id()));
             let layouts = participants.filter_map(Node::layout);
             layouts.filter(|layout| is_in_change(layout)).count() <= tolerated
         };

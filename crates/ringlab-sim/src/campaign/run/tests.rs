@@ -245,6 +245,7 @@ fn seeds_that_once_failed_pass() {
         778_081_693,
         778_089_091,
         778_098_304,
+        779_045_505,
         898_283_231,
     ] {
         // Batches change the timing that these failures depend on.
