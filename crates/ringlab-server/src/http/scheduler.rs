@@ -18,8 +18,9 @@ use crate::api_error::{ApiResult, Code};
 
 /// How many full groups fit in the slots. While one waits for a sync, the nodes work on the others.
 const GROUPS_IN_FLIGHT: usize = 4;
-/// How long operations keep a slot each after a single request.
-const SINGLE_REQUEST_PRIORITY: Duration = Duration::from_secs(2);
+/// How long operations keep a slot each after a single request. It is short, so that an occasional
+/// request, such as a monitor's, does not slow a whole import.
+const SINGLE_REQUEST_PRIORITY: Duration = Duration::from_millis(250);
 
 pub(super) struct Scheduler {
     slots: Semaphore,
