@@ -109,7 +109,7 @@ impl Table {
         key: &[u8],
         mut block: impl FnMut(usize) -> Result<Arc<[u8]>, LsmError>,
     ) -> Result<Option<BlockValue>, LsmError> {
-        // The tables of a refill or a join hold disjoint ranges, so this spares most of their filters.
+        // A refill or a join writes in token order, so many of its tables cover only part of the ring.
         let bounds = self.blocks.first().zip(self.blocks.last());
         let is_in_range =
             bounds.is_some_and(|(low, high)| (low.first..=high.last).contains(&token));
