@@ -33,7 +33,8 @@ pub(crate) trait Backend: Send + Sync {
         Box::pin(join_all(writes.into_iter().map(|write| self.write(write))))
     }
 
-    /// Returns how many writes with values of up to `value_bytes` may share a slot.
+    /// Returns how many writes with values of up to `value_bytes` count as one operation towards the
+    /// concurrency limit, [`BULK_SLOTS`].
     fn writes_per_slot(&self, _value_bytes: usize) -> usize {
         1
     }

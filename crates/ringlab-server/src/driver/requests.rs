@@ -9,20 +9,21 @@ use tokio::sync::oneshot;
 
 pub(crate) type AdminReply = mpsc::SyncSender<Result<(), AdminError>>;
 
-/// The outcomes of a job's requests, in order. One is `None` if the node stopped before answering it.
+/// The outcome of each request in a batch, in request order. An entry is `None` if the node stopped
+/// before it answered that request.
 pub(crate) type Outcomes = Vec<Option<Outcome>>;
 
 /// The requests in flight, whose number the node limits.
 pub(super) struct Requests {
     last_number: u64,
-    /// By the number of a client's first request. Its others follow consecutively.
+    /// Waiting clients, keyed by the first request number of their batch. A batch has consecutive numbers.
     clients: BTreeMap<u64, Client>,
     operators: HashMap<u64, AdminReply>,
     answered: Vec<Client>,
     results: Vec<(u64, Result<(), AdminError>)>,
 }
 
-/// A client that waits for the outcomes of one job. Dropping it sends those that have arrived.
+/// A client that is waiting for a batch of requests. Dropping it sends the outcomes collected so far.
 struct Client {
     outcomes: Outcomes,
     unanswered: usize,
@@ -50,7 +51,7 @@ impl Requests {
         }
     }
 
-    /// Registers a job of at least one request, and returns the requests with their new IDs.
+    /// Registers a non-empty batch of requests, and returns them with their new IDs.
     pub(super) fn add_client(
         &mut self,
         requests: Vec<Request>,

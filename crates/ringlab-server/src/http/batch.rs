@@ -145,7 +145,8 @@ impl Run<'_> {
             .collect()
     }
 
-    /// Lets operations share slots only if all are writes, because reads are not grouped.
+    /// Returns how many of `operations` count as one towards the scheduler's concurrency limit. This is
+    /// 1 if any is a read, because each read goes to its coordinator as a separate request.
     fn operations_per_slot(&self, operations: &[&Operation]) -> usize {
         let writes = operations.iter().map(|operation| match operation {
             Operation::Write(write) => Some(write),

@@ -123,7 +123,7 @@ pub struct Cluster {
     accepts_losses: bool,
     /// Whether nodes are asked to sync in the background.
     syncs_in_background: bool,
-    /// Whether the disks take slices of flushes and compactions as tasks.
+    /// Whether nodes flush and compact on a simulated background thread.
     compacts_in_background: bool,
     /// Present if requests and messages travel in batches.
     batches: Option<Batches>,

@@ -16,12 +16,12 @@ use crate::world::network::Endpoint;
 /// The longest time that a batch waits for more requests.
 const COLLECTION_TIME_MAX: Duration = Duration::from_millis(30);
 
-/// What has been collected and not yet sent.
+/// Requests and messages that are waiting to be sent as a batch.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Batches {
     /// The coordinator of the next batch, and its requests so far.
     requests: Option<(NodeId, Vec<(RequestId, Request)>)>,
-    /// The messages of the current step, by recipient.
+    /// The messages that a node has sent during the current call of `Node::step`, by recipient.
     messages: SortedMap<NodeId, Vec<PeerMessage>>,
 }
 

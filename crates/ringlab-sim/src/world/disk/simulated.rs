@@ -127,9 +127,9 @@ pub struct SimulatedDisk {
     power: Option<u64>,
     /// The file of the running background sync, and its length when that sync started.
     syncing: Option<(String, usize)>,
-    /// Whether the disk takes tasks, as if it had a thread for them.
+    /// Whether the disk simulates a background thread for flushes and compactions.
     takes_tasks: bool,
-    /// The task that was started. It runs when the node asks for it back.
+    /// Pending flush or compaction work. There is no real thread, so `finish_task` runs it.
     task: Option<Box<Task>>,
 }
 
@@ -190,7 +190,7 @@ impl SimulatedDisk {
         }
     }
 
-    /// Makes the disk accept [tasks](Disk::start_task).
+    /// Enables simulated background flushes and compactions. See [`Disk::start_task`].
     pub(crate) const fn take_tasks(&mut self) {
         self.takes_tasks = true;
     }

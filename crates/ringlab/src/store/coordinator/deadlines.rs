@@ -15,13 +15,13 @@ pub(super) struct Deadlines {
 
 #[derive(Clone, Debug, Default)]
 struct SharedDeadline {
-    /// Includes the requests that have finished.
+    /// All requests that were started with this deadline. Finished ones are not removed.
     requests: Vec<RequestId>,
     unfinished: usize,
 }
 
 impl Deadlines {
-    /// Makes a request expire `at` a time, and returns the timer that will report it.
+    /// Schedules the timeout of request `id` for the time `at`, and returns the ID of its timer.
     pub(super) fn start(&mut self, id: RequestId, at: Instant, out: &mut Outbox<'_>) -> TimerId {
         if !out.is_batch {
             out.set_timer(TimerId::Request(id), at);

@@ -291,7 +291,8 @@ impl<D: Disk> Node<D> {
         self.request_page(0, out);
     }
 
-    /// Asks the source at `index` for its next page, or repeats that request.
+    /// Requests the next page of records from the replica at `index` in `resync.sources`. If an earlier
+    /// request to it is unanswered, sends that one again.
     fn request_page(&mut self, index: usize, out: &mut Outbox<'_>) {
         let source = &mut self.resync.sources[index];
         let number = source.pending.unwrap_or_else(|| {

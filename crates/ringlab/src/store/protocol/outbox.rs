@@ -18,7 +18,8 @@ pub(crate) struct Outbox<'a> {
     pub(crate) id: NodeId,
     /// The time of the input being handled.
     pub(crate) now: Instant,
-    /// Whether the input is a batch of requests or messages.
+    /// Whether the node is handling several requests or messages in one call of `Node::step`. Requests
+    /// that start during that call then share a timer for their deadline.
     pub(crate) is_batch: bool,
     /// Whether [`Self::trace`] emits its events.
     pub(crate) traces_requests: bool,

@@ -121,7 +121,8 @@ pub trait Disk {
         true
     }
 
-    /// Waits for the task that was started, and returns it.
+    /// Waits for the flush or compaction work passed to [`start_task`](Self::start_task), and returns
+    /// that task with its result. Returns `None` if no task was started.
     fn finish_task(&mut self) -> Option<Box<Task>> {
         None
     }

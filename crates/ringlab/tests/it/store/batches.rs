@@ -1,4 +1,4 @@
-//! Requests that reach a coordinator as one input.
+//! Tests of batched requests (`Input::Requests`): their separate outcomes and their shared timeout.
 
 use std::time::Duration;
 

@@ -65,7 +65,7 @@ impl Dot {
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct VersionVector {
     /// Sorted by actor, without duplicates or zero counters, so equal vectors encode identically.
-    /// Most keys have been written through one actor only.
+    /// One entry is stored inline, which avoids a heap allocation for a key that has only one actor.
     pub(super) counters: SmallVec<[(Actor, u64); 1]>,
 }
 

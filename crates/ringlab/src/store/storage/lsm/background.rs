@@ -29,7 +29,7 @@ pub struct Task {
     result: Result<bool, LsmError>,
 }
 
-/// What the engine needs to know about its job while a task has it.
+/// The input tables and output size of a flush or compaction that is running on another thread.
 #[derive(Clone)]
 pub(super) struct RunningTask {
     pub(super) inputs: Vec<u64>,

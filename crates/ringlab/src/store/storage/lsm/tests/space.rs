@@ -21,7 +21,7 @@ const SETTINGS: LsmSettings = LsmSettings {
 struct LimitedDisk {
     files: MemoryDisk,
     capacity: u64,
-    /// The task that was started. It runs when the engine asks for it back.
+    /// Pending flush or compaction work. There is no real thread, so `finish_task` runs it.
     task: Option<Box<Task>>,
 }
 
