@@ -6,7 +6,7 @@ use crate::checkout::Checkout;
 use crate::process::{self, Failure};
 use crate::{release, tools};
 
-const LAST_RELEASE: &str = "83ff498e";
+const LAST_RELEASE: &str = "f2e16b7a";
 
 /// Compares the library crates with the revision in `args`, or with the last release.
 pub(crate) fn run(checkout: &Checkout, args: &[OsString]) -> Result<(), Failure> {
