@@ -29,6 +29,7 @@
 //! | `driver` | one node's thread, timers and group commit |
 //! | `transport` | messages between nodes |
 //! | `peer` | the network between processes, if each runs one node (see [`Peering`]) |
+//! | [`offline`] | not for requests: exports the directories of stopped nodes |
 
 mod config;
 mod error;
@@ -47,6 +48,7 @@ mod cluster;
 mod driver;
 mod transport;
 mod peer;
+pub mod offline;
 
 pub use config::{Config, Peering, Tls};
 pub use dashboard::Dashboard;

@@ -1,0 +1,1 @@
+//! Reads the data of stopped nodes, without a server.
