@@ -5,7 +5,8 @@
 //! ```
 //!
 //! A value without the first three bytes has no content type, like those written by the library.
-//! No UTF-8 text contains F5. Version 2 is taken by the server's Valkey gateway.
+//! No UTF-8 text contains F5. Version 2 is taken by the server's Valkey gateway. Version 3 has the
+//! layout of version 1, and marks a *renewal*: a value that was written again only to move its deadline.
 
 use std::borrow::Cow;
 
@@ -14,6 +15,7 @@ pub const MAGIC: &[u8] = b"\xF5RL";
 /// The content type of a value that was stored without one.
 pub const DEFAULT_TYPE: &str = "application/octet-stream";
 const VERSION: u8 = 1;
+const RENEWAL_VERSION: u8 = 3;
 
 /// Returns the stored form of `bytes`, or `None` if the content type exceeds 255 bytes.
 #[must_use]
@@ -34,13 +36,28 @@ pub fn encode<'a>(content_type: &str, bytes: &'a [u8]) -> Option<Cow<'a, [u8]>> 
     })
 }
 
+/// Marks a stored form as a renewal. See [`Siblings::expire`](super::version::Siblings::expire).
+#[must_use]
+pub fn to_renewal(stored: &[u8]) -> Vec<u8> {
+    match stored.strip_prefix(MAGIC) {
+        Some([_, rest @ ..]) => [MAGIC, &[RENEWAL_VERSION], rest].concat(),
+        _ => [MAGIC, &[RENEWAL_VERSION, 0], stored].concat(),
+    }
+}
+
+pub(crate) fn is_renewal(stored: &[u8]) -> bool {
+    matches!(stored.strip_prefix(MAGIC), Some([RENEWAL_VERSION, ..]))
+}
+
 /// Returns the content type, which is empty if there is none, and the bytes. Returns `None` if the
 /// envelope is malformed or has another version.
 #[must_use]
 pub fn decode(stored: &[u8]) -> Option<(&str, &[u8])> {
     let (content_type, bytes) = match stored.strip_prefix(MAGIC) {
         None => stored.split_at(0),
-        Some([VERSION, length, rest @ ..]) => rest.split_at_checked(usize::from(*length))?,
+        Some([VERSION | RENEWAL_VERSION, length, rest @ ..]) => {
+            rest.split_at_checked(usize::from(*length))?
+        }
         Some(_) => return None,
     };
     Some((str::from_utf8(content_type).ok()?, bytes))

@@ -171,7 +171,11 @@ impl Siblings {
     #[must_use]
     pub fn last_writer_wins(&self) -> Self {
         let versions = self.versions.iter();
-        let winner = versions.max_by_key(|version| (version.dot.counter, version.dot.actor));
+        // A renewal must not undo a concurrent write or delete.
+        let winner = versions.max_by_key(|version| {
+            let Dot { actor, counter } = version.dot;
+            (!version.is_renewal(), counter, actor)
+        });
         let Some(winner) = winner else {
             return Self::default();
         };
