@@ -2,6 +2,8 @@
 
 mod sync_thread;
 mod task_thread;
+#[cfg(unix)]
+mod tampering;
 
 use std::cell::{OnceCell, RefCell};
 use std::collections::BTreeMap;
@@ -14,6 +16,8 @@ use ringlab::store::storage::Task;
 use ringlab::store::storage::disk::{Disk, DiskError, Operation};
 
 use self::sync_thread::SyncThread;
+#[cfg(unix)]
+pub use self::tampering::Tampering;
 use self::task_thread::TaskThread;
 
 /// Name of the file that is locked while the directory is in use.

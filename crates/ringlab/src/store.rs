@@ -26,6 +26,8 @@ mod sequencer;
 pub mod api;
 #[doc(hidden)]
 pub mod supervision;
+#[doc(hidden)]
+pub mod offline;
 
 pub use self::model::condition::{Condition, ETag};
 pub use self::model::config::{Config, ConfigChange, ConfigError, Parameter};

@@ -59,6 +59,7 @@ pub use self::identity::Identity;
 pub use self::options::{StartError, StartOptions};
 use self::possible_loss::LossRecord;
 pub use self::possible_loss::PossibleLoss;
+pub(crate) use self::possible_loss::stored_possible_loss;
 use self::repair::Repair;
 pub use self::repair::RepairStatus;
 use self::resync::Resync;

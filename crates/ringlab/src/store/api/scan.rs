@@ -153,7 +153,7 @@ impl Slice {
 
 impl Presentation {
     /// Returns `None` if the key is deleted or has expired.
-    pub(super) fn entry(
+    pub(crate) fn entry(
         self,
         key: &Key,
         mut record: Siblings,

@@ -71,6 +71,11 @@ impl LossRecord {
     }
 }
 
+/// Reads the possible loss from the disk of a stopped node.
+pub(crate) fn stored_possible_loss(disk: &impl Disk) -> Result<Option<PossibleLoss>, DiskError> {
+    Ok(LossRecord::read(disk, 0)?.loss)
+}
+
 impl<D: Disk> Node<D> {
     /// Returns what the recoveries of any member may have lost, until an operator
     /// [accepts it](crate::store::AdminCommand::AcceptDataLoss). Only a node above level 1 notices a

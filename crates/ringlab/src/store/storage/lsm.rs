@@ -33,6 +33,7 @@ mod quarantine;
 mod scrub;
 mod sync;
 mod background;
+mod offline;
 
 use std::borrow::Cow;
 use std::cell::RefCell;
@@ -66,6 +67,7 @@ use sstable::{BlockValue, Table};
 
 pub use background::Task;
 pub use error::{Corruption, LsmError, Part};
+pub(crate) use offline::OfflineStore;
 pub use recovery::{Recovery, TornTail};
 pub(crate) use recovery::{Safeguards, is_engine_file};
 pub(crate) use scrub::ScrubCursor;

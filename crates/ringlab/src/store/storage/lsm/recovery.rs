@@ -464,7 +464,7 @@ pub(super) fn synced_length(
     }
 }
 
-fn decode_write(payload: &[u8]) -> Result<(Key, Entry), Malformed> {
+pub(super) fn decode_write(payload: &[u8]) -> Result<(Key, Entry), Malformed> {
     let [KIND_WRITE, record @ ..] = payload else {
         return Err(Malformed);
     };

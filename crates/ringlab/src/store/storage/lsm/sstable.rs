@@ -4,6 +4,7 @@
 //! that locates the index and filter. Each part ends with a checksum.
 
 pub(super) mod cursor;
+pub(super) mod reader;
 pub(super) mod writer;
 
 use std::ops::Range;

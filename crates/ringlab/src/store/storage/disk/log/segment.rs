@@ -45,6 +45,11 @@ impl Segment {
         number: u64,
     ) -> Result<Self, DiskError> {
         let bytes = disk.read_all(&format.file_name(number))?;
+        Ok(Self::parse(bytes, format, number))
+    }
+
+    /// Parses the contents of a file that was written as segment `number`.
+    pub(crate) fn parse(bytes: Vec<u8>, format: LogFormat, number: u64) -> Self {
         let (mut records, mut gaps) = (Vec::new(), Vec::new());
         // No record starts among the preallocated zeros at the end.
         let last_start = bytes.iter().rposition(|&byte| byte != 0).unwrap_or(0);
@@ -66,13 +71,13 @@ impl Segment {
                 end + if format.duplicate_records { length } else { 0 }
             });
         }
-        Ok(Self {
+        Self {
             format,
             number,
             bytes,
             records,
             gaps,
-        })
+        }
     }
 
     /// Returns the length of the preceding segment, or `None` if the first record is unreadable.
