@@ -24,7 +24,7 @@ pub struct ApiError {
 /// Declares [`Code`] from a table of variants, names and statuses.
 macro_rules! codes {
     ($($variant:ident $name:literal $status:literal,)*) => {
-        /// The kind of an error.
+        /// The kind of an error, as the HTTP API reports it.
         #[derive(Clone, Copy, Debug, PartialEq, Eq)]
         #[non_exhaustive]
         pub enum Code {
@@ -80,6 +80,7 @@ codes! {
 
 impl Code {
     /// Creates an error for a request that had no effect.
+    #[doc(hidden)]
     pub fn error(self, message: impl ToString) -> ApiError {
         let mut message = message.to_string();
         message.truncate(message.floor_char_boundary(MESSAGE_BYTES_MAX));
