@@ -9,7 +9,7 @@ mod watch;
 mod batch;
 mod classic;
 mod admin;
-mod backup;
+pub(crate) mod backup;
 mod overview;
 mod dashboard;
 mod health;

@@ -4,7 +4,7 @@
 //! has its absolute deadline in `expires_at_ms`. An import refuses a field that it does not know,
 //! so a release without expiry refuses such a record, and reads every other.
 
-mod export;
+pub(crate) mod export;
 mod import;
 
 use std::time::Duration;

@@ -39,11 +39,7 @@ struct Export {
 pub(super) async fn export_keys(State(app): AppState, uri: Uri) -> HttpResult<Response> {
     let query = Query::parse(&uri, &["prefix", "r"])?;
     let scan = Scan::new(query.bytes("prefix")?.unwrap_or_default(), query.quorum()?);
-    let header = line(&Header {
-        format: FORMAT.to_owned(),
-        version: VERSION,
-        estimated_keys: app.backend.estimated_keys(),
-    });
+    let header = header(app.backend.estimated_keys());
     // Until the response starts, a failure can still have its own status.
     let (first, rest) = Export { app, scan, keys: 0 }.next_page().await?;
     let rest = stream::unfold(rest, |export| async {
@@ -76,18 +72,29 @@ impl Export {
         }
         let has_more = page.cursor.is_some();
         if !has_more {
-            lines.extend(line(&Trailer {
-                end: true,
-                keys: self.keys,
-            }));
+            lines.extend(trailer(self.keys));
         }
         self.scan.cursor = page.cursor;
         Ok((reservation.attach(lines), has_more.then_some(self)))
     }
 }
 
+/// Formats the first line.
+pub(crate) fn header(estimated_keys: u64) -> Vec<u8> {
+    line(&Header {
+        format: FORMAT.to_owned(),
+        version: VERSION,
+        estimated_keys,
+    })
+}
+
+/// Formats the last line.
+pub(crate) fn trailer(keys: u64) -> Vec<u8> {
+    line(&Trailer { end: true, keys })
+}
+
 /// Formats a key's line, unless an import would refuse it.
-fn record(entry: &Entry) -> ApiResult<Vec<u8>> {
+pub(crate) fn record(entry: &Entry) -> ApiResult<Vec<u8>> {
     let key = encode_key(&entry.key);
     let line = line(&Record {
         key: key.clone(),
