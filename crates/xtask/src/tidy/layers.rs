@@ -33,6 +33,8 @@ const CRATES: &[(&str, &[&str])] = &[
             "store::membership",
             "store::node",
             "store",
+            "kv",
+            "cluster",
             "compat",
         ],
     ),
