@@ -1,27 +1,27 @@
-//! The client: the entry point for reading and writing keys.
+//! The client's side of a request: its coordinator, its causal context and its retries.
 //!
-//! [`Client`] is a state machine that performs no I/O. A driver calls its methods and executes the
-//! [`ClientEffect`]s that they produce.
+//! [`Client`] is a state machine that performs no I/O, for programs that drive nodes themselves. To
+//! just read and write keys, use [`Cluster`](crate::Cluster).
 //!
 //! # Request flow
 //!
-//! 1. The application passes a get, put or delete to [`Client::submit`].
+//! 1. The driver passes a get, put or delete to [`Client::step`].
 //! 2. The client sends it to a random [coordinator](crate::store::coordinator), which contacts the
 //!    replicas. The client itself does not need the ring.
-//! 3. The driver passes the response, or a timeout, to [`Client::handle_reply`].
-//! 4. The client caches the key's causal context and emits exactly one [`ClientEffect::Answer`].
+//! 3. The driver passes the response, or a timeout, back as a [`ClientInput::Reply`].
+//! 4. The client caches the key's causal context and returns exactly one [`ClientAction::Finish`].
 //!
-//! A write carries the cached context, which identifies the versions it supersedes. If none is
-//! cached, the client reads the key first. Each round trip to a coordinator is called a *leg*.
-//! Concurrent writers still create siblings.
+//! A write can [carry the cached context](ClientInput::SubmitWithCachedContext), which identifies
+//! the versions it supersedes. If none is cached, the client reads the key first. Each round trip to
+//! a coordinator is called a *leg*. Concurrent writers still create siblings.
 //!
 //! # Retries
 //!
 //! If [`Retries`] allows it, the client retries reads that failed or timed out, and writes that
 //! were rejected before anything was stored. It never retries a write whose outcome is unknown,
 //! such as one that timed out. The cluster would treat the retry as a new write, which could become
-//! a sibling of the original or overwrite a later update. The application should check
-//! [`Outcome::certainty`], read the key and decide.
+//! a sibling of the original or overwrite a later update. The application should read the key and
+//! decide.
 //!
 //! # Reading your own writes
 //!
@@ -32,19 +32,19 @@
 
 mod contexts;
 mod retries;
+mod v1;
 
 use std::collections::BTreeMap;
 use std::time::Duration;
 
 use crate::ring::NodeId;
-use crate::store::model::pair::{Key, Value};
-use crate::store::model::version::VersionVector;
-use crate::store::protocol::message::{Command, Options, Outcome, Random, Refusal, RequestId};
+use crate::store::protocol::{Options, Outcome, Random, Refusal, Request, RequestId, RequestKind};
 
 pub use self::contexts::CONTEXTS_MAX;
 use self::contexts::ContextCache;
 use self::retries::RetryBudget;
 pub use self::retries::{REQUESTS_PER_RETRY, RETRY_BUDGET_MAX, Retries};
+pub use self::v1::{ClientEffect, ClientRequest};
 
 /// Maximum number of in-flight requests per client. Further requests are rejected.
 pub const REQUESTS_MAX: usize = 4_096;
@@ -55,68 +55,94 @@ pub const DEFAULT_TIMEOUT: Duration = Duration::from_secs(3);
 /// Maximum number of attempts when coordinators respond with [`Refusal::NotInCluster`].
 pub const ATTEMPTS_MAX: u32 = 3;
 
-/// An operation requested by the application.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum ClientRequest {
-    /// Read a key.
-    Get(Key),
-    /// Store a value.
-    Put(Key, Value),
-    /// Delete a key by storing a tombstone.
-    Delete(Key),
+/// An input to [`Client::step`].
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub enum ClientInput {
+    /// Starts a request, which is sent as it is.
+    Submit {
+        /// Must be unique across all clients and their restarts, because nodes use it to detect
+        /// duplicates.
+        number: u64,
+        /// The request, with its context, condition, time to live and options.
+        request: Request,
+    },
+    /// Like [`Self::Submit`], but a write also supersedes the versions that this client last read or
+    /// wrote. A [replacing](Request::replacing) or conditional write is sent as it is.
+    SubmitWithCachedContext {
+        /// As in [`Self::Submit`].
+        number: u64,
+        /// The request. Its options also apply to a read that precedes it.
+        request: Request,
+    },
+    /// Ends a [`ClientAction::Send`]. Replies to earlier legs and finished requests are ignored.
+    Reply {
+        /// The ID of the leg.
+        id: RequestId,
+        /// The coordinator's response, or `None` after a timeout.
+        outcome: Option<Outcome>,
+    },
+    /// Ends a [`ClientAction::Wait`].
+    BackoffElapsed {
+        /// The request to retry.
+        number: u64,
+    },
 }
 
-/// An action for the client's driver.
+/// What the driver must do after [`Client::step`].
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum ClientEffect {
-    /// Send a request to a coordinator and pass the response to [`Client::handle_reply`]. On timeout, pass
-    /// [`Outcome::NoAnswer`] instead.
-    Request {
+#[non_exhaustive]
+pub enum ClientAction {
+    /// Send a request to a coordinator, and pass a [`ClientInput::Reply`] when it responds or the
+    /// time is up.
+    Send {
         /// The coordinator.
         to: NodeId,
         /// The ID of this leg.
         id: RequestId,
-        /// The operation to perform.
-        command: Command,
-        /// Per-request overrides of cluster settings.
-        options: Options,
+        /// The request.
+        request: Request,
         /// The response timeout.
-        patience: Duration,
+        timeout: Duration,
     },
-    /// Call [`Client::handle_backoff_elapsed`] after a backoff delay.
+    /// Pass [`ClientInput::BackoffElapsed`] after a delay.
     Wait {
         /// The request to retry.
         number: u64,
         /// The backoff delay.
-        span: Duration,
+        delay: Duration,
     },
     /// Deliver a request's final result to the application.
-    Answer {
+    Finish {
         /// The number that the request was submitted with.
         number: u64,
-        /// The result.
-        outcome: Outcome,
+        /// The result, or `None` after a timeout. A write that timed out may still be stored.
+        outcome: Option<Outcome>,
     },
 }
 
 /// A client of the store. See the [module documentation](self) for the request flow.
 ///
 /// ```
+/// use std::time::Duration;
 /// use ringlab::ring::NodeId;
-/// use ringlab::store::client::{Client, ClientEffect, ClientRequest};
-/// use ringlab::store::model::pair::Key;
-/// use ringlab::store::protocol::message::Outcome;
+/// use ringlab::store::client::{Client, ClientAction, ClientInput};
+/// use ringlab::store::model::pair::{Key, Value};
+/// use ringlab::store::{Condition, Request};
 ///
-/// let (mut client, mut effects, mut rng) = (Client::default(), Vec::new(), || 7);
+/// let (mut client, mut rng) = (Client::default(), || 7);
 /// client.set_coordinators([NodeId(4)]);
-/// client.submit(&mut rng, 1, ClientRequest::Get(Key::new(b"cart")?), &mut effects);
-/// let Some(ClientEffect::Request { to, id, .. }) = effects.pop() else { panic!() };
+/// let request = Request::put(Key::new(b"lock")?, Value::new(b"ada")?)
+///     .with_condition(Condition::Absent)
+///     .with_ttl(Duration::from_secs(30));
+/// let action = client.step(&mut rng, ClientInput::Submit { number: 1, request });
+/// let Some(ClientAction::Send { to, id, .. }) = action else { panic!() };
 /// assert_eq!(to, NodeId(4));
 ///
 /// // The driver sends the request and reports the result, here a timeout.
-/// client.handle_reply(&mut rng, id, Outcome::NoAnswer, &mut effects);
-/// assert_eq!(effects, [ClientEffect::Answer { number: 1, outcome: Outcome::NoAnswer }]);
-/// # Ok::<(), ringlab::keyspace::KeyError>(())
+/// let action = client.step(&mut rng, ClientInput::Reply { id, outcome: None });
+/// assert_eq!(action, Some(ClientAction::Finish { number: 1, outcome: None }));
+/// # Ok::<(), Box<dyn std::error::Error>>(())
 /// ```
 #[derive(Clone, Debug)]
 pub struct Client {
@@ -126,13 +152,15 @@ pub struct Client {
     retries: Retries,
     budget: RetryBudget,
     timeout: Duration,
+    /// The overrides for [`Client::submit`], whose requests have none of their own.
     options: Options,
 }
 
 #[derive(Clone, Debug)]
 struct InFlight {
-    request: ClientRequest,
-    options: Options,
+    request: Request,
+    /// Whether this is a write that carries the cached context.
+    needs_context: bool,
     /// The current leg: even for a read, odd for a write. Every attempt uses a new one.
     leg: u8,
     attempts: u32,
@@ -157,7 +185,8 @@ impl Default for Client {
 impl Client {
     /// Sets the nodes that requests may be sent to. Without any, every request is rejected.
     pub fn set_coordinators(&mut self, coordinators: impl IntoIterator<Item = NodeId>) {
-        self.coordinators = coordinators.into_iter().collect();
+        self.coordinators.clear();
+        self.coordinators.extend(coordinators);
     }
 
     /// Sets the retry policy. The default is [`Retries::NONE`].
@@ -171,97 +200,22 @@ impl Client {
         self.timeout = timeout;
     }
 
-    /// Sets the overrides for requests submitted from now on. They also apply to the read that
-    /// precedes a write. By default there are none.
-    pub const fn set_options(&mut self, options: Options) {
-        self.options = options;
-    }
-
-    /// Starts a request and appends the resulting effects to `out`.
-    ///
-    /// The caller must execute the effects, and must choose a `number` that is unique across all
-    /// clients and their restarts, because nodes use it to detect duplicates.
-    pub fn submit(
-        &mut self,
-        rng: &mut dyn Random,
-        number: u64,
-        request: ClientRequest,
-        out: &mut Vec<ClientEffect>,
-    ) {
-        let rejection = if self.in_flight.contains_key(&number) {
-            Some(Refusal::RepeatedId)
-        } else if self.in_flight.len() >= REQUESTS_MAX {
-            Some(Refusal::Overloaded)
-        } else {
-            None
-        };
-        if let Some(refusal) = rejection {
-            let outcome = Outcome::Refused(refusal);
-            return out.push(ClientEffect::Answer { number, outcome });
-        }
-        // A write with a cached context skips the read (leg 0) and starts at leg 1.
-        let starts_with_read =
-            matches!(request, ClientRequest::Get(_)) || self.contexts.get(request.key()).is_none();
-        let in_flight = InFlight {
-            request,
-            options: self.options,
-            leg: u8::from(!starts_with_read),
-            attempts: 0,
-            retries: 0,
-            in_backoff: false,
-        };
-        self.budget.deposit();
-        self.in_flight.insert(number, in_flight);
-        self.send(rng, number, out);
-    }
-
-    /// Handles the response to a [`ClientEffect::Request`].
-    ///
-    /// The driver must call this for every leg, with [`Outcome::NoAnswer`] if it timed out.
-    /// Responses to earlier legs and finished requests are ignored.
-    pub fn handle_reply(
-        &mut self,
-        rng: &mut dyn Random,
-        id: RequestId,
-        outcome: Outcome,
-        out: &mut Vec<ClientEffect>,
-    ) {
-        let number = id.number;
-        let Some(in_flight) = self.in_flight.get_mut(&number) else {
-            return;
-        };
-        if in_flight.leg != id.leg {
-            return;
-        }
-        let coordinator_left = outcome == Outcome::Refused(Refusal::NotInCluster);
-        if coordinator_left && in_flight.attempts < ATTEMPTS_MAX {
-            in_flight.leg += 2;
-            return self.send(rng, number, out);
-        }
-        if self.schedule_retry(rng, id, &outcome, out) {
-            return;
-        }
-        let Some(in_flight) = self.in_flight.get(&number) else {
-            return;
-        };
-        let key = in_flight.request.key().clone();
-        let write_follows = !matches!(in_flight.request, ClientRequest::Get(_)) && is_read(id.leg);
-        match &outcome {
-            Outcome::Values(answer) => {
-                self.contexts.record_read(key, &answer.siblings);
-                if write_follows && let Some(in_flight) = self.in_flight.get_mut(&number) {
-                    (in_flight.leg, in_flight.attempts) = (id.leg + 1, 0);
-                    return self.send(rng, number, out);
-                }
+    /// Processes one input, and returns the driver's next action for that request. Returns `None` if
+    /// the input is outdated.
+    #[must_use]
+    pub fn step(&mut self, rng: &mut dyn Random, input: ClientInput) -> Option<ClientAction> {
+        match input {
+            ClientInput::Submit { number, request } => self.start(rng, number, request, false),
+            ClientInput::SubmitWithCachedContext { number, request } => {
+                let needs_context = is_write(&request) && !request.is_replacing();
+                self.start(rng, number, request, needs_context)
             }
-            Outcome::Stored(answer) => self.contexts.record_write(key, &answer.siblings),
-            // The context is stale. Drop it so that the next write reads and supersedes the
-            // siblings.
-            Outcome::Refused(Refusal::TooManySiblings { .. }) => self.contexts.remove(&key),
-            Outcome::QuorumUnreachable { .. } | Outcome::Refused(_) | Outcome::NoAnswer => {}
+            ClientInput::Reply { id, outcome } => self.receive(rng, id, outcome),
+            ClientInput::BackoffElapsed { number } => {
+                let in_backoff = &mut self.in_flight.get_mut(&number)?.in_backoff;
+                std::mem::take(in_backoff).then(|| self.send(rng, number))?
+            }
         }
-        self.in_flight.remove(&number);
-        out.push(ClientEffect::Answer { number, outcome });
     }
 
     /// Returns whether request `number` is still in flight.
@@ -270,96 +224,143 @@ impl Client {
         self.in_flight.contains_key(&number)
     }
 
-    /// Retries request `number` after the delay of a [`ClientEffect::Wait`] has elapsed.
-    pub fn handle_backoff_elapsed(
-        &mut self,
-        rng: &mut dyn Random,
-        number: u64,
-        out: &mut Vec<ClientEffect>,
-    ) {
-        if let Some(in_flight) = self.in_flight.get_mut(&number)
-            && std::mem::take(&mut in_flight.in_backoff)
-        {
-            self.send(rng, number, out);
-        }
-    }
-
     /// Returns the number of requests in flight.
     #[must_use]
     pub fn in_flight(&self) -> usize {
         self.in_flight.len()
     }
 
-    /// Schedules a retry if the outcome, the policy and the budget allow one. Returns whether it
-    /// did.
+    fn start(
+        &mut self,
+        rng: &mut dyn Random,
+        number: u64,
+        request: Request,
+        needs_context: bool,
+    ) -> Option<ClientAction> {
+        if self.in_flight.contains_key(&number) {
+            return Some(refuse(number, Refusal::RepeatedId));
+        }
+        if self.in_flight.len() >= REQUESTS_MAX {
+            return Some(refuse(number, Refusal::Overloaded));
+        }
+        // A write that has its context skips the read (leg 0) and starts at leg 1.
+        let lacks_context = needs_context && self.contexts.get(request.command.key()).is_none();
+        let in_flight = InFlight {
+            leg: u8::from(is_write(&request) && !lacks_context),
+            request,
+            needs_context,
+            attempts: 0,
+            retries: 0,
+            in_backoff: false,
+        };
+        self.budget.deposit();
+        self.in_flight.insert(number, in_flight);
+        self.send(rng, number)
+    }
+
+    fn receive(
+        &mut self,
+        rng: &mut dyn Random,
+        id: RequestId,
+        outcome: Option<Outcome>,
+    ) -> Option<ClientAction> {
+        let number = id.number;
+        let in_flight = self.in_flight.get_mut(&number)?;
+        if in_flight.leg != id.leg {
+            return None;
+        }
+        let coordinator_left = outcome == Some(Outcome::Refused(Refusal::NotInCluster));
+        if coordinator_left && in_flight.attempts < ATTEMPTS_MAX {
+            in_flight.leg += 2;
+            return self.send(rng, number);
+        }
+        if let Some(delay) = self.schedule_retry(rng, id, outcome.as_ref()) {
+            return Some(ClientAction::Wait { number, delay });
+        }
+        let in_flight = self.in_flight.get_mut(&number)?;
+        let key = in_flight.request.command.key().clone();
+        match &outcome {
+            Some(Outcome::Values(answer)) => {
+                self.contexts.record_read(key, &answer.siblings);
+                if is_write(&in_flight.request) && is_read(id.leg) {
+                    (in_flight.leg, in_flight.attempts) = (id.leg + 1, 0);
+                    return self.send(rng, number);
+                }
+            }
+            Some(Outcome::Stored(answer)) => self.contexts.record_write(key, &answer.siblings),
+            // The context is stale. Drop it so that the next write reads and supersedes the
+            // siblings.
+            Some(Outcome::Refused(
+                Refusal::TooManySiblings { .. } | Refusal::SiblingsTooLarge { .. },
+            )) => self.contexts.remove(&key),
+            Some(Outcome::QuorumUnreachable { .. } | Outcome::Refused(_)) | None => {}
+        }
+        self.in_flight.remove(&number);
+        Some(ClientAction::Finish { number, outcome })
+    }
+
+    /// Schedules a retry if the outcome, the policy and the budget allow one, and returns its delay.
     fn schedule_retry(
         &mut self,
         rng: &mut dyn Random,
         id: RequestId,
-        outcome: &Outcome,
-        out: &mut Vec<ClientEffect>,
-    ) -> bool {
-        let number = id.number;
-        let retries = self.retries;
-        let Some(in_flight) = self.in_flight.get(&number) else {
-            return false;
-        };
+        outcome: Option<&Outcome>,
+    ) -> Option<Duration> {
+        let in_flight = self.in_flight.get(&id.number)?;
         let is_retryable = match outcome {
-            Outcome::Values(answer) => self.is_ahead_of(in_flight.request.key(), answer),
-            Outcome::QuorumUnreachable { .. } | Outcome::NoAnswer => is_read(id.leg),
-            Outcome::Refused(refusal) => refusal.is_retryable(),
-            Outcome::Stored(_) => false,
+            Some(Outcome::Values(answer)) => {
+                self.is_ahead_of(in_flight.request.command.key(), answer)
+            }
+            Some(Outcome::QuorumUnreachable { may_be_stored, .. }) => {
+                is_read(id.leg) || !may_be_stored
+            }
+            Some(Outcome::Refused(refusal)) => matches!(
+                refusal,
+                Refusal::NotInCluster | Refusal::Overloaded | Refusal::TooFewReplicasUp
+            ),
+            Some(Outcome::Stored(_)) => false,
+            None => is_read(id.leg),
         };
-        let has_retries_left = in_flight.retries < retries.per_wish_max && id.leg < LEGS_MAX;
+        let has_retries_left = in_flight.retries < self.retries.per_wish_max && id.leg < LEGS_MAX;
         if !is_retryable || !has_retries_left || !self.budget.try_spend() {
-            return false;
+            return None;
         }
-        let Some(in_flight) = self.in_flight.get_mut(&number) else {
-            return false;
-        };
-        let delay = retries.backoff(in_flight.retries, rng);
+        let in_flight = self.in_flight.get_mut(&id.number)?;
+        let delay = self.retries.backoff(in_flight.retries, rng);
         in_flight.retries += 1;
         in_flight.leg += 2;
         in_flight.in_backoff = true;
-        out.push(ClientEffect::Wait {
-            number,
-            span: delay,
-        });
-        true
+        Some(delay)
     }
 
     /// Sends the request's current leg to a random coordinator.
-    fn send(&mut self, rng: &mut dyn Random, number: u64, out: &mut Vec<ClientEffect>) {
-        let Some(in_flight) = self.in_flight.get_mut(&number) else {
-            return;
-        };
+    fn send(&mut self, rng: &mut dyn Random, number: u64) -> Option<ClientAction> {
+        let in_flight = self.in_flight.get_mut(&number)?;
         in_flight.attempts += 1;
+        let (original, needs_context) = (&in_flight.request, in_flight.needs_context);
+        let key = original.command.key();
+        let context = needs_context.then(|| self.contexts.get(key)).flatten();
         // Read the key again if its context was evicted in the meantime.
-        let needs_context =
-            !is_read(in_flight.leg) && self.contexts.get(in_flight.request.key()).is_none();
-        in_flight.leg += u8::from(needs_context);
+        if needs_context && context.is_none() && !is_read(in_flight.leg) {
+            in_flight.leg += 1;
+        }
         let count = self.coordinators.len() as u64;
         if count == 0 {
             self.in_flight.remove(&number);
-            let outcome = Outcome::Refused(Refusal::NotInCluster);
-            return out.push(ClientEffect::Answer { number, outcome });
+            return Some(refuse(number, Refusal::NotInCluster));
         }
-        let to = self.coordinators[(rng.next_u64() % count) as usize];
         let leg = in_flight.leg;
-        let command = match (&in_flight.request, leg) {
-            (request, leg) if is_read(leg) => Command::Get {
-                key: request.key().clone(),
-            },
-            (request, _) => request.as_write(self.contexts.get(request.key())),
+        let request = match context {
+            _ if is_read(leg) => Request::get(key.clone()).with_options(original.options),
+            Some(context) => original.clone().with_context(context),
+            None => original.clone(),
         };
-        let id = RequestId { number, leg };
-        out.push(ClientEffect::Request {
-            to,
-            id,
-            command,
-            options: in_flight.options,
-            patience: self.timeout,
-        });
+        Some(ClientAction::Send {
+            to: self.coordinators[(rng.next_u64() % count) as usize],
+            id: RequestId { number, leg },
+            request,
+            timeout: self.timeout,
+        })
     }
 }
 
@@ -367,29 +368,13 @@ const fn is_read(leg: u8) -> bool {
     leg.is_multiple_of(2)
 }
 
-impl ClientRequest {
-    /// Returns the key that the request operates on.
-    #[must_use]
-    pub const fn key(&self) -> &Key {
-        match self {
-            Self::Get(key) | Self::Put(key, _) | Self::Delete(key) => key,
-        }
-    }
+fn is_write(request: &Request) -> bool {
+    request.command.kind() != RequestKind::Get
+}
 
-    fn as_write(&self, context: Option<&VersionVector>) -> Command {
-        let context = context.cloned().unwrap_or_default();
-        match self {
-            Self::Put(key, value) => Command::Put {
-                key: key.clone(),
-                context,
-                value: value.clone(),
-            },
-            Self::Get(key) | Self::Delete(key) => Command::Delete {
-                key: key.clone(),
-                context,
-            },
-        }
-    }
+const fn refuse(number: u64, refusal: Refusal) -> ClientAction {
+    let outcome = Some(Outcome::Refused(refusal));
+    ClientAction::Finish { number, outcome }
 }
 
 #[cfg(test)]

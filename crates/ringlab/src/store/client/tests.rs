@@ -1,11 +1,14 @@
 //! Tests of the client's context cache, retries and limits.
 
+mod step;
+
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use super::*;
-use crate::store::model::version::{Actor, Dot, Siblings};
-use crate::store::protocol::message::{Answer, Certainty, RequestKind};
+use crate::store::model::pair::{Key, Value};
+use crate::store::model::version::{Actor, Dot, Siblings, VersionVector};
+use crate::store::protocol::message::{Answer, Certainty, Command, Outcome, Refusal};
 
 fn key(number: usize) -> Key {
     Key::new(&number.to_le_bytes()).unwrap()
