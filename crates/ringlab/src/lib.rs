@@ -1,21 +1,46 @@
 //! A Dynamo-style key-value store and its hash ring, as a deterministic library.
 //!
-//! The crate has no clock, system randomness, threads or sockets. The caller supplies messages, the
-//! time and random numbers, and carries out the effects it gets back. The only I/O goes through the
-//! [`Disk`](store::storage::disk::Disk) trait. The same code therefore runs natively, in a browser,
-//! and in a simulator that can replay any failure from its seed.
+//! [`Cluster`] runs the store in memory:
+//!
+//! ```
+//! let mut cluster = ringlab::Cluster::builder().nodes(["a", "b", "c"]).build()?;
+//! cluster.put("user:42", "ada")?;
+//! let moved = cluster.add("d")?;
+//! println!("{} keys and {} copies moved", moved.keys, moved.copies);
+//! cluster.crash("a")?;
+//! assert_eq!(cluster.get("user:42")?, Some("ada".into()));
+//! # Ok::<(), ringlab::kv::Error>(())
+//! ```
+//!
+//! [`HashRing`] only decides where keys go:
+//!
+//! ```
+//! let ring = ringlab::HashRing::builder().nodes(["a", "b", "c"]).build()?;
+//! let replicas: Vec<&str> = ring.preference_list("user:42", 2).collect();
+//! assert_eq!(ring.primary("user:42"), Some(replicas[0]));
+//! # Ok::<(), ringlab::ring::RingError>(())
+//! ```
 //!
 //! | To | Start at |
 //! |---|---|
+//! | store values, and add, remove or crash nodes | [`Cluster`], with the options and results in [`kv`] |
+//! | keep those values on disk | `Database`, in the crate `ringlab-server` |
 //! | map keys to named nodes | [`HashRing`] |
 //! | work with tokens, ranges and data movement | [`ring`] |
 //! | measure how millions of keys distribute | [`keyspace`] |
 //! | use another algorithm, or reproduce nginx, Redis or Cassandra | [`placement`] |
 //! | predict what a change or an outage does | [`plan`] |
-//! | run the store: client, coordinator and replicas | [`store`] |
+//! | run nodes on your own network and disks | [`store`] |
+//!
+//! The crate has no clock, system randomness, threads or sockets. A driver supplies messages, the
+//! time and random numbers, and carries out the effects it gets back. The only I/O goes through the
+//! [`Disk`](store::storage::disk::Disk) trait. The same code therefore runs natively, in a browser,
+//! and in a simulator that can replay any failure from its seed.
 
 #![doc(test(attr(deny(deprecated))))]
 
+pub mod cluster;
+pub mod kv;
 pub mod ring;
 pub mod keyspace;
 pub mod placement;
@@ -29,6 +54,7 @@ mod compat;
 #[cfg(any(test, feature = "testing"))]
 pub mod property;
 
+pub use cluster::{Cluster, ClusterBuilder};
 pub use compat::*;
 pub use ring::hash_ring::{HashRing, HashRingBuilder, NamedMove, NamedMovement, Node};
 

@@ -1,15 +1,16 @@
-//! A minimal driver.
+//! The driver of `ringlab::Cluster`, with faults and with access to the nodes and their disks.
 
 use std::cell::RefCell;
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::BTreeSet;
+use std::ops::{Deref, DerefMut};
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
+use ringlab::cluster::driver::{Driver, Interceptor};
 use ringlab::ring::{NodeId, NodeSpec, Ring, Weight, Zone};
 use ringlab::store::model::pair::{Key, Value};
 use ringlab::store::model::settings::Settings;
-use ringlab::store::model::version::ClusterId;
 use ringlab::store::node::{NodeResources, StartOptions};
 use ringlab::store::protocol::contents::{AntiEntropyMessage, Message};
 use ringlab::store::protocol::layout::{Layout, MembershipChange};
@@ -28,9 +29,17 @@ const SETTINGS: Settings = Settings {
     ..Settings::SMALL
 };
 
+const TIMEOUT: Duration = Duration::from_secs(60);
+
+/// Dereferences to its [`Faults`].
 pub(super) struct Cluster {
-    nodes: Vec<Node<SharedDisk>>,
+    driver: Driver<SharedDisk, Faults>,
     disks: Vec<SharedDisk>,
+}
+
+/// The faults to inject, and what the nodes have done under them.
+#[derive(Default)]
+pub(super) struct Faults {
     /// Nodes whose messages are dropped, in both directions.
     pub(super) isolated: BTreeSet<u32>,
     /// Nodes whose syncs never complete.
@@ -39,13 +48,46 @@ pub(super) struct Cluster {
     pub(super) resyncs: Vec<u32>,
     /// The number of records that resyncs have been sent so far.
     pub(super) fetched: usize,
-    now: Instant,
-    random: u64,
-    inputs: VecDeque<(u32, Input)>,
-    timers: BTreeMap<(u32, Timer), Instant>,
-    outcomes: BTreeMap<RequestId, Outcome>,
-    results: BTreeMap<u64, Result<(), AdminError>>,
-    last_id: u64,
+    /// The numbers of the requests and commands that have had their reply.
+    answered: BTreeSet<u64>,
+}
+
+impl Interceptor for Faults {
+    fn connects(&self, one: NodeId, other: NodeId) -> bool {
+        !self.isolated.contains(&one.0) && !self.isolated.contains(&other.0)
+    }
+
+    fn permits(&mut self, node: NodeId, effect: &Effect) -> bool {
+        match effect {
+            Effect::Send { to, message } if self.connects(node, *to) => {
+                if let Message::AntiEntropy(AntiEntropyMessage::Fetched { records, .. }) =
+                    message.contents()
+                {
+                    self.fetched += records.len();
+                }
+            }
+            Effect::Reply { id, .. } => assert!(self.answered.insert(id.number)),
+            Effect::AdminReply { id, .. } => assert!(self.answered.insert(*id)),
+            Effect::Observe(Event::DataLost { .. }) => self.resyncs.push(node.0),
+            Effect::Sync => return !self.stalled.contains(&node.0),
+            _ => {}
+        }
+        true
+    }
+}
+
+impl Deref for Cluster {
+    type Target = Faults;
+
+    fn deref(&self) -> &Faults {
+        &self.driver.interceptor
+    }
+}
+
+impl DerefMut for Cluster {
+    fn deref_mut(&mut self) -> &mut Faults {
+        &mut self.driver.interceptor
+    }
 }
 
 pub(super) fn spec(id: u32) -> NodeSpec {
@@ -74,53 +116,36 @@ impl Cluster {
         let ids = 0..levels.len() as u32;
         let ring = Arc::new(Ring::with_nodes(8, ids.clone().map(spec)).unwrap());
         let mut cluster = Self {
-            nodes: Vec::new(),
+            driver: Driver::default(),
             disks: ids.clone().map(|_| SharedDisk::default()).collect(),
-            isolated: BTreeSet::new(),
-            stalled: BTreeSet::new(),
-            resyncs: Vec::new(),
-            fetched: 0,
-            now: Instant::ZERO,
-            random: 0,
-            inputs: VecDeque::new(),
-            timers: BTreeMap::new(),
-            outcomes: BTreeMap::new(),
-            results: BTreeMap::new(),
-            last_id: 0,
         };
-        for (id, &level) in ids.clone().zip(levels) {
+        let create = |(id, &level)| {
             let layout = Layout::settled(1, ring.clone(), SETTINGS.quorum_config());
             let (options, resources) = cluster.startup(id, level);
-            cluster
-                .nodes
-                .push(Node::create(&options, SETTINGS, layout, resources).unwrap());
-        }
-        ids.for_each(|id| cluster.start(id));
+            Node::create(&options, SETTINGS, layout, resources).unwrap()
+        };
+        let nodes: Vec<_> = ids.zip(levels).map(create).collect();
+        cluster.driver.start(nodes);
         cluster.run_for(Duration::from_millis(100));
         cluster
     }
 
     pub(super) fn node(&self, id: u32) -> &Node<SharedDisk> {
-        &self.nodes[id as usize]
+        &self.driver.nodes()[&NodeId(id)]
     }
 
     /// Restarts a node from its disk, at `level`.
     pub(super) fn restart(&mut self, id: u32, level: Level) {
         let (options, resources) = self.startup(id, level);
-        self.nodes[id as usize] = Node::recover(&options, SETTINGS, resources).unwrap();
-        self.timers.retain(|&(node, _), _| node != id);
-        self.inputs.retain(|&(node, _)| node != id);
-        self.start(id);
+        let node = Node::recover(&options, SETTINGS, resources).unwrap();
+        self.driver.start([node]);
     }
 
     /// Starts a node with an empty disk, and returns the command that adds it.
     pub(super) fn start_joiner(&mut self, level: Level) -> AdminCommand {
         let id = self.disks.len() as u32;
         self.disks.push(SharedDisk::default());
-        let (options, resources) = self.startup(id, level);
-        self.nodes
-            .push(Node::recover(&options, SETTINGS, resources).unwrap());
-        self.start(id);
+        self.restart(id, level);
         AdminCommand::Change(Arc::new(MembershipChange {
             add: vec![spec(id)],
             ..MembershipChange::default()
@@ -129,16 +154,18 @@ impl Cluster {
 
     /// Sets a node's wall clock `ahead` of the cluster's.
     pub(super) fn skew_clock(&mut self, id: u32, ahead: Duration) {
-        let unix_time = self.now.since(Instant::ZERO) + ahead;
-        self.nodes[id as usize].set_wall_clock(self.now, unix_time);
+        let now = self.driver.now();
+        let node = self.driver.nodes_mut().nth(id as usize).unwrap();
+        node.set_wall_clock(now, now.since(Instant::ZERO) + ahead);
     }
 
     /// Tells each node that the clock of `peer` is `ahead` of the cluster's, or not yet known.
     pub(super) fn report_clock(&mut self, peer: u32, ahead: Option<Duration>) {
-        let unix_time = ahead.map(|ahead| self.now.since(Instant::ZERO) + ahead);
-        for id in (0..self.nodes.len() as u32).filter(|&id| id != peer) {
+        let unix_time = ahead.map(|ahead| self.driver.now().since(Instant::ZERO) + ahead);
+        for id in (0..self.disks.len() as u32).filter(|&id| id != peer) {
             let peer = NodeId(peer);
-            self.step(id, Input::PeerClock { peer, unix_time });
+            self.driver
+                .step(NodeId(id), Input::PeerClock { peer, unix_time });
         }
     }
 
@@ -188,44 +215,38 @@ impl Cluster {
     }
 
     pub(super) fn request(&mut self, coordinator: u32, request: Request) -> Outcome {
-        self.last_id += 1;
-        let id = RequestId {
-            number: self.last_id,
-            leg: 0,
-        };
-        self.inputs
-            .push_back((coordinator, Input::Request { id, request }));
-        self.run_until(|cluster| cluster.outcomes.remove(&id))
+        let id = self.next_id();
+        self.driver
+            .send(NodeId(coordinator), Input::Request { id, request });
+        self.await_outcomes(&[id]).remove(0)
     }
 
     /// Passes `requests` to a node as one input, and returns their IDs.
     pub(super) fn start_batch(&mut self, node: u32, requests: Vec<Request>) -> Vec<RequestId> {
-        let ids = (self.last_id + 1..).map(|number| RequestId { number, leg: 0 });
-        let batch: Vec<_> = ids.zip(requests).collect();
-        self.last_id += batch.len() as u64;
-        let ids = batch.iter().map(|&(id, _)| id).collect();
-        self.step(node, Input::Requests(batch));
+        let ids = Vec::from_iter(requests.iter().map(|_| self.next_id()));
+        let batch = ids.iter().copied().zip(requests).collect();
+        self.driver.step(NodeId(node), Input::Requests(batch));
         ids
     }
 
     pub(super) fn await_outcomes(&mut self, ids: &[RequestId]) -> Vec<Outcome> {
-        let outcome = |id| self.run_until(|cluster| cluster.outcomes.remove(id));
+        let outcome = |&id| self.driver.await_outcome(id, TIMEOUT).expect("no reply");
         ids.iter().map(outcome).collect()
     }
 
-    pub(super) fn pending_timers(&self) -> BTreeSet<(u32, Timer)> {
-        self.timers.keys().copied().collect()
+    pub(super) fn pending_timers(&self) -> BTreeSet<(NodeId, Timer)> {
+        self.driver.timers().collect()
     }
 
     /// Returns the number of a resync's requests that have been sent and not yet delivered.
     pub(super) fn queued_fetches(&self) -> usize {
-        let is_fetch = |(_, input): &&(u32, Input)| {
+        let is_fetch = |input: &&Input| {
             matches!(input, Input::Message { message, .. } if matches!(
                 message.contents(),
                 Message::AntiEntropy(AntiEntropyMessage::FetchIfDifferent { .. })
             ))
         };
-        self.inputs.iter().filter(is_fetch).count()
+        self.driver.queued_inputs().filter(is_fetch).count()
     }
 
     /// Returns the nodes that replicate a key, in order of preference.
@@ -249,128 +270,33 @@ impl Cluster {
 
     /// Submits a command, and returns at the moment of its reply.
     pub(super) fn admin(&mut self, node: u32, command: AdminCommand) -> Result<(), AdminError> {
-        self.last_id += 1;
-        let id = self.last_id;
-        self.inputs.push_back((
-            node,
-            Input::Admin {
-                id: Some(id),
-                command,
-            },
-        ));
-        self.run_until(|cluster| cluster.results.remove(&id))
+        let result = self.driver.administer(NodeId(node), command, TIMEOUT);
+        result.expect("no reply")
     }
 
     pub(super) fn run_for(&mut self, duration: Duration) {
-        let end = self.now + duration;
-        while self.advance(end) {}
-        self.now = end;
+        self.driver.run_for(duration);
     }
 
     pub(super) fn run_until<T>(&mut self, mut result: impl FnMut(&mut Self) -> Option<T>) -> T {
-        let end = self.now + Duration::from_secs(60);
+        let end = self.driver.now() + TIMEOUT;
         loop {
             if let Some(result) = result(self) {
                 return result;
             }
-            assert!(self.advance(end), "no reply within a minute");
+            assert!(self.driver.handle_next(end), "no result within a minute");
         }
     }
 
+    fn next_id(&mut self) -> RequestId {
+        let number = self.driver.next_number();
+        RequestId { number, leg: 0 }
+    }
+
     fn startup(&mut self, id: u32, level: Level) -> (StartOptions, NodeResources<SharedDisk>) {
-        let unix_time = self.now.since(Instant::ZERO);
-        let mut options =
-            StartOptions::new(NodeId(id), ClusterId(1), unix_time, next(&mut self.random));
+        let mut options = self.driver.start_options(NodeId(id));
         options.level = level;
         options.peers = (0..self.disks.len() as u32).map(NodeId).collect();
         (options, NodeResources::new(self.disks[id as usize].clone()))
     }
-
-    fn start(&mut self, id: u32) {
-        self.step(id, Input::Start);
-        for other in (0..self.nodes.len() as u32).filter(|&other| other != id) {
-            for (node, peer) in [(id, other), (other, id)] {
-                let is_reached = !self.isolated.contains(&id) && !self.isolated.contains(&other);
-                let (level, peer) = (self.node(peer).level(), NodeId(peer));
-                let input = if is_reached {
-                    Input::PeerLevel { peer, level }
-                } else {
-                    Input::PeerUnreached(peer)
-                };
-                self.inputs.push_back((node, input));
-            }
-        }
-    }
-
-    /// Handles one input, unless there is none before `end`.
-    fn advance(&mut self, end: Instant) -> bool {
-        if let Some((id, input)) = self.inputs.pop_front() {
-            self.step(id, input);
-            return true;
-        }
-        let first = self.timers.iter().min_by_key(|&(_, at)| at);
-        let Some((&(id, timer), &at)) = first.filter(|&(_, &at)| at <= end) else {
-            return false;
-        };
-        self.timers.remove(&(id, timer));
-        self.now = self.now.max(at);
-        self.step(id, Input::Timer(timer));
-        true
-    }
-
-    fn step(&mut self, id: u32, input: Input) {
-        let mut effects = Vec::new();
-        self.nodes[id as usize].step(
-            self.now,
-            &mut || next(&mut self.random),
-            input,
-            &mut effects,
-        );
-        for effect in effects {
-            match effect {
-                Effect::Send {
-                    to: NodeId(to),
-                    message,
-                } => {
-                    if let Some(peer) = self.nodes.get(to as usize)
-                        && !self.isolated.contains(&id)
-                        && !self.isolated.contains(&to)
-                        && let Some(message) = message.for_level(peer.level())
-                    {
-                        if let Message::AntiEntropy(AntiEntropyMessage::Fetched {
-                            records, ..
-                        }) = message.contents()
-                        {
-                            self.fetched += records.len();
-                        }
-                        self.inputs.push_back((
-                            to,
-                            Input::Message {
-                                from: NodeId(id),
-                                message,
-                            },
-                        ));
-                    }
-                }
-                Effect::Reply { id, outcome } => {
-                    assert!(self.outcomes.insert(id, outcome).is_none())
-                }
-                Effect::AdminReply { id, result } => {
-                    assert!(self.results.insert(id, result).is_none())
-                }
-                Effect::SetTimer { id: timer, at } => drop(self.timers.insert((id, timer), at)),
-                Effect::CancelTimer(timer) => drop(self.timers.remove(&(id, timer))),
-                Effect::Observe(Event::DataLost { .. }) => self.resyncs.push(id),
-                Effect::Sync if !self.stalled.contains(&id) => {
-                    self.inputs.push_back((id, Input::Sync))
-                }
-                _ => {}
-            }
-        }
-    }
-}
-
-fn next(state: &mut u64) -> u64 {
-    *state += 1;
-    ringlab::ring::hash::token(&state.to_le_bytes()).0
 }

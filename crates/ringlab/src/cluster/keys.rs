@@ -1,0 +1,328 @@
+//! Reads, writes and lists keys, by the rules in [`api`].
+
+use std::time::Duration;
+
+use super::Cluster;
+use super::driver::CLUSTER_ID;
+use crate::kv::{
+    Bytes, Code, Count, IncrementOptions, ListOptions, Page, ReadOptions, Result, Versions,
+    WriteOptions, Written,
+};
+use crate::ring::NodeId;
+use crate::ring::hash::Token;
+use crate::store::api::{
+    self, ApiError, ApiResult, Deployment, Increment, IndexRequest, IndexSlice, Listing, Operation,
+    OrderedPlan, Presentation, Quorum, Reply, Scan, Write,
+};
+use crate::store::client::{ClientAction, ClientInput};
+use crate::store::model::quorum::Fallback;
+use crate::store::model::settings::Merge;
+use crate::store::model::version::Siblings;
+use crate::store::{Input, Outcome, Request};
+
+/// Requests run one at a time, which orders conditional writes as a sequencer would.
+const DEPLOYMENT: Deployment = Deployment::new(CLUSTER_ID, true);
+
+/// The nodes that served a request.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Route {
+    /// The node that took the request: the key's first running replica, if there is one.
+    pub coordinator: String,
+    /// The replicas whose answers counted towards the quorum. A write also reaches the others that
+    /// are running.
+    pub replicas: Vec<String>,
+    /// The nodes that answered in place of a replica, if the setting `strictness` is `sloppy`.
+    pub fallbacks: Vec<String>,
+}
+
+/// # Keys
+impl Cluster {
+    /// Returns a key's value, or `None` if it is missing or has expired.
+    ///
+    /// # Errors
+    ///
+    /// Fails like [`Self::read`], or with [`Code::Conflict`] if the key has siblings. Those arise
+    /// only from writes with a context, from failed writes, and from quorums that need not overlap.
+    pub fn get(&mut self, key: impl AsRef<[u8]>) -> Result<Option<Bytes>> {
+        self.read(key)?.value()
+    }
+
+    /// Returns all of a key's values with their metadata, and what a later write needs to replace
+    /// them [safely](crate::kv#concurrent-writers).
+    ///
+    /// # Errors
+    ///
+    /// Fails if the key is invalid, or fewer than R of its replicas are running.
+    pub fn read(&mut self, key: impl AsRef<[u8]>) -> Result<Versions> {
+        self.read_with(key, ReadOptions::new())
+    }
+
+    /// Like [`Self::read`], with another R.
+    ///
+    /// # Errors
+    ///
+    /// Fails like [`Self::read`], or if R is out of range.
+    pub fn read_with(&mut self, key: impl AsRef<[u8]>, options: ReadOptions) -> Result<Versions> {
+        Ok(self.execute(options.into_operation(key.as_ref()))?.into())
+    }
+
+    /// Stores a value in place of whatever the key holds.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the key or the value exceeds a [limit](crate::kv), or too few replicas are running.
+    /// In the second case, check [`may_be_stored`](crate::kv::Error::may_be_stored).
+    pub fn put(&mut self, key: impl AsRef<[u8]>, value: impl AsRef<[u8]>) -> Result<Written> {
+        self.put_with(key, value, WriteOptions::new())
+    }
+
+    /// Like [`Self::put`], with an expiry, a condition, a context or other [options](WriteOptions).
+    ///
+    /// # Errors
+    ///
+    /// Fails like [`Self::put`], if an option is invalid, or if the condition does not hold.
+    pub fn put_with(
+        &mut self,
+        key: impl AsRef<[u8]>,
+        value: impl AsRef<[u8]>,
+        options: WriteOptions,
+    ) -> Result<Written> {
+        let operation = options.into_operation(key.as_ref(), Some(value.as_ref()));
+        Ok(self.execute(operation)?.into())
+    }
+
+    /// Deletes a key. It is no error if the key is missing.
+    ///
+    /// # Errors
+    ///
+    /// Fails like [`Self::put`].
+    pub fn delete(&mut self, key: impl AsRef<[u8]>) -> Result<Written> {
+        self.delete_with(key, WriteOptions::new())
+    }
+
+    /// Like [`Self::delete`], with a condition, a context or other quorums.
+    ///
+    /// # Errors
+    ///
+    /// Fails like [`Self::put_with`]. An expiry or a content type is invalid here.
+    pub fn delete_with(&mut self, key: impl AsRef<[u8]>, options: WriteOptions) -> Result<Written> {
+        let operation = options.into_operation(key.as_ref(), None);
+        Ok(self.execute(operation)?.into())
+    }
+
+    /// Returns all keys that start with `prefix`, in byte order.
+    ///
+    /// # Errors
+    ///
+    /// Fails if some part of the ring has fewer than R running replicas.
+    pub fn list(&self, prefix: impl AsRef<[u8]>) -> Result<Vec<Bytes>> {
+        let (mut keys, mut cursor) = (Vec::new(), None);
+        loop {
+            let page = self.fill(ListOptions::key_listing(prefix.as_ref(), cursor)?)?;
+            keys.extend(page.entries.into_iter().map(|entry| entry.key));
+            cursor = page.cursor;
+            if cursor.is_none() {
+                return Ok(keys);
+            }
+        }
+    }
+
+    /// Returns one page of keys with their values. [`ListOptions`] has an example.
+    ///
+    /// # Errors
+    ///
+    /// Fails like [`Self::list`], or if an option is invalid.
+    pub fn list_page(&self, options: ListOptions) -> Result<Page> {
+        Ok(self.fill(options.into_listing()?)?)
+    }
+
+    /// Adds `by` to a counter, and returns the sum. A counter is stored as a decimal integer, a
+    /// missing key counts as 0, and the value keeps its deadline.
+    ///
+    /// # Errors
+    ///
+    /// Fails like [`Self::put`], with [`Code::NotAnInteger`] if the key holds something else, and with
+    /// [`Code::Overflow`] if the sum's magnitude would reach 2<sup>53</sup>.
+    pub fn increment(&mut self, key: impl AsRef<[u8]>, by: i64) -> Result<i64> {
+        Ok(self.increment_with(key, by, IncrementOptions::new())?.value)
+    }
+
+    /// Like [`Self::increment`], but can make a new counter expire, and also returns the deadline.
+    ///
+    /// # Errors
+    ///
+    /// Fails like [`Self::increment`], or if an option is invalid.
+    pub fn increment_with(
+        &mut self,
+        key: impl AsRef<[u8]>,
+        by: i64,
+        options: IncrementOptions,
+    ) -> Result<Count> {
+        self.last_route = None;
+        let increment = options.into_increment(key.as_ref(), by)?;
+        // The check of the condition can find a failed write that the read has missed.
+        for _ in 0..Increment::ATTEMPTS_MAX {
+            let found = self.fetch(increment.key(), Quorum::default())?;
+            let (write, sum) = increment.apply(&found)?;
+            match self.store(&write) {
+                Err(error) if error.code == Code::PreconditionFailed => {}
+                record => return Ok(Count::new(sum, record?.next_expiry())),
+            }
+        }
+        Err(Increment::contended().into())
+    }
+
+    /// Returns the nodes that served the latest read or write of a key, even if that failed. Returns
+    /// `None` if it reached no coordinator.
+    ///
+    /// ```
+    /// let mut cluster = ringlab::Cluster::builder().nodes(["a", "b", "c"]).build()?;
+    /// cluster.crash("a")?;
+    /// cluster.put("user:42", "ada")?;
+    /// let route = cluster.last_route().expect("the put reached a node");
+    /// assert_ne!(route.coordinator, "a");
+    /// assert_eq!(route.replicas.len(), 2);
+    /// # Ok::<(), ringlab::kv::Error>(())
+    /// ```
+    #[must_use]
+    pub const fn last_route(&self) -> Option<&Route> {
+        self.last_route.as_ref()
+    }
+
+    fn execute(&mut self, operation: ApiResult<Operation>) -> ApiResult<Reply> {
+        self.last_route = None;
+        Ok(match operation? {
+            Operation::Read(key, quorum) => self.fetch(&key, quorum)?.into(),
+            Operation::Write(write) => DEPLOYMENT.written(&write, &self.store(&write)?).into(),
+        })
+    }
+
+    fn fetch(&mut self, key: &[u8], quorum: Quorum) -> ApiResult<api::Versions> {
+        let record = self.request(DEPLOYMENT.read_request(key, quorum)?)?;
+        DEPLOYMENT.versions(key, &record)
+    }
+
+    fn store(&mut self, write: &Write) -> ApiResult<Siblings> {
+        if self.config.settings().merge == Merge::LastWriterWins {
+            // The clock decides which write is the last, so no two may share an instant.
+            self.driver.run_for(Duration::from_millis(1));
+        }
+        self.request(DEPLOYMENT.write_request(write)?)
+    }
+
+    /// Has the client carry out a request, and returns the key's record.
+    fn request(&mut self, request: Request) -> ApiResult<Siblings> {
+        let token = request.command().key().token();
+        let coordinator = self.pick_coordinator(token)?;
+        self.client.set_coordinators([coordinator]);
+        let number = self.driver.next_number();
+        let mut input = ClientInput::Submit { number, request };
+        let outcome = loop {
+            // With one coordinator and no backoff, the client needs no random numbers.
+            input = match self.client.step(&mut || 0, input) {
+                Some(ClientAction::Send {
+                    to,
+                    id,
+                    request,
+                    timeout,
+                }) => {
+                    self.driver.send(to, Input::Request { id, request });
+                    let outcome = self.driver.await_outcome(id, timeout);
+                    ClientInput::Reply { id, outcome }
+                }
+                Some(ClientAction::Wait { number, delay }) => {
+                    self.driver.run_for(delay);
+                    ClientInput::BackoffElapsed { number }
+                }
+                Some(ClientAction::Finish { outcome, .. }) => break outcome,
+                None => break None,
+            };
+        };
+        // The replicas outside the quorum finish too.
+        self.driver.run_for(Duration::ZERO);
+        self.last_route = Some(self.route(coordinator, outcome.as_ref()));
+        let Some(outcome) = outcome else {
+            let name = self.name(coordinator);
+            let message = format!("the coordinator {name:?} did not answer; try again");
+            return Err(Code::Timeout.error(message).uncertain_if(true));
+        };
+        api::record_of(outcome)
+            .map_err(|error| self.explain(error, &self.placement.replicas(token)))
+    }
+
+    fn pick_coordinator(&self, token: Token) -> ApiResult<NodeId> {
+        let nodes = self.driver.nodes();
+        let is_serving = |id| nodes.contains_key(&id);
+        let is_healthy = |id| nodes.get(&id).is_some_and(|node| node.is_storage_healthy());
+        let ids = nodes.keys().copied();
+        api::pick_coordinator(&self.placement, token, ids, is_serving, is_healthy)
+            .ok_or_else(|| Code::Unavailable.error("every node has crashed; restart them"))
+    }
+
+    fn route(&self, coordinator: NodeId, outcome: Option<&Outcome>) -> Route {
+        let (replicas, fallbacks): (&[NodeId], &[Fallback]) = match outcome {
+            Some(Outcome::Stored(answer) | Outcome::Values(answer)) => {
+                (&answer.replicas, &answer.fallbacks)
+            }
+            Some(Outcome::QuorumUnreachable {
+                replicas,
+                fallbacks,
+                ..
+            }) => (replicas, fallbacks),
+            Some(Outcome::Refused(_)) | None => (&[], &[]),
+        };
+        let name = |id| self.name(id).to_owned();
+        Route {
+            coordinator: name(coordinator),
+            replicas: replicas.iter().copied().map(name).collect(),
+            fallbacks: fallbacks.iter().map(|other| name(other.node)).collect(),
+        }
+    }
+
+    fn fill(&self, mut listing: Listing) -> ApiResult<Page> {
+        let members = Vec::from_iter(self.placement.ring.nodes().map(|node| node.id));
+        loop {
+            let page = self.scan(listing.scan());
+            if !listing.add(page.map_err(|error| self.explain(error, &members))?) {
+                return Ok(listing.into());
+            }
+        }
+    }
+
+    fn scan(&self, scan: &Scan) -> ApiResult<api::Page> {
+        let ask = |id, request: IndexRequest| -> ApiResult<Option<IndexSlice>> {
+            let node = self.driver.nodes().get(&id);
+            node.map_or(Ok(None), |node| request.read(node))
+        };
+        let mut plan = OrderedPlan::new(scan, self.version, &self.placement)?;
+        for (id, request) in plan.requests() {
+            if let Some(slice) = ask(id, request)? {
+                plan.add_slice(id, slice);
+            }
+        }
+        for (id, request) in plan.lookups() {
+            plan.add_lookup(id, ask(id, request)?);
+        }
+        plan.finish(Presentation {
+            deployment: DEPLOYMENT,
+            merge: self.config.settings().merge,
+            unix_millis: self.unix_millis(),
+        })
+    }
+
+    /// Rewrites the message of a lost quorum, to name the nodes among `replicas` that it lacks.
+    fn explain(&self, mut error: ApiError, replicas: &[NodeId]) -> ApiError {
+        if error.code == Code::QuorumUnreachable {
+            let mut crashed = replicas.to_vec();
+            crashed.retain(|id| self.crashed.contains_key(id));
+            error.message = if crashed.is_empty() {
+                "too few replicas are ready for a quorum; let them catch up with `advance`".into()
+            } else {
+                let remedy = self.restart_advice(&crashed);
+                format!("too few replicas are running for a quorum: {remedy}")
+            };
+        }
+        error
+    }
+}
