@@ -1,4 +1,4 @@
-//! The reasons that a server cannot start.
+//! The reasons that a server cannot start, or a database cannot open.
 
 use std::io;
 use std::net::SocketAddr;
@@ -8,7 +8,7 @@ use ringlab::store::storage::disk::DiskError;
 
 type Source = Box<dyn std::error::Error + Send + Sync>;
 
-/// An error from starting a server. Its message includes that of its source.
+/// An error from starting a server or opening a database. Its message includes that of its source.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum Error {

@@ -1,7 +1,21 @@
-//! An HTTP server for Ringlab's replicated key-value store.
+//! Ringlab's replicated key-value store on real disks: inside a Tokio program, or as an HTTP server.
 //!
 //! One process runs several nodes of the [`ringlab`] core, each on its own thread and directory.
-//! The server is for Unix only, because its durability depends on syncing directories.
+//! The crate is for Unix only, because its durability depends on syncing directories.
+//!
+//! [`Database`] gives the calling program the store, without a socket:
+//!
+//! ```no_run
+//! # async fn example() -> Result<(), Box<dyn std::error::Error>> {
+//! let db = ringlab_server::Database::open("/var/lib/ringlab").await?;
+//! db.put("user:42", "ada").await?;
+//! assert_eq!(db.get("user:42").await?, Some("ada".into()));
+//! db.close().await;
+//! # Ok(())
+//! # }
+//! ```
+//!
+//! [`Server`] serves the same directory to other programs:
 //!
 //! ```no_run
 //! # async fn example() -> Result<(), ringlab_server::Error> {
@@ -14,7 +28,7 @@
 //! # }
 //! ```
 //!
-//! A request passes through these modules in order:
+//! An HTTP request passes through these modules in order:
 //!
 //! | Module | Job |
 //! |---|---|
@@ -34,6 +48,7 @@
 mod config;
 mod error;
 mod server;
+mod database;
 mod listener;
 mod gate;
 mod access;
@@ -52,6 +67,9 @@ pub mod offline;
 
 pub use config::{Config, Peering, Tls};
 pub use dashboard::Dashboard;
+pub use database::{Database, Watcher};
 pub use error::Error;
 pub use listener::Certificate;
+#[doc(no_inline)]
+pub use ringlab::kv;
 pub use server::Server;

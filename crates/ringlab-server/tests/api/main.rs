@@ -22,4 +22,5 @@ mod limits;
 mod timeouts;
 mod operations;
 mod dashboard;
+mod database;
 mod real_services;

@@ -1,0 +1,173 @@
+//! A store inside the calling program, with no listener.
+
+mod lifecycle;
+mod keys;
+mod counters;
+mod watch;
+
+use std::fmt;
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use ringlab::kv;
+use ringlab_client::StoreStatus;
+
+use self::lifecycle::State;
+pub use self::watch::Watcher;
+use crate::api_error::{ApiError, Code};
+use crate::{Config, Error, valkey};
+
+/// The server's advice, and what a program without its routes and flags should do instead.
+const ADVICE: [(&str, &str); 3] = [
+    ("/v1/admin/status", "`Database::status`"),
+    ("`ringlab status`", "`Database::status`"),
+    ("--max-watches", "`Config::watches_max`"),
+];
+
+/// A durable key-value store inside a Tokio program. It does not listen on any socket.
+///
+/// It runs the server's nodes on a data directory, or uses Valkey as the server's gateway does, with
+/// the rules and limits of the HTTP API. The methods for keys are those of [`ringlab::Cluster`], with
+/// the types in [`kv`]. Clones are cheap, and share the store.
+///
+/// ```
+/// use std::time::Duration;
+/// use ringlab_server::Database;
+/// use ringlab_server::kv::WriteOptions;
+///
+/// # #[tokio::main] async fn main() -> Result<(), Box<dyn std::error::Error>> {
+/// # let scratch = tempfile::tempdir()?;
+/// # let path = scratch.path().join("data");
+/// let db = Database::open(&path).await?;
+/// db.put("user:42", "ada").await?;
+/// let half_an_hour = WriteOptions::new().ttl(Duration::from_secs(1800));
+/// db.put_with("session:7", "user:42", half_an_hour).await?;
+/// assert_eq!(db.increment("visits", 1).await?, 1);
+/// db.close().await;
+///
+/// let db = Database::open(&path).await?;
+/// assert_eq!(db.get("user:42").await?, Some("ada".into()));
+/// # db.close().await;
+/// # Ok(())
+/// # }
+/// ```
+///
+/// # Durability and cancellation
+///
+/// A write to a data directory returns once W nodes have synced it. Dropping a future, every handle or
+/// the runtime loses no such write. A write whose future is dropped earlier may or may not be stored.
+///
+/// Dropping the last handle closes the store in the background. [`close`](Self::close) also waits
+/// until the directory is free, for another `Database` or for `ringlab serve`.
+#[derive(Clone)]
+pub struct Database {
+    state: Arc<State>,
+}
+
+impl Database {
+    /// Opens a data directory. If it is missing or empty, creates a store of three nodes in it.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the directory is in use, holds something else, or has a newer format.
+    ///
+    /// # Panics
+    ///
+    /// Panics outside a Tokio runtime that has its timers enabled.
+    pub async fn open(directory: impl Into<PathBuf>) -> Result<Self, Error> {
+        let data = directory.into();
+        let config = Config {
+            data,
+            ..Config::default()
+        };
+        Self::with_config(config).await
+    }
+
+    /// Keeps the keys in Valkey or Redis, single or clustered, at a URL such as
+    /// `redis://127.0.0.1:6379`. A write returns once its primary has it; [`valkey::Options`] can
+    /// require more.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the URL is invalid, or the server is unreachable or unsuitable.
+    ///
+    /// # Panics
+    ///
+    /// Panics outside a Tokio runtime that has its timers and I/O enabled.
+    pub async fn connect(url: impl Into<String>) -> Result<Self, Error> {
+        let config = Config {
+            backend: Some(valkey::Options::new(url)),
+            ..Config::default()
+        };
+        Self::with_config(config).await
+    }
+
+    /// Opens the store that a [`Server`](crate::Server) with this `config` would serve. The options
+    /// that apply are `data`, `nodes`, `settings`, `backend`, `watches_max` and `shutdown_timeout`.
+    ///
+    /// ```no_run
+    /// # async fn example() -> Result<(), ringlab_server::Error> {
+    /// let mut config = ringlab_server::Config::default();
+    /// config.data = "/var/lib/app".into();
+    /// config.nodes = Some(1); // One copy of each key, and one sync for each write.
+    /// let db = ringlab_server::Database::with_config(config).await?;
+    /// # Ok(())
+    /// # }
+    /// ```
+    ///
+    /// # Errors
+    ///
+    /// Fails like [`open`](Self::open) and [`connect`](Self::connect), if an option is invalid, or if
+    /// `peering` is set, which needs a listener.
+    ///
+    /// # Panics
+    ///
+    /// Panics like those methods.
+    pub async fn with_config(config: Config) -> Result<Self, Error> {
+        if config.peering.is_some() {
+            return Err(Error::Config(
+                "a Database does not listen, so it cannot have peers; unset `peering`, or start a \
+                 Server"
+                    .to_owned(),
+            ));
+        }
+        config.check()?;
+        let state = Arc::new(State::open(&config).await?);
+        Ok(Self { state })
+    }
+
+    /// Returns the nodes and their health, as `ringlab status` shows them.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the database is closed.
+    pub fn status(&self) -> kv::Result<StoreStatus> {
+        Ok(self.state.enter()?.store.status())
+    }
+
+    /// Finishes the calls in progress, stops the nodes and frees the data directory. Later calls on
+    /// any clone, and watchers, fail with [`Code::Unavailable`].
+    ///
+    /// A call whose future is neither polled nor dropped delays this by `Config::shutdown_timeout`,
+    /// and keeps the directory locked until it is dropped.
+    pub async fn close(&self) {
+        self.state.close().await;
+    }
+}
+
+fn closed() -> ApiError {
+    Code::Unavailable.error("the database is closed; open it again")
+}
+
+fn reword(mut error: ApiError) -> kv::Error {
+    for (advice, instead) in ADVICE {
+        error.message = error.message.replace(advice, instead);
+    }
+    error.into()
+}
+
+impl fmt::Debug for Database {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Database").finish_non_exhaustive()
+    }
+}

@@ -1,0 +1,172 @@
+//! A database's reads, writes, listings and counters.
+
+use ringlab::kv::{
+    self, Bytes, IncrementOptions, ListOptions, Page, ReadOptions, Versions, WriteOptions, Written,
+};
+use ringlab::store::api::{Listing, Operation, Reply};
+
+use super::{Database, reword};
+use crate::api_error::ApiResult;
+use crate::backend::Backend;
+
+/// # Keys
+impl Database {
+    /// Returns a key's value, or `None` if it is missing or has expired.
+    ///
+    /// # Errors
+    ///
+    /// Fails like [`Self::read`], or with [`Conflict`](kv::Code::Conflict) if the key has siblings. Those arise
+    /// only from writes with a context, from failed writes, and from quorums that need not overlap.
+    pub async fn get(&self, key: impl AsRef<[u8]>) -> kv::Result<Option<Bytes>> {
+        self.read(key).await?.value()
+    }
+
+    /// Returns all of a key's values with their metadata, and what a later write needs to replace
+    /// them [safely](kv#concurrent-writers).
+    ///
+    /// # Errors
+    ///
+    /// Fails if the key is invalid, or the store is unavailable or closed.
+    pub async fn read(&self, key: impl AsRef<[u8]>) -> kv::Result<Versions> {
+        self.read_with(key, ReadOptions::new()).await
+    }
+
+    /// Like [`Self::read`], with another R.
+    ///
+    /// # Errors
+    ///
+    /// Fails like [`Self::read`], or if R is out of range.
+    pub async fn read_with(
+        &self,
+        key: impl AsRef<[u8]>,
+        options: ReadOptions,
+    ) -> kv::Result<Versions> {
+        let operation = options.into_operation(key.as_ref())?;
+        Ok(self.execute(operation).await?.into())
+    }
+
+    /// Stores a value in place of whatever the key holds.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the key or the value exceeds a [limit](kv), or the store is unavailable, full or
+    /// closed. Check [`may_be_stored`](kv::Error::may_be_stored) before you repeat the write.
+    pub async fn put(&self, key: impl AsRef<[u8]>, value: impl AsRef<[u8]>) -> kv::Result<Written> {
+        self.put_with(key, value, WriteOptions::new()).await
+    }
+
+    /// Like [`Self::put`], with an expiry, a condition, a context or other [options](WriteOptions).
+    ///
+    /// # Errors
+    ///
+    /// Fails like [`Self::put`], if an option is invalid, or if the condition does not hold.
+    pub async fn put_with(
+        &self,
+        key: impl AsRef<[u8]>,
+        value: impl AsRef<[u8]>,
+        options: WriteOptions,
+    ) -> kv::Result<Written> {
+        let operation = options.into_operation(key.as_ref(), Some(value.as_ref()))?;
+        Ok(self.execute(operation).await?.into())
+    }
+
+    /// Deletes a key. It is no error if the key is missing.
+    ///
+    /// # Errors
+    ///
+    /// Fails like [`Self::put`].
+    pub async fn delete(&self, key: impl AsRef<[u8]>) -> kv::Result<Written> {
+        self.delete_with(key, WriteOptions::new()).await
+    }
+
+    /// Like [`Self::delete`], with a condition, a context or other quorums.
+    ///
+    /// # Errors
+    ///
+    /// Fails like [`Self::put_with`]. An expiry or a content type is invalid here.
+    pub async fn delete_with(
+        &self,
+        key: impl AsRef<[u8]>,
+        options: WriteOptions,
+    ) -> kv::Result<Written> {
+        let operation = options.into_operation(key.as_ref(), None)?;
+        Ok(self.execute(operation).await?.into())
+    }
+
+    /// Returns all keys that start with `prefix`, in byte order. This is no snapshot, but every key
+    /// that exists throughout the call appears once. On Valkey, it scans the whole store.
+    ///
+    /// # Errors
+    ///
+    /// Fails if a part of the store is unavailable, or it is closed.
+    pub async fn list(&self, prefix: impl AsRef<[u8]>) -> kv::Result<Vec<Bytes>> {
+        let (mut keys, mut cursor) = (Vec::new(), None);
+        loop {
+            let listing = ListOptions::key_listing(prefix.as_ref(), cursor)?;
+            let page = self.fill(listing).await.map_err(reword)?;
+            keys.extend(page.entries.into_iter().map(|entry| entry.key));
+            cursor = page.cursor;
+            if cursor.is_none() {
+                break;
+            }
+        }
+        // Valkey's scan has no order, and may repeat a key.
+        keys.sort_unstable();
+        keys.dedup();
+        Ok(keys)
+    }
+
+    /// Returns one page of keys with their values. [`ListOptions`] has an example.
+    ///
+    /// # Errors
+    ///
+    /// Fails like [`Self::list`], or if an option is invalid.
+    pub async fn list_page(&self, options: ListOptions) -> kv::Result<Page> {
+        self.fill(options.into_listing()?).await.map_err(reword)
+    }
+
+    /// Atomically adds `by` to a counter, and returns the sum. A counter is stored as a decimal
+    /// integer, a missing key counts as 0, and the value keeps its deadline.
+    ///
+    /// # Errors
+    ///
+    /// Fails like [`Self::put`], with [`NotAnInteger`](kv::Code::NotAnInteger) if the key holds something else, and with
+    /// [`Overflow`](kv::Code::Overflow) if the sum's magnitude would reach 2<sup>53</sup>.
+    pub async fn increment(&self, key: impl AsRef<[u8]>, by: i64) -> kv::Result<i64> {
+        let count = self.increment_with(key, by, IncrementOptions::new());
+        Ok(count.await?.value)
+    }
+
+    /// Like [`Self::increment`], but can make a new counter expire, and also returns the deadline.
+    ///
+    /// # Errors
+    ///
+    /// Fails like [`Self::increment`], or if an option is invalid.
+    pub async fn increment_with(
+        &self,
+        key: impl AsRef<[u8]>,
+        by: i64,
+        options: IncrementOptions,
+    ) -> kv::Result<kv::Count> {
+        let increment = options.into_increment(key.as_ref(), by)?;
+        let open = self.state.enter()?;
+        let count = open.counters.add(&*open.backend, &increment);
+        count.await.map_err(reword)
+    }
+
+    async fn execute(&self, operation: Operation) -> kv::Result<Reply> {
+        let open = self.state.enter()?;
+        let backend: &dyn Backend = &*open.backend;
+        backend.execute(&operation).await.map_err(reword)
+    }
+
+    async fn fill(&self, mut listing: Listing) -> ApiResult<Page> {
+        let open = self.state.enter()?;
+        loop {
+            let page = open.backend.scan(listing.scan()).await?;
+            if !listing.add(page) {
+                return Ok(listing.into());
+            }
+        }
+    }
+}
