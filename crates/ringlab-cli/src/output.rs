@@ -12,6 +12,13 @@ use indicatif::{ProgressBar, ProgressStyle};
 use ringlab_client::ApiError;
 use serde_json::{Value, json};
 
+/// The options that the client library's messages name, and the flags that set them.
+const CLIENT_OPTIONS: [(&str, &str); 3] = [
+    ("the URL", "--url"),
+    ("the CA certificate", "--ca-cert"),
+    ("the timeout", "--timeout"),
+];
+
 /// The error code for a key without a value. The server's `not_found` also covers nodes and routes.
 pub(crate) const KEY_NOT_FOUND: &str = "key_not_found";
 /// The error code for a key with several values.
@@ -77,6 +84,11 @@ impl Output {
         }
         if code == "unauthorized" {
             lines.push("note: set --token or --admin-token".into());
+        } else if cause.is_some() {
+            let named = CLIENT_OPTIONS
+                .iter()
+                .filter(|(name, _)| message.contains(name));
+            lines.extend(named.map(|(name, flag)| format!("note: {flag} sets {name}")));
         }
         let error = json!({ "code": code, "message": message, "may_be_stored": may_be_stored });
         self.write(io::stderr(), &json!({ "error": error }), &lines)

@@ -1,4 +1,4 @@
-//! A blocking client for the server's HTTP API. Its error messages name the command's flags.
+//! A blocking client for the server's HTTP API.
 //!
 //! ```no_run
 //! use ringlab_client::http::{Client, Condition, Options, Quorum, WriteOptions};
@@ -127,8 +127,9 @@ impl Client {
             config = config.proxy(None);
         }
         let agent = match &options.ca_certificate {
-            Some(path) => pinning::agent(config.build(), provider, path)
-                .map_err(|error| failure(&format!("--ca-cert {}", path.display()), error))?,
+            Some(path) => pinning::agent(config.build(), provider, path).map_err(|error| {
+                failure(&format!("the CA certificate {}", path.display()), error)
+            })?,
             None => config.build().new_agent(),
         };
         Ok(Self {
@@ -164,14 +165,14 @@ impl Client {
     fn transport_error(&self, error: &ureq::Error, is_write: bool) -> ApiError {
         let (remedy, may_have_arrived) = match error {
             ureq::Error::Io(error) if error.kind() == ErrorKind::ConnectionRefused => {
-                ("start it with `ringlab serve`, or set --url", false)
+                ("start it with `ringlab serve`, or correct the URL", false)
             }
             ureq::Error::Io(error) if error.kind() == ErrorKind::InvalidData => (
-                "check --ca-cert, the scheme of --url and this machine's clock",
+                "check the CA certificate, the URL's scheme and this machine's clock",
                 true,
             ),
-            ureq::Error::Timeout(_) => ("check the server's log, or raise --timeout", true),
-            _ => ("check --url and the server's log", true),
+            ureq::Error::Timeout(_) => ("check the server's log, or raise the timeout", true),
+            _ => ("check the URL and the server's log", true),
         };
         ApiError {
             may_be_stored: is_write && may_have_arrived,
@@ -295,7 +296,7 @@ impl From<Response> for ApiError {
                                nginx's client_max_body_size";
                 return Self::new("too_large", message);
             }
-            let message = format!("unexpected response {status}; check --url");
+            let message = format!("unexpected response {status}; check the URL");
             Self {
                 // A proxy can fail after it has forwarded the request.
                 may_be_stored: status.is_server_error(),
@@ -316,7 +317,7 @@ fn unsupported_if_unknown(error: ApiError) -> ApiError {
     match error.code.as_str() {
         "not_found" => ApiError::new(
             "unsupported",
-            "the server has no such route; upgrade it, or check --url",
+            "the server has no such route; upgrade it, or check the URL",
         ),
         _ => error,
     }
@@ -328,7 +329,7 @@ fn unsupported_if_unknown(error: ApiError) -> ApiError {
 ///
 /// Fails if the connection does, or if the body is not a `T`.
 pub fn read_json<T: DeserializeOwned>(response: Response) -> Result<T, ApiError> {
-    let unreadable = "cannot read the response; check that --url is a Ringlab server";
+    let unreadable = "cannot read the response; check that the URL is that of a Ringlab server";
     serde_json::from_reader(BufReader::new(response.into_body().into_reader()))
         .map_err(|error| failure(unreadable, error))
 }

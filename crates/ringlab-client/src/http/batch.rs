@@ -143,7 +143,10 @@ impl Client {
                 return Ok(results);
             }
             let problem = "the response does not have one result per operation";
-            Err(failure(problem, "check that --url is a Ringlab server"))
+            Err(failure(
+                problem,
+                "check that the URL is that of a Ringlab server",
+            ))
         });
         results.map_err(|error| ApiError {
             may_be_stored: writes,

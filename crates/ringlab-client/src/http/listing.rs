@@ -164,7 +164,7 @@ impl Iterator for Entries<'_> {
             let missing = || {
                 failure(
                     "the page has no values",
-                    "check that --url is a Ringlab server",
+                    "check that the URL is that of a Ringlab server",
                 )
             };
             let values = self.0.values.next().ok_or_else(missing)?;
