@@ -4,6 +4,7 @@
 //! more reliable than absolute times. Times are thread CPU time, except for storage, which uses
 //! wall time. Results are printed as tables and written as JSON.
 
+mod cluster;
 mod comparison;
 mod keyspace;
 mod options;
@@ -44,6 +45,9 @@ fn main() -> ExitCode {
     }
     if selected(Benchmark::Keyspace) {
         result = result.and_then(|()| keyspace::run(&options));
+    }
+    if selected(Benchmark::Cluster) {
+        result = result.and_then(|()| cluster::run(&options));
     }
     if selected(Benchmark::Storage) {
         result = result.and_then(|()| storage::run(&options));

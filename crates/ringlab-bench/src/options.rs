@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use lexopt::prelude::*;
 
 pub(crate) const USAGE: &str = "\
-usage: ringlab-bench [ring | placement | comparison | keyspace | storage] [options]
+usage: ringlab-bench [ring | placement | comparison | keyspace | cluster | storage] [options]
 
 With no name, runs every benchmark except comparison.
 
@@ -32,6 +32,8 @@ pub(crate) enum Benchmark {
     Comparison,
     /// Loading and counting millions of keys.
     Keyspace,
+    /// Reads, writes and a join in `ringlab::Cluster`.
+    Cluster,
     /// The LSM engine against redb and fjall, and a node's use of space and time.
     Storage,
 }
@@ -66,6 +68,7 @@ impl Options {
                 Value(name) if name == "placement" => options.benchmark = Benchmark::Placement,
                 Value(name) if name == "comparison" => options.benchmark = Benchmark::Comparison,
                 Value(name) if name == "keyspace" => options.benchmark = Benchmark::Keyspace,
+                Value(name) if name == "cluster" => options.benchmark = Benchmark::Cluster,
                 Value(name) if name == "storage" => options.benchmark = Benchmark::Storage,
                 Long("rounds") => options.rounds = parser.value()?.parse::<usize>()?.max(1),
                 Long("nodes") => options.nodes = parser.value()?.parse_with(parse_list)?,
