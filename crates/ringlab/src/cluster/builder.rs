@@ -9,6 +9,7 @@ use super::membership::check_size;
 use super::{Cluster, START};
 use crate::kv::{Code, Result};
 use crate::ring::NodeId;
+use crate::ring::hash_ring::{HashRingBuilder, Node};
 use crate::store::api::{ApiError, ApiResult};
 use crate::store::client::Client;
 use crate::store::model::settings::Settings;
@@ -16,7 +17,6 @@ use crate::store::node::{NodeResources, StartOptions};
 use crate::store::protocol::layout::Layout;
 use crate::store::storage::disk::MemoryDisk;
 use crate::store::{self, Config, ConfigError, Parameter};
-use crate::{HashRingBuilder, Node};
 
 /// The server's defaults.
 const DEFAULTS: Settings = Settings {

@@ -3,10 +3,10 @@
 use std::ops::ControlFlow;
 
 use super::Cluster;
-use crate::HashRing;
 use crate::kv::{Bytes, Code, Result};
 use crate::ring::NodeId;
 use crate::ring::hash::token;
+use crate::ring::hash_ring::HashRing;
 use crate::store::Node;
 use crate::store::api::ApiResult;
 use crate::store::model::pair::Key;

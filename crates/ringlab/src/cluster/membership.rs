@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use super::Cluster;
 use crate::kv::{Code, Result};
+use crate::ring::hash_ring::{HashRing, Node};
 use crate::ring::{NodeId, Replication, RingError};
 use crate::store::api::{ApiError, ApiResult};
 use crate::store::model::health::Health;
@@ -14,7 +15,6 @@ use crate::store::storage::RangeSet;
 use crate::store::storage::disk::MemoryDisk;
 use crate::store::supervision::{ClusterState, NodeReport, NodeSummary};
 use crate::store::{self, AdminCommand};
-use crate::{HashRing, Node};
 
 /// Maximum number of nodes, as in the server.
 const NODES_MAX: usize = 64;
