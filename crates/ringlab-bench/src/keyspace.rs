@@ -3,6 +3,7 @@
 
 mod dataset;
 mod memory;
+mod orders;
 
 use std::fs;
 use std::path::Path;
@@ -192,7 +193,7 @@ fn report(
     let json = json!({
         "keys": keys, "nodes": NODES, "virtual_nodes": VIRTUAL_NODES, "peak_bytes": peak_bytes,
         "milliseconds": rows.map(|(operation, time)| json!({"what": operation, "median": time})),
-        "update_speedup": ratio,
+        "update_speedup": ratio, "orders": orders::run()?,
     });
     crate::write_json(&folder.join("keyspace.json"), &json)
 }

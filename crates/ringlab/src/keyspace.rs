@@ -219,6 +219,15 @@ impl Keyspace {
     }
 }
 
+/// Turns a token into a hash for a table or a sample. It is a bijection.
+///
+/// A token will not do by itself. Keys may come in token order or from one node's ranges, and then
+/// share their high bits; those of one node under `hash mod n` may share their low bits.
+pub(crate) const fn spread(token: u64) -> u64 {
+    let product = (token ^ token >> 32).wrapping_mul(0x9e37_79b9_7f4a_7c15);
+    product ^ product >> 32
+}
+
 impl Default for Keyspace {
     /// Returns an empty keyspace.
     fn default() -> Self {

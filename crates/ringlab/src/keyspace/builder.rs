@@ -1,7 +1,4 @@
 //! Collects unsorted keys and merges duplicates.
-//!
-//! Duplicates are found with a hash table that preserves ring order. The table also does most of
-//! the sorting: scanning it yields the rows in nearly sorted token order.
 
 mod slots;
 #[cfg(test)]
@@ -121,7 +118,7 @@ impl KeyspaceBuilder {
     }
 
     /// Starts an incremental sort, so the caller can do other work between steps. This call is
-    /// O(1), and the steps total O(keys).
+    /// O(1), and the steps total O(keys log keys).
     ///
     /// ```
     /// use ringlab::keyspace::KeyspaceBuilder;
@@ -140,10 +137,10 @@ impl KeyspaceBuilder {
     /// ```
     #[must_use]
     pub fn sort(self) -> Sorting {
-        Sorting::new(self.slots.into_vec(), self.columns, self.total.keys)
+        Sorting::new(self.slots.into_buffer(), self.columns, self.total.keys)
     }
 
-    /// Sorts the keys and returns the keyspace. O(keys).
+    /// Sorts the keys and returns the keyspace. O(keys log keys).
     #[must_use]
     pub fn finish(self) -> Keyspace {
         let mut sorting = self.sort();

@@ -1,8 +1,9 @@
 //! Incremental sorting of a builder's rows into a [`Keyspace`]. Between steps the caller can handle
 //! messages, report progress, or cancel by dropping the sort.
 //!
-//! The order comes from the builder's hash table. Columns are then copied in that order one at a
-//! time and each original is freed, so at most one column is duplicated in memory.
+//! Rows are distributed into buckets by the high bits of their tokens, and each bucket is sorted.
+//! Columns are then copied in that order one at a time and each original is freed, so at most one
+//! column is duplicated in memory.
 
 use super::Keyspace;
 use super::arena::Arena;
@@ -11,30 +12,37 @@ use super::column::Column;
 use super::hottest::BlockMaxima;
 use super::token_index::TokenIndex;
 
-/// Rows or slots processed per step, which takes a few milliseconds.
+/// Rows processed per step, which takes a few milliseconds.
 const ROWS_PER_STEP: usize = 1 << 17;
+/// Base-2 logarithm of the most buckets. More would not stay in the processor's cache.
+const BUCKET_BITS_MAX: u32 = 16;
+/// The number of stages, each of which visits every row.
+const STAGES: u64 = 7;
 
 /// A sort in progress, started by [`KeyspaceBuilder::sort`].
 ///
 /// [`KeyspaceBuilder::sort`]: super::KeyspaceBuilder::sort
 pub struct Sorting {
     stage: Stage,
-    /// Slots or rows processed in the current stage.
+    /// Rows processed in the current stage.
     cursor: usize,
-    /// Slots and rows processed across all stages.
+    /// Rows processed across all stages.
     done: u64,
-    total: u64,
     keys: usize,
-    /// The builder's hash table. The first `ordered` slots are sorted.
+    /// Each row's number with the upper half of its token, in the order being built.
     slots: Vec<Slot>,
-    ordered: usize,
+    /// Each bucket's size after counting. While rows are distributed it is the bucket's next free
+    /// position, and afterwards its end.
+    buckets: Vec<usize>,
     columns: Columns,
     keyspace: Keyspace,
 }
 
-/// The stages of the sort: order the slots, then copy each column.
+/// The stages of the sort: three to order the rows, then one to copy each column.
 #[derive(Clone, Copy)]
 enum Stage {
+    Count,
+    Distribute,
     Order,
     Tokens,
     Offsets,
@@ -44,16 +52,17 @@ enum Stage {
 }
 
 impl Sorting {
+    /// `slots` is scratch space for at least `keys` rows.
     pub(super) fn new(slots: Vec<Slot>, columns: Columns, keys: u64) -> Self {
         let keys = usize::try_from(keys).expect("every key is in memory");
+        let bits = (keys / 8).max(2).ilog2().min(BUCKET_BITS_MAX);
         Self {
-            stage: Stage::Order,
+            stage: Stage::Count,
             cursor: 0,
             done: 0,
-            total: (slots.len() + 4 * keys) as u64,
             keys,
             slots,
-            ordered: 0,
+            buckets: vec![0; 1 << bits],
             columns,
             keyspace: empty_keyspace(keys),
         }
@@ -62,28 +71,28 @@ impl Sorting {
     /// Returns the completed and the total amount of work. Only their ratio is meaningful. O(1).
     #[must_use]
     pub const fn progress(&self) -> (u64, u64) {
-        (self.done, self.total)
+        let rows = if self.keys == 0 { 1 } else { self.keys };
+        (self.done, STAGES * rows as u64)
     }
 
-    /// Does a few milliseconds of work, regardless of the key count. The final step returns the
-    /// keyspace; all earlier and later calls return `None`.
+    /// Does a few milliseconds of work, unless over 100,000 keys lie within 1/65,536 of the ring.
+    /// The final step returns the keyspace; all earlier and later calls return `None`.
     pub fn step(&mut self) -> Option<Keyspace> {
-        let total = match self.stage {
-            Stage::Order => self.slots.len(),
-            _ => self.keys,
-        };
-        let end = total.min(self.cursor + ROWS_PER_STEP);
+        let mut end = self.keys.min(self.cursor + ROWS_PER_STEP);
         match self.stage {
-            Stage::Order => self.order(end),
+            Stage::Count => self.count(end),
+            Stage::Distribute => self.distribute(end),
+            Stage::Order => end = self.order(end),
             Stage::Tokens => self.copy_tokens(end),
             Stage::Offsets => self.copy_offsets(end),
             Stage::Requests => self.copy_requests(end),
             Stage::Bytes => self.copy_bytes(end),
             Stage::Done => return None,
         }
-        self.done += (end - self.cursor) as u64;
+        // Without keys, each stage counts as one row.
+        self.done += (end - self.cursor).max(1) as u64;
         self.cursor = end;
-        if end < total {
+        if end < self.keys {
             return None;
         }
         self.cursor = 0;
@@ -94,6 +103,14 @@ impl Sorting {
     fn next_stage(&mut self) -> Option<Keyspace> {
         let keys = self.keys;
         self.stage = match self.stage {
+            Stage::Count => {
+                let mut start = 0;
+                for bucket in &mut self.buckets {
+                    start += std::mem::replace(bucket, start);
+                }
+                Stage::Distribute
+            }
+            Stage::Distribute => Stage::Order,
             Stage::Order => {
                 self.keyspace.tokens.reserve_exact(keys);
                 Stage::Tokens
@@ -123,31 +140,44 @@ impl Sorting {
         None
     }
 
-    /// Insertion-sorts occupied slots into the front of the table. This is fast because slots are
-    /// only out of order within a probe cluster.
-    fn order(&mut self, end: usize) {
-        for source in self.cursor..end {
-            let slot = self.slots[source];
-            if slot.is_free() {
-                continue;
-            }
-            let mut target = self.ordered;
-            while target > 0 && self.is_after(self.slots[target - 1], slot) {
-                self.slots[target] = self.slots[target - 1];
-                target -= 1;
-            }
-            self.slots[target] = slot;
-            self.ordered += 1;
+    /// Returns a row's slot and its bucket.
+    fn locate(&self, row: u32) -> (Slot, usize) {
+        let slot = Slot::new(self.columns.tokens.get(row).0, row);
+        (slot, slot.prefix(self.buckets.len().ilog2()))
+    }
+
+    fn count(&mut self, end: usize) {
+        for row in row_number(self.cursor)..row_number(end) {
+            let (_, bucket) = self.locate(row);
+            self.buckets[bucket] += 1;
         }
     }
 
-    fn is_after(&self, a: Slot, b: Slot) -> bool {
-        if !a.ties_with(b) {
-            return a > b;
+    fn distribute(&mut self, end: usize) {
+        for row in row_number(self.cursor)..row_number(end) {
+            let (slot, bucket) = self.locate(row);
+            self.slots[self.buckets[bucket]] = slot;
+            self.buckets[bucket] += 1;
         }
+    }
+
+    /// Sorts whole buckets up to at least position `end`, and returns the position reached.
+    fn order(&mut self, end: usize) -> usize {
         let columns = &self.columns;
-        let rank = |row| (columns.tokens.get(row), columns.key(row));
-        rank(a.row()) > rank(b.row())
+        let rank = |slot: &Slot| (columns.tokens.get(slot.row()), columns.key(slot.row()));
+        let mut start = self.cursor;
+        let mut bucket = self.buckets.partition_point(|&end| end <= start);
+        while start < end {
+            let slots = &mut self.slots[start..self.buckets[bucket]];
+            slots.sort_unstable();
+            let ties = slots.chunk_by_mut(|a, b| a.ties_with(*b));
+            for tied in ties.filter(|tied| tied.len() > 1) {
+                tied.sort_unstable_by_key(rank);
+            }
+            start = self.buckets[bucket];
+            bucket += 1;
+        }
+        start
     }
 
     fn copy_tokens(&mut self, end: usize) {
@@ -202,7 +232,7 @@ impl Sorting {
 
     /// Takes the finished keyspace out of `self`.
     fn finish(&mut self) -> Keyspace {
-        self.slots = Vec::new();
+        (self.slots, self.buckets) = Default::default();
         let mut keyspace = std::mem::replace(&mut self.keyspace, empty_keyspace(0));
         keyspace.keys = std::mem::replace(&mut self.columns.keys, Arena::new());
         keyspace.token_index.finish(row_number(self.keys));

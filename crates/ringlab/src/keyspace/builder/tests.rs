@@ -58,27 +58,53 @@ fn default_size_is_counted_once() {
 }
 
 #[test]
-fn last_cluster_overruns_table() {
+fn rows_with_the_same_token_are_told_apart() {
     let mut slots = Slots::new();
-    let count = 5_000;
-    let token = |row: u32| Token(u64::MAX - (u64::from(row % 3) << 40));
-    for row in 0..count {
+    let token = |row: u32| Token(u64::from(row % 3));
+    for row in 0..2_000 {
         match slots.find(token(row), |_| false) {
             Probe::Free(slot) => slots.occupy(slot, token(row), row),
             Probe::Taken(row) => panic!("unexpected match with row {row}"),
         }
     }
-    for row in 0..count {
+    for row in 0..2_000 {
         let found = slots.find(token(row), |other| other == row);
         assert!(matches!(found, Probe::Taken(found) if found == row));
         assert!(matches!(slots.find(token(row), |_| false), Probe::Free(_)));
     }
-    let mut rows: Vec<u32> = slots
-        .into_vec()
-        .into_iter()
-        .filter(|slot| !slot.is_free())
-        .map(Slot::row)
-        .collect();
-    rows.sort_unstable();
-    assert_eq!(rows, (0..count).collect::<Vec<_>>());
+}
+
+#[test]
+fn probes_stay_short_for_any_arc_or_remainder() {
+    let shapes: [fn(u64) -> u64; 4] = [
+        |random| random,
+        |random| random >> 3,
+        |random| random | u64::MAX << 40,
+        |random| random << 16,
+    ];
+    for (index, shape) in shapes.into_iter().enumerate() {
+        let mut slots = Slots::new();
+        for row in 0..20_000_u32 {
+            let token = Token(shape(token(&row.to_le_bytes()).0));
+            if let Probe::Free(slot) = slots.find(token, |_| false) {
+                slots.occupy(slot, token, row);
+            }
+        }
+        // Linear probing at this load factor, 0.61, displaces a row by 0.78 slots on average.
+        let displacement = slots.mean_displacement();
+        assert!(displacement < 1.0, "shape {index}: {displacement}");
+    }
+}
+
+#[test]
+fn sorts_the_keys_of_a_narrow_arc() {
+    let keys = (0..200_000_u32).map(u32::to_le_bytes);
+    let mut keys: Vec<_> = keys.filter(|key| token(key).0 >> 57 == 77).collect();
+    let mut builder = KeyspaceBuilder::new(u64::MAX);
+    for key in &keys {
+        builder.push(key, 1, None).unwrap();
+    }
+    let keyspace = builder.finish();
+    keys.sort_by_key(|key| token(key));
+    assert!((0..keyspace.len()).map(|row| keyspace.key(row)).eq(&keys));
 }

@@ -2,6 +2,8 @@
 
 use hashbrown::HashTable;
 
+use crate::keyspace::spread;
+
 /// Each shard grows by itself, so memory never has to hold two copies of the whole table.
 const SHARDS: usize = 64;
 
@@ -27,7 +29,8 @@ impl Distinct {
         }
     }
 
-    pub(crate) fn insert(&mut self, hash: u64) -> Seen {
+    pub(crate) fn insert(&mut self, token: u64) -> Seen {
+        let hash = spread(token);
         // The table itself uses the lowest and highest bits.
         let shard = &mut self.shards[(hash >> 32) as usize % SHARDS];
         if shard.find(hash, |&other| other == hash).is_some() {

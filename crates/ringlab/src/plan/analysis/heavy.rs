@@ -10,7 +10,7 @@ use std::cmp::Reverse;
 
 use super::Seen;
 use super::table::{KeyTable, Row};
-use crate::keyspace::Load;
+use crate::keyspace::{Load, spread};
 use crate::plan::Measure;
 
 const KEYS_MAX: usize = 50_000;
@@ -92,5 +92,5 @@ impl HeavyKeys {
 
 /// Uses bits of the hash that the tables do not.
 const fn counter_of(hash: u64) -> usize {
-    (hash >> 40) as usize % COUNTERS
+    (spread(hash) >> 40) as usize % COUNTERS
 }

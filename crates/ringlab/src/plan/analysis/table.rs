@@ -2,7 +2,7 @@
 
 use hashbrown::HashTable;
 
-use crate::keyspace::Load;
+use crate::keyspace::{Load, spread};
 
 const KEY_BYTES_MAX: usize = 32 << 20;
 
@@ -25,7 +25,7 @@ impl KeyTable {
     pub(super) fn add(&mut self, key: &[u8], hash: u64, load: Load, missed: u64) {
         let entry = self
             .rows
-            .entry(hash, |row| row.hash == hash, |row| row.hash);
+            .entry(spread(hash), |row| row.hash == hash, |row| spread(row.hash));
         let entry = entry.or_insert_with(|| {
             self.key_bytes += key.len();
             Row {
@@ -43,7 +43,9 @@ impl KeyTable {
     }
 
     pub(super) fn contains(&self, hash: u64) -> bool {
-        self.rows.find(hash, |row| row.hash == hash).is_some()
+        self.rows
+            .find(spread(hash), |row| row.hash == hash)
+            .is_some()
     }
 
     /// Returns whether there are more than `limit` keys, or they are too long to keep.
