@@ -77,9 +77,11 @@ impl Import {
             let mut batch = Lines::starting_at(1);
             loop {
                 let line = reader.advance();
+                let next = reader.next_number();
                 let bytes = match line {
                     Ok(Some(Line::Record { .. })) => reader.bytes(),
                     // Blank lines keep the server's line numbers in step with the file's.
+                    Ok(Some(_)) => &vec![b'\n'; (next - reader.number()) as usize],
                     _ => b"\n",
                 };
                 if !batch.bytes.is_empty()
@@ -101,7 +103,6 @@ impl Import {
                         return line.map(|_| skipped);
                     }
                 }
-                let next = reader.number() + 1;
                 if next - batch.first >= BATCH_LINES {
                     uploads.start(replace(&mut batch, Lines::starting_at(next)))?;
                 }
