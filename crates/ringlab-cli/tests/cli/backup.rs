@@ -32,6 +32,43 @@ fn a_backup_restores_into_a_different_cluster() {
 }
 
 #[test]
+fn an_indented_backup_is_restored() {
+    let server = Server::start(&["--nodes=1"]);
+    let indented = |lines: &[&str]| {
+        let indent = |line: &&str| format!("{:#}\n", line.parse::<serde_json::Value>().unwrap());
+        lines
+            .iter()
+            .map(indent)
+            .collect::<String>()
+            .replace('\n', "\r\n")
+    };
+    let (odd, end) = (
+        RECORD.replace("cart", r#"}\"{"#),
+        r#"{"end":true,"keys":2}"#,
+    );
+    let whole = indented(&[HEADER, RECORD, &odd, end]);
+    fs::write(server.path("backup"), &whole).unwrap();
+    assert_eq!(server.json(&["import", "backup"])["keys"], 2);
+    assert_eq!(server.ok(&["list"]).lines().count(), 2);
+
+    // The header takes 5 lines, and a record 13.
+    for (text, message) in [
+        (
+            indented(&[HEADER, RECORD, &odd.replace("YQ", "!!"), end]),
+            "line 19:",
+        ),
+        (
+            whole[..whole.find("Yg").unwrap()].to_owned(),
+            "line 6: the line is truncated",
+        ),
+        (format!("[{HEADER},{RECORD}]"), "one record a line"),
+    ] {
+        fs::write(server.path("backup"), text).unwrap();
+        server.fails(&["import", "backup"], 1, message);
+    }
+}
+
+#[test]
 fn a_damaged_backup_is_reported_with_its_line() {
     let server = Server::start(&["--nodes=1"]);
     let cases: [(&[&str], _); 7] = [
