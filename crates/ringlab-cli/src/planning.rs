@@ -42,8 +42,8 @@ pub(crate) enum Command {
     #[command(mut_args = help::brief)]
     #[command(after_help = "Example: ringlab balance --topology haproxy.cfg --keys access.log")]
     Balance(Box<Invocation<Balance>>),
-    /// Show what losing each node or Kafka broker, pair or zone costs
-    #[command(mut_args = help::brief)]
+    /// Show what losing each node or Kafka broker, pair, host or zone costs
+    #[command(mut_args = help::brief_with_replicas)]
     #[command(after_help = "Example: ringlab failures --topology ring.txt --replicas east=3")]
     Failures(Box<Invocation<Failures>>),
     /// Compare algorithms, clients and virtual-node counts on the same keys
@@ -103,7 +103,10 @@ impl<Q: Question> Invocation<Q> {
         let result = common
             .cluster
             .open(&common.keys, question.target(), Q::COVERS_ALL_TOPICS)
-            .and_then(|cluster| question.answer(&common, cluster));
+            .and_then(|mut cluster| {
+                cluster.keys.notes.extend(common.presentation.unused());
+                question.answer(&common, cluster)
+            });
         common.presentation.output.finish(result.map_err(name_flag))
     }
 }
@@ -158,9 +161,9 @@ impl Question for Plan {
 
 #[derive(Args)]
 pub(crate) struct Balance {
-    /// Load to even out: keys, bytes or requests
-    #[arg(long, value_name = "MEASURE", default_value = "requests")]
-    by: Measure,
+    /// Load to even out: keys, bytes or requests [default: requests]
+    #[arg(long, value_name = "MEASURE")]
+    by: Option<Measure>,
     /// Share of the keys that may move
     #[arg(long, value_name = "SHARE", default_value = "10%", value_parser = units::share)]
     budget: f64,
@@ -174,7 +177,7 @@ pub(crate) struct Balance {
 impl Question for Balance {
     fn answer(self, common: &Common, mut cluster: Cluster) -> Result<()> {
         let mut options = Options::default();
-        (options.by, options.budget) = (Some(self.by), self.budget);
+        (options.by, options.budget) = (self.by, self.budget);
         options.weights_are_capacity = self.weights_are_capacity;
         let files = self.artifacts.prepare(&mut cluster)?;
         let mut balance = cluster

@@ -72,11 +72,15 @@ fn binary_dump(head: &[u8]) -> Result<&'static Encoding, ReadError> {
     if before_zero.contains(&b'\t') {
         return Ok(UTF_8);
     }
-    Err(ReadError::Invalid(
+    Err(binary_keys())
+}
+
+pub(super) fn binary_keys() -> ReadError {
+    ReadError::Invalid(
         "the file is not text; print binary keys with a key.deserializer or as hexadecimal, and \
          set the key type"
             .into(),
-    ))
+    )
 }
 
 /// Recognizes UTF-16 by its byte order mark, or by the zero half of each ASCII character.

@@ -10,7 +10,7 @@ use super::number::{self, is_number};
 use super::options::needs;
 use super::report::excerpt;
 use super::split::Sample;
-use super::{Column, Options, ReadError, Report, Role, Syntax};
+use super::{Column, Options, ReadError, Report, Role, Syntax, charset};
 
 const PREVIEW_ROWS: usize = 5;
 
@@ -59,6 +59,11 @@ pub(super) fn map(
     {
         return Err(needs("decimal", "the decimal mark is either . or ,"));
     }
+    if sample.names.is_some() && options.header == Some(true) {
+        report.note(format!(
+            "The option header has no effect, because the format {syntax} has none."
+        ));
+    }
     let has_header = !sample.rows.is_empty()
         && sample.names.is_none()
         && options
@@ -102,6 +107,10 @@ pub(super) fn map(
     columns.taken.extend(key_rest.iter().chain(&partition));
     let [key, requests, bytes] = columns.assign(options)?;
     let key = key.ok_or_else(|| needs("keyColumn", "the keys need a column"))?;
+    let binary_keys = columns.values(key).filter(|key| key.contains('\0')).count();
+    if syntax == Syntax::KafkaConsole && partition.is_none() && 2 * binary_keys > rows.len() {
+        return Err(charset::binary_keys());
+    }
     let is_padded = |row: &Vec<String>| {
         row.get(key)
             .is_none_or(|field| field.trim_matches(' ') != field)

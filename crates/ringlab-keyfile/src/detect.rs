@@ -93,19 +93,17 @@ pub(super) fn body<'a>(
             "which precedes the data",
         );
     }
-    if syntax == Syntax::Lines
+    if options.has_records() || syntax == Syntax::KafkaConsole {
+        report
+            .notes
+            .extend(records::caveat(syntax, from(start), &sample, options));
+    } else if syntax == Syntax::Lines
         && options.format.is_none()
         && sample
             .iter()
             .any(|line| line.contains([',', ';', '\t', ' ']))
     {
         report.note("Each whole line is a key, including its commas and spaces. If there are columns, set the format.");
-    } else if syntax == Syntax::Lines
-        && options.format.is_none()
-        && options.has_records()
-        && sample.iter().any(|line| line.starts_with(['{', '[', '"']))
-    {
-        report.note("Each whole line is a key, including its quotes and braces. If only a field is the key, set the key column.");
     }
     report.format = Some(syntax);
     Ok(Body {
@@ -151,7 +149,12 @@ fn syntax(head: &[u8], lines: &[&str], options: &Options) -> Result<Syntax, Read
         return Ok(Syntax::Lines);
     };
     let layout = kafka::Layout::of(head);
-    if layout.is_evident() && (layout.has_tabs() || options.has_records()) {
+    let has_json_values = layout.guessed_separator().is_some()
+        && options.header != Some(true)
+        && options.key_column.as_deref() != Some("line");
+    if layout.is_evident() && layout.has_tabs()
+        || options.has_records() && (layout.is_evident() || has_json_values)
+    {
         return Ok(Syntax::KafkaConsole);
     } else if options.has_records()
         && let Some(syntax) = records::syntax(head, lines, options)?

@@ -69,6 +69,12 @@ impl Rows {
         {
             return Ok(());
         }
+        if let Some(partition) = record.as_ref().ok().and_then(|fields| self.unread(fields)) {
+            report.rows += 1;
+            report.dump.unread += 1;
+            report.dump.count_without_key(partition, 1);
+            return Ok(());
+        }
         let outcome = match record.and_then(|fields| self.parse(&fields)) {
             Ok(row) if self.is_total(&row, report) => {
                 report.skip(line, &row.key, "a total");
@@ -109,9 +115,15 @@ impl Rows {
         let is_opaque = self.has_records && is_dump;
         if self.has_records && key == kafka::NULL {
             report.dump.keyless = report.dump.keyless.saturating_add(requests);
+            if let Some(partition) = row.partition {
+                report.dump.count_without_key(partition, requests);
+            }
             return Ok(());
         } else if is_opaque && key.is_empty() {
             report.dump.empty = report.dump.empty.saturating_add(requests);
+            if let Some(partition) = row.partition {
+                report.dump.count(partition, requests, 0);
+            }
             return Ok(());
         }
         let key = match self.mapping.syntax {
@@ -121,12 +133,6 @@ impl Rows {
             _ if self.options.encoding.is_some() || is_opaque => key.into(),
             _ => self.fallback.decode(key, line, report),
         };
-        if let Some(partition) = row
-            .partition
-            .filter(|_| (1..=KEY_BYTES_MAX).contains(&key.len()))
-        {
-            report.dump.observe(&key, partition);
-        }
         for (sum, amount) in self.sums.iter_mut().zip([row.requests, row.bytes]) {
             *sum = sum.saturating_add(amount.unwrap_or(0));
         }
@@ -135,7 +141,25 @@ impl Rows {
         } else {
             sink(&key, requests, row.bytes)
         };
-        outcome.map_err(BadRowReason::Key)
+        outcome.map_err(BadRowReason::Key)?;
+        if let Some(partition) = row.partition.filter(|_| key.len() <= KEY_BYTES_MAX) {
+            report.dump.observe(&key, partition);
+            report
+                .dump
+                .count(partition, requests, row.bytes.unwrap_or(0));
+        }
+        Ok(())
+    }
+
+    /// Returns the partition of a dumped record whose key is binary. Such a key may contain tabs and
+    /// line breaks, so the dump does not show where it ends.
+    fn unread(&self, fields: &Fields<'_>) -> Option<u32> {
+        let column = self.mapping.partition?;
+        let is_binary = fields
+            .get(self.mapping.key)
+            .is_none_or(|key| key.contains(&0));
+        (self.mapping.syntax == Syntax::KafkaConsole && is_binary)
+            .then(|| kafka::partition(fields.get(column)?))?
     }
 
     /// Recognizes a footer, or the header again where files were concatenated or output was paged.

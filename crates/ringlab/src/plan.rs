@@ -22,6 +22,7 @@
 
 mod options;
 mod terms;
+mod headline;
 mod dump;
 mod analysis;
 mod clients;

@@ -5,6 +5,7 @@ import { readFileSync } from 'node:fs';
 import { expect, file, test } from '../support/plan.mjs';
 
 const report = (name) => readFileSync(new URL(`../../../crates/ringlab/vectors/reports/${name}`, import.meta.url), 'utf8');
+const question = (name) => readFileSync(new URL(`../../../crates/ringlab/vectors/questions/${name}`, import.meta.url), 'utf8');
 const upstream = (key) => `upstream a { hash ${key} consistent; server a:80; server b:80; }`;
 const LOG = Array.from(
   { length: 30 },
@@ -30,6 +31,30 @@ test('a Kafka dump is read as records, whether it or the topic comes first', { t
   await expect(plan.results).toContainText('20 of 40 records have no key');
   await plan.load(file('dump.txt', report('dump-other-client.txt')));
   await expect(plan.results).toContainText('written by the librdkafka partitioner on 7 partitions');
+});
+
+test('the partitions in a dump are the load, even without keys', { tag: '@long' }, async ({ plan }) => {
+  await plan.text.fill(question('orders.txt'));
+  await plan.answered();
+  await plan.load(file('nulls.txt', question('dump-null-keys.txt')));
+  await expect(plan.results).toContainText('is 4, with 80.0% of the requests');
+  await plan.load(file('longs.txt', question('dump-long-keys.txt')));
+  await expect(plan.results).toContainText('is 0, with 33.3% of the requests');
+});
+
+test('a put does not change the number of keys that Plan says it uses', { tag: '@long' }, async ({ plan }) => {
+  await plan.role('link', 'Cluster').click();
+  await plan.request('Put', 'cart', 'eggs');
+  await plan.role('link', 'Plan').click();
+  await plan.addNode();
+  await expect(plan.results).toContainText(/Using 1,000 keys from the generator\. Plans leave out.* of 1,000 keys/s);
+});
+
+test('the nodes on one host fail together', { tag: '@long' }, async ({ plan }) => {
+  await plan.text.fill(question('redis-pair-on-one-host.txt'));
+  await plan.tab('Failure impact');
+  await expect(plan.results).toContainText('Losing the worst host, 192.0.2.3,');
+  await expect(plan.results).toContainText(/Hosts that can fail\s*2 of 3/);
 });
 
 test('brokers go down in every topic, also through a link', { tag: '@long' }, async ({ plan, page }) => {

@@ -14,7 +14,8 @@ use super::cluster::Cluster;
 pub(super) struct ChangeArgs {
     /// Add a node, or a broker of a described Kafka topic
     ///
-    /// A node is HOST:PORT, optionally followed by name=, weight=, zone= or tokens=
+    /// A node is HOST:PORT, optionally followed by name=, weight= or zone=. For Cassandra,
+    /// tokens=16 stands for 16 random tokens, and tokens=-42,97 for those positions
     #[arg(long, value_name = "NODE")]
     add: Vec<String>,
     /// Remove a node or broker, by name, address or id

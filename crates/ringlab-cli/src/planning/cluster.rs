@@ -17,6 +17,7 @@ use super::sides::divide;
 use crate::valkey::Certificates;
 
 const LIVE: &str = "Live cluster";
+const RATE: NonZeroU32 = NonZeroU32::new(10_000).expect("it is not zero");
 
 #[derive(Args)]
 #[command(next_help_heading = "Cluster")]
@@ -60,9 +61,9 @@ pub(super) struct ClusterArgs {
     /// Read slots, keys and sizes from a live Valkey or Redis Cluster, without changing it
     #[arg(long, env = "RINGLAB_FROM", hide_env_values = true, value_name = "URL", help_heading = LIVE)]
     from: Option<String>,
-    /// Keys to read per second with --from
-    #[arg(long, value_name = "COUNT", default_value = "10000", help_heading = LIVE)]
-    rate: NonZeroU32,
+    /// Keys to read per second with --from [default: 10000]
+    #[arg(long, value_name = "COUNT", help_heading = LIVE)]
+    rate: Option<NonZeroU32>,
     #[command(flatten, next_help_heading = LIVE)]
     certificates: Certificates,
 }
@@ -89,7 +90,8 @@ impl ClusterArgs {
             inputs.iter().filter(|&path| path == Path::new("-")).count() < 2,
             "only one of --topology, --keys and --to can be stdin"
         );
-        let connect = |url: &String| Live::connect(&self.certificates.options(url), self.rate);
+        let rate = self.rate.unwrap_or(RATE);
+        let connect = |url: &String| Live::connect(&self.certificates.options(url), rate);
         let live = self.from.as_ref().map(connect).transpose()?;
         let mut options = self.options()?;
         options.all_topics = all_topics && self.pool.is_none();
@@ -115,14 +117,56 @@ impl ClusterArgs {
             Some(target) => divide(&options, &text, target),
             None => [options.clone(), options],
         };
+        self.check_system(&text, target.as_ref(), &after)?;
         let flag = self.partitioner.map_or("algorithm", |_| "partitioner");
         let topology = text.parse(before, flag)?;
+        let mut keys = Keys::new(keys, &topology, live);
+        if self.rate.is_some() && self.from.is_none() {
+            keys.notes
+                .push("Ignored --rate, because there is no --from.".to_owned());
+        }
         Ok(Cluster {
-            keys: Keys::new(keys, &topology, live),
+            keys,
             target: target.map(|target| target.parse(after, flag)).transpose()?,
             topology,
             inputs,
         })
+    }
+
+    /// Refuses a `--system` that applies to no file, and that `--nodes` or `--partitions` contradicts.
+    fn check_system(&self, text: &Text, target: Option<&Text>, after: &ParseOptions) -> Result<()> {
+        let Some(system) = self.system.filter(|_| text.system.is_some()) else {
+            return Ok(());
+        };
+        let is_implied = match self.partitions {
+            Some(_) => system == Source::Kafka,
+            None => {
+                let algorithm = self.algorithm.map_or("ring", Descriptor::name);
+                system == Source::Nodes || algorithm.starts_with(system.name())
+            }
+        };
+        let is_targets = target.is_some_and(|target| {
+            Topology::inspect(&target.bytes, after.system).is_ok_and(|file| file.system == system)
+        });
+        if is_implied || is_targets {
+            return Ok(());
+        }
+        let remedy = match system {
+            _ if self.partitions.is_some() => "leave out --system".to_owned(),
+            Source::Kafka => {
+                "for a Kafka topic, give --partitions COUNT instead of both".to_owned()
+            }
+            Source::Redis | Source::Cassandra => {
+                "give that system's output with --topology".to_owned()
+            }
+            Source::Envoy => "use --algorithm envoy-ring-hash or envoy-maglev instead".to_owned(),
+            Source::Graphite => "use --algorithm carbon_ch or fnv1a_ch instead".to_owned(),
+            _ => format!("use --algorithm {system} instead"),
+        };
+        bail!(
+            "--system {system} describes a file, and does not apply to {}; {remedy}",
+            text.origin
+        )
     }
 
     fn options(&self) -> Result<ParseOptions> {

@@ -3,7 +3,7 @@
 use clap::Arg;
 
 /// The arguments that `-h` lists. `--help` lists all.
-const ESSENTIAL: [&str; 14] = [
+const ESSENTIAL: [&str; 15] = [
     "key",
     "topology",
     "nodes",
@@ -12,6 +12,7 @@ const ESSENTIAL: [&str; 14] = [
     "add",
     "remove",
     "disable",
+    "to_partitions",
     "to",
     "budget",
     "write_quorum",
@@ -23,4 +24,13 @@ const ESSENTIAL: [&str; 14] = [
 pub(super) fn brief(argument: Arg) -> Arg {
     let is_essential = ESSENTIAL.contains(&argument.get_id().as_str());
     argument.hide_short_help(!is_essential)
+}
+
+/// Like [`brief`], for the command whose answer depends most on the number of copies.
+pub(super) fn brief_with_replicas(argument: Arg) -> Arg {
+    if argument.get_id() == "replicas" {
+        argument
+    } else {
+        brief(argument)
+    }
 }

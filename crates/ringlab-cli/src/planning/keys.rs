@@ -65,6 +65,29 @@ pub(super) struct KeyArgs {
 }
 
 impl KeyArgs {
+    /// Returns a note on the flags that describe a key file, if there is none.
+    fn unused(&self) -> Option<String> {
+        let flags = [
+            ("--format", self.format.is_some()),
+            ("--encoding", self.encoding.is_some()),
+            ("--skip-lines", self.skip_lines.is_some()),
+            ("--header", self.header.is_some()),
+            ("--key-column", self.key_column.is_some()),
+            ("--requests-column", self.requests_column.is_some()),
+            ("--bytes-column", self.bytes_column.is_some()),
+            ("--decimal", self.decimal.is_some()),
+            ("--keep-totals", self.keep_totals),
+        ];
+        let given = flags.into_iter().filter(|&(_, is_given)| is_given);
+        let given: Vec<_> = given.map(|(flag, _)| flag).collect();
+        (self.keys.is_none() && !given.is_empty()).then(|| {
+            format!(
+                "Ignored {}, because there is no --keys file.",
+                given.join(", ")
+            )
+        })
+    }
+
     fn options(&self, topology: &Topology) -> Options {
         let mut options = Options::default();
         options.hashed = Some(topology.hashed());
@@ -87,7 +110,7 @@ pub(super) struct Keys {
     live: Option<Live>,
     /// How the file was read.
     pub(super) report: Option<Report>,
-    /// Caveats of reading a live cluster.
+    /// Caveats of reading a live cluster, and flags that have no effect.
     pub(super) notes: Vec<String>,
     /// Keeps the keys of an analysis for a second pass.
     pub(super) spool: Option<Spool>,
@@ -98,7 +121,7 @@ impl Keys {
         Self {
             path: args.keys.clone(),
             options: args.options(topology),
-            notes: Vec::new(),
+            notes: Vec::from_iter(args.unused()),
             live,
             report: None,
             spool: None,

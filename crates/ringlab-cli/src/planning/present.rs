@@ -43,6 +43,12 @@ impl Presentation {
         limit.unwrap_or(usize::MAX)
     }
 
+    /// Returns a note on a flag that the chosen format ignores.
+    pub(super) fn unused(&self) -> Option<String> {
+        (self.rows.is_some() && (self.csv || self.output.json))
+            .then(|| "--rows has no effect, because CSV and JSON have every row.".to_owned())
+    }
+
     pub(super) fn print(
         &self,
         result: &(impl Report + Serialize),

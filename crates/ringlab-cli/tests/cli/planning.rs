@@ -1,6 +1,8 @@
 //! The planning commands.
 
 mod answers;
+mod inputs;
+mod questions;
 mod real_services;
 mod released_json;
 mod reports;
@@ -98,6 +100,14 @@ fn short_help_fits_one_screen() {
             help.lines().count() <= 24 && help.contains("Example:"),
             "{help}"
         );
+        let example = help.split("Example:").collect::<Vec<_>>();
+        for flag in example[1]
+            .split_whitespace()
+            .filter(|word| word.starts_with("--"))
+        {
+            assert!(example[0].contains(&format!("{flag} ")), "{command} {flag}");
+        }
+        assert_eq!(help.contains("--to-partitions"), help.contains("--add"));
         assert!(cli.ok(&[command, "--help"]).contains("--key-column"));
     }
 }

@@ -7,6 +7,7 @@ use serde_json::{Map, Value};
 use super::{DELIMITED, ambiguous, fields, is_header, json_syntax, mostly, tool_syntax};
 use crate::columns::{STANDARD_NAMES, is_lone_header};
 use crate::number::is_number;
+use crate::split::kafka::Layout;
 use crate::{Options, ReadError, Role, Syntax};
 
 /// Returns `None` to leave a table or a JSON document to the general rules.
@@ -45,6 +46,44 @@ pub(super) fn syntax(
         }
     }
     Ok(Some(Syntax::Lines))
+}
+
+/// Says what is taken as the key, if that could be a value or could include one.
+pub(super) fn caveat(
+    syntax: Syntax,
+    head: &[u8],
+    lines: &[&str],
+    options: &Options,
+) -> Option<String> {
+    let any = |test: fn(&str) -> bool| lines.iter().any(|line| test(line));
+    let note = match (syntax, Layout::of(head)) {
+        (Syntax::KafkaConsole, layout) => match layout.guessed_separator() {
+            Some(separator) => {
+                return Some(format!(
+                    "Each line is taken as a key, the delimiter {:?} and a JSON value, as from kcat \
+                     -K, which prints a null key as an empty one. If whole lines are keys, set the \
+                     format to lines.",
+                    String::from_utf8_lossy(separator)
+                ));
+            }
+            None if layout.has_one_field() => {
+                "Each record has one field, which is taken as its key. If that is its value, dump \
+                 the topic again with print.key=true."
+            }
+            None => return None,
+        },
+        (Syntax::Lines, _) if options.format.is_some() => return None,
+        (Syntax::Lines, _) if any(|line| line.starts_with(['{', '[', '"'])) => {
+            "Each whole line is a key, including its quotes and braces. If only a field is the key, \
+             set the key column; if these are values, dump the topic again with print.key=true."
+        }
+        (Syntax::Lines, _) if any(|line| line.contains([':', '|', '=', ',', ';', ' '])) => {
+            "Each whole line is a key. If there are columns, set the format; if a delimiter and a \
+             value follow the key, as from kcat -K, dump the topic again with a tab between them."
+        }
+        _ => return None,
+    };
+    Some(note.to_owned())
 }
 
 /// A record could pass for a header by the general rules, so this needs numbers below it, or a

@@ -1,8 +1,9 @@
-//! Splits the records that Kafka's console consumer prints, and those of `kcat -J`.
+//! Splits the records that Kafka's console consumer prints, and those of `kcat -J` and `kcat -K`.
 //!
 //! Nothing is quoted or escaped in the former, so a key is exactly the bytes between two separators.
 
 use serde::Deserialize;
+use serde::de::IgnoredAny;
 
 use super::{Buffer, Record};
 use crate::BadRowReason;
@@ -26,10 +27,15 @@ const SEPARATOR_BYTES: &[u8] = b" ,:;|-=>";
 /// The number of further lines that decide whether there is a column of headers.
 const HEADER_LINES: usize = 20;
 
+/// The most places in a line at which a JSON value is looked for.
+const VALUE_STARTS_MAX: usize = 16;
+
 /// The columns of a dump.
 #[derive(Default)]
 pub(crate) struct Layout {
     is_json: bool,
+    /// Whether the separator is known only from the JSON values that follow it.
+    precedes_json: bool,
     separator: Vec<u8>,
     /// The number of labelled columns, which come first.
     labels: usize,
@@ -49,9 +55,15 @@ impl Layout {
     /// Finds the columns from the first lines of a dump.
     pub(crate) fn of(head: &[u8]) -> Self {
         let lines = head.split(|&byte| byte == b'\n');
-        let mut lines = lines.filter(|line| !line.trim_ascii().is_empty() && !is_status(line));
-        let first = lines.next().unwrap_or_default();
-        let first = first.strip_suffix(b"\r").unwrap_or(first);
+        let lines = lines.filter(|line| !line.trim_ascii().is_empty() && !is_status(line));
+        let lines = lines.map(|line| line.strip_suffix(b"\r").unwrap_or(line));
+        let mut sample: Vec<_> = lines.take(1 + HEADER_LINES).collect();
+        // A stray line above labelled records is a bad row, and says nothing about their layout.
+        let is_labelled = |line: &&[u8]| label(line).is_some();
+        if 2 * sample.iter().copied().filter(is_labelled).count() > sample.len() {
+            sample.drain(..sample.iter().position(is_labelled).unwrap_or(0));
+        }
+        let first = sample.first().copied().unwrap_or_default();
         let mut layout = Self {
             separator: b"\t".to_vec(),
             ..Self::default()
@@ -59,6 +71,14 @@ impl Layout {
         if is_json_record(first) {
             (layout.is_json, layout.names) = (true, vec!["partition", "key"]);
             return layout;
+        }
+        if let Some(separator) = separator_before_json(&sample) {
+            return Self {
+                precedes_json: true,
+                separator: separator.to_vec(),
+                names: vec!["key", "value"],
+                ..layout
+            };
         }
         let mut rest = first;
         while let Some((name, after)) = label(rest) {
@@ -80,7 +100,7 @@ impl Layout {
             layout.separator = b"\t".to_vec();
         }
         let fields: Vec<_> = layout.split(rest, 3).collect();
-        let has_headers = layout.has_headers([first].into_iter().chain(lines.take(HEADER_LINES)));
+        let has_headers = layout.has_headers(sample.into_iter());
         layout.names.extend(has_headers.then_some("headers"));
         layout.names.push("key");
         layout
@@ -106,6 +126,16 @@ impl Layout {
         self.is_json || self.labels > 0
     }
 
+    /// Returns the separator if the lines are keys and JSON values, as from `kcat -K:`.
+    pub(crate) fn guessed_separator(&self) -> Option<&[u8]> {
+        self.precedes_json.then_some(&self.separator)
+    }
+
+    /// Returns whether a line has only one field besides its labels, which may be a key or a value.
+    pub(crate) fn has_one_field(&self) -> bool {
+        !self.is_json && self.names.last() == Some(&"key")
+    }
+
     pub(crate) fn has_tabs(&self) -> bool {
         self.separator == b"\t"
     }
@@ -120,6 +150,10 @@ impl Layout {
             let key = record.key.as_ref().map_or(NULL, String::as_bytes);
             return Ok(buffer.fill([record.partition.to_string().as_bytes(), key]));
         }
+        if self.precedes_json {
+            let (key, value) = self.split_before_json(line).ok_or(BadRowReason::NoKey)?;
+            return Ok(buffer.fill([key, value]));
+        }
         let mut rest = line;
         let mut fields = Vec::with_capacity(self.names.len());
         for _ in 0..self.labels {
@@ -133,11 +167,30 @@ impl Layout {
         // Without a column of values, a key ends at a tab but may contain a custom separator.
         let pieces = remaining + usize::from(self.has_tabs() && self.names.last() == Some(&"key"));
         fields.extend(self.split(rest, pieces).take(remaining));
-        // A shorter line continues the previous record's value.
         if fields.len() < self.names.len() {
-            return Err(BadRowReason::NoKey);
+            // Without labels, the line continues the previous record's value. With them, it is a
+            // record whose key has a line break.
+            if self.labels == 0 {
+                return Err(BadRowReason::NoKey);
+            }
+            fields.truncate(self.labels);
         }
         Ok(buffer.fill(fields))
+    }
+
+    /// Splits a key, which may contain the separator, from its value.
+    fn split_before_json<'a>(&self, line: &'a [u8]) -> Option<(&'a [u8], &'a [u8])> {
+        let separator = &self.separator[..];
+        let mut starts = value_starts(line).filter(|&start| line[..start].ends_with(separator));
+        // Only a key that is JSON itself has such places inside it.
+        let start = starts.find(|&start| !line.starts_with(b"{") || is_json(&line[start..]));
+        // A tombstone has no value.
+        let last = || {
+            line.windows(separator.len())
+                .rposition(|window| window == separator)
+        };
+        let end = start.map(|start| start - separator.len()).or_else(last)?;
+        Some((&line[..end], &line[end + separator.len()..]))
     }
 
     /// Splits `text` into at most `limit` fields.
@@ -170,6 +223,34 @@ fn label(text: &[u8]) -> Option<(&'static str, &[u8])> {
         });
         (rest.len() < value.len() || !start.ends_with(':')).then_some((name, rest))
     })
+}
+
+/// Returns the separator that most of `lines` have between a key and a JSON object.
+fn separator_before_json<'a>(lines: &[&'a [u8]]) -> Option<&'a [u8]> {
+    let separator = |line: &'a [u8]| {
+        let start = value_starts(line).find(|&start| is_json(&line[start..]))?;
+        let before = line[..start].iter().rev();
+        let length = before
+            .take_while(|byte| SEPARATOR_BYTES.contains(byte))
+            .count();
+        let is_dump = length > 0 && !line.contains(&b'\t') && label(line).is_none();
+        is_dump.then(|| &line[start - length..start])
+    };
+    let separators: Vec<_> = lines.iter().filter_map(|line| separator(line)).collect();
+    // A longer one includes the end of a key.
+    let shortest = separators.iter().min_by_key(|separator| separator.len())?;
+    let agreeing = separators.iter().filter(|other| other.ends_with(shortest));
+    (2 * agreeing.count() > lines.len()).then_some(shortest)
+}
+
+/// Iterates over the places at which a JSON object could start.
+fn value_starts(line: &[u8]) -> impl Iterator<Item = usize> {
+    let starts = (0..line.len()).filter(|&at| line[at] == b'{');
+    starts.take(VALUE_STARTS_MAX)
+}
+
+fn is_json(text: &[u8]) -> bool {
+    serde_json::from_slice::<IgnoredAny>(text).is_ok()
 }
 
 fn is_json_record(line: &[u8]) -> bool {

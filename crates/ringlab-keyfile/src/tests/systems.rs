@@ -88,3 +88,29 @@ fn a_composite_key_takes_the_first_columns() {
         ["eu:1", "us:2"]
     );
 }
+
+#[test]
+fn a_key_is_split_from_its_json_value() {
+    let file = "user:1:{\"a\":{\"b\":1}}\n{\"id\":{\"n\":2}}:{\"a\":2}\ngone:\nb:{}\n";
+    assert_eq!(
+        keys(RECORD, file),
+        ["user:1", r#"{"id":{"n":2}}"#, "gone", "b"]
+    );
+    assert_eq!(keys(RECORD, "a | {\"n\":1}\nb | {\"n\":2}\n"), ["a", "b"]);
+    assert_eq!(keys(RECORD, "{\"id\":{\"n\":2}}\n"), [r#"{"id":{"n":2}}"#]);
+}
+
+#[test]
+fn a_binary_key_needs_its_partition() {
+    let file = "Partition:1\t\0\0\0A\tx\nPartition:2\t\0\0\0\t\tx\nPartition:1\t\u{7}\n\tx\n";
+    let (rows, report) = read_as(RECORD, file).unwrap();
+    assert_eq!((rows.len(), report.dump.unread), (0, 3));
+    let error = read_as(RECORD, &file.replace("Partition", "Offset")).unwrap_err();
+    assert!(error.to_string().contains("binary keys"), "{error}");
+}
+
+#[test]
+fn a_stray_first_line_does_not_turn_labels_into_keys() {
+    let file = "orders, Monday\nPartition:1\ta\tx\nPartition:2\tb\tx\n";
+    assert_eq!(keys(RECORD, file), ["a", "b"]);
+}

@@ -74,7 +74,7 @@ export interface NewNode extends Partial<NodeSpec> {
   readonly replicaOf?: string;
   /** Its Cassandra datacenter. */
   readonly datacenter?: string;
-  /** Its Cassandra tokens. */
+  /** The positions of its Cassandra tokens. For 16 random ones, add the string `'192.0.2.9 tokens=16'`. */
   readonly tokens?: ReadonlyArray<bigint | string>;
 }
 
@@ -172,7 +172,7 @@ export function locate(topology: Topology, keys: Key | Iterable<Key>, options?: 
 export function plan(topology: Topology, keys: Keys | null, options?: PlanOptions): Promise<Plan & Proposal>;
 /** Proposes weights or slot moves that lower the busiest node's load. */
 export function balance(topology: Topology, keys: Keys | null, options?: BalanceOptions): Promise<Balance & Proposal>;
-/** Evaluates the outage of each node, pair and zone. */
+/** Evaluates the outage of each node, pair, host and zone. */
 export function failures(topology: Topology, keys: Keys | null, options?: FailureOptions): Promise<Failures>;
 /** Makes the same change under each algorithm. Without a change, adds one node. */
 export function compare(topology: Topology, keys: Keys | null, options?: CompareOptions): Promise<Comparison>;

@@ -46,8 +46,12 @@ export interface Input {
   /** Whether random keys stand for the hash space. */
   readonly isHashSpace: boolean;
   readonly terms: Terms;
-  /** The Kafka records that have no key. They are requests in `total` and `unhashed`. */
+  /** The Kafka records that have no key. They are requests in `total` and, unless `isRecorded`, in `unhashed`. */
   readonly keylessRecords: number;
+  /** The Kafka records whose key is binary. They are counted like those without one. */
+  readonly unreadRecords: number;
+  /** Whether today's loads are those of the partitions in a dump, instead of computed ones. */
+  readonly isRecorded: boolean;
   /** Present if the keys come from a dump of Kafka records with their partitions. */
   readonly partitionCheck: PartitionCheck | null;
 }
@@ -124,7 +128,7 @@ export interface Plan extends Analysis {
   readonly gained: Load;
   /** The keys that keep some copies, but no longer a majority, or Kafka's `min.insync.replicas`. */
   readonly lostQuorum: Load;
-  /** Whether the change takes a Redis Cluster's majority of masters away. */
+  /** Whether the change leaves a Redis Cluster without most masters, or without one for some slot. */
   readonly stopsCluster: boolean;
   /** The keys that lose their only server. */
   readonly stranded: Load;
@@ -238,6 +242,8 @@ export interface Failures extends Analysis {
   readonly topics: string[];
   readonly nodes: Outage[];
   readonly pairs: Outage[];
+  /** Every host, if some have several nodes. */
+  readonly hosts: Outage[];
   /** Every zone and datacenter. */
   readonly zones: Outage[];
   /** The number of pairs. */
@@ -247,7 +253,7 @@ export interface Failures extends Analysis {
 }
 
 export interface Outage {
-  /** The zone, or the nodes' names. */
+  /** The host or zone, or the nodes' names. */
   readonly name: string;
   readonly nodes: string[];
   /** The share of keys with too few copies for a read. */
@@ -256,8 +262,10 @@ export interface Outage {
   readonly noWriteQuorum: number;
   /** The share of keys with no copy left. */
   readonly noCopy: number;
-  /** Whether a Redis Cluster loses its majority of masters. */
+  /** Whether a Redis Cluster serves nothing, for want of most masters or of one for some slot. */
   readonly stopsCluster: boolean;
+  /** Whether it loses its majority of masters, and so stops even with `cluster-require-full-coverage` off. */
+  readonly losesMajority: boolean;
   /** Whether the zone is a whole datacenter. */
   readonly isDatacenter: boolean;
   /** Among several Kafka topics, those with a partition that lacks a quorum. */
@@ -281,7 +289,7 @@ export interface Comparison extends Analysis {
   readonly by: Measure;
   /** The share of keys that a perfectly even placement would move. */
   readonly idealShare: number;
-  /** The most even placement that the system offers and that moves little more, if it has a choice. */
+  /** The most even placement that the system offers and that moves little more than the current or an ideal one, if it has a choice. */
   readonly recommended: string | null;
   /** The topology's own placement, then each algorithm with its default settings. */
   readonly contenders: Contender[];

@@ -41,12 +41,13 @@ pub use self::source::Source;
 pub(crate) use self::text::decode;
 pub use self::twemproxy::twemproxy_pools;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use super::error::PlacementError;
 use super::nodes::WeightedNode;
 use super::system::ketama::DEFAULT_PORT;
 use super::system::{Compatible, System};
+use super::topology::KafkaCluster;
 
 /// Maximum input size in bytes.
 pub const IMPORT_BYTES_MAX: usize = 16 << 20;
@@ -88,8 +89,8 @@ impl Pool {
 /// The contents of a file.
 pub(crate) enum Imported {
     Pools(Vec<NamedConfig>),
-    /// The topics, and the ids of all brokers.
-    Kafka(Vec<NamedConfig>, BTreeSet<u32>),
+    /// The topics, and the brokers.
+    Kafka(Vec<NamedConfig>, KafkaCluster),
     Redis(SlotMap),
     Cassandra(cassandra::TokenRing),
     Nodes(NodeList),

@@ -15,6 +15,8 @@ pub(super) mod router;
 #[cfg(feature = "serde")]
 mod saved;
 pub(super) mod settings;
+mod unused;
+mod variants;
 
 use std::fmt;
 use std::net::Ipv4Addr;
@@ -248,6 +250,11 @@ impl Topology {
         } else {
             Ipv4Addr::from(random as u32).to_string()
         }
+    }
+
+    /// Returns tokens for a new Cassandra node, which follow from its name. Other systems have none.
+    pub(crate) fn random_tokens(&self, name: &str, count: usize) -> Vec<i128> {
+        self.router.random_tokens(name, count)
     }
 
     /// Returns what identifies the machine behind a node, whatever the node is called.

@@ -21,6 +21,7 @@ pub(super) use self::table::Row;
 use super::options::{invalid, require_topic};
 use super::{Dump, Measure, Options, PartitionCheck, PlanError, Terms};
 use crate::keyspace::{KEY_BYTES_MAX, KeyError, Keyspace, LOAD_MAX, Load};
+use crate::placement::redis_slot;
 use crate::placement::topology::{Node, Topology};
 use crate::ring::hash::token;
 
@@ -29,6 +30,8 @@ pub(super) const STEP_KEYS: usize = 8_192;
 
 /// The number of random keys that stand for the hash space.
 const HASH_SPACE_KEYS: u64 = 200_000;
+/// In Redis Cluster every slot gets this many of them, so that no proposal is fitted to chance.
+const KEYS_PER_SLOT: u8 = 12;
 
 /// An analysis that produces an `R`. [`push`](Self::push) the keys, then call
 /// [`finish`](Self::finish), or [`step`](Self::step) to show progress and allow cancelling.
@@ -76,12 +79,26 @@ pub struct Input {
     /// The system's nouns.
     #[cfg_attr(feature = "serde", serde(default))]
     pub terms: Terms,
-    /// The Kafka records that have no key. They are requests in `total` and `unhashed`.
+    /// The Kafka records that have no key. They are requests in `total` and, unless `is_recorded`,
+    /// in `unhashed`.
     #[cfg_attr(feature = "serde", serde(default))]
     pub keyless_records: u64,
+    /// The Kafka records whose key is binary. They are counted like those without one.
+    #[cfg_attr(feature = "serde", serde(default))]
+    pub unread_records: u64,
+    /// Whether today's loads are those of the partitions in a dump, instead of computed ones.
+    #[cfg_attr(feature = "serde", serde(default))]
+    pub is_recorded: bool,
     /// How the partitions in a dump of Kafka records compare with the computed ones.
     #[cfg_attr(feature = "serde", serde(default))]
     pub partition_check: Option<PartitionCheck>,
+}
+
+impl Input {
+    /// Returns whether losses are counted in Kafka records, because some have no key to count.
+    pub(super) const fn counts_records(&self) -> bool {
+        self.is_recorded && (self.keyless_records > 0 || self.unread_records > 0)
+    }
 }
 
 /// A key with an above-average load.
@@ -145,6 +162,8 @@ impl<R> Analysis<R> {
                     terms: topology.profile().into(),
                     ..Input::default()
                 },
+                chosen_measure: options.by,
+                has_unsized_rows: false,
                 caveats: Caveats::new(topology),
                 hot_keys: Vec::new(),
                 sample: Vec::new(),
@@ -156,6 +175,12 @@ impl<R> Analysis<R> {
     /// Checks the keys against `topic`, for an analysis that runs on its brokers.
     pub(super) fn of_topic(mut self, topic: &Topology) -> Self {
         self.context.caveats = Caveats::new(topic);
+        self
+    }
+
+    /// Measures load `by` this, unless the options choose a measure.
+    pub(super) fn by_default(mut self, by: Measure) -> Self {
+        self.context.options.by.get_or_insert(by);
         self
     }
 
@@ -177,9 +202,21 @@ impl<R> Analysis<R> {
         if options.by == Some(Measure::Requests) {
             options.by = Some(Measure::Keys);
         }
-        for number in 0..HASH_SPACE_KEYS {
-            let random = token(&number.to_le_bytes()).0;
-            let key = self.context.topology.random_key(random);
+        let topology = self.context.topology.clone();
+        let mut room = topology
+            .slots()
+            .map(|slots| vec![KEYS_PER_SLOT; slots.len()]);
+        let count = room.as_ref().map_or(HASH_SPACE_KEYS as usize, |room| {
+            room.len() * usize::from(KEYS_PER_SLOT)
+        });
+        let fits = |key: &String| {
+            room.as_mut().is_none_or(|room| {
+                let room = &mut room[usize::from(redis_slot(key.as_bytes()))];
+                std::mem::replace(room, room.saturating_sub(1)) > 0
+            })
+        };
+        let keys = (0..u64::MAX).map(|number| topology.random_key(token(&number.to_le_bytes()).0));
+        for key in keys.filter(fits).take(count) {
             self.push(key.as_bytes(), 1, Some(0))
                 .expect("the keys are within every limit");
         }
@@ -202,7 +239,7 @@ impl<R> Analysis<R> {
         self.add_row(key, requests, bytes)
     }
 
-    /// Adds what a dump of Kafka records tells besides its keys. Call it at most once.
+    /// Adds what a dump of Kafka records tells besides its keys. Call it at most once, after them.
     ///
     /// # Errors
     ///
@@ -216,7 +253,7 @@ impl<R> Analysis<R> {
         let Context { input, caveats, .. } = &mut self.context;
         let empty = caveats.add_dump(dump);
         let keyless = Load {
-            requests: caveats.keyless(),
+            requests: caveats.keyless.saturating_add(caveats.unread),
             ..Load::default()
         };
         if keyless.requests > LOAD_MAX - input.total.requests {
@@ -224,11 +261,13 @@ impl<R> Analysis<R> {
         }
         input.total += keyless;
         input.unhashed += keyless;
-        input.keyless_records = keyless.requests;
+        (input.keyless_records, input.unread_records) = (caveats.keyless, caveats.unread);
         input.partition_check.clone_from(&caveats.partition_check);
         if empty > 0 {
             self.add_row(b"", empty, None)?;
+            self.count_batch();
         }
+        self.context.use_partitions(dump);
         Ok(())
     }
 
@@ -252,6 +291,7 @@ impl<R> Analysis<R> {
             bytes: size,
         };
         batch.push(key, load, bytes.is_some());
+        self.context.has_unsized_rows |= bytes.is_none();
         if batch.is_full() {
             self.count_batch();
         }
@@ -275,7 +315,7 @@ impl<R> Analysis<R> {
         if self.context.input.is_hash_space && self.context.input.unhashed == total {
             return Err(PlanError::NoKeys);
         }
-        if total.keys > 0 && by.of(total) == 0 {
+        if (total.keys > 0 || self.context.input.is_recorded) && by.of(total) == 0 {
             return Err(invalid(
                 "by",
                 format!("the input gives no {by}; measure keys instead"),

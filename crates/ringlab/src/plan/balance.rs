@@ -6,6 +6,7 @@ mod weights;
 pub use self::report::{Balance, WeightChange};
 use self::weights::Search;
 use super::analysis::{Context, Task};
+use super::headline::{Headline, Rank};
 use super::shares::peak;
 use super::slots::SlotLoads;
 use super::tally::Tally;
@@ -28,7 +29,6 @@ const STOPPED_EARLY: &str = "The search stopped early, because this ring has so 
 /// Fails if an option is invalid.
 pub fn balance(topology: &Topology, options: &Options) -> Result<Analysis<Balance>, PlanError> {
     let options = Options {
-        by: options.by.or(Some(Measure::Requests)),
         hot_keys: options.hot_keys.max(1),
         ..options.clone()
     };
@@ -36,7 +36,7 @@ pub fn balance(topology: &Topology, options: &Options) -> Result<Analysis<Balanc
         Some(_) => Balancing::Slots(SlotLoads::new()),
         None => Balancing::Weights(None),
     };
-    Analysis::new(topology, &options, task)
+    Ok(Analysis::new(topology, &options, task)?.by_default(Measure::Requests))
 }
 
 enum Balancing {
@@ -66,6 +66,7 @@ impl Task<Balance> for Balancing {
                 }
                 let is_limited = search.is_limited_by_budget();
                 let mut balance = report(context, &search.best, Vec::new(), is_limited);
+                summarize(context, &mut balance, None);
                 balance
                     .notes
                     .extend(search.is_exhausted().then(|| STOPPED_EARLY.to_owned()));
@@ -112,12 +113,13 @@ fn balance_slots(context: &Context, slots: &SlotLoads) -> Result<Balance, PlanEr
         .0
         .iter()
         .position(|&load| by.share(load, total) > fair_share);
-    if let (Some(slot), None) = (hot_slot, &balance.limiting_key) {
+    let obstacle = hot_slot.filter(|_| balance.limiting_key.is_none()).map(|slot| {
         let share = format::percent(by.share(slots.0[slot], total));
-        balance.summary += &format!(
-            " Slot {slot} alone has {share} of the {by} and cannot be split; look for a shared hash tag."
-        );
-    }
+        format!(
+            "Slot {slot} alone has {share} of the {by} and cannot be split; look for a shared hash tag."
+        )
+    });
+    summarize(context, &mut balance, obstacle);
     Ok(balance)
 }
 
@@ -140,7 +142,10 @@ fn report(
     let Context {
         topology, options, ..
     } = context;
-    let (by, nodes) = (options.measure(), tally.active_nodes());
+    let (by, mut nodes) = (options.measure(), tally.active_nodes());
+    if let Some(recorded) = context.caveats.recorded() {
+        recorded.correct(&mut nodes, false);
+    }
     let capacities = || nodes.iter().map(|node| capacity(node, options));
     let total: f64 = nodes.iter().map(|node| by.of(node.before) as f64).sum();
     let largest_share = total * capacities().fold(0.0, f64::max) / capacities().sum::<f64>();
@@ -150,12 +155,13 @@ fn report(
     let mut notes = context.notes(&[topology]);
     if topology.weights().is_none() && topology.slots().is_none() {
         notes.push(format!(
-            "{} has no weights to adjust; plan {} instead.",
+            "{} has no weights to adjust, so the options budget and weights-are-capacity propose \
+             nothing; plan {} instead.",
             topology.name(),
             topology.profile().instead_of_weights
         ));
     }
-    let mut balance = Balance {
+    Balance {
         summary: String::new(),
         placement: topology.description(),
         input: context.input.clone(),
@@ -185,9 +191,14 @@ fn report(
         slot_moves,
         nodes,
         hot_keys: context.hot_keys.clone(),
-    };
-    let mut sentences = health::partitions(topology);
-    sentences.push(balance.summarize());
-    balance.summary = context.headline(sentences.join(" "));
-    balance
+    }
+}
+
+/// Fills in the summary. `obstacle` is a further reason that the load stays uneven.
+fn summarize(context: &Context, balance: &mut Balance, obstacle: Option<String>) {
+    let mut headline = Headline::default();
+    headline.extend(Rank::Context, health::partitions(&context.topology));
+    let sentences = balance.sentences().into_iter().chain(obstacle);
+    headline.extend_led(Rank::Answer, Rank::Finding, sentences);
+    balance.summary = context.summarize(headline, &mut balance.notes);
 }

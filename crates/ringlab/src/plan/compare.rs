@@ -31,10 +31,16 @@ pub fn compare(
             || clients::is_rival(algorithm, topology)
             || clients::is_offered(algorithm, topology)
     };
-    let algorithms = match options.algorithms.as_slice() {
+    let mut algorithms = match options.algorithms.as_slice() {
         [] => clients::others(topology).filter(is_relevant).collect(),
         names => clients::parse(names, topology)?,
     };
+    // A proxy's consistent hash goes by the proxy's own name, which `others` leaves out.
+    if topology.consistent_setting().is_some()
+        && (options.algorithms.is_empty() || options.algorithms.iter().any(|name| name == "all"))
+    {
+        algorithms.insert(0, topology.name().parse()?);
+    }
     let is_example = change.is_empty();
     let change = if is_example {
         Change::Edits(vec![example_edit(topology)?])
@@ -74,18 +80,8 @@ fn example_edit(topology: &Topology) -> Result<Edit, PlanError> {
     let name = names
         .find(|name| topology.find(name).is_err())
         .unwrap_or_default();
-    let tokens = || topology.nodes().iter().flat_map(|node| &node.tokens);
-    let is_wide = tokens().any(|&token| i64::try_from(token).is_err());
-    let token = |index: usize| {
-        let random = seahash::hash(format!("{name}#{index}").as_bytes());
-        if is_wide {
-            i128::from(random) << 63
-        } else {
-            i128::from(random.cast_signed())
-        }
-    };
     Ok(Edit::Add(Node {
-        tokens: (0..model.tokens.len()).map(token).collect(),
+        tokens: topology.random_tokens(&name, model.tokens.len()),
         name,
         address: None,
         id: None,
@@ -119,6 +115,9 @@ impl Task<Comparison> for Comparing {
 
     fn step(&mut self, context: &Context) -> Result<Step<Comparison>, PlanError> {
         context.require_keys()?;
+        if context.sample.is_empty() {
+            return Err(context.no_hashed_keys());
+        }
         let before = &context.topology;
         if let Some(slots) = self.slots.take() {
             let moves = slots.propose(&self.after, context.options.measure(), 1.0);
@@ -135,9 +134,12 @@ impl Task<Comparison> for Comparing {
             // Whoever names another system's placement wants to know whether the two agree.
             let is_client = clients::is_rival(algorithm, before)
                 || algorithm.family() != Family::General && !context.options.algorithms.is_empty();
-            let client = is_client.then(|| before.under(algorithm).ok()).flatten();
+            let client = is_client.then(|| {
+                let switched = before.switched_to(algorithm);
+                switched.unwrap_or_else(|| before.under(algorithm)).ok()
+            });
             match Trial::of(algorithm, before, &self.after) {
-                Ok(trial) => self.trial = Some(trial.compared_with(client)),
+                Ok(trial) => self.trial = Some(trial.compared_with(client.flatten())),
                 Err(error) => self.contenders.push(Contender {
                     name: algorithm.to_string(),
                     note: Some(error.to_string()),
@@ -164,7 +166,18 @@ impl Task<Comparison> for Comparing {
 impl Comparing {
     fn report(&self, context: &Context, curve: Vec<CurvePoint>) -> Comparison {
         let nodes = Tally::new(&context.topology, &self.after).nodes;
-        let mut notes = context.notes(&[&context.topology]);
+        let before = &context.topology;
+        let mut notes =
+            context.notes(&[before, if self.is_example { before } else { &self.after }]);
+        let is_own = |algorithm: &Descriptor| algorithm.name() == before.name();
+        if let Some(setting) = before.consistent_setting()
+            && !self.algorithms.iter().any(is_own)
+        {
+            let name = before.name();
+            notes.push(format!(
+                "{name} also offers {setting}; to compare that, add {name} to the algorithms."
+            ));
+        }
         if self.is_example {
             let node = &context.input.terms.node;
             notes.push(format!(
@@ -187,7 +200,8 @@ impl Comparing {
             curve,
         };
         comparison.recommended = comparison.best().map(|row| row.name.clone());
-        comparison.summary = context.headline(comparison.summarize(self.is_example));
+        let answer = comparison.headline(self.is_example);
+        comparison.summary = context.summarize(answer, &mut comparison.notes);
         comparison
     }
 }

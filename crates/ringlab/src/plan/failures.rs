@@ -1,5 +1,6 @@
-//! Counts the keys that an outage of each node, pair and zone would affect.
+//! Counts the keys that an outage of each node, pair, host and zone would affect.
 
+mod domains;
 mod groups;
 mod headline;
 mod kafka;
@@ -9,13 +10,14 @@ mod report;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BinaryHeap};
 
+use self::domains::Domain;
 use self::groups::{Groups, Losses};
-use self::kafka::Topics;
+use self::kafka::{ONE_PARTITION, Topics};
 use self::quorums::Quorums;
 pub use self::report::{Failures, Heir, Outage};
 use super::analysis::{Context, Task};
-use super::majority::Masters;
-use super::{Analysis, Input, Options, PlanError, Step};
+use super::majority::{Masters, Stoppage};
+use super::{Analysis, Input, Measure, Options, PlanError, Step};
 use crate::keyspace::Load;
 use crate::placement::topology::{Failover, Topology};
 
@@ -25,7 +27,7 @@ type Severity = (bool, Losses);
 /// The most heirs listed for one outage.
 const HEIRS_MAX: usize = 10;
 
-/// Evaluates every node, pair of nodes and zone. Nodes that are down or have failed stay down.
+/// Evaluates every node, pair of nodes, host and zone. Nodes that are down or have failed stay down.
 /// For Kafka, the nodes are the brokers, and the copies the in-sync replicas. If the topology covers
 /// several topics, their partitions are counted instead of keys.
 ///
@@ -57,7 +59,7 @@ fn outages(
         .collect();
     let mut groups = quorums.groups(topology);
     if let Some(topics) = topics.as_ref().filter(|topics| topics.are_several()) {
-        topics.add_partitions(&mut groups[0]);
+        topics.add_partitions(&mut groups[0], std::iter::repeat(ONE_PARTITION));
     }
     let task = Outages {
         groups,
@@ -65,7 +67,9 @@ fn outages(
         topics,
         reroutes: matches!(topology.failover(), Failover::NextNode | Failover::Rehash),
         rows_by_owner: Vec::new(),
-        zones: zones(topology, &live),
+        hosts: domains::hosts(topology, &live),
+        zones: domains::zones(topology, &live),
+        total: 0,
         live,
         worst_pairs: BinaryHeap::new(),
         report: Failures {
@@ -80,30 +84,6 @@ fn outages(
         },
     };
     Analysis::new(topology, options, task)
-}
-
-/// Returns each datacenter and zone with its nodes.
-fn zones(topology: &Topology, live: &[usize]) -> Vec<(String, Vec<usize>)> {
-    let mut zones = BTreeMap::<_, Vec<_>>::new();
-    for &index in live {
-        let node = &topology.nodes()[index];
-        let path: Vec<_> = node.datacenter.iter().chain(&node.zone).cloned().collect();
-        for depth in 1..=path.len() {
-            zones
-                .entry(path[..depth].join("/"))
-                .or_default()
-                .push(index);
-        }
-    }
-    // Losing the only datacenter is no news.
-    let is_only_datacenter = |name: &String| {
-        live.iter()
-            .all(|&node| topology.nodes()[node].datacenter.as_ref() == Some(name))
-    };
-    zones
-        .into_iter()
-        .filter(|(name, _)| !is_only_datacenter(name))
-        .collect()
 }
 
 /// Returns the greatest loss of each kind.
@@ -124,8 +104,11 @@ struct Outages {
     /// Indices into the sample.
     rows_by_owner: Vec<Vec<usize>>,
     live: Vec<usize>,
-    /// The zones still to evaluate.
-    zones: Vec<(String, Vec<usize>)>,
+    /// The hosts and zones still to evaluate.
+    hosts: Vec<Domain>,
+    zones: Vec<Domain>,
+    /// The number of keys, partitions or records that losses are shares of.
+    total: u64,
     /// The mildest is on top.
     worst_pairs: BinaryHeap<(Reverse<Severity>, [usize; 2])>,
     report: Failures,
@@ -159,6 +142,12 @@ impl Task<Failures> for Outages {
             self.rank_pairs(done, context.options.pairs);
         } else if let Some((_, pair)) = self.worst_pairs.pop() {
             self.report.pairs.push(self.outage(context, &pair)?);
+        } else if let Some((name, nodes)) = self.hosts.pop() {
+            let outage = match nodes[..] {
+                [only] => self.report.nodes[self.live.partition_point(|&node| node < only)].clone(),
+                _ => self.outage(context, &nodes)?,
+            };
+            self.report.hosts.push(Outage { name, ..outage });
         } else if let Some((name, nodes)) = self.zones.pop() {
             self.report.zones.push(Outage {
                 is_datacenter: context.topology.nodes()[nodes[0]].datacenter.as_ref()
@@ -200,12 +189,12 @@ impl Outages {
         };
         report.sort();
         let summary = headline::summary(context, &report, &self.outage(context, &[])?, topics);
-        (report.summary, report.notes) = match self.several_topics() {
-            Some(topics) => (summary, topics.notes()),
-            None => (
-                context.headline(summary),
-                context.notes(&[&context.topology]),
-            ),
+        report.summary = if let Some(topics) = self.several_topics() {
+            report.notes = topics.notes();
+            summary.finish(&mut report.notes)
+        } else {
+            report.notes = context.notes(&[&context.topology]);
+            context.summarize(summary, &mut report.notes)
         };
         report
             .notes
@@ -214,6 +203,21 @@ impl Outages {
     }
 
     fn index(&mut self, context: &Context) {
+        let input = self.input(context);
+        self.total = input.total.keys;
+        if let (Some(topic), Some(recorded)) = (&self.topics, context.caveats.recorded())
+            && input.is_recorded
+            && (input.counts_records() || !recorded.agrees())
+        {
+            let by = if input.counts_records() {
+                Measure::Requests
+            } else {
+                Measure::Keys
+            };
+            self.groups[0].restart(by);
+            topic.add_partitions(&mut self.groups[0], recorded.loads.iter().copied());
+            self.total = by.of(recorded.loads.iter().copied().sum());
+        }
         self.groups.iter_mut().for_each(Groups::index);
         self.rows_by_owner = vec![Vec::new(); context.topology.nodes().len()];
         for (index, row) in context.sample.iter().enumerate() {
@@ -232,10 +236,11 @@ impl Outages {
             .map(|groups| groups.pair_losses(first))
             .collect();
         for &second in &self.live[position + 1..] {
-            let severity = (
-                self.masters.lack_majority(&[first, second]),
-                worst(losses.iter().map(|losses| losses[second])),
-            );
+            let lost = worst(losses.iter().map(|losses| losses[second]));
+            let severity = match self.masters.stoppage(&[first, second]) {
+                Some(_) => (true, [lost[0], i64::MAX, i64::MAX]),
+                None => (false, lost),
+            };
             self.report.pairs_evaluated += 1;
             self.report.pairs_with_losses += u64::from(severity != Default::default());
             self.worst_pairs.push((Reverse(severity), [first, second]));
@@ -249,7 +254,8 @@ impl Outages {
     fn outage(&self, context: &Context, down: &[usize]) -> Result<Outage, PlanError> {
         let name = |node: usize| context.topology.nodes()[node].name.clone();
         let nodes: Vec<_> = down.iter().copied().map(name).collect();
-        let stops_cluster = self.masters.lack_majority(down);
+        let stoppage = self.masters.stoppage(down);
+        let stops_cluster = stoppage.is_some();
         let inherited = if stops_cluster {
             BTreeMap::new()
         } else if self.reroutes {
@@ -259,7 +265,7 @@ impl Outages {
         };
         let mut heirs = Vec::from_iter(inherited);
         heirs.sort_by_key(|(_, load)| Reverse((load.requests, load.keys)));
-        let total = self.input(context).total.keys as f64;
+        let total = self.total as f64;
         let [no_copy, no_write_quorum, no_read_quorum] =
             worst(self.groups.iter().map(|groups| groups.losses(down)))
                 .map(|keys| keys as f64 / total);
@@ -270,6 +276,7 @@ impl Outages {
             no_write_quorum: if stops_cluster { 1.0 } else { no_write_quorum },
             no_copy,
             stops_cluster,
+            loses_majority: stoppage == Some(Stoppage::Majority),
             is_datacenter: false,
             topics: self
                 .several_topics()

@@ -7,6 +7,7 @@ use std::borrow::Cow;
 pub use self::report::{Location, Locations};
 use super::analysis::{Caveats, quoted};
 use super::format::{count, plural, verb};
+use super::headline::{Headline, Rank};
 use super::options::{invalid, require_topic};
 use super::{Dump, PlanError, clients};
 use crate::keyspace::Load;
@@ -145,16 +146,19 @@ impl Locator {
         } else {
             self.totals()
         };
-        let confirmation = Vec::from_iter(self.caveats.confirmation());
-        let mut sentences = [answers, self.caveats.warnings(), confirmation].concat();
-        if sentences.is_empty() {
-            sentences.push("There are no keys to place.".to_owned());
+        let mut headline = Headline::default();
+        headline.extend_led(Rank::Answer, Rank::Finding, answers);
+        headline.extend(Rank::Warning, self.caveats.warnings());
+        headline.append(self.caveats.about_dump());
+        if headline.is_empty() {
+            headline.push(Rank::Answer, "There are no keys to place.");
         }
+        let mut notes = [self.topology.notes(), self.caveats.notes()].concat();
         Locations {
-            summary: sentences.join(" "),
+            summary: headline.finish(&mut notes),
             hashed: self.topology.hashed().description,
             placement: self.topology.description(),
-            notes: [self.topology.notes(), self.caveats.notes()].concat(),
+            notes,
             terms: self.topology.profile().into(),
             copies: self.copies,
             has_brokers: self.topology.partitions().next().is_some(),
@@ -226,7 +230,7 @@ impl Locator {
             .iter()
             .filter(|node| node.is_serving());
         let mut sentences = vec![format!(
-            "{} {} to {} of {}. The most, {}, {} to {}{}.",
+            "{} {} to {} of {}; the most, {}, {} to {}{}.",
             plural(placed, "key"),
             verb(placed, "goes", "go"),
             count(used),
@@ -240,10 +244,12 @@ impl Locator {
             },
             self.topology.nodes()[busiest].name
         )];
-        sentences.extend(self.alternatives.iter().map(|other| match other.disputed {
-            0 => format!("{} agrees on every key.", other.name),
-            keys => format!("{} disagrees on {}.", other.name, plural(keys, "key")),
-        }));
+        let verdicts = self.alternatives.iter().map(|other| match other.disputed {
+            0 => format!("{} agrees on every key", other.name),
+            keys => format!("{} disagrees on {}", other.name, plural(keys, "key")),
+        });
+        let verdicts = verdicts.collect::<Vec<_>>().join("; ");
+        sentences.extend((!verdicts.is_empty()).then(|| verdicts + "."));
         sentences
     }
 }

@@ -9,6 +9,7 @@ pub use self::report::Plan;
 pub(super) use self::report::{hot_key_table, node_table, slot_table};
 use super::analysis::{Context, Task};
 use super::majority::Masters;
+use super::options::no_effect;
 use super::shares::{ideal_share, peak};
 use super::slots::SlotLoads;
 use super::tally::Tally;
@@ -71,7 +72,11 @@ impl Task<Plan> for Planning {
     }
 
     fn step(&mut self, context: &Context) -> Result<Step<Plan>, PlanError> {
-        let before = &context.topology;
+        let (before, input) = (&context.topology, &context.input);
+        if input.unread_records > 0 && input.rows == 0 && kafka::moves_keys([before, &self.target])
+        {
+            return Err(context.no_hashed_keys());
+        }
         let slots = match &self.counts {
             Counts::ByKey(tally) => return Ok(Step::Done(self.report(context, tally, Vec::new()))),
             Counts::BySlot(slots) => slots,
@@ -88,7 +93,12 @@ impl Task<Plan> for Planning {
 
 impl Planning {
     fn report(&self, context: &Context, tally: &Tally, slot_moves: Vec<SlotMove>) -> Plan {
-        let (by, nodes) = (context.options.measure(), tally.active_nodes());
+        let (by, mut nodes) = (context.options.measure(), tally.active_nodes());
+        let sides = [&context.topology, &tally.diff.after];
+        let recorded = context.caveats.recorded();
+        if let Some(recorded) = recorded {
+            recorded.correct(&mut nodes, kafka::moves_keys(sides));
+        }
         let has_sizes = context.input.total.bytes > 0;
         let most =
             |bytes: fn(&NodeLoad) -> u64| nodes.iter().map(bytes).max().filter(|_| has_sizes);
@@ -110,7 +120,7 @@ impl Planning {
                 "The new system hashes {hashed}, and has no fixed {owner} for {keys}."
             ));
         }
-        let is_stopped = |topology| Masters::new(topology).lack_majority(&[]);
+        let is_stopped = |topology| Masters::new(topology).stoppage(&[]).is_some();
         let mut plan = Plan {
             summary: String::new(),
             placement: context.topology.description(),
@@ -155,11 +165,23 @@ impl Planning {
             hot_keys: context.hot_keys.clone(),
             notes,
         };
-        let sides = [&context.topology, &tally.diff.after];
         if sides.iter().all(|side| !side.profile().moves_data) {
             kafka::adapt(&mut plan, sides);
         }
-        plan.summary = context.headline(headline::summary(&plan, tally, sides));
+        plan.notes.extend(unused_bandwidth(&plan));
+        let answer = headline::summary(&plan, tally, sides, recorded);
+        plan.summary = context.summarize(answer, &mut plan.notes);
         plan
     }
+}
+
+fn unused_bandwidth(plan: &Plan) -> Option<String> {
+    let reason = if plan.records_stay || !plan.has_change {
+        "nothing is copied"
+    } else if plan.seconds.is_none() {
+        "the keys have no sizes"
+    } else {
+        return None;
+    };
+    (plan.bandwidth != Options::default().bandwidth).then(|| no_effect("bandwidth", reason))
 }

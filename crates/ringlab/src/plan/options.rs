@@ -190,6 +190,11 @@ pub(super) fn require_topic(topology: &Topology) -> Result<(), PlanError> {
         .map_err(|error| invalid("pool", error.to_string()))
 }
 
+/// Returns the note on an option that was set, but does not affect the result.
+pub(super) fn no_effect(option: &str, reason: &str) -> String {
+    format!("The option {option} has no effect, because {reason}.")
+}
+
 pub(super) fn invalid(option: &'static str, message: impl Into<String>) -> PlanError {
     PlanError::Option {
         option,

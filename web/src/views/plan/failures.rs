@@ -30,13 +30,22 @@ pub(super) fn view(failures: &Failures) -> Html {
             failures.pairs_evaluated,
         ),
         (
+            "Hosts",
+            &failures.hosts,
+            harmful(&failures.hosts),
+            failures.hosts.len() as u64,
+        ),
+        (
             "Zones",
             &failures.zones,
             harmful(&failures.zones),
             failures.zones.len() as u64,
         ),
     ];
-    let lost = if failures.copies > 1 {
+    let stops = |outages: &[Outage]| outages.iter().any(|outage| outage.stops_cluster);
+    let lost = if kinds.iter().any(|(_, outages, ..)| stops(outages)) {
+        "a server"
+    } else if failures.copies > 1 {
         "a quorum"
     } else {
         "a copy"

@@ -28,8 +28,7 @@ pub(super) fn view(plan: &Plan, placement: &Placement, assumed_bytes: Option<u64
                 <Notice>{ "This is the cluster today. Add or remove a node, or change a weight, to get a migration plan." }</Notice>
             }
             <div class="plan-charts">
-                // The picture draws the loaded keys.
-                if !plan.input.is_hash_space {
+                if can_draw(&plan.input) {
                     <PlacementFigure title={if plan.has_change { format!("Keys that change {owner}") } else { format!("Keys by {owner}") }} placement={Rc::new(placement.clone())} export=true />
                 }
                 { loads(&plan.nodes, &plan.input, plan.by, plan.has_change, |node| node.share_after) }
@@ -37,6 +36,13 @@ pub(super) fn view(plan: &Plan, placement: &Placement, assumed_bytes: Option<u64
             </div>
         </>
     }
+}
+
+/// The picture draws the loaded keys where the planner puts them, which a dump may contradict.
+fn can_draw(input: &Input) -> bool {
+    let check = input.partition_check.as_ref();
+    let agrees = check.is_some_and(|check| check.matching == check.checked);
+    !input.is_hash_space && (agrees || !input.is_recorded)
 }
 
 fn costs(plan: &Plan, assumed_bytes: Option<u64>) -> Html {
@@ -78,7 +84,8 @@ fn unit(by: Measure) -> Unit {
 
 /// Returns whether keys have several copies, each of which counts towards a node's load.
 pub(super) fn has_replicas(nodes: &[NodeLoad], input: &Input) -> bool {
-    nodes.iter().map(|node| node.before.keys).sum::<u64>() > input.total.keys
+    let copies: u64 = nodes.iter().map(|node| node.before.keys).sum();
+    copies > input.total.keys && !input.is_recorded
 }
 
 /// Draws each node's load. Its fair share is in proportion to `capacity`, unless all are 0.

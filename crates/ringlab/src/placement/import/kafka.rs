@@ -11,7 +11,7 @@ use super::words::{Word, whole_lines};
 use super::yaml::Yaml;
 use super::{ImportError, Imported, Position};
 use crate::placement::system::kafka::Partitioner;
-use crate::placement::topology::{Brokers, Kafka, Node};
+use crate::placement::topology::{Brokers, Kafka, KafkaCluster, Node};
 
 /// The most brokers in one list.
 const REPLICAS_MAX: usize = 1_000;
@@ -26,6 +26,7 @@ const INTERNAL_TOPICS: [&str; 3] = [
 struct Description {
     /// The brokers that are listed apart from the partitions.
     brokers: BTreeSet<u32>,
+    addresses: BTreeMap<u32, String>,
     topics: BTreeMap<String, Topic>,
 }
 
@@ -60,6 +61,7 @@ pub(super) fn read(text: &str) -> Result<Imported, ImportError> {
     }
     let Description {
         mut brokers,
+        addresses,
         topics,
     } = cluster;
     if topics.is_empty() {
@@ -73,10 +75,23 @@ pub(super) fn read(text: &str) -> Result<Imported, ImportError> {
         brokers.extend(ids.flat_map(|id| id.parse::<u32>()));
     }
     let pools = topics.into_iter().map(|(name, topic)| topic.pool(&name));
-    Ok(Imported::Kafka(pools.collect(), brokers))
+    let cluster = KafkaCluster {
+        brokers,
+        addresses,
+        ..KafkaCluster::default()
+    };
+    Ok(Imported::Kafka(pools.collect(), cluster))
 }
 
 impl Description {
+    fn add_broker(&mut self, id: Word<'_>, address: Option<&str>) -> Result<(), ImportError> {
+        let id = id.number("a broker id")?;
+        self.brokers.insert(id);
+        self.addresses
+            .extend(address.map(|address| (id, address.to_owned())));
+        Ok(())
+    }
+
     /// Returns the topic with this name, which is added if it is new.
     fn topic(&mut self, Word { text, line, column }: Word<'_>) -> &mut Topic {
         self.topics.entry(text.to_owned()).or_insert(Topic {

@@ -7,14 +7,23 @@ use super::words::{Names, Word};
 use super::yaml::Yaml;
 use super::{ImportError, Position};
 use crate::placement::registry::Descriptor;
-use crate::placement::topology::Node;
+use crate::placement::topology::{Node, Role};
 
 const NAME_COLUMNS: [&str; 7] = [
     "name", "node", "host", "hostname", "server", "address", "ip",
 ];
 /// The most lines above a header.
 const TITLE_LINES_MAX: usize = 10;
-const TOTALS: [&str; 4] = ["total", "totals", "grand total", "sum"];
+/// The words that label a spreadsheet's total row.
+const TOTALS: [&str; 7] = [
+    "total",
+    "totals",
+    "subtotal",
+    "sum",
+    "summe",
+    "gesamt",
+    "gesamtergebnis",
+];
 
 /// The nodes, and the settings that a JSON or YAML list may carry.
 #[derive(Default)]
@@ -210,6 +219,18 @@ impl Header {
         candidates.min_by_key(|(_, header)| known(header) == 1)
     }
 
+    /// Warns of each column that a later one overrides, as `ip` does `hostname`.
+    fn rival_columns(&self) -> impl Iterator<Item = String> {
+        let known = || self.columns.iter().filter(|column| is_known(column));
+        known().enumerate().filter_map(move |(index, column)| {
+            let is_rival = |other: &&String| Node::canonical(other) == Node::canonical(column);
+            let later = known().skip(index + 1).find(is_rival)?;
+            Some(format!(
+                "ignored the column {column:?} wherever the later column {later:?} has a value"
+            ))
+        })
+    }
+
     fn row(&self, line: &str) -> Result<Node, String> {
         let cells = cells(line, self.delimiter);
         if cells
@@ -273,25 +294,48 @@ impl NodeList {
                 }
                 self.warnings.push(format!("ignored the column {column:?}"));
             }
+            self.warnings.extend(header.rival_columns());
         }
         for line in lines {
             let node = match &header {
                 Some(header) => header.row(line.text),
                 None => Node::parse(&cells(line.text, delimiter(line.text)).join(" "), 1.0),
             };
-            let node = node.map_err(|message| line.error(message))?;
-            if header.is_none() || !self.is_total(&node) {
-                self.push(node, line)?;
+            if self.is_total(line.text, header.as_ref(), node.as_ref().ok()) {
+                self.warnings.push(line.warning("skipped a total"));
+            } else {
+                self.push(node.map_err(|message| line.error(message))?, line)?;
             }
         }
         Ok(())
     }
 
-    /// Recognizes a spreadsheet's total row by its label and its sum.
-    fn is_total(&self, row: &Node) -> bool {
-        let label = row.name.trim_end_matches(':').to_lowercase();
+    /// Recognizes a spreadsheet's total row by its name or its first cell that is filled. `sum` can
+    /// be a real name, so in lower case the weights must also add up.
+    fn is_total(&self, line: &str, header: Option<&Header>, row: Option<&Node>) -> bool {
+        let delimiter = header.map_or_else(|| delimiter(line), |header| header.delimiter);
+        let first = cells(line, delimiter)
+            .into_iter()
+            .find(|cell| !cell.is_empty());
+        let labels = first.into_iter().chain(
+            row.into_iter()
+                .flat_map(|row| [row.name.as_str(), row.endpoint()]),
+        );
+        let is_label = |word: &str| {
+            let word = word.trim_end_matches(':').to_lowercase();
+            TOTALS.contains(&word.as_str())
+        };
+        let Some(word) = labels
+            .flat_map(str::split_whitespace)
+            .find(|word| is_label(word))
+        else {
+            return false;
+        };
         let sum: f64 = self.nodes.iter().map(|node| node.weight).sum();
-        TOTALS.contains(&label.as_str()) && (row.weight - sum).abs() < 0.001
+        let adds_up = row.is_some_and(|row| (row.weight - sum).abs() < 0.001);
+        let is_heading = word.starts_with(char::is_uppercase);
+        is_heading && (header.is_some() || !self.nodes.is_empty())
+            || adds_up && (header.is_some() || self.nodes.len() > 1)
     }
 
     fn read_document(&mut self, root: &Yaml) -> Result<(), ImportError> {
@@ -350,6 +394,17 @@ impl NodeList {
         check_not_elided(source)?;
         if node.name.is_empty() {
             node.name = node.address.take().unwrap_or_default();
+        }
+        if !node.tokens.is_empty() {
+            return Err(source.error(
+                "a node list does not take tokens: give their number as the weight, or for \
+                 Cassandra use the output of `nodetool ring`",
+            ));
+        } else if matches!(node.role, Role::Replica { .. }) {
+            return Err(source.error(
+                "a node list does not take replica-of: set the number of replicas, or for Redis \
+                 use the output of `CLUSTER NODES`",
+            ));
         }
         self.nodes.push(self.names.admit(node, source)?);
         Ok(())

@@ -44,6 +44,8 @@ struct Entry<'a> {
     /// Whether the node that was asked cannot reach it, which the others have not confirmed.
     is_suspected: bool,
     no_failover: bool,
+    /// Valkey's `availability-zone`, or empty.
+    zone: &'a str,
 }
 
 impl<'a> Entry<'a> {
@@ -57,6 +59,7 @@ impl<'a> Entry<'a> {
             has_failed: false,
             is_suspected: false,
             no_failover: false,
+            zone: "",
         }
     }
 
@@ -65,7 +68,7 @@ impl<'a> Entry<'a> {
             id: Some(self.id.to_owned()).filter(|id| !id.is_empty()),
             has_failed: self.has_failed,
             no_failover: self.no_failover,
-            ..Node::new(&self.name)
+            ..Node::new(&self.name).with_zone(self.zone)
         }
     }
 

@@ -33,13 +33,15 @@ impl Yaml {
                 format!("the input is empty: expected {expected}"),
             )
         };
-        Events::new(text).document()?.ok_or_else(empty)
+        accepting_surrogates(text, |text| Events::new(text).document())?.ok_or_else(empty)
     }
 
     /// Parses every document.
     pub(super) fn parse_all(text: &str) -> Result<Vec<Self>, ImportError> {
-        let mut events = Events::new(text);
-        std::iter::from_fn(|| events.document().transpose()).collect()
+        accepting_surrogates(text, |text| {
+            let mut events = Events::new(text);
+            std::iter::from_fn(|| events.document().transpose()).collect()
+        })
     }
 
     /// Looks up a key if this is a mapping.
@@ -113,6 +115,47 @@ impl Yaml {
             _ => self.expected(what),
         }
     }
+}
+
+/// JSON escapes a character beyond U+FFFF as a surrogate pair, which the YAML parser rejects. The
+/// same text is no escape outside double quotes, so pairs are replaced only after a failure.
+fn accepting_surrogates<T>(
+    text: &str,
+    parse: impl Fn(&str) -> Result<T, ImportError>,
+) -> Result<T, ImportError> {
+    parse(text).or_else(|error| match without_surrogates(text) {
+        joined if joined == text => Err(error),
+        joined => parse(&joined),
+    })
+}
+
+/// Rewrites each `\ud83d\ude80` as `\U0001f680`. Spaces after the string keep later columns in place.
+fn without_surrogates(text: &str) -> String {
+    const PAIR_BYTES: usize = 12;
+    let pair = |text: &str| {
+        let unit =
+            |at: usize| u16::from_str_radix(text.get(at..at + 6)?.strip_prefix("\\u")?, 16).ok();
+        let character = char::decode_utf16([unit(0)?, unit(6)?]).next()?.ok()?;
+        (character.len_utf16() == 2).then_some(u32::from(character))
+    };
+    let (mut joined, mut rest, mut padding) = (String::new(), text, String::new());
+    while let Some(at) = rest.find(['\\', '"']) {
+        joined += &rest[..at];
+        rest = &rest[at..];
+        if let Some(code) = pair(rest) {
+            joined += &format!("\\U{code:08x}");
+            padding += "  ";
+            rest = &rest[PAIR_BYTES..];
+        } else if let Some(after) = rest.strip_prefix('"') {
+            joined += &format!("\"{}", std::mem::take(&mut padding));
+            rest = after;
+        } else {
+            let escape = 1 + rest[1..].chars().next().map_or(0, char::len_utf8);
+            joined += &rest[..escape];
+            rest = &rest[escape..];
+        }
+    }
+    joined + rest
 }
 
 /// Builds [`Yaml`] values from parser events.

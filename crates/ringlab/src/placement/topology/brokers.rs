@@ -1,9 +1,9 @@
 //! Kafka's brokers: where each partition is replicated, and what a change of brokers does to that.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::node::list;
-use super::{Edit, Node, Topology, invalid};
+use super::{Edit, Node, Topology, invalid, unused};
 use crate::placement::PlacementError;
 
 /// The brokers of a Kafka partition, by id.
@@ -74,6 +74,12 @@ impl Brokers {
 pub(crate) struct KafkaCluster {
     /// In ascending order.
     pub(crate) brokers: BTreeSet<u32>,
+    /// The brokers' addresses, where the text gives them.
+    #[cfg_attr(
+        feature = "serde",
+        serde(default, skip_serializing_if = "BTreeMap::is_empty")
+    )]
+    pub(crate) addresses: BTreeMap<u32, String>,
     /// The name and partitions of each topic that is also covered.
     pub(crate) other_topics: Vec<(String, Vec<Brokers>)>,
     /// The warnings about replication in any of the covered topics.
@@ -102,7 +108,10 @@ impl KafkaCluster {
         let (mut stopped, mut started, mut warnings) = (Vec::new(), Vec::new(), Vec::new());
         for edit in std::mem::take(edits) {
             match edit {
-                Edit::Add(node) => self.add(&node.name)?,
+                Edit::Add(node) => {
+                    self.add(&node.name)?;
+                    warnings.extend(unused::of_broker(&node));
+                }
                 Edit::Remove(name) => {
                     let id = self.find(&name)?;
                     self.brokers.remove(&id);
@@ -120,6 +129,18 @@ impl KafkaCluster {
                     ));
                 }
                 other => edits.push(other),
+            }
+        }
+        let own = nodes.iter().filter_map(|node| node.brokers.as_deref());
+        let all = own.chain(self.other_topics.iter().flat_map(|(_, all)| all));
+        for id in started.iter().filter(|id| !stopped.contains(id)) {
+            let lags = |partition: &Brokers| {
+                partition.replicas.contains(id) && !partition.in_sync.contains(id)
+            };
+            if !all.clone().any(lags) {
+                warnings.push(format!(
+                    "broker {id} is already in sync, so enable has no effect"
+                ));
             }
         }
         let own = nodes

@@ -4,7 +4,7 @@ use std::ops::RangeInclusive;
 use std::sync::Arc;
 
 use super::node::find;
-use super::{Node, Role, Topology, invalid};
+use super::{Node, Role, Topology, invalid, unused};
 use crate::placement::PlacementError;
 use crate::ring::NODES_MAX;
 
@@ -40,7 +40,8 @@ pub enum Edit {
 impl Topology {
     /// Parses a node for [`Edit::Add`]: a name or address, followed by attributes such as
     /// `weight=2 zone=a`. twemproxy's `host:port:weight name` and HAProxy's `name host:port` work
-    /// too. The weight defaults as it would in the configuration.
+    /// too. The weight defaults as it would in the configuration. For Cassandra, `tokens=16` stands
+    /// for 16 random tokens, while `tokens=-42,97` and `token=16` are positions.
     ///
     /// # Errors
     ///
@@ -86,7 +87,7 @@ impl Topology {
         changed.kafka = self.kafka.clone();
         changed.hashed = self.hashed.take();
         changed.warnings = std::mem::take(&mut self.warnings);
-        for warning in edits.iter().filter_map(|edit| self.warning(edit)) {
+        for warning in edits.iter().flat_map(|edit| self.warnings_about(edit)) {
             if !changed.warnings.contains(&warning) {
                 changed.warnings.push(warning);
             }
@@ -189,10 +190,16 @@ impl Topology {
         self.router.admit(node, &self.nodes)
     }
 
-    fn warning(&self, edit: &Edit) -> Option<String> {
-        let Edit::Add(node) = edit else {
-            return self.router.warning(edit, &self.nodes);
-        };
+    fn warnings_about(&self, edit: &Edit) -> Vec<String> {
+        let mut warnings = unused::in_edit(self, edit);
+        warnings.extend(self.router.warning(edit, &self.nodes));
+        if let Edit::Add(node) = edit {
+            warnings.extend(self.forgotten_weight(node));
+        }
+        warnings
+    }
+
+    fn forgotten_weight(&self, node: &Node) -> Option<String> {
         let serving = self.nodes.iter().filter(|node| node.is_serving());
         let lightest = serving.map(|node| node.weight).reduce(f64::min)?;
         (self.weights().is_some() && node.weight == 1.0 && lightest >= 2.0).then(|| {

@@ -1,5 +1,7 @@
 //! The nodes of a topology, and the one-line syntax that describes one.
 
+use std::net::{IpAddr, Ipv6Addr};
+
 use super::{Brokers, invalid};
 use crate::placement::{PlacementError, WeightedNode};
 use crate::ring::{NodeName, NodeSpec, Zone};
@@ -30,7 +32,7 @@ pub struct Node {
         serde(default, skip_serializing_if = "Option::is_none")
     )]
     pub zone: Option<String>,
-    /// The Cassandra datacenter.
+    /// The Cassandra datacenter, or the Envoy region.
     #[cfg_attr(
         feature = "serde",
         serde(default, skip_serializing_if = "Option::is_none")
@@ -175,6 +177,31 @@ impl Node {
         self.address.as_deref().unwrap_or(&self.name)
     }
 
+    /// Returns the machine that the node runs on: its address without any port or instance.
+    pub(crate) fn host(&self) -> &str {
+        let endpoint = self.endpoint();
+        let is_ipv6 = |text: &str| text.parse::<Ipv6Addr>().is_ok();
+        if let Some((host, _)) = endpoint
+            .strip_prefix('[')
+            .and_then(|rest| rest.split_once(']'))
+        {
+            return host;
+        }
+        // Redis and HAProxy write an IPv6 address and its port without brackets.
+        if let Some((host, port)) = endpoint.rsplit_once(':').filter(|(host, _)| is_ipv6(host)) {
+            let has_port = !is_ipv6(endpoint) || port.parse::<u16>().is_ok_and(|port| port > 1_023);
+            return if has_port { host } else { endpoint };
+        }
+        let parts = endpoint.split_once(':').filter(|_| !is_ipv6(endpoint));
+        let host = parts.and_then(|(host, rest)| {
+            let port: u16 = rest.split([':', '=']).next()?.parse().ok()?;
+            // `shard:1` is a name.
+            let is_address = self.address.is_some() || host.contains('.') || port >= 80;
+            (is_address && !host.is_empty()).then_some(host)
+        });
+        host.unwrap_or(endpoint)
+    }
+
     /// Validates the node and converts it, rounding the weight up.
     pub(crate) fn rounded(&self) -> Result<WeightedNode, PlacementError> {
         let mut node = WeightedNode::named(&self.name)?;
@@ -275,7 +302,7 @@ impl Node {
         "state",
     ];
 
-    fn canonical(attribute: &str) -> &str {
+    pub(crate) fn canonical(attribute: &str) -> &str {
         match attribute {
             "node" => "name",
             "host" | "hostname" | "server" | "ip" => "address",
@@ -333,7 +360,7 @@ fn is_address(word: &str) -> bool {
         .split(':')
         .skip(1)
         .any(|port| port.parse::<u16>().is_ok());
-    has_port || word.parse::<std::net::IpAddr>().is_ok()
+    has_port || word.parse::<IpAddr>().is_ok()
 }
 
 impl From<&WeightedNode> for Node {

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use super::node::list;
 use super::router::{Kafka, SlotRouter, TokenRouter};
 use super::settings::Settings;
-use super::{KafkaCluster, KeyType, Node, Source, Topology};
+use super::{KafkaCluster, KeyType, Node, Source, Topology, unused};
 use crate::placement::import::{
     self, Balancing, ImportError, Imported, NamedConfig, NodeList, SlotMap,
 };
@@ -116,10 +116,12 @@ impl Topology {
         match imported {
             Imported::Nodes(list) => Self::from_list(list, options),
             Imported::Pools(pools) => {
-                Self::from_pools(pools, options)?.replicated(options.replicas)
+                let mut pool = Self::from_pools(pools, options)?.replicated(options.replicas)?;
+                pool.warnings.extend(unused::replicas_of_proxy(&pool));
+                Ok(pool)
             }
-            Imported::Kafka(topics, brokers) => {
-                Self::from_topics(topics, brokers, options)?.replicated(options.replicas)
+            Imported::Kafka(topics, cluster) => {
+                Self::from_topics(topics, cluster, options)?.replicated(options.replicas)
             }
             Imported::Redis(map) => Self::from_slots(map, options)?.replicated(options.replicas),
             Imported::Cassandra(ring) => {
@@ -224,7 +226,7 @@ impl Topology {
 
     fn from_topics(
         mut topics: Vec<NamedConfig>,
-        brokers: BTreeSet<u32>,
+        cluster: KafkaCluster,
         options: &ParseOptions,
     ) -> Result<Self, TopologyError> {
         topics.sort_by_key(|topic| topic.balancing);
@@ -269,9 +271,9 @@ impl Topology {
             pool: Some(name),
             lacks_topic,
             kafka: Arc::new(KafkaCluster {
-                brokers,
                 other_topics,
                 warnings,
+                ..cluster
             }),
             warnings: config.warnings,
             ..Self::build(config.nodes, |nodes| config.settings.build(nodes))?
@@ -334,8 +336,10 @@ impl Topology {
             overridden("algorithm", list.placement, options.chosen()),
             overridden("replicas", list.replicas, options.replicas),
             overridden("virtual nodes", list.virtual_nodes, options.virtual_nodes),
+            (list.virtual_nodes.is_some() && topology.ring().is_none())
+                .then(|| format!("ignored virtual_nodes, because {placement} has no such setting")),
         ];
-        Self {
+        let mut topology = Self {
             warnings: list
                 .warnings
                 .into_iter()
@@ -343,7 +347,9 @@ impl Topology {
                 .collect(),
             ..topology
         }
-        .replicated(options.replicas.or(list.replicas))
+        .replicated(options.replicas.or(list.replicas))?;
+        topology.warnings.extend(unused::in_list(&topology));
+        Ok(topology)
     }
 
     fn replicated(mut self, replicas: Option<usize>) -> Result<Self, TopologyError> {

@@ -179,6 +179,10 @@ pub(crate) trait Router: Send + Sync {
         Node::parse(description, 1.0)
     }
 
+    fn random_tokens(&self, _name: &str, _count: usize) -> Vec<i128> {
+        Vec::new()
+    }
+
     /// Checks and completes a node that is about to join.
     fn admit(&self, node: &mut Node, _members: &[Node]) -> Result<(), PlacementError> {
         if node.tokens.is_empty() {

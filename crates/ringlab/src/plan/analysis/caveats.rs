@@ -2,7 +2,9 @@
 
 use crate::keyspace::Load;
 use crate::placement::topology::{Altered, KeyKind, LogField, Topology, Unhashed};
+use crate::plan::dump::Recorded;
 use crate::plan::format::{self, count, plural, verb};
+use crate::plan::headline::{Headline, Rank};
 use crate::plan::{Dump, PartitionCheck};
 
 /// The number of keys from which their type is guessed.
@@ -19,15 +21,18 @@ pub(crate) struct Caveats {
     absent: u64,
     /// The keys of the wrong kind.
     mismatched: u64,
-    /// The numbers of Kafka records with no key, and with an empty one.
-    keyless: u64,
+    /// The numbers of Kafka records with no key, an empty one and a binary one.
+    pub(crate) keyless: u64,
     empty: u64,
+    pub(crate) unread: u64,
     /// The first key of each kind, and the number of such keys.
     unrouted: Option<(String, u64)>,
     altered: Option<((String, Altered), u64)>,
     /// The type that the last unusual key seemed to have, and the number of such keys.
     suspected: Option<(&'static str, u64)>,
     pub(crate) partition_check: Option<PartitionCheck>,
+    /// Today's loads if a dump records them, or the reason that its partitions are not used.
+    recorded: Result<Option<Recorded>, String>,
 }
 
 impl Caveats {
@@ -40,10 +45,12 @@ impl Caveats {
             mismatched: 0,
             keyless: 0,
             empty: 0,
+            unread: 0,
             unrouted: None,
             altered: None,
             suspected: None,
             partition_check: None,
+            recorded: Ok(None),
         }
     }
 
@@ -83,35 +90,69 @@ impl Caveats {
         let empty = if self.has_records { dump.empty } else { 0 };
         let keyless = dump.keyless.saturating_add(dump.empty - empty);
         self.keyless = self.keyless.saturating_add(keyless);
+        self.unread = self.unread.saturating_add(dump.unread);
         self.partition_check = dump.check(&self.topology);
         empty
     }
 
-    pub(crate) const fn keyless(&self) -> u64 {
-        self.keyless
+    /// Takes today's loads from the dump's partitions, if it has them. `total` is the input's load.
+    pub(crate) fn use_partitions(&mut self, dump: &Dump, total: Load) {
+        if self.topology.is_kafka() {
+            let (partitions, check) = (self.topology.nodes().len(), self.partition_check.as_ref());
+            let agrees = check.map_or(total.keys <= u64::from(dump.empty > 0), |check| {
+                check.matching == check.checked
+            });
+            self.recorded = Recorded::new(dump, partitions, total, agrees);
+        }
     }
 
-    /// Puts the warnings in front of `summary`, and a confirmation after it.
-    pub(crate) fn around(&self, summary: String) -> String {
-        let mut sentences = self.warnings();
-        sentences.extend((!summary.is_empty()).then_some(summary));
-        sentences.extend(self.confirmation());
-        sentences.join(" ")
+    pub(crate) fn recorded(&self) -> Option<&Recorded> {
+        self.recorded.as_ref().ok()?.as_ref()
     }
 
-    /// Says so if the dump's partitions are the computed ones.
-    pub(crate) fn confirmation(&self) -> Option<String> {
-        let check = self.partition_check.as_ref()?;
-        (check.matching == check.checked).then(|| check.summary.clone())
+    /// Puts the warnings in front of `answer`, and what a dump confirms after it.
+    pub(crate) fn around(&self, answer: Headline) -> Headline {
+        let mut headline = Headline::default();
+        headline.extend(Rank::Warning, self.warnings());
+        headline.append(answer);
+        headline.append(self.about_dump());
+        headline
     }
 
-    /// Returns whatever could invalidate a result.
+    /// Says what a dump's partitions add, besides any warning.
+    pub(crate) fn about_dump(&self) -> Headline {
+        let mut headline = Headline::default();
+        if let Some(recorded) = self.recorded() {
+            let without_key = self.without_key().into_iter();
+            headline.extend(
+                Rank::Context,
+                without_key.map(|subject| {
+                    format!("{subject}; such records count where the dump has them.")
+                }),
+            );
+            if !recorded.agrees() {
+                headline.push(Rank::Context, "Today's load is as the dump records it.");
+            }
+        }
+        let check = self.partition_check.iter();
+        let passed = check.filter(|check| check.matching == check.checked);
+        headline.extend(Rank::Context, passed.map(|check| check.summary.clone()));
+        headline
+    }
+
+    /// Returns whatever could invalidate a result, one sentence each.
     pub(crate) fn warnings(&self) -> Vec<String> {
         let (hashed, mut sentences) = (self.topology.hashed(), Vec::new());
         let keys = plural(self.total.keys, "key");
         let check = self.partition_check.iter();
         let failed = check.filter(|check| check.matching < check.checked);
-        sentences.extend(failed.map(|check| check.summary.clone()));
+        let failed = failed.flat_map(|check| check.summary.split_inclusive(". "));
+        sentences.extend(failed.map(|sentence| sentence.trim_end().to_owned()));
+        sentences.extend(self.recorded.as_ref().err().cloned());
+        if self.recorded().is_some() {
+            // Every record counts for its partition, whatever its key.
+            return sentences;
+        }
         if let Some(kind) = self.suspected_type().filter(|_| !self.has_records) {
             sentences.push(format!(
                 "Warning: these keys look like {kind} values, but are hashed as text; the owners \
@@ -151,37 +192,62 @@ impl Caveats {
         sentences
     }
 
+    /// Starts a sentence about some of the records.
+    fn records_have(&self, number: u64) -> String {
+        let without_key = self.keyless.saturating_add(self.unread);
+        let records = plural(self.total.requests.saturating_add(without_key), "record");
+        format!(
+            "{} of {records} {}",
+            count(number),
+            verb(number, "has", "have")
+        )
+    }
+
+    /// Starts a sentence about each kind of record whose key cannot be hashed.
+    fn without_key(&self) -> Vec<String> {
+        let kinds = [(self.keyless, "no key"), (self.unread, "a binary key")].into_iter();
+        kinds
+            .filter(|&(number, _)| number > 0)
+            .map(|(number, key)| format!("{} {key}", self.records_have(number)))
+            .collect()
+    }
+
     fn about_records(&self) -> Vec<String> {
-        let records = plural(self.total.requests.saturating_add(self.keyless), "record");
-        let subject = |number| {
-            format!(
-                "{} of {records} {}",
-                count(number),
-                verb(number, "has", "have")
-            )
-        };
         let keyless = (self.keyless > 0).then(|| {
             format!(
-                "{} no key. By default a producer spreads such records over the partitions, so \
+                "{} no key; by default a producer spreads such records over the partitions, so \
                  they count for none here.",
-                subject(self.keyless)
+                self.records_have(self.keyless)
             )
         });
         let empty = (self.empty > 0).then(|| match self.topology.owner(b"") {
             Some(partition) => format!(
                 "{} an empty key, which this partitioner always sends to partition {partition}; \
                  librdkafka's default would pick one at random.",
-                subject(self.empty)
+                self.records_have(self.empty)
             ),
             None => format!(
-                "{} an empty key, which counts for no partition here.{}",
-                subject(self.empty),
+                "{} an empty key, which counts for no partition here{}.",
+                self.records_have(self.empty),
                 self.topology.unhashed(b"").map_or("", |_| {
-                    " librdkafka picks one at random, while Java always picks the same."
+                    "; librdkafka picks one at random, while Java always picks the same"
                 })
             ),
         });
-        keyless.into_iter().chain(empty).collect()
+        [keyless, self.about_binary_keys(), empty]
+            .into_iter()
+            .flatten()
+            .collect()
+    }
+
+    pub(crate) fn about_binary_keys(&self) -> Option<String> {
+        (self.unread > 0).then(|| {
+            format!(
+                "{} a binary key, which cannot be hashed from this dump; print binary keys with a \
+                 key.deserializer or as hexadecimal, and set the key type.",
+                self.records_have(self.unread)
+            )
+        })
     }
 
     /// Returns what is worth knowing about the keys, but leaves the result valid.

@@ -72,7 +72,8 @@ impl Balance {
         )
     }
 
-    pub(super) fn summarize(&self) -> String {
+    /// Returns the proposal in one sentence, and then what limits it.
+    pub(super) fn sentences(&self) -> Vec<String> {
         let (by, before, after) = (self.by, factor(self.peak_before), factor(self.peak_after));
         let effect = format!(
             "lowers the peak from {before} to {after} a fair share of the {by}, and moves {} of the keys.",
@@ -83,23 +84,24 @@ impl Balance {
             .iter()
             .map(|slots| u64::from(slots.slots))
             .sum();
-        let mut summary = match (self.weights.len() as u64, slots) {
+        let proposal = match (self.weights.len() as u64, slots) {
             (0, 0) => format!(
                 "No change within the budget was found that lowers the peak, which is {before} a fair share of the {by}."
             ),
             (0, slots) => format!("Moving {} {effect}", plural(slots, "slot")),
             (weights, _) => format!("Changing {} {effect}", plural(weights, "weight")),
         };
+        let mut sentences = vec![proposal];
         if let Some(HotKey { key, load, .. }) = &self.limiting_key {
             let share = percent(by.share(*load, self.input.total));
-            summary += &format!(
-                " An even load is impossible, because the key \"{key}\" alone has {share} of the {by}; cache or split it."
-            );
+            sentences.push(format!(
+                "An even load is impossible, because the key \"{key}\" alone has {share} of the {by}; cache or split it."
+            ));
         }
         if self.is_limited_by_budget {
-            summary += " A larger budget would do better.";
+            sentences.push("A larger budget would do better.".to_owned());
         }
-        summary
+        sentences
     }
 }
 

@@ -2,6 +2,7 @@
 
 use super::curve::RINGS;
 use crate::plan::format::{factor, percent};
+use crate::plan::headline::{Headline, Rank};
 use crate::plan::{Cell, Document, Input, Measure, Report, Table};
 use crate::ring::hash::Token;
 
@@ -23,7 +24,8 @@ pub struct Comparison {
     pub by: Measure,
     /// The share of keys that a perfectly even placement would move.
     pub ideal_share: f64,
-    /// The most even placement that the system offers and that moves little more, if it has a choice.
+    /// The most even placement that the system offers and that moves little more than the current
+    /// or an ideal one, if it has a choice.
     #[cfg_attr(feature = "serde", serde(default))]
     pub recommended: Option<String>,
     /// The topology's own placement, then each algorithm with its default settings.
@@ -89,10 +91,12 @@ pub struct CurvePoint {
 }
 
 /// The summary does not recommend an algorithm that moves more than this many times as many keys
-/// as the current placement.
+/// as the current placement, or as an ideal one if that moves more.
 const SIMILAR_MOVEMENT: f64 = 1.25;
 /// The current placement counts as moving at most this many times what is necessary.
 const WASTEFUL_MOVEMENT: f64 = 1.5;
+/// A peak above this is more than the noise of a sample.
+const UNEVEN_PEAK: f64 = 1.1;
 
 impl Contender {
     /// Returns the name, marked if this is the topology's own placement.
@@ -102,6 +106,22 @@ impl Contender {
             "{}{}",
             self.name,
             if self.is_current { " (current)" } else { "" }
+        )
+    }
+
+    /// `current` is the share of keys that the current placement moves.
+    fn recommendation(&self, current: f64) -> String {
+        let moved = self.moved_share.unwrap_or_default();
+        let condition = if moved <= SIMILAR_MOVEMENT * current {
+            "without much more movement"
+        } else {
+            "with about the ideal movement"
+        };
+        format!(
+            "The most even {condition} is {}, which peaks at {} a fair share and moves {}.",
+            self.label(),
+            factor(self.peak_after.unwrap_or_default()),
+            percent(moved)
         )
     }
 }
@@ -115,19 +135,19 @@ impl Comparison {
             .filter_map(|row| Some((row.moved_share?, row.peak_after?, row)));
         let least = figures.clone().map(|(moved, ..)| moved).reduce(f64::min)?;
         let current = self.contenders.first()?.moved_share?;
-        // A placement that moves nearly everything is no yardstick for the others.
-        let limit = SIMILAR_MOVEMENT * current.min(WASTEFUL_MOVEMENT * least.max(self.ideal_share));
+        // A placement that moves nearly everything is no yardstick for the others. Nor is one that
+        // moves less than the ideal, which it can only do by being uneven.
+        let wasteful = WASTEFUL_MOVEMENT * least.max(self.ideal_share);
+        let limit = SIMILAR_MOVEMENT * current.max(self.ideal_share).min(wasteful);
         let similar = figures.filter(|&(moved, ..)| moved <= limit);
         let (.., best) = similar.min_by(|a, b| a.1.total_cmp(&b.1))?;
         (offered.count() > 1).then_some(best)
     }
 
     /// `is_example` means that the change is the default one, of adding a node.
-    pub(super) fn summarize(&self, is_example: bool) -> String {
-        let moved = self
-            .contenders
-            .first()
-            .and_then(|current| current.moved_share);
+    pub(super) fn headline(&self, is_example: bool) -> Headline {
+        let (current, mut headline) = (&self.contenders[0], Headline::default());
+        let moved = current.moved_share.unwrap_or_default();
         let rivals = self
             .contenders
             .iter()
@@ -138,43 +158,53 @@ impl Comparison {
                 _ => format!("{name} disagrees on {} of the keys", percent(share)),
             })
             .collect();
-        let mut summary = String::new();
         if !verdicts.is_empty() {
-            summary = format!(
-                "Compared with {} today, {}. ",
-                self.contenders[0].name,
-                verdicts.join("; ")
-            );
+            let verdicts = verdicts.join("; ");
+            let sentence = format!("Compared with {} today, {verdicts}.", current.name);
+            headline.push(Rank::Answer, sentence);
         }
         let has_only_rivals = verdicts.len() + 1 >= self.contenders.len().max(2);
         if is_example && has_only_rivals {
-            return summary.trim_end().to_owned();
+            return headline;
         }
         let subject = if is_example {
             format!("If one {} is added, the", self.input.terms.node)
         } else {
             "The".to_owned()
         };
-        summary += &format!(
+        let sentence = format!(
             "{subject} current placement moves {} of the keys; an ideal one moves {}.",
-            percent(moved.unwrap_or_default()),
+            percent(moved),
             percent(self.ideal_share)
         );
-        match self.best() {
-            Some(row) => {
-                summary += &format!(
-                    " The most even without much more movement is {}, which peaks at {} a fair share and moves {}.",
-                    row.label(),
-                    factor(row.peak_after.unwrap_or_default()),
-                    percent(row.moved_share.unwrap_or_default())
-                );
-            }
-            None if !has_only_rivals => {
-                summary += " This system offers none of the other placements listed."
-            }
-            None => {}
+        headline.push(
+            if verdicts.is_empty() {
+                Rank::Answer
+            } else {
+                Rank::Finding
+            },
+            sentence,
+        );
+        let peaks = [current.peak_before, current.peak_after]
+            .into_iter()
+            .flatten();
+        let peak = peaks.fold(1.0, f64::max);
+        if SIMILAR_MOVEMENT * moved < self.ideal_share && peak > UNEVEN_PEAK {
+            let sentence = format!(
+                "The current one moves fewer only by being uneven, with a peak of {} a fair share.",
+                factor(peak)
+            );
+            headline.push(Rank::Context, sentence);
         }
-        summary
+        match self.best() {
+            Some(best) => headline.push(Rank::Answer, best.recommendation(moved)),
+            None if has_only_rivals => {}
+            None => headline.push(
+                Rank::Context,
+                "This system offers none of the other placements listed.",
+            ),
+        }
+        headline
     }
 }
 

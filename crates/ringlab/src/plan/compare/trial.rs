@@ -7,6 +7,7 @@ use crate::placement::topology::{Node, Topology};
 use crate::placement::{Algorithm, Placement, PlacementError, WeightedNode};
 use crate::plan::analysis::{Context, STEP_KEYS};
 use crate::plan::diff::match_nodes;
+use crate::plan::format::percent;
 use crate::plan::shares::{fair_shares, peak, serving_weight};
 use crate::plan::{Measure, clients};
 use crate::ring::hash::token;
@@ -24,6 +25,8 @@ pub(super) struct Trial {
     moved: Load,
     /// Today's nodes under this placement if it is another client's, and the keys that it disputes.
     client: Option<(Topology, Load)>,
+    /// If this is today's proxy with another setting, the keys that turning it on moves.
+    switched: Option<Load>,
 }
 
 type Lookup = Box<dyn FnMut(&[u8]) -> Option<usize> + Send>;
@@ -55,6 +58,19 @@ impl Trial {
             is_offered: clients::is_offered(algorithm, before),
             ..Contender::default()
         };
+        if let (Some(old), Some(new)) =
+            (before.switched_to(algorithm), after.switched_to(algorithm))
+        {
+            if let Some(setting) = before.consistent_setting()
+                && algorithm.name() == before.name()
+            {
+                contender.name += &format!(" ({setting})");
+            }
+            return Ok(Self {
+                switched: Some(Load::default()),
+                ..Self::new(contender, old?.into(), new?.into())
+            });
+        }
         // These systems prepare a key before they hash it, which a bare placement does not.
         let prepares_keys = matches!(algorithm.family(), Family::Kafka | Family::Graphite);
         if prepares_keys && [before, after].map(Topology::family) == [Some(algorithm.family()); 2] {
@@ -116,6 +132,7 @@ impl Trial {
             next_row: 0,
             moved: Load::default(),
             client: None,
+            switched: None,
         }
     }
 
@@ -126,6 +143,11 @@ impl Trial {
                 self.before.place(&row.key, row.load),
                 self.after.place(&row.key, row.load),
             );
+            if let Some(switched) = &mut self.switched
+                && old != context.topology.owner(&row.key)
+            {
+                *switched += row.load;
+            }
             let new = new.map(|node| self.indices[node]);
             if old != new.filter(|&node| node < self.before.nodes.len()) {
                 self.moved += row.load;
@@ -143,13 +165,28 @@ impl Trial {
             }
             self.next_row += 1;
         }
-        (self.next_row == context.sample.len()).then(|| Contender {
-            moved_share: Some(
-                Measure::Keys.share(self.moved, context.sample.iter().map(|row| row.load).sum()),
-            ),
-            disputed_share: self.client.as_ref().map(|&(_, load)| {
-                Measure::Keys.share(load, context.sample.iter().map(|row| row.load).sum())
-            }),
+        (self.next_row == context.sample.len()).then(|| self.finish(context))
+    }
+
+    fn finish(&mut self, context: &Context) -> Contender {
+        let total = context.sample.iter().map(|row| row.load).sum();
+        let share = |load| Measure::Keys.share(load, total);
+        if let Some(recorded) = context
+            .caveats
+            .recorded()
+            .filter(|_| self.contender.is_current)
+        {
+            for (partition, load) in self.before.loads.iter_mut().enumerate() {
+                *load = recorded.load(partition, *load);
+            }
+        }
+        if let Some(switched) = self.switched {
+            let moved = percent(share(switched));
+            self.contender.note = Some(format!("switching to it moves {moved} of the keys once"));
+        }
+        Contender {
+            moved_share: Some(share(self.moved)),
+            disputed_share: self.client.as_ref().map(|&(_, load)| share(load)),
             peak_before: Some(self.before.peak(context.options.measure())),
             peak_after: Some(self.after.peak(context.options.measure())),
             trace: match context.options.traced_keys {
@@ -157,7 +194,7 @@ impl Trial {
                 _ => std::mem::take(&mut self.contender.trace),
             },
             ..self.contender.clone()
-        })
+        }
     }
 }
 

@@ -109,8 +109,8 @@ impl Writer {
                 format!("Those were written by {what}, so producers disagree or have changed.");
             return (explanation, Some(writer));
         }
-        let advice = "No other partitioner, key type or partition count clearly explains them. A \
-                      producer may choose its partitions itself, or the column may not be the key.";
+        let advice = "No other setting explains them: either a producer chooses its own partitions, \
+                      or these are values, dumped without print.key=true.";
         (advice.to_owned(), None)
     }
 

@@ -6,11 +6,14 @@ use hashbrown::HashTable;
 
 use crate::keyspace::Load;
 use crate::placement::topology::{Node, Topology};
+use crate::plan::Measure;
 
 /// The keys with no copy, no write quorum and no read quorum. Worse outages compare greater.
 pub(super) type Losses = [i64; 3];
 
 pub(super) struct Groups {
+    /// What losses count.
+    by: Measure,
     /// The copies that a key needs to avoid each kind of loss.
     needed: [usize; 3],
     /// Whether each node's copies count.
@@ -39,6 +42,7 @@ impl Groups {
     ) -> Self {
         let nodes = topology.nodes().len();
         Self {
+            by: Measure::Keys,
             needed,
             is_counted: topology
                 .nodes()
@@ -52,6 +56,13 @@ impl Groups {
             added_by: vec![Losses::default(); nodes],
             buffer: Vec::new(),
         }
+    }
+
+    /// Forgets all that was added, and counts losses `by` another measure.
+    pub(super) fn restart(&mut self, by: Measure) {
+        self.by = by;
+        self.groups.clear();
+        self.by_owners.clear();
     }
 
     pub(super) fn add(&mut self, topology: &Topology, key: &[u8], load: Load) {
@@ -86,7 +97,7 @@ impl Groups {
     /// Prepares for queries. Call it once, after the last key.
     pub(super) fn index(&mut self) {
         for (index, group) in self.groups.iter().enumerate() {
-            let [none, one] = [0, 1].map(|down| group.lost(down));
+            let [none, one] = [0, 1].map(|down| group.lost(self.by, down));
             self.base = plus(self.base, none);
             for &node in &group.owners {
                 self.by_node[node].push(index);
@@ -106,7 +117,9 @@ impl Groups {
                     .filter(|owner| down.binary_search(owner).is_ok());
                 // Count each group once, at its first failed owner.
                 if failed.next() == Some(node) {
-                    losses = plus(losses, minus(group.lost(1 + failed.count()), group.lost(0)));
+                    let [now, before] =
+                        [1 + failed.count(), 0].map(|down| group.lost(self.by, down));
+                    losses = plus(losses, minus(now, before));
                 }
             }
         }
@@ -123,7 +136,7 @@ impl Groups {
             .map(|&added| plus(alone, added))
             .collect();
         for group in self.of(first) {
-            let [none, one, two] = [0, 1, 2].map(|down| group.lost(down));
+            let [none, one, two] = [0, 1, 2].map(|down| group.lost(self.by, down));
             for &second in &group.owners {
                 losses[second] = plus(losses[second], minus(minus(two, one), minus(one, none)));
             }
@@ -152,10 +165,10 @@ impl Groups {
 }
 
 impl Group {
-    fn lost(&self, down: usize) -> Losses {
+    fn lost(&self, by: Measure, down: usize) -> Losses {
         self.needed.map(|needed| {
             if self.owners.len() < needed.saturating_add(down) {
-                self.load.keys as i64
+                by.of(self.load) as i64
             } else {
                 0
             }

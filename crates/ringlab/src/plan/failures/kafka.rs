@@ -9,7 +9,7 @@ use crate::plan::format::plural;
 use crate::plan::{Input, Options, PlanError, health};
 
 /// Among several topics, each partition counts like one key.
-const ONE_PARTITION: Load = Load {
+pub(super) const ONE_PARTITION: Load = Load {
     keys: 1,
     requests: 1,
     bytes: 0,
@@ -88,12 +88,10 @@ impl Topics {
         }
     }
 
-    pub(super) fn add_partitions(&self, groups: &mut Groups) {
-        for Replicated {
-            in_sync, needed, ..
-        } in &self.partitions
-        {
-            groups.add_owned(in_sync, *needed, ONE_PARTITION);
+    /// Adds each partition with its load.
+    pub(super) fn add_partitions(&self, groups: &mut Groups, loads: impl Iterator<Item = Load>) {
+        for (partition, load) in self.partitions.iter().zip(loads) {
+            groups.add_owned(&partition.in_sync, partition.needed, load);
         }
     }
 

@@ -5,6 +5,7 @@ use std::cmp::Ordering;
 use crate::keyspace::Load;
 use crate::placement::topology::list;
 use crate::plan::format::count;
+use crate::plan::majority::Stoppage;
 use crate::plan::{Cell, Document, Input, Measure, Report, Table};
 
 /// The effects of outages. Each list has the worst first.
@@ -40,6 +41,9 @@ pub struct Failures {
     pub nodes: Vec<Outage>,
     /// The worst pairs.
     pub pairs: Vec<Outage>,
+    /// Every host, if some have several nodes.
+    #[cfg_attr(feature = "serde", serde(default))]
+    pub hosts: Vec<Outage>,
     /// Every zone and datacenter.
     pub zones: Vec<Outage>,
     /// The number of pairs.
@@ -54,7 +58,7 @@ pub struct Failures {
 #[cfg_attr(feature = "serde", serde(rename_all = "camelCase"))]
 #[non_exhaustive]
 pub struct Outage {
-    /// The zone, or the nodes' names.
+    /// The host or zone, or the nodes' names.
     pub name: String,
     /// The nodes.
     pub nodes: Vec<String>,
@@ -64,9 +68,13 @@ pub struct Outage {
     pub no_write_quorum: f64,
     /// The share of keys with no copy left.
     pub no_copy: f64,
-    /// Whether a Redis Cluster loses its majority of masters, and so serves nothing.
+    /// Whether a Redis Cluster serves nothing, for want of most masters or of one for some slot.
     #[cfg_attr(feature = "serde", serde(default))]
     pub stops_cluster: bool,
+    /// Whether it loses its majority of masters, and so stops even with
+    /// `cluster-require-full-coverage` off.
+    #[cfg_attr(feature = "serde", serde(default))]
+    pub loses_majority: bool,
     /// Whether the zone is a whole datacenter.
     #[cfg_attr(feature = "serde", serde(default))]
     pub is_datacenter: bool,
@@ -94,6 +102,14 @@ pub struct Heir {
 }
 
 impl Outage {
+    pub(super) const fn stoppage(&self) -> Option<Stoppage> {
+        match (self.stops_cluster, self.loses_majority) {
+            (false, _) => None,
+            (true, true) => Some(Stoppage::Majority),
+            (true, false) => Some(Stoppage::Coverage),
+        }
+    }
+
     pub(super) fn severity(&self) -> (bool, [f64; 3]) {
         (
             self.stops_cluster,
@@ -103,10 +119,13 @@ impl Outage {
 }
 
 impl Failures {
-    /// Returns the noun for what the shares count: `key`, or `partition` among several Kafka topics.
+    /// Returns the noun for what the shares count: `key`; `partition` among several Kafka topics; or
+    /// `record` for a dump with partitions in which some records have no key.
     #[must_use]
     pub const fn unit(&self) -> &'static str {
-        if self.topics.is_empty() {
+        if self.input.counts_records() {
+            "record"
+        } else if self.topics.is_empty() {
             "key"
         } else {
             "partition"
@@ -115,7 +134,12 @@ impl Failures {
 
     /// Puts the worst outage of each kind first.
     pub(super) fn sort(&mut self) {
-        for outages in [&mut self.nodes, &mut self.pairs, &mut self.zones] {
+        for outages in [
+            &mut self.nodes,
+            &mut self.pairs,
+            &mut self.hosts,
+            &mut self.zones,
+        ] {
             outages.sort_by(|a, b| {
                 b.severity()
                     .partial_cmp(&a.severity())
@@ -145,6 +169,11 @@ impl Failures {
             })
             .column(gain, |row| row.heirs.first().map_or(Cell::Empty, share))
             .column("Topics", |row| Cell::text(&list(&row.topics)))
+            .column("Cluster stops", |row| match row.stoppage() {
+                Some(Stoppage::Majority) => Cell::text("no majority"),
+                Some(Stoppage::Coverage) => Cell::text("slots uncovered"),
+                None => Cell::Empty,
+            })
             .build()
     }
 }
@@ -156,6 +185,7 @@ impl Report for Failures {
             self.table("nodes", &format!("One {node}"), &self.nodes),
             self.table("pairs", &format!("Two {node}s"), &self.pairs),
             self.table("zones", "One zone", &self.zones),
+            self.table("hosts", "One host", &self.hosts),
         ];
         let mut details = if self.topics.is_empty() {
             vec![

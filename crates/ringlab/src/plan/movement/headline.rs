@@ -3,43 +3,81 @@
 mod brokers;
 
 use super::Plan;
-use super::kafka::UNASSIGNED;
+use super::kafka::{UNASSIGNED, moves_keys};
 use crate::keyspace::Load;
 use crate::placement::Topology;
+use crate::plan::dump::Recorded;
 use crate::plan::format::{count, percent, plural, verb};
-use crate::plan::majority::Masters;
+use crate::plan::headline::{Headline, Rank};
+use crate::plan::majority::{Masters, Stoppage};
 use crate::plan::tally::Tally;
 use crate::plan::{Measure, NodeLoad, health};
 
 /// `sides` are the topologies before and after the change.
-pub(super) fn summary(plan: &Plan, tally: &Tally, sides: [&Topology; 2]) -> String {
-    let total = plan.input.total;
-    let mut sentences = today(plan, tally, sides[0]);
+pub(super) fn summary(
+    plan: &Plan,
+    tally: &Tally,
+    sides: [&Topology; 2],
+    recorded: Option<&Recorded>,
+) -> Headline {
+    let (total, mut headline) = (plan.input.total, Headline::default());
+    headline.extend_led(Rank::Finding, Rank::Context, today(plan, tally, sides[0]));
     let is_empty = |node: &NodeLoad| node.before.keys + node.after.keys == 0;
-    if total.keys == 0 {
+    if total.keys == 0 && recorded.is_none() {
         let slots = plan.slot_moves.iter().map(|slots| u64::from(slots.slots));
-        sentences.push(match slots.sum() {
-            0 => "There are no keys to place.".to_owned(),
-            slots => format!("The change moves {}.", plural(slots, "slot")),
-        });
+        headline.extend(Rank::Answer, stoppage(plan, sides[1]));
+        headline.push(
+            Rank::Answer,
+            match slots.sum() {
+                0 => "There are no keys to place.".to_owned(),
+                slots => format!("The change moves {}.", plural(slots, "slot")),
+            },
+        );
     } else if plan.input.unhashed == total {
         // The caveats in front of the summary say why.
-    } else if plan.nodes.iter().all(is_empty) {
-        sentences.push(format!(
+    } else if plan.nodes.iter().all(is_empty) && recorded.is_none() {
+        let sentence = format!(
             "None of these keys has any {}; check that they are what this placement hashes.",
             plan.input.terms.owner
-        ));
+        );
+        headline.push(Rank::Answer, sentence);
     } else {
-        if !plan.has_change {
-            sentences.extend(busiest(plan));
-        } else if plan.brokers.is_empty() {
-            sentences.extend([losses(plan, tally), movement(plan)].concat());
+        if plan.has_change {
+            headline.append(if plan.brokers.is_empty() {
+                losses(plan, tally, sides[1])
+            } else {
+                brokers::changes(plan, sides)
+            });
+            headline.append(movement(plan));
         } else {
-            sentences.extend([brokers::changes(plan, sides), movement(plan)].concat());
+            headline.extend_led(Rank::Answer, Rank::Context, busiest(plan));
         }
-        sentences.extend(has_replicas(plan).then(|| "Replicas are included.".to_owned()));
+        if let Some(recorded) = recorded.filter(|_| moves_keys(sides)) {
+            headline.append(forecast(plan, recorded, sides[0]));
+        }
+        if has_replicas(plan) {
+            headline.push(Rank::Context, "Replicas are included.");
+        }
     }
-    sentences.join(" ")
+    headline
+}
+
+/// States what the loads after a change assume, when those before it come from a dump.
+fn forecast(plan: &Plan, recorded: &Recorded, topic: &Topology) -> Headline {
+    let mut headline = Headline::default();
+    if !recorded.agrees() {
+        let sentence = format!(
+            "Today's load is the dump's, but what moves and the load afterwards assume {}.",
+            topic.description()
+        );
+        headline.push(Rank::Warning, sentence);
+    }
+    if plan.input.counts_records() {
+        let sentence = "Records whose key is missing or binary are taken to stay in their \
+                        partitions, although producers may send new ones elsewhere.";
+        headline.push(Rank::Detail, sentence);
+    }
+    headline
 }
 
 /// Says what is broken before the change.
@@ -49,10 +87,8 @@ fn today(plan: &Plan, tally: &Tally, topology: &Topology) -> Vec<String> {
     let Some(subject) = health::down_nodes(&down, topology.profile().node) else {
         return health::partitions(topology);
     };
-    if Masters::new(topology).lack_majority(&[]) {
-        return vec![format!(
-            "{subject}, which stops the whole cluster, because it needs a majority of its masters."
-        )];
+    if let Some(stoppage) = Masters::new(topology).stoppage(&[]) {
+        return vec![format!("{subject}, and that {}.", stoppage.predicate())];
     }
     let losses = tally
         .unavailable
@@ -71,7 +107,8 @@ fn today(plan: &Plan, tally: &Tally, topology: &Topology) -> Vec<String> {
 
 /// Returns whether keys have several copies, so that the nodes' loads add up to more than the input.
 fn has_replicas(plan: &Plan) -> bool {
-    plan.nodes.iter().map(|node| node.before.keys).sum::<u64>() > plan.input.total.keys
+    let copies: u64 = plan.nodes.iter().map(|node| node.before.keys).sum();
+    copies > plan.input.total.keys && !plan.input.is_recorded
 }
 
 /// Names the busiest node. That is by requests if the input has some, even in a plan by keys.
@@ -104,9 +141,9 @@ fn busiest(plan: &Plan) -> Vec<String> {
         sentences.push(format!("The hash space is divided evenly among {nodes}."));
     } else if let Some(node) = most(by) {
         let leader = node.leader_before.as_ref();
-        let leader = leader.map(|id| format!(" Its leader is broker {id}."));
+        let leader = leader.map(|id| format!("; its leader is broker {id}"));
         sentences.push(format!(
-            "The busiest of {nodes} is {}, with {}.{}",
+            "The busiest of {nodes} is {}, with {}{}.",
             node.name,
             portion(by, node.before),
             leader.unwrap_or_default()
@@ -138,10 +175,19 @@ fn busiest(plan: &Plan) -> Vec<String> {
     sentences
 }
 
-fn losses(plan: &Plan, tally: &Tally) -> Vec<String> {
-    let outage = "The change stops the whole cluster, which needs a majority of its masters, \
-                  unless you fail them over first.";
-    let mut sentences = Vec::from_iter(plan.stops_cluster.then(|| outage.to_owned()));
+fn stoppage(plan: &Plan, after: &Topology) -> Option<String> {
+    let stoppage = plan
+        .stops_cluster
+        .then(|| Masters::new(after).stoppage(&[]))??;
+    let remedy = match stoppage {
+        Stoppage::Majority => ", unless you fail them over first",
+        Stoppage::Coverage => "",
+    };
+    Some(format!("The change {}{remedy}.", stoppage.predicate()))
+}
+
+fn losses(plan: &Plan, tally: &Tally, after: &Topology) -> Headline {
+    let mut sentences = Vec::from_iter(stoppage(plan, after));
     let server = if plan.records_stay {
         "an available partition"
     } else {
@@ -155,16 +201,19 @@ fn losses(plan: &Plan, tally: &Tally) -> Vec<String> {
         ),
         (plan.degraded, "with fewer copies than today".to_owned()),
     ] {
-        if load.keys > 0 {
-            sentences.push(format!("The change leaves {} {loss}.", amount(plan, load)));
-        }
+        let affected = affected(plan, load);
+        sentences.extend(affected.map(|amount| format!("The change leaves {amount} {loss}.")));
     }
-    sentences
+    let mut headline = Headline::default();
+    headline.extend_led(Rank::Answer, Rank::Finding, sentences);
+    headline
 }
 
-fn movement(plan: &Plan) -> Vec<String> {
+fn movement(plan: &Plan) -> Headline {
+    let mut headline = Headline::default();
     if plan.records_stay && plan.moved.keys == 0 {
-        return vec!["No key changes partition.".to_owned()];
+        headline.push(Rank::Context, "No key changes partition.");
+        return headline;
     }
     let verb_phrase = if plan.records_stay {
         "gives another partition to"
@@ -176,11 +225,11 @@ fn movement(plan: &Plan) -> Vec<String> {
         let share = percent(Measure::Requests.share(plan.moved, plan.input.total));
         sentence += &format!(", which get {share} of the requests");
     }
-    let mut sentences = vec![sentence + "."];
+    headline.push(Rank::Answer, sentence + ".");
     if plan.records_stay {
-        let order = "Their old records stay where they are, so those keys lose their order \
+        let order = "Old records stay where they are, so the keys that move lose their order \
                      across the change.";
-        sentences.push(order.to_owned());
+        headline.push(Rank::Finding, order);
     }
     if plan.gained.keys > 0 {
         let number = if plan.input.is_hash_space {
@@ -189,9 +238,26 @@ fn movement(plan: &Plan) -> Vec<String> {
             plan.gained.keys
         };
         let predicate = verb(number, "stays in place and gains", "stay in place and gain");
-        sentences.push(format!("{} {predicate} a copy.", amount(plan, plan.gained)));
+        let sentence = format!("{} {predicate} a copy.", amount(plan, plan.gained));
+        headline.push(Rank::Finding, sentence);
     }
-    sentences
+    headline
+}
+
+/// Describes the keys that suffer a loss, unless there are none. A dump may have only records.
+fn affected(plan: &Plan, load: Load) -> Option<String> {
+    if !plan.input.counts_records() {
+        return (load.keys > 0).then(|| amount(plan, load));
+    }
+    let total = plan.input.total;
+    (load.requests > 0).then(|| {
+        format!(
+            "{} of {} ({})",
+            count(load.requests),
+            plural(total.requests, "record"),
+            percent(Measure::Requests.share(load, total))
+        )
+    })
 }
 
 fn amount(plan: &Plan, load: Load) -> String {

@@ -22,11 +22,24 @@ pub struct BrokerLoad {
     pub after: Load,
 }
 
+/// Returns whether a topic's keys can get other partitions, as opposed to only other brokers.
+pub(super) fn moves_keys([before, after]: [&Topology; 2]) -> bool {
+    let placement = |side: &Topology| (side.nodes().len(), side.name(), side.hashed());
+    placement(before) != placement(after)
+}
+
 /// Removes the copies, since old records stay where they are, and adds what follows from the
 /// partitions' brokers. `sides` are the topologies before and after the change.
 pub(super) fn adapt(plan: &mut Plan, sides: [&Topology; 2]) {
     (plan.records_stay, plan.copied, plan.minimum_copies) = (true, Load::default(), 0);
     (plan.seconds, plan.peak_extra_bytes) = (None, None);
+    if plan.input.is_recorded {
+        let disabled = plan
+            .nodes
+            .iter()
+            .filter(|partition| partition.weight_after == 0.0);
+        plan.stranded = disabled.map(|partition| partition.before).sum();
+    }
     let ids = sides.iter().flat_map(|side| side.brokers());
     let mut loads: BTreeMap<_, _> = ids.map(|id| (id, BrokerLoad::default())).collect();
     let has_brokers = !loads.is_empty();

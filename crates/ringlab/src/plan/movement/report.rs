@@ -39,7 +39,7 @@ pub struct Plan {
     /// The keys that keep some copies, but no longer a majority, or Kafka's `min.insync.replicas`.
     #[cfg_attr(feature = "serde", serde(default))]
     pub lost_quorum: Load,
-    /// Whether the change takes a Redis Cluster's majority of masters away.
+    /// Whether the change leaves a Redis Cluster without most masters, or without one for some slot.
     #[cfg_attr(feature = "serde", serde(default))]
     pub stops_cluster: bool,
     /// The keys that have a server before the change, and none after.

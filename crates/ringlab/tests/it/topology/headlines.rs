@@ -18,6 +18,13 @@ pub(super) fn run<R>(mut analysis: Analysis<R>) -> R {
     analysis.finish().unwrap()
 }
 
+/// Checks that a summary is short, and returns it with the notes, which have what did not fit.
+#[track_caller]
+pub(super) fn sentences(summary: &str, notes: &[String]) -> String {
+    assert!(summary.split(". ").count() <= 4, "{summary}");
+    format!("{summary} {}", notes.join(" "))
+}
+
 pub(super) fn runner() -> TestRunner {
     let config = Config {
         failure_persistence: None,
@@ -116,7 +123,7 @@ fn headlines_follow_from_the_owners() {
             .filter(|node| !node.is_down)
             .all(|node| survives(&node.name));
         prop_assert_eq!(
-            failures.summary.contains("if any one node fails"),
+            sentences(&failures.summary, &failures.notes).contains("if any one node fails"),
             is_safe,
             "{}",
             failures.summary

@@ -9,7 +9,7 @@ use ringlab::placement::redis_slot;
 use ringlab::plan::format::percent;
 use ringlab::plan::{self, Change, Failures, Location, Options, Outage};
 
-use super::headlines::{KEYS, keys, run, runner};
+use super::headlines::{KEYS, keys, run, runner, sentences};
 use super::*;
 
 /// Whether the cluster stops, and the keys without a copy, a write quorum and a read quorum.
@@ -37,6 +37,13 @@ fn check_worst(
     assert_eq!(effect(&outages[0].nodes), worst, "{kind}: {summary}");
     let subject = format!("Losing the worst {kind}, {}, ", outages[0].name);
     let claim = match worst {
+        (true, _) if summary.contains(&format!("Losing any one {kind} stops")) => {
+            return assert!(outages.iter().all(|outage| effect(&outage.nodes).0));
+        }
+        (true, [copy, ..]) if copy > 0 && !outages[0].loses_majority => format!(
+            "{subject}leaves {} of the keys without a copy, and so by default stops",
+            share(copy)
+        ),
         (true, _) => format!("{subject}stops the whole cluster"),
         (_, [0, 0, 0]) => format!("Every key keeps its quorums if any one {kind} fails."),
         (_, [0, write, _]) => format!(
@@ -46,7 +53,7 @@ fn check_worst(
         (_, [copy, write, _]) => {
             let first = format!("{subject}leaves {} of the keys without a copy", share(copy));
             let both = format!("{first}, and {} of the keys without a write", share(write));
-            if write > copy { both } else { first + "." }
+            if write > copy { both } else { first }
         }
     };
     assert!(summary.contains(&claim), "{summary}\n{claim}");
@@ -54,6 +61,7 @@ fn check_worst(
 
 #[track_caller]
 fn check(report: &Failures, node: &str, live: usize, effect: impl Fn(&[String]) -> Effect) {
+    let text = sentences(&report.summary, &report.notes);
     let pairs = live * live.saturating_sub(1) / 2;
     assert_eq!((report.nodes.len(), report.pairs.len()), (live, pairs));
     let (datacenters, racks): (Vec<_>, _) =
@@ -64,14 +72,15 @@ fn check(report: &Failures, node: &str, live: usize, effect: impl Fn(&[String]) 
         ("rack", racks),
         ("datacenter", datacenters),
     ] {
-        check_worst(&report.summary, kind, &outages, &effect);
+        check_worst(&text, kind, &outages, &effect);
     }
-    let claims_loss_today = report.summary.contains(", which leaves")
-        || report.summary.contains(", which stops")
-        || report
-            .summary
-            .contains("With no further failure, the cluster leaves")
-        || report.summary.contains("Even with every node up");
+    let claims = [
+        ", which leaves",
+        ", which stops",
+        "With no further failure",
+        "Even with every node up",
+    ];
+    let claims_loss_today = claims.iter().any(|claim| text.contains(claim));
     assert_eq!(
         claims_loss_today,
         effect(&[]) != Effect::default(),
@@ -93,15 +102,16 @@ fn check_disabling(
     let Ok(analysis) = plan::plan(topology, &change, &Options::default()) else {
         return;
     };
-    let summary = run(analysis).summary;
+    let plan = run(analysis);
+    let summary = sentences(&plan.summary, &plan.notes);
     assert_eq!(
-        summary.contains("The change stops"),
+        plan.summary.contains("The change stops"),
         stops_cluster,
         "{summary}"
     );
     let stranded = count_keys(|key| copies(key, nodes) == 0 && copies(key, &[]) > 0);
     let degraded = count_keys(|key| (1..copies(key, &[])).contains(&copies(key, nodes)));
-    let (losses, _) = summary.split_once("The change moves").unwrap();
+    let (_, losses) = summary.split_once("The change ").unwrap();
     for (keys, loss) in [
         (stranded, "without a server"),
         (degraded, "with fewer copies"),
@@ -149,7 +159,12 @@ fn redis_headlines_follow_from_the_shards() {
         let copies = |key: &str, down: &[String]| survivors(shard_of(key), down).len();
         let stops = |down: &[String]| {
             let masters = (0..shards.len()).filter(|&shard| survivors(shard, down).contains(&0));
-            2 * masters.count() <= shards.len()
+            let is_uncovered = |shard: usize| {
+                let is_passive =
+                    |&member: &usize| member > 0 && shards[shard][member] == ",nofailover";
+                survivors(shard, down).iter().all(is_passive)
+            };
+            2 * masters.count() <= shards.len() || (0..shards.len()).any(is_uncovered)
         };
         let topology = parse(&text)?;
         let pair = [name(0, 0), name(shards.len() - 1, 0)];
@@ -160,13 +175,7 @@ fn redis_headlines_follow_from_the_shards() {
         };
         let live = shards.iter().flatten().filter(|&&flags| flags != ",fail");
         check(&run(analysis), "node", live.count(), |down| {
-            let unserved = count_keys(|key| {
-                let shard = shard_of(key);
-                let is_passive =
-                    |&member: &usize| member > 0 && shards[shard][member] == ",nofailover";
-                survivors(shard, down).iter().all(is_passive)
-            });
-            let unserved = if stops(down) { KEYS as usize } else { unserved };
+            let unserved = if stops(down) { KEYS as usize } else { 0 };
             (
                 stops(down),
                 [count_keys(|key| copies(key, down) == 0), unserved, unserved],
@@ -283,7 +292,8 @@ fn kafka_headlines_follow_from_the_in_sync_replicas() {
             .filter(|flags| flags.contains(&false) && flags.contains(&true))
             .count();
         let claim = format!("{lagging} of {} partitions", partitions.len());
-        prop_assert_eq!(report.summary.contains(&claim), lagging > 0);
+        let text = sentences(&report.summary, &report.notes);
+        prop_assert_eq!(text.contains(&claim), lagging > 0);
         let first = report.summary.split('.').next().unwrap();
         prop_assert_eq!(first.ends_with("offline"), partitions.contains(&[false; 3]));
         check(&report, "broker", 5, |down| {

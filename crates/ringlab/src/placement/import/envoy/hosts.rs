@@ -45,7 +45,9 @@ pub(super) fn read(
                 "locality weights are taken to have no effect without locality_weighted_lb_config",
             ));
         }
-        let zone = group.child("locality")?.text("zone")?.unwrap_or_default();
+        let locality = group.child("locality")?;
+        let zone = locality.text("zone")?.unwrap_or_default();
+        let region = locality.text("region")?.filter(|name| !name.is_empty());
         let role = if group.number("priority", 0_u32)? == 0 {
             Role::Active
         } else {
@@ -54,6 +56,7 @@ pub(super) fn read(
         for entry in group.list("lb_endpoints")? {
             let node = Node {
                 role: role.clone(),
+                datacenter: region.map(str::to_owned),
                 ..host(entry, by_hostname, uses_dns)?.with_zone(zone)
             };
             if entry.text("health_status")? == Some("DRAINING") {
@@ -66,6 +69,13 @@ pub(super) fn read(
         return Err(cluster
             .start()
             .error("this cluster lists no endpoints: put them in its load_assignment"));
+    }
+    // Only among several regions does a zone's name need its region's.
+    if nodes
+        .iter()
+        .all(|node| node.datacenter == nodes[0].datacenter)
+    {
+        nodes.iter_mut().for_each(|node| node.datacenter = None);
     }
     if nodes.iter().any(|node| node.role == Role::Backup) {
         if nodes.iter().any(|node| node.is_down) || proxy.overprovisioning < 100 {

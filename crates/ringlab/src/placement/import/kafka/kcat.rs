@@ -15,8 +15,8 @@ pub(super) fn read<'a>(text: &'a str, cluster: &mut Description) -> Result<(), I
         let word = |text: &'a str| line.with_text(text.trim_matches([',', '"']));
         match words[..] {
             [count, "topics:"] => declared_topics = Some(word(count)),
-            ["broker", id, "at", ..] => {
-                cluster.brokers.insert(word(id).number("a broker id")?);
+            ["broker", id, "at", ref rest @ ..] => {
+                cluster.add_broker(word(id), rest.first().copied())?;
             }
             ["topic", quoted, "with", count, ..] => {
                 name = Some(word(quoted));
@@ -68,7 +68,10 @@ pub(super) fn read_json(root: &Yaml, cluster: &mut Description) -> Result<(), Im
         let id = |broker| field(broker, "id")?.word().number("a broker id");
         field(value, name)?.children().map(id).collect()
     };
-    cluster.brokers.extend(list(root, "brokers")?);
+    for broker in field(root, "brokers")?.children() {
+        let address = broker.get("name").map(Yaml::text);
+        cluster.add_broker(field(broker, "id")?.word(), address)?;
+    }
     for topic in field(root, "topics")?.children() {
         let Topic {
             count, partitions, ..

@@ -49,6 +49,7 @@ pub(super) fn read(text: &str) -> Result<Vec<Entry<'_>>, ImportError> {
             true if !slots.is_empty() => Entry::new(id, id, fields[0]),
             true => continue,
         };
+        entry.zone = auxiliary_field(fields[1], "availability-zone").unwrap_or_default();
         entry.has_failed = has_flag("fail");
         entry.is_suspected = has_flag("fail?");
         entry.no_failover = !is_master && has_flag("nofailover");
@@ -67,13 +68,15 @@ pub(super) fn read(text: &str) -> Result<Vec<Entry<'_>>, ImportError> {
 /// Extracts `ip:port` from `ip:port@bus-port,hostname,field=value`.
 fn address(word: Word<'_>) -> Result<String, ImportError> {
     let text = word.text.split('@').next().unwrap_or_default();
-    let tls_port = word
-        .text
-        .split(',')
-        .find_map(|field| field.strip_prefix("tls-port="));
-    match (text.rsplit_once(':'), tls_port) {
+    match (text.rsplit_once(':'), auxiliary_field(word, "tls-port")) {
         (Some((ip, "0")), Some(port)) => Ok(format!("{ip}:{port}")),
         (Some(_), _) => Ok(text.to_owned()),
         (None, _) => Err(word.expected("an address ip:port")),
     }
+}
+
+/// Returns the value of a `field=value` that follows the address.
+fn auxiliary_field<'a>(address: Word<'a>, name: &str) -> Option<&'a str> {
+    let mut fields = address.text.split(',');
+    fields.find_map(|field| field.strip_prefix(name)?.strip_prefix('='))
 }

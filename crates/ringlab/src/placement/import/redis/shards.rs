@@ -92,6 +92,7 @@ impl<'a> Values<'a> {
                 "ip" => node.ip = Some(value),
                 "role" => node.role = Some(value),
                 "health" => node.health = Some(value),
+                "availability-zone" => node.zone = value.text,
                 _ => {}
             }
         }
@@ -133,6 +134,7 @@ struct NodeFields<'a> {
     tls_port: Option<Word<'a>>,
     role: Option<Word<'a>>,
     health: Option<Word<'a>>,
+    zone: &'a str,
 }
 
 impl<'a> NodeFields<'a> {
@@ -145,6 +147,7 @@ impl<'a> NodeFields<'a> {
             tls_port: None,
             role: None,
             health: None,
+            zone: "",
         }
     }
 
@@ -172,6 +175,7 @@ impl<'a> NodeFields<'a> {
             role,
             Entry {
                 has_failed: self.has_failed(),
+                zone: self.zone,
                 ..entry
             },
         ))

@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use super::values::{check_complete, values};
 use super::{Entry, ImportError, REDIS_SLOTS, Word, claim_slots, is_node_id};
 
-/// The optional fields that follow a node's id.
-const METADATA: [&str; 3] = ["hostname", "ip", "availability-zone"];
+/// The optional fields that follow a node's id, besides its zone.
+const METADATA: [&str; 2] = ["hostname", "ip"];
 
 fn is_number(word: &Word<'_>) -> bool {
     word.text.parse::<u16>().is_ok()
@@ -21,9 +21,9 @@ pub(super) fn read(text: &str) -> Result<Vec<Entry<'_>>, ImportError> {
     check_complete(text)?;
     let mut values = values(text);
     values.retain(|word| !word.text.is_empty());
-    let (mut entries, mut indices) = (Vec::new(), BTreeMap::new());
+    let (mut entries, mut indices) = (Vec::<Entry<'_>>::new(), BTreeMap::new());
     let mut taken = [false; REDIS_SLOTS as usize];
-    let (mut range, mut master) = (None, None);
+    let (mut range, mut master, mut latest) = (None, None, 0);
     let mut rest = &values[..];
     loop {
         rest = match rest {
@@ -33,6 +33,10 @@ pub(super) fn read(text: &str) -> Result<Vec<Entry<'_>>, ImportError> {
                 rest
             }
             [field, _, rest @ ..] if METADATA.contains(&field.text) => rest,
+            [field, zone, rest @ ..] if field.text == "availability-zone" && master.is_some() => {
+                entries[latest].zone = zone.text;
+                rest
+            }
             [host, port, id, rest @ ..] if is_number(port) && is_node_id(id.text) => {
                 let index = *indices.entry(id.text).or_insert(entries.len());
                 if index == entries.len() {
@@ -46,6 +50,7 @@ pub(super) fn read(text: &str) -> Result<Vec<Entry<'_>>, ImportError> {
                 }
                 entries[index].slots.extend(range.take());
                 master.get_or_insert(id.text);
+                latest = index;
                 rest
             }
             [other, ..] => return Err(other.expected("a node's host, port and id")),

@@ -13,6 +13,9 @@ use crate::placement::{
     Cassandra, CassandraNode, CassandraStrategy, PlacementError, cassandra_token,
 };
 
+/// The most that Cassandra accepts for `num_tokens`.
+const NUM_TOKENS_MAX: usize = 1_536;
+
 #[derive(Clone, Copy, Debug)]
 enum Partitioner {
     Murmur3,
@@ -332,10 +335,50 @@ impl Router for TokenRouter {
         )
     }
 
+    fn random_tokens(&self, name: &str, count: usize) -> Vec<i128> {
+        let token = |index: usize| {
+            let random = seahash::hash(format!("{name}#{index}").as_bytes());
+            match self.partitioner {
+                Partitioner::Murmur3 => i128::from(random.cast_signed()),
+                Partitioner::Random => i128::from(random) << 63,
+            }
+        };
+        (0..count).map(token).collect()
+    }
+
+    /// Takes a small number after `tokens=` for `num_tokens`, since no ring has such a position.
+    fn parse_node(&self, description: &str) -> Result<Node, String> {
+        let mut node = Node::parse(description, 1.0)?;
+        if let [only] = node.tokens[..]
+            && let Ok(count @ 1..=NUM_TOKENS_MAX) = usize::try_from(only)
+            && description.contains("tokens=")
+        {
+            node.tokens = self.random_tokens(&node.name, count);
+        }
+        if node.weight != 1.0 && node.weight != node.tokens.len() as f64 {
+            return Err("Cassandra has no weight: give a larger node more tokens".to_owned());
+        }
+        Ok(node)
+    }
+
+    fn warning(&self, edit: &Edit, _: &[Node]) -> Option<String> {
+        let Edit::Add(Node { name, tokens, .. }) = edit else {
+            return None;
+        };
+        let count = tokens.len();
+        (*tokens == self.random_tokens(name, count)).then(|| {
+            format!(
+                "tokens={count} gives {name} that many random tokens, so the real node's figures \
+                 will differ; to give positions, write tokens=T1,T2,... or token=T"
+            )
+        })
+    }
+
     fn admit(&self, node: &mut Node, members: &[Node]) -> Result<(), PlacementError> {
         if node.tokens.is_empty() {
             return Err(invalid(format!(
-                "{:?} needs its tokens: add tokens=T1,T2,... or compare with a second ring",
+                "{:?} needs its tokens: add tokens=COUNT or tokens=T1,T2,..., or compare with a \
+                 second ring",
                 node.name
             )));
         }

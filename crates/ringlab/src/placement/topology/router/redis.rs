@@ -137,6 +137,19 @@ impl Router for SlotRouter {
         Self::build(nodes, &owners)
     }
 
+    fn parse_node(&self, description: &str) -> Result<Node, String> {
+        let node = Node::parse(description, 1.0)?;
+        match node.role {
+            Role::Backup => {
+                Err("Redis has no backup state: add a replica with replica-of=MASTER".into())
+            }
+            Role::Replica { .. } if node.weight != 1.0 && node.weight != 0.0 => {
+                Err("a replica copies all of its master's slots: leave out the weight".into())
+            }
+            _ => Ok(node),
+        }
+    }
+
     fn check_automatic(&self) -> Result<(), PlacementError> {
         Err(FIXED_TOPOLOGY)
     }

@@ -36,8 +36,12 @@ pub(crate) fn by_broker(topic: &Topology) -> (Vec<Node>, Arc<dyn Router>) {
             .map(|brokers| brokers.replicas.len().max(brokers.in_sync.len()))
             .fold(1, usize::max),
     };
-    let nodes = ids.iter().map(|&(_, id)| Node::new(id)).collect();
-    (nodes, Arc::new(router))
+    let address = |id: &str| topic.kafka.addresses.get(&id.parse().ok()?).cloned();
+    let nodes = ids.iter().map(|&(_, id)| Node {
+        address: address(id),
+        ..Node::new(id)
+    });
+    (nodes.collect(), Arc::new(router))
 }
 
 impl Router for Replicas {

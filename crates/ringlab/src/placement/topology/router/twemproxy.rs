@@ -181,6 +181,9 @@ impl Router for Pool {
         let mut node = Node::parse(description, 1.0)?;
         let mut address = node.endpoint().to_owned();
         if let Some((endpoint, weight)) = split_weight(&address) {
+            if node.weight != 1.0 && node.weight != f64::from(weight) {
+                return Err("weight is given twice: keep one".to_owned());
+            }
             node.weight = weight.into();
             address = endpoint.to_owned();
         }

@@ -2,11 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use super::amount;
+use super::affected;
 use crate::keyspace::Load;
 use crate::placement::topology::{Brokers, Partition, Topology, list};
 use crate::plan::Plan;
 use crate::plan::format::{plural, verb};
+use crate::plan::headline::{Headline, Rank};
 use crate::plan::health::{self, TOO_FEW_REPLICAS};
 use crate::plan::movement::kafka::loses_writes;
 
@@ -21,7 +22,7 @@ struct Changes<'a> {
 }
 
 /// Returns the sentences, those about losses first.
-pub(super) fn changes(plan: &Plan, [before, after]: [&Topology; 2]) -> Vec<String> {
+pub(super) fn changes(plan: &Plan, [before, after]: [&Topology; 2]) -> Headline {
     // A change may compare two topics, whose partitions then go by their numbers.
     let place = |partition: &Partition<'_>, side: &Topology| {
         let is_own = Some(partition.topic) == side.pool();
@@ -39,7 +40,8 @@ pub(super) fn changes(plan: &Plan, [before, after]: [&Topology; 2]) -> Vec<Strin
         after,
         partitions: pairs.collect(),
     };
-    let mut sentences = changes.losses(plan);
+    let (mut headline, mut sentences) = (Headline::default(), Vec::new());
+    headline.extend_led(Rank::Answer, Rank::Finding, changes.losses(plan));
     if let Some(id) =
         health::sole_leader(after).filter(|&id| health::sole_leader(before) != Some(id))
     {
@@ -47,12 +49,14 @@ pub(super) fn changes(plan: &Plan, [before, after]: [&Topology; 2]) -> Vec<Strin
     } else {
         sentences.extend(changes.new_leaders());
     }
+    headline.extend(Rank::Context, std::mem::take(&mut sentences));
     let restored = changes.named(|old, new| old.leader().is_none() && new.leader().is_some());
     sentences.extend(restored.map(|names| format!("The change brings {names} back online.")));
     let copied = changes.named(|old, new| new.replicas.iter().any(|id| !old.replicas.contains(id)));
     sentences.extend(copied.map(|names| format!("Brokers have to copy {names} to new replicas.")));
     sentences.extend(idle_brokers(before, after));
-    sentences
+    headline.extend(Rank::Finding, sentences);
+    headline
 }
 
 impl<'a> Changes<'a> {
@@ -70,9 +74,9 @@ impl<'a> Changes<'a> {
     }
 
     fn losses(&self, plan: &Plan) -> Vec<String> {
-        let affecting = |load: Load| match load.keys {
-            0 => String::new(),
-            _ => format!(", which affects {}", amount(plan, load)),
+        let affecting = |load: Load| {
+            affected(plan, load)
+                .map_or_else(String::new, |amount| format!(", which affects {amount}"))
         };
         let offline = self.named(|old, new| old.leader().is_some() && new.leader().is_none());
         let offline = offline.map(|names| {
