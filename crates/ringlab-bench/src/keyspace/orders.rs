@@ -38,7 +38,9 @@ pub(super) fn run() -> Result<Value, String> {
             keys_where(|token| token.0.is_multiple_of(64)),
         ),
     ];
-    println!("\n| Building from {KEYS} keys | Time | Against even keys | Target |\n|---|--:|--:|---|");
+    println!(
+        "\n| Building from {KEYS} keys | Time | Against even keys | Target |\n|---|--:|--:|---|"
+    );
     let rows = inputs.map(|(name, keys)| {
         let (times, baseline): (Vec<_>, Vec<_>) =
             (0..ROUNDS).map(|_| (build(&keys), build(&even))).unzip();
@@ -52,7 +54,9 @@ pub(super) fn run() -> Result<Value, String> {
 
 fn keys_where(is_wanted: impl Fn(Token) -> bool) -> Vec<Key> {
     let keys = (0..u64::MAX).map(u64::to_le_bytes);
-    keys.filter(|key| is_wanted(token(key))).take(KEYS).collect()
+    keys.filter(|key| is_wanted(token(key)))
+        .take(KEYS)
+        .collect()
 }
 
 /// Returns the nanoseconds that it takes to push and sort `keys`.

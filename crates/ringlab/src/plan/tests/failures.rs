@@ -7,9 +7,14 @@ use super::*;
 
 #[track_caller]
 fn check_outage(topology: &Topology, keys: &Keys, report: &Failures, outage: &Outage) {
+    // In the Redis Cluster, only the first master and its replica can stand in for each other.
+    let is_covered = ["192.0.2.1:80", "192.0.2.4:80"].contains(&outage.name.as_str());
+    assert_eq!(
+        outage.stops_cluster,
+        topology.slots().is_some() && !is_covered
+    );
     if outage.stops_cluster {
         assert_eq!((outage.no_read_quorum, outage.heir_count), (1.0, 0));
-        assert!(topology.slots().is_some() && !outage.nodes.contains(&"192.0.2.4:80".into()));
         return;
     }
     let survivors = |key: &str| {
