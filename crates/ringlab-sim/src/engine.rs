@@ -64,7 +64,7 @@ use self::takeover::Takeover;
 use self::undo::{Direction, Undo};
 use crate::engine::protocol::{
     ChangeReport, ClusterSpec, Command, CommandError, Flight, Inspect, PollRequest, Refusal,
-    Revisions, Snapshot, Trace,
+    Revisions, Snapshot, Trace, UndoAction,
 };
 use crate::world::cluster::{Cluster, Node, NodeEvent, Startup};
 
@@ -116,6 +116,8 @@ pub struct Engine {
     faults: Faults,
     settings_tracker: SettingsTracker,
     change: Option<ChangeReport>,
+    /// The blocked changes that `change` took over, and whose cost it includes.
+    merged: Vec<UndoAction>,
     progress: Option<Progress>,
     takeover: Option<Takeover>,
     modulo: Option<ModuloCounter>,
@@ -192,6 +194,7 @@ impl Engine {
             event_buffer: Vec::new(),
             faults: Faults::default(),
             change: None,
+            merged: Vec::new(),
             progress: None,
             takeover: None,
             modulo: None,

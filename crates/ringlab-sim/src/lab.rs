@@ -45,7 +45,7 @@ use std::time::Duration;
 use ringlab::keyspace::Keyspace;
 
 use self::goal::Goal;
-use self::protocol::{ACTIONS_MAX, Action, Control, Frame, LabError, Link, LinkError, Poll, Watch};
+use self::protocol::{ACTIONS_MAX, Action, Control, Frame, LabError, Link, LinkError, Poll, RunSummary, Watch};
 use self::run::Rejection;
 use self::timeline::Timeline;
 use self::view::View;
@@ -175,6 +175,12 @@ impl Lab {
     #[must_use]
     pub fn link(&self) -> Link {
         self.timeline.link()
+    }
+
+    /// Returns what the run has come to so far. Unlike a frame, this consumes no news.
+    #[must_use]
+    pub fn summary(&self) -> RunSummary {
+        view::summary(&self.timeline.run)
     }
 
     /// Returns the engine at the current time.

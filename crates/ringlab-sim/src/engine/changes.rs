@@ -44,6 +44,7 @@ impl Engine {
             self.destroy(node);
         }
         self.check_for_loss(&lost);
+        self.report_takeover();
         self.drive_takeover();
         Ok(())
     }
@@ -95,6 +96,10 @@ impl Engine {
     /// Makes a plan the new spec, and submits it unless a takeover has to end first.
     fn begin(&mut self, plan: Plan) {
         self.undo.record(plan.action.clone(), self.checkpoint());
+        match &self.takeover {
+            Some(_) => self.merged.extend(self.change.take().map(|change| change.deed)),
+            None => self.merged.clear(),
+        }
         let old = std::mem::replace(&mut self.spec, Arc::new(plan.next));
         let before = self.track(plan.action, &plan.change, old.settings.quorum_config());
         if plan.values.is_empty() {

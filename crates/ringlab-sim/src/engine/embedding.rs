@@ -9,7 +9,7 @@ use ringlab::store::model::pair::{Key, Value};
 use ringlab::store::model::version::Siblings;
 
 use super::{COORDINATOR_NAME, Engine, inspect, modulo};
-use crate::engine::protocol::{KeyLoad, Revisions};
+use crate::engine::protocol::{Command, KeyLoad, Revisions, UndoAction};
 use crate::world::cluster::Cluster;
 
 impl Engine {
@@ -29,6 +29,21 @@ impl Engine {
     /// Returns the ring before the last membership change, if any, and the ring after it.
     pub(crate) fn rings(&self) -> (Option<&Ring>, &Ring) {
         (self.before.as_ref().map(|(ring, _)| &**ring), &self.ring)
+    }
+
+    /// Iterates over the changes that wait for the one in progress.
+    pub(crate) fn queued(&self) -> impl Iterator<Item = &Command> {
+        self.waiting.iter()
+    }
+
+    /// Returns the blocked changes that the last one includes.
+    pub(crate) fn merged(&self) -> &[UndoAction] {
+        &self.merged
+    }
+
+    /// Returns the most primaries of any node, relative to its fair share.
+    pub(crate) fn peak(&self) -> f64 {
+        self.primaries.keys(&self.ring).max_over_mean
     }
 
     /// Assesses the cluster by the nodes' actual conditions, whatever gossip has detected.

@@ -144,7 +144,7 @@ impl Engine {
     }
 
     /// Returns whether `node` exists and has its data. A wiped node has none until it has refilled.
-    pub(super) fn has_data(&self, node: NodeId) -> bool {
+    pub(crate) fn has_data(&self, node: NodeId) -> bool {
         self.cluster.node(node).is_some_and(|in_cluster| {
             !self.faults.is_wiped(node) || self.cluster.is_up(node) && is_complete(in_cluster)
         })

@@ -31,9 +31,11 @@ impl Engine {
         if trial.execute(command.clone()).is_err() || trial.rebuilds == self.rebuilds {
             return None;
         }
-        // Undoing the change itself is a way to cancel it.
-        let keeps_change = trial.spec.nodes == self.spec.nodes
-            && trial.spec.settings.quorum_config() == self.spec.settings.quorum_config();
+        // Undoing the change itself is a way to cancel it, unless it includes an earlier one.
+        let keeps_change = matches!(command, Command::VirtualNodes(_))
+            || !self.merged.is_empty()
+            || trial.spec.nodes == self.spec.nodes
+                && trial.spec.settings.quorum_config() == self.spec.settings.quorum_config();
         if is_changing && keeps_change {
             return Some(Hidden::Change);
         }

@@ -110,6 +110,7 @@ impl Engine {
         (self.before, self.change, self.progress, self.trace) = (None, None, None, None);
         (self.modulo, self.takeover) = (None, None);
         self.departed.clear();
+        self.merged.clear();
         self.pending_requests.clear();
         self.flights.clear();
         self.bump_all_revisions();

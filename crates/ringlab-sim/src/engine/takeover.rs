@@ -15,13 +15,15 @@ use super::{COORDINATOR, Engine};
 use crate::engine::protocol::{ClusterSpec, Command};
 
 /// A takeover of the change in progress.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug)]
 pub(super) struct Takeover {
     /// The nodes not to wait for.
     excluded: Vec<NodeId>,
     /// The nodes that the change adds. An abort uses up their ids.
     joining: Vec<NodeId>,
     is_submitted: bool,
+    /// What the change leads to.
+    target: Arc<ClusterSpec>,
 }
 
 impl Engine {
@@ -41,7 +43,12 @@ impl Engine {
 
     /// Ends the change in progress without waiting for `nodes`.
     pub(super) fn take_over_without(&mut self, nodes: &[NodeId]) {
-        let takeover = self.takeover.get_or_insert_default();
+        let takeover = self.takeover.get_or_insert_with(|| Takeover {
+            excluded: Vec::new(),
+            joining: Vec::new(),
+            is_submitted: false,
+            target: self.spec.clone(),
+        });
         takeover.excluded.extend(nodes);
         takeover.is_submitted = false;
     }
@@ -71,17 +78,46 @@ impl Engine {
         for &id in takeover.excluded.iter().filter(is_outside) {
             self.cluster.destroy(id);
         }
-        let change = self.change_from(&settled);
-        self.ring = settled.ring.clone();
+        let change = self.report_from(&settled, &takeover.target);
+        if change != MembershipChange::default() {
+            self.submit_change(change);
+        } else if let Some(report) = &mut self.change {
+            report.ended = Some(self.cluster.now());
+        }
+    }
+
+    /// Restates the report of a change that waits for a takeover. The ring that it was planned from
+    /// may never serve.
+    pub(super) fn report_takeover(&mut self) {
+        if let Some(target) = self.takeover.as_ref().map(|it| it.target.clone()) {
+            self.report_from(&self.layout().placement().clone(), &target);
+        }
+    }
+
+    /// Reports the change that leads from `serving` to the spec, and returns it. `target` is where
+    /// the blocked change leads.
+    fn report_from(&mut self, serving: &Placement, target: &ClusterSpec) -> MembershipChange {
+        let change = self.change_from(serving);
+        let Some(deed) = self.change.as_ref().map(|report| report.deed.clone()) else {
+            return change;
+        };
+        let members = serving.ring.nodes().filter(|node| node.id != COORDINATOR);
+        let is_committed = serving.sizes == target.settings.quorum_config()
+            && members.count() == target.nodes.len()
+            && (target.nodes.iter()).all(|node| serving.ring.node(node.id) == Some(node));
+        if is_committed && *self.spec == *target {
+            // The blocked change was the only one, and its report stands.
+            return change;
+        }
+        if is_committed {
+            self.merged.clear();
+        }
+        self.ring = serving.ring.clone();
         self.primaries = Primaries::count(&self.ring, &self.contents);
         self.bins = Bins::new(&self.ring);
         self.bump_all_revisions();
-        if let Some(report) = &self.change
-            && change != MembershipChange::default()
-        {
-            self.before = Some(self.track(report.deed.clone(), &change, settled.sizes));
-            self.submit_change(change);
-        }
+        self.before = Some(self.track(deed, &change, serving.sizes));
+        change
     }
 
     /// Returns the change that leads from `settled` to the spec.

@@ -11,19 +11,21 @@ mod metrics;
 mod node;
 mod poll;
 mod request;
+mod round;
 mod sample;
+mod summary;
 mod test_report;
 mod wrong_read;
 
 pub use self::action::{
-    ACTIONS_MAX, Action, DELAY_MS_MAX, LabError, RATE_MAX, Skew, TimedAction, Workload,
+    ACTIONS_MAX, Action, ActionKind, DELAY_MS_MAX, LabError, RATE_MAX, Skew, TimedAction, Workload,
 };
 pub use self::call::{
     CLIENT_BYTES_MAX, Call, Disconnect, FAILURE_BYTES_MAX, OPERATIONS_MAX, Operation,
     OperationError, OperationKind, OperationResult, Response, Sibling, TestFailure, Transit,
 };
 pub use self::frame::{
-    Blocker, BranchId, BranchInfo, ClusterHealth, Frame, Impairments, KeyWindow, MessageKind,
+    Blocker, BranchId, BranchInfo, ClusterHealth, FailedRequest, Frame, Impairments, KeyWindow, MessageKind,
     MessageSample, Ownership, RequestSample, Seeking, SettingState,
 };
 pub use self::link::{
@@ -38,6 +40,8 @@ pub use self::request::{
     Delivery, KeyReplicas, KeyVersion, Party, ReplicaVersions, Sequence, SequenceMessage,
     VectorEntry,
 };
+pub use self::round::{Contact, ContactPurpose, ContactResult, Round, RoundEnd};
 pub use self::sample::{KeySample, KeyState, SampledKey};
+pub use self::summary::RunSummary;
 pub use self::test_report::{LostUpdate, OperationSummary, TestReport, TestedKey, WriteCondition};
 pub use self::wrong_read::{MissedWrite, WrongRead, WrongReadCause};

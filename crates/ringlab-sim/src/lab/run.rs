@@ -9,8 +9,10 @@ mod labels;
 mod metrics;
 mod node_log;
 mod read_checker;
+mod rounds;
 mod tracer;
 mod traffic;
+mod users;
 
 use std::rc::Rc;
 
@@ -19,7 +21,7 @@ use ringlab::time::Instant;
 
 use self::activity::Activity;
 use self::application::Application;
-pub(super) use self::labels::{count, describe, shorten};
+pub(super) use self::labels::{command_label, count, describe, shorten};
 use self::metrics::Metrics;
 pub(super) use self::metrics::Recording;
 pub(super) use self::node_log::Append;
@@ -28,7 +30,8 @@ use self::read_checker::ReadChecker;
 use self::tracer::Tracer;
 pub(super) use self::tracer::versions;
 use self::traffic::Traffic;
-use super::protocol::{Action, LabError, Marker, Workload, WrongRead};
+use self::users::Users;
+use super::protocol::{Action, ActionKind, FailedRequest, LabError, Marker, Workload, WrongRead};
 use crate::engine::Engine;
 use crate::engine::protocol::{Command, CommandError, Fault, Refusal, Subject};
 use crate::world::cluster::tap::{Payload, Tapped};
@@ -53,6 +56,13 @@ pub(super) struct Run {
     reads: ReadChecker,
     /// The latest background read that was stale or missing.
     pub(super) wrong_read: Option<Rc<WrongRead>>,
+    pub(super) users: Users,
+    pub(super) last_action: Option<ActionKind>,
+    /// The latest background request that failed, and how many have.
+    pub(super) last_failure: Option<FailedRequest>,
+    pub(super) failures: u64,
+    /// The background writes that have succeeded since the latest action.
+    pub(super) recent_writes: u64,
     /// A reusable buffer.
     tapped: Vec<Tapped>,
 }
@@ -77,6 +87,11 @@ impl Run {
             tracer: Tracer::default(),
             reads: ReadChecker::default(),
             wrong_read: None,
+            users: Users::default(),
+            last_action: None,
+            last_failure: None,
+            failures: 0,
+            recent_writes: 0,
             tapped: Vec::new(),
         };
         run.observe();
@@ -146,6 +161,9 @@ impl Run {
     pub(super) fn apply(&mut self, action: &Action) -> Result<(), Rejection> {
         let (label, kind) = describe(action, &self.engine);
         let result = self.dispatch(action);
+        if result.is_ok() {
+            (self.last_action, self.recent_writes) = (Some(action.kind()), 0);
+        }
         if let (Ok(()), Some(kind)) = (&result, kind) {
             self.metrics.mark(Marker {
                 at: self.now(),
@@ -223,7 +241,10 @@ impl Run {
                 self.degradation = Degradation::default()
             }
             Command::Fault(Fault::Wipe(node)) => self.logs.retain(|other| other != *node),
-            Command::Request(..) => self.tracer = Tracer::new(self.engine.trace()),
+            Command::Request(..) => {
+                self.tracer = Tracer::new(self.engine.trace());
+                self.users.record_request(&self.engine);
+            }
             _ => {}
         }
         Ok(())
@@ -245,6 +266,7 @@ impl Run {
                         self.metrics.count_message(message);
                         self.activity.record_message(from, to, message);
                     }
+                    self.users.record_packet(&packet);
                     self.reads.record_packet(now, packet);
                 }
                 Tapped::Completed(id, outcome) => self.handle_reply(id, outcome),
@@ -273,6 +295,19 @@ impl Run {
             (Outcome::Stored(answer), Some(key)) => {
                 self.reads.record_write(key, answer, self.engine.now());
                 self.engine.recover_key(key);
+                self.recent_writes += 1;
+            }
+            (_, Some(key)) => {
+                let replicas = self.engine.layout().placement().replicas(key.token());
+                let replicas = replicas.iter().copied();
+                self.failures += 1;
+                self.last_failure = Some(FailedRequest {
+                    is_write: id.leg > 0,
+                    is_refused: matches!(outcome, Outcome::Refused(_)),
+                    unavailable: replicas
+                        .filter(|&node| !self.engine.node_health(node).is_up)
+                        .collect(),
+                });
             }
             _ => {}
         }

@@ -8,14 +8,15 @@ mod sample;
 
 use ringlab::ring::movement::primary_moves;
 use ringlab::ring::{NodeId, TokenRange};
+use ringlab::store::model::version::Siblings;
 
 use self::health::HealthCache;
 use self::merkle::MerkleCache;
 use self::sample::SampleCache;
 use super::protocol::{
-    BranchId, Frame, Impairments, KeyWindow, Ownership, Series, SettingState, Watch,
+    BranchId, Frame, Impairments, KeyReplicas, KeyWindow, Ownership, RunSummary, Series, SettingState, Watch,
 };
-use super::run::{Recording, Run};
+use super::run::{Recording, Run, command_label};
 use super::timeline::{Branch, Timeline};
 use crate::engine::protocol::{Condition, Revisions};
 use crate::engine::{COORDINATOR, Engine};
@@ -32,6 +33,7 @@ pub(super) struct View {
     merkle: MerkleCache,
     sample: SampleCache,
     window: Option<KeyWindow>,
+    user_keys: Vec<KeyReplicas>,
 }
 
 /// The series that the caller already has.
@@ -71,6 +73,11 @@ impl View {
             self.sample = SampleCache::default();
             (None, Vec::new())
         };
+        if !watch.sample {
+            self.user_keys.clear();
+        } else if sample.is_some() || snapshot.nodes.is_some() || snapshot.trace.is_some() {
+            self.user_keys = user_keys(run);
+        }
         Frame {
             end: timeline.branch().info.end,
             branch: timeline.branch().info.id,
@@ -104,6 +111,14 @@ impl View {
                 .map(|node| (node.id(), node.hints() as u64))
                 .collect(),
             test: run.application.report(watch, engine),
+            last_action: run.last_action,
+            user_keys: self.user_keys.clone(),
+            queued: engine
+                .queued()
+                .map(|command| command_label(command, engine))
+                .collect(),
+            merged: engine.merged().to_vec(),
+            loaded_keys: engine.keyspace().len().into(),
             snapshot,
         }
     }
@@ -130,6 +145,34 @@ impl SentSeries {
         let is_known = sent.is_some_and(|(id, sent)| id == info.id && sent.is_same(recording));
         (!is_known).then(|| recording.to_series(info.id))
     }
+}
+
+pub(super) fn summary(run: &Run) -> RunSummary {
+    let values = |record: Option<&Siblings>| {
+        let values = record.into_iter().flat_map(Siblings::values);
+        values.map(|value| value.bytes().to_vec()).collect()
+    };
+    let read = run.users.siblings.as_ref();
+    RunSummary {
+        failed_requests: run.failures,
+        recent_writes: run.recent_writes,
+        stale_reads: run.users.stale_reads,
+        siblings: values(read.map(|(_, record)| record)),
+        successors: values(read.and_then(|(key, _)| run.engine.acknowledged(key))),
+        peak: run.engine.peak(),
+        health: HealthCache::default().summarize(run),
+    }
+}
+
+fn user_keys(run: &Run) -> Vec<KeyReplicas> {
+    let has_value = |key: &KeyReplicas| {
+        let mut versions = key.replicas.iter().flat_map(|copy| &copy.versions);
+        versions.any(|version| version.value.is_some())
+    };
+    let keys = run.users.keys.iter();
+    keys.filter_map(|key| key::replicas(&run.engine, key.bytes()))
+        .filter(has_value)
+        .collect()
 }
 
 fn ownership(engine: &Engine) -> Ownership {

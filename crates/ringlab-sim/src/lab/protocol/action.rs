@@ -44,6 +44,22 @@ pub enum Action {
     Set(String, u64),
 }
 
+/// The category of an action.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum ActionKind {
+    /// A user's get, put or delete.
+    Request,
+    /// A change of the nodes, or of N, R, W or the spread.
+    Layout,
+    /// A new number of virtual nodes.
+    VirtualNodes,
+    /// A fault was injected or ended.
+    Fault,
+    /// Anything else.
+    Other,
+}
+
 /// An action and when it was taken.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[non_exhaustive]
@@ -164,6 +180,32 @@ impl Action {
         match parameter.setting() {
             Some(setting) => Command::Set(vec![(setting, value)]).into(),
             None => Self::Set(parameter.name().to_owned(), value),
+        }
+    }
+
+    /// Returns the action's category.
+    #[must_use]
+    pub fn kind(&self) -> ActionKind {
+        match self {
+            Self::Command(Command::Request(..)) => ActionKind::Request,
+            Self::Command(
+                Command::Add(_)
+                | Command::Remove(_)
+                | Command::Replace(_)
+                | Command::Reweight(..)
+                | Command::Rezone(..),
+            ) => ActionKind::Layout,
+            Self::Command(Command::Set(values))
+                if values.iter().any(|(setting, _)| setting.is_layout_setting()) =>
+            {
+                ActionKind::Layout
+            }
+            Self::Command(Command::VirtualNodes(_)) => ActionKind::VirtualNodes,
+            Self::Command(Command::Fault(_))
+            | Self::Slow(..)
+            | Self::PacketLoss(_)
+            | Self::Delay(_) => ActionKind::Fault,
+            _ => ActionKind::Other,
         }
     }
 

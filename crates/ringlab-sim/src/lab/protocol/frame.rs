@@ -6,10 +6,10 @@ use ringlab::time::Instant;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    Action, KeyReplicas, KeySample, KeyState, LabError, NodeDetails, Sequence, Series, TestReport,
+    Action, ActionKind, KeyReplicas, KeySample, KeyState, LabError, NodeDetails, Sequence, Series, TestReport,
     Workload, WrongRead,
 };
-use crate::engine::protocol::{Condition, KeyLoad, Snapshot};
+use crate::engine::protocol::{Condition, KeyLoad, Snapshot, UndoAction};
 
 /// The number of a branch, starting at 1.
 pub type BranchId = u32;
@@ -78,6 +78,22 @@ pub struct Frame {
     /// The nodes that hold hints and how many each holds, in id order.
     #[serde(default)]
     pub hints: Vec<(NodeId, u64)>,
+    /// The category of the latest action, if there has been one.
+    #[serde(default)]
+    pub last_action: Option<ActionKind>,
+    /// The last few keys that users put and that still have a value, the latest first. Empty unless
+    /// the sample is watched.
+    #[serde(default)]
+    pub user_keys: Vec<KeyReplicas>,
+    /// A description of each change that waits for the one in progress, such as `Add node-6`.
+    #[serde(default)]
+    pub queued: Vec<String>,
+    /// The blocked changes that the last one took over. Its report includes their cost.
+    #[serde(default)]
+    pub merged: Vec<UndoAction>,
+    /// The number of keys in the dataset, whatever has been written or lost since.
+    #[serde(default)]
+    pub loaded_keys: u64,
 }
 
 /// The value of one setting, in its unit.
@@ -180,6 +196,21 @@ pub struct ClusterHealth {
     /// until the change is committed, but are not in `nodes` or `down`.
     #[serde(default)]
     pub dead: Vec<(NodeId, String)>,
+    /// The latest background request that failed.
+    #[serde(default)]
+    pub last_failure: Option<FailedRequest>,
+}
+
+/// The circumstances of a failed background request.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct FailedRequest {
+    /// Whether it failed while writing, rather than in the read before.
+    pub is_write: bool,
+    /// Whether the coordinator refused to try.
+    pub is_refused: bool,
+    /// The replicas of its key that could not serve it.
+    pub unavailable: Vec<NodeId>,
 }
 
 /// A node that a membership change is waiting for.

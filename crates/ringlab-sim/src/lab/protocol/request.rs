@@ -4,6 +4,7 @@ use ringlab::ring::NodeId;
 use ringlab::time::Instant;
 use serde::{Deserialize, Serialize};
 
+use super::Round;
 use crate::engine::protocol::Condition;
 
 /// The messages of a user request, for a sequence diagram.
@@ -16,6 +17,9 @@ pub struct Sequence {
     pub messages: Vec<SequenceMessage>,
     /// The versions in the coordinator's latest reply. Several versions are siblings.
     pub versions: Vec<KeyVersion>,
+    /// The same request as its coordinator saw it. Empty for a background read.
+    #[serde(default)]
+    pub rounds: Vec<Round>,
 }
 
 /// One arrow of a sequence diagram.

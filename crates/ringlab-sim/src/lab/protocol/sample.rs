@@ -34,6 +34,10 @@ pub struct SampledKey {
     pub to: NodeId,
     /// Its replicas after the change, primary first.
     pub replicas: Vec<NodeId>,
+    /// Its replicas before the change, if they differ and the change was still running when the
+    /// sample was drawn.
+    #[serde(default)]
+    pub former: Vec<NodeId>,
 }
 
 impl SampledKey {
@@ -46,6 +50,7 @@ impl SampledKey {
             from,
             to,
             replicas: Vec::new(),
+            former: Vec::new(),
         }
     }
 }
@@ -59,4 +64,18 @@ pub struct KeyState {
     pub is_pending: bool,
     /// Whether too few of its replicas can be reached for a read or for a write.
     pub lacks_quorum: bool,
+    /// Whether its [former](SampledKey::former) replicas still serve it.
+    #[serde(default)]
+    pub is_on_former: bool,
+    /// A bit for each of its [replicas](SampledKey::replicas) that has no copy, from the lowest.
+    #[serde(default)]
+    pub(crate) missing: u16,
+}
+
+impl KeyState {
+    /// Returns whether the replica at `rank` has yet to receive the key, or has lost its disk.
+    #[must_use]
+    pub const fn is_missing_at(self, rank: usize) -> bool {
+        rank < u16::BITS as usize && self.missing >> rank & 1 == 1
+    }
 }

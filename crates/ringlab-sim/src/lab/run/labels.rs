@@ -50,7 +50,7 @@ fn describe_fault(fault: &Fault, engine: &Engine) -> (String, MarkerKind) {
     }
 }
 
-fn command_label(command: &Command, engine: &Engine) -> String {
+pub(crate) fn command_label(command: &Command, engine: &Engine) -> String {
     match command {
         Command::Open(spec) => format!(
             "Open a cluster of {}",

@@ -190,6 +190,7 @@ impl Read {
                     .map(|(sent, packet)| message(*sent, packet, expected, engine))
                     .collect(),
                 versions: versions(&answer.siblings),
+                rounds: Vec::new(),
             },
         }
     }
@@ -197,7 +198,7 @@ impl Read {
 
 /// Returns whether `record` lacks one of the `expected` versions. A tombstone that hides nothing may
 /// have been purged.
-fn misses(record: &Siblings, expected: &Siblings) -> bool {
+pub(super) fn misses(record: &Siblings, expected: &Siblings) -> bool {
     let has_value = record.values().next().is_some();
     let mut versions = expected.versions().iter();
     versions.any(|version| !record.knows(version.dot) && (has_value || version.value.is_some()))

@@ -8,6 +8,7 @@ use ringlab::time::Instant;
 
 use super::content::content;
 use super::labels::shorten;
+use super::rounds::RoundRecorder;
 use crate::engine::Engine;
 use crate::engine::protocol::Trace;
 use crate::lab::protocol::{Delivery, KeyVersion, Party, Sequence, SequenceMessage, VectorEntry};
@@ -21,6 +22,7 @@ pub(crate) struct Tracer {
     sequence: Option<Sequence>,
     /// The index and arrival time of each message that has not been delivered.
     in_flight: Vec<(usize, Instant)>,
+    rounds: RoundRecorder,
 }
 
 impl Tracer {
@@ -35,7 +37,7 @@ impl Tracer {
                 id,
                 ..Sequence::default()
             }),
-            in_flight: Vec::new(),
+            ..Self::default()
         }
     }
 
@@ -53,6 +55,13 @@ impl Tracer {
             message.delivery = delivery(message.to, arrives, engine);
             message.delivery == Delivery::InFlight
         });
+        // A message may be tapped before the event that announces it.
+        for entry in tapped {
+            if let Tapped::Event(node, event) = entry {
+                self.rounds
+                    .record_event(&mut sequence.rounds, sequence.id, (*node, event), engine);
+            }
+        }
         for entry in tapped {
             if let Tapped::Event(
                 from,
@@ -73,8 +82,10 @@ impl Tracer {
                 }));
             }
             if let Tapped::Sent(packet) = entry
-                && request_of(&packet.payload, tapped).is_some_and(|id| id.number == sequence.id)
+                && let Some(id) = request_of(&packet.payload, tapped)
+                && id.number == sequence.id
             {
+                self.rounds.record_packet(&mut sequence.rounds, id, packet);
                 self.in_flight
                     .extend(packet.arrives.map(|at| (sequence.messages.len(), at)));
                 sequence.messages.push(to_message(packet, engine));

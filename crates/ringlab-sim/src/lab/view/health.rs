@@ -61,6 +61,7 @@ impl HealthCache {
             hints: hint_holders(engine).map(|node| node.hints() as u64).sum(),
             recent_requests: recent().map(|sample| sample.ok + sample.errors).sum(),
             recent_errors: recent().map(|sample| sample.errors).sum(),
+            last_failure: run.last_failure.clone(),
             ..self.update(engine).key_counts.clone()
         }
     }

@@ -36,11 +36,7 @@ impl SampleCache {
         let sample = self.sample.get_or_insert_with(|| draw(engine));
         // Transfers, faults and repairs all change the node table.
         if is_new || snapshot.nodes.is_some() {
-            let states = sample.keys.iter().map(|key| KeyState {
-                is_pending: is_pending(engine, key),
-                ..KeyState::default()
-            });
-            self.states = states.collect();
+            self.states = sample.keys.iter().map(|key| state(engine, key)).collect();
         }
         for (state, key) in self.states.iter_mut().zip(&sample.keys) {
             state.lacks_quorum = health.no_read_quorum.contains(key.token)
@@ -68,10 +64,19 @@ fn draw(engine: &Engine) -> KeySample {
     let divisors: Vec<_> = modulo.iter().flatten().map(Vec::len).collect();
     let chosen = select(&candidates, &divisors);
     let (stored, lost) = chosen.split_at(chosen.partition_point(|&index| index < names.len()));
-    let keys = stored.iter().map(|&index| SampledKey {
-        key: names[index].to_vec(),
-        replicas: engine.planned_replicas(candidates[index].token),
-        ..candidates[index]
+    let keys = stored.iter().map(|&index| {
+        let token = candidates[index].token;
+        let replicas = engine.planned_replicas(token);
+        let mut former = engine.layout().placement().replicas(token).to_vec();
+        if former == replicas {
+            former.clear();
+        }
+        SampledKey {
+            key: names[index].to_vec(),
+            replicas,
+            former,
+            ..candidates[index]
+        }
     });
     KeySample {
         total_keys: engine.load_in(TokenRange::whole(Token(0))).keys,
@@ -103,18 +108,31 @@ fn modulo_owners(before: &Ring, after: &Ring) -> Option<[Vec<NodeId>; 2]> {
     (old != new && !old.is_empty() && !new.is_empty()).then_some([old, owners])
 }
 
-/// Returns whether a key has yet to reach its new owners.
-fn is_pending(engine: &Engine, sampled: &SampledKey) -> bool {
-    let Ok(key) = Key::new(&sampled.key) else {
-        return false;
-    };
+/// Returns where a key's copies are, apart from its quorum.
+fn state(engine: &Engine, sampled: &SampledKey) -> KeyState {
     let serving = engine.layout().placement().replicas(sampled.token);
-    let holds = |&node: &NodeId| {
-        let record = intact(engine, node).and_then(|node| node.cell(&key));
+    let has_received = |node| {
+        let key = Key::new(&sampled.key).ok();
+        let record = key.and_then(|key| intact(engine, node)?.cell(&key));
         record.is_some_and(|record| !record.is_empty())
     };
-    let gaining = || sampled.replicas.iter().filter(|&id| !serving.contains(id));
+    let (mut missing, mut gaining, mut received) = (0, 0, 0);
+    for (rank, &node) in sampled.replicas.iter().enumerate() {
+        let holds = if serving.contains(&node) {
+            engine.has_data(node)
+        } else {
+            let holds = has_received(node);
+            (gaining, received) = (gaining + 1, received + u32::from(holds));
+            holds
+        };
+        missing |= u16::from(!holds) << rank;
+    }
     // A key that needs no new copy changes primary at the commit.
-    let is_copied = || gaining().next().is_some() && gaining().all(holds);
-    serving.first() != Some(&sampled.to) && !is_copied()
+    let is_copied = gaining > 0 && received == gaining;
+    KeyState {
+        is_pending: serving.first() != Some(&sampled.to) && !is_copied,
+        lacks_quorum: false,
+        is_on_former: *serving == *sampled.former,
+        missing,
+    }
 }
