@@ -41,8 +41,9 @@ function copyScreen(pictures) {
   part('main').replaceWith(...part('main').children);
   // The app is laid out behind this copy, and ids must stay unique.
   for (const element of screen.querySelectorAll('[id]')) element.removeAttribute('id');
-  // The slider's position is a property, which the markup lacks.
-  part('input[type=range]').setAttribute('value', '0');
+  // The values of inputs are properties, which the markup lacks.
+  const inputs = document.querySelectorAll('input');
+  screen.querySelectorAll('input').forEach((input, index) => input.setAttribute('value', inputs[index].value));
   screen.inert = true;
   return `${screen.outerHTML}<p class="hidden" role="status">Loading the simulator…</p>`;
 }

@@ -141,6 +141,9 @@ test('shows a standby, and replaces a dead node with it', async ({ servers, ui, 
   kill();
   await expect(health(ui)).toHaveText('node-3 is down. Every key still has a quorum.');
   await expect(ringOf(ui).locator('[data-node=node-3]')).toHaveAttribute('data-status', 'down');
+  await ui.click('Remove node-1');
+  await expect(ui.role('dialog', 'Remove node-1')).toContainText('cannot finish until node-3');
+  await page.keyboard.press('Escape');
   await ui.click('Replace node-3');
   await expect(ui.role('dialog', 'Replace node-3')).toContainText('Afterwards, each key has 3 copies.');
   await ui.click('Replace node-3', ui.role('dialog', 'Replace node-3'));

@@ -1,4 +1,4 @@
-// Records the README's animation of the first suggested step as docs/join.gif. It needs ImageMagick's `convert`.
+// Records the README's animation of a put and a join as docs/join.gif. It needs ImageMagick's `convert`.
 
 import { execFileSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
@@ -9,7 +9,7 @@ const OUTPUT = fileURLToPath(new URL('../../docs/join.gif', import.meta.url));
 const FRAME_MS = 80;
 const FRAMES_MAX = 120;
 
-test.use({ viewport: { width: 1100, height: 728 } });
+test.use({ viewport: { width: 1100, height: 760 } });
 
 /** Lets time pass only when `clockMs` is raised, so that a slow machine records the same animation. */
 function stopClock() {
@@ -17,9 +17,20 @@ function stopClock() {
   globalThis.clockMs = 0;
   performance.now = () => globalThis.clockMs;
   globalThis.requestAnimationFrame = (callback) => request(() => callback(globalThis.clockMs));
+  // The request is stepped by hand, and the change stays highlighted.
+  const schedule = setTimeout;
+  globalThis.setTimeout = (callback, ms) => (ms > 1_000 ? 0 : schedule(callback, ms));
 }
 
-test('the animation of a join', async ({ cluster, page }, testInfo) => {
+/** Moves the CSS animations of a request's step to a time. */
+function seekAnimations(ms) {
+  for (const animation of document.getAnimations()) {
+    animation.pause();
+    animation.currentTime = ms;
+  }
+}
+
+test('the animation of a put and a join', async ({ cluster, page }, testInfo) => {
   const picture = page.locator('#app .ownership-stage');
   /** @type {string[]} */
   const frames = [];
@@ -32,6 +43,18 @@ test('the animation of a join', async ({ cluster, page }, testInfo) => {
   await page.addInitScript(stopClock);
   await cluster.open('');
   await capture(2_000);
+  await cluster.click('Put');
+  await page.evaluate(() => (globalThis.clockMs += 50));
+  await page.locator('.narration').waitFor();
+  const next = cluster.role('button', 'Next step of the request');
+  for (let hasNext = true; hasNext; ) {
+    for (const ms of [200, 400, 600, 2_000]) {
+      await page.evaluate(seekAnimations, ms);
+      await capture(ms < 2_000 ? 120 : 1_100);
+    }
+    hasNext = await next.isVisible();
+    if (hasNext) await cluster.click('Next step of the request');
+  }
   await cluster.click('Add a node');
   await capture(800);
   const compare = cluster.role('button', 'Compare with hash mod n');

@@ -45,7 +45,7 @@ test('modulo moves more keys than a ring', async ({ learn }) => {
     await expect(learn.view.locator('[data-moved=true]')).toHaveCount(moved(byRing));
     for (const key of keys) {
       await expect(learn.itemsOn(byModulo(after, key))).toContainText([key]);
-      await expect(learn.view.locator(`[data-key=${key}] title`)).toHaveText(`${key}: ${byRing(after, key)}`);
+      await expect(learn.view.locator(`[data-key=${key}]`)).toHaveAttribute('data-moved', String(byRing(before, key) !== byRing(after, key)));
     }
   }
 });
@@ -78,6 +78,7 @@ test('a quorum survives the loss of the primary, but not of two replicas', async
   await learn.press(`Crash ${first}`);
   await learn.press('Write “blue”');
   await expect(learn.result).toContainText('succeeded. 2 of 3 replicas');
+  await expect(learn.view.locator('.narration')).toContainText('1/');
   await learn.press(`Crash ${second}`);
   await expect(learn.itemsOn(first)).toHaveText(['red stale']);
   await learn.press('Read the key');

@@ -56,6 +56,17 @@ test('a reload keeps the progress of a lesson', { tag: '@long' }, async ({ clust
   await expect(guide).toContainText('Step 2');
 });
 
+test('a link carries the step of a lesson', { tag: '@long' }, async ({ cluster, page }) => {
+  const guide = cluster.role('region', 'Guide');
+  await cluster.open({ view: 'learn/quorums' });
+  await cluster.click('Crash node-b', guide);
+  await expect(guide).toContainText('Step 2');
+  const link = await cluster.copyLink();
+  await page.evaluate(() => sessionStorage.clear());
+  await cluster.open(link);
+  await expect(guide).toContainText('node-b is down');
+});
+
 test('a reload keeps the time', { tag: '@long' }, async ({ cluster, page }) => {
   const seconds = async () => Number.parseFloat((await cluster.clock.textContent()) ?? '');
   await cluster.open({ paused: false });
@@ -123,6 +134,8 @@ test('the planner and the large sample are downloaded on demand', async ({ plan,
   page.context().on('request', (request) => urls.push(request.url()));
   await page.goto('./');
   await plan.idle();
+  await plan.click('Put');
+  await expect(page.locator('.key-result')).toContainText('Stored');
   expect(urls.join(' ')).toContain('npm-downloads-5k.csv');
   expect(urls.join(' ')).not.toMatch(/planner|50k/);
   await plan.role('link', 'Plan').click();

@@ -129,7 +129,7 @@ fn Page(props: &FrameProps) -> Html {
                 <ViewSlot view={View::Cluster}><ClusterView ..props.clone() /></ViewSlot>
                 <ViewSlot view={View::Plan}><PlanView /></ViewSlot>
                 <ViewSlot view={View::Compare}><CompareView /></ViewSlot>
-                <ViewSlot view={View::Learn}><LearnView /></ViewSlot>
+                <ViewSlot view={View::Learn}><LearnView chosen={view.lesson.clone()} /></ViewSlot>
                 <ViewSlot view={View::Live}><LiveView /></ViewSlot>
             </main>
         </>
@@ -155,7 +155,7 @@ fn shared(state: &EngineState, view: &ViewState, tags: Rc<Tags>) -> Rc<Shared> {
         route: view.route.clone(),
         spec: state.spec.get().cloned(),
         tags,
-        key_count: state.nodes.get().map(|table| table.total.keys),
+        key_count: state.nodes.get().map(|_| state.frame.loaded_keys),
         loading: state.loading.clone(),
         report: state.report.clone(),
         load_count: state.load_count,

@@ -4,6 +4,7 @@
 //! same keys for each node. Traffic moves on a canvas behind it, so a frame touches the DOM only
 //! while keys are moving.
 
+mod actors;
 mod columns;
 mod details;
 mod dots;
@@ -14,14 +15,17 @@ mod layout;
 mod legend;
 mod markers;
 mod metrics;
+mod named;
 mod picture;
 mod pin;
+mod player;
 mod request;
 mod scene;
 mod side_by_side;
 mod sidebar;
 mod stage;
 mod standalone;
+pub(crate) mod story;
 #[cfg(test)]
 mod tests;
 mod thumbnail;
@@ -30,21 +34,26 @@ mod window;
 
 use std::rc::Rc;
 
+use gloo::timers::callback::Timeout;
 use ringlab::ring::hash::token;
 use ringlab::ring::{NodeId, TokenRange};
+use ringlab::time::Instant;
 use ringlab_sim::engine::protocol::Inspection;
 use ringlab_sim::lab::protocol::{self, KeySample, KeyState, KeyWindow};
 use yew::prelude::*;
 
 use self::dots::Dots;
 pub(crate) use self::metrics::TimeCharts;
+pub(crate) use self::player::{Player, use_player};
 pub(crate) use self::request::RequestDiagram;
-use self::scene::{Change, Ranges, Scene, drawn_nodes};
-pub(crate) use self::scene::{Node, Pin, Presence};
+use self::scene::{Change, KeysInView, Ranges, Scene, drawn_nodes};
+pub(crate) use self::scene::{Node, Pin, Presence, UserKey, spans_of};
 use self::side_by_side::SideBySide;
 use self::sidebar::{Finder, Found, ZoomButtons};
 use self::stage::Stage;
-pub(crate) use self::standalone::{ClusterDrawing, ClusterFigure, Gallery, PlacementFigure};
+pub(crate) use self::standalone::{
+    ClusterDrawing, ClusterFigure, Gallery, LessonFigure, PlacementFigure,
+};
 pub(crate) use self::traffic::Animator;
 use self::window::{Move, Window};
 use crate::charts::position;
@@ -55,6 +64,8 @@ use crate::ui::widgets::Switch;
 
 /// The expected number of keys in view after zooming to a key.
 const KEYS_IN_CLOSE_UP: f64 = 14.0;
+/// How long a change stays highlighted once it is over. Its dots have landed by then.
+const LINGER_MS: u32 = 4_500;
 /// The stops of a slider for the number of virtual nodes.
 pub(crate) const VIRTUAL_NODE_STOPS: &[u32] = &[1, 2, 4, 8, 16, 32, 64, 128, 256, 512, 1_024];
 
@@ -69,6 +80,16 @@ pub(crate) struct Props {
     pub hints: Vec<(NodeId, u64)>,
     /// Whether a change is in progress.
     pub is_changing: bool,
+    /// When the last change began, if it moves primaries.
+    pub change_began: Option<Instant>,
+    /// The keys that the user has stored, the latest first.
+    pub user_keys: Rc<Vec<UserKey>>,
+    /// The key that the user is typing outside this component.
+    pub typed: Option<Vec<u8>>,
+    /// The request to animate.
+    pub player: Option<Player>,
+    /// Whether to offer the comparison here.
+    pub offers_comparison: bool,
     /// The fraction of the keys that the last change moved, and that `hash mod n` would have. `None`
     /// if there is nothing to compare.
     pub moved: Option<[f64; 2]>,
@@ -107,7 +128,12 @@ pub(crate) fn Ownership(props: &Props) -> Html {
         on_move.emit(Move::Reset)
     });
     let (change, on_change) = use_change(props);
-    let scene = use_scene(props, *window, change, found.as_deref());
+    let named = if props.has_details {
+        found.as_deref()
+    } else {
+        props.typed.as_deref()
+    };
+    let scene = use_scene(props, *window, change, named);
     let close_up = (KEYS_IN_CLOSE_UP / scene.dots.total_keys.unwrap_or(0) as f64).min(0.5);
     let on_type = props.on_focus.reform({
         let found = found.setter();
@@ -134,16 +160,17 @@ pub(crate) fn Ownership(props: &Props) -> Html {
         <section class="ownership" aria-label="Ownership">
             <div class="ownership-tools">
                 { props.children.clone() }
-                if !scene.ranges.changed.is_empty() && compared.is_none() {
+                if props.has_details && props.change_began.is_some() && compared.is_none() {
                     <Switch label="Show the last change" is_on={change == Change::Shown} on_change={on_show} />
                 }
-                if props.moved.is_some() {
+                if props.moved.is_some() && props.offers_comparison {
                     <Switch label="Compare with hash mod n" is_on={props.is_comparing} on_change={&props.on_compare} />
                 }
             </div>
             <Stage
                 scene={scene.clone()}
                 hints={props.hints.clone()}
+                player={props.player.clone()}
                 hidden={compared.is_some()}
                 animator={props.animator.clone()}
                 on_focus={&props.on_focus}
@@ -155,9 +182,11 @@ pub(crate) fn Ownership(props: &Props) -> Html {
                 <SideBySide ranges={scene.ranges.clone()} nodes={props.nodes.clone()} sample={props.sample.clone()} {moved} reduced_motion={props.reduced_motion} />
             }
             <div class="ownership-side">
-                if props.has_details { <ZoomButtons window={*window} {close_up} on_move={&on_move} /> }
-                <Finder {on_type} on_find={props.has_details.then(|| on_find.clone())} />
-                { details::details(props, &scene, found.as_deref(), &on_find, &on_move) }
+                if props.has_details {
+                    <ZoomButtons window={*window} {close_up} on_move={&on_move} />
+                    <Finder {on_type} on_find={&on_find} />
+                }
+                { details::details(props, &scene, named, &on_find, &on_move) }
                 if shows_traffic && props.focus == Focus::Ring && window.is_whole() { { traffic::legend() } }
             </div>
         </section>
@@ -165,26 +194,40 @@ pub(crate) fn Ownership(props: &Props) -> Html {
 }
 
 /// Returns how to show the last change, and a callback for choosing otherwise. Each new change is
-/// shown, until it is over and a node has a fault.
+/// shown until shortly after it is over, or until there is a fault or a request to show instead.
 #[hook]
 fn use_change(props: &Props) -> (Change, Callback<Change>) {
     let choice = use_state_eq(|| None);
+    let began = props.change_began.map(|began| (began, props.ring.clone()));
     let choose = use_callback(
-        (props.ring.clone(), choice.setter()),
-        |change, (ring, choice)| {
-            choice.set(Some((ring.clone(), change)));
+        (began.clone(), choice.setter()),
+        |change, (began, choice)| {
+            choice.set(Some((began.clone(), change)));
         },
     );
-    let gives_way = !props.is_changing && props.nodes.iter().any(Node::is_unreachable);
-    use_effect_with((gives_way, choose.clone()), |(gives_way, choose)| {
-        if *gives_way {
-            choose.emit(Change::Hidden);
-        }
+    let chosen = (*choice)
+        .clone()
+        .filter(|(of, _)| *of == began)
+        .map(|(_, change)| change);
+    let has_news = props.player.is_some() || props.nodes.iter().any(Node::is_unreachable);
+    let is_over = began.is_some() && !props.is_changing;
+    use_effect_with(
+        (is_over && has_news, choose.clone()),
+        |(gives_way, choose)| {
+            if *gives_way {
+                choose.emit(Change::Hidden);
+            }
+        },
+    );
+    let fades = is_over && chosen.is_none();
+    use_effect_with((fades, choose.clone()), |(fades, choose)| {
+        let choose = choose.clone();
+        let timer = fades.then(|| Timeout::new(LINGER_MS, move || choose.emit(Change::Hidden)));
+        move || drop(timer)
     });
-    let change = match &*choice {
-        _ if props.ring.get().is_none_or(|ring| ring.changed.is_empty()) => Change::Hidden,
-        Some((ring, change)) if *ring == props.ring => *change,
-        _ => Change::Shown,
+    let change = match began {
+        Some(_) => chosen.unwrap_or(Change::Shown),
+        None => Change::Hidden,
     };
     (change, choose)
 }
@@ -220,9 +263,16 @@ fn use_scene(props: &Props, window: Window, change: Change, found: Option<&[u8]>
         },
         change,
         replays: 0,
-        keys: props.keys.clone().filter(|_| !window.is_whole()),
+        keys: (props.keys.clone().filter(|_| !window.is_whole())).map(|window| KeysInView {
+            total_keys: window.total_keys,
+            keys: window.keys,
+        }),
         pin,
         reduced_motion: props.reduced_motion,
         has_tokens: true,
+        shows_copies: true,
+        has_actors: !props.has_details || props.player.is_some(),
+        user_keys: props.user_keys.clone(),
+        capacity: 0,
     }
 }

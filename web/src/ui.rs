@@ -5,6 +5,7 @@ pub mod dom;
 pub mod download;
 pub mod field;
 pub(crate) mod headline;
+pub mod linked;
 pub mod numbers;
 pub mod palette;
 pub mod route;

@@ -11,6 +11,7 @@ use ringlab_sim::lab::protocol::{Frame, Poll};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
+pub(crate) mod challenge;
 mod channel;
 pub(crate) mod experiment;
 pub(crate) mod learn;

@@ -1,6 +1,7 @@
 //! The web worker. It owns the engine, answers the dashboard's polls, and loads keys between them.
 //! No other module of this crate may build an engine.
 
+mod challenge;
 mod job;
 mod state;
 mod loading;
@@ -11,6 +12,9 @@ mod plan;
 mod planner;
 mod scope;
 mod service;
+mod start;
+#[cfg(test)]
+mod tests;
 mod transcoder;
 
 use std::rc::Rc;
@@ -31,6 +35,7 @@ pub fn start() {
     let worker = Rc::new(WorkerState::default());
     let services = Services::default()
         .with::<link::Links>()
+        .with::<challenge::Challenges>()
         .with::<learn::Lessons>()
         .with::<learn::Experiments>()
         .with::<live::Rehearsals>()

@@ -45,7 +45,9 @@ use std::time::Duration;
 use ringlab::keyspace::Keyspace;
 
 use self::goal::Goal;
-use self::protocol::{ACTIONS_MAX, Action, Control, Frame, LabError, Link, LinkError, Poll, RunSummary, Watch};
+use self::protocol::{
+    ACTIONS_MAX, Action, Control, Frame, LabError, Link, LinkError, Poll, RunSummary, Watch,
+};
 use self::run::Rejection;
 use self::timeline::Timeline;
 use self::view::View;

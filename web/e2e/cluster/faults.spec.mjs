@@ -89,6 +89,8 @@ test('the virtual nodes can neither refill a wiped disk nor complete a blocked j
   await cluster.open();
   await cluster.click('Crash node-3');
   await cluster.click('Add node');
+  await cluster.click('Add node');
+  await expect(cluster.summary).toContainText('Queued: Add 1 node.');
   await cluster.slide('Virtual nodes per node', 'ArrowLeft');
   await expect(cluster.summary).toContainText('must wait until the current change has finished');
   await expect(cluster.row('node-9')).toContainText('joining');

@@ -21,23 +21,40 @@ function clockwiseFrom(key) {
   return NODES.toSorted((one, other) => (distance(one) < distance(other) ? -1 : 1));
 }
 
-test('a first visit shows one large picture and few controls, and walks a typed key to its replicas', async ({ cluster, page }) => {
+const hops = (page, kind) => page.locator(`[data-layer=request] [data-hop=${kind}]`);
+const holders = (page) => page.locator('[data-holder]').evaluateAll((all) => all.map((one) => one.dataset.holder));
+
+test('a first visit shows one large picture and few controls, and a put travels to its node step by step', async ({ cluster, page }) => {
+  const [primary] = clockwiseFrom('alice');
   await page.setViewportSize({ width: 1440, height: 900 });
+  await page.emulateMedia({ reducedMotion: 'reduce' });
   await cluster.open('');
-  await expect(cluster.role('heading', 'Consistent hashing')).toBeVisible();
   await expect(page.locator('[data-layer=markers] [data-marker]')).toHaveCount(NODES.length);
+  await expect(page.locator('[data-actor]')).toHaveText(['You', 'Client', 'Coordinator']);
   const { width, height } = await page.locator('[data-layer=ranges]').boundingBox();
   expect(Math.min(width, height)).toBeGreaterThanOrEqual(640);
   expect(await page.locator(':is(a, button, input, select, [tabindex="0"]):visible').count()).toBeLessThanOrEqual(20);
 
-  await cluster.role('textbox', 'Find a key').fill('react');
-  await expect(cluster.role('list', 'Replicas').locator('bdi')).toHaveText(clockwiseFrom('react').slice(0, 3));
-  await expect(page.locator('[data-layer=walk] text')).toHaveText(['primary', 'replica', 'replica']);
+  await cluster.role('textbox', 'Key').fill('alice');
+  await expect(cluster.role('list', 'Replicas').locator('bdi')).toHaveText([primary]);
+  await expect(page.locator('.cluster')).not.toContainText(/0x[\da-f]{16}/);
+  await cluster.click('Put');
+  const narration = page.locator('.narration p');
+  await expect(narration).toContainText('1/8 You ask the client');
+  for (const text of ['coordinator', 'hashes “alice”', `next node, ${primary}`, 'read first', `write to ${primary}`, 'its disk', 'is stored']) {
+    await cluster.click('Next step of the request');
+    await expect(narration).toContainText(text);
+  }
+  await expect(page.locator('.o-hop-number')).toHaveText(['1', '2', '6', '7', '8', '8']);
+  await cluster.click('Previous step of the request');
+  await expect(narration).toContainText('7/8');
+  expect(await holders(page)).toEqual([primary]);
   await expectAccessible(page);
 });
 
 for (const [colorScheme, width, height] of [['light', 1440, 900], ['dark', 390, 844]]) {
-  test(`the suggested steps lead from a join to hinted handoff, ${colorScheme} at ${width} px`, { tag: '@long' }, async ({ cluster, page }) => {
+  test(`the guide stores a value, loses it and keeps it with copies, ${colorScheme} at ${width} px`, { tag: '@long' }, async ({ cluster, page }) => {
+    test.slow();
     const [picture, guide] = [pictureOf(page), guideOf(cluster)];
     const follow = async (name) => {
       await expect(cluster.role('button', name, guide)).toBeInViewport({ ratio: 1 });
@@ -48,44 +65,70 @@ for (const [colorScheme, width, height] of [['light', 1440, 900], ['dark', 390, 
     await page.emulateMedia({ colorScheme });
     await cluster.open('');
     await expect(picture.getByRole('img')).toBeInViewport({ ratio: 1 });
+    await cluster.click('Put');
+    await expect(page.locator('.narration')).toContainText('2/8');
+    await follow('Skip to the result');
+    await expect(cluster.role('button', 'Add node')).toBeHidden();
     await follow('Add a node');
-    await expect(cluster.summary).toContainText('Adding node5 changed the primary');
-    const [share] = /[\d.]+%/.exec(await cluster.summary.textContent());
+    await expect(guide).toContainText('All other keys stayed where they were.');
+    expect(await holders(page)).toEqual(['node5']);
+    const [share] = /[\d.]+%/.exec(await guide.textContent());
+    await expect(picture.locator('[data-layer=highlight] path')).toHaveCount(0);
 
     await follow('Compare with hash mod n');
     await expect(cluster.role('figure', 'Consistent hashing')).toContainText(`${share} of the keys move`);
+    const sizes = [];
     for (const name of ['Consistent hashing', 'hash mod n']) {
       const figure = cluster.role('figure', name);
       await landed(figure);
-      const heading = Number.parseFloat(await figure.locator('strong').textContent()) / 100;
-      expect((await dots(figure, 'column', 'moved')).length / DOTS).toBeCloseTo(heading, 1);
+      const heading = await figure.locator('strong').textContent();
+      await expect(guide).toContainText(heading);
+      expect((await dots(figure, 'column', 'moved')).length / DOTS).toBeCloseTo(Number.parseFloat(heading) / 100, 1);
+      sizes.push(await figure.locator('.o-fair').getAttribute('d'));
     }
+    expect(sizes[0], 'both sides have one scale').toBe(sizes[1]);
+    await expect(cluster.role('figure', 'hash mod n').locator('[data-layer=ranges]')).toHaveCount(0);
     await expectAccessible(page);
-    await cluster.role('button', 'Replay').click();
-    await expect(page.locator('.side-by-side [data-moving=true]')).toHaveCount(2);
+    await page.reload();
+    await expect(cluster.role('figure', 'hash mod n')).toBeVisible();
 
     await follow('Use 64 virtual nodes');
-    await expect(picture).toBeVisible();
     await expect.poll(() => inColumn(picture, 'node1')).toBeLessThan(DOTS / 4);
-    await follow('Crash node1');
-    await expect(picture.locator('[data-hints]')).toHaveCount(4);
-    await expect(guide).toContainText('is a hint');
-    await follow('Restart node1');
-    // Hints are the only traffic that this picture shows.
-    await page.waitForFunction(() => {
-      const canvas = document.querySelector('.ownership-surface canvas');
-      return canvas.getContext('2d').getImageData(0, 0, canvas.width, canvas.height).data.some(Boolean);
-    });
-    await expect(picture.locator('[data-hints]')).toHaveCount(0);
-    await follow('Open the lessons');
-    await expect(page.locator('#view-learn')).toBeVisible();
+    await follow('Back to 1 point per node');
+    await follow('Crash node5, then get “city”');
+    await follow('Skip to the result');
+    await expect(guide).toContainText('The get failed: the key has only one replica, and node5 is down.');
+    await expect(hops(page, 'lost')).toHaveCount(1);
+    await follow('Restart node5');
+    await follow('Keep 3 copies');
+    await expect(guide).toContainText('“city” is on node5, node4 and node1.');
+    await landed(picture);
+    expect(await dots(picture, 'copy')).toHaveLength(2 * DOTS);
+    await follow('Crash node5, then get “city”');
+    await follow('Skip to the result');
+    await expect(guide).toContainText('The get succeeded: “city” is “Lisbon”.');
+    await expectAccessible(page);
+    await follow('Restart node5');
+    await follow('Try a challenge');
+    await expect(cluster.role('heading', 'Challenges')).toBeVisible();
+    await cluster.role('link', 'Cluster').click();
+    await follow('Start over');
+    await expect(guide).toContainText('press Put');
+    await expect(cluster.summary).toContainText('All 4 nodes are up.');
   });
 }
+
+test('a phone held sideways shows the ring and a control', { tag: '@long' }, async ({ cluster, page }) => {
+  await page.setViewportSize({ width: 844, height: 390 });
+  await cluster.open('');
+  await expect(page.locator('[data-layer=ranges]')).toBeInViewport({ ratio: 1 });
+  await expect(cluster.role('button', 'Put')).toBeInViewport({ ratio: 1 });
+});
 
 test('a node is broken on the picture, and lost keys stay until the loss is dismissed', { tag: '@long' }, async ({ cluster, page }) => {
   const picture = pictureOf(page);
   await cluster.open('');
-  await cluster.click('Pause');
+  await page.keyboard.press('p');
   await clickMarker(page, 'node4');
   for (const [fault, status, remedy] of [['Partition', 'partitioned', 'Reconnect'], ['Crash', 'crashed', 'Restart']]) {
     await cluster.click(fault, cluster.selected);
@@ -93,19 +136,16 @@ test('a node is broken on the picture, and lost keys stay until the loss is dism
     await cluster.click(remedy, cluster.selected);
   }
   const owned = await inColumn(picture, 'node1');
-  // The three replicas of node1's keys.
-  for (const name of ['node1', 'node3', 'node2']) {
-    await clickMarker(page, name);
-    await expect(cluster.selected).toContainText(name);
-    await cluster.click('Wipe disk', cluster.selected);
-  }
+  await clickMarker(page, 'node1');
+  await expect(cluster.selected).toContainText('node1');
+  await cluster.click('Wipe disk', cluster.selected);
   await expect.poll(() => inColumn(picture, 'node1')).toBe(0);
   const crosses = (await picture.locator('[data-layer=lost] path').getAttribute('d')).split('M').length - 1;
   expect(Math.abs(crosses / 2 - owned)).toBeLessThanOrEqual(1);
   await cluster.click('Dismiss the loss');
   await expect(picture.locator('[data-layer=lost] path')).toHaveCount(0);
   await cluster.click('Remove', cluster.selected);
-  await expect(picture.locator('[data-node=node2]')).toHaveAttribute('data-status', 'dead');
+  await expect(picture.locator('[data-node=node1]')).toHaveAttribute('data-status', 'dead');
 });
 
 test('the Details switch is remembered, kept by a reload, and on for other links', { tag: '@long' }, async ({ cluster, page }) => {

@@ -16,6 +16,17 @@ const pictureOf = (page) => page.locator('.ownership');
 const deserved = (placed, predicate) =>
   (placed.filter(({ replicas }, index) => predicate(replicas, index)).length * DOTS) / placed.length;
 
+/**
+ * Finishes the change and asks to see it, which stops it from fading.
+ * @param {import('../support/cluster.mjs').Cluster} cluster
+ */
+async function keepLastChange(cluster) {
+  const shown = cluster.role('switch', 'Show the last change');
+  await shown.uncheck();
+  await shown.check();
+  await cluster.finish();
+}
+
 test('the share of dots that move is the share of keys, and the others stay still', { tag: '@long' }, async ({ page, cluster }) => {
   const [before, after] = [8, 9].map((nodes) => place(equalNodes(nodes)));
   const moving = Math.round(deserved(after, ([primary]) => primary === 'node-9'));
@@ -29,7 +40,7 @@ test('the share of dots that move is the share of keys, and the others stay stil
   const still = await dots(picture, 'column', 'still');
   expect(still).toHaveLength(DOTS - moving);
 
-  await cluster.finish();
+  await keepLastChange(cluster);
   await expect(picture).toContainText(`With a new primary: ${moving} of`);
   await landed(picture);
   expect(await inColumn(picture, 'node-9')).toBe(moving);
@@ -54,7 +65,7 @@ test('dots that have landed stay put when the user points at one or visits anoth
   const picture = pictureOf(page);
   await cluster.open({ keys: 'sample' });
   await cluster.click('Add node');
-  await cluster.finish();
+  await keepLastChange(cluster);
   await landed(picture);
   const settled = await dots(picture, 'column');
   const layer = await picture.locator('[data-layer=dots]').elementHandle();
@@ -74,7 +85,7 @@ test('the keys of a replaced node move to its replacement', { tag: '@long' }, as
   await cluster.click('Crash node-3');
   await cluster.select('node-3');
   await cluster.click('Replace');
-  await cluster.finish();
+  await keepLastChange(cluster);
   await expect(picture).toContainText('With a new primary');
   await landed(picture);
   expect(await dots(picture, 'column')).toHaveLength(DOTS);
@@ -117,7 +128,7 @@ test('a fault replaces the last change, and keys without a quorum are red', asyn
   const picture = pictureOf(page);
   await cluster.open({ keys: 500 });
   await cluster.click('Remove node');
-  await cluster.finish();
+  await keepLastChange(cluster);
   await expect(picture.locator('[data-node=node-8]')).toHaveAttribute('data-status', 'removed');
   await cluster.click('Crash node-2');
   await expect(cluster.role('switch', 'Show the last change')).not.toBeChecked();
@@ -144,10 +155,10 @@ test('lost keys leave the columns', { tag: '@long' }, async ({ page, cluster }) 
   await expect.poll(drawn).toBe(0);
 });
 
-test('with 48 nodes, the fullest is named and has the tallest bar', { tag: '@long' }, async ({ page, cluster }) => {
+test('with 48 nodes, the node with the most primaries is named and has the tallest bar', { tag: '@long' }, async ({ page, cluster }) => {
   await cluster.open({ nodes: 48, keys: 'sample' });
-  const [, fullest] = /The fullest, (\S+),/.exec(await cluster.summary.textContent());
-  await expect(pictureOf(page)).toContainText(`Fullest: ${fullest}`);
+  const [, fullest] = /(\S+) has \S+ more primaries/.exec(await cluster.summary.textContent());
+  await expect(pictureOf(page)).toContainText(`Peak: ${fullest}`);
   const [marked, others] = await Promise.all(['.o-marked', '.o-load'].map((bars) => pictureOf(page).locator(bars).boundingBox()));
   expect(marked.y).toBeLessThan(others.y);
 });
@@ -170,7 +181,7 @@ test('on a phone with reduced motion, the ring stays in view and nothing flies',
   await cluster.open();
   await cluster.click('Add node');
   await expect(picture.getByRole('img')).toBeInViewport({ ratio: 1 });
-  await cluster.finish();
+  await keepLastChange(cluster);
   await expect(picture).toContainText('With a new primary');
   expect(await picture.locator('[data-layer=dots]').getAttribute('data-moving')).toBe('false');
   expect(await inColumn(picture, 'node-9')).toBeGreaterThan(0);

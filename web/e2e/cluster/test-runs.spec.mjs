@@ -43,6 +43,7 @@ test('a link opens at the failing request and explains the lost update', async (
   await cluster.click('#3');
   await expect(cluster.controls).toContainText('Request #3 in the cluster');
   await expect(cluster.controls.locator('.request-diagram')).toContainText('replicate');
+  await expect(page.locator('[data-actor]').first()).toHaveText('laptop');
   await cluster.choose('Key', '"theme"');
   await expect(rows(cluster)).toHaveText([/phone put ‘dark’/]);
   await cluster.click('request #5');

@@ -10,7 +10,7 @@ export const DOTS = 600;
 /**
  * Returns where the dots with a look are, in page coordinates.
  * @param {Locator} figure
- * @param {'ring' | 'column'} layer
+ * @param {'ring' | 'column' | 'copy'} layer
  * @param {string} [look] Any look that stands for a key, by default.
  * @returns {Promise<[number, number][]>}
  */
@@ -30,8 +30,9 @@ export function dots(figure, layer, look) {
  * @param {Locator} figure
  * @param {string} name
  * @param {string} [look]
+ * @param {'column' | 'copy'} [layer] The primaries, or the other copies.
  */
-export async function inColumn(figure, name, look) {
+export async function inColumn(figure, name, look, layer = 'column') {
   const badges = await figure.locator('[data-node] circle:last-of-type').evaluateAll((circles) =>
     circles.map((circle) => {
       const { x, width } = circle.getBoundingClientRect();
@@ -39,7 +40,7 @@ export async function inColumn(figure, name, look) {
     }),
   );
   const nearest = (x) => badges.toSorted((a, b) => Math.abs(a.middle - x) - Math.abs(b.middle - x))[0].node;
-  return (await dots(figure, 'column', look)).filter(([x]) => nearest(x) === name).length;
+  return (await dots(figure, layer, look)).filter(([x]) => nearest(x) === name).length;
 }
 
 /**

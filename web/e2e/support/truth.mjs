@@ -41,7 +41,11 @@ export async function expectTruthful(cluster) {
   for (const row of rows.filter(({ Status }) => Status === 'wiped' || Status === 'refilling')) {
     expect(row.Copies, row.Node).toBe('0');
   }
+  const fullest = /(\S+) holds the most copies, ([\d,]+)\./.exec(text);
+  if (fullest) expect(rows.filter((row) => number(row.Copies) >= number(fullest[2])).map((row) => row.Node), text).toEqual([fullest[1]]);
   if (isPlanned) return undefined;
+  const all = /All ([\d,]+) nodes are up/.exec(status);
+  if (all) expect(number(all[1]), status).toBe(rows.length);
   const keys = sum('Keys');
   expect(sum('Copies'), 'every key has a copy').toBeGreaterThanOrEqual(keys);
   if (sum('Copies') === 0) expect(keys).toBe(0);
@@ -68,5 +72,10 @@ export async function expectDrawn(cluster) {
   const total = await picture.locator('[data-layer=centre]').textContent();
   if (!total?.includes('in view')) expect(await dots(picture, 'column'), caption).toHaveLength(number(/[\d,]+/.exec(total ?? '')?.[0]));
   for (const { Node, Keys } of isMoving ? [] : rows) expect(await inColumn(picture, Node), `${Node}: ${caption}`).toBe(number(Keys));
+  const isSettled = !('Planned' in rows[0]) && rows.every((row) => row.Status === 'up' || row.Status === 'removed');
+  for (const { Node, Keys, Copies } of isSettled ? rows.filter((row) => row.Status === 'up') : []) {
+    // A node deletes the copies that it gave up only at the end of a change.
+    expect(await inColumn(picture, Node, undefined, 'copy'), `copies on ${Node}`).toBeLessThanOrEqual(number(Copies) - number(Keys));
+  }
   return true;
 }

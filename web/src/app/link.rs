@@ -11,6 +11,7 @@ use yew::prelude::*;
 use super::history::{Entry, fragment, set_fragment, url_for};
 use crate::engine::state::Throttled;
 use crate::hooks::{Dispatch, Sender, use_channel, use_dispatch};
+use crate::ui::linked::LinkedView;
 use crate::ui::route::{Route, View};
 use crate::ui::session;
 use crate::ui::state::Action;
@@ -29,8 +30,7 @@ const TIME_KEY: &str = "ringlab-time";
 #[derive(Clone, PartialEq, Properties)]
 pub(super) struct Props {
     pub state: Throttled,
-    pub route: Route,
-    pub has_details: bool,
+    pub view: LinkedView,
     pub paused: bool,
 }
 
@@ -38,8 +38,7 @@ impl Props {
     pub(super) fn new(PanelProps { state, view }: PanelProps) -> Self {
         Self {
             state,
-            route: view.route.clone(),
-            has_details: view.has_details,
+            view: view.linked(),
             paused: view.playback.paused,
         }
     }
@@ -88,14 +87,14 @@ pub(super) fn AddressBar(props: &Props) -> Html {
         let problem = problem.clone();
         move |reply| on_reply(reply, &problem, &dispatch, &draft)
     });
-    let navigations = use_navigation(&links, &props.route);
+    let navigations = use_navigation(&links, &props.view.route);
     let state = &props.state;
     let is_idle = !state.is_busy() && state.loading.is_none();
     // Playing through the past repeats actions that the URL does not have yet.
     let is_latest = state.now >= state.frame.end;
     use_saved_time((is_idle && is_latest).then_some(state.now));
     let run = (state.generation, state.sent, state.load_count, is_latest);
-    let view = props.route.to_link(props.has_details);
+    let view = props.view.to_string();
     let request = LinkRequest::Encode {
         view: view.clone(),
         paused: props.paused,
@@ -130,16 +129,15 @@ fn on_reply(
     match reply {
         LinkReply::Accepted { view, paused, plan } => {
             problem.set(None);
-            let (route, has_details) = Route::from_link(&view);
+            let view = LinkedView::parse(&view);
             if let Some(entry) = Entry::current() {
                 Entry {
-                    route: route.clone(),
+                    route: view.route.clone(),
                     ..entry
                 }
                 .replace();
             }
-            dispatch.dispatch(Action::Navigate(route));
-            dispatch.dispatch(Action::Details(has_details));
+            dispatch.dispatch(Action::Adopt(view));
             dispatch.dispatch(Action::Pause(paused));
             if let Some(plan) = plan {
                 draft.dispatch(DraftAction::Adopt(Box::new(plan.inputs), plan.tab));
@@ -253,8 +251,8 @@ pub(super) fn CopyLink(props: &Props) -> Html {
             Timeout::new(COPIED_SHOWN_MS, move || setter.set(None)).forget();
         });
     });
-    let (draft, route, paused) = (use_draft(), props.route.clone(), props.paused);
-    let view = route.to_link(props.has_details);
+    let (draft, route, paused) = (use_draft(), &props.view.route, props.paused);
+    let view = props.view.to_string();
     let has_plan = matches!(route.view, View::Plan | View::Compare);
     let onclick = move |_| {
         let plan = has_plan.then(|| {

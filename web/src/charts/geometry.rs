@@ -40,6 +40,12 @@ impl Path {
         }
     }
 
+    /// Adds a dot for a round cap to paint. WebKit paints a line of no length twice.
+    pub(crate) fn dot(&mut self, at: Point) {
+        self.push("M", at);
+        self.0.push_str("h.01");
+    }
+
     pub(crate) fn rect(&mut self, (left, top): Point, (right, bottom): Point) {
         self.line([(left, top), (right, top), (right, bottom), (left, bottom)]);
         self.0.push('Z');

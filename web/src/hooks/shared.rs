@@ -20,7 +20,7 @@ pub struct Shared {
     pub spec: Option<Arc<ClusterSpec>>,
     /// The short labels of the nodes.
     pub tags: Rc<Tags>,
-    /// The number of keys, once a cluster is open.
+    /// The number of loaded keys, without those that users wrote, once a cluster is open.
     pub key_count: Option<u64>,
     /// The progress of the running key load.
     pub loading: Option<LoadingState>,

@@ -29,18 +29,28 @@ pub(super) fn draw(scene: &Scene, columns: &Columns) -> Html {
 }
 
 fn wells(scene: &Scene, columns: &Columns) -> Html {
-    let (width, top) = (columns.pitch * 0.92, columns.baseline - columns.height);
-    let wells = scene.nodes.iter().zip(&columns.xs).map(|(node, x)| {
+    let (width, tiers) = (columns.pitch * 0.92, columns.tiers());
+    let wells = scene.nodes.iter().zip(&columns.xs).flat_map(|(node, x)| {
         let is_selected = scene.selected == Some(node.id);
         let class = if is_selected { "c-selected" } else { "o-well" };
-        rect(
-            class,
-            (x - width / 2.0, top - 2.0),
-            width,
-            columns.height + 4.0,
+        tiers.iter().map(move |(top, bottom)| {
+            rect(
+                class,
+                (x - width / 2.0, top - 2.0),
+                width,
+                bottom - top + 4.0,
+            )
+        })
+    });
+    let key = columns.copy_floor.map(|floor| {
+        let middle = columns.xs.iter().sum::<f64>() / columns.xs.len() as f64;
+        label(
+            "o-small o-tiers c-middle",
+            (middle, floor + 7.5),
+            "↓ primaries  ·  ↑ other copies",
         )
     });
-    html! { <g>{ for wells }</g> }
+    html! { <g><g>{ for wells }</g>{ key }</g> }
 }
 
 /// Draws every node's share as a bar. Those of notable nodes are widened, to be visible.
@@ -61,7 +71,7 @@ fn bars(scene: &Scene, columns: &Columns) -> Html {
     }
     let fullest = fullest.and_then(|node| {
         let (x, y) = (columns.xs[scene.index_of(node.id)?], columns.level(node.share));
-        let text = format!("Fullest: {}", shorten(&node.name, 70.0));
+        let text = format!("Peak: {}", shorten(&node.name, 70.0));
         let (first, last) = (columns.xs.first()?, columns.xs.last()?);
         let middle = x.min(last - 50.0).max(first + 50.0);
         Some(html! { <g>{ polyline("o-replica", [(x, y), (middle, y - 9.0)]) }{ label("o-small c-middle c-halo", (middle, y - 15.0), &text) }</g> })

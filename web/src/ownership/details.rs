@@ -43,7 +43,7 @@ pub(super) fn details(
             _,
         ) => html! {
             <>
-                { heading(scene, *token, *has_key, found) }
+                { heading(scene, *token, *has_key, found, props.has_details) }
                 <div>
                     <h3>{ "Replicas, primary first" }</h3>
                     <ol aria-label="Replicas">{ for owners.iter().filter_map(|&id| scene.node(id)).map(|node| node_row(props, node)) }</ol>
@@ -86,7 +86,7 @@ pub(super) fn details(
     }
 }
 
-fn heading(scene: &Scene, at: Token, has_key: bool, found: Option<&[u8]>) -> Html {
+fn heading(scene: &Scene, at: Token, has_key: bool, found: Option<&[u8]>, is_exact: bool) -> Html {
     let in_view = || Some(&*scene.named_keys()?.iter().find(|key| key.token == at)?.key);
     let sampled = || Some(&*scene.dots.all.iter().find(|dot| dot.token == at)?.key);
     let key = found
@@ -99,9 +99,13 @@ fn heading(scene: &Scene, at: Token, has_key: bool, found: Option<&[u8]>) -> Htm
                 <strong>{ text::key(&String::from_utf8_lossy(key)) }</strong>
                 { if has_key { " hashes to " } else { " is not stored. It hashes to " } }
             } else {
-                { "Token " }
+                { if is_exact { "Token " } else { "The position " } }
             }
-            <code>{ token(at) }</code>
+            if is_exact {
+                <code>{ token(at) }</code>
+            } else {
+                { format!("{} of the way round.", percent(position(at))) }
+            }
         </p>
     }
 }
@@ -128,7 +132,7 @@ fn overview(scene: &Scene) -> Html {
     html! {
         <>
             <ul class="chart-legend">{ for legend::entries(scene).iter().map(Entry::draw) }</ul>
-            <p class="muted">{ "Select a node to break it. Point at a dot to see its key and replicas." }</p>
+            <p class="muted">{ "Select a node to break it. Point at a dot to see its key." }</p>
         </>
     }
 }

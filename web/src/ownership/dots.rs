@@ -18,6 +18,8 @@ pub(super) struct Dot {
     pub from: NodeId,
     pub to: NodeId,
     pub replicas: Vec<NodeId>,
+    /// Its replicas before a change that is in progress, if they differ.
+    pub former: Vec<NodeId>,
     pub state: KeyState,
 }
 
@@ -37,6 +39,8 @@ pub(super) enum Look {
     Reserved,
     /// The place that a key has left.
     Vacated,
+    /// A key whose primary has lost its disk.
+    Missing,
     Faded,
     Plain,
     Moved,
@@ -57,6 +61,18 @@ impl Dot {
         }
     }
 
+    /// Iterates over the places for its copies other than the primary: those after the change, then
+    /// those that the change gives up. Each has its node, and whether a copy is there now.
+    pub(super) fn copies(&self) -> impl Iterator<Item = (NodeId, bool)> {
+        let kept = self.replicas.get(1..).unwrap_or_default();
+        let is_copy = |node| node != self.primary();
+        let planned = (kept.iter().zip(1..))
+            .map(move |(&node, rank)| (node, is_copy(node) && !self.state.is_missing_at(rank)));
+        let former = self.former.iter().skip(1);
+        let former = former.filter(|node| self.state.is_on_former && !kept.contains(node));
+        planned.chain(former.map(move |&node| (node, is_copy(node))))
+    }
+
     pub(super) fn name(&self) -> String {
         text::key(&String::from_utf8_lossy(&self.key))
     }
@@ -73,6 +89,7 @@ impl Dots {
                 from: key.from,
                 to: key.to,
                 replicas: key.replicas.clone(),
+                former: key.former.clone(),
                 state: states.get(index).copied().unwrap_or_default(),
             };
             match (change, &sample.modulo) {
@@ -110,6 +127,7 @@ impl Dots {
 pub(super) fn look(scene: &Scene, dot: &Dot, node: NodeId, has_subject: bool) -> (Look, Colour) {
     let look = match scene.selected {
         _ if dot.state.lacks_quorum => return (Look::NoQuorum, Colour::Bad),
+        _ if !dot.state.is_pending && dot.state.is_missing_at(0) => Look::Missing,
         Some(selected) if selected != dot.primary() => Look::Faded,
         _ if dot.moves() => Look::Moved,
         None if has_subject => Look::Faded,

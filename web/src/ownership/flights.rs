@@ -10,7 +10,7 @@ use ringlab::ring::NodeId;
 use yew::prelude::*;
 
 use super::dots::{Dot, Look, look};
-use super::layout::{Columns, Layout};
+use super::layout::{Columns, CopyPlace, Layout};
 use super::scene::Scene;
 use crate::charts::Colour;
 use crate::charts::geometry::{Path, Point, along, px};
@@ -36,7 +36,7 @@ impl Departures {
     pub(super) fn update(&mut self, dots: &[Dot], now_ms: f64) {
         let departures = dots.iter().filter(|dot| dot.moves()).map(|dot| {
             let key = (dot.id, dot.from, dot.to);
-            let turn = f64::from((dot.id >> 8) as u8) / f64::from(u8::MAX);
+            let turn = turn(dot.id);
             let departure = match self.0.get(&key) {
                 Some(&Some(scheduled)) => scheduled,
                 Some(None) => now_ms + turn * BATCH_SPREAD_MS,
@@ -49,17 +49,41 @@ impl Departures {
 
     /// Returns how far a dot has got, from 0 to 1.
     pub(super) fn progress(&self, dot: &Dot, now_ms: f64) -> f64 {
-        match self.0.get(&(dot.id, dot.from, dot.to)) {
+        self.progress_of((dot.id, dot.from, dot.to), now_ms)
+    }
+
+    fn progress_of(&self, key: Move, now_ms: f64) -> f64 {
+        match self.0.get(&key) {
             Some(Some(departure)) => ((now_ms - departure) / FLIGHT_MS).clamp(0.0, 1.0),
             Some(None) => 0.0,
             None => 1.0,
         }
     }
 
+    /// Schedules the copies that were missing and have now arrived.
+    fn update_copies(&mut self, dots: &[Dot], places: &[CopyPlace], now_ms: f64) {
+        let departures = places.iter().filter_map(|place| {
+            let key = (dots[place.dot].id, place.node, place.node);
+            let departure = match self.0.get(&key) {
+                _ if !place.is_held => None,
+                Some(&Some(scheduled)) => Some(scheduled),
+                Some(None) => Some(now_ms + turn(key.0) * REPLAY_MS.1),
+                None => return None,
+            };
+            Some((key, departure))
+        });
+        self.0 = departures.collect();
+    }
+
     fn is_moving(&self, now_ms: f64) -> bool {
         let mut departures = self.0.values().flatten();
         departures.any(|departure| now_ms < departure + FLIGHT_MS)
     }
+}
+
+/// Returns a dot's turn among those that leave together, from 0 to 1.
+fn turn(id: u64) -> f64 {
+    f64::from((id >> 8) as u8) / f64::from(u8::MAX)
 }
 
 #[derive(PartialEq, Properties)]
@@ -72,9 +96,10 @@ pub(super) struct Props {
 #[component]
 pub(super) fn DotLayer(Props { scene, layout }: &Props) -> Html {
     let departures = use_memo(scene.replays, |_| {
-        std::cell::RefCell::new(Departures::default())
+        std::cell::RefCell::new(<[Departures; 2]>::default())
     });
-    let mut departures = departures.borrow_mut();
+    let [departures, arrivals] = &mut *departures.borrow_mut();
+    arrivals.update_copies(&scene.dots.all, &layout.copies, now_ms());
     departures.update(&scene.dots.all, now_ms());
     // With reduced motion, every flight is already over.
     let now_ms = if scene.reduced_motion {
@@ -82,7 +107,8 @@ pub(super) fn DotLayer(Props { scene, layout }: &Props) -> Html {
     } else {
         now_ms()
     };
-    let (is_moving, redraw) = (departures.is_moving(now_ms), use_force_update());
+    let is_moving = departures.is_moving(now_ms) || arrivals.is_moving(now_ms);
+    let redraw = use_force_update();
     use_effect(move || {
         let frame = is_moving.then(|| request_animation_frame(move |_| redraw.force_update()));
         move || drop(frame)
@@ -134,9 +160,43 @@ pub(super) fn DotLayer(Props { scene, layout }: &Props) -> Html {
         <g data-layer="dots" data-moving={is_moving.to_string()}>
             <g data-layer="ring-dots">{ ring.draw(if scene.is_crowded() { 1.7 } else { 1.25 }) }</g>
             <g>{ for trails }</g>
+            <g data-layer="copy-dots">{ copies(scene, layout, arrivals, now_ms, radius * 0.8).draw(1.0) }</g>
             <g data-layer="column-dots">{ stacks.draw(1.0) }</g>
         </g>
     }
+}
+
+/// Places the other copies, each in its primary's colour. A new one flies from that primary.
+fn copies(
+    scene: &Scene,
+    layout: &Layout,
+    arrivals: &Departures,
+    now_ms: f64,
+    radius: f64,
+) -> Batches {
+    let (mut batches, has_subject) = (Batches::new(radius), scene.dots.has_subject());
+    for place in &layout.copies {
+        let dot = &scene.dots.all[place.dot];
+        let progress = arrivals.progress_of((dot.id, place.node, place.node), now_ms);
+        let colour = match scene.colour(place.node) {
+            Colour::Muted => Colour::Muted,
+            _ => Colour::Node(dot.primary()),
+        };
+        if progress == 1.0 {
+            let is_faded = scene
+                .selected
+                .map_or(has_subject, |node| node != place.node);
+            let look = if is_faded { Look::Faded } else { Look::Plain };
+            batches.add((look, colour), place.at);
+            continue;
+        }
+        batches.add((Look::Reserved, Colour::Muted), place.at);
+        if let Some((from, _)) = layout.places[place.dot].column.filter(|_| progress > 0.0) {
+            let route = [from, (from.0, place.at.1), place.at];
+            batches.add((Look::Flying, colour), along(route, ease(progress)));
+        }
+    }
+    batches
 }
 
 /// Returns a curve that rises over the columns between its ends.
@@ -171,8 +231,8 @@ impl Batches {
     fn add(&mut self, paint: (Look, Colour), (x, y): Point) {
         let (radius, path) = (self.radius * 0.85, self.path(paint));
         match paint.0 {
-            Look::Vacated => path.circle((x, y), radius),
-            _ => path.line([(x, y); 2]),
+            Look::Vacated | Look::Missing => path.circle((x, y), radius),
+            _ => path.dot((x, y)),
         }
     }
 
@@ -182,6 +242,7 @@ impl Batches {
             let (class, name, width) = match look {
                 Look::Reserved => ("o-dot o-faded", "reserved", self.radius),
                 Look::Vacated => ("o-dot o-faded", "vacated", 1.0),
+                Look::Missing => ("o-dot", "missing", 1.0),
                 Look::Faded => ("o-dot o-faded", "still", self.radius * 2.0),
                 Look::Plain => ("o-dot", "still", self.radius * 2.0),
                 Look::Moved => ("o-dot", "moved", self.radius * 2.0 * emphasis),

@@ -5,7 +5,7 @@ use std::f64::consts::TAU;
 use ringlab::ring::NodeId;
 use ringlab::ring::hash::Token;
 
-use super::scene::{Presence, Scene};
+use super::scene::{Change, Presence, Scene};
 use crate::charts::geometry::{Point, Projection};
 use crate::charts::position;
 
@@ -32,6 +32,15 @@ const CUT_WIDTH: f64 = 22.0;
 /// The height of the strip below the columns in which a pointer picks a node.
 const BADGE_STRIP: f64 = 30.0;
 
+/// The height of the gap between the primaries and the other copies.
+const TIER_GAP: f64 = 16.0;
+/// The room for the user and the client beside the ring, if they do not fit in a corner.
+const ACTOR_COLUMN: f64 = 76.0;
+/// The height of the strip for them below the ring, if they fit in neither.
+const ACTOR_STRIP: f64 = 30.0;
+/// The radius from which the actors are drawn larger.
+const LARGE_RADIUS_MIN: f64 = 240.0;
+
 /// What a pointer can pick.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Target {
@@ -53,6 +62,20 @@ pub(super) struct Layout {
     pub columns: Option<Columns>,
     /// The places of each dot. Empty without columns.
     pub places: Vec<Places>,
+    /// The places in the columns' upper tier.
+    pub copies: Vec<CopyPlace>,
+    /// Where the user, the client and the coordinator are.
+    pub actors: Option<[Point; 3]>,
+}
+
+/// The place for a copy of a sampled key on a node other than its primary.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(super) struct CopyPlace {
+    /// The dot's index.
+    pub dot: usize,
+    pub node: NodeId,
+    pub is_held: bool,
+    pub at: Point,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
@@ -73,6 +96,8 @@ pub(super) struct Columns {
     pub pitch: f64,
     pub baseline: f64,
     pub height: f64,
+    /// The baseline of the upper tier, if there is one.
+    pub copy_floor: Option<f64>,
     /// The middle of the gap that partitioned nodes are behind.
     pub cut: Option<f64>,
     /// The dots in a row of a column.
@@ -84,8 +109,8 @@ pub(super) struct Columns {
 }
 
 impl Columns {
-    /// Fits columns of up to `tallest` dots into a circle.
-    fn new(scene: &Scene, centre: Point, radius: f64, tallest: usize) -> Self {
+    /// Fits columns of up to `tallest` primaries and `copies` other dots into a circle.
+    fn new(scene: &Scene, centre: Point, radius: f64, tallest: usize, copies: usize) -> Self {
         let (nodes, far) = (scene.nodes.len(), scene.count(Presence::Partitioned));
         let gap = if far > 0 { CUT_WIDTH } else { 0.0 };
         let pitch = ((radius * 1.6 - gap) / nodes as f64).min(radius * 0.42);
@@ -98,13 +123,18 @@ impl Columns {
             *edge - pitch / 2.0
         });
 
-        let (height, dots) = (radius * 0.96, scene.dots.all.len().max(1) as f64);
+        // The coordinator and its messages need room below the columns.
+        let drop = if scene.has_actors { 0.27 } else { 0.41 };
+        let (height, baseline) = (radius * (drop + 0.55), centre.1 + radius * drop);
+        let room = height - if copies > 0 { TIER_GAP } else { 0.0 };
+        let dots = scene.dots.all.len().max(1) as f64;
         let fairest = scene.nodes.iter().map(|node| node.fair).fold(0.0, f64::max);
-        let tallest = tallest.max((fairest * dots).ceil() as usize).max(1);
+        let tallest = tallest.max((fairest * dots).ceil() as usize);
+        let tallest = tallest.max(scene.capacity).max(1);
         let spacing_for = |across: usize| {
             let (along, up) = (
                 pitch * COLUMN_FILL / across as f64,
-                height / tallest.div_ceil(across) as f64,
+                room / (tallest.div_ceil(across) + copies.div_ceil(across)) as f64,
             );
             let size = along.min(up).min(DOT_PITCH_MAX);
             // Rows that are much further apart than their dots would read as lines across the columns.
@@ -125,7 +155,11 @@ impl Columns {
         Self {
             xs: xs.collect(),
             pitch,
-            baseline: centre.1 + radius * 0.41,
+            baseline,
+            copy_floor: (copies > 0).then(|| {
+                let [lower, upper] = [tallest, copies].map(|dots| dots.div_ceil(across) as f64);
+                baseline - room * lower / (lower + upper) - TIER_GAP
+            }),
             height,
             cut: (far > 0).then_some(cut + gap / 2.0),
             across,
@@ -148,11 +182,20 @@ impl Columns {
         (self.spacing.0 * 0.43).max(1.0)
     }
 
-    fn slot(&self, index: usize, slot: usize) -> Point {
+    /// Returns the top and the bottom of each tier.
+    pub(super) fn tiers(&self) -> Vec<(f64, f64)> {
+        let top = self.baseline - self.height;
+        match self.copy_floor {
+            Some(floor) => vec![(top, floor), (floor + TIER_GAP, self.baseline)],
+            None => vec![(top, self.baseline)],
+        }
+    }
+
+    fn slot(&self, index: usize, slot: usize, floor: f64) -> Point {
         let (row, along) = ((slot / self.across) as f64, (slot % self.across) as f64);
         (
             self.xs[index] + (along - (self.across - 1) as f64 / 2.0) * self.spacing.0,
-            self.baseline - (row + 0.5) * self.spacing.1,
+            floor - (row + 0.5) * self.spacing.1,
         )
     }
 }
@@ -186,10 +229,87 @@ fn stack(scene: &Scene) -> Vec<Option<Slots>> {
     slots
 }
 
+fn tallest(slots: &[Option<Slots>]) -> usize {
+    let heights = slots.iter().flatten().flatten().map(|(_, slot)| slot + 1);
+    heights.max().unwrap_or(0)
+}
+
+/// Gives the scenes' columns one scale.
+pub(super) fn share_scale(scenes: &mut [Scene]) {
+    let capacity = scenes.iter().map(|scene| tallest(&stack(scene))).max();
+    for scene in scenes {
+        scene.capacity = capacity.unwrap_or(0);
+    }
+}
+
+/// Stacks the other copies, grouped by primary. Returns each one's place, node index and slot.
+fn stack_copies(scene: &Scene) -> Vec<(CopyPlace, usize, usize)> {
+    let mut order: Vec<_> = scene.dots.all.iter().enumerate().collect();
+    order.sort_by_key(|(_, dot)| (dot.replicas.first(), dot.token));
+    let mut heights = vec![0; scene.nodes.len()];
+    let mut places = Vec::new();
+    // The copies that a change gives up go on top, so that they leave no holes.
+    for is_kept in [true, false] {
+        for &(dot, key) in &order {
+            for (rank, (node, is_held)) in (1..).zip(key.copies()) {
+                if (rank < key.replicas.len()) == is_kept
+                    && let Some(index) = scene.index_of(node)
+                {
+                    let at = Point::default();
+                    places.push((
+                        CopyPlace {
+                            dot,
+                            node,
+                            is_held,
+                            at,
+                        },
+                        index,
+                        heights[index],
+                    ));
+                    heights[index] += 1;
+                }
+            }
+        }
+    }
+    places
+}
+
+/// Returns the ring's centre and radius, and the places of the actors if there are any.
+fn frame(size: Point, has_actors: bool) -> (Point, f64, Option<[Point; 3]>) {
+    let fit = |height: f64| {
+        let centre = (size.0 / 2.0, height / 2.0);
+        (centre, (centre.0.min(centre.1) - 13.0).max(60.0))
+    };
+    let (mut centre, mut outer) = fit(size.1);
+    if !has_actors {
+        return (centre, outer, None);
+    }
+    let stride = if outer >= LARGE_RADIUS_MIN {
+        130.0
+    } else {
+        92.0
+    };
+    let floor = (centre.1 + outer - 8.0).min(size.1 - 18.0);
+    let mut client = ((centre.0 - outer * 0.8).max(stride + 40.0), floor);
+    let mut user = (client.0 - stride, client.1);
+    if distance((client.0 + 36.0, client.1 - 16.0), centre) < outer + 14.0 {
+        if centre.0 - outer >= ACTOR_COLUMN {
+            client = (centre.0 - outer - ACTOR_COLUMN / 2.0, floor);
+            user = (client.0, floor - stride * 0.7);
+        } else {
+            (centre, outer) = fit(size.1 - ACTOR_STRIP);
+            client = (centre.0 - outer * 0.3, centre.1 + outer + ACTOR_STRIP - 4.0);
+            user = (client.0 - stride, client.1);
+        }
+    }
+    let coordinator = (centre.0, centre.1 + outer * 0.68);
+    (centre, outer, Some([user, client, coordinator]))
+}
+
 impl Layout {
     pub(super) fn new(scene: &Scene, size: Point) -> Self {
-        let centre = (size.0 / 2.0, size.1 / 2.0);
-        let outer = (centre.0.min(centre.1) - 13.0).max(60.0);
+        let has_actors = scene.has_actors && scene.named_keys().is_none();
+        let (centre, outer, actors) = frame(size, has_actors);
         let dot_size = if scene.dots.all.len() <= FEW_DOTS {
             0.016
         } else {
@@ -205,6 +325,8 @@ impl Layout {
             dot_radius: (outer * dot_size).max((outer / 60.0).min(2.0)),
             columns: None,
             places: Vec::new(),
+            copies: Vec::new(),
+            actors,
         };
         if scene.named_keys().is_some() {
             layout.levels.1 = outer * 0.88;
@@ -216,23 +338,35 @@ impl Layout {
 
     fn place_dots(&mut self, scene: &Scene) {
         let slots = stack(scene);
-        let tallest = slots.iter().flatten().flatten().map(|(_, slot)| slot + 1);
-        let columns = Columns::new(
-            scene,
-            self.projection.centre,
-            self.levels.0 * DOTS_INNER - self.dot_radius,
-            tallest.max().unwrap_or(0),
-        );
+        let copies = if scene.has_copies() {
+            stack_copies(scene)
+        } else {
+            Vec::new()
+        };
+        // Beside a ring, modulo keeps the ring's scale.
+        let radius = if scene.has_ring() || scene.change == Change::Modulo {
+            self.levels.0 * DOTS_INNER - self.dot_radius
+        } else {
+            self.levels.0 * 1.15
+        };
+        let most = copies.iter().map(|(.., slot)| slot + 1).max().unwrap_or(0);
+        let columns = Columns::new(scene, self.projection.centre, radius, tallest(&slots), most);
+        let floor = columns.copy_floor.unwrap_or_default();
+        self.copies
+            .extend(copies.into_iter().map(|(place, index, slot)| CopyPlace {
+                at: columns.slot(index, slot, floor),
+                ..place
+            }));
         let point = |(index, slot): (usize, usize)| {
             if scene.is_crowded() {
                 let node = &scene.nodes[index];
                 (columns.xs[index], columns.level(scene.share_of(node)))
             } else {
-                columns.slot(index, slot)
+                columns.slot(index, slot, columns.baseline)
             }
         };
         let places = scene.dots.all.iter().zip(slots).map(|(dot, slots)| Places {
-            ring: self.on_ring(scene, dot.token, dot.id as u8),
+            ring: (self.on_ring(scene, dot.token, dot.id as u8)).filter(|_| scene.has_ring()),
             column: slots
                 .filter(|_| dot.moves() || !scene.is_crowded())
                 .map(|[before, after]| (point(before), point(after))),
@@ -261,6 +395,10 @@ impl Layout {
     /// Returns whether there is room for the total and the tokens.
     pub(super) fn has_labels(&self) -> bool {
         self.levels.0 >= LABELLED_RADIUS_MIN
+    }
+
+    pub(super) fn is_large(&self) -> bool {
+        self.levels.0 >= LARGE_RADIUS_MIN
     }
 
     /// Returns the point in the middle of the band at an offset.
@@ -298,7 +436,7 @@ impl Layout {
         if is_within && let Some(token) = self.key_near(scene, offset) {
             return Some(Target::Token(token));
         }
-        if is_within && level >= self.levels.1 {
+        if is_within && level >= self.levels.1 && scene.has_ring() {
             let token = scene.window.token_at(offset);
             return if scene.has_tokens {
                 Some(Target::Token(token))
@@ -336,6 +474,8 @@ impl Layout {
             let points = places.ring.into_iter().chain(self.in_column(scene, index));
             points.map(move |point| (distance(point, at), index))
         });
+        let held = self.copies.iter().filter(|copy| copy.is_held);
+        let distances = distances.chain(held.map(|copy| (distance(copy.at, at), copy.dot)));
         let (distance, index) = distances.min_by(|one, other| one.0.total_cmp(&other.0))?;
         (distance <= DOT_REACH).then_some(index)
     }

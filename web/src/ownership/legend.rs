@@ -12,8 +12,29 @@ pub(super) fn entries(scene: &Scene) -> Vec<Entry> {
     let has = |is_counted: fn(&Dot) -> bool| scene.dots.all.iter().any(is_counted);
     let has_moved = has(|dot| dot.moves() && !dot.state.is_pending);
     let entries = [
-        (true, "―", Colour::Muted, "Fair share"),
-        (has_moved, "○", Colour::Muted, "Where a key was"),
+        (
+            true,
+            "―",
+            Colour::Muted,
+            if scene.has_copies() {
+                "Fair share of primaries"
+            } else {
+                "Fair share"
+            },
+        ),
+        (
+            scene.has_copies(),
+            "•",
+            Colour::Muted,
+            "A copy has its primary’s colour",
+        ),
+        (
+            has(|dot| !dot.state.is_pending && dot.state.is_missing_at(0)),
+            "○",
+            Colour::Muted,
+            "Not on its primary’s disk",
+        ),
+        (has_moved, "○", Colour::Muted, "Where a key’s primary was"),
         (
             has_moved && !scene.is_crowded(),
             "◍",
@@ -48,6 +69,14 @@ pub(super) fn entries(scene: &Scene) -> Vec<Entry> {
 
 /// Returns the line below the picture: what a dot stands for, and how many have moved.
 pub(super) fn caption(scene: &Scene) -> String {
+    if scene.named_keys().is_some() && scene.window.is_whole() {
+        let circled = if scene.dots.has_subject() {
+            " The circled ones have moved."
+        } else {
+            ""
+        };
+        return format!("Each key belongs to the next node clockwise.{circled}");
+    }
     if scene.named_keys().is_some() {
         return "Every key in view, and the range that it hashes into.".to_owned();
     }
@@ -63,7 +92,13 @@ pub(super) fn caption(scene: &Scene) -> String {
     let arrived = scene.dots.count(|dot| dot.moves() && !dot.state.is_pending);
     let share = format!("{} of {}", count(moving), plural(dots, "dot", "dots"));
     match scene.change {
-        Change::Hidden if scene.is_crowded() => format!("{scale} One bar per node."),
+        Change::Hidden if scene.is_crowded() => {
+            format!("{scale} Each bar counts a node’s primaries.")
+        }
+        Change::Hidden if !scene.has_ring() => format!("{scale} Each is in its primary’s column."),
+        Change::Hidden if scene.has_copies() => {
+            format!("{scale} Each is on the ring and in the column of every node with a copy.")
+        }
         Change::Hidden => format!("{scale} Each is on the ring and in its primary’s column."),
         _ if arrived < moving => {
             format!("{scale} Moving: {share}, {} so far.", count(arrived))
@@ -76,14 +111,25 @@ pub(super) fn caption(scene: &Scene) -> String {
 pub(super) fn summary(scene: &Scene) -> String {
     let fullest = scene
         .fullest()
-        .filter(|_| scene.change != Change::Modulo)
-        .map(|node| format!(" The fullest is {}: {}.", node.name, node.load()));
+        .filter(|node| scene.change != Change::Modulo && node.share > node.fair)
+        .map(|node| {
+            format!(
+                " {} is furthest over its fair share, as primary for {}.",
+                node.name,
+                node.load()
+            )
+        });
     let keys = scene
         .dots
         .total_keys
         .map(|keys| format!("{} on ", plural(keys, "key", "keys")));
     format!(
-        "Hash ring of {}{}, {} down and {} partitioned.{}",
+        "{} of {}{}, {} down and {} partitioned.{}",
+        if scene.has_ring() {
+            "Hash ring"
+        } else {
+            "Placement"
+        },
         keys.unwrap_or_default(),
         plural(scene.members(), "node", "nodes"),
         scene.count(Presence::Down),

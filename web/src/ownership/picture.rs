@@ -9,8 +9,9 @@ use yew::{Html, Properties, component, html};
 use super::flights::DotLayer;
 use super::layout::Layout;
 use super::pin::{pin, trace};
+use super::player::Player;
 use super::scene::{Change, Scene};
-use super::{columns, hints, legend, markers};
+use super::{actors, columns, hints, legend, markers, named};
 use crate::charts::band::Band;
 use crate::charts::geometry::{Path, circle, px};
 use crate::charts::labels::{LINE_HEIGHT, label, shorten, spread, width_of};
@@ -31,6 +32,9 @@ pub(super) struct Props {
     /// The number of hints that each node holds.
     #[prop_or_default]
     pub hints: Vec<(NodeId, u64)>,
+    /// The request to draw.
+    #[prop_or_default]
+    pub player: Option<Player>,
 }
 
 /// The layers are components, so that hovering and flying do not redraw the ranges.
@@ -41,6 +45,7 @@ pub(super) fn Picture(props: &Props) -> Html {
         layout,
         traced,
         hints,
+        player,
     } = props;
     // The ranges can number a million, and do not change as the dots do.
     let without_dots = Scene {
@@ -50,6 +55,7 @@ pub(super) fn Picture(props: &Props) -> Html {
     let rim = Rc::new(Layout {
         columns: None,
         places: Vec::new(),
+        copies: Vec::new(),
         ..**layout
     });
     html! {
@@ -59,8 +65,10 @@ pub(super) fn Picture(props: &Props) -> Html {
             <DotLayer scene={scene.clone()} {layout} />
             // Yew pairs children from the end, so an optional sibling would remount the layers above.
             <g>{ hints::draw(scene, layout, hints) }</g>
-            <g>{ pin(scene, layout) }</g>
+            <g>{ pin(scene, layout, player.is_none()) }</g>
             <g>{ scene.has_markers().then(|| markers::draw(scene, layout)) }</g>
+            <g>{ actors::draw(scene, layout, player.as_ref()) }</g>
+            <g>{ named::draw(scene, layout) }</g>
             <g>{ traced.and_then(|index| trace(scene, layout, index)) }</g>
         </svg>
     }
@@ -68,10 +76,10 @@ pub(super) fn Picture(props: &Props) -> Html {
 
 #[component]
 fn Rim(Props { scene, layout, .. }: &Props) -> Html {
-    let visible = match scene.change {
-        Change::Modulo => Vec::new().into(),
-        Change::Hidden | Change::Shown => scene.window.clip(&scene.ranges.all),
-    };
+    if !scene.has_ring() {
+        return Html::default();
+    }
+    let visible = scene.window.clip(&scene.ranges.all);
     let highlight = scene.highlight(&visible);
     let band = Band {
         projection: layout.projection,
@@ -88,7 +96,7 @@ fn Rim(Props { scene, layout, .. }: &Props) -> Html {
                 { markers::arrows(layout) }
             } else if layout.has_labels() {
                 <g>{ range_tags(scene, layout, highlight.as_deref().unwrap_or(ranges)) }</g>
-                if scene.has_tokens && scene.change != Change::Modulo { <g>{ ring_axis(scene, layout) }</g> }
+                if scene.has_tokens { <g>{ ring_axis(scene, layout) }</g> }
             }
         </g>
     }
@@ -110,14 +118,16 @@ fn Interior(Props { scene, layout, .. }: &Props) -> Html {
 fn total(scene: &Scene, layout: &Layout) -> Option<Html> {
     let nodes = plural(scene.members(), "node", "nodes");
     let (keys, suffix) = match &scene.keys {
+        Some(all) if scene.window.is_whole() => (all.total_keys, format!(" on {nodes}")),
         Some(window) => (window.total_keys, " in view".to_owned()),
         None => (scene.dots.total_keys?, format!(" on {nodes}")),
     };
     let (x, y) = layout.projection.centre;
-    let rise = layout
-        .columns
-        .as_ref()
-        .map_or(0.0, |_| layout.levels.0 * 0.655);
+    let rise = match layout.columns {
+        None => 0.0,
+        Some(_) if scene.has_ring() || scene.change == Change::Modulo => layout.levels.0 * 0.655,
+        Some(_) => layout.levels.0 * 0.82,
+    };
     let noun = if keys == 1 { "key" } else { "keys" };
     Some(html! {
         <g data-layer="centre">
@@ -185,7 +195,14 @@ fn named_keys(scene: &Scene, layout: &Layout, keys: &[KeyLoad]) -> Html {
     let point = |offset, depth| projection.point(offset, layout.beyond(depth));
     let dots = keys.iter().map(|&(offset, key)| {
         let colour = scene.owner_at(key.token).map_or(Colour::Muted, |node| Colour::Node(node.id));
-        html! { <g style={colour.style()} data-key={String::from_utf8_lossy(&key.key).into_owned()}>{ circle("c-fill", point(offset, 7.0), 3.5) }</g> }
+        let is_whole = scene.window.is_whole();
+        let has_moved = is_whole && scene.dots.all.iter().any(|dot| dot.token == key.token && dot.moves());
+        html! {
+            <g style={colour.style()} data-key={String::from_utf8_lossy(&key.key).into_owned()} data-moved={has_moved.to_string()}>
+                { circle("c-fill", point(offset, 7.0), 3.5) }
+                if has_moved { { circle("c-cursor", point(offset, 7.0), 6.0) } }
+            </g>
+        }
     });
     let dots: Html = dots.collect();
     keys.sort_by_key(|(_, key)| !is_pinned(key));

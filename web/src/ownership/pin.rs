@@ -7,13 +7,14 @@ use yew::{Html, html};
 use super::layout::Layout;
 use super::scene::{Change, Pin, Scene};
 use crate::charts::geometry::{Path, Point, circle, polyline};
-use crate::charts::labels::{label, shorten, width_of};
+use crate::charts::labels::{label, width_of};
 use crate::charts::position;
 
 /// The straight pieces of a walk round the whole ring.
 const WALK_SIDES: f64 = 160.0;
 
-pub(super) fn pin(scene: &Scene, layout: &Layout) -> Option<Html> {
+/// `names_roles` is whether there is room to say which replica is the primary.
+pub(super) fn pin(scene: &Scene, layout: &Layout, names_roles: bool) -> Option<Html> {
     let pin = scene
         .pin
         .as_ref()
@@ -25,7 +26,7 @@ pub(super) fn pin(scene: &Scene, layout: &Layout) -> Option<Html> {
     Some(html! {
         <g key={pin.token.0} data-layer="pin">
             if scene.has_markers() {
-                { walk(scene, layout, pin) }
+                if !pin.replicas.is_empty() { { walk(scene, layout, pin) } }
                 { to_replicas(scene, layout, None, &pin.replicas) }
                 { circle("o-key", layout.on_band(offset), 6.0) }
             } else {
@@ -33,9 +34,7 @@ pub(super) fn pin(scene: &Scene, layout: &Layout) -> Option<Html> {
                 { polyline("c-cursor", [outer, inner]) }
                 { circle("c-strong", outer, 3.5) }
             }
-            if let Some(key) = pin.key.as_ref().filter(|_| scene.named_keys().is_none()) {
-                { inside(layout, offset, 30.0, &shorten(key, layout.levels.0 * 0.5)) }
-            }
+            <g data-layer="roles">if names_roles { { roles(scene, layout, &pin.replicas) } }</g>
         </g>
     })
 }
@@ -55,26 +54,37 @@ fn walk(scene: &Scene, layout: &Layout, pin: &Pin) -> Html {
         (0..=sides as u32).map(|side| layout.on_band(start + length * f64::from(side) / sides)),
     );
     let radius = layout.marker_radius(scene);
-    let stops = stops.iter().enumerate().map(|(rank, &offset)| {
+    let stops = stops.iter().map(|&offset| {
         let reached = (offset - start) / length.max(f64::EPSILON);
         html! {
             <g class="o-stop" style={format!("--reached: {reached:.3}")}>
                 { circle("o-walk", layout.on_band(offset), radius + 3.5) }
-                { inside(layout, offset, radius, if rank == 0 { "primary" } else { "replica" }) }
             </g>
         }
     });
     html! { <g data-layer="walk"><path class="o-walk o-walking" pathLength="1" d={path.into_data()} />{ for stops }</g> }
 }
 
-/// Writes `text` inside the ring, at least `gap` pixels from the middle of the band.
-fn inside(layout: &Layout, offset: f64, gap: f64, text: &str) -> Html {
-    let (centre, (x, y)) = (layout.projection.centre, layout.on_band(offset));
-    let radius = layout.levels.0.midpoint(layout.levels.1);
-    let (across, down) = ((centre.0 - x) / radius, (centre.1 - y) / radius);
-    let reach = gap + 8.0 + across.abs() * width_of(text) * 0.55 + down.abs() * 8.0;
-    let at = (x + across * reach, y + down * reach);
-    label("o-callout c-middle c-halo", at, text)
+/// Writes each replica's role under its own column, if the word fits there.
+fn roles(scene: &Scene, layout: &Layout, replicas: &[NodeId]) -> Html {
+    let words = replicas.iter().enumerate().filter_map(|(rank, &id)| {
+        let (index, columns) = (scene.index_of(id)?, layout.columns.as_ref()?);
+        let word = if rank == 0 { "primary" } else { "replica" };
+        let (x, y) = columns.anchor(index);
+        let drop = if scene.nodes[index].status.is_some() {
+            33.0
+        } else {
+            22.0
+        };
+        let fits = width_of("primary") * 0.8 <= columns.pitch;
+        let class = if layout.is_large() && columns.pitch > 56.0 {
+            "o-callout c-middle c-halo"
+        } else {
+            "o-small c-strong c-middle c-halo"
+        };
+        fits.then(|| label(class, (x, y + drop), word))
+    });
+    words.collect()
 }
 
 /// Circles a dot on the ring and in its column, and joins it to its replicas.

@@ -5,7 +5,7 @@ use std::rc::Rc;
 use ringlab::ring::NodeId;
 use ringlab::ring::hash::Token;
 use ringlab_sim::engine::protocol::KeyLoad;
-use ringlab_sim::lab::protocol::{KeyWindow, Ownership};
+use ringlab_sim::lab::protocol::Ownership;
 
 use super::dots::Dots;
 use super::window::Window;
@@ -74,6 +74,22 @@ pub(crate) struct Pin {
     pub key: Option<String>,
 }
 
+/// A key that the user has stored.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct UserKey {
+    pub name: String,
+    pub token: Token,
+    /// The replicas that have its value, and whether each is its primary.
+    pub holders: Vec<(NodeId, bool)>,
+}
+
+/// The number of keys in view, and the most requested of them.
+#[derive(Clone, Debug, PartialEq)]
+pub(super) struct KeysInView {
+    pub total_keys: u64,
+    pub keys: Vec<KeyLoad>,
+}
+
 /// The ring's ranges. A span's owner is a node id.
 #[derive(Debug, Default)]
 pub(super) struct Ranges {
@@ -130,6 +146,12 @@ impl Ranges {
     }
 }
 
+/// Returns the ring's ranges, and those that the last change moved.
+pub(crate) fn spans_of(ring: &Ownership) -> (Vec<Span>, Vec<Span>) {
+    let Ranges { all, changed, .. } = Ranges::new(ring);
+    (all, changed)
+}
+
 /// Compares by identity, since there can be a million spans.
 impl PartialEq for Ranges {
     fn eq(&self, other: &Self) -> bool {
@@ -158,14 +180,33 @@ pub(super) struct Scene {
     pub change: Change,
     /// How often the user has asked to see the change again.
     pub replays: u32,
-    pub keys: Option<KeyWindow>,
+    pub keys: Option<KeysInView>,
     pub pin: Option<Pin>,
     pub reduced_motion: bool,
     /// Whether positions are Ringlab's tokens, so that each range ends at a virtual node.
     pub has_tokens: bool,
+    /// Whether to draw each key's other copies, above the primaries.
+    pub shows_copies: bool,
+    /// Whether to draw the user, the client and the coordinator.
+    pub has_actors: bool,
+    /// The latest first.
+    pub user_keys: Rc<Vec<UserKey>>,
+    /// The fewest dots that a column has room for. Pictures that agree on it have one scale.
+    pub capacity: usize,
 }
 
 impl Scene {
+    /// Returns whether the placement has ranges to draw a rim for.
+    pub(super) fn has_ring(&self) -> bool {
+        self.change != Change::Modulo && !self.ranges.all.is_empty()
+    }
+
+    /// Returns whether the columns have an upper tier for the copies.
+    pub(super) fn has_copies(&self) -> bool {
+        let is_replicated = |dot: &super::dots::Dot| dot.replicas.len().max(dot.former.len()) > 1;
+        self.shows_copies && !self.is_crowded() && self.dots.all.iter().any(is_replicated)
+    }
+
     pub(super) fn index_of(&self, id: NodeId) -> Option<usize> {
         self.nodes.binary_search_by_key(&id, |node| node.id).ok()
     }

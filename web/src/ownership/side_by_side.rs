@@ -6,6 +6,7 @@ use ringlab_sim::lab::protocol::KeySample;
 use yew::prelude::*;
 
 use super::dots::Dots;
+use super::layout::share_scale;
 use super::scene::{Change, Node, Ranges, Scene, drawn_nodes};
 use super::thumbnail::{Thumbnail, use_replay};
 use crate::engine::state::Section;
@@ -39,11 +40,17 @@ pub(super) fn SideBySide(props: &Props) -> Html {
         has_tokens: true,
         ..Scene::default()
     };
+    let mut scenes = [
+        scene(Change::Shown, &dots[0]),
+        scene(Change::Modulo, &dots[1]),
+    ];
+    share_scale(&mut scenes);
+    let [ring, modulo] = scenes;
     html! {
         <div class="side-by-side">
-            <Thumbnail title="Consistent hashing" moved={props.moved[0]} scene={scene(Change::Shown, &dots[0])} />
-            <Thumbnail title="hash mod n" moved={props.moved[1]} scene={scene(Change::Modulo, &dots[1])} />
-            <p class="muted small">{ "The same keys and the same change. A dot keeps the colour of its old node. " }{ replay }</p>
+            <Thumbnail title="Consistent hashing" moved={props.moved[0]} scene={ring} />
+            <Thumbnail title="hash mod n" moved={props.moved[1]} scene={modulo} />
+            <p class="muted small">{ "The same keys, change and scale. The columns count primaries, and in them a dot keeps its old node’s colour. " }{ replay }</p>
         </div>
     }
 }

@@ -58,8 +58,7 @@ pub(super) fn describe(window: Window) -> String {
 pub(super) struct FinderProps {
     /// Called on every edit, with `None` once the field is empty.
     pub on_type: Callback<Option<Found>>,
-    /// `None` if the picture cannot be zoomed.
-    pub on_find: Option<Find>,
+    pub on_find: Find,
 }
 
 #[component]
@@ -73,22 +72,17 @@ pub(super) fn Finder(props: &FinderProps) -> Html {
         let read = read.clone();
         move |_: InputEvent| read()
     });
-    let FinderProps { on_type, on_find } = props;
-    let submit = on_find.clone().unwrap_or_else(|| on_type.reform(Some));
+    let submit = props.on_find.clone();
     let onsubmit = move |event: SubmitEvent| {
         event.prevent_default();
         if let Some(found) = read() {
             submit.emit(found);
         }
     };
-    let placeholder = match on_find {
-        Some(_) => "Key or 0x token",
-        None => "Type any key, such as react",
-    };
     html! {
         <form class="ownership-finder" {onsubmit}>
-            <TextField id="find" label="Find a key" {placeholder} hide_label={on_find.is_some()} {input} {oninput} />
-            if on_find.is_some() { <button class="button" type="submit">{ "Find" }</button> }
+            <TextField id="find" label="Find a key" placeholder="Key or 0x token" hide_label=true {input} {oninput} />
+            <button class="button" type="submit">{ "Find" }</button>
         </form>
     }
 }

@@ -11,13 +11,16 @@ use super::gestures::{Gesture, use_wheel};
 use super::layout::{Layout, Target};
 use super::legend::caption;
 use super::picture::Picture;
-use super::scene::Scene;
+use super::player::{Player, narration};
+use super::scene::{Pin, Scene};
+use super::story::HASH_STEP;
 use super::traffic::Animator;
 use super::window::Move;
 use crate::charts::figure::{pointer_in, tip_style};
 use crate::charts::geometry::Point;
+use crate::charts::position;
 use crate::hooks::use_size;
-use crate::ui::numbers::token;
+use crate::ui::numbers::{percent, token};
 use crate::ui::state::Focus;
 use crate::ui::text;
 
@@ -41,6 +44,9 @@ pub(super) struct Props {
     pub hints: Vec<(NodeId, u64)>,
     #[prop_or_default]
     pub hidden: bool,
+    /// The request to animate.
+    #[prop_or_default]
+    pub player: Option<Player>,
     /// Controls that float over the picture.
     #[prop_or_default]
     pub children: Html,
@@ -76,6 +82,22 @@ pub(super) fn Stage(props: &Props) -> Html {
         Layout::new(scene, *size)
     });
     let mut scene = props.scene.clone();
+    if let Some(Player { story, step, .. }) = &props.player {
+        let has_reached = |index| scene.reduced_motion || *step >= index;
+        scene.pin = has_reached(HASH_STEP).then(|| Pin {
+            token: story.token,
+            replicas: if has_reached(HASH_STEP + 1) {
+                story.replicas.clone()
+            } else {
+                Vec::new()
+            },
+            key: Some(story.key.clone()),
+        });
+        // The key is not on its nodes until the story gets there.
+        if !has_reached(story.steps.len().saturating_sub(2)) && story.is_write {
+            Rc::make_mut(&mut scene.user_keys).clear();
+        }
+    }
     let mut traced = None;
     match *hover {
         // Hovering over a badge previews the node's keys and ranges.
@@ -101,7 +123,7 @@ pub(super) fn Stage(props: &Props) -> Html {
     };
     let left = hover.setter();
     html! {
-        <div class="ownership-stage" hidden={props.hidden}>
+        <div class={classes!("ownership-stage", scene.has_actors.then_some("narrated"))} hidden={props.hidden}>
             <div
                 class="ownership-surface" ref={node} tabindex="0" role="application" aria-label={if props.on_move.is_some() { KEYBOARD_HELP } else { FIXED_KEYBOARD_HELP }}
                 data-zoomed={(!is_whole).to_string()} data-hover={hover.is_some().to_string()}
@@ -111,12 +133,16 @@ pub(super) fn Stage(props: &Props) -> Html {
             >
                 <canvas ref={canvas} aria-hidden="true" />
                 if size.0 > 0.0 && !scene.nodes.is_empty() {
-                    <Picture scene={scene.clone()} layout={layout.clone()} {traced} hints={props.hints.clone()} />
+                    <Picture scene={scene.clone()} layout={layout.clone()} {traced} hints={props.hints.clone()} player={props.player.clone()} />
                 }
-                <div aria-live="polite">{ hover.and_then(|(target, at)| tooltip(&scene, target, at, size.0)) }</div>
+                <div aria-live="polite">{ hover.and_then(|(target, at)| tooltip(&scene, target, at, size.0, props.on_move.is_some())) }</div>
             </div>
             <div class="ownership-overlay">{ props.children.clone() }</div>
-            <p class="ownership-caption">{ caption(&scene) }</p>
+            if let Some(player) = &props.player {
+                { narration(player) }
+            } else {
+                <p class="ownership-caption">{ caption(&scene) }</p>
+            }
         </div>
     }
 }
@@ -201,7 +227,13 @@ fn handle_key(event: &KeyboardEvent, props: &Props, layout: &Layout, hover: &Hov
     event.stop_propagation();
 }
 
-fn tooltip(scene: &Scene, target: Target, at: Point, width: f64) -> Option<Html> {
+fn tooltip(
+    scene: &Scene,
+    target: Target,
+    at: Point,
+    width: f64,
+    shows_tokens: bool,
+) -> Option<Html> {
     let (title, detail) = match target {
         Target::Node(id) => scene
             .node(id)
@@ -215,7 +247,13 @@ fn tooltip(scene: &Scene, target: Target, at: Point, width: f64) -> Option<Html>
                 .named_keys()
                 .and_then(|keys| keys.iter().find(|key| key.token == place));
             let title = key.map_or_else(
-                || token(place),
+                || {
+                    if shows_tokens {
+                        token(place)
+                    } else {
+                        format!("{} of the way round", percent(position(place)))
+                    }
+                },
                 |key| text::key(&String::from_utf8_lossy(&key.key)),
             );
             (

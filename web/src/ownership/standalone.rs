@@ -3,13 +3,17 @@
 use std::rc::Rc;
 
 use ringlab::ring::NodeId;
+use ringlab_sim::engine::protocol::KeyLoad;
 use ringlab_sim::lab::protocol::{KeySample, KeyState};
 use yew::prelude::*;
 
 use super::dots::Dots;
+use super::layout::share_scale;
 use super::legend;
-use super::scene::{Change, Node, Presence, Ranges, Scene};
+use super::player::{Player, use_player};
+use super::scene::{Change, KeysInView, Node, Presence, Ranges, Scene};
 use super::stage::Stage;
+use super::story::Story;
 use super::thumbnail::{Thumbnail, use_replay};
 use crate::charts::figure::Entry;
 use crate::charts::{Colour, ExportButtons, Span};
@@ -20,6 +24,8 @@ use crate::wire::placement::Placement;
 
 /// The most nodes that the legend names.
 const LISTED_MAX: usize = 12;
+/// The most keys that a lesson names.
+const NAMED_MAX: usize = 24;
 
 #[derive(PartialEq, Properties)]
 pub(crate) struct PlacementProps {
@@ -34,6 +40,58 @@ pub(crate) struct PlacementProps {
 pub(crate) fn PlacementFigure(props: &PlacementProps) -> Html {
     let scene = use_memo(props.placement.clone(), |placement| scene_of(placement));
     html! { <Figure title={&props.title} {scene} export={props.export} /> }
+}
+
+#[derive(PartialEq, Properties)]
+pub(crate) struct LessonProps {
+    pub title: AttrValue,
+    pub placement: Rc<Placement>,
+    /// The nodes that have crashed.
+    #[prop_or_default]
+    pub down: Vec<NodeId>,
+    /// The request to animate.
+    #[prop_or_default]
+    pub story: Option<Rc<Story>>,
+}
+
+/// Shows a lesson's cluster with a request, or else with its keys, by name if they are few.
+#[component]
+pub(crate) fn LessonFigure(props: &LessonProps) -> Html {
+    let shared = use_shared();
+    let player = use_player(props.story.clone(), 0, shared.reduced_motion);
+    let inputs = (
+        props.placement.clone(),
+        props.down.clone(),
+        player.is_some(),
+    );
+    let scene = use_memo(inputs, |&(ref placement, ref down, has_request)| {
+        let mut scene = scene_of(placement);
+        for node in Rc::make_mut(&mut scene.nodes) {
+            if down.contains(&node.id) {
+                (node.status, node.presence) = (Some("crashed"), Presence::Down);
+            }
+        }
+        let KeySample {
+            total_keys, keys, ..
+        } = &placement.sample;
+        let named = keys.iter().map(|key| KeyLoad {
+            key: key.key.clone(),
+            token: key.token,
+            requests: 0,
+            bytes: 0,
+        });
+        Scene {
+            keys: (!has_request && keys.len() <= NAMED_MAX).then(|| KeysInView {
+                total_keys: *total_keys,
+                keys: named.collect(),
+            }),
+            has_tokens: true,
+            shows_copies: true,
+            has_actors: has_request,
+            ..scene
+        }
+    });
+    html! { <Figure title={&props.title} {scene} export=false {player} /> }
 }
 
 /// The state of a running cluster.
@@ -70,6 +128,7 @@ pub(crate) fn ClusterFigure(props: &ClusterProps) -> Html {
             None => Dots::default(),
         }),
         has_tokens: drawing.has_tokens,
+        shows_copies: true,
         ..Scene::default()
     });
     html! { <Figure title={&props.title} {scene} export=false /> }
@@ -88,7 +147,10 @@ pub(crate) fn Gallery(props: &GalleryProps) -> Html {
     let reduced_motion = use_shared().reduced_motion;
     let (replays, replay) = use_replay(reduced_motion);
     let scenes = use_memo(props.placements.clone(), |placements| {
-        Vec::from_iter(placements.iter().map(|(.., placement)| scene_of(placement)))
+        let mut scenes =
+            Vec::from_iter(placements.iter().map(|(.., placement)| scene_of(placement)));
+        share_scale(&mut scenes);
+        scenes
     });
     let pictures = props.placements.iter().zip(&*scenes);
     html! {
@@ -108,6 +170,8 @@ struct FigureProps {
     title: AttrValue,
     scene: Rc<Scene>,
     export: bool,
+    #[prop_or_default]
+    player: Option<Player>,
 }
 
 #[component]
@@ -132,15 +196,19 @@ fn Figure(props: &FigureProps) -> Html {
         .filter(|_| scene.nodes.len() <= LISTED_MAX);
     let entries = listed
         .map(|node| Entry::new("●", Colour::Node(node.id), node.name.clone()))
-        .chain(legend::entries(&scene));
+        .chain(
+            legend::entries(&scene)
+                .into_iter()
+                .filter(|_| scene.named_keys().is_none()),
+        );
     html! {
         <figure class="chart placement" ref={&figure} aria-label={&props.title}>
             <figcaption>
                 <span class="chart-title">{ &props.title }</span>
-                if scene.change == Change::Shown { { replay } }
+                if scene.change == Change::Shown && scene.named_keys().is_none() { { replay } }
                 if props.export { <ExportButtons figure={&figure} title={&props.title} /> }
             </figcaption>
-            <Stage scene={scene.clone()} {on_focus} />
+            <Stage scene={scene.clone()} {on_focus} player={props.player.clone()} />
             <ul class="chart-legend">{ for entries.map(|entry| entry.draw()) }</ul>
         </figure>
     }

@@ -35,6 +35,12 @@ pub fn has_focus_within(selector: &str) -> bool {
     active.is_some_and(|active| matches!(active.closest(selector), Ok(Some(_))))
 }
 
+/// Opens a URL fragment as a link would, so that Back returns to the current run.
+pub(crate) fn open_fragment(fragment: &str) {
+    // Fails only in a frame that may not navigate.
+    let _ = gloo::utils::window().location().set_hash(fragment);
+}
+
 /// Returns the milliseconds since the page was opened, on the clock of animation frames.
 #[must_use]
 pub fn now_ms() -> f64 {

@@ -6,8 +6,6 @@ use yew::{AttrValue, Callback, MouseEvent};
 
 /// The maximum length of [`Route::detail`].
 const DETAIL_MAX: usize = 64;
-/// Follows the route in a link that was made with the Details switch off.
-const SIMPLE_SUFFIX: &str = "?simple";
 
 /// A top-level view of the dashboard.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -97,18 +95,6 @@ impl Route {
                 navigate.emit(self.clone());
             }
         })
-    }
-
-    /// Returns the text by which a link stores this route and the Details switch.
-    pub(crate) fn to_link(&self, has_details: bool) -> String {
-        format!("{self}{}", if has_details { "" } else { SIMPLE_SUFFIX })
-    }
-
-    /// Reverses [`Self::to_link`]. An unknown route becomes the default one.
-    pub(crate) fn from_link(text: &str) -> (Self, bool) {
-        let simple = text.strip_suffix(SIMPLE_SUFFIX);
-        let route = Self::parse(simple.unwrap_or(text)).unwrap_or_default();
-        (route, simple.is_none())
     }
 
     /// Parses the form that `Display` writes.

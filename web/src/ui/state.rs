@@ -4,13 +4,15 @@
 use std::rc::Rc;
 
 use ringlab::ring::NodeId;
-use ringlab::ring::hash::Token;
+use ringlab::ring::hash::{Token, token};
 use ringlab_sim::lab::protocol::WrongRead;
 use yew::Reducible;
 
+use super::linked::LinkedView;
 use super::palette::ColourScheme;
 use super::route::Route;
 use crate::engine::pace::Playback;
+use crate::wire::challenge::Challenge;
 
 #[cfg(test)]
 mod tests;
@@ -106,6 +108,14 @@ pub struct ViewState {
     pub reduced_motion: bool,
     /// The wrong read that the Request tab explains, in place of the user's own request.
     pub explained: Option<Rc<WrongRead>>,
+    /// A bit for each topic of the guide that the user has seen.
+    pub guide: u8,
+    /// The key that the user has typed beside the picture.
+    pub typed: Option<Vec<u8>>,
+    /// A lesson's route, and the choices made in it.
+    pub lesson: (Route, Vec<usize>),
+    /// The challenge that the run is an attempt at.
+    pub(crate) challenge: Option<Challenge>,
 }
 
 /// An update to [`ViewState`].
@@ -137,6 +147,14 @@ pub enum Action {
     ToggleShortcuts,
     /// Enables or disables single-character shortcuts.
     ToggleLetters,
+    /// Adds to the topics of the guide that the user has seen.
+    Seen(u8),
+    /// Shows where a key goes while it is typed, or stops showing that.
+    Type(Option<Vec<u8>>),
+    /// Sets the choices made in a lesson.
+    Choose(Route, Vec<usize>),
+    /// Shows what a link says.
+    Adopt(LinkedView),
     /// Shows a view.
     Navigate(Route),
     /// Closes the dialog, or else ends the comparison, or else clears the selection.
@@ -176,6 +194,23 @@ impl ViewState {
         }
     }
 
+    /// Returns what a link should say about this state.
+    pub(crate) fn linked(&self) -> LinkedView {
+        let (lesson, steps) = &self.lesson;
+        LinkedView {
+            route: self.route.clone(),
+            has_details: self.has_details,
+            is_comparing: self.is_comparing,
+            guide: self.guide,
+            challenge: self.challenge,
+            steps: if *lesson == self.route {
+                steps.clone()
+            } else {
+                Vec::new()
+            },
+        }
+    }
+
     fn apply(&mut self, action: Action) {
         match action {
             Action::Explain(_) | Action::Panel(_) => self.has_details = true,
@@ -202,6 +237,23 @@ impl ViewState {
             Action::Compare(false) => self.is_comparing = false,
             Action::ToggleShortcuts => self.shortcuts_open = !self.shortcuts_open,
             Action::ToggleLetters => self.letters_off = !self.letters_off,
+            Action::Seen(topics) => self.guide |= topics,
+            Action::Type(key) => {
+                self.focus = key
+                    .as_deref()
+                    .map_or(Focus::Ring, |key| Focus::Token(token(key)));
+                self.is_comparing = false;
+                self.typed = key;
+            }
+            Action::Choose(route, steps) => self.lesson = (route, steps),
+            Action::Adopt(view) => {
+                if !view.steps.is_empty() {
+                    self.lesson = (view.route.clone(), view.steps);
+                }
+                (self.route, self.has_details) = (view.route, view.has_details);
+                (self.is_comparing, self.focus) = (view.is_comparing, Focus::Ring);
+                (self.guide, self.challenge) = (view.guide, view.challenge);
+            }
             Action::Navigate(route) => self.route = route,
             Action::Escape if self.shortcuts_open => self.shortcuts_open = false,
             Action::Escape if self.is_comparing => self.is_comparing = false,

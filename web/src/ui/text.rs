@@ -31,6 +31,27 @@ pub fn key(key: &str) -> String {
     }
 }
 
+/// Truncates a key or value for a sentence that must stay short.
+pub(crate) fn brief(bytes: &[u8]) -> String {
+    const CHARACTERS: usize = 20;
+    let text = String::from_utf8_lossy(bytes);
+    match text.char_indices().nth(CHARACTERS) {
+        Some((end, _)) => format!("{}…", &text[..end]),
+        None => text.into_owned(),
+    }
+}
+
+/// Joins items as `a`, `a and b` or `a, b and c`.
+pub(crate) fn list(items: impl IntoIterator<Item = String>) -> String {
+    let mut items = Vec::from_iter(items);
+    let last = items.pop().unwrap_or_default();
+    if items.is_empty() {
+        last
+    } else {
+        format!("{} and {last}", items.join(", "))
+    }
+}
+
 /// Formats a count with the matching noun: `1 node`, `2 nodes`.
 pub(crate) fn plural(number: u64, one: &str, many: &str) -> String {
     let grouped = count(number);

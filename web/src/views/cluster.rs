@@ -4,19 +4,22 @@
 //! Only the ring and the playback bar render on every frame. The other panels take the state as
 //! [`Throttled`], and follow it a few times a second.
 
+mod challenge;
 pub(crate) mod faults;
 mod figures;
-mod guide;
+pub(crate) mod guide;
 mod headline;
+mod key_form;
 mod node;
 mod node_actions;
 pub mod nodes;
 mod playback;
 pub mod request;
-mod ring;
+pub(crate) mod ring;
 mod ring_controls;
 pub mod settings;
-mod summary;
+pub(crate) mod story;
+pub(crate) mod summary;
 mod test;
 mod traffic;
 
@@ -24,8 +27,10 @@ use std::rc::Rc;
 
 use yew::prelude::*;
 
+use self::challenge::ChallengeCard;
 use self::guide::{Guide, introduction};
 use self::headline::Headline;
+use self::key_form::KeyForm;
 use self::nodes::{Nodes, use_selection};
 use self::playback::PlaybackBar;
 use self::request::Request;
@@ -35,6 +40,7 @@ use self::traffic::Traffic;
 use super::keys::KeyPicker;
 use crate::engine::state::{EngineState, Throttled};
 use crate::hooks::{use_dispatch, use_engine};
+use crate::ownership::use_player;
 use crate::ui::state::{Action, Panel, ViewState};
 use crate::ui::widgets::Tabs;
 
@@ -73,13 +79,26 @@ impl PartialEq for FrameProps {
 #[component]
 pub(crate) fn ClusterView(props: &FrameProps) -> Html {
     let view = &props.view;
+    let story = use_memo(props.throttled(), |panel| {
+        story::current(&panel.state, &panel.view).map(Rc::new)
+    });
+    let player = use_player(
+        (*story).clone(),
+        props.state.generation,
+        view.reduced_motion,
+    );
     html! {
         <div class={classes!("cluster", (!view.has_details).then_some("simple"))}>
-            { introduction(view.has_details) }
+            { introduction(view.has_details || view.challenge.is_some()) }
+            if let Some(challenge) = view.challenge {
+                <ChallengeCard {challenge} state={props.throttled().state} has_details={view.has_details} />
+            } else {
+                <Guide panel={props.throttled()} player={player.clone()} />
+            }
+            if !view.has_details { <KeyForm ..props.throttled() /> }
             <Headline ..props.throttled() />
-            <Guide ..props.throttled() />
             <div class="cluster-stage">
-                <div class="card cluster-ring"><ring::Ring ..props.clone() /></div>
+                <div class="card cluster-ring"><ring::Ring frame={props.clone()} {player} /></div>
                 <SidePanel ..props.throttled() />
             </div>
             if view.has_details {

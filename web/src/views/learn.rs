@@ -1,6 +1,7 @@
-//! The Learn view: eight guided lessons. Their steps are in `worker/learn`.
+//! The Learn view: eight guided lessons, whose steps are in `worker/learn`, and the challenges.
 
 mod catalogue;
+pub(crate) mod challenges;
 mod dials;
 mod guide;
 mod peers;
@@ -49,40 +50,62 @@ impl Reducible for Progress {
     }
 }
 
+/// Properties of [`LearnView`].
+#[derive(PartialEq, Properties)]
+pub struct Props {
+    /// A lesson's route and the choices to show, which a link may have set.
+    pub chosen: (Route, Vec<usize>),
+}
+
 /// Renders the Learn view.
 #[component]
-pub fn LearnView() -> Html {
+pub fn LearnView(props: &Props) -> Html {
     let (shared, dispatch) = (use_shared(), use_dispatch());
     let progress = use_reducer(|| session::load::<Progress>(SESSION_KEY).unwrap_or_default());
     let record = progress.dispatcher();
     let worker = use_channel::<LearnChannel>(move |step| record.dispatch(step));
     let lesson = from_slug(&shared.route.detail);
     let step = progress.steps.get(&lesson).cloned();
-    let on_choices = Callback::from(move |choices| worker.send(&Attempt { lesson, choices }));
+    let (route, chooser) = (shared.route.clone(), dispatch.clone());
+    let on_choices =
+        Callback::from(move |choices| chooser.dispatch(Action::Choose(route.clone(), choices)));
     let on_navigate = Callback::from(move |route| dispatch.dispatch(Action::Navigate(route)));
 
     let (start, saved) = (on_choices.clone(), progress.clone());
-    let choices = progress.choices.get(&lesson).cloned().unwrap_or_default();
+    let choices = match &props.chosen {
+        (route, choices) if *route == shared.route => choices.clone(),
+        _ => progress.choices.get(&lesson).cloned().unwrap_or_default(),
+    };
     // An effect could run after the step is on screen, and so after a reload.
     use_memo(progress.choices.clone(), move |_| {
         session::save(SESSION_KEY, &*saved)
     });
-    let is_new = shared.route.view == View::Learn && step.is_none();
-    use_effect_with((lesson, is_new), move |_| {
-        if is_new {
-            start.emit(choices);
-        }
-    });
+    let shows_challenges = shared.route == challenges::route();
+    let is_shown = shared.route.view == View::Learn && !shows_challenges;
+    let shown = step.as_ref().map(|step| step.attempt.clone());
+    use_effect_with(
+        is_shown.then_some(Attempt { lesson, choices }),
+        move |wanted| {
+            if let Some(wanted) = wanted {
+                start.emit(wanted.choices.clone());
+                if shown.as_ref() != Some(wanted) {
+                    worker.send(wanted);
+                }
+            }
+        },
+    );
 
     html! {
         <div class="view learn">
             <nav class="lessons" aria-label="Lessons">
                 for listed in Lesson::ALL {
-                    { link(listed, lesson, &progress, on_navigate.clone()) }
+                    { link(listed, is_shown && listed == lesson, &progress, on_navigate.clone()) }
                 }
+                { challenges::link(shows_challenges, on_navigate.clone()) }
                 <p class="muted small">{ "Each lesson runs the real store on a small cluster of its own. Yours is not affected." }</p>
             </nav>
-            <div class="lesson">
+            if shows_challenges { { challenges::list() } }
+            <div class="lesson" hidden={shows_challenges}>
                 <div>
                     <h2 class="headline">{ entry(lesson).title }</h2>
                     <p class="lesson-goal muted">{ "Goal: " }{ entry(lesson).goal }</p>
@@ -93,7 +116,7 @@ pub fn LearnView() -> Html {
                         <div class="card">{ pictures::draw(picture) }</div>
                     }
                 </div>
-                for start in dials::start_of(lesson).filter(|_| shared.route.view == View::Learn).into_iter() {
+                for start in dials::start_of(lesson).filter(|_| is_shown).into_iter() {
                     <Dials key={lesson as usize} {start} />
                 }
             </div>
@@ -103,14 +126,14 @@ pub fn LearnView() -> Html {
 
 fn link(
     lesson: Lesson,
-    current: Lesson,
+    is_current: bool,
     progress: &Progress,
     on_navigate: Callback<Route>,
 ) -> Html {
     let entry = entry(lesson);
     let is_completed = progress.completed.contains(&lesson);
     html! {
-        <a href={format!("#{}", entry.route())} onclick={entry.route().on_click(on_navigate)} aria-current={(lesson == current).then_some("page")}>
+        <a href={format!("#{}", entry.route())} onclick={entry.route().on_click(on_navigate)} aria-current={is_current.then_some("page")}>
             <span class={classes!("lesson-number", is_completed.then_some("completed"))}>{ lesson as usize + 1 }</span>
             <span class="lesson-title">{ entry.title }</span>
             if is_completed { <span class="lesson-title small muted push">{ "Done" }</span> }

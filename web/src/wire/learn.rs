@@ -3,12 +3,13 @@
 use std::time::Duration;
 
 use ringlab::ring::NodeId;
-use ringlab::ring::hash::Token;
 use ringlab_sim::engine::protocol::{Condition, Health};
 use ringlab_sim::lab::protocol::Sequence;
 use serde::{Deserialize, Serialize};
 
 use super::Channel;
+use super::placement::Placement;
+use crate::ownership::story::Story;
 
 pub(crate) struct LearnChannel;
 
@@ -81,9 +82,13 @@ pub(crate) struct Prompt {
 pub(crate) enum Picture {
     Ring {
         title: String,
-        points: Vec<(Token, NodeId)>,
-        keys: Vec<PlacedKey>,
-        centre: Vec<String>,
+        placement: Placement,
+    },
+    /// A request on the ring, and the nodes that are down.
+    Journey {
+        placement: Placement,
+        down: Vec<NodeId>,
+        story: Story,
     },
     Contents {
         title: String,
@@ -110,14 +115,6 @@ pub(crate) enum Picture {
         fan_out: u32,
         differing: Vec<u32>,
     },
-}
-
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub(crate) struct PlacedKey {
-    pub name: String,
-    pub token: Token,
-    pub owner: NodeId,
-    pub moved_from: Option<NodeId>,
 }
 
 #[derive(Debug, PartialEq, Serialize, Deserialize)]

@@ -12,14 +12,9 @@ use web_sys::File;
 use super::plan;
 use super::planner::ToPlanner;
 use super::service::Service;
+use super::start::{first_visit, named};
 use super::state::WorkerState;
 use crate::wire::link::{LinkChannel, LinkReply, LinkRequest, SharedPlan};
-
-/// The seed used when the URL has no fragment.
-const DEFAULT_SEED: u64 = 42;
-/// The nodes of a first visit. A name determines a node's place on the ring, and these, like the
-/// `node5` that follows them, are well apart. `node-1` and `node-3` would overlap.
-const FIRST_NODES: [&str; 4] = ["node1", "node2", "node3", "node4"];
 
 #[derive(Default)]
 pub(super) struct Links;
@@ -94,20 +89,10 @@ pub(super) fn open_file(worker: &Rc<WorkerState>, file: File) {
     });
 }
 
-fn first_visit() -> Link {
-    let mut link = Link::fresh(DEFAULT_SEED);
-    let spec = &mut link.spec;
-    spec.keys = KeySource::small_sample();
-    spec.settings.virtual_nodes = 1;
-    spec.nodes.truncate(FIRST_NODES.len());
-    spec.next_id = FIRST_NODES.len() as u32 + 1;
-    for (node, name) in spec.nodes.iter_mut().zip(FIRST_NODES) {
-        node.name = name.parse().expect("the names are valid");
-    }
-    link
-}
-
 fn decode(fragment: &str) -> Result<(Link, Option<SharedPlan>), LinkError> {
+    if let Some(link) = named(fragment) {
+        return Ok((link, None));
+    }
     let (plan, run) = plan::link::decode(fragment)?;
     Ok((Link::from_fragment(run)?, plan))
 }

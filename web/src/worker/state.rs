@@ -97,6 +97,11 @@ impl WorkerState {
         self.lab.borrow().as_ref().map(Lab::spec)
     }
 
+    /// Reads the current run, if one is open.
+    pub(super) fn with_lab<T>(&self, read: impl FnOnce(&Lab) -> T) -> Option<T> {
+        self.lab.borrow().as_ref().map(read)
+    }
+
     /// Returns the run so far. It still names a missing key file, so that a reload asks again.
     pub(super) fn link(&self) -> Option<Link> {
         let mut link = self.lab.borrow().as_ref()?.link();

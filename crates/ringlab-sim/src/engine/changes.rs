@@ -97,7 +97,9 @@ impl Engine {
     fn begin(&mut self, plan: Plan) {
         self.undo.record(plan.action.clone(), self.checkpoint());
         match &self.takeover {
-            Some(_) => self.merged.extend(self.change.take().map(|change| change.deed)),
+            Some(_) => self
+                .merged
+                .extend(self.change.take().map(|change| change.deed)),
             None => self.merged.clear(),
         }
         let old = std::mem::replace(&mut self.spec, Arc::new(plan.next));

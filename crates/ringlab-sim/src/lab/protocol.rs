@@ -25,8 +25,8 @@ pub use self::call::{
     OperationError, OperationKind, OperationResult, Response, Sibling, TestFailure, Transit,
 };
 pub use self::frame::{
-    Blocker, BranchId, BranchInfo, ClusterHealth, FailedRequest, Frame, Impairments, KeyWindow, MessageKind,
-    MessageSample, Ownership, RequestSample, Seeking, SettingState,
+    Blocker, BranchId, BranchInfo, ClusterHealth, FailedRequest, Frame, Impairments, KeyWindow,
+    MessageKind, MessageSample, Ownership, RequestSample, Seeking, SettingState,
 };
 pub use self::link::{
     FILE_BYTES_MAX, FILE_EXTENSION, Link, LinkError, TIME_MAX, VIEW_BYTES_MAX, format_digest,

@@ -14,7 +14,8 @@ use self::health::HealthCache;
 use self::merkle::MerkleCache;
 use self::sample::SampleCache;
 use super::protocol::{
-    BranchId, Frame, Impairments, KeyReplicas, KeyWindow, Ownership, RunSummary, Series, SettingState, Watch,
+    BranchId, Frame, Impairments, KeyReplicas, KeyWindow, Ownership, RunSummary, Series,
+    SettingState, Watch,
 };
 use super::run::{Recording, Run, command_label};
 use super::timeline::{Branch, Timeline};

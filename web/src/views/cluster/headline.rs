@@ -54,11 +54,19 @@ fn sentences(
         .is_some_and(|test| test.failure.is_some());
     let second = match change {
         _ if tone != Tone::Good => health::impact(&frame.health),
-        Some(change) => change::cost(change),
+        Some(change) => change::cost(change, &frame.merged),
         None if has_failed_test => "The application's test failed: see the Test tab.".to_owned(),
         None => balance::fullest(table),
     };
     let mut details = health::details(&frame.health);
+    details.extend(health::failures(table, &frame.health));
+    match change.filter(|_| tone == Tone::Good) {
+        Some(change) if change.moved.keys > 0 && table.effective.0 > 1 => {
+            details.push(change::copies(change))
+        }
+        None if tone == Tone::Good => details.extend(balance::most_copies(table)),
+        _ => {}
+    }
     details.extend(change.and_then(change::data_loss));
     if has_details && frame.health.down.is_empty() {
         details.extend(match frame.workload.skew {
@@ -108,7 +116,7 @@ pub(super) fn activity(state: &EngineState, engine: &EngineHandle) -> Option<Htm
         return Some(html! { <Replay {seeking} now={state.now} /> });
     }
     let [first, others @ ..] = &*state.frame.blockers else {
-        return Some(progress(state.transfer.as_ref()?, state.waiting, engine));
+        return Some(progress(state.transfer.as_ref()?, queue(state), engine));
     };
     let mut names = name_of(state.nodes.get()?, first.node);
     if !others.is_empty() {
@@ -118,6 +126,7 @@ pub(super) fn activity(state: &EngineState, engine: &EngineHandle) -> Option<Htm
         <Notice tone={Tone::Warn}>
             <div class="row">
                 <strong>{ format!("The change is waiting for {names}.") }</strong>
+                if let Some(queue) = queue(state) { <span>{ queue }</span> }
                 <button class="button primary push" onclick={engine.on_click(first.remedy.clone())}>
                     { &first.remedy_label }
                 </button>
@@ -126,7 +135,15 @@ pub(super) fn activity(state: &EngineState, engine: &EngineHandle) -> Option<Htm
     })
 }
 
-fn progress(transfer: &TransferProgress, queued: u32, engine: &EngineHandle) -> Html {
+/// Names the change that is next in the queue, and counts the rest.
+fn queue(state: &EngineState) -> Option<String> {
+    Some(match state.frame.queued.split_first()? {
+        (first, []) => format!("Queued: {first}."),
+        (first, rest) => format!("Queued: {first}, and {} more.", rest.len()),
+    })
+}
+
+fn progress(transfer: &TransferProgress, queue: Option<String>, engine: &EngineHandle) -> Html {
     let phase = match transfer.phase {
         Phase::Announce => "Announcing the change",
         Phase::Transfer => "Transferring copies",
@@ -139,13 +156,8 @@ fn progress(transfer: &TransferProgress, queued: u32, engine: &EngineHandle) -> 
         count(copied),
         plural(planned, "copy", "copies")
     )];
-    facts.push(if transfer.is_stalled {
-        "retrying".to_owned()
-    } else {
-        // A quick change plays in slow motion, so this is not the time that the user will wait.
-        format!("{} of simulated time left", duration(transfer.remaining))
-    });
-    facts.extend((queued > 0).then(|| plural(queued.into(), "change queued", "changes queued")));
+    facts.extend(transfer.is_stalled.then(|| "retrying".to_owned()));
+    facts.extend(queue);
     html! {
         <div class="transfer">
             <p><strong>{ phase }</strong>{ " " }<span class="muted small">{ facts.join(" · ") }</span></p>

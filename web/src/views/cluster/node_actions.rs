@@ -21,13 +21,21 @@ pub(super) fn NodeActions(PanelProps { state, view }: &PanelProps) -> Html {
         wipe(row),
         Some(partition_or_reconnect(table, row)),
     ];
+    let allows = |command: Command| {
+        view.challenge
+            .is_none_or(|it| it.cost(&command.into()).is_some())
+    };
+    let faults = faults
+        .into_iter()
+        .flatten()
+        .filter(|(_, fault)| allows(Command::Fault(fault.clone())));
     html! {
         <section class="node-actions-bar" aria-label="Selected node">
             <strong class="clipped">{ row.name.as_str() }</strong>
-            for (label, fault) in faults.into_iter().flatten() {
+            for (label, fault) in faults {
                 <button class="button" onclick={engine.on_click(fault)}>{ label }</button>
             }
-            if !is_leaving(row) {
+            if !is_leaving(row) && allows(Command::Remove(vec![row.id])) {
                 <button class="button danger" onclick={engine.on_click(Command::Remove(vec![row.id]))}>{ "Remove" }</button>
             }
         </section>

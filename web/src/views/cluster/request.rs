@@ -2,7 +2,7 @@
 
 pub mod model;
 mod siblings;
-mod text;
+pub(super) mod text;
 mod trace;
 mod wrong_read;
 
@@ -42,6 +42,10 @@ impl Operation {
     }
 }
 
+pub(super) fn users() -> Vec<(User, AttrValue)> {
+    Vec::from([User::Ada, User::Ben].map(|user| (user, text::user(user).into())))
+}
+
 #[component]
 pub(super) fn Request(props: &PanelProps) -> Html {
     let (engine, dispatch) = (use_engine(), use_dispatch());
@@ -74,9 +78,6 @@ pub(super) fn Request(props: &PanelProps) -> Html {
         (Operation::Put, "Put".into()),
         (Operation::Delete, "Delete".into()),
     ];
-    let users = [User::Ada, User::Ben]
-        .map(|user| (user, text::user(user).into()))
-        .to_vec();
     if let Some(read) = props.view.explained.clone() {
         return html! { <Explanation {read} state={props.state.clone()} /> };
     }
@@ -90,7 +91,7 @@ pub(super) fn Request(props: &PanelProps) -> Html {
                     on_change={move |next| operation.set(next)}
                 />
                 <span class="muted small push">{ "Client" }</span>
-                <Segments<User> label="Client" options={users} value={sender} on_change={move |next| user.set(next)} />
+                <Segments<User> label="Client" options={users()} value={sender} on_change={move |next| user.set(next)} />
             </div>
             <form class="row form-line" {onsubmit}>
                 { field(KEY_FIELD, "Key", Subject::Key, key, key_input) }

@@ -1,25 +1,38 @@
 //! Connects the ring to the engine's state.
 
 use ringlab::ring::NodeId;
-use ringlab_sim::engine::protocol::{Command, Condition, Inspect, Inspection, NodeState, StepKind};
+use ringlab::ring::hash::token;
+use ringlab_sim::engine::protocol::{Command, Condition, Inspect, Inspection, NodeState};
 use yew::prelude::*;
 
 use super::FrameProps;
 use super::faults::{is_dead, status};
+use super::guide::steps::{self, Deed};
 use super::node_actions::NodeActions;
 use super::nodes::current::{is_planned, keys_now};
-use super::request::model::is_current;
 use super::ring_controls::Controls;
 use crate::engine::state::{EngineState, Throttled};
 use crate::hooks::{use_dispatch, use_engine, use_shared};
-use crate::ownership::{Animator, Node, Ownership, Pin, Presence};
+use crate::ownership::{Animator, Node, Ownership, Pin, Player, Presence, UserKey};
 use crate::ui::numbers::ratio;
-use crate::ui::state::{Action, Focus, Panel, ViewState};
+use crate::ui::state::{Action, Focus, ViewState};
 use crate::ui::swatch::Tags;
+use crate::ui::text::brief;
 use crate::ui::widgets::Tone;
 
+#[derive(PartialEq, Properties)]
+pub(super) struct Props {
+    pub frame: FrameProps,
+    pub player: Option<Player>,
+}
+
 #[component]
-pub(super) fn Ring(props: &FrameProps) -> Html {
+pub(super) fn Ring(
+    Props {
+        frame: props,
+        player,
+    }: &Props,
+) -> Html {
     let FrameProps { state, view } = props;
     let (engine, dispatch) = (use_engine(), use_dispatch());
     use_effect_with(engine.clone(), |engine| {
@@ -49,10 +62,19 @@ pub(super) fn Ring(props: &FrameProps) -> Html {
         dispatch.dispatch(Action::Compare(is_on))
     });
     // The comparison would hide the next change or fault.
-    let news = (state.ownership.clone(), state.frame.health.down.clone());
-    use_effect_with((news, on_compare.clone()), |(_, on_compare)| {
-        on_compare.emit(false)
+    use_effect_with((state.sent, on_compare.clone()), |(_, on_compare)| {
+        let on_compare = on_compare.clone();
+        move || on_compare.emit(false)
     });
+    let user_keys = use_memo(Throttled(state.clone()), |state| user_keys(state));
+    let step = use_memo(props.throttled(), |panel| {
+        let is_guided = !panel.view.has_details && panel.view.challenge.is_none();
+        is_guided
+            .then(|| steps::next(&panel.state, &panel.view))
+            .flatten()
+            .unwrap_or_default()
+    });
+    let moving = state.change.get().filter(|change| change.share_moved > 0.0);
     let on_focus = use_callback(view.focus, move |focus, current| {
         // The action would toggle a selection that is already there.
         if focus != *current {
@@ -73,6 +95,10 @@ pub(super) fn Ring(props: &FrameProps) -> Html {
             key_states={state.frame.key_states.clone()}
             hints={state.frame.hints.clone()}
             is_changing={state.transfer.is_some()}
+            change_began={moving.map(|change| change.began)}
+            typed={view.typed.clone()}
+            player={player.clone()}
+            offers_comparison={!step.offers(|deed| matches!(deed, Deed::Show(Action::Compare(_))))}
             moved={compared_shares(state)}
             is_comparing={view.is_comparing}
             has_details={view.has_details}
@@ -82,17 +108,17 @@ pub(super) fn Ring(props: &FrameProps) -> Html {
             focus={view.focus}
             scheme={view.scheme()}
             reduced_motion={view.reduced_motion}
-            {nodes} {animator} {on_focus} {on_window} {on_compare}
+            {nodes} {user_keys} {animator} {on_focus} {on_window} {on_compare}
             overlay={html! { if !view.has_details { <NodeActions ..props.throttled() /> } }}
         >
-            <Controls ..props.throttled() />
+            <Controls panel={props.throttled()} offers_add={!step.offers(|deed| matches!(deed, Deed::Command(Command::Add(_))))} />
         </Ownership>
     }
 }
 
 /// Returns the fraction of the keys that the last change moved, and that `hash mod n` would have,
 /// if that change is over and altered the number of nodes.
-pub(super) fn compared_shares(state: &EngineState) -> Option<[f64; 2]> {
+pub(crate) fn compared_shares(state: &EngineState) -> Option<[f64; 2]> {
     let change = state.change.get().filter(|_| state.transfer.is_none())?;
     let has_owners = state.sample.get()?.modulo.is_some();
     let modulo = change
@@ -155,28 +181,27 @@ fn replaced_node(id: NodeId, is_dead: bool) -> Node {
     }
 }
 
-/// Marks the selected token, or else the key of the request in the side panel.
+fn user_keys(state: &EngineState) -> Vec<UserKey> {
+    let keys = state.frame.user_keys.iter().map(|key| {
+        let copies = key.replicas.iter().enumerate();
+        let held = copies.filter(|(_, copy)| !copy.is_hint && !copy.versions.is_empty());
+        UserKey {
+            name: brief(&key.key),
+            token: token(&key.key),
+            holders: held.map(|(rank, copy)| (copy.node, rank == 0)).collect(),
+        }
+    });
+    keys.collect()
+}
+
+/// Marks the selected token.
 fn pin(state: &EngineState, view: &ViewState) -> Option<Pin> {
-    if let (Focus::Token(_), Some(Inspection::Range { token, owners, .. })) =
-        (view.focus, state.inspection.get())
-    {
-        return Some(Pin {
+    match (view.focus, state.inspection.get()?) {
+        (Focus::Token(_), Inspection::Range { token, owners, .. }) => Some(Pin {
             token: *token,
             replicas: owners.clone(),
             key: None,
-        });
+        }),
+        _ => None,
     }
-    let trace = state
-        .trace
-        .get()
-        .filter(|trace| view.shows(Panel::Request) && is_current(trace, state.change.get()))?;
-    let asked = trace.steps.iter().flat_map(|step| match &step.what {
-        StepKind::Ask { replicas, .. } => replicas.as_slice(),
-        _ => &[],
-    });
-    Some(Pin {
-        token: trace.token,
-        replicas: asked.copied().collect(),
-        key: None,
-    })
 }

@@ -1,11 +1,12 @@
-//! The controls beside the ring: adding and removing a node, and the number of virtual nodes.
+//! The controls beside the ring: adding and removing a node, and the numbers of virtual nodes and copies.
 
-use ringlab_sim::engine::protocol::{Command, NewNode, NodeRow, Subject, WAITING_MAX};
+use ringlab_sim::engine::protocol::{Command, NewNode, NodeRow, Setting, Subject, WAITING_MAX};
 use ringlab_sim::spec::VIRTUAL_NODES_MAX;
 use yew::prelude::*;
 
 use super::PanelProps;
 use super::faults::is_leaving;
+use super::guide::steps::keep_copies;
 use super::nodes::model::present;
 use super::playback::{history_button, play_button};
 use crate::hooks::{use_dispatch, use_engine};
@@ -19,8 +20,18 @@ use crate::ui::widgets::Slider;
 /// The most nodes whose ring is rebuilt quickly enough to follow the slider while it is dragged.
 const LIVE_NODES_MAX: usize = 64;
 
+const COPIES: &[u32] = &[1, 2, 3, 4, 5];
+
+#[derive(PartialEq, Properties)]
+pub(super) struct Props {
+    pub panel: PanelProps,
+    /// `false` while the guide has a button that adds a node.
+    pub offers_add: bool,
+}
+
 #[component]
-pub(super) fn Controls(PanelProps { state, view }: &PanelProps) -> Html {
+pub(super) fn Controls(Props { panel, offers_add }: &Props) -> Html {
+    let PanelProps { state, view } = panel;
     let (engine, dispatch) = (use_engine(), use_dispatch());
     let (Some(table), Some(spec)) = (state.nodes.get(), state.spec.get()) else {
         return Html::default();
@@ -52,31 +63,43 @@ pub(super) fn Controls(PanelProps { state, view }: &PanelProps) -> Html {
             Ok(())
         }
     });
+    let allows = |command: Command| {
+        view.challenge
+            .is_none_or(|it| it.cost(&command.into()).is_some())
+    };
+    let has_membership = allows(Command::Add(Vec::new()));
     html! {
         <>
-            <button class={classes!("button", view.has_details.then_some("primary"))} disabled={is_full} onclick={engine.callback(|_| Command::Add(vec![NewNode::default()]))}>
-                { "Add node" }
-            </button>
-            <button class="button" disabled={is_full || leaver.is_none()} title={leaver.map(|row| format!("Remove {}", row.name))} onclick={engine.on_click(remove)}>
-                { "Remove node" }
-            </button>
-            if !view.has_details {
-                { history_button("Undo", state.undo.as_ref(), Command::Undo, &engine) }
-                { play_button(view.playback.paused, &dispatch) }
+            if has_membership && *offers_add {
+                <button class={classes!("button", view.has_details.then_some("primary"))} disabled={is_full} onclick={engine.callback(|_| Command::Add(vec![NewNode::default()]))}>
+                    { "Add node" }
+                </button>
             }
-            <div class="virtual-nodes form-line">
+            if has_membership {
+                <button class="button" disabled={is_full || leaver.is_none()} title={leaver.map(|row| format!("Remove {}", row.name))} onclick={engine.on_click(remove)}>
+                    { "Remove node" }
+                </button>
+            }
+            if !view.has_details && allows(Command::Undo) {
+                { history_button("Undo", state.undo.as_ref(), Command::Undo, &engine) }
+            }
+            if !view.has_details && view.playback.paused { { play_button(true, &dispatch) } }
+            <div class="virtual-nodes form-line" hidden={!allows(Command::VirtualNodes(1))}>
                 <Slider
                     label="Virtual nodes per node"
                     stops={VIRTUAL_NODE_STOPS}
                     value={virtual_nodes}
                     format={|value: u32| count(value.into())}
-                    is_live={staying.len() <= LIVE_NODES_MAX}
+                    is_live={staying.len() <= LIVE_NODES_MAX && view.challenge.is_none()}
                     {on_change}
                 />
                 if view.has_details {
                     <Field id="virtual-nodes" label="Virtual nodes per node" hide_label=true is_number=true value={virtual_nodes.to_string()} {on_commit} />
                 }
             </div>
+            if !view.has_details && view.challenge.is_none() {
+                <Slider label="Copies of each key" stops={COPIES} value={spec.settings.get(Setting::N) as u32} format={|value: u32| value.to_string()} on_change={engine.callback(keep_copies)} />
+            }
             { inline_error("ring-error", error.as_ref()) }
         </>
     }

@@ -1,29 +1,29 @@
 //! Draws a lesson's pictures.
 
-use std::collections::BTreeSet;
 use std::rc::Rc;
 
 use ringlab::ring::NodeId;
-use ringlab::ring::hash::Token;
 use ringlab_sim::engine::protocol::Condition;
 use yew::prelude::*;
 
 use super::{peers, tree};
-use crate::charts::{
-    Bar, BarChart, Colour, Owner, RingChart, RingKey, position, spans_from_points,
-};
-use crate::ownership::RequestDiagram;
+use crate::charts::{Bar, BarChart, Colour};
+use crate::ownership::{LessonFigure, RequestDiagram};
 use crate::ui::numbers::ratio;
-use crate::wire::learn::{Item, Mark, NodeContents, Picture, PlacedKey, node_name};
+use crate::wire::learn::{Item, Mark, NodeContents, Picture, node_name};
 
 pub(super) fn draw(picture: &Picture) -> Html {
     match picture {
-        Picture::Ring {
-            title,
-            points,
-            keys,
-            centre,
-        } => ring(title, points, keys, centre),
+        Picture::Ring { title, placement } => {
+            html! { <LessonFigure title={title.clone()} placement={Rc::new(placement.clone())} /> }
+        }
+        Picture::Journey {
+            placement,
+            down,
+            story,
+        } => html! {
+            <LessonFigure title="The request on the ring" placement={Rc::new(placement.clone())} down={down.clone()} story={Rc::new(story.clone())} />
+        },
         Picture::Contents { title, nodes } => figure(
             title,
             html! { <div class="lesson-nodes">{ for nodes.iter().map(node) }</div> },
@@ -60,33 +60,6 @@ pub(super) fn draw(picture: &Picture) -> Html {
 
 fn figure(title: &str, content: Html) -> Html {
     html! { <figure class="lesson-figure"><figcaption class="chart-title">{ title }</figcaption>{ content }</figure> }
-}
-
-fn ring(title: &str, points: &[(Token, NodeId)], keys: &[PlacedKey], centre: &[String]) -> Html {
-    let nodes: BTreeSet<_> = points.iter().map(|&(_, node)| node).collect();
-    let index = |node: NodeId| nodes.range(..node).count();
-    let owners: Vec<_> = nodes
-        .iter()
-        .map(|&node| Owner {
-            name: node_name(node),
-            colour: Colour::Node(node),
-        })
-        .collect();
-    let ranges = spans_from_points(
-        points
-            .iter()
-            .map(|&(token, node)| (position(token), index(node))),
-    );
-    let keys: Vec<_> = keys
-        .iter()
-        .map(|key| RingKey {
-            name: key.name.clone(),
-            position: position(key.token),
-            owner: index(key.owner),
-            moved: key.moved_from.is_some(),
-        })
-        .collect();
-    html! { <RingChart title={title.to_owned()} {owners} ranges={Rc::new(ranges)} {keys} centre={centre.to_vec()} height={400.0} /> }
 }
 
 fn bars(title: &str, counts: &[(NodeId, u64)], before: &[(NodeId, u64)]) -> Html {

@@ -10,7 +10,8 @@ use yew::prelude::*;
 use super::api::{Api, Error};
 use super::form::use_task;
 use super::model::{Cluster, Node};
-use crate::ui::text::plural;
+use crate::ui::numbers::percent;
+use crate::ui::text::{list, plural};
 
 /// A request that adds, removes or replaces a node.
 #[derive(Clone, PartialEq)]
@@ -116,12 +117,22 @@ pub(super) fn Confirm(props: &Props) -> Html {
     } = props;
     let (before, after) = props.cluster.copies(preview, edit.added_weight);
     let copies = |count: u32| plural(count.into(), "copy", "copies");
+    let blockers = list(
+        props
+            .cluster
+            .blockers(preview)
+            .map(|node| node.name.clone()),
+    );
     let is_blocked = after < before && !*is_accepted;
     html! {
         <dialog ref={dialog} class="card live-dialog" aria-label={edit.title.clone()} onclose={on_close.reform(drop)}>
             <h3>{ format!("{}?", edit.title) }</h3>
-            <p>{ format!("This changes the real cluster, and copies about {}.", plural(preview.keys_estimated, "key", "keys")) }</p>
-            <p>{ format!("Afterwards, each key has {}.", copies(after)) }</p>
+            <p>{ format!("This changes the real cluster, and transfers about {} of keys.", plural(preview.keys_estimated, "copy", "copies")) }</p>
+            if blockers.is_empty() {
+                <p>{ format!("Afterwards, each key has {}.", copies(after)) }</p>
+            } else {
+                <p>{ format!("Each key is then meant to have {}, but the change cannot finish until {blockers} can be reached or replaced.", copies(after)) }</p>
+            }
             if after < before {
                 <label class="switch">
                     <input type="checkbox" onchange={move |_| is_accepted.set(!*is_accepted)} />
@@ -130,6 +141,9 @@ pub(super) fn Confirm(props: &Props) -> Html {
             }
             if !preview.lost.is_empty() {
                 <p>{ "The node is down, so its keys will be copied from their other replicas." }</p>
+            }
+            if preview.share_at_risk > 0.0 {
+                <p>{ format!("Writes may be lost in {} of the ring.", percent(preview.share_at_risk)) }</p>
             }
             { task.view(|()| Html::default()) }
             <div class="row">

@@ -163,6 +163,14 @@ impl Cluster {
         )
     }
 
+    /// Iterates over the members that are down, and that `plan` would wait for.
+    pub(super) fn blockers(&self, plan: &Plan) -> impl Iterator<Item = &Node> {
+        let down = self
+            .owners()
+            .filter(|node| node.condition() == Condition::Crashed);
+        down.filter(|node| !plan.lost.contains(&node.id))
+    }
+
     pub(super) fn is_ringlab(&self) -> bool {
         matches!(self.placement, Placement::Ring(_))
     }

@@ -67,6 +67,15 @@ fn row(node: &Node, on_edit: Option<&OnEdit>) -> Html {
         let onclick = on_edit.map(|on_edit| on_edit.reform(move |_| Ok(edit.clone())));
         html! { <button class="button small" aria-label={format!("{label} {}", node.name)} {onclick}>{ label }</button> }
     };
+    // A node that does not answer reports no counts, which the server gives as 0.
+    let is_unknown = node.state == "down" && node.keys == 0;
+    let figure = |text: String| {
+        if is_unknown {
+            "unknown".to_owned()
+        } else {
+            text
+        }
+    };
     html! {
         <tr key={node.id}>
             <th scope="row">{ &node.name }</th>
@@ -76,8 +85,8 @@ fn row(node: &Node, on_edit: Option<&OnEdit>) -> Html {
                     <p class="live-problem small">{ reason(problem) }</p>
                 }
             </td>
-            <td class="number">{ count(node.keys) }</td>
-            <td class="number wide-only">{ bytes(node.bytes) }</td>
+            <td class="number">{ figure(count(node.keys)) }</td>
+            <td class="number wide-only">{ figure(bytes(node.bytes)) }</td>
             if on_edit.is_some() {
                 <td class="number wide-only">{ node.weight }</td>
                 <td class="wide-only">{ &node.zone }</td>

@@ -7,14 +7,13 @@ use ringlab_sim::engine::protocol::{Answer, Request, Setting, User};
 use ringlab_sim::lab::protocol::{Action, KeySample};
 use web_sys::File;
 
-use super::placement::ONE_COPY;
 use super::sandbox::{Sandbox, Setup, numbered_key};
-use crate::charts::{changed_spans, position, spans_from_points};
 use crate::ui::numbers::{factor, percent_of, ratio};
 use crate::wire::experiment::{Experiment, ExperimentChannel, Outcome, Quorum, Trial};
 use crate::wire::learn::node_name;
 use crate::wire::placement::{PlacedNode, Placement};
 use crate::worker::service::Service;
+use crate::worker::start::ONE_COPY;
 use crate::worker::state::WorkerState;
 
 /// Few enough for every key to be drawn.
@@ -47,10 +46,8 @@ fn join(nodes: u32) -> Outcome {
         settings: ONE_COPY,
         keys: JOIN_KEYS,
     });
-    let before = placement(&mut cluster).ranges;
     cluster.add_nodes(1);
-    let mut ring = placement(&mut cluster);
-    ring.changed = changed_spans(&before, &ring.ranges);
+    let ring = cluster.placement();
     let modulo = by_modulo(&ring);
     let [by_modulo, by_ring] = [&modulo, &ring].map(|placement| {
         let keys = placement.sample.keys.iter();
@@ -99,12 +96,13 @@ fn by_modulo(ring: &Placement) -> Placement {
 }
 
 fn virtual_nodes(points: u32) -> Outcome {
-    let ring = placement(&mut Sandbox::new(&Setup {
+    let ring = Sandbox::new(&Setup {
         nodes: 5,
         virtual_nodes: points,
         settings: ONE_COPY,
         keys: 10_000,
-    }));
+    })
+    .placement();
     let loads = || ring.nodes.iter().map(|node| node.share / node.fair);
     Outcome::Placed(
         format!(
@@ -114,22 +112,6 @@ fn virtual_nodes(points: u32) -> Outcome {
         ),
         vec![("Keys by node".to_owned(), ring)],
     )
-}
-
-fn placement(cluster: &mut Sandbox) -> Placement {
-    let sample = cluster.sample();
-    let nodes = cluster.rows().into_iter().map(|row| PlacedNode {
-        name: row.name.to_string(),
-        share: ratio(row.primary.keys, sample.total_keys),
-        fair: row.fair,
-    });
-    let points = cluster.points().into_iter();
-    Placement {
-        nodes: nodes.collect(),
-        ranges: spans_from_points(points.map(|(token, node)| (position(token), node.0 as usize))),
-        changed: Vec::new(),
-        sample,
-    }
 }
 
 fn trials(quorum: Quorum) -> Vec<Trial> {

@@ -2,16 +2,16 @@
 
 use ringlab::ring::NodeId;
 use ringlab::ring::hash::token;
-use ringlab_sim::engine::protocol::{Command, Condition, Request, Setting, User};
+use ringlab_sim::engine::protocol::{Command, Condition, Request, User};
 use ringlab_sim::lab::protocol::Workload;
 
 use super::sandbox::{Sandbox, Setup, TICK, numbered_key};
 use super::script::{Answered, Script};
 use crate::ui::numbers::{count, factor, ratio};
 use crate::ui::text::plural;
-use crate::wire::learn::{Item, Mark, NodeContents, Picture, PlacedKey, node_name};
+use crate::wire::learn::{Item, Mark, NodeContents, Picture, node_name};
+use crate::worker::start::ONE_COPY;
 
-pub(super) const ONE_COPY: &[(Setting, u64)] = &[(Setting::N, 1), (Setting::R, 1), (Setting::W, 1)];
 const FRUIT: [&str; 12] = [
     "banana", "cherry", "date", "fig", "grape", "guava", "kiwi", "lemon", "lime", "mango", "olive",
     "plum",
@@ -57,6 +57,12 @@ pub(super) fn modulo_and_ring(script: &mut Script) -> Answered {
     Ok(())
 }
 
+struct PlacedKey {
+    name: String,
+    owner: NodeId,
+    moved_from: Option<NodeId>,
+}
+
 /// The same keys under both schemes.
 #[derive(Default)]
 struct Placements {
@@ -83,13 +89,6 @@ impl Placements {
                 items: items.collect(),
             }
         });
-        let centre = match moved(&self.ring) {
-            0 => vec![FRUIT.len().to_string(), "keys".to_owned()],
-            moved => vec![
-                format!("{moved} of {}", FRUIT.len()),
-                "keys moved".to_owned(),
-            ],
-        };
         [
             Picture::Contents {
                 title: format!("Modulo: hash mod {}", nodes.len()),
@@ -97,9 +96,7 @@ impl Placements {
             },
             Picture::Ring {
                 title: "Ring: one arc per node".to_owned(),
-                points: cluster.points(),
-                keys: self.ring.clone(),
-                centre,
+                placement: cluster.placement(),
             },
         ]
     }
@@ -120,7 +117,6 @@ fn place(before: &[PlacedKey], mut owner_of: impl FnMut(&str) -> NodeId) -> Vec<
         let previous = before.get(index).map(|key| key.owner);
         PlacedKey {
             name: key.to_owned(),
-            token: token(key.as_bytes()),
             owner,
             moved_from: previous.filter(|&node| node != owner),
         }
@@ -160,18 +156,15 @@ pub(super) fn virtual_nodes(script: &mut Script) -> Answered {
 }
 
 fn show_balance(script: &mut Script, cluster: &mut Sandbox, before: Counts) -> Counts {
-    let (rows, points) = (cluster.rows(), cluster.points());
+    let rows = cluster.rows();
     let counts: Counts = rows.iter().map(|row| (row.id, row.held.keys)).collect();
     let each = plural(rows[0].virtual_nodes.into(), "point", "points");
-    let centre = vec![count(points.len() as u64), "arcs".to_owned()];
     script.show(
         format!("With {each} per node, {}.", busiest(&counts, "keys")),
         [
             Picture::Ring {
                 title: "Who owns the ring".to_owned(),
-                points,
-                keys: Vec::new(),
-                centre,
+                placement: cluster.placement(),
             },
             Picture::Bars {
                 title: "Keys per node".to_owned(),

@@ -182,8 +182,12 @@ fn read_repairs(cluster: &Sandbox) -> String {
         .collect()
 }
 
-fn with_messages(cluster: &mut Sandbox, key: &str) -> [Picture; 2] {
-    [replicas(cluster, key), cluster.messages()]
+fn with_messages(cluster: &mut Sandbox, key: &str) -> [Picture; 3] {
+    [
+        cluster.journey(),
+        replicas(cluster, key),
+        cluster.messages(),
+    ]
 }
 
 fn replicas(cluster: &mut Sandbox, key: &str) -> Picture {

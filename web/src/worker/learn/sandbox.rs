@@ -4,18 +4,19 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use ringlab::keyspace::KeyspaceBuilder;
-use ringlab::ring::hash::Token;
 use ringlab::ring::{NodeId, NodeName};
 use ringlab_sim::engine::protocol::{
     Answer, ClusterSpec, Command, Fault, Health, KeySource, NewNode, NodeRow, Request, Setting,
     Trace, User,
 };
 use ringlab_sim::lab::Lab;
-use ringlab_sim::lab::protocol::{
-    Control, Frame, KeySample, Link, NodeDetails, ReplicaVersions, Watch,
-};
+use ringlab_sim::lab::protocol::{Control, Frame, Link, NodeDetails, ReplicaVersions, Watch};
 
+use crate::ownership::spans_of;
+use crate::ownership::story::{Order, Story};
+use crate::ui::numbers::ratio;
 use crate::wire::learn::{Picture, node_name};
+use crate::wire::placement::{PlacedNode, Placement};
 
 const SEED: u64 = 1;
 /// Long enough for a message and its reply.
@@ -174,17 +175,42 @@ impl Sandbox {
             .rows
     }
 
-    pub(super) fn points(&mut self) -> Vec<(Token, NodeId)> {
-        self.frame()
-            .ownership
-            .expect("the frame is complete")
-            .points
-    }
-
-    pub(super) fn sample(&mut self) -> KeySample {
+    /// Returns the ring, a sample of the keys, and what the last change did to both.
+    pub(super) fn placement(&mut self) -> Placement {
         let mut watch = Watch::default();
         watch.sample = true;
-        self.0.frame(&watch).sample.expect("the frame is complete")
+        let frame = self.0.frame(&watch);
+        let (sample, ring) = frame
+            .sample
+            .zip(frame.ownership)
+            .expect("the frame is complete");
+        let nodes = self.rows().into_iter().map(|row| PlacedNode {
+            name: row.name.to_string(),
+            share: ratio(row.primary.keys, sample.total_keys),
+            fair: row.fair,
+        });
+        let (ranges, changed) = spans_of(&ring);
+        Placement {
+            nodes: nodes.collect(),
+            ranges,
+            changed,
+            sample,
+        }
+    }
+
+    /// Returns the latest request as it travels on the ring.
+    pub(super) fn journey(&mut self) -> Picture {
+        let frame = self.frame();
+        let Trace { user, request, .. } = self.trace();
+        let order = Order::new(&format!("{user:?}"), request);
+        let story = frame
+            .sequence
+            .and_then(|sequence| Story::new(&order, &sequence, &node_name));
+        Picture::Journey {
+            placement: self.placement(),
+            down: frame.health.down.iter().map(|&(node, _)| node).collect(),
+            story: story.expect("the request has reached the coordinator"),
+        }
     }
 
     /// Returns a key's replicas in preference order, then its hints.

@@ -20,6 +20,9 @@ impl Script {
         };
         let mut script = Self { step, asked: 0 };
         script.step.prompt = lesson(&mut script).err();
+        // A link may hold choices that the lesson does not offer.
+        let answered = script.asked - usize::from(script.step.prompt.is_some());
+        script.step.attempt.choices.truncate(answered);
         script.step
     }
 

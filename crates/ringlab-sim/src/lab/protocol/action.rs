@@ -196,7 +196,9 @@ impl Action {
                 | Command::Rezone(..),
             ) => ActionKind::Layout,
             Self::Command(Command::Set(values))
-                if values.iter().any(|(setting, _)| setting.is_layout_setting()) =>
+                if values
+                    .iter()
+                    .any(|(setting, _)| setting.is_layout_setting()) =>
             {
                 ActionKind::Layout
             }

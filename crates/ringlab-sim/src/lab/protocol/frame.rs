@@ -6,8 +6,8 @@ use ringlab::time::Instant;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    Action, ActionKind, KeyReplicas, KeySample, KeyState, LabError, NodeDetails, Sequence, Series, TestReport,
-    Workload, WrongRead,
+    Action, ActionKind, KeyReplicas, KeySample, KeyState, LabError, NodeDetails, Sequence, Series,
+    TestReport, Workload, WrongRead,
 };
 use crate::engine::protocol::{Condition, KeyLoad, Snapshot, UndoAction};
 

@@ -49,7 +49,7 @@ impl RoundRecorder {
                 needed,
             } => {
                 let round = self.round(rounds, request)?;
-                let purpose = next_purpose(round);
+                let purpose = next_purpose(round, replicas.len());
                 round.needed = needed;
                 for &replica in replicas {
                     contact(round, replica, purpose, engine);
@@ -118,15 +118,18 @@ impl RoundRecorder {
     }
 }
 
-/// A write goes to one node after another until one accepts it, and only then to the rest.
-fn next_purpose(round: &Round) -> ContactPurpose {
+/// A write goes to one node after another until one accepts it, and only then to the rest. They are
+/// asked before that one's reply is counted.
+fn next_purpose(round: &Round, recipients: usize) -> ContactPurpose {
     let has_accepted = |contact: &Contact| {
-        contact.result == ContactResult::Counted
-            || contact.node == round.coordinator && contact.result == ContactResult::Pending
+        matches!(
+            contact.result,
+            ContactResult::Pending | ContactResult::Counted
+        )
     };
     if !round.is_write {
         ContactPurpose::Read
-    } else if round.contacts.iter().any(has_accepted) {
+    } else if recipients > 1 || round.contacts.iter().any(has_accepted) {
         ContactPurpose::Replicate
     } else {
         ContactPurpose::Write

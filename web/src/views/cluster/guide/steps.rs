@@ -1,117 +1,229 @@
 //! Chooses the next step from what the user has seen and from the state of the cluster.
 
 use ringlab::ring::NodeId;
-use ringlab_sim::engine::protocol::{NodeRow, UndoAction};
+use ringlab_sim::engine::protocol::{
+    Answer, Command, Condition, Fault, NewNode, Request, Setting, UndoAction, User,
+};
+use ringlab_sim::lab::protocol::{ActionKind, KeyReplicas};
 
 use crate::engine::state::EngineState;
+use crate::ui::state::{Action, ViewState};
+use crate::ui::text::brief;
 use crate::views::cluster::faults::{can_heal, is_stopped};
-use crate::views::cluster::nodes::model::present;
+use crate::views::cluster::nodes::model::{name_of, present};
 use crate::views::cluster::ring::compared_shares;
+use crate::views::learn::challenges;
 
 /// The number of virtual nodes that the guide suggests.
-pub(super) const VIRTUAL_NODES: u32 = 64;
+const VIRTUAL_NODES: u32 = 64;
+/// The most virtual nodes per node with which a key's way round the ring can be followed.
+const READABLE_MAX: u32 = 4;
+const COPIES: u32 = 3;
 
-pub(super) enum Step {
-    /// A change is in progress. Has the node that joins, if it is the only one.
-    Watch(Option<String>),
-    Add,
-    Compare,
-    /// Raises the number of virtual nodes.
-    Spread,
-    Crash(NodeId, String),
-    Heal {
-        /// The only faulty node, if it is stopped.
-        stopped: Option<String>,
-        has_hints: bool,
-    },
-    Learn,
+// The topics. Links store these bits.
+const JOIN: u8 = 1;
+const MODULO: u8 = 2;
+const SPREAD: u8 = 4;
+const OUTAGE: u8 = 8;
+const SURVIVAL: u8 = 16;
+
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) enum Deed {
+    Command(Command),
+    /// A request, which the picture then shows.
+    Request(Command),
+    Show(Action),
 }
 
-/// What the user has seen, whether through the guide or not.
-#[derive(Default)]
-pub(super) struct Progress {
-    change: bool,
-    comparison: bool,
-    virtual_nodes: bool,
-    fault: bool,
-}
-
-impl Progress {
-    /// Records what `state` shows, and returns the next step. Returns `None` without a cluster.
-    pub(super) fn next(&mut self, state: &EngineState, is_comparing: bool) -> Option<Step> {
-        let (table, spec) = (state.nodes.get()?, state.spec.get()?);
-        let (health, is_faulty) = (&state.frame.health, can_heal(&state.frame));
-        self.change |= state.change.get().is_some();
-        self.comparison |= is_comparing;
-        self.virtual_nodes |= spec.settings.virtual_nodes >= VIRTUAL_NODES;
-        self.fault |= is_faulty;
-        let name = |row: &NodeRow| row.name.to_string();
-        let (replicas, reads, writes) = table.effective;
-        let victim = present(table).find(|row| row.fair > 0.0);
-        Some(match victim {
-            _ if state.transfer.is_some() => match state.change.get().map(|change| &change.deed) {
-                Some(UndoAction::Add(_, name)) => {
-                    Step::Watch(name.as_ref().map(|name| name.to_string()))
-                }
-                _ => Step::Watch(None),
-            },
-            _ if is_faulty => {
-                let stopped = present(table).find(|row| is_stopped(row));
-                Step::Heal {
-                    stopped: stopped.filter(|_| health.down.len() == 1).map(name),
-                    has_hints: health.hints > 0,
-                }
-            }
-            _ if !self.change => Step::Add,
-            _ if !self.comparison && compared_shares(state).is_some() => Step::Compare,
-            _ if !self.virtual_nodes => Step::Spread,
-            Some(row) if !self.fault && replicas > reads.max(writes) => {
-                Step::Crash(row.id, name(row))
-            }
-            _ => Step::Learn,
-        })
-    }
+#[derive(Debug, Default)]
+pub(crate) struct Step {
+    /// Why to take it.
+    pub advice: String,
+    /// The label of its button, and what that does.
+    pub button: Option<(String, Vec<Deed>)>,
 }
 
 impl Step {
-    /// Says what the step teaches.
-    pub(super) fn lesson(&self) -> String {
-        match self {
-            Self::Watch(Some(name)) => return format!(
-                "{name} takes over the highlighted part of the ring. Only the keys there move to its column."
-            ),
-            Self::Watch(None) => "Only the keys whose replicas change are being copied.",
-            Self::Add => "The dots are keys. See how few of them move when the cluster grows.",
-            Self::Compare => {
-                "All other keys stayed where they were. Without a ring, a key would go to node hash mod n. How many would move then?"
-            }
-            Self::Spread => {
-                "A few points cut the ring unevenly. Give each node many points, called virtual nodes, and the columns level out."
-            }
-            Self::Crash(..) => "Each key also has copies on other nodes, so it survives when one of them fails.",
-            Self::Heal { has_hints: true, .. } => {
-                "Each ◆ is a hint: a write that a node keeps for an unreachable replica. It is handed over when that one returns."
-            }
-            Self::Heal { .. } => "Requests go on wherever enough replicas can answer them.",
-            Self::Learn => "Select any node to break it in other ways. The lessons explain quorums, gossip and repair.",
+    fn new(advice: &str, label: impl Into<String>, deeds: impl Into<Vec<Deed>>) -> Self {
+        Self {
+            advice: advice.to_owned(),
+            button: Some((label.into(), deeds.into())),
         }
-        .to_owned()
     }
 
-    /// Returns the text of the step's button.
-    pub(super) fn label(&self) -> String {
-        match self {
-            Self::Watch(_) => String::new(),
-            Self::Add => "Add a node".to_owned(),
-            Self::Compare => "Compare with hash mod n".to_owned(),
-            Self::Spread => format!("Use {VIRTUAL_NODES} virtual nodes"),
-            Self::Crash(_, name) => format!("Crash {name}"),
-            Self::Heal {
-                stopped: Some(name),
-                ..
-            } => format!("Restart {name}"),
-            Self::Heal { .. } => "Heal all".to_owned(),
-            Self::Learn => "Open the lessons".to_owned(),
-        }
+    /// Returns whether its button does something that satisfies `is_wanted`.
+    pub(crate) fn offers(&self, is_wanted: impl Fn(&Deed) -> bool) -> bool {
+        self.button
+            .iter()
+            .flat_map(|(_, deeds)| deeds)
+            .any(is_wanted)
     }
+}
+
+/// Returns the command that keeps `copies` copies of each key, with majority quorums.
+pub(crate) fn keep_copies(copies: u32) -> Command {
+    let (n, majority) = (u64::from(copies), u64::from(copies / 2 + 1));
+    Command::Set(vec![
+        (Setting::N, n),
+        (Setting::R, majority),
+        (Setting::W, majority),
+    ])
+}
+
+/// Returns the topics that are on show now, whether through the guide or not.
+pub(crate) fn seen(state: &EngineState, view: &ViewState) -> u8 {
+    let has_joined = state
+        .change
+        .get()
+        .is_some_and(|it| matches!(it.deed, UndoAction::Add(..)));
+    let is_spread = state
+        .spec
+        .get()
+        .is_some_and(|spec| spec.settings.virtual_nodes >= VIRTUAL_NODES);
+    let mut rounds = state
+        .frame
+        .sequence
+        .iter()
+        .flat_map(|sequence| &sequence.rounds);
+    let met_fault = rounds.any(|round| !round.faulty.is_empty());
+    let answer = state
+        .trace
+        .get()
+        .and_then(|trace| trace.answer.as_ref())
+        .filter(|_| met_fault);
+    let has_survived = matches!(answer, Some(Answer::Values(values)) if !values.is_empty());
+    let topics = [
+        (JOIN, has_joined),
+        (MODULO, view.is_comparing),
+        (SPREAD, is_spread),
+        (OUTAGE, answer.is_some()),
+        (SURVIVAL, has_survived),
+    ];
+    topics
+        .iter()
+        .map(|&(topic, is_seen)| topic * u8::from(is_seen))
+        .sum()
+}
+
+/// Returns the next step, or `None` without a cluster.
+pub(crate) fn next(state: &EngineState, view: &ViewState) -> Option<Step> {
+    let (table, spec) = (state.nodes.get()?, state.spec.get()?);
+    let seen = view.guide | seen(state, view);
+    let lacks = |topic: u8| seen & topic == 0;
+    let (replicas, reads, writes) = table.effective;
+    let nodes = present(table).filter(|row| row.fair > 0.0).count() as u32;
+    if state.transfer.is_some() {
+        return Some(Step::default());
+    }
+    if can_heal(&state.frame) {
+        return Some(recover(state, lacks(SURVIVAL)));
+    }
+    let Some(key) = state.frame.user_keys.first() else {
+        let advice = "Store a value of your own: press Put, below.".to_owned();
+        return Some(Step {
+            advice,
+            button: None,
+        });
+    };
+    let crash = |advice: &str| {
+        let node = key.replicas.first().map_or(NodeId(0), |copy| copy.node);
+        let label = format!(
+            "Crash {}, then get “{}”",
+            name_of(table, node),
+            brief(&key.key)
+        );
+        Step::new(
+            advice,
+            label,
+            [Deed::Command(Command::Fault(Fault::Crash(node))), get(key)],
+        )
+    };
+    let add = |advice| {
+        Step::new(
+            advice,
+            "Add a node",
+            [Deed::Command(Command::Add(vec![NewNode::default()]))],
+        )
+    };
+    let points = |count| [Deed::Command(Command::VirtualNodes(count))];
+    Some(if lacks(JOIN) {
+        add("Now the cluster grows. How many keys have to move?")
+    } else if lacks(MODULO) && compared_shares(state).is_some() {
+        let advice = "Is that few? Compare it with the obvious way to share out keys.";
+        Step::new(
+            advice,
+            "Compare with hash mod n",
+            [Deed::Show(Action::Compare(true))],
+        )
+    } else if lacks(SPREAD) {
+        let advice = "But a few points cut a ring unevenly. Give each node many points, called virtual nodes.";
+        Step::new(
+            advice,
+            format!("Use {VIRTUAL_NODES} virtual nodes"),
+            points(VIRTUAL_NODES),
+        )
+    } else if lacks(SURVIVAL) && spec.settings.virtual_nodes > READABLE_MAX {
+        let advice =
+            "Real clusters run like this. Failures are easier to follow on the plain ring.";
+        Step::new(advice, "Back to 1 point per node", points(1))
+    } else if lacks(OUTAGE) && replicas == 1 {
+        crash("Machines fail. What becomes of your key when its node does?")
+    } else if lacks(SURVIVAL) && nodes < COPIES {
+        add("Three copies of each key need three nodes.")
+    } else if lacks(SURVIVAL) && replicas <= reads.max(writes) {
+        let advice = "One failure should not take keys away. Keep each key on three nodes.";
+        Step::new(
+            advice,
+            format!("Keep {COPIES} copies"),
+            [Deed::Command(keep_copies(COPIES))],
+        )
+    } else if lacks(SURVIVAL) {
+        crash("Try the failure again.")
+    } else {
+        let advice =
+            "That is the tour. Select any node to break it in other ways, or take on a challenge.";
+        Step::new(
+            advice,
+            "Try a challenge",
+            [Deed::Show(Action::Navigate(challenges::route()))],
+        )
+    })
+}
+
+fn get(key: &KeyReplicas) -> Deed {
+    Deed::Request(Command::Request(
+        User::default(),
+        Request::Get {
+            key: key.key.clone(),
+        },
+    ))
+}
+
+/// Suggests a get of a key that the fault affects, and then the repair.
+fn recover(state: &EngineState, is_learning: bool) -> Step {
+    let frame = &state.frame;
+    let is_affected = |key: &&KeyReplicas| {
+        key.replicas
+            .iter()
+            .any(|it| it.condition != Condition::Well)
+    };
+    if let Some(key) = frame.user_keys.first().filter(is_affected)
+        && is_learning
+        && frame.last_action != Some(ActionKind::Request)
+    {
+        return Step::new(
+            "Can your key still be read?",
+            format!("Get “{}”", brief(&key.key)),
+            [get(key)],
+        );
+    }
+    let stopped = state
+        .nodes
+        .get()
+        .and_then(|table| present(table).find(|row| is_stopped(row)));
+    let label = match stopped.filter(|_| frame.health.down.len() == 1) {
+        Some(row) => format!("Restart {}", row.name),
+        None => "Heal all".to_owned(),
+    };
+    Step::new("", label, [Deed::Command(Command::Fault(Fault::Heal))])
 }

@@ -61,8 +61,17 @@ fn fallbacks(fallbacks: &[Fallback], name: impl Fn(NodeId) -> String) -> String 
     fallbacks.iter().map(pair).collect::<Vec<_>>().join(", ")
 }
 
+/// Returns the name of a request's operation.
+pub(crate) const fn verb(request: &Request) -> &'static str {
+    match request {
+        Request::Put { .. } => "Put",
+        Request::Get { .. } => "Get",
+        Request::Delete { .. } => "Delete",
+    }
+}
+
 /// Returns the name of a simulated user.
-pub(super) const fn user(user: User) -> &'static str {
+pub(crate) const fn user(user: User) -> &'static str {
     match user {
         User::Ada => "Ada",
         User::Ben => "Ben",
@@ -70,7 +79,7 @@ pub(super) const fn user(user: User) -> &'static str {
 }
 
 /// Formats a response, decoding its values as lossy UTF-8.
-pub(super) fn answer(request: &Request, answer: &Answer) -> String {
+pub(crate) fn answer(request: &Request, answer: &Answer) -> String {
     match answer {
         Answer::Stored { beside } => {
             let is_deletion = matches!(request, Request::Delete { .. });
@@ -94,7 +103,13 @@ pub(super) fn answer(request: &Request, answer: &Answer) -> String {
         Answer::Refused(NotTried::TooFewReplicasUp) => {
             "Refused: too few replicas are up".to_owned()
         }
-        Answer::Refused(_) => "Failed: no coordinator was available".to_owned(),
+        Answer::Refused(NotTried::TooManySiblings { .. }) => {
+            "Refused: too many siblings".to_owned()
+        }
+        Answer::Refused(NotTried::ValueTooLarge { .. }) => {
+            "Refused: the value is too large".to_owned()
+        }
+        Answer::Refused(_) => "Refused by the coordinator".to_owned(),
         Answer::NoAnswer => "Timed out".to_owned(),
     }
 }

@@ -1,7 +1,7 @@
 //! Shows the response to the latest request and how it came about.
 
 use ringlab::time::Instant;
-use ringlab_sim::engine::protocol::{Answer, Command, NodeTable, Request, Trace};
+use ringlab_sim::engine::protocol::{Answer, Command, NodeTable, Trace};
 use yew::prelude::*;
 
 use super::model::{is_current, is_preloaded};
@@ -30,11 +30,6 @@ pub(super) fn TraceView(PanelProps { state, view }: &PanelProps) -> Html {
             </>
         };
     };
-    let verb = match &trace.request {
-        Request::Put { .. } => "Put ",
-        Request::Get { .. } => "Get ",
-        Request::Delete { .. } => "Delete ",
-    };
     let answer = trace
         .answer
         .as_ref()
@@ -43,7 +38,7 @@ pub(super) fn TraceView(PanelProps { state, view }: &PanelProps) -> Html {
         <>
             <div class="divided">
                 <p class="trace-answer" aria-live="polite">
-                    { verb }
+                    { text::verb(&trace.request) }{ " " }
                     <code>{ key(&String::from_utf8_lossy(trace.request.key())) }</code>
                     { " → " }
                     <strong>{ answer.as_deref().unwrap_or("waiting…") }</strong>

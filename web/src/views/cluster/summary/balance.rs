@@ -3,7 +3,7 @@
 use ringlab::ring::NodeId;
 use ringlab_sim::engine::protocol::{Hottest, NodeRow, NodeTable};
 
-use crate::ui::numbers::{percent, percent_of, ratio};
+use crate::ui::numbers::{count, percent, percent_of, ratio};
 use crate::ui::text::{key, plural};
 use crate::views::cluster::nodes::model::{name_of, present};
 
@@ -11,11 +11,18 @@ fn storing(table: &NodeTable) -> impl Iterator<Item = &NodeRow> {
     present(table).filter(|row| row.fair > 0.0)
 }
 
-/// Names the node with the most keys for its weight.
+/// Names the node that is the primary of the most keys for its weight.
 pub(crate) fn fullest(table: &NodeTable) -> String {
     let excess = |row: &NodeRow| ratio(row.primary.keys, table.total.keys) / row.fair - 1.0;
     match storing(table).max_by(|one, other| excess(one).total_cmp(&excess(other))) {
         _ if table.total.keys == 0 => "No keys are loaded.".to_owned(),
+        Some(row) if excess(row) > 1e-9 && table.effective.0 > 1 => {
+            format!(
+                "{} has {} more primaries than its fair share.",
+                row.name,
+                percent(excess(row))
+            )
+        }
         Some(row) if excess(row) > 1e-9 => {
             format!(
                 "The fullest, {}, is {} over its fair share.",
@@ -23,9 +30,22 @@ pub(crate) fn fullest(table: &NodeTable) -> String {
                 percent(excess(row))
             )
         }
-        _ if storing(table).count() > 1 => "The keys are perfectly balanced.".to_owned(),
+        _ if storing(table).count() > 1 => "The primaries are perfectly balanced.".to_owned(),
         _ => format!("One node owns {}.", plural(table.total.keys, "key", "keys")),
     }
+}
+
+/// Names the node that holds the most copies, if keys have several.
+pub(crate) fn most_copies(table: &NodeTable) -> Option<String> {
+    let most = present(table).map(|row| row.held.keys).max()?;
+    let holders: Vec<_> = present(table).filter(|row| row.held.keys == most).collect();
+    (table.effective.0 > 1 && most > 0).then(|| match *holders {
+        [row] => format!("{} holds the most copies, {}.", row.name, count(most)),
+        _ => format!(
+            "No node holds more than {}.",
+            plural(most, "copy", "copies")
+        ),
+    })
 }
 
 /// Names the primary with the most requests in the key set, and the main cause.
@@ -60,8 +80,13 @@ pub(crate) fn busiest(table: &NodeTable, hottest: Option<&Hottest>) -> Option<St
         "it owns popular keys".to_owned()
     };
     Some(format!(
-        "{} gets the most requests ({}), mainly because {cause}.",
+        "{} {} the most requests ({}), mainly because {cause}.",
         row.name,
+        if table.effective.0 > 1 {
+            "is the primary for"
+        } else {
+            "gets"
+        },
         percent(requests)
     ))
 }

@@ -4,7 +4,7 @@ use ringlab_sim::engine::protocol::{ChangeReport, UndoAction};
 
 use crate::ui::numbers::{bytes, count, percent, percent_of, ratio};
 use crate::ui::settings::value_text;
-use crate::ui::text::{key, plural};
+use crate::ui::text::{key, list, plural};
 
 /// Describes an action as the subject of a sentence.
 pub(crate) fn describe(action: &UndoAction) -> String {
@@ -33,8 +33,17 @@ pub(crate) fn describe(action: &UndoAction) -> String {
 }
 
 /// States what the change has cost, or will cost if it has not finished.
-pub(crate) fn cost(change: &ChangeReport) -> String {
-    let action = describe(&change.deed);
+/// `merged` are the blocked changes that it includes.
+pub(crate) fn cost(change: &ChangeReport, merged: &[UndoAction]) -> String {
+    let actions = merged
+        .iter()
+        .chain([&change.deed])
+        .map(describe)
+        .enumerate();
+    let action = list(actions.map(|(index, mut action)| {
+        action[..usize::from(index > 0)].make_ascii_lowercase();
+        action
+    }));
     let is_done = change.ended.is_some();
     let copies = plural(change.to_copy.keys, "copy", "copies");
     let (keys, share) = (
@@ -49,6 +58,19 @@ pub(crate) fn cost(change: &ChangeReport) -> String {
         (.., true) => format!("{action} changed the primary of {keys} ({share})."),
         (.., false) => format!("{action} will change the primary of {keys} ({share})."),
     }
+}
+
+/// States the copies that a change transfers, as opposed to the primaries that it moves.
+pub(crate) fn copies(change: &ChangeReport) -> String {
+    let verb = if change.ended.is_some() {
+        "transferred"
+    } else {
+        "will transfer"
+    };
+    format!(
+        "Counting every replica, it {verb} {}.",
+        plural(change.to_copy.keys, "copy", "copies")
+    )
 }
 
 /// Returns the fraction of keys that change primary, and the baselines that apply to the change.

@@ -5,19 +5,48 @@ use ringlab_sim::lab::protocol::{ClusterHealth, Impairments};
 
 use crate::ui::headline::{self, HAS_QUORUMS};
 use crate::ui::numbers::{count, percent_of};
-use crate::ui::text::plural;
+use crate::ui::text::{list, plural};
 use crate::ui::widgets::Tone;
 use crate::views::cluster::nodes::model::name_of;
 
 pub(crate) fn tone(health: &ClusterHealth, impairments: &Impairments) -> Tone {
-    let is_wrong = health.recent_errors + health.recent_wrong_reads > 0;
+    let is_impaired = has_faults(health) || *impairments != Impairments::default();
+    let is_wrong = health.recent_wrong_reads > 0 || is_impaired && has_many_errors(health);
     if has_loss(health) || below_quorum(health) > 0 || is_wrong {
         Tone::Bad
-    } else if has_faults(health) || *impairments != Impairments::default() || health.hints > 0 {
+    } else if is_impaired || health.hints + health.recent_errors > 0 {
         Tone::Warn
     } else {
         Tone::Good
     }
+}
+
+/// Returns whether 5% of the recent requests failed. A few fail whenever a node stops.
+const fn has_many_errors(health: &ClusterHealth) -> bool {
+    health.recent_errors > 0 && health.recent_errors * 20 >= health.recent_requests
+}
+
+/// Says how many background requests have failed lately, and what the latest one met with.
+pub(crate) fn failures(table: &NodeTable, health: &ClusterHealth) -> Option<String> {
+    let is_unexplained = health.recent_errors > 0 && below_quorum(health) == 0;
+    let failure = health.last_failure.as_ref().filter(|_| is_unexplained)?;
+    let nodes = list(failure.unavailable.iter().map(|&node| name_of(table, node)));
+    let cause = if failure.is_refused {
+        "was refused, as its replicas were believed to be down".to_owned()
+    } else if nodes.is_empty() {
+        "got too few answers in time".to_owned()
+    } else if failure.is_write {
+        format!(
+            "was a write that could not reach {nodes}. Until a failure is detected, writes still try that node"
+        )
+    } else {
+        format!("could not reach {nodes}")
+    };
+    Some(format!(
+        "{} of the last {} background requests failed. The latest {cause}.",
+        count(health.recent_errors),
+        count(health.recent_requests)
+    ))
 }
 
 fn has_faults(health: &ClusterHealth) -> bool {
@@ -103,11 +132,17 @@ fn availability(health: &ClusterHealth) -> String {
             std::cmp::Ordering::Less => "write quorum",
             std::cmp::Ordering::Equal => "quorum",
         };
+        if health.without_replica == below_quorum(health) {
+            return format!(
+                "{} no replica available.",
+                keys_have(health.without_replica, health)
+            );
+        }
         format!(
             "{} too few replicas for a {quorum}.",
             keys_have(below_quorum(health), health)
         )
-    } else if health.recent_errors > 0 {
+    } else if has_many_errors(health) {
         format!(
             "{} of recent requests failed.",
             percent_of(health.recent_errors, health.recent_requests)
@@ -130,12 +165,12 @@ pub(crate) fn details(health: &ClusterHealth) -> Vec<String> {
     if has_loss(health) && below_quorum(health) > 0 {
         details.push(availability(health));
     }
-    if health.without_replica > 0 {
+    if health.without_replica > 0 && health.without_replica != below_quorum(health) {
         details.push(format!(
             "{} no replica available.",
             keys_have(health.without_replica, health)
         ));
-    } else if health.under_replicated > 0 {
+    } else if health.under_replicated > health.without_replica {
         details.push(format!(
             "{} a replica unavailable.",
             keys_have(health.under_replicated, health)
