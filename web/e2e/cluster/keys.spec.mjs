@@ -27,7 +27,7 @@ async function keepLastChange(cluster) {
   await cluster.finish();
 }
 
-test('the share of dots that move is the share of keys, and the others stay still', { tag: '@long' }, async ({ page, cluster }) => {
+test('the share of dots that move is the share of keys, and the others keep their columns', { tag: '@long' }, async ({ page, cluster }) => {
   const [before, after] = [8, 9].map((nodes) => place(equalNodes(nodes)));
   const moving = Math.round(deserved(after, ([primary]) => primary === 'node-9'));
   const picture = pictureOf(page);
@@ -39,12 +39,15 @@ test('the share of dots that move is the share of keys, and the others stay stil
   expect(await inColumn(picture, 'node-9')).toBe(0);
   const still = await dots(picture, 'column', 'still');
   expect(still).toHaveLength(DOTS - moving);
+  // The columns are scaled again when the old copies are dropped, so positions are not compared.
+  const staying = () => Promise.all(Object.keys(equalNodes(9)).map((node) => inColumn(picture, node, 'still')));
+  const stayed = await staying();
 
   await keepLastChange(cluster);
   await expect(picture).toContainText(`With a new primary: ${moving} of`);
   await landed(picture);
   expect(await inColumn(picture, 'node-9')).toBe(moving);
-  expect(await dots(picture, 'column', 'still')).toEqual(still);
+  expect(await staying()).toEqual(stayed);
   for (const node of Object.keys(equalNodes(8))) {
     const kept = deserved(after, ([primary]) => primary === node);
     const left = deserved(before, ([primary]) => primary === node) - kept;
