@@ -19,7 +19,7 @@ test('keys, copies and moves match an independent count', async ({ cluster }) =>
   await cluster.open({ keys: 'sample' });
   const before = await expectCounts(cluster, equalNodes(8));
   const excess = (Math.max(...(await cluster.column('Keys'))) / 6_250 - 1) * 100;
-  await expect(cluster.summary).toContainText(`${excess.toFixed(1)}% over its fair share`);
+  await expect(cluster.summary).toContainText(`${excess.toFixed(1)}% more primaries than its fair share`);
 
   await cluster.add({ name: 'big', weight: '2.5' });
   await expect(cluster.row('big')).toContainText('joining');
@@ -37,7 +37,7 @@ test('keys, copies and moves match an independent count', async ({ cluster }) =>
   await cluster.finish();
   delete weights['node-3'];
   await expectCounts(cluster, weights);
-  await expect(cluster.summary).toContainText(/big gets the most requests .* its weight is 2\.5/);
+  await expect(cluster.summary).toContainText(/big is the primary for the most requests .* its weight is 2\.5/);
 });
 
 test('changes queue, finish in order, and can be undone and redone', async ({ cluster }) => {
@@ -48,7 +48,7 @@ test('changes queue, finish in order, and can be undone and redone', async ({ cl
   await cluster.select('node-2');
   await cluster.enter('Weight', '2');
   await cluster.enter('Zone', 'east');
-  await expect(cluster.summary).toContainText('2 changes queued');
+  await expect(cluster.summary).toContainText('Queued: Reweight node-2 to 2, and 1 more.');
   await expect(cluster.selected.getByTitle('Queued behind')).toHaveCount(2);
   await cluster.finish();
   await expect(cluster.summary).toContainText('Changing the zone of node-2 transferred no copies');

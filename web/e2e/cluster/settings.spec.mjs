@@ -27,7 +27,7 @@ test('a rebuild is not reported as a move', { tag: '@long' }, async ({ cluster }
   await field.press('Enter');
   await cluster.tab('Nodes');
   await expect(cluster.report).toContainText('750 virtual nodes');
-  await expect(cluster.summary).toContainText('over its fair share');
+  await expect(cluster.summary).toContainText('more primaries than its fair share');
 });
 
 test('a setting reaches a crashed node after its restart, and can be undone', { tag: '@long' }, async ({ cluster }) => {
