@@ -19,6 +19,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
+use ringlab::ring::hash::token;
 use ringlab::ring::{NodeId, NodeSpec, Ring, Weight};
 use ringlab::store::model::pair::Key;
 use ringlab::store::model::settings::Setting;
@@ -36,7 +37,7 @@ use crate::campaign::oracle::{KeyHistory, Oracle};
 use crate::campaign::script::{Action, Choice, Keep, Recipients, Script};
 use crate::campaign::settings_bounds::SettingsBounds;
 use crate::campaign::trial::{Trial, TrialAction};
-use crate::campaign::workload::{ConditionalWrites, Users, key_name};
+use crate::campaign::workload::{ConditionalWrites, OperationRecord, Users, key_name};
 use crate::world::cluster::{Cluster, InitialState, Node, Observed, Startup, WorldOptions};
 use crate::world::fault::Fault as WorldFault;
 use crate::world::network::NetworkFaultCounts;
@@ -320,6 +321,7 @@ impl<'a> Run<'a> {
             TrialAction::FillDisk(node, free, duration) => {
                 self.fill_disk(index, node, free, duration);
             }
+            TrialAction::FailReads(node, outage) => self.fail_reads(node, outage),
             TrialAction::RaceWrites => {
                 self.conditional
                     .start_operation(&mut self.cluster, &mut self.oracle);
@@ -521,7 +523,7 @@ impl<'a> Run<'a> {
     fn guarantees(&self) -> Guarantees {
         let bounds = &self.settings_bounds;
         let quorums_overlap = bounds.quorums_overlap() && !bounds.is_sloppy() && !self.ever_lost;
-        let keeps_siblings = !bounds.may_drop_writes() && self.accepted_loss.is_empty();
+        let keeps_siblings = !bounds.may_drop_writes();
         let settled = self.settled.filter(|_| keeps_siblings);
         let keys = 0..self.trial.setup.rows;
         Guarantees {
@@ -532,6 +534,14 @@ impl<'a> Run<'a> {
                 .map(|row| (key_name(row), row_value(row).to_string()))
                 .collect(),
         }
+    }
+
+    /// Returns the operations on the keys for which no loss was accepted. The guarantees cover those.
+    fn operations_outside_losses(&self) -> Vec<OperationRecord> {
+        let mut operations = self.operations();
+        operations
+            .retain(|operation| !self.accepted_loss.contains(token(operation.key.as_bytes())));
+        operations
     }
 
     fn verdict(mut self) -> Verdict {
@@ -552,6 +562,12 @@ impl<'a> Run<'a> {
             checker.finish(&context, &mut self.findings);
         }
         self.findings.reject_silent_losses(&self.accepted_loss);
+        if self.trial.keeps_every_byte && !self.accepted_loss.is_empty() {
+            let message = "the status advised accepting a loss, although no byte was lost";
+            let now = self.cluster.now();
+            self.findings
+                .report(Check::NoLostUpdate, now, message.into());
+        }
         let dropped = dropped(&context);
         let history = self.cluster.history();
         Verdict {
@@ -559,7 +575,7 @@ impl<'a> Run<'a> {
             history: (history.events(), history.digest()),
             chronicle: OperationHistory {
                 promises: self.guarantees(),
-                deeds: self.operations(),
+                deeds: self.operations_outside_losses(),
             },
             dropped,
             network: self.cluster.network().fault_counts(),

@@ -18,7 +18,7 @@ use crate::campaign::fault::{Fault, NodeIndex};
 use crate::campaign::script::{Action, Choice, Script, Setup};
 use crate::campaign::workload::{HUGE_BYTES, Operation};
 use crate::world::cluster::Startup;
-use crate::world::disk::LogLoss;
+use crate::world::disk::{LogLoss, ReadOutage};
 use crate::world::random::SimRng;
 
 /// Keeps a trial's random numbers independent of its script's.
@@ -55,6 +55,8 @@ pub struct Trial {
     pub(super) has_tight_disks: bool,
     /// Whether requests and messages travel in batches, and nodes compact in the background.
     pub(super) has_batches: bool,
+    /// Whether no fault destroys a byte, so that nothing may be lost whatever the operator accepts.
+    pub(super) keeps_every_byte: bool,
     /// In chronological order.
     pub(super) steps: Vec<(Duration, TrialAction)>,
 }
@@ -87,6 +89,8 @@ pub(super) enum TrialAction {
     LoseLog(NodeIndex, LogLoss, Duration),
     /// Leaves only this many bytes free on a node's disk, for a time.
     FillDisk(NodeIndex, u32, Duration),
+    /// Starts or ends failures of reads, on one disk or else on all.
+    FailReads(Option<NodeIndex>, Option<ReadOutage>),
     /// Reads a key, and then races conditional writes to it.
     RaceWrites,
     /// Kills and restarts a process that holds all nodes.
@@ -106,6 +110,9 @@ impl Trial {
         trial.has_batches = seed % 7 >= 4;
         if seed % 7 == 6 && !trial.has_tight_disks {
             trial.setup.settings.memtable_bytes = SMALL_MEMTABLE_BYTES;
+        }
+        if seed % 8 == 4 {
+            return trial.with_read_outages();
         }
         trial
     }
@@ -256,12 +263,18 @@ impl Trial {
         }
     }
 
-    /// Starts a quarter of the clusters at level 1, and upgrades most of their nodes.
+    /// Starts a quarter of the clusters at level 1, at level 2 or with both, and upgrades most of their
+    /// nodes.
     fn add_upgrades(&mut self, rng: &mut SimRng) {
         let mut old_releases = SortedMap::new();
         if rng.up_to(3) == 0 {
             for node in (0..self.setup.nodes).map(NodeId) {
-                old_releases.insert(node, Level::V1);
+                let level = match self.seed / 8 % 3 {
+                    0 => Level::V1,
+                    1 => Level::V2,
+                    _ => [Level::V1, Level::V2][node.index() % 2],
+                };
+                old_releases.insert(node, level);
                 if rng.up_to(7) > 0 {
                     let upgrade = TrialAction::Upgrade(node, self.draw_downtime(rng) / 4);
                     self.steps.push((self.draw_time(rng), upgrade));
@@ -346,6 +359,7 @@ impl From<&Script> for Trial {
             has_widespread_damage: false,
             has_tight_disks: false,
             has_batches: false,
+            keeps_every_byte: false,
             steps: steps.collect(),
         }
     }
@@ -358,8 +372,10 @@ impl fmt::Display for Trial {
             let spread = self.setup.settings.replication.spread;
             write!(f, ", {} zones, spread {spread:?}", self.zones)?;
         }
-        if matches!(&self.startup, Startup::Server { old_releases } if !old_releases.is_empty()) {
-            f.write_str(", starting at level 1")?;
+        if let Startup::Server { old_releases } = &self.startup
+            && let Some(lowest) = old_releases.values().min()
+        {
+            write!(f, ", starting at level {lowest}")?;
         }
         if self.has_widespread_damage {
             f.write_str(", damage to several nodes")?;
@@ -393,6 +409,11 @@ impl fmt::Display for TrialAction {
             Self::Rezone(node, zone) => write!(f, "operator: move {node} to zone {zone}"),
             Self::LoseLog(node, loss, downtime) => {
                 write!(f, "{loss} of {node}, restart after {downtime:?}")
+            }
+            Self::FailReads(_, None) => f.write_str("let all reads succeed"),
+            Self::FailReads(None, Some(outage)) => write!(f, "fail reads everywhere: {outage:?}"),
+            Self::FailReads(Some(node), Some(outage)) => {
+                write!(f, "fail reads on {node}: {outage:?}")
             }
             Self::RaceWrites => f.write_str("read a key, then race conditional writes"),
             Self::RestartProcess => f.write_str("kill and restart all nodes"),

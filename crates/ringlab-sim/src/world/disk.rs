@@ -9,7 +9,7 @@ use ringlab::store::model::version::Siblings;
 use ringlab::store::protocol::Record;
 
 pub use simulated::{DiskFaultCounts, DiskFaults, MILLION, SimulatedDisk};
-pub(crate) use simulated::{IDENTITY_FILE, LogLoss};
+pub(crate) use simulated::{IDENTITY_FILE, LogLoss, ReadOutage};
 
 /// Latency and throughput of a healthy disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -9,7 +9,7 @@ use ringlab::store::node::StartError;
 
 use crate::world::clock::Strobe;
 use crate::world::cluster::Cluster;
-use crate::world::disk::{DiskFaults, LogLoss};
+use crate::world::disk::{DiskFaults, LogLoss, ReadOutage};
 use crate::world::network::{Degradation, NetworkFault};
 
 /// A change to the environment of the nodes. They are not told, and must cope by themselves.
@@ -57,6 +57,7 @@ pub(crate) enum DiskFault {
     /// Fails appends and syncs.
     WriteErrors(u32),
     ReadErrors(u32),
+    ReadOutage(Option<ReadOutage>),
     FlippedBits(u32),
     MisdirectedWrites(u32),
     LyingSyncs(u32),
@@ -130,6 +131,7 @@ impl Cluster {
             DiskFault::RestorePower => disk.restore_power(),
             DiskFault::WriteErrors(ppm) => (faults.write_error, faults.sync_error) = (ppm, ppm),
             DiskFault::ReadErrors(ppm) => faults.read_error = ppm,
+            DiskFault::ReadOutage(outage) => disk.set_read_outage(outage),
             DiskFault::FlippedBits(ppm) => faults.flipped_bit = ppm,
             DiskFault::MisdirectedWrites(ppm) => faults.misdirected = ppm,
             DiskFault::LyingSyncs(ppm) => faults.lying_sync = ppm,

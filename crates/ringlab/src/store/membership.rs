@@ -71,6 +71,8 @@ pub(crate) struct MembershipState {
     unowned_version: Option<u64>,
     /// The version of a change whose steps or writes this node accepted but no longer has on disk.
     missed_version: Option<u64>,
+    /// The latest settled layout that this node has seen without itself, while it had none of its own.
+    excluded_version: Option<u64>,
     /// Messages that wait for released ranges to be deleted: the latest of each kind.
     held_messages: Vec<(NodeId, MembershipMessage)>,
 }
@@ -108,6 +110,7 @@ impl MembershipState {
             must_report_end: false,
             unowned_version: None,
             missed_version: None,
+            excluded_version: None,
             held_messages: Vec::new(),
         }
     }

@@ -4,6 +4,7 @@
 
 mod admin;
 mod anti_entropy;
+mod bad_sectors;
 mod checkpoints;
 mod clock;
 mod commit;
@@ -52,6 +53,7 @@ use crate::store::tombstone_gc::Collector;
 use crate::time::Instant;
 
 use self::admin::PendingCommand;
+use self::bad_sectors::Probe;
 use self::checkpoints::Checkpoints;
 use self::clock::Reading;
 use self::downtime::Downtime;
@@ -122,6 +124,7 @@ pub struct Node<D = MemoryDisk> {
     anti_entropy: AntiEntropyState,
     tombstone_gc: Collector,
     resync: Resync,
+    probe: Option<Probe>,
     loss_record: LossRecord,
     repair: Repair,
     /// Present while an operator's repair verifies the tables, and restores what is corrupt.
@@ -173,6 +176,7 @@ impl<D: Disk> Node<D> {
             anti_entropy: AntiEntropyState::default(),
             tombstone_gc: Collector::default(),
             resync: Resync::default(),
+            probe: None,
             loss_record: LossRecord::default(),
             repair: Repair::default(),
             scrub: None,
@@ -272,6 +276,9 @@ impl<D: Disk> Node<D> {
 
     /// Handles the loopback messages, acknowledgements and storage errors that an input caused.
     fn finish_input(&mut self, out: &mut Outbox<'_>) {
+        if self.replica.read_failure().is_some() {
+            self.retry_read(out);
+        }
         loop {
             while let Some(message) = out.next_loopback() {
                 self.receive(self.id, message, out);
@@ -365,7 +372,7 @@ impl<D: Disk> Node<D> {
             }
             TimerId::Hints => self.deliver_hints(out),
             TimerId::Step => {
-                if self.level >= Level::V2 {
+                if self.replica.has_safeguards() {
                     self.with_membership(|membership, cx| membership.skip_departed(cx, out));
                     self.membership.remind_followers(out);
                 }
@@ -390,6 +397,8 @@ impl<D: Disk> Node<D> {
             TimerId::Admin => self.handle_command_timeout(out),
             TimerId::Disk => self.run_background_work(out),
             TimerId::Resync => self.handle_resync_timeout(out),
+            // Any input retries a failed read when that is due.
+            TimerId::ReadRetry => {}
         }
     }
 
@@ -469,7 +478,7 @@ impl<D: Disk> Node<D> {
                 self.rejoin_if_listed(&message, out);
                 self.record_confirmation(from, &message);
                 self.confirm_source(from, &message, out);
-                if self.level >= Level::V2 {
+                if self.replica.has_safeguards() {
                     self.with_membership(|membership, cx| {
                         membership.handle_forgotten_change(from, &message, cx, out)
                     });
@@ -477,9 +486,10 @@ impl<D: Disk> Node<D> {
                 let ready = self.with_membership(|membership, cx| {
                     membership.handle_message(from, message, cx, out)
                 });
-                if self.level >= Level::V2 {
+                if self.replica.has_safeguards() {
                     self.membership.resume_forgotten_lead(out);
                 }
+                self.report_lost_nodes(out);
                 self.resume_settings_request(ready, out);
             }
             Message::Gossip {

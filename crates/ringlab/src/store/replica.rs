@@ -12,6 +12,7 @@ mod background_sync;
 mod dedup;
 mod durability;
 pub(super) mod hint_storage;
+mod read_failures;
 mod upkeep;
 mod watermarks;
 
@@ -50,6 +51,8 @@ pub use self::durability::{
     DISK_FULL_RETRY_INTERVAL, RESYNC_RETRY_INTERVAL, WORK_BYTES, WORK_INTERVAL,
 };
 pub(crate) use self::durability::{SLICE_INTERVAL, lsm_settings, millionths, single_token};
+use self::read_failures::ReadFailure;
+pub(crate) use self::read_failures::Retry;
 use self::upkeep::Upkeep;
 pub(crate) use self::watermarks::Watermarks;
 
@@ -94,6 +97,11 @@ pub(crate) struct Replica<D> {
     state: DiskState,
     /// Storage errors to handle after the current input.
     storage_errors: Vec<LsmError>,
+    read_failure: Option<ReadFailure>,
+    /// Whether sectors have been given up in this run, so that further ones are not waited for.
+    has_bad_sectors: bool,
+    /// Whether an error has ended a recount.
+    has_recount_failed: bool,
     /// Ranges in which records may have been lost.
     corrupt_ranges: RangeSet,
     /// See [`Self::is_restored`].
@@ -142,6 +150,9 @@ impl<D: Disk> Replica<D> {
             background_sync: None,
             state: DiskState::Healthy,
             storage_errors: Vec::new(),
+            read_failure: None,
+            has_bad_sectors: false,
+            has_recount_failed: false,
             corrupt_ranges,
             is_restored: false,
             files_to_salvage: SortedSet::new(),
@@ -589,6 +600,19 @@ impl<D: Disk> Replica<D> {
         out.observe(Event::Released { version, load });
         self.append(Record::Released(version), ack, out);
         true
+    }
+
+    /// Gives up all data, after the cluster has gone on without this node. The members may never have
+    /// received some of it, so the files are kept for an operator.
+    pub(crate) fn release_all(&mut self, version: u64, out: &mut Outbox<'_>) {
+        if self.has_safeguards() {
+            let set_aside = self.storage.set_records_aside();
+            if self.ok_or_queue_error(set_aside).is_none() {
+                // The next start tries again.
+                return;
+            }
+        }
+        self.release(&RangeSet::default().complement(), version, None, out);
     }
 
     /// Merges `siblings` into the local record or hint. Returns the log record, or `None` after a

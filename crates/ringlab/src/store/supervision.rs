@@ -27,6 +27,11 @@ pub use self::problems::Problem;
 pub trait NodeReport {
     /// Returns the part of the report that decisions depend on.
     fn summary(&self) -> NodeSummary<'_>;
+
+    /// Returns the ranges of [`Node::read_failure`](crate::store::Node::read_failure).
+    fn unreadable(&self) -> Option<&RangeSet> {
+        None
+    }
 }
 
 /// The state of a node. For one that is not running, this is its last known state.
@@ -195,6 +200,10 @@ impl<R: NodeReport> ClusterState<R> {
         Some(self.reports.get(&id)?.summary()).filter(|node| node.is_running)
     }
 
+    fn unreadable(&self, id: NodeId) -> Option<&RangeSet> {
+        self.reports.get(&id)?.unreadable()
+    }
+
     fn all_running(&self) -> impl Iterator<Item = (NodeId, NodeSummary<'_>)> {
         let nodes = self
             .reports
@@ -214,7 +223,10 @@ impl<R: NodeReport> ClusterState<R> {
             has_layout: node.layout.is_some(),
             is_full: node.is_disk_full,
             is_low_on_space: node.is_low_on_space,
-            missing: node.incomplete.clone(),
+            missing: match self.unreadable(id) {
+                Some(unreadable) => node.incomplete.union(unreadable),
+                None => node.incomplete.clone(),
+            },
             // An operator may have accepted the loss since a node stopped.
             possibly_lost: if node.is_running {
                 node.possibly_lost.clone()

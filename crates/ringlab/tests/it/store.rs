@@ -5,6 +5,7 @@ mod batches;
 mod cluster;
 mod conditions;
 mod expiry;
+mod last_copy;
 mod membership;
 mod possible_loss;
 mod refill;

@@ -18,8 +18,12 @@ pub(super) struct Layouts {
     stages: BTreeMap<NodeId, (Stage, Option<NodeId>)>,
     active: Option<ActiveChange>,
     begun: BTreeSet<u64>,
-    /// The nodes that have been wiped or restored.
-    damaged: BTreeSet<NodeId>,
+    /// The nodes that have been wiped or restored, and have not caught up since.
+    lagging: BTreeSet<NodeId>,
+    /// The nodes that have taken a step towards each version, and have kept their disks since.
+    holders: BTreeMap<u64, BTreeSet<NodeId>>,
+    /// The versions that wipes and restores have erased from every node that had reached them.
+    erased: BTreeSet<u64>,
     /// Each node's commit or abort decision, by version and planner. Two changes to the same
     /// version always have different planners.
     decided: BTreeMap<(u64, NodeId), BTreeMap<NodeId, Step>>,
@@ -80,7 +84,7 @@ impl Layouts {
             // A node whose disk lost the outcome is back in the change until a peer corrects it.
             let tolerated = usize::from(context.lost_by.is_some());
             let nodes = context.cluster.nodes();
-            let is_excused = |id| change.lost.contains(&id) || self.damaged.contains(&id);
+            let is_excused = |id| change.lost.contains(&id) || self.lagging.contains(&id);
             let participants = nodes.filter(|node| !is_excused(node.id()));
             let layouts = participants.filter_map(Node::layout);
             layouts.filter(|layout| is_in_change(layout)).count() <= tolerated
@@ -95,10 +99,13 @@ impl Layouts {
         // A version is free again if restores have erased it from every node.
         let has_reached = |layout: &Layout| layout.stage().version >= version;
         let mut peers = context.cluster.nodes().filter(|node| node.id() != leader);
-        if self.damaged.len() > 1 && !peers.any(|node| node.layout().is_some_and(has_reached)) {
+        if self.erased.contains(&version)
+            && !peers.any(|node| node.layout().is_some_and(has_reached))
+        {
             self.begun.retain(|&begun| begun < version);
             self.decided.retain(|&(decided, _), _| decided < version);
         }
+        self.erased.remove(&version);
         if !self.begun.insert(version) {
             let message = format!("two changes target layout {version}");
             violations.report(Check::OneChangeAtATime, context.now(), message);
@@ -185,7 +192,12 @@ impl Invariant for Layouts {
             }
             // A change ceases to exist if its leader is wiped before any other node has stored it.
             Observed::Wiped(node) => {
-                self.damaged.insert(*node);
+                self.lagging.insert(*node);
+                for (&version, holders) in &mut self.holders {
+                    if holders.remove(node) && holders.is_empty() {
+                        self.erased.insert(version);
+                    }
+                }
                 let knows = |other: &Node| {
                     let change = other.layout().and_then(Layout::change);
                     other.id() != *node && change.is_some_and(|change| change.leader == *node)
@@ -215,6 +227,13 @@ impl Invariant for Layouts {
                         && change.version == layout.stage().version
                     {
                         change.lost.extend(lead.lost.iter().copied());
+                    }
+                    let stage = layout.stage();
+                    self.holders.entry(stage.version).or_default().insert(*id);
+                    if context.layouts().all(|other| other.stage() <= stage)
+                        && stage.step == Step::Released
+                    {
+                        self.lagging.remove(id);
                     }
                     self.check_stage(*id, layout, context, violations);
                     self.check_decision(*id, layout, context, violations);

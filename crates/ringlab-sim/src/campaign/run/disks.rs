@@ -1,4 +1,4 @@
-//! Disks that fill up or lose their logs, and how much a node writes to fill its disk again.
+//! Disks that fill up, fail reads or lose their logs, and how much a node writes to fill its disk again.
 
 use std::time::Duration;
 
@@ -11,8 +11,8 @@ use super::rows::TIGHT_DATA_BYTES;
 use super::{Run, START_TIME};
 use crate::campaign::checker::Check;
 use crate::campaign::fault::{ActiveFault, NodeIndex};
-use crate::world::cluster::Observed;
-use crate::world::disk::{DiskFaultCounts, LogLoss};
+use crate::world::cluster::{Node, Observed};
+use crate::world::disk::{DiskFaultCounts, LogLoss, ReadOutage};
 use crate::world::fault::{DiskFault, Fault};
 
 /// The most that a node may write to get its data, as a multiple of that data.
@@ -90,6 +90,18 @@ impl Run<'_> {
         if is_reliable && self.cluster.is_up(node) && !self.failed.contains(&node) {
             self.cluster.inject(Fault::LoseLog(node, loss));
             self.restart_after(step, node, downtime);
+        }
+    }
+
+    /// Starts or ends an outage on the disk at `index`, or else on all.
+    pub(super) fn fail_reads(&mut self, index: Option<NodeIndex>, outage: Option<ReadOutage>) {
+        let nodes: Vec<NodeId> = match index {
+            Some(index) => vec![self.node_at(index)],
+            None => self.cluster.nodes().map(Node::id).collect(),
+        };
+        for node in nodes {
+            self.cluster
+                .inject(Fault::Disk(node, DiskFault::ReadOutage(outage)));
         }
     }
 

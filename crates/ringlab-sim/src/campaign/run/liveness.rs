@@ -38,6 +38,7 @@ impl Run<'_> {
         for ongoing in std::mem::take(&mut self.ongoing).into_values() {
             ongoing.end(&mut self.cluster);
         }
+        self.fail_reads(None, None);
         self.process_observations();
         self.cluster.network_mut().heal();
         let nodes: Vec<NodeId> = self.cluster.nodes().map(Node::id).collect();
@@ -66,6 +67,10 @@ impl Run<'_> {
         if self.victim.is_some() && !self.run_anti_entropy(0) {
             return;
         }
+        // Exchanges fail while a node waits to see whether a sector stays unreadable.
+        if self.may_have_bad_sectors() && !self.run_anti_entropy(0) {
+            return;
+        }
         self.data_was_lost = false;
         self.rested = Some(self.cluster.now().since(healed));
         if !self.exercise_tombstone_gc() {
@@ -75,6 +80,12 @@ impl Run<'_> {
         if self.run_anti_entropy(VERIFY_ROUNDS) {
             self.read_final_state();
         }
+    }
+
+    fn may_have_bad_sectors(&self) -> bool {
+        let disk = self.victim.and_then(|victim| self.cluster.disk(victim));
+        self.cluster.is_server()
+            && disk.is_some_and(|disk| disk.borrow().fault_counts().flipped_bits > 0)
     }
 
     /// Exercises tombstone GC if the grace period fits into a run, and returns whether the cluster
@@ -187,9 +198,6 @@ impl Run<'_> {
     fn settle(&mut self, mut from: Instant) -> bool {
         while let Some(message) = self.pending_work() {
             let now = self.cluster.now();
-            if now.since(from) > SETTLE_TIMEOUT && self.upgrade_stuck_leader() {
-                from = now;
-            }
             if now.since(from) > SETTLE_TIMEOUT && self.ever_lost && !self.is_victim_abandoned {
                 (self.dead, self.is_victim_abandoned, from) = (self.victim, true, now);
             }

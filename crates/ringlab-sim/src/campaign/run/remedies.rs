@@ -1,11 +1,10 @@
 //! The operator once all faults have ended, who does what the status advises and nothing else.
 
 use ringlab::ring::NodeId;
+use ringlab::store::AdminCommand;
 use ringlab::store::supervision::{NodeReport, Problem};
-use ringlab::store::{AdminCommand, Level};
 
 use super::Run;
-use crate::world::cluster::Node;
 use crate::world::fault::Fault;
 
 impl Run<'_> {
@@ -29,21 +28,13 @@ impl Run<'_> {
                 // Every node but the dead one has been started, and the disks have room for the data.
                 Problem::Down | Problem::DiskFull | Problem::LowOnSpace => {}
                 Problem::Verifying | Problem::Refilling => {}
+                // Reads no longer fail, except of bad sectors, and one node always keeps its layout.
+                Problem::Unreadable | Problem::AllEmpty => {}
             }
         }
         if let Some((node, _)) = warning {
             self.accept_loss(node);
         }
-    }
-
-    /// Upgrades the leader of a stuck change if it runs an old release, and returns whether it did.
-    /// Old releases wait forever in some states that this one resolves.
-    pub(super) fn upgrade_stuck_leader(&mut self) -> bool {
-        let is_stuck =
-            |node: &&Node| node.level() < Level::LATEST && !node.awaited_nodes().is_empty();
-        let leader = self.cluster.nodes().find(is_stuck).map(Node::id);
-        let leader = leader.filter(|&id| self.cluster.is_server() && self.cluster.is_up(id));
-        leader.map(|id| self.upgrade(id)).is_some()
     }
 
     fn upgrade(&mut self, node: NodeId) {
@@ -107,8 +98,7 @@ impl Run<'_> {
                     self.cluster.replace(leader, dead, replacement);
                 }
             }
-            Ok(None) | Err(_) => return,
+            Ok(None) | Err(_) => {}
         }
-        self.accepted_loss = self.accepted_loss.union(&at_risk);
     }
 }

@@ -60,6 +60,10 @@ impl NodeReport for Report<'_> {
             outdated_peers: &self.outdated_peers,
         }
     }
+
+    fn unreadable(&self) -> Option<&RangeSet> {
+        self.node.read_failure().map(|(_, ranges)| ranges)
+    }
 }
 
 impl Run<'_> {

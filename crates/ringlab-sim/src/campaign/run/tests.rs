@@ -15,7 +15,7 @@ use ringlab::store::{Level, PeerMessage};
 use super::*;
 use crate::campaign::history_checker::check_history;
 use crate::campaign::injected_bug::InjectedBug;
-use crate::campaign::workload::{OperationData, OperationRecord, OperationStatus};
+use crate::campaign::workload::{OperationData, OperationStatus};
 use crate::world::fault::ClockFault;
 
 /// The recorded history digests of the first seeds, one per line.
@@ -247,11 +247,19 @@ fn seeds_that_once_failed_pass() {
         778_098_304,
         779_045_505,
         898_283_231,
+        898_421_965,
     ] {
         // Batches change the timing that these failures depend on.
         let trial = Trial::without_batches(seed);
         assert_eq!(trial.run(&Keep::All).violations, [], "seed {seed}");
     }
+}
+
+/// The node has the id of one that the change removed, and an empty disk.
+#[test]
+fn empty_node_ignores_a_finished_change_from_a_restored_leader() {
+    let keep: Keep = "25-26,71,136".parse().unwrap();
+    assert_eq!(Trial::from_seed(898_421_965).run(&keep).violations, []);
 }
 
 #[test]

@@ -1,15 +1,16 @@
-//! Variants of a trial that test recovery: damage to several nodes, nearly full disks and a wrong
-//! wall clock.
+//! Variants of a trial that test recovery: damage to several nodes, failing reads, nearly full disks
+//! and a wrong wall clock.
 
 use std::time::Duration;
 
 use ringlab::store::model::settings::{Setting, Strictness};
 
-use super::{SALT, Trial, TrialAction, draw_log_loss, draw_node};
+use super::{SALT, SMALL_MEMTABLE_BYTES, Trial, TrialAction, draw_log_loss, draw_node};
 use crate::campaign::fault::{Fault, NodeIndex};
 use crate::campaign::script::{Action, Choice, MembershipAction};
 use crate::campaign::workload::{Operation, Size};
 use crate::world::cluster::Startup;
+use crate::world::disk::ReadOutage;
 use crate::world::random::SimRng;
 
 /// The most that a wrong wall clock is off by.
@@ -33,6 +34,41 @@ impl Trial {
                 let delay = self.draw_downtime(&mut rng) / 4;
                 self.add_damage((at + delay).min(self.setup.span), &mut rng);
             }
+        }
+        self.steps.sort_by_key(|(at, _)| *at);
+        self
+    }
+
+    /// Fails reads on one disk or on all at once, briefly or for most of the run, and drops the faults
+    /// that destroy data. A small memtable makes sure that there are tables to read.
+    pub(super) fn with_read_outages(mut self) -> Self {
+        let mut rng = SimRng::new(self.seed ^ SALT.rotate_left(32));
+        self.keeps_every_byte = true;
+        self.setup.settings.memtable_bytes = SMALL_MEMTABLE_BYTES;
+        self.steps.retain(|(_, action)| match action {
+            TrialAction::Script(Action::Fault(fault, _)) => fault.data_loss_target().is_none(),
+            TrialAction::Refill(..) | TrialAction::Restore { .. } | TrialAction::LoseLog(..) => {
+                false
+            }
+            _ => true,
+        });
+        for _ in 0..=rng.up_to(1) {
+            let kinds = [
+                ReadOutage::AllFiles,
+                ReadOutage::Tables,
+                ReadOutage::Sectors,
+            ];
+            let outage = kinds[rng.up_to(2) as usize];
+            let node = (rng.up_to(1) == 0).then(|| draw_node(&mut rng));
+            let from = self.draw_time(&mut rng);
+            let until = from + self.draw_downtime(&mut rng) * 2;
+            self.steps.extend([
+                (from, TrialAction::FailReads(node, Some(outage))),
+                (
+                    until.min(self.setup.span),
+                    TrialAction::FailReads(None, None),
+                ),
+            ]);
         }
         self.steps.sort_by_key(|(at, _)| *at);
         self

@@ -131,6 +131,18 @@ pub struct SimulatedDisk {
     takes_tasks: bool,
     /// Pending flush or compaction work. There is no real thread, so `finish_task` runs it.
     task: Option<Box<Task>>,
+    read_outage: Option<ReadOutage>,
+}
+
+/// Reads that fail for a time, although every byte is intact.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum ReadOutage {
+    /// No file can be opened or read.
+    AllFiles,
+    /// No table can, as when another user owns them.
+    Tables,
+    /// The first block of each table fails.
+    Sectors,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -177,6 +189,7 @@ impl SimulatedDisk {
             syncing: None,
             takes_tasks: false,
             task: None,
+            read_outage: None,
         }
     }
 
@@ -198,6 +211,10 @@ impl SimulatedDisk {
     #[cfg(test)]
     pub(crate) const fn has_task(&self) -> bool {
         self.task.is_some()
+    }
+
+    pub(crate) const fn set_read_outage(&mut self, outage: Option<ReadOutage>) {
+        self.read_outage = outage;
     }
 
     /// Deletes all files and restores the power.
@@ -573,6 +590,18 @@ impl Disk for SimulatedDisk {
             .set(self.reads.get() + u64::from(name != IDENTITY_FILE));
         self.maybe_fail(name, Operation::Read, self.faults.read_error)?;
         let file = self.file(name)?;
+        let is_out = self.read_outage.is_some_and(|outage| match outage {
+            ReadOutage::AllFiles => true,
+            ReadOutage::Tables => name.ends_with(TABLE_SUFFIX),
+            ReadOutage::Sectors => name.ends_with(TABLE_SUFFIX) && offset == 0,
+        });
+        if is_out {
+            return Err(failed(
+                Operation::Read,
+                name,
+                "an outage of the simulated disk",
+            ));
+        }
         let read = offset as usize..offset as usize + bytes.len();
         if file.unreadable.iter().any(|at| read.contains(at)) {
             return Err(failed(Operation::Read, name, "a bad sector"));

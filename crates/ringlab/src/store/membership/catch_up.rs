@@ -1,7 +1,7 @@
 //! Catches up with a settled layout received from a peer.
 //!
 //! A node falls behind if a change ended without it or its disk lost some steps. If the new layout
-//! excludes it, it stops serving requests, deletes its data and delivers its remaining hints.
+//! excludes it, it stops serving requests, sets its data aside and delivers its remaining hints.
 
 use crate::ring::NodeId;
 use crate::store::model::pair::Key;
@@ -147,6 +147,9 @@ impl MembershipState {
     ) {
         let step = Step::Released;
         let Some(local) = self.layout.as_ref().map(Layout::stage) else {
+            if cx.replica.has_safeguards() && placement.ring.node(self.id).is_none() {
+                self.excluded_version = self.excluded_version.max(Some(version));
+            }
             return;
         };
         if local >= (Stage { version, step }) {
@@ -267,7 +270,7 @@ impl MembershipState {
         self.update_gossip_peers(cx, out);
     }
 
-    /// Leaves the cluster and deletes all replica data. From now on the node only delivers hints.
+    /// Leaves the cluster and gives up all replica data. From now on the node only delivers hints.
     fn leave(
         &mut self,
         version: u64,
@@ -290,7 +293,6 @@ impl MembershipState {
         self.update_gossip_peers(cx, out);
         let owners = |key: &Key| placement.replicas(key.token()).to_vec();
         cx.replica.retarget_hints(owners, out);
-        let everything = RangeSet::default().complement();
-        cx.replica.release(&everything, version, None, out);
+        cx.replica.release_all(version, out);
     }
 }

@@ -44,6 +44,10 @@ impl MembershipState {
         let Some(layout) = &self.layout else {
             return;
         };
+        if self.state == NodeState::Removed && replica.has_safeguards() {
+            // Whatever is left could not be set aside, and may be the last copy.
+            return;
+        }
         let stage = layout.stage();
         let deleted = self.is_cleanup_due(stage, replica)
             && retain_ranges(replica, &allowed_ranges(self.id, layout));

@@ -118,6 +118,12 @@ impl MembershipState {
             version: change.version,
             step: Step::Announced,
         };
+        let was_removed = self.excluded_version >= Some(change.version)
+            && change.before.ring.node(self.id).is_some();
+        if was_removed && self.layout.is_none() {
+            // A restored peer is repeating a change from before this node's id left the cluster.
+            return;
+        }
         self.abandon_if_superseded(&change, cx, out);
         if self.conflicts_with(&change) {
             return;

@@ -1,4 +1,4 @@
-//! Tracks where a recovery may have lost acknowledged writes, until an operator accepts the loss.
+//! Tracks where a recovery or the removal of dead nodes may have lost acknowledged writes, until an operator accepts the loss.
 //!
 //! The members gossip their [`LossLog`], so that a report outlives the node that made it. Each keeps
 //! the log in a file of its own, which survives the loss of the journal.
@@ -6,8 +6,10 @@
 use std::time::Duration;
 
 use crate::ring::NodeId;
+use crate::ring::hash::token;
 use crate::sorted::SortedSet;
 use crate::store::model::level::Level;
+use crate::store::protocol::layout::{Layout, PossibleDataLoss, Step};
 use crate::store::protocol::loss_log::LossLog;
 use crate::store::protocol::outbox::Outbox;
 use crate::store::protocol::{Message, NodeState, TimerId};
@@ -38,6 +40,8 @@ pub(super) struct LossRecord {
     is_unsaved: bool,
     /// The peers that are known to have the open reports.
     informed: SortedSet<NodeId>,
+    /// The last change whose lost nodes have been considered in this run.
+    checked_version: Option<u64>,
 }
 
 impl LossRecord {
@@ -77,9 +81,9 @@ pub(crate) fn stored_possible_loss(disk: &impl Disk) -> Result<Option<PossibleLo
 }
 
 impl<D: Disk> Node<D> {
-    /// Returns what the recoveries of any member may have lost, until an operator
-    /// [accepts it](crate::store::AdminCommand::AcceptDataLoss). Only a node above level 1 notices a
-    /// loss, and only nodes above level 2 tell each other.
+    /// Returns what recoveries and removals may have lost, until an operator
+    /// [accepts it](crate::store::AdminCommand::AcceptDataLoss). Only a node that was started by
+    /// [`Node::create`] or [`Node::recover`] notices a loss, and only nodes above level 2 tell each other.
     #[must_use]
     pub const fn possible_loss(&self) -> Option<&PossibleLoss> {
         self.loss_record.loss.as_ref()
@@ -94,6 +98,33 @@ impl<D: Disk> Node<D> {
             );
             self.loss_record
                 .update(|log| log.report(id, ranges, Some(before)));
+            self.publish_loss_log(out);
+        }
+    }
+
+    /// Reports the ranges whose writes may exist only on the nodes that a committed change gives up.
+    /// Every member does so, under the same ID, because any of them may fail next.
+    pub(super) fn report_lost_nodes(&mut self, out: &mut Outbox<'_>) {
+        let is_committed =
+            |layout: &&Layout| matches!(layout.stage().step, Step::Committed | Step::Retired);
+        let layout = self.membership.layout().filter(is_committed);
+        let Some(change) = layout.and_then(Layout::change) else {
+            return;
+        };
+        let checked = self.loss_record.checked_version.replace(change.version);
+        if checked == Some(change.version) || !self.replica.has_safeguards() {
+            return;
+        }
+        let PossibleDataLoss {
+            of_all,
+            of_a_quorum,
+        } = change.possible_data_loss();
+        let ranges = of_all.union(&of_a_quorum);
+        let id = token(&change.version.to_le_bytes()).0;
+        let mut log = self.loss_record.log.clone();
+        if !ranges.is_empty() && log.report_once(id, ranges, self.expiry_clock(out.now) / 1000 + 1)
+        {
+            self.loss_record.update(|stored| *stored = log);
             self.publish_loss_log(out);
         }
     }

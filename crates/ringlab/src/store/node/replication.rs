@@ -229,7 +229,7 @@ impl<D: Disk> Node<D> {
         if intended.is_some() {
             return self.replica.can_read();
         }
-        let is_sender_ahead = self.level >= Level::V2 && stage > layout.stage();
+        let is_sender_ahead = self.replica.has_safeguards() && stage > layout.stage();
         self.replica.can_serve(key.token())
             && (!is_sender_ahead || layout.serves(self.id, key.token()))
     }

@@ -117,6 +117,16 @@ impl<D: Disk> Node<D> {
         self.storage().engine().quarantined_files()
     }
 
+    /// Returns the names of all files that are kept for an operator: the corrupt ones, and those that
+    /// may hold records which the cluster lacks. The node never deletes them.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the disk's files cannot be listed.
+    pub fn set_aside_files(&self) -> Result<Vec<String>, DiskError> {
+        self.storage().engine().set_aside_files()
+    }
+
     /// Serves the unrecoverable ranges again. Returns `false` if there are none.
     pub(super) fn accept_loss(&mut self, out: &mut Outbox<'_>) -> bool {
         let lost = std::mem::take(&mut self.resync.unrecoverable);
@@ -228,6 +238,9 @@ impl<D: Disk> Node<D> {
         else {
             return;
         };
+        if self.handle_probe_reply(from, number, until, out) {
+            return;
+        }
         let (is_intact, number) = (number & INCOMPLETE == 0, number & !INCOMPLETE);
         let has_second_pass = self.checkpoints.journaled.may_resurrect
             && self
@@ -241,7 +254,7 @@ impl<D: Disk> Node<D> {
         source.pending = None;
         // The first of two passes only finds out which ranges are intact. The second stores the records.
         let is_stored = has_second_pass || self.replica.repair(cells, None, out);
-        if !is_stored && self.level >= Level::V2 {
+        if !is_stored && self.replica.has_safeguards() {
             // The next attempt starts with this page.
             self.resync.refused_at = Some(out.now);
             return out.set_timer(TimerId::Resync, out.now + SPACE_POLL_INTERVAL);
@@ -313,7 +326,7 @@ impl<D: Disk> Node<D> {
             // The rewrite is about to drop blocks, which is safe only in corrupt ranges.
             return schedule_resync(out);
         }
-        if self.level >= Level::V2 {
+        if self.replica.has_safeguards() {
             let doubtful = self.take_doubtful_ranges();
             self.note_possible_loss(&doubtful, out);
         }
@@ -395,7 +408,7 @@ impl<D: Disk> Node<D> {
 ///
 /// The new placement counts from the announcement on, because this node may have forgotten that the
 /// change has got further.
-fn written_placements(layout: &Layout) -> impl Iterator<Item = &Placement> {
+pub(super) fn written_placements(layout: &Layout) -> impl Iterator<Item = &Placement> {
     let step = layout.stage().step;
     let before = Some(layout.last_settled().1).filter(|_| step != Step::Retired);
     let change = layout.change().filter(|_| step != Step::Withdrawn);
@@ -404,7 +417,7 @@ fn written_placements(layout: &Layout) -> impl Iterator<Item = &Placement> {
 
 /// Returns the ranges of which each node should have a full copy. A new owner has one from the
 /// commit on, and an old owner until its placement is retired.
-fn complete_copies(layout: &Layout) -> SortedMap<NodeId, RangeSet> {
+pub(super) fn complete_copies(layout: &Layout) -> SortedMap<NodeId, RangeSet> {
     let placement = match (layout.stage().step, layout.change()) {
         (Step::Committed, _) => return owners(layout),
         (Step::Retired, Some(change)) => &change.after,

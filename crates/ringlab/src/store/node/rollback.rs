@@ -61,19 +61,19 @@ impl<D: Disk> Node<D> {
     pub(super) fn may_have_missed_commit(&self, stage: Stage) -> bool {
         let is_restored =
             self.replica.is_restored() || self.restored_version == Some(stage.version);
-        self.level >= Level::V2 && stage.step == Step::Announced && is_restored
+        self.replica.has_safeguards() && stage.step == Step::Announced && is_restored
     }
 
     /// Starts the node, after verifying its disk if it has run before.
     pub(super) fn verify_and_start(&mut self, out: &mut Outbox<'_>) {
         self.started_at = out.now;
-        if self.level < Level::V2 {
-            return self.start(out);
-        }
         if self.replica.was_ever_reset() {
             // The journal does not say when that happened, so it may have been during this change.
             let change = self.layout().and_then(Layout::change);
             self.restored_version = change.map(|change| change.version);
+        }
+        if self.level < Level::V2 {
+            return self.start(out);
         }
         self.verification = Some(Verification::default());
         self.update_witnesses(out);

@@ -8,7 +8,6 @@ use crate::store::membership::MembershipState;
 use crate::store::membership::ownership::{allowed_ranges, owned_ranges};
 use crate::store::membership::recovery::schedule_resync;
 use crate::store::model::config::VersionedConfig;
-use crate::store::model::level::Level;
 use crate::store::model::pair::Key;
 use crate::store::model::settings::{Epoch, SettingError, VersionedSettings};
 use crate::store::model::version::{Actor, Siblings};
@@ -177,6 +176,8 @@ impl<D: Disk> Node<D> {
     /// - A node that was removed while down does not deliver expired hints.
     /// - Last-writer-wins orders concurrent writes by time.
     /// - A log that was deleted, truncated or corrupted at its end is detected and reported.
+    /// - A file that cannot be read is kept and retried, and one that the manifest does not list is
+    ///   deleted only if its records are stored elsewhere on the disk.
     /// - The node starts on a full disk, refuses puts before it fills, and reclaims dead space.
     ///
     /// # Errors
@@ -392,6 +393,10 @@ impl<D: Disk> Node<D> {
         let held = preloaded_ranges(id, &recovered, layout.as_ref());
         let is_over = |layout: &&Layout| recovered.unowned_version <= Some(layout.stage().version);
         if let Some(layout) = layout.as_ref().filter(is_over) {
+            let is_removed = layout.change().is_none() && !layout.has(id);
+            if is_removed && options.is_some() {
+                storage.set_records_aside()?;
+            }
             // A crash may have interrupted the deletion of unowned ranges.
             storage.try_release(&allowed_ranges(id, layout).complement())?;
         }
@@ -417,9 +422,7 @@ impl<D: Disk> Node<D> {
         node.checkpoints = Checkpoints::recover(recovered.checkpoints);
         if let Some(options) = options {
             node.replica.start_upkeep();
-            if options.level >= Level::V2 {
-                node.replica.commit_recovery();
-            }
+            node.replica.commit_recovery();
             node.recovery_loss = loss;
             let disk = node.storage().engine().disk();
             node.loss_record =
@@ -440,7 +443,7 @@ impl<D: Disk> Node<D> {
         if self.options.is_some() && self.replica.corrupt_ranges().complement().is_empty() {
             self.replica.mark_restored(out);
         }
-        self.replica.skip_duplicates(self.level >= Level::V2);
+        self.replica.skip_duplicates(self.replica.has_safeguards());
         out.observe(Event::State(self.membership.state()));
         self.with_membership(|membership, cx| membership.update_gossip_peers(cx, out));
         self.apply_initial_settings(out);
@@ -492,15 +495,20 @@ fn describe_loss(corrupt: &[Corruption], disk: &impl Disk) -> Option<String> {
 }
 
 /// Scans the engine to count its records. Corrupt ranges are passed to `record_corruption` before
-/// they are removed. If there is no space for that, `may_defer` leaves it to the running node.
+/// they are removed. If there is no space for that or a read fails, `may_defer` leaves it to the
+/// running node.
 fn count_records<D: Disk>(
     engine: Lsm<D>,
     may_defer: bool,
     record_corruption: impl FnMut(RangeSet, &mut D) -> Result<(), DiskError>,
 ) -> Result<Storage<Lsm<D>>, LsmError> {
     let mut storage = Storage::uncounted(engine);
-    match count_and_salvage(&mut storage, record_corruption) {
-        Err(LsmError::Disk(DiskError::Full)) if may_defer => storage.start_recount(),
+    match count_and_salvage(&mut storage, may_defer, record_corruption) {
+        Err(LsmError::Disk(error))
+            if may_defer && (error == DiskError::Full || error.unreadable_file().is_some()) =>
+        {
+            storage.start_recount();
+        }
         counted => counted?,
     }
     Ok(storage)
@@ -508,6 +516,7 @@ fn count_records<D: Disk>(
 
 fn count_and_salvage<D: Disk>(
     storage: &mut Storage<Lsm<D>>,
+    may_defer: bool,
     mut record_corruption: impl FnMut(RangeSet, &mut D) -> Result<(), DiskError>,
 ) -> Result<(), LsmError> {
     let mut lost = RangeSet::default();
@@ -518,6 +527,11 @@ fn count_and_salvage<D: Disk>(
                 let mut result = Err(LsmError::Damaged(corruption));
                 // The same file may contain more corrupt blocks.
                 while let Err(LsmError::Damaged(corruption)) = result {
+                    if may_defer && storage.engine().is_block_intact(&corruption)? {
+                        // The block failed to read for a moment, and may do so again.
+                        storage.start_recount();
+                        return Ok(());
+                    }
                     record_corruption(corruption.range.into(), storage.engine_mut().disk_mut())?;
                     lost = lost.union(&corruption.range.into());
                     result = storage

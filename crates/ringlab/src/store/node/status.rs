@@ -120,12 +120,13 @@ impl<D: Disk> Node<D> {
         self.replica.hints().len()
     }
 
-    /// Returns `false` if the disk is low on space, is full or has failed, or if any range is waiting
-    /// for a resync.
+    /// Returns `false` if the disk is low on space, is full or has failed, if a file cannot be read, or
+    /// if any range is waiting for a resync.
     #[must_use]
     pub fn is_storage_healthy(&self) -> bool {
         self.replica.is_storage_healthy()
             && !self.is_low_on_space()
+            && self.replica.read_failure().is_none()
             && self.replica.corrupt_ranges().is_empty()
     }
 

@@ -68,6 +68,15 @@ impl LossLog {
         self.open.push(report);
     }
 
+    /// Opens a report that several nodes make alike, unless its `id` is known. Returns whether it did.
+    pub(crate) fn report_once(&mut self, id: u64, ranges: RangeSet, before: u64) -> bool {
+        let is_new = !self.knows(id);
+        if is_new {
+            self.open.push(Report { id, ranges, before });
+        }
+        is_new
+    }
+
     pub(crate) fn close_all(&mut self) {
         for report in std::mem::take(&mut self.open) {
             self.close(report.id);

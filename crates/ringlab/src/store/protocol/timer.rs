@@ -61,4 +61,6 @@ pub(crate) enum TimerId {
     LossLog,
     /// The deadline of all requests from batches that expire at this time.
     SharedDeadline(Instant),
+    /// The next attempt to read a file that has failed.
+    ReadRetry,
 }

@@ -5,7 +5,7 @@
 //!
 //! - A full disk suspends writes until space is available.
 //! - Corruption affects only the ranges involved, which are resynced from other replicas.
-//! - A failed read affects only the operation that issued it.
+//! - A failed read affects only the operation that issued it, and is [retried](super::read_failures).
 //! - Any other failure leaves the disk's contents uncertain, so the node stops serving as a replica
 //!   until it restarts.
 
@@ -316,15 +316,24 @@ impl<D: Disk> Replica<D> {
         }
         for queued in std::mem::take(&mut self.storage_errors) {
             match queued {
-                LsmError::Damaged(corruption) => self.handle_corruption(corruption, out),
+                LsmError::Damaged(corruption) => {
+                    let is_certain = !self.has_safeguards()
+                        || corruption.part != Part::Block
+                        || self.files_to_salvage.contains(&corruption.file);
+                    if is_certain || self.confirm_corruption(&corruption, out) {
+                        self.handle_corruption(corruption, out);
+                    }
+                }
                 LsmError::Malformed(token) if self.to_erase.insert(token) => {
                     let reason = LsmError::Malformed(token).to_string();
                     self.mark_corrupt(&single_token(token), reason, out);
                 }
                 LsmError::Malformed(_) => {}
                 LsmError::Disk(DiskError::Full) => self.handle_disk_full(out),
-                // A failed read may be transient, and no reply was based on it.
-                LsmError::Disk(error @ DiskError::Failed { .. }) if !self.is_uncertain(&error) => {}
+                LsmError::Disk(error) if !self.is_uncertain(&error) => {
+                    let file = error.unreadable_file().unwrap_or_default().to_owned();
+                    self.note_read_failure(error, &file, None, out);
+                }
                 error => self.mark_failed(&error, out),
             }
         }
@@ -393,7 +402,11 @@ impl<D: Disk> Replica<D> {
     }
 
     fn continue_recount(&mut self, out: &mut Outbox<'_>) {
+        if self.read_failure.is_some() {
+            return;
+        }
         let counted = self.storage.continue_recount(SLICE_BYTES);
+        self.has_recount_failed = counted.is_err();
         if self.ok_or_queue_error(counted) == Some(Work::More) {
             self.schedule_slice(out);
         }
@@ -409,10 +422,7 @@ impl<D: Disk> Replica<D> {
 
     /// Returns whether `error` leaves the disk's contents uncertain.
     fn is_uncertain(&self, error: &DiskError) -> bool {
-        use crate::store::storage::disk::Operation;
-        let reads = |operation| matches!(operation, Operation::Read);
-        let read = matches!(error, DiskError::Failed { operation, .. } if reads(*operation));
-        !read || self.storage.engine().is_stopped()
+        error.unreadable_file().is_none() || self.storage.engine().is_stopped()
     }
 
     fn mark_failed(&mut self, error: &LsmError, out: &mut Outbox<'_>) {
@@ -426,7 +436,7 @@ impl<D: Disk> Replica<D> {
         }
     }
 
-    fn handle_corruption(&mut self, corruption: Corruption, out: &mut Outbox<'_>) {
+    pub(super) fn handle_corruption(&mut self, corruption: Corruption, out: &mut Outbox<'_>) {
         if self.files_to_salvage.insert(corruption.file.clone()) {
             let range = corruption.range;
             self.mark_corrupt(

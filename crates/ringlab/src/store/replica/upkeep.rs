@@ -33,6 +33,12 @@ impl<D: Disk> Replica<D> {
         self.upkeep = Some(Upkeep::default());
     }
 
+    /// Returns whether the node was started by `Node::create` or `Node::recover`. The earlier
+    /// constructors keep their released behaviour.
+    pub(crate) const fn has_safeguards(&self) -> bool {
+        self.upkeep.is_some()
+    }
+
     /// Runs the tick if it is due, and sets a timer for the next one unless all is quiet. Any input
     /// drives this, so an idle node needs no timer.
     pub(crate) fn run_upkeep(&mut self, is_joining: bool, out: &mut Outbox<'_>) {

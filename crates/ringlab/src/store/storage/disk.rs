@@ -341,3 +341,17 @@ pub enum DiskError {
         reason: String,
     },
 }
+
+impl DiskError {
+    /// Returns the file that could not be read, if that is the error.
+    pub(crate) fn unreadable_file(&self) -> Option<&str> {
+        match self {
+            Self::Failed {
+                operation: Operation::Read,
+                name,
+                ..
+            } => Some(name),
+            _ => None,
+        }
+    }
+}

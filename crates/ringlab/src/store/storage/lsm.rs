@@ -30,6 +30,7 @@ mod pacing;
 mod work;
 mod recovery;
 mod quarantine;
+mod leftovers;
 mod scrub;
 mod sync;
 mod background;
@@ -148,7 +149,7 @@ pub struct Lsm<D> {
     /// The live tables, oldest first.
     tables: Vec<Arc<Table>>,
     next_table: u64,
-    /// Tables with a corrupt block. Compaction skips them, since it would fail again.
+    /// Tables with a corrupt or unreadable block. Compaction skips them, since it would fail again.
     corrupt_tables: SortedSet<u64>,
     job: Option<Job>,
     /// Present in place of `job` while another thread runs a slice of it.

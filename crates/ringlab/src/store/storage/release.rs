@@ -8,8 +8,9 @@ use crate::keyspace::Load;
 use crate::store::model::pair::Key;
 use crate::store::model::version::Siblings;
 
+use super::disk::Disk;
 use super::load::{load_of, replaced};
-use super::{RangeSet, Storage, StorageEngine, Work};
+use super::{Lsm, LsmError, RangeSet, Storage, StorageEngine, Work};
 
 /// Maximum number of tracked writes to swept ranges. One more discards the sweep's progress.
 pub(super) const LATE_WRITES_MAX: usize = 1_024;
@@ -131,5 +132,24 @@ impl<C: StorageEngine> Storage<C> {
         self.preloaded.release(&held);
         self.load.replace_ranges(load, Load::default());
         self.sweep.load += load;
+    }
+}
+
+impl<D: Disk> Storage<Lsm<D>> {
+    /// Removes all records, but keeps their files for an operator. Does nothing if there is no value.
+    /// The next [`try_release`](Self::try_release) reports their load.
+    pub(crate) fn set_records_aside(&mut self) -> Result<(), LsmError> {
+        let before = self.load();
+        if self.engine.stats().cells == 0 || before.keys == 0 && !self.is_recounting() {
+            return Ok(());
+        }
+        let result = self.engine.set_everything_aside();
+        if self.engine.stats().cells == 0 {
+            self.index = Default::default();
+            self.recount()?;
+            self.sweep.load += before;
+            self.sweep.uncovered += self.load();
+        }
+        result
     }
 }

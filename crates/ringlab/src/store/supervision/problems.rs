@@ -17,6 +17,10 @@ pub enum Problem {
     DiskFull,
     /// It has restarted, and asks its peers whether its data is current.
     Verifying,
+    /// One of its files cannot be read.
+    Unreadable,
+    /// It has lost all its data, and so has every other member.
+    AllEmpty,
     /// It has lost data of which no replica has an intact copy.
     Unrecoverable,
     /// It refuses puts, to keep room for deletes.
@@ -38,6 +42,14 @@ impl Problem {
             }
             Self::Verifying => {
                 "asking its peers whether its data is current, for two seconds at most"
+            }
+            Self::Unreadable => {
+                "the node keeps the file and retries, so fix the cause; it replaces a bad sector by \
+                 itself once the other replicas have that data"
+            }
+            Self::AllEmpty => {
+                "every node has lost its data, so none can refill; restore their directories, or stop \
+                 all processes, move their data directories away, start afresh and import a backup"
             }
             Self::Unrecoverable => &format!(
                 "damaged data has no intact replica; restore the node's directory, or give that \
@@ -68,6 +80,8 @@ impl<R: NodeReport> ClusterState<R> {
         let problems = [
             (node.is_disk_full, Problem::DiskFull),
             (node.is_verifying, Problem::Verifying),
+            (self.unreadable(id).is_some(), Problem::Unreadable),
+            (self.is_all_empty(), Problem::AllEmpty),
             (!node.unrecoverable.is_empty(), Problem::Unrecoverable),
             (node.is_low_on_space, Problem::LowOnSpace),
             (self.is_outdated(id), Problem::Outdated),
@@ -109,6 +123,7 @@ impl<R: NodeReport> ClusterState<R> {
             node.layout.map(Layout::stage) >= Some(stage)
                 && node.incomplete.is_empty()
                 && !node.is_disk_full
+                && self.unreadable(id).is_none()
                 && !is_stuck
         };
         let participants = change
@@ -153,6 +168,19 @@ impl<R: NodeReport> ClusterState<R> {
                 problem => format!("waiting for node {}: {}", id.0, problem.describe(id)),
             })
         })
+    }
+
+    /// Returns whether all nodes run on wiped disks, and each waits for the others to refill it.
+    fn is_all_empty(&self) -> bool {
+        let is_wiped = |id: &NodeId| {
+            let node = self.running(*id);
+            node.is_some_and(|node| node.layout.is_none() && !node.incomplete.is_empty())
+        };
+        let members = self.members();
+        match members.is_empty() {
+            true => self.reports.keys().all(is_wiped),
+            false => members.keys().all(is_wiped),
+        }
     }
 
     fn is_outdated(&self, id: NodeId) -> bool {

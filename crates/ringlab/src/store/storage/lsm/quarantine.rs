@@ -1,25 +1,68 @@
-//! Keeps corrupt files for the operator, under their name plus `.corrupt`.
+//! Keeps files for the operator, who alone deletes them. A corrupt file gets the suffix `.corrupt`,
+//! and one that may hold the last copy of a record gets `.aside`.
 //!
 //! A corrupt file stays in use until its intact part has been rewritten. Meanwhile an empty file
 //! reserves its quarantine name, so that it is not deleted as obsolete even after a crash.
 
 use crate::store::storage::disk::{Disk, DiskError, exists};
 
-use super::Lsm;
+use super::manifest::Manifest;
+use super::{DeadBytes, Lsm, LsmError, Memtable, sstable};
 
-const SUFFIX: &str = ".corrupt";
+const CORRUPT: &str = ".corrupt";
+const ASIDE: &str = ".aside";
 
 impl<D: Disk> Lsm<D> {
     pub(crate) fn quarantined_files(&self) -> Result<Vec<String>, DiskError> {
         let mut names = self.disk.list()?;
-        names.retain(|name| name.ends_with(SUFFIX));
+        names.retain(|name| name.ends_with(CORRUPT));
         Ok(names)
+    }
+
+    /// Returns the files that were set aside for any reason, without the reserved names.
+    pub(crate) fn set_aside_files(&self) -> Result<Vec<String>, DiskError> {
+        let mut names = self.disk.list()?;
+        names.retain(|name| {
+            (name.ends_with(CORRUPT) || name.ends_with(ASIDE)) && self.disk.length(name) != Ok(0)
+        });
+        Ok(names)
+    }
+
+    /// Empties the store by setting all its tables and logs aside. O(files).
+    ///
+    /// If a crash interrupts this, the next start finds the remaining files and sets them aside.
+    pub(crate) fn set_everything_aside(&mut self) -> Result<(), LsmError> {
+        self.ensure_running()?;
+        self.abort_jobs();
+        self.rotate_log()?;
+        let first_log = self.log.number();
+        let manifest = Manifest {
+            log_format: self.log_format,
+            first_log,
+            next_table: self.next_table,
+            tables: Vec::new(),
+        };
+        let written = manifest.write(&mut self.disk);
+        self.stop_on_error(written)?;
+        let logs = std::mem::replace(&mut self.first_log, first_log)..first_log;
+        let tables = std::mem::take(&mut self.tables);
+        (self.memtable, self.frozen) = (Memtable::default(), None);
+        (self.memtable_log, self.logged) = (first_log, 0);
+        self.dead = DeadBytes::default();
+        self.corrupt_tables.clear();
+        self.cache.take();
+        self.lookups.take();
+        let format = self.log_format;
+        let tables = tables.iter().map(|table| table.number());
+        let names = tables.map(sstable::file_name);
+        let mut names = names.chain(logs.map(|log| format.file_name(log)));
+        Ok(names.try_for_each(|name| set_aside(&mut self.disk, &name))?)
     }
 }
 
 /// Marks the file `name` as corrupt, if it exists.
 pub(super) fn mark(disk: &mut impl Disk, name: &str) -> Result<(), DiskError> {
-    let target = format!("{name}{SUFFIX}");
+    let target = format!("{name}{CORRUPT}");
     if exists(disk, name)? && !exists(disk, &target)? {
         disk.create(&target)?;
     }
@@ -28,19 +71,36 @@ pub(super) fn mark(disk: &mut impl Disk, name: &str) -> Result<(), DiskError> {
 
 /// Deletes an obsolete file, or moves it into quarantine if it is marked.
 pub(super) fn discard(disk: &mut impl Disk, name: &str) -> Result<(), DiskError> {
-    let mut target = format!("{name}{SUFFIX}");
-    if !exists(disk, &target)? {
-        return match disk.delete(name) {
-            // Someone else deleted it while it was in use, which no longer matters.
-            Err(DiskError::Missing { .. }) => Ok(()),
-            deleted => deleted,
-        };
+    if is_marked(disk, name)? {
+        return add_suffix(disk, name, CORRUPT);
     }
+    match disk.delete(name) {
+        // Someone else deleted it while it was in use, which no longer matters.
+        Err(DiskError::Missing { .. }) => Ok(()),
+        deleted => deleted,
+    }
+}
+
+/// Renames a file so that the engine neither uses nor deletes it.
+pub(super) fn set_aside(disk: &mut impl Disk, name: &str) -> Result<(), DiskError> {
+    let suffix = if is_marked(disk, name)? {
+        CORRUPT
+    } else {
+        ASIDE
+    };
+    add_suffix(disk, name, suffix)
+}
+
+fn is_marked(disk: &impl Disk, name: &str) -> Result<bool, DiskError> {
+    exists(disk, &format!("{name}{CORRUPT}"))
+}
+
+fn add_suffix(disk: &mut impl Disk, name: &str, suffix: &str) -> Result<(), DiskError> {
     // Restoring a backup into the directory makes file numbers repeat.
-    let mut copy = 1;
+    let (mut target, mut copy) = (format!("{name}{suffix}"), 1);
     while exists(disk, &target)? && disk.length(&target)? > 0 {
         copy += 1;
-        target = format!("{name}.{copy}{SUFFIX}");
+        target = format!("{name}.{copy}{suffix}");
     }
     disk.rename(name, &target)
 }

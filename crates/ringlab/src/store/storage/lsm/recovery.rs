@@ -17,6 +17,7 @@ use crate::store::storage::disk::{Disk, DiskError, ignore_full};
 use super::compaction::Job;
 use super::error::{Corruption, LsmError, Part};
 use super::garbage::Garbage;
+use super::leftovers::LiveStore;
 use super::manifest::{MANIFEST, Manifest, corruption};
 use super::memtable::{Entry, Memtable};
 use super::settings::LsmSettings;
@@ -100,7 +101,8 @@ impl<D: Disk> Lsm<D> {
     }
 
     /// Opens the store like [`salvage`](Self::salvage). With `safeguards`, it also notices that the
-    /// end of the log is gone, opens on a full disk unless there is corruption, and manages space.
+    /// end of the log is gone, opens on a full disk unless there is corruption, and manages space. It
+    /// then takes no failed read for corruption, and keeps unlisted files that it does not supersede.
     pub(crate) fn recover(
         disk: D,
         settings: LsmSettings,
@@ -148,6 +150,9 @@ fn open<D: Disk>(
     }
     for corruption in damaged {
         quarantine::mark(&mut disk, &corruption.file)?;
+    }
+    if safeguards.is_some() {
+        found.set_aside_unlisted_data(&mut disk)?;
     }
     if safeguards.is_none() || !found.logs.is_empty() {
         delete_obsolete_files(&mut disk, &found.manifest)?;
@@ -222,7 +227,7 @@ impl Contents {
         let next_table = highest.max().map_or(0, |highest| highest + 1);
         let mut found = Self {
             is_new: !names.iter().any(|name| name == MANIFEST),
-            tables: open_tables(disk, &manifest, &mut recovery)?,
+            tables: open_tables(disk, &manifest, safeguards, &mut recovery)?,
             next_table: next_table.max(manifest.next_table),
             logs: live_segments(&names, &manifest, &mut recovery),
             last_log_bytes: 0,
@@ -235,6 +240,19 @@ impl Contents {
         }
         found.replay(disk, safeguards)?;
         Ok(found)
+    }
+
+    /// Sets aside the files that the manifest does not list, unless the live ones supersede them.
+    fn set_aside_unlisted_data(&self, disk: &mut impl Disk) -> Result<(), LsmError> {
+        let live = LiveStore {
+            disk: &*disk,
+            memtable: &self.memtable,
+            tables: &self.tables,
+        };
+        let mut names = unlisted_files(disk, &self.manifest)?;
+        names.retain(|name| !live.supersedes(name));
+        let set_aside = |name: &String| quarantine::set_aside(disk, name);
+        Ok(names.iter().try_for_each(set_aside)?)
     }
 
     /// Returns the number that follows the live segments.
@@ -417,11 +435,16 @@ fn read_manifest(disk: &impl Disk, names: &[String]) -> Result<Manifest, LsmErro
 fn open_tables(
     disk: &impl Disk,
     manifest: &Manifest,
+    safeguards: Option<Safeguards>,
     recovery: &mut Recovery,
 ) -> Result<Vec<Arc<Table>>, LsmError> {
     let mut tables = Vec::new();
     for &number in &manifest.tables {
-        match Table::open(disk, number) {
+        let opened = match safeguards {
+            Some(_) => Table::open_strictly(disk, number),
+            None => Table::open(disk, number),
+        };
+        match opened {
             Ok(table) => tables.push(Arc::new(table)),
             Err(LsmError::Damaged(corruption)) => recovery.damaged.push(corruption),
             Err(LsmError::Disk(DiskError::Missing { name })) => {
@@ -491,13 +514,19 @@ pub(super) fn whole_ring_corruption(file: String, offset: u64, part: Part) -> Co
 /// Deletes the segments and tables that are not live. Leftovers of an interrupted job may occupy
 /// space that recovery needs.
 fn delete_obsolete_files(disk: &mut impl Disk, manifest: &Manifest) -> Result<(), LsmError> {
-    for name in disk.list()? {
-        let number = manifest.log_format.number_of(&name);
-        let log = is_segment(&name) && number.is_none_or(|log| log < manifest.first_log);
-        let table = sstable::number_of(&name);
-        if log || table.is_some_and(|table| !manifest.tables.contains(&table)) {
-            quarantine::discard(disk, &name)?;
-        }
+    for name in unlisted_files(disk, manifest)? {
+        quarantine::discard(disk, &name)?;
     }
     Ok(())
+}
+
+/// Returns the segments and tables that `manifest` does not list.
+fn unlisted_files(disk: &impl Disk, manifest: &Manifest) -> Result<Vec<String>, DiskError> {
+    let mut names = disk.list()?;
+    names.retain(|name| {
+        let number = manifest.log_format.number_of(name);
+        let log = is_segment(name) && number.is_none_or(|log| log < manifest.first_log);
+        log || sstable::number_of(name).is_some_and(|table| !manifest.tables.contains(&table))
+    });
+    Ok(names)
 }

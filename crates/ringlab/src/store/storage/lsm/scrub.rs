@@ -1,14 +1,14 @@
 //! Scrubbing: verifies all synced data, to find corruption before a read does.
 
 use crate::store::storage::Work;
-use crate::store::storage::disk::Disk;
 use crate::store::storage::disk::log::segment::Segment;
+use crate::store::storage::disk::{Disk, DiskError};
 
 use super::Lsm;
 use super::error::{Corruption, LsmError, Part};
 use super::manifest::Manifest;
 use super::recovery::{synced_length, whole_ring_corruption};
-use super::sstable::Table;
+use super::sstable::{self, Table};
 
 /// The position of a scrub of the tables that is spread over several calls.
 #[derive(Clone, Copy, Debug)]
@@ -57,6 +57,24 @@ impl<D: Disk> Lsm<D> {
             budget = budget.saturating_sub(bytes);
         }
         Ok(Work::More)
+    }
+
+    /// Reads a block that was reported as corrupt again, and returns whether it passes its checks. It
+    /// counts as intact if its table is no longer in use.
+    pub(crate) fn is_block_intact(&self, block: &Corruption) -> Result<bool, DiskError> {
+        let number = sstable::number_of(&block.file);
+        let table = self.tables.iter().find(|t| Some(t.number()) == number);
+        table.map_or(Ok(true), |table| {
+            table.is_block_intact(&self.disk, block.offset)
+        })
+    }
+
+    /// Fails if the file `name` exists and is unreadable as a whole.
+    pub(crate) fn check_readable(&self, name: &str) -> Result<(), DiskError> {
+        match sstable::check_readable(&self.disk, name) {
+            Err(DiskError::Missing { .. }) => Ok(()),
+            checked => checked,
+        }
     }
 
     /// Verifies the manifest, the log and all tables, and returns the corruption found. O(bytes).

@@ -49,6 +49,12 @@ struct Block {
     bytes: u32,
 }
 
+impl Block {
+    fn range(&self) -> Range<u64> {
+        self.offset..self.offset + u64::from(self.bytes)
+    }
+}
+
 /// A value that points into a shared block.
 #[derive(Debug)]
 pub(super) struct BlockValue {
@@ -64,7 +70,21 @@ impl BlockValue {
 
 impl Table {
     /// Opens a table by reading its footer, index and Bloom filter.
+    /// A bad sector among them is reported as corruption.
     pub(super) fn open(disk: &impl Disk, number: u64) -> Result<Self, LsmError> {
+        Self::open_with(disk, number, read_part_or_bad_sector)
+    }
+
+    /// Opens a table like [`Self::open`], but reports every failed read as a disk error.
+    pub(super) fn open_strictly(disk: &impl Disk, number: u64) -> Result<Self, LsmError> {
+        Self::open_with(disk, number, read_part)
+    }
+
+    fn open_with<D: Disk>(
+        disk: &D,
+        number: u64,
+        read_part: impl Fn(&D, &str, u64, Range<u64>) -> Result<Option<Vec<u8>>, DiskError>,
+    ) -> Result<Self, LsmError> {
         let name = file_name(number);
         let length = disk.length(&name)?;
         let part = |part, offset| Corruption {
@@ -134,13 +154,25 @@ impl Table {
         Ok(None)
     }
 
-    /// Reads a block and verifies its checksum.
+    /// Reads a block and verifies its checksum. A bad sector in it is reported as corruption.
     pub(super) fn read_block(&self, disk: &impl Disk, index: usize) -> Result<Arc<[u8]>, LsmError> {
-        let block = &self.blocks[index];
-        let range = block.offset..block.offset + u64::from(block.bytes);
-        let read = read_part(disk, &self.name, self.number, range)?;
+        let range = self.blocks[index].range();
+        let read = read_part_or_bad_sector(disk, &self.name, self.number, range)?;
         read.map(Arc::from)
             .ok_or_else(|| self.corruption(index).into())
+    }
+
+    /// Reads the block at `offset`, and returns whether it passes its checks.
+    pub(super) fn is_block_intact(&self, disk: &impl Disk, offset: u64) -> Result<bool, DiskError> {
+        let Ok(index) = self
+            .blocks
+            .binary_search_by_key(&offset, |block| block.offset)
+        else {
+            return Ok(false);
+        };
+        let read = read_part(disk, &self.name, self.number, self.blocks[index].range())?;
+        // No key is empty, so this search parses every entry.
+        Ok(read.is_some_and(|block| find_in(&block, &[]).is_ok()))
     }
 
     pub(super) const fn number(&self) -> u64 {
@@ -223,30 +255,65 @@ fn find_in(block: &[u8], target: &[u8]) -> Result<Option<Range<usize>>, Malforme
     Ok(None)
 }
 
-/// Number of failed reads after which data is treated as corrupt. A transient error must not
-/// discard data, because there may be no other copy.
+/// How often a read is tried before its error is returned.
 const READ_ATTEMPTS_MAX: usize = 32;
 
-/// Reads `range` of a table and strips its checksum.
-///
-/// Returns `None` on a checksum mismatch or a persistent read error, since most disks detect
-/// corruption themselves and report it as a failed read.
+/// Reads like [`read_part`], but also returns `None` for a bad sector: a range that fails while other
+/// bytes of the file do not. Most disks detect corruption themselves and report it that way.
+fn read_part_or_bad_sector(
+    disk: &impl Disk,
+    name: &str,
+    number: u64,
+    range: Range<u64>,
+) -> Result<Option<Vec<u8>>, DiskError> {
+    match read_part(disk, name, number, range.clone()) {
+        Err(DiskError::Failed { .. }) if check_readable(disk, name).is_ok() => {
+            // The whole file may have been unreadable until a moment ago.
+            match read_part(disk, name, number, range) {
+                Err(DiskError::Failed { .. }) => Ok(None),
+                read => read,
+            }
+        }
+        read => read,
+    }
+}
+
+/// Fails if neither the first nor the last byte of a file can be read.
+pub(super) fn check_readable(disk: &impl Disk, name: &str) -> Result<(), DiskError> {
+    let Some(last) = disk.length(name)?.checked_sub(1) else {
+        return Ok(());
+    };
+    read_with_retries(disk, name, 0, &mut [0])
+        .or_else(|_| read_with_retries(disk, name, last, &mut [0]))
+}
+
+fn read_with_retries(
+    disk: &impl Disk,
+    name: &str,
+    offset: u64,
+    bytes: &mut [u8],
+) -> Result<(), DiskError> {
+    for _ in 1..READ_ATTEMPTS_MAX {
+        match disk.read(name, offset, bytes) {
+            Err(DiskError::Failed { .. }) => {}
+            read => return read,
+        }
+    }
+    disk.read(name, offset, bytes)
+}
+
+/// Reads `range` of a table and strips its checksum. Returns `None` if that does not match.
 fn read_part(
     disk: &impl Disk,
     name: &str,
     number: u64,
     range: Range<u64>,
-) -> Result<Option<Vec<u8>>, LsmError> {
+) -> Result<Option<Vec<u8>>, DiskError> {
     let Ok(length) = usize::try_from(range.end - range.start) else {
         return Ok(None);
     };
     let mut bytes = vec![0; length];
-    let mut reads = (0..READ_ATTEMPTS_MAX).map(|_| disk.read(name, range.start, &mut bytes));
-    let is_final = |read: &Result<(), DiskError>| !matches!(read, Err(DiskError::Failed { .. }));
-    match reads.find(is_final) {
-        Some(read) => read?,
-        None => return Ok(None),
-    }
+    read_with_retries(disk, name, range.start, &mut bytes)?;
     let address = Address {
         file: file_number(number),
         offset: range.start,

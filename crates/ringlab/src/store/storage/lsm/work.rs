@@ -102,7 +102,7 @@ impl<D: Disk> Lsm<D> {
     /// Aborts all unfinished flushes and compactions and frees their disk space. They restart on
     /// later calls to [`work`](StorageEngine::work).
     pub fn abort_jobs(&mut self) {
-        // The next open deletes any file that this leaves behind.
+        // The next open disposes of any file that this leaves behind.
         let _ = self.garbage.free_all(&mut self.disk);
         // The slice's output is about to be deleted, so its result does not matter.
         let _ = self.finish_task();
@@ -380,18 +380,27 @@ impl<D: Disk> Lsm<D> {
         (tables, inputs)
     }
 
-    /// Aborts all jobs after `error`, and excludes a corrupt table from future compactions.
+    /// Lets compactions try again the tables that they failed to read.
+    pub(crate) fn retry_compactions(&mut self) {
+        let salvaged = self.salvage_job.as_ref().map_or(&[][..], Job::inputs);
+        self.corrupt_tables = salvaged.iter().copied().collect();
+    }
+
+    /// Aborts all jobs after `error`, and excludes a table that failed to read from compactions.
     fn fail_job(&mut self, error: LsmError) -> LsmError {
         if self.manages_space && error == LsmError::Disk(DiskError::Full) {
             self.reclaim.back_off();
         }
         self.abort_jobs();
-        if let LsmError::Damaged(corruption) = &error
-            && corruption.part == Part::Block
-        {
-            self.corrupt_tables
-                .extend(sstable::number_of(&corruption.file));
-        }
+        let failed = match &error {
+            LsmError::Damaged(corruption) if corruption.part == Part::Block => {
+                Some(corruption.file.as_str())
+            }
+            LsmError::Disk(error) if self.manages_space => error.unreadable_file(),
+            _ => None,
+        };
+        self.corrupt_tables
+            .extend(failed.and_then(sstable::number_of));
         error
     }
 

@@ -1,0 +1,120 @@
+//! Resumes work once a failed read succeeds, and replaces sectors that stay unreadable.
+//!
+//! The disks of one machine tend to fail and recover together. So before it gives a block up, a node
+//! has enough other replicas read the same range to be sure that they hold every acknowledged write.
+
+use crate::ring::NodeId;
+use crate::ring::hash::Token;
+use crate::sorted::SortedMap;
+use crate::store::protocol::outbox::Outbox;
+use crate::store::protocol::{AntiEntropyMessage, Message};
+use crate::store::replica::Retry;
+use crate::store::storage::RangeSet;
+use crate::store::storage::disk::{Disk, DiskError};
+
+use super::Node;
+use super::fetch::{INCOMPLETE, page_tokens};
+use super::resync::{complete_copies, written_placements};
+
+/// Set in the number of a probe's fetch requests. A resync counts up from below it.
+const PROBE: u64 = 1 << 31;
+
+/// A check that other replicas can read the range of an unreadable block.
+#[derive(Clone, Debug)]
+pub(super) struct Probe {
+    number: u64,
+    ranges: RangeSet,
+    /// What each replica, including this node, has not shown to be intact.
+    unconfirmed: SortedMap<NodeId, RangeSet>,
+}
+
+impl<D: Disk> Node<D> {
+    /// Returns why this node cannot read one of its files, and the ranges for which it may therefore
+    /// decline requests. It keeps the file, and recovers by itself once the cause is gone.
+    #[must_use]
+    pub fn read_failure(&self) -> Option<(&DiskError, &RangeSet)> {
+        let failure = self.replica.read_failure()?;
+        Some((&failure.error, &failure.ranges))
+    }
+
+    /// Tries a failed read again, if that is due.
+    pub(super) fn retry_read(&mut self, out: &mut Outbox<'_>) {
+        match self.replica.retry_read(out) {
+            Some(Retry::Readable) => {
+                self.probe = None;
+                self.membership.delete_unowned(&mut self.replica);
+                self.membership.send_batches(&mut self.replica, out);
+            }
+            Some(Retry::BadSectors) => self.start_probe(out),
+            Some(Retry::Unreadable) | None => {}
+        }
+    }
+
+    fn start_probe(&mut self, out: &mut Outbox<'_>) {
+        let Some((layout, (_, ranges))) = self.layout().zip(self.read_failure()) else {
+            return;
+        };
+        let holders = complete_copies(layout).into_iter();
+        let mut unconfirmed: SortedMap<_, _> = holders
+            .map(|(node, held)| (node, held.intersection(ranges)))
+            .collect();
+        unconfirmed.insert(self.id, ranges.clone());
+        let generation = (self.replica.generation() << 32) & !INCOMPLETE;
+        let number = generation | PROBE | out.random_below(PROBE);
+        for (&peer, tokens) in unconfirmed.iter().filter(|(peer, _)| **peer != self.id) {
+            request_page(peer, number, tokens, out);
+        }
+        self.probe = Some(Probe {
+            number,
+            ranges: ranges.clone(),
+            unconfirmed,
+        });
+    }
+
+    /// Handles a fetch reply if it answers the probe, and returns whether it does.
+    pub(super) fn handle_probe_reply(
+        &mut self,
+        from: NodeId,
+        number: u64,
+        until: Option<Token>,
+        out: &mut Outbox<'_>,
+    ) -> bool {
+        let probe = self.probe.as_mut();
+        let Some(probe) = probe.filter(|probe| probe.number == number & !INCOMPLETE) else {
+            return false;
+        };
+        if number & INCOMPLETE == 0
+            && let Some(tokens) = probe.unconfirmed.get_mut(&from)
+            && let received = page_tokens(tokens, until)
+            && !received.is_empty()
+        {
+            *tokens = tokens.difference(&received);
+            request_page(from, probe.number, tokens, out);
+        }
+        if self.is_replaceable() {
+            self.probe = None;
+            self.replica.give_up_sectors(out);
+        }
+        true
+    }
+
+    /// Returns whether every acknowledged write in the unreadable block is on a confirmed replica.
+    fn is_replaceable(&self) -> bool {
+        let (Some(probe), Some(layout)) = (&self.probe, self.layout()) else {
+            return false;
+        };
+        let placements = written_placements(layout);
+        let copies = placements.map(|placement| placement.effective_quorum().min_copies());
+        let unconfirmed = probe.unconfirmed.values().cloned();
+        self.read_failure().map(|(_, ranges)| ranges) == Some(&probe.ranges)
+            && RangeSet::in_at_least(copies.min().unwrap_or(0).max(1), unconfirmed).is_empty()
+    }
+}
+
+fn request_page(peer: NodeId, number: u64, tokens: &RangeSet, out: &mut Outbox<'_>) {
+    if !tokens.is_empty() {
+        let tokens = tokens.clone();
+        let fetch = AntiEntropyMessage::Fetch { number, tokens };
+        out.send(peer, Message::AntiEntropy(fetch));
+    }
+}
