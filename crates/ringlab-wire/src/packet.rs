@@ -76,6 +76,16 @@ pub struct ExtendedDetails {
     pub awaited: Vec<NodeId>,
     /// The peers that need records from it which their release cannot store.
     pub outdated_peers: Vec<NodeId>,
+    /// Why it cannot read a file, and the ranges that this affects.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub read_failure: Option<(String, RangeSet)>,
+    /// The number of files that it keeps for an operator.
+    #[serde(skip_serializing_if = "is_zero")]
+    pub set_aside_files: u64,
+}
+
+const fn is_zero(count: &u64) -> bool {
+    *count == 0
 }
 
 impl Call {

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use ringlab::ring::{NodeId, NodeSpec};
 use ringlab::store::protocol::NodeState;
 use ringlab::store::protocol::layout::{Change, Step};
+use ringlab::store::supervision::Problem;
 use ringlab_client::{ChangeStatus, NodeCondition, NodeRelease, NodeStatus, Status};
 use ringlab_wire::{Counters, Details};
 
@@ -119,10 +120,17 @@ fn condition(report: &Report) -> NodeCondition {
 
 /// Describes what is wrong with a node that has been heard of.
 pub(super) fn problem(view: &View, id: NodeId) -> Option<String> {
-    match view.reports.get(&id)?.outage() {
-        Some(outage) => Some(outage.to_owned()),
-        None => Some(view.problem(id)?.describe(id)),
+    let report = view.reports.get(&id)?;
+    if let Some(outage) = report.outage() {
+        return Some(outage.to_owned());
     }
+    let problem = view.problem(id)?;
+    Some(match &report.extended.read_failure {
+        Some((cause, _)) if problem == Problem::Unreadable => {
+            format!("{cause}; {}", problem.describe(id))
+        }
+        _ => problem.describe(id),
+    })
 }
 
 fn change_status(view: &View, change: &Change) -> ChangeStatus {

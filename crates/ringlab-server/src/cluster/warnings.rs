@@ -10,6 +10,7 @@ use super::{Cluster, View};
 impl Cluster {
     pub(super) fn warnings(&self, view: &View) -> Vec<String> {
         let losses = loss_warning(view).into_iter();
+        let losses = losses.chain(self.set_aside_warnings(view));
         let Some(peers) = &self.peers else {
             return losses.collect();
         };
@@ -23,6 +24,21 @@ impl Cluster {
         });
         let stranger = peers.network.stranger_warning();
         losses.chain(stranger).chain(clocks).chain(hints).collect()
+    }
+
+    fn set_aside_warnings(&self, view: &View) -> Vec<String> {
+        let reports = view.reports.iter();
+        let keepers = reports.filter(|(_, report)| report.extended.set_aside_files > 0);
+        let warning = |id: NodeId| {
+            format!(
+                "node {} has set files aside in {}, as *.corrupt or *.aside; they may hold the last \
+                 copy of some writes, which `ringlab export --data DIR --salvage` reads, so delete \
+                 them only once you know that nothing is missing",
+                id.0,
+                self.directory(id)
+            )
+        };
+        keepers.map(|(&id, _)| warning(id)).collect()
     }
 }
 

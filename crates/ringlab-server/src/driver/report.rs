@@ -144,6 +144,11 @@ impl supervision::NodeReport for Report {
             outdated_peers: &self.extended.outdated_peers,
         }
     }
+
+    fn unreadable(&self) -> Option<&RangeSet> {
+        let (_, ranges) = self.extended.read_failure.as_ref()?;
+        Some(ranges)
+    }
 }
 
 impl From<Report> for NodeReport {
@@ -260,6 +265,7 @@ impl Reporter {
         draft.details.repair = Some(repair_details(node));
         draft.unrecoverable.clone_from(node.unrecoverable_ranges());
         record_possible_loss(node, &mut draft.extended);
+        record_read_failure(node, &mut draft.extended);
         draft.extended.awaited = node.awaited_nodes();
         draft.extended.outdated_peers = node.outdated_peers();
         let members = node
@@ -293,6 +299,9 @@ impl Reporter {
             details.live_bytes = usage.live_bytes;
             details.disk_bytes = usage.disk_bytes;
             details.available_bytes = usage.available_bytes;
+        }
+        if let Ok(files) = node.set_aside_files() {
+            self.draft.extended.set_aside_files = files.len() as u64;
         }
     }
 
@@ -337,6 +346,17 @@ fn record_possible_loss(node: &Node, details: &mut ExtendedDetails) {
         tracing::warn!("acknowledged writes may have been lost; see `ringlab status`");
     }
     details.possibly_lost = loss.map(|loss| loss.ranges.clone()).unwrap_or_default();
+}
+
+fn record_read_failure(node: &Node, details: &mut ExtendedDetails) {
+    let failure = node.read_failure();
+    let failure = failure.map(|(error, ranges)| (error.to_string(), ranges.clone()));
+    match (&details.read_failure, &failure) {
+        (None, Some((cause, _))) => tracing::error!(cause, "cannot read a file; retrying"),
+        (Some(_), None) => tracing::info!("no read is failing any more"),
+        _ => {}
+    }
+    details.read_failure = failure;
 }
 
 fn repair_details(node: &Node) -> RepairDetails {
