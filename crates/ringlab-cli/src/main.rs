@@ -17,6 +17,7 @@ mod completions;
 mod man;
 mod address;
 mod signals;
+mod log;
 mod connection;
 mod output;
 
@@ -44,7 +45,7 @@ enum Command {
     Serve(Box<serve::Serve>),
     /// Serve the dashboard alone, with a simulated cluster and no stored data
     Dashboard(dashboard::Dashboard),
-    /// Create the secret for a new cluster of processes
+    /// Create the secret for a new cluster of processes, or allow a new store in a data directory
     Init(init::Init),
     /// Print a key's value
     Get(Remote<keys::Get>),
@@ -70,7 +71,7 @@ enum Command {
     Repair(Remote<repair::Repair>),
     /// Reclaim the disk space of overwritten and deleted values
     Compact(Remote<compact::Compact>),
-    /// Write a backup
+    /// Write a backup, from a server or from the directories of stopped nodes
     Export(Remote<backup::Export>),
     /// Restore a backup, replacing keys that already exist
     Import(Remote<backup::Import>),
@@ -126,6 +127,9 @@ fn main() -> ExitCode {
         Command::Settings(command) => command.run(),
         Command::Repair(command) => command.run(),
         Command::Compact(command) => command.run(),
+        Command::Export(Remote {
+            command, output, ..
+        }) if command.is_offline() => output.finish(command.run_offline(output)),
         Command::Export(command) => command.run(),
         Command::Import(command) => command.run(),
         Command::Planning(command) => command.run(),

@@ -4,7 +4,9 @@ use std::io::{self, Write};
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::PathBuf;
 use std::pin::pin;
+use std::sync::Arc;
 use std::time::Duration;
+use std::{process, thread};
 
 use anyhow::{Context, Result, anyhow, bail, ensure};
 use clap::{ArgGroup, Args, value_parser};
@@ -14,6 +16,7 @@ use tokio::signal::unix::{self, SignalKind, signal};
 use tracing_subscriber::filter::LevelFilter;
 
 use crate::address::resolve;
+use crate::log::Log;
 use crate::signals::stop_signals;
 
 #[derive(Args)]
@@ -22,6 +25,9 @@ pub(crate) struct Serve {
     #[arg(long, env = "RINGLAB_DATA", value_name = "DIR")]
     #[arg(default_value_os_t = Config::default().data)]
     data: PathBuf,
+    /// Create a new store only in a directory that `ringlab init --data DIR` has prepared
+    #[arg(long, env = "RINGLAB_REQUIRE_INIT")]
+    require_init: bool,
     /// Address to listen on; anything but loopback requires --token
     #[arg(long, env = "RINGLAB_LISTEN", value_name = "HOST:PORT")]
     #[arg(default_value_t = Config::default().listen, value_parser = resolve)]
@@ -145,16 +151,19 @@ struct Limits {
 
 impl Serve {
     pub(crate) fn run(self) -> Result<()> {
+        let log = Log::start().context("cannot start the log's thread")?;
         tracing_subscriber::fmt()
             .with_max_level(self.log)
             .with_target(false)
-            .with_writer(io::stderr)
-            // Reporting a failed write to stderr would panic, for example on a full disk.
-            .log_internal_errors(false)
+            .with_writer(log.clone())
             .init();
         let runtime = tokio::runtime::Runtime::new().context("cannot start the async runtime")?;
-        let result = runtime.block_on(serve(self.into_config()?));
+        let result = runtime.block_on(serve(self.into_config()?, log.clone()));
         runtime.shutdown_background();
+        if !log.drain() && result.is_err() {
+            // Printing the error would wait for the same reader.
+            process::exit(1);
+        }
         result
     }
 
@@ -163,6 +172,7 @@ impl Serve {
         let tls = access.tls_cert.zip(access.tls_key);
         let mut config = Config::default();
         config.data = self.data;
+        config.require_init = self.require_init;
         config.backend = self.gateway.options();
         config.listen = self.listen;
         config.nodes = self.nodes;
@@ -209,7 +219,7 @@ impl Peers {
     }
 }
 
-async fn serve(config: Config) -> Result<()> {
+async fn serve(config: Config, log: Arc<Log>) -> Result<()> {
     // With a handler, exceeding `ulimit -f` fails the write instead of killing the process.
     let _file_size = signal(SignalKind::from_raw(Signal::XFSZ.as_raw()))?;
     let hangups = signal(SignalKind::hangup())?;
@@ -221,7 +231,11 @@ async fn serve(config: Config) -> Result<()> {
     };
     tokio::spawn(reload_on(hangups, server.certificate()));
     // Scripts read this line to learn the port. The server runs even if nobody does.
-    writeln!(io::stdout(), "listening on {}", server.url()).ok();
+    let url = server.url();
+    thread::Builder::new().spawn(move || {
+        log.drain();
+        writeln!(io::stdout(), "listening on {url}").ok();
+    })?;
     tokio::select! {
         () = server.run(graceful) => Ok(()),
         () = forced => bail!("stopped by a second signal; acknowledged writes are on disk"),

@@ -7,6 +7,7 @@
 mod startup;
 mod data_dir;
 mod node_dir;
+pub(crate) mod permit;
 mod supervisor;
 mod view;
 mod keys;
@@ -42,6 +43,8 @@ use ringlab_client::{NewNode, Plan, Progress};
 use tokio::sync::{Mutex, Semaphore};
 
 use self::data_dir::DataDir;
+pub(crate) use self::data_dir::StoppedNode;
+pub(crate) use self::health::{bounds, part};
 pub(crate) use self::membership::ChangeOptions;
 pub(crate) use self::ordering::WriteOrder;
 use self::peers::Peers;
@@ -83,6 +86,8 @@ impl Cluster {
             Some(peers) => peers.network.clone(),
             None => Arc::new(InProcess::default()),
         };
+        let address = peers.as_ref().map(|peers| &*peers.local.address);
+        permit::close(config, data_dir.cluster(), address);
         let nodes = supervisor::start_all(&mut data_dir, &transport)?;
         let failure = nodes
             .values()
@@ -96,7 +101,8 @@ impl Cluster {
                 let remedy = if has_peers {
                     "move the node's directory away, and it refills from its peers"
                 } else {
-                    "restore them, or import a backup into a new directory"
+                    "restore them, or import a backup into a new directory; `ringlab export --data` \
+                     makes one from what is left"
                 };
                 let problem = format!("no node can start ({cause}); {remedy}");
                 return Err(Error::data(&config.data, problem));

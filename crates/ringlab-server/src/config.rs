@@ -6,7 +6,7 @@ mod peering;
 use std::collections::BTreeMap;
 use std::fmt;
 use std::net::{Ipv4Addr, SocketAddr};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 pub use self::peering::Peering;
@@ -23,6 +23,9 @@ const TIMEOUT_MAX: Duration = Duration::from_secs(24 * 60 * 60);
 pub struct Config {
     /// The data directory. If it is missing or empty, a new cluster is created in it.
     pub data: PathBuf,
+    /// Whether a new cluster is created only after [`allow_founding`](Self::allow_founding), so that
+    /// a volume that is not mounted cannot pass for a new store.
+    pub require_init: bool,
     /// Keeps the keys in Valkey or Redis, instead of running nodes in `data`.
     pub backend: Option<valkey::Options>,
     /// The address to listen on. Any address but loopback requires a `token`.
@@ -94,6 +97,7 @@ impl Default for Config {
     fn default() -> Self {
         Self {
             data: "./ringlab-data".into(),
+            require_init: false,
             backend: None,
             listen: (Ipv4Addr::LOCALHOST, 3000).into(),
             nodes: None,
@@ -118,6 +122,17 @@ impl Default for Config {
 }
 
 impl Config {
+    /// Allows one new cluster in the data directory `data`, which is created if it is missing. That is
+    /// needed with [`require_init`](Self::require_init), and to found a cluster of processes again
+    /// with the same secret.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the directory holds a cluster, or cannot be written.
+    pub fn allow_founding(data: &Path) -> Result<(), Error> {
+        crate::cluster::permit::grant(data)
+    }
+
     pub(crate) fn check(&self) -> Result<(), Error> {
         let problem = if !cfg!(unix) {
             "the server needs Unix to make writes durable; on Windows, use WSL".to_owned()

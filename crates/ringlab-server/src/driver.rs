@@ -4,6 +4,7 @@
 //! commit). Another thread waits for the disk, and writes that arrive meanwhile share the next sync.
 //! The messages of a turn reach each peer as one job, and the requests of a job get one reply.
 
+mod file_check;
 mod handle;
 mod mailbox;
 mod report;
@@ -20,10 +21,11 @@ use ringlab::ring::NodeId;
 use ringlab::ring::hash::Token;
 use ringlab::store::api::Watch;
 use ringlab::store::model::pair::Key;
-use ringlab::store::{Effect, Input, PeerMessage, Request, RequestId};
+use ringlab::store::{AdminCommand, Effect, Input, PeerMessage, Request, RequestId};
 use ringlab::time;
 use ringlab_disk::directory::Directory;
 
+use self::file_check::FileCheck;
 pub(crate) use self::handle::{AttachedNode, NodeHandle};
 use self::mailbox::Inbox;
 pub(crate) use self::mailbox::{Job, Mailbox};
@@ -66,8 +68,9 @@ struct Driver {
     /// The tokens written in this turn.
     written: Vec<Token>,
     needs_sync: bool,
-    /// Whether a sync runs in the background. The next one waits for it.
-    is_syncing: bool,
+    /// When the sync that runs in the background began. The next one waits for it.
+    syncing_since: Option<Instant>,
+    file_check: FileCheck,
     is_stopping: bool,
 }
 
@@ -88,7 +91,8 @@ impl Driver {
             write_log: WriteLog::new(),
             written: Vec::new(),
             needs_sync: false,
-            is_syncing: false,
+            syncing_since: None,
+            file_check: FileCheck::new(),
             is_stopping: false,
         }
     }
@@ -102,7 +106,18 @@ impl Driver {
         while !self.is_stopping && !self.reporter.has_failed() {
             self.take_jobs(inbox);
             self.fire_timers();
+            if self.file_check.is_due() || self.is_stopping {
+                self.check_files();
+            }
             self.commit();
+        }
+    }
+
+    fn check_files(&mut self) {
+        if self.file_check.run(&self.node) {
+            // This flushes the memtable and rewrites the journal, so that neither log is needed.
+            let command = AdminCommand::Compact;
+            self.handle(Input::Admin { id: None, command });
         }
     }
 
@@ -117,7 +132,7 @@ impl Driver {
 
     fn take_jobs(&mut self, inbox: &Inbox) {
         let idle = match self.timers.next_deadline() {
-            _ if self.needs_sync && !self.is_syncing => Duration::ZERO,
+            _ if self.needs_sync && self.syncing_since.is_none() => Duration::ZERO,
             Some(deadline) => deadline.since(self.now()).min(IDLE_MAX),
             None => IDLE_MAX,
         };
@@ -154,12 +169,14 @@ impl Driver {
                 self.batch.extend(self.requests.add_client(requests, reply));
             }
             Job::Admin(command, reply) => {
+                // A repair must not vouch for files that are gone.
+                self.check_files();
                 let id = Some(self.requests.add_operator(reply));
                 self.handle(Input::Admin { id, command });
             }
             Job::Input(input) => self.handle(input),
             Job::Synced => {
-                self.is_syncing = false;
+                self.syncing_since = None;
                 self.handle(Input::FinishSync);
             }
             Job::Inspect(inspect) => inspect(&self.node),
@@ -182,9 +199,9 @@ impl Driver {
     }
 
     fn commit(&mut self) {
-        let is_due = match self.is_syncing {
-            true => self.is_stopping,
-            false => self.needs_sync,
+        let is_due = match self.syncing_since {
+            Some(_) => self.is_stopping,
+            None => self.needs_sync,
         };
         if is_due {
             self.needs_sync = false;
@@ -242,7 +259,7 @@ impl Driver {
                     self.written.extend(keys.map(Key::token));
                 }
                 Effect::Sync => self.needs_sync = true,
-                Effect::SyncStarted => self.is_syncing = true,
+                Effect::SyncStarted => self.syncing_since = Some(Instant::now()),
                 Effect::Observe(event) => self.reporter.observe(event),
                 _ => {}
             }

@@ -10,6 +10,7 @@
 //! | `outbound` | dialling, and matching responses to requests |
 //! | `inbound` | accepting, and passing on what arrives |
 //! | `link` | staying connected to one peer, and polling its report |
+//! | `founding` | refusing the nodes of another cluster that has the same secret |
 //! | `strangers` | noticing that members of another cluster dial this process |
 
 mod secret;
@@ -17,6 +18,7 @@ mod connection;
 mod outbound;
 mod inbound;
 mod link;
+mod founding;
 mod strangers;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -30,6 +32,7 @@ use tokio::net::TcpListener;
 use tokio::runtime::Handle;
 use tokio::sync::{mpsc, oneshot, watch};
 
+pub(crate) use self::founding::Founding;
 pub(crate) use self::link::{Link, unix_seconds};
 pub(crate) use self::outbound::unexpected_response;
 use self::secret::Credentials;
@@ -55,6 +58,9 @@ pub(crate) struct Network {
     local: OnceLock<Contact>,
     /// The addresses of the members that dialled before that.
     callers: Mutex<BTreeSet<String>>,
+    founding: OnceLock<Founding>,
+    /// The address at which a node of another founding was met.
+    other_founding: Mutex<Option<String>>,
     strangers: Mutex<Strangers>,
     mailbox: Mutex<Option<Mailbox>>,
     links: Mutex<BTreeMap<NodeId, (Arc<Link>, Tasks)>>,
@@ -77,6 +83,8 @@ impl Network {
             credentials: secret.credentials(),
             local: OnceLock::new(),
             callers: Mutex::default(),
+            founding: OnceLock::new(),
+            other_founding: Mutex::default(),
             strangers: Mutex::default(),
             mailbox: Mutex::default(),
             links: Mutex::default(),
@@ -92,6 +100,19 @@ impl Network {
     pub(crate) fn connect(self: &Arc<Self>, local: Contact, peers: &[Contact]) {
         self.local.get_or_init(|| local);
         self.learn_all(peers);
+    }
+
+    /// Lists a peer as unreachable, and does not dial it until some node names its address.
+    pub(crate) fn withhold(&self, contact: Contact) {
+        let link = Arc::new(Link::withheld(contact));
+        self.introduce(&link);
+        lock(&self.links).insert(link.contact.id, (link, Tasks(watch::Sender::new(()))));
+    }
+
+    /// Returns the peers that are not dialled. Their addresses must not be passed on either.
+    pub(crate) fn withheld(&self) -> Vec<NodeId> {
+        let links = self.links().into_iter().filter(|link| link.is_withheld);
+        links.map(|link| link.contact.id).collect()
     }
 
     /// Runs `task` until the network stops.
@@ -133,7 +154,7 @@ impl Network {
     }
 
     /// Creates a link to `contact`. An existing link to that node is replaced only if it has the same
-    /// instance ID and `is_outdated` returns `true` for it. Any other conflicting contact is an error.
+    /// instance ID, and is withheld or `is_outdated`. Any other conflicting contact is an error.
     fn replace_link(
         self: &Arc<Self>,
         contact: &Contact,
@@ -149,10 +170,12 @@ impl Network {
             link => link.map(|link| &link.contact),
         };
         if let Some(known) = known {
-            if known == contact {
+            let is_withheld = current.is_some_and(|link| link.is_withheld);
+            if known == contact && !is_withheld {
                 return Ok(());
             }
-            if known.instance != contact.instance || !current.is_some_and(is_outdated) {
+            let may_replace = is_withheld || current.is_some_and(is_outdated);
+            if known.instance != contact.instance || !may_replace {
                 return Err(format!(
                     "node {} is the process at {}; never run a copy of a data directory",
                     known.id.0, known.address

@@ -1,109 +1,131 @@
-//! Downloads a backup.
+//! Downloads a backup, or makes one from the directories of stopped nodes.
 
 use std::ffi::OsString;
-use std::fs::{File, Permissions};
-use std::io::{self, BufWriter, IsTerminal, Seek, Write};
-use std::os::fd::AsRawFd;
-use std::os::unix::fs::PermissionsExt;
+use std::io::{BufWriter, Write};
+use std::os::unix::ffi::OsStringExt;
 use std::path::{self, Path, PathBuf};
 
-use anyhow::{Context, Result};
+use anyhow::{Result, ensure};
 use clap::Args;
 use indicatif::ProgressBar;
 use ringlab_client::http::{Client, Method, Response, encode};
-use rustix::fs::{AtFlags, CWD, linkat};
+use ringlab_server::offline::{self, ExportError};
 use serde_json::json;
-use tempfile::{Builder, TempPath};
 
+use super::destination::{Exported, deliver};
 use super::reader::{Line, Reader};
 use crate::ClientCommand;
 use crate::output::{Output, key_count, set_total};
 
 #[derive(Args)]
 pub(crate) struct Export {
-    /// File to write, or - for stdout; an existing file is replaced only on success
-    #[arg(default_value = "-")]
-    file: PathBuf,
+    /// File to write, or - for stdout; an existing file is replaced only on success [default: -]
+    file: Option<PathBuf>,
     /// Export only keys that start with this
     #[arg(long)]
     prefix: Option<OsString>,
     /// Replicas to read each key from [default: the cluster's setting]
-    #[arg(short)]
+    #[arg(short, conflicts_with = "data")]
     r: Option<u32>,
+    /// Read these directories of stopped nodes, or snapshots of them, instead of a server
+    #[arg(long, value_name = "DIR", num_args = 1..)]
+    data: Vec<PathBuf>,
+    /// Also read what verifies in files that were set aside; deleted keys may come back
+    #[arg(long, requires = "data")]
+    salvage: bool,
 }
 
 impl ClientCommand for Export {
     fn run(self, client: &Client, output: Output) -> Result<()> {
+        let has_prefix = self.prefix.is_some();
         let response = client
             .request(Method::GET, "/v1/admin/export")
             .query("prefix", self.prefix.map(encode))
             .query("r", self.r)
             .send()?;
-        let to_stdout = self.file == Path::new("-");
-        let bar = if to_stdout && io::stdout().is_terminal() {
-            ProgressBar::hidden()
-        } else {
-            output.progress()
-        };
-        let (keys, summary): (_, &mut dyn Write) = if to_stdout {
-            (
-                copy(response, io::stdout(), bar).context("the export failed")?,
-                &mut io::stderr(),
-            )
-        } else {
-            let keys = save(response, &self.file, bar)
-                .with_context(|| format!("cannot export to {}", self.file.display()))?;
-            (keys, &mut io::stdout())
-        };
-        output.write(
-            summary,
-            &json!({ "keys": keys }),
-            &[format!("exported {}", key_count(keys))],
-        )
+        deliver(&self.file.unwrap_or("-".into()), output, |to, bar| {
+            let keys = copy(response, to, bar)?;
+            Ok(Exported {
+                document: json!({ "keys": keys }),
+                headline: format!("exported {}", key_count(keys)),
+                warnings: Vec::new(),
+                supersedes: keys > 0 || has_prefix,
+            })
+        })
     }
 }
 
-/// Replaces the file at `path` atomically and durably. A device or pipe is written in place.
-fn save(response: Response, path: &Path, bar: ProgressBar) -> Result<u64> {
-    if path.exists() && !path.is_file() {
-        return copy(response, File::create(path)?, bar);
+impl Export {
+    pub(crate) fn is_offline(&self) -> bool {
+        !self.data.is_empty()
     }
-    let path = path.canonicalize().or_else(|_| path::absolute(path))?;
-    let directory = path.parent().context("the path names no file")?;
-    // A file without a name leaves nothing behind, however the process ends.
-    let mut file = tempfile::tempfile_in(directory)?;
-    // Some file systems have no permissions, and refuse this.
-    file.set_permissions(Permissions::from_mode(0o600)).ok();
-    let keys = copy(response, &mut file, bar)?;
-    file.sync_all()?;
-    give_name(file, directory)?.persist(&path)?;
-    File::open(directory)?.sync_all()?;
-    Ok(keys)
+
+    pub(crate) fn run_offline(mut self, output: Output) -> Result<()> {
+        // `--data` takes all the arguments after it, so the file may be the last of them.
+        let may_end_with_file = self.file.is_none() && self.data.len() > 1;
+        let last = self
+            .data
+            .pop_if(|last| may_end_with_file && names_file(last));
+        let file = self.file.or(last).unwrap_or("-".into());
+        check_outside(&file, &self.data)?;
+        let mut options = offline::Options::new(self.data);
+        options.prefix = self.prefix.map(OsString::into_vec).unwrap_or_default();
+        options.salvage = self.salvage;
+        deliver(&file, output, |to, bar| {
+            let summary = match offline::export(&options, to, |keys| bar.set_position(keys)) {
+                // A closed pipe has its own exit status.
+                Err(ExportError::Write(error)) => return Err(error.into()),
+                result => result?,
+            };
+            let mut headline = format!("exported {}", key_count(summary.keys));
+            if file != Path::new("-") {
+                headline += &format!(" to {}", file.display());
+            }
+            if !summary.is_complete {
+                headline += "; the backup may be incomplete";
+            }
+            Ok(Exported {
+                document: json!(summary),
+                headline,
+                supersedes: summary.is_complete && summary.keys > 0,
+                warnings: summary.warnings,
+            })
+        })
+    }
 }
 
-/// Links an anonymous file into `directory`, or copies it there if the system cannot do that.
-fn give_name(mut file: File, directory: &Path) -> io::Result<TempPath> {
-    let mut builder = Builder::new();
-    builder.prefix("ringlab-partial-");
-    let source = format!("/proc/self/fd/{}", file.as_raw_fd());
-    let link = |path: &Path| Ok(linkat(CWD, &source, CWD, path, AtFlags::SYMLINK_FOLLOW)?);
-    if let Ok(linked) = builder.make_in(directory, link) {
-        return Ok(linked.into_temp_path());
+fn names_file(path: &Path) -> bool {
+    !path.is_dir() && !path.as_os_str().as_encoded_bytes().ends_with(b"/")
+}
+
+/// Keeps a backup from replacing, or adding to, what it is made from.
+fn check_outside(file: &Path, directories: &[PathBuf]) -> Result<()> {
+    if file == Path::new("-") {
+        return Ok(());
     }
-    let mut named = builder.tempfile_in(directory)?;
-    file.rewind()?;
-    io::copy(&mut file, &mut named)?;
-    named.as_file().sync_all()?;
-    Ok(named.into_temp_path())
+    let absolute = path::absolute(file)?;
+    let target = absolute
+        .ancestors()
+        .find_map(|path| path.canonicalize().ok());
+    for directory in directories {
+        let paths = target.as_ref().zip(directory.canonicalize().ok());
+        ensure!(
+            !paths.is_some_and(|(target, directory)| target.starts_with(directory)),
+            "{} is inside {}, which must not change; write the backup somewhere else",
+            file.display(),
+            directory.display()
+        );
+    }
+    Ok(())
 }
 
 /// Copies a complete backup and returns its number of keys.
-fn copy(response: Response, to: impl Write, bar: ProgressBar) -> Result<u64> {
+fn copy(response: Response, to: impl Write, bar: &ProgressBar) -> Result<u64> {
     let mut reader = Reader::new(response.into_body().into_reader());
     let mut to = BufWriter::new(to);
     while let Some(line) = reader.advance()? {
         match line {
-            Line::Header { estimated_keys } => set_total(&bar, estimated_keys),
+            Line::Header { estimated_keys } => set_total(bar, estimated_keys),
             Line::Record { .. } => bar.inc(1),
             Line::End | Line::Blank => {}
         }

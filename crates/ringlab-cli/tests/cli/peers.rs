@@ -3,12 +3,17 @@
 mod proxy;
 mod processes;
 mod client;
+mod load;
 mod chaos;
+mod copies;
 mod formation;
 mod health;
 mod restarts;
 mod remedies;
 mod repair;
+mod upgrade;
+#[cfg(target_os = "linux")]
+mod power_cut;
 
 use std::fs;
 use std::net::SocketAddr;
@@ -75,6 +80,7 @@ fn every_process_serves_keys_listings_and_administration() {
     cluster[1].ok(&["node", "remove", "1"]);
     cluster[1].fails(&["get", "key-0"], 1, "has left the cluster");
     assert_eq!(cluster[1].http().status("GET", "/readyz", ""), Some(503));
+    assert!(cluster[1].ok(&["status"]).contains("node 1 has left"));
     assert_eq!(
         cluster[3].http().status("DELETE", "/coordinator/1", ""),
         Some(200)

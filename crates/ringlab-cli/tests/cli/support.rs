@@ -25,7 +25,7 @@ pub(crate) fn binary() -> PathBuf {
     env::var_os("RINGLAB_TEST_BINARY").map_or(env!("CARGO_BIN_EXE_ringlab").into(), PathBuf::from)
 }
 
-struct KillOnDrop(Child);
+pub(crate) struct KillOnDrop(pub(crate) Child);
 
 impl Drop for KillOnDrop {
     fn drop(&mut self) {
@@ -37,6 +37,8 @@ impl Drop for KillOnDrop {
 /// A server process in a temporary working directory, which outlives restarts.
 pub(crate) struct Server {
     directory: TempDir,
+    /// The executable that serves.
+    pub(crate) program: PathBuf,
     pub(crate) args: Vec<String>,
     /// The server's environment variables.
     pub(crate) environment: Vec<(String, String)>,
@@ -49,6 +51,7 @@ impl Server {
     pub(crate) fn new(args: &[&str]) -> Self {
         Self {
             directory: tempfile::tempdir().unwrap(),
+            program: binary(),
             args: args.iter().map(ToString::to_string).collect(),
             environment: Vec::new(),
             child: None,
@@ -75,7 +78,7 @@ impl Server {
     pub(crate) fn spawn(&mut self) {
         self.kill();
         let log = fs::File::create(self.path("log")).unwrap();
-        let mut command = self.command(binary());
+        let mut command = self.command(&self.program);
         command.arg("serve");
         // A gateway has no settings.
         if !self.args.iter().any(|arg| arg == "--backend") {

@@ -114,7 +114,9 @@ impl Cluster {
 }
 
 pub(super) fn member_contacts(peers: &Peers, view: &View) -> Vec<Contact> {
+    // In this order, no address is passed on that was withheld when it was read.
+    let withheld = peers.network.withheld();
     let mut contacts = peers.network.contacts();
-    contacts.retain(|contact| view.layout.has(contact.id));
+    contacts.retain(|contact| view.layout.has(contact.id) && !withheld.contains(&contact.id));
     contacts
 }

@@ -5,10 +5,13 @@
 //! node-1/         one directory per node
 //! removed/        the directories of former nodes, which are never deleted
 //! .founding/      a new cluster's nodes, until the manifest is written
+//! .may-found      the permit for a new cluster, until there is one
 //! ```
 
 mod founding;
 mod manifest;
+mod site;
+mod stopped;
 
 use std::fs::{self, DirBuilder, File};
 use std::io::{self, Write};
@@ -22,8 +25,12 @@ use ringlab_disk::directory::Directory;
 use ringlab_wire::Contact;
 
 use self::manifest::Manifest;
+use self::site::Site;
+pub(crate) use self::stopped::StoppedNode;
 use super::node_dir::{NodeDir, random};
-use crate::{Config, Error};
+use super::permit;
+use crate::peer::{Founding, Network};
+use crate::{Config, Error, Peering};
 
 const REMOVED: &str = "removed";
 
@@ -31,6 +38,8 @@ pub(super) struct DataDir {
     path: PathBuf,
     manifest: Manifest,
     stamped: Instant,
+    /// The founding of the local node, once it is known.
+    founding: Option<Founding>,
     /// Whether the manifest of a node with peers was missing.
     has_lost_contacts: bool,
     _lock: Directory,
@@ -60,14 +69,17 @@ impl DataDir {
             }
             (None, Some(cluster)) => Manifest::new(cluster),
             (None, None) => {
+                permit::check(config).map_err(|problem| Error::data(path, problem))?;
                 let nodes = config.peering.as_ref().map_or(config.nodes, |_| Some(1));
-                founding::begin(path, ClusterId(random()), nodes, settings)?
+                founding::begin(path, ClusterId(random()), nodes, settings, None)?
             }
         };
         check_mode(config, &manifest).map_err(|problem| Error::data(path, problem))?;
         founding::finish(path).map_err(|error| Error::data(path, error))?;
+        let node = |&id| NodeDir::new(path, manifest.cluster, NodeId(id));
         Ok(Self {
             path: path.clone(),
+            founding: manifest.stamps.keys().find_map(|id| node(id).founding()),
             manifest,
             stamped: Instant::now(),
             has_lost_contacts,
@@ -78,9 +90,24 @@ impl DataDir {
     /// Creates the first node of the cluster that this directory was opened to join.
     pub(super) fn found(&mut self, config: &Config) -> Result<NodeId, Error> {
         let settings = founding_settings(config)?;
-        self.manifest = founding::begin(&self.path, self.cluster(), Some(1), settings)?;
+        self.check_not_replaced()?;
+        self.founding = Some(Founding(random()));
+        let (path, cluster) = (&self.path, self.cluster());
+        self.manifest = founding::begin(path, cluster, Some(1), settings, self.founding)?;
         founding::finish(&self.path).map_err(|error| Error::data(&self.path, error))?;
         Ok(NodeId(1))
+    }
+
+    /// Returns whether the path has come to hold another store, as when a volume is mounted late. The
+    /// directory must then be left alone, and opened again.
+    pub(super) fn is_replaced(&self) -> bool {
+        let found = Manifest::read(&self.path).ok().flatten();
+        let is_foreign = |own| {
+            let foundings = self.nodes().into_iter().map(|id| self.node(id).founding());
+            foundings.flatten().any(|found| found != own)
+        };
+        found.is_some_and(|found| self.manifest.is_displaced_by(&found))
+            || self.founding.is_some_and(is_foreign)
     }
 
     pub(super) fn has_lost_contacts(&self) -> bool {
@@ -116,8 +143,39 @@ impl DataDir {
         self.manifest.peers.clone()
     }
 
-    pub(super) fn record_contacts(&mut self, contacts: Vec<Contact>) -> Result<(), Error> {
-        self.update(|manifest| manifest.set_peers(contacts))
+    /// Gives `network` what earlier runs have recorded. Returns the contacts that it may dial.
+    pub(super) fn restore_network(&self, network: &Network) -> Vec<Contact> {
+        if let Some(founding) = self.founding {
+            network.adopt_founding(founding);
+        }
+        if let Some(address) = &self.manifest.other_founding {
+            network.note_other_founding(address);
+        }
+        let mut contacts = self.contacts();
+        let is_withheld = |peer: &mut Contact| self.manifest.withheld.contains(&peer.id);
+        for contact in contacts.extract_if(.., is_withheld) {
+            network.withhold(contact);
+        }
+        contacts
+    }
+
+    /// Records what `network` has learned.
+    pub(super) fn record_network(&mut self, network: &Network) -> Result<(), Error> {
+        self.founding = network.founding();
+        for node in self.nodes().into_iter().map(|id| self.node(id)) {
+            if let Some(founding) = self.founding.filter(|_| node.founding().is_none())
+                && let Err(error) = node.set_founding(founding)
+            {
+                // The node reports what is wrong with its disk, and the peers have the number.
+                tracing::debug!(%error, "cannot record the founding");
+            }
+        }
+        self.update(|manifest| {
+            // In this order, an address that is confirmed meanwhile is at worst withheld again.
+            manifest.withheld = network.withheld();
+            manifest.set_peers(network.contacts());
+            manifest.other_founding = network.other_founding();
+        })
     }
 
     /// Records that node `id` now runs here at `address`, among `contacts`. Returns its own contact.
@@ -129,6 +187,7 @@ impl DataDir {
         id: NodeId,
         address: &str,
         mut contacts: Vec<Contact>,
+        options: &Peering,
     ) -> Result<Contact, Error> {
         let last = contacts.extract_if(.., |contact| contact.id == id).next();
         let is_restart = self.manifest.stamps.contains_key(&id.0);
@@ -142,7 +201,16 @@ impl DataDir {
             address: address.to_owned(),
         };
         contacts.insert(0, local.clone());
+        let site = Site::current(&self.path, options);
+        let withheld = site.withheld_peers(&self.manifest, &local, options);
+        if !withheld.is_empty() && withheld.len() + 1 == contacts.len() {
+            tracing::warn!(
+                "this process has a new address and may be a copy, so it dials only --join; to \
+                 move the node here, list a member there"
+            );
+        }
         let edit = |manifest: &mut Manifest| {
+            (manifest.site, manifest.withheld) = (Some(site.clone()), withheld.clone());
             if !manifest.stamps.contains_key(&id.0) {
                 manifest.joining = true;
                 // An empty directory has stamp 0, so this makes it stale.
@@ -201,6 +269,9 @@ impl DataDir {
     pub(super) fn renew_stamps(&mut self, nodes: &[NodeId]) {
         let warn = |error| tracing::warn!(%error, "cannot mark a node's directory as current");
         self.stamped = Instant::now();
+        if self.is_replaced() {
+            return;
+        }
         let mut stamps = Vec::new();
         for &id in nodes {
             let stamp = self.stamp(id).saturating_add(1);
@@ -221,6 +292,7 @@ impl DataDir {
 
     /// Moves the directory of a stopped former member aside.
     pub(super) fn retire(&mut self, id: NodeId) -> Result<(), Error> {
+        self.check_not_replaced()?;
         let node = self.node(id);
         if node.path().symlink_metadata().is_ok() {
             let removed = self.path.join(REMOVED);
@@ -248,15 +320,32 @@ impl DataDir {
         self.manifest.stamps.get(&id.0).copied().unwrap_or(0)
     }
 
+    fn check_not_replaced(&self) -> Result<(), Error> {
+        if self.is_replaced() {
+            return Err(Error::data(&self.path, "it now holds another store"));
+        }
+        Ok(())
+    }
+
     fn update(&mut self, edit: impl FnOnce(&mut Manifest)) -> Result<(), Error> {
         let mut manifest = self.manifest.clone();
         edit(&mut manifest);
         if manifest != self.manifest {
+            self.check_not_replaced()?;
             manifest.write(&self.path)?;
             self.manifest = manifest;
         }
         Ok(())
     }
+}
+
+/// Fails if the directory holds a cluster.
+pub(super) fn check_unused(path: &Path) -> Result<(), Error> {
+    if Manifest::read(path)?.is_none() && founding::existing_nodes(path)?.is_empty() {
+        return Ok(());
+    }
+    let problem = "it already holds a store; use it as it is, or choose an empty directory";
+    Err(Error::data(path, problem))
 }
 
 fn founding_settings(config: &Config) -> Result<ringlab::store::Config, Error> {

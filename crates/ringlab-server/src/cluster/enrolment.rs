@@ -9,7 +9,8 @@
 //! | has no node otherwise | offers itself until a member assigns it an id |
 //!
 //! Founding takes the word of every expected process, and all must have the same list. So only one
-//! of them can found, and it cannot while any other has a node or is unreachable.
+//! of them can found, and it cannot while any other has a node or is unreachable. A process withholds its
+//! word if it needs a [`permit`] and has none.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::convert::Infallible;
@@ -22,10 +23,11 @@ use futures_util::StreamExt;
 use futures_util::future::join_all;
 use futures_util::stream::FuturesUnordered;
 use ringlab::ring::NodeId;
+use ringlab::store::model::version::ClusterId;
 use ringlab_wire::{Call, Contact, Discovery, Reply, Request, Response};
 use tokio::time::sleep;
 
-use super::DataDir;
+use super::{DataDir, permit};
 use crate::api_error::{ApiResult, Code};
 use crate::gate::Gate;
 use crate::peer::{Calls, IncomingCall, Network, unexpected_response};
@@ -38,6 +40,8 @@ const LISTENING_TIME: Duration = Duration::from_secs(2);
 
 pub(super) struct Enrolment<'a> {
     pub(super) network: &'a Arc<Network>,
+    pub(super) config: &'a Config,
+    pub(super) cluster: ClusterId,
     pub(super) options: &'a Peering,
     pub(super) gate: &'a Gate,
 }
@@ -52,24 +56,28 @@ enum Role {
 }
 
 impl Enrolment<'_> {
-    /// Waits until this process has a node, and records the start of its run.
+    /// Waits until this process has a node, and records the start of its run. Returns `None` if data
+    /// appears in the directory meanwhile.
     pub(super) async fn run(
         &self,
-        config: &Config,
         bound: SocketAddr,
         calls: &mut Calls,
         data_dir: &mut DataDir,
-    ) -> Result<Contact, Error> {
+    ) -> Result<Option<Contact>, Error> {
+        let (config, options) = (self.config, self.options);
         let is_empty = data_dir.known_nodes().is_empty();
-        let discovery = Discovery {
+        let discovery = |address: Option<&str>| Discovery {
             process: self.network.process,
-            founders: self.options.founders().filter(|_| is_empty),
+            founders: options.founders().filter(|_| {
+                is_empty && permit::check_shared(config, self.cluster, address).is_ok()
+            }),
             members: Vec::new(),
         };
         let address = tokio::select! {
             address = self.own_address(bound) => address,
-            never = decline_all(calls, &discovery) => match never {},
+            never = decline_all(calls, || discovery(None)) => match never {},
         };
+        let discovery = || discovery(Some(&address));
         if let Some(&id) = data_dir.nodes().first() {
             let (stored, is_lost) = (data_dir.contacts(), data_dir.has_lost_contacts());
             let has_run = !stored.is_empty() || data_dir.layout_version() > 0;
@@ -86,7 +94,7 @@ impl Enrolment<'_> {
             };
             let (contacts, original) = tokio::select! {
                 prepared = preparation => prepared,
-                never = decline_all(calls, &discovery) => match never {},
+                never = decline_all(calls, discovery) => match never {},
             };
             if let Some(original) = original {
                 let problem = format!(
@@ -96,34 +104,42 @@ impl Enrolment<'_> {
                 );
                 return Err(Error::data(&config.data, problem));
             }
-            return data_dir.begin_run(id, &address, contacts);
+            return data_dir
+                .begin_run(id, &address, contacts, options)
+                .map(Some);
         }
         let mut seeking = std::pin::pin!(self.seek(&address, data_dir.contacts()));
+        let mut checks = tokio::time::interval(RETRY_INTERVAL);
         loop {
             let call = tokio::select! {
                 Some(call) = calls.recv() => call,
+                _ = checks.tick() => match data_dir.is_replaced() {
+                    true => return Ok(None),
+                    false => continue,
+                },
                 role = &mut seeking => return match role? {
+                    _ if data_dir.is_replaced() => Ok(None),
                     Role::Founder => {
                         let id = data_dir.found(config)?;
                         tracing::info!("founded the cluster");
-                        data_dir.begin_run(id, &address, Vec::new())
+                        data_dir.begin_run(id, &address, Vec::new(), options).map(Some)
                     }
                     Role::Wiped(id, contacts) => {
                         tracing::warn!(node = id.0, "the data directory is empty; refilling");
-                        data_dir.begin_run(id, &address, contacts)
+                        data_dir.begin_run(id, &address, contacts, options).map(Some)
                     }
                 },
             };
             match call {
                 (Call::Request(Request::Assign(id, contacts)), reply) if !reply.is_closed() => {
-                    let local = data_dir.begin_run(id, &address, contacts)?;
+                    let local = data_dir.begin_run(id, &address, contacts, options)?;
                     // The member may report the node as added before it takes requests.
                     self.gate.hold();
                     // If the member has gone, this node is not added and gives its id up.
                     let _ = reply.send(Ok(Reply::Response(Response::Assigned(local.clone()))));
-                    return Ok(local);
+                    return Ok(Some(local));
                 }
-                call => decline(call, &discovery),
+                call => decline(call, discovery()),
             }
         }
     }
@@ -217,6 +233,14 @@ impl Enrolment<'_> {
                 if let Some(founders) = self.options.founders()
                     && !survey.values().flatten().any(may_be_member)
                 {
+                    // A process that is down may have the data, so that remedy comes first.
+                    if survey.values().all(Result::is_ok)
+                        && let Err(problem) =
+                            permit::check_shared(self.config, self.cluster, Some(address))
+                    {
+                        self.pause(problem).await;
+                        continue;
+                    }
                     match check_founders(self.network.process, &founders, &survey) {
                         Ok(()) if started.elapsed() >= LISTENING_TIME => return Ok(Role::Founder),
                         Ok(()) => sleep(RETRY_INTERVAL).await,
@@ -317,13 +341,17 @@ fn member_lists(survey: &Survey) -> impl Iterator<Item = &Vec<Contact>> {
 /// Fails, with the reasons, unless `process` is the one to found the cluster now.
 fn check_founders(process: u64, founders: &[String], survey: &Survey) -> Result<(), String> {
     let (mut processes, mut problems) = (BTreeMap::new(), Vec::new());
+    let has_silent = survey.values().any(Result::is_err);
     for (address, answer) in survey {
         let problem = match answer {
             Err(error) => error.to_string(),
             Ok(Err(error)) => error.message.clone(),
             Ok(Ok(found)) => match (processes.insert(found.process, address), &found.founders) {
                 (Some(other), _) => format!("it is the same process as {other}; list each once"),
-                (_, None) => "it has data or lacks --expect, but knows no member yet".to_owned(),
+                (_, None) if has_silent => continue,
+                (_, None) => {
+                    "it may not found a cluster, and knows no member yet; see its log".to_owned()
+                }
                 (_, Some(list)) if list != founders => {
                     format!("its --join is {}; give all the same", list.join(","))
                 }
@@ -341,20 +369,18 @@ fn check_founders(process: u64, founders: &[String], survey: &Survey) -> Result<
     }
 }
 
-async fn decline_all(calls: &mut Calls, discovery: &Discovery) -> Infallible {
+async fn decline_all(calls: &mut Calls, discovery: impl Fn() -> Discovery) -> Infallible {
     while let Some(call) = calls.recv().await {
-        decline(call, discovery);
+        decline(call, discovery());
     }
     std::future::pending().await
 }
 
 /// Answers a call to a process that runs no node yet.
-fn decline((call, reply): IncomingCall, discovery: &Discovery) {
+fn decline((call, reply): IncomingCall, discovery: Discovery) {
     // The caller may have given up.
     let _ = reply.send(match call {
-        Call::Request(Request::Discover) => {
-            Ok(Reply::Response(Response::Discovery(discovery.clone())))
-        }
+        Call::Request(Request::Discover) => Ok(Reply::Response(Response::Discovery(discovery))),
         _ => Err(Code::Unavailable.error("it has not joined a cluster")),
     });
 }

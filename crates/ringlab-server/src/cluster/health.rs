@@ -5,15 +5,15 @@ use ringlab::store::health::Health;
 use ringlab::store::protocol::NodeState;
 use ringlab::store::storage::RangeSet;
 
-use super::Cluster;
 use super::view::share;
+use super::{Cluster, View};
 use crate::api_error::{ApiResult, Code};
 
 impl Cluster {
     /// Fails unless every key can be read and written.
     pub(super) fn check_cluster_ready(&self) -> ApiResult<()> {
         if let Some(id) = self.local_node() {
-            self.check_node_ready()?;
+            self.check_process_ready()?;
             // A rolling restart stops the next node once this succeeds.
             let view = self.view();
             let is_joining = view
@@ -34,11 +34,40 @@ impl Cluster {
         Err(Code::Unavailable.error("some keys have no quorum; see /v1/admin/status"))
     }
 
+    /// Fails unless this process can take requests, whatever the state of other nodes.
+    pub(crate) fn check_process_ready(&self) -> ApiResult<()> {
+        self.check_node_ready()?;
+        // The peers' reports can show a removal before the local node has heard of it.
+        let departure = self.departure(&self.view());
+        departure.map_or(Ok(()), |problem| Err(Code::Unavailable.error(problem)))
+    }
+
+    /// Returns whether every key has its quorums, and this process is still part of the cluster.
+    pub(super) fn is_ready(&self, view: &View, health: &Health) -> bool {
+        health.has_quorums() && self.departure(view).is_none()
+    }
+
+    /// Explains that the node of this process is no longer a member, if so.
+    fn departure(&self, view: &View) -> Option<String> {
+        let is_known = !view.layout.reads().is_empty();
+        let id = self
+            .local_node()
+            .filter(|&id| is_known && !view.layout.has(id))?;
+        let report = view.reports.get(&id)?;
+        // A new node runs before the layout lists it.
+        report.layout.is_some().then(|| {
+            format!(
+                "node {} has left the cluster, so this process serves no keys; use another node",
+                id.0
+            )
+        })
+    }
+
     pub(crate) fn health(&self) -> ringlab_client::Health {
         let view = self.view();
         let health = view.health();
         let mut document = ringlab_client::Health::default();
-        document.ready = health.has_quorums();
+        document.ready = self.is_ready(&view, &health);
         document.n = health.quorum.replication.n;
         document.r = health.quorum.r;
         document.w = health.quorum.w;
@@ -52,7 +81,8 @@ impl Cluster {
         document.low_on_space = share(&health.low_on_space);
         document.possibly_lost = share(&health.possibly_lost);
         document.possibly_lost_ranges = health.possibly_lost.ranges().map(bounds).collect();
-        document.problems = problems(&health, view.layout.placement().sizes.replication.n);
+        let problems = problems(&health, view.layout.placement().sizes.replication.n);
+        document.problems = self.departure(&view).into_iter().chain(problems).collect();
         document
     }
 }
@@ -97,7 +127,7 @@ fn problems(health: &Health, wanted: u32) -> Vec<String> {
 }
 
 /// Returns where a range that does not wrap starts and ends, as fractions of the ring.
-fn bounds(range: TokenRange) -> [f64; 2] {
+pub(crate) fn bounds(range: TokenRange) -> [f64; 2] {
     let first = range.after.0.wrapping_add(1);
     [u128::from(first), u128::from(range.to.0) + 1].map(TokenRange::share_of)
 }
@@ -110,7 +140,7 @@ fn copies(count: u32) -> String {
 }
 
 /// Describes a part of the ring that is not empty.
-pub(super) fn part(ranges: &RangeSet) -> String {
+pub(crate) fn part(ranges: &RangeSet) -> String {
     if ranges.complement().is_empty() {
         return "all keys".to_owned();
     }

@@ -17,10 +17,13 @@ use super::data_dir::replace_file;
 use super::settings;
 use crate::Error;
 use crate::driver::Node;
+use crate::peer::Founding;
 
 const CACHE_BYTES: u64 = 32 << 20;
 /// Holds a counter that the manifest repeats, which exposes an older copy of the directory.
 const STAMP_FILE: &str = "stamp";
+/// Holds the [`Founding`], in hexadecimal.
+const FOUNDING_FILE: &str = "founding";
 
 pub(super) struct NodeDir {
     path: PathBuf,
@@ -81,12 +84,16 @@ impl NodeDir {
             .cluster
     }
 
-    /// Returns 0 if there is no stamp, and `None` if it cannot be read.
     pub(super) fn stamp(&self) -> Option<u64> {
-        match fs::read_to_string(self.path.join(STAMP_FILE)) {
-            Err(error) if matches!(error.kind(), NotFound | NotADirectory) => Some(0),
-            text => text.ok()?.trim().parse().ok(),
-        }
+        read_stamp(&self.path)
+    }
+
+    pub(super) fn founding(&self) -> Option<Founding> {
+        read_founding(&self.path)
+    }
+
+    pub(super) fn set_founding(&self, founding: Founding) -> Result<(), Error> {
+        replace_file(&self.path, FOUNDING_FILE, &format!("{:016x}\n", founding.0))
     }
 
     pub(super) fn set_stamp(&self, stamp: u64) -> Result<(), Error> {
@@ -111,6 +118,18 @@ impl NodeDir {
             keyspace: None,
         })
     }
+}
+
+/// Returns 0 if there is no stamp, and `None` if it cannot be read.
+pub(super) fn read_stamp(directory: &Path) -> Option<u64> {
+    match fs::read_to_string(directory.join(STAMP_FILE)) {
+        Err(error) if matches!(error.kind(), NotFound | NotADirectory) => Some(0),
+        text => text.ok()?.trim().parse().ok(),
+    }
+}
+
+pub(super) fn read_founding(directory: &Path) -> Option<Founding> {
+    Founding::parse(&fs::read_to_string(directory.join(FOUNDING_FILE)).ok()?)
 }
 
 pub(super) fn random() -> u64 {

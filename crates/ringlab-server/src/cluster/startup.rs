@@ -23,6 +23,8 @@ const HOLD_TIME_MAX: Duration = Duration::from_secs(5);
 const WARM_UP_MAX: Duration = Duration::from_secs(10);
 const VERIFICATION_POLL_INTERVAL: Duration = Duration::from_millis(5);
 const SEED_INTERVAL: Duration = Duration::from_secs(2);
+const REPLACED: &str = "the data directory now holds another store, perhaps on a volume that was \
+                        mounted late; opening that one, which lacks any writes made here so far";
 
 /// The socket that peers dial. It stays bound between attempts to join.
 pub(crate) struct PeerPort {
@@ -97,11 +99,15 @@ impl Cluster {
     }
 
     /// Stops a node that the cluster did not add, and gives its id up so that the process can join
-    /// afresh. Returns once the directory is free.
+    /// afresh. If the data directory was replaced, only stops. Returns once the directory is free.
     pub(crate) async fn start_over(self: Arc<Self>, gate: &Gate) -> Result<(), Error> {
-        gate.refuse("this node was not added to the cluster; trying again".to_owned());
+        let is_replaced = self.data_dir.lock().await.is_replaced();
+        gate.refuse(match is_replaced {
+            true => REPLACED.to_owned(),
+            false => "this node was not added to the cluster; trying again".to_owned(),
+        });
         self.stop().await;
-        if let Some(id) = self.local_node() {
+        if let Some(id) = self.local_node().filter(|_| !is_replaced) {
             self.data_dir.lock().await.retire(id)?;
         }
         // Requests in flight keep the directory locked.
@@ -187,14 +193,18 @@ async fn start_peer(config: &Config, port: &PeerPort, gate: &Gate) -> Result<Arc
         let is_new = data_dir.nodes().is_empty();
         let enrolment = Enrolment {
             network: &network,
+            config,
+            cluster: secret.cluster,
             options,
             gate,
         };
-        let local = enrolment
-            .run(config, port.bound, &mut requests, &mut data_dir)
-            .await?;
+        let enrolled = enrolment.run(port.bound, &mut requests, &mut data_dir);
+        let Some(local) = enrolled.await? else {
+            tracing::info!("the data directory is no longer empty; opening it again");
+            continue;
+        };
         gate.hold();
-        let (id, contacts) = (local.id, data_dir.contacts());
+        let (id, contacts) = (local.id, data_dir.restore_network(&network));
         // Ids are never reused, so a higher one joins a cluster that has already formed.
         let is_founding = |size: &u32| is_new && id.0 <= *size && !data_dir.is_stale(id);
         let expected = options.expect.filter(is_founding).unwrap_or(0);
@@ -238,7 +248,8 @@ fn open_files(config: &Config, options: &Peering) -> Result<(DataDir, Secret), E
     let missing = || {
         Error::data(
             path,
-            "the cluster secret is missing; copy it from another node",
+            "the cluster secret is missing; copy it from another node or, if it is lost, move the \
+             data to a new cluster with `ringlab export --data`",
         )
     };
     let Some(secret) = Secret::read(path)? else {

@@ -92,10 +92,14 @@ fn start(
 }
 
 impl Cluster {
-    /// Supervises the nodes. Returns only if this process's join is rolled back.
+    /// Supervises the nodes. Returns only if this process's join is rolled back, or its data directory
+    /// is replaced.
     pub(crate) async fn supervise(self: &Arc<Self>) {
         loop {
             let round = self.exclusively(|cluster, data_dir| {
+                if data_dir.is_replaced() {
+                    return Ok(ControlFlow::Break(()));
+                }
                 cluster.reconcile(data_dir)?;
                 Ok(cluster.follow_join(data_dir)?)
             });
@@ -198,7 +202,7 @@ impl Cluster {
         data_dir.record_layout_version(version)?;
         if let Some(Peers { network, .. }) = &self.peers {
             network.forget_unless(|id| !is_current || members.contains_key(&id));
-            data_dir.record_contacts(network.contacts())?;
+            data_dir.record_network(network)?;
         } else if is_current && view.is_settled() {
             for (&id, report) in &view.reports {
                 let is_delivering = report.is_running() && report.hints > 0;

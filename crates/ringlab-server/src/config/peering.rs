@@ -20,7 +20,8 @@ pub struct Peering {
     /// and `expect` is set, to the address in `join` that leads to this process.
     pub advertise: Option<String>,
     /// The peer addresses of some members. Without any, an empty data directory founds a cluster.
-    /// A node that has joined uses them only to find peers that have moved.
+    /// A node that has joined uses them to find peers that have moved. A directory that may be a
+    /// copy, and has a new address, dials only these and the members that they name.
     pub join: Vec<String>,
     /// The number of addresses in `join`, if they are those of all processes, this one included.
     /// The processes then form a cluster once all are running and none has data.

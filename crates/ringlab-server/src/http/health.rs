@@ -44,7 +44,7 @@ async fn readyz(State(app): AppState) -> HttpResult<&'static str> {
 )]
 async fn node_readyz(State(app): AppState) -> HttpResult<&'static str> {
     match app.store.cluster() {
-        Ok(cluster) => cluster.check_node_ready()?,
+        Ok(cluster) => cluster.check_process_ready()?,
         Err(_) => app.backend.check_ready()?,
     }
     Ok("ok")

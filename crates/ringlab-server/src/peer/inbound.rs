@@ -16,7 +16,7 @@ use tokio_rustls::LazyConfigAcceptor;
 use tokio_rustls::rustls::server::Acceptor;
 
 use super::connection::{Connection, Reader, SendQueue, invalid, promptly, unexpected_frame};
-use super::{CALLS_MAX, Network, lock};
+use super::{CALLS_MAX, Founding, Network, lock};
 use crate::api_error::{ApiResult, Code, ErrorJson};
 use crate::config::NODES_MAX;
 use crate::driver::Job;
@@ -67,6 +67,8 @@ impl Network {
     ) -> io::Result<(Connection, Option<Contact>)> {
         let start = LazyConfigAcceptor::new(Acceptor::default(), socket).await?;
         let name = start.client_hello().server_name().map(str::to_owned);
+        let protocols = start.client_hello().alpn();
+        let founding = protocols.and_then(|mut names| names.find_map(Founding::from_protocol_name));
         let stream = start.into_stream(self.credentials.server.clone()).await;
         let stream = stream.inspect_err(|error| {
             lock(&self.strangers).observe(&name.unwrap_or_default(), from, error);
@@ -75,7 +77,7 @@ impl Network {
         let Packet::Frame(Frame::Hello(hello)) = connection.reader.next().await? else {
             return Err(unexpected_frame());
         };
-        if let Err(reason) = self.check(&hello) {
+        if let Err(reason) = self.check(&hello, founding) {
             connection
                 .writer
                 .send(&Frame::Refused(reason.clone()))
@@ -88,10 +90,11 @@ impl Network {
     }
 
     /// Words a refusal for the log of the side that dialled.
-    fn check(self: &Arc<Self>, hello: &Hello) -> Result<(), String> {
+    fn check(self: &Arc<Self>, hello: &Hello, founding: Option<Founding>) -> Result<(), String> {
         if hello.cluster != self.cluster.0 {
             return Err(format!("it belongs to cluster {:016x}", self.cluster.0));
         }
+        self.check_founding(hello, founding)?;
         match (hello.to, self.local.get()) {
             (Some(_), None) => {
                 let mut callers = lock(&self.callers);

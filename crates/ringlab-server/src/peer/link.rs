@@ -24,6 +24,8 @@ const SKEW_MAX: u64 = 30;
 
 pub(crate) struct Link {
     pub(crate) contact: Contact,
+    /// Whether the link only stands in for a peer that must not be dialled.
+    pub(super) is_withheld: bool,
     created: Instant,
     /// Carries requests and probes.
     urgent: Lane,
@@ -53,6 +55,7 @@ impl Link {
     pub(super) fn new(contact: Contact) -> Self {
         Self {
             contact,
+            is_withheld: false,
             created: Instant::now(),
             urgent: Lane::default(),
             bulk: Lane::default(),
@@ -62,6 +65,17 @@ impl Link {
             skew: Mutex::default(),
             polling: tokio::sync::Mutex::default(),
         }
+    }
+
+    pub(super) fn withheld(contact: Contact) -> Self {
+        let mut link = Self::new(contact);
+        link.is_withheld = true;
+        *lock(&link.urgent.error) = Some(
+            "it is not dialled, because this process has a new address and may be a copy; to move \
+             the node here, list a member in --join"
+                .to_owned(),
+        );
+        link
     }
 
     pub(super) async fn run(self: Arc<Self>, network: Arc<Network>) {

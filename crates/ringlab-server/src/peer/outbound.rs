@@ -16,8 +16,9 @@ use tokio::time::timeout;
 use tokio_rustls::rustls;
 
 use super::connection::{Connection, Reader, SendQueue, invalid, promptly, unexpected_frame};
+use super::founding::OTHER_FOUNDING;
 use super::secret::server_name;
-use super::{Network, lock};
+use super::{Founding, Network, lock};
 use crate::api_error::{ApiError, ApiResult, Code, ErrorJson};
 
 /// Outlasts the deadlines that the receiver applies to an operator's request.
@@ -50,15 +51,23 @@ impl Network {
             from,
             to,
         });
+        let connector = &self.credentials.connector;
+        let mut protocols = connector.config().alpn_protocols.clone();
+        protocols.extend(self.founding().map(Founding::protocol_name));
         promptly(async {
             let socket = TcpStream::connect(address).await?;
-            let stream = self.credentials.connector.connect(name, socket).await;
+            let stream = connector.with_alpn(protocols).connect(name, socket).await;
             let mut connection = Connection::open(stream.map_err(explain_tls)?.into()).await?;
             connection.writer.send(&hello).await?;
             match connection.reader.next().await? {
                 Packet::Frame(Frame::Welcome(Some(peer))) => self.learn(&peer).map_err(invalid)?,
                 Packet::Frame(Frame::Welcome(None)) => {}
-                Packet::Frame(Frame::Refused(reason)) => return Err(invalid(reason)),
+                Packet::Frame(Frame::Refused(reason)) => {
+                    if reason == OTHER_FOUNDING {
+                        self.note_other_founding(address);
+                    }
+                    return Err(invalid(reason));
+                }
                 _ => return Err(unexpected_frame()),
             }
             Ok(connection)

@@ -96,6 +96,38 @@ async fn the_handshake_checks_the_cluster_and_both_node_ids() {
 }
 
 #[tokio::test]
+async fn a_founding_passes_only_to_a_node_that_knows_the_caller() {
+    let secret = Secret::generate(ClusterId(7));
+    let start = |id: u32, founding: Option<u64>| {
+        let process = Process::start(&secret, id, id.into(), 1);
+        founding.inspect(|&number| process.network.adopt_founding(Founding(number)));
+        process
+    };
+    let (founder, other, legacy) = (start(1, Some(5)), start(4, Some(6)), start(8, None));
+    // The node ids differ, so only the founding keeps these apart.
+    assert!(other.network.greet(&founder.contact.address).await.is_err());
+    assert!(
+        founder
+            .network
+            .greet(&legacy.contact.address)
+            .await
+            .is_err()
+    );
+    assert!(legacy.network.greet(&other.contact.address).await.is_err());
+    assert_eq!(legacy.network.other_founding(), None);
+    assert!(founder.dial(&legacy, 2).await.is_err());
+    for process in [&founder, &other, &legacy] {
+        assert!(process.network.other_founding().is_some());
+        assert_eq!(process.network.links().len(), 0);
+    }
+
+    let joiner = start(2, None);
+    assert_eq!(joiner.dial(&founder, 1).await, Ok(()));
+    assert_eq!(founder.dial(&joiner, 2).await, Ok(()));
+    assert_eq!(joiner.network.founding(), Some(Founding(5)));
+}
+
+#[tokio::test]
 async fn an_earlier_run_is_accepted_once_the_later_one_is_unreachable() {
     let secret = Secret::generate(ClusterId(7));
     let [one, earlier, later] = [(1, 1), (2, 1), (2, 9)]

@@ -3,21 +3,15 @@
 //! One round applies each fault once. `RINGLAB_CHAOS_SECONDS` adds rounds, with longer faults, until
 //! that time is up. `RINGLAB_CHAOS_SEED` chooses their order and victims.
 
-use std::collections::BTreeSet;
 use std::path::Path;
-use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 use std::{env, fs, thread};
 
 use fastrand::Rng;
-use ringlab_sim::campaign::history_checker::check_history;
-use ringlab_sim::campaign::operation_history::OperationHistory;
-use ringlab_sim::campaign::workload::{OperationData, OperationRecord, OperationStatus};
 use rustix::process::{Signal, WaitOptions, kill_process, waitpid};
 use serde_json::Value;
 
-use super::client::Client;
+use super::load::Load;
 use super::processes::Processes;
 use crate::directories::{restore, snapshot};
 use crate::support::{files, wait_until};
@@ -60,8 +54,7 @@ const FAULTS: [(&str, Fault); 13] = [
 
 struct Chaos {
     cluster: Processes,
-    /// The clients stop when this is dropped.
-    acknowledged: Arc<AtomicU64>,
+    load: Load,
     fault_time: Duration,
 }
 
@@ -79,15 +72,12 @@ fn five_processes_lose_no_acknowledged_write() {
         // Each restart waits for gossip.
         cluster[1].ok(&["settings", "gossip-interval=200ms", "probe-timeout=100ms"]);
     }
-    let (mut rng, epoch, urls) = (Rng::with_seed(seed), Instant::now(), cluster.urls.clone());
+    let (mut rng, epoch) = (Rng::with_seed(seed), Instant::now());
     let mut chaos = Chaos {
+        load: Load::start(&cluster.urls, CLIENTS, CLIENT_PAUSE, &mut rng),
         cluster,
-        acknowledged: Arc::default(),
         fault_time: Duration::ZERO,
     };
-    let mut client = |user| Client::new(user, urls.clone(), rng.fork(), epoch);
-    let mut reader = client(CLIENTS);
-    let clients: Vec<_> = (0..CLIENTS).map(|user| chaos.spawn(client(user))).collect();
 
     chaos.round(&mut rng, 0);
     while epoch.elapsed().as_secs() < seconds {
@@ -95,74 +85,13 @@ fn five_processes_lose_no_acknowledged_write() {
         println!(
             "{:.0?}: {:?} writes acknowledged",
             epoch.elapsed(),
-            chaos.acknowledged
+            chaos.load.acknowledged()
         );
     }
-    drop(chaos.acknowledged);
-    let histories = clients
-        .into_iter()
-        .flat_map(|client| client.join().unwrap());
-    let operations: Vec<_> = histories.collect();
-    for key in BTreeSet::from_iter(operations.iter().map(|operation| &operation.key)) {
-        wait_until("the final read succeeds", || reader.read(key).is_some());
-    }
-    check(operations, reader.history);
-}
-
-fn check(operations: Vec<OperationRecord>, final_reads: Vec<OperationRecord>) {
-    let writes = |end| {
-        operations
-            .iter()
-            .filter(|write| write.writes > 0 && write.end == end)
-            .count()
-    };
-    let ends = [
-        OperationStatus::Done,
-        OperationStatus::Refused,
-        OperationStatus::Unknown,
-    ];
-    let (count, keys) = (operations.len(), final_reads.len());
-    println!(
-        "{count} operations on {keys} keys; writes: {:?}",
-        ends.map(|end| (end, writes(end)))
-    );
-
-    let mut history = OperationHistory {
-        deeds: [operations, final_reads].concat(),
-        ..OperationHistory::default()
-    };
-    (history.promises.regular, history.promises.exact) = (true, true);
-    let violations = check_history(&history);
-    if !violations.is_empty() {
-        let path = tempfile::tempdir().unwrap().keep().join("history.jsonl");
-        fs::write(&path, history.write().unwrap()).unwrap();
-        panic!("{}: {violations:#?}", path.display());
-    }
-    for read in &mut history.deeds[count..] {
-        read.what = OperationData::Read(Vec::new());
-    }
-    assert_ne!(
-        check_history(&history),
-        [],
-        "the checker would notice a loss"
-    );
+    chaos.load.check();
 }
 
 impl Chaos {
-    fn spawn(&self, mut client: Client) -> thread::JoinHandle<Vec<OperationRecord>> {
-        let acknowledged = Arc::downgrade(&self.acknowledged);
-        thread::spawn(move || {
-            loop {
-                let is_acknowledged = client.update();
-                match acknowledged.upgrade() {
-                    Some(count) => count.fetch_add(is_acknowledged.into(), Ordering::Relaxed),
-                    None => return client.history,
-                };
-                thread::sleep(CLIENT_PAUSE);
-            }
-        })
-    }
-
     fn round(&mut self, rng: &mut Rng, fault_ms_max: u64) {
         let mut faults = FAULTS;
         rng.shuffle(&mut faults);
@@ -178,9 +107,7 @@ impl Chaos {
     }
 
     fn await_writes(&self) {
-        let count = || self.acknowledged.load(Ordering::Relaxed);
-        let target = count() + WRITES_PER_FAULT;
-        wait_until("writes are acknowledged", || count() >= target);
+        self.load.await_writes(WRITES_PER_FAULT);
     }
 
     fn endure(&self) {

@@ -3,12 +3,13 @@
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 use std::ops::Index;
+use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 
 use tempfile::TempDir;
 
 use super::proxy::Proxy;
-use crate::support::{Server, wait_until};
+use crate::support::{Server, binary, wait_until};
 
 /// The URL of each node that clients may use.
 pub(super) type Urls = Arc<Mutex<BTreeMap<u32, String>>>;
@@ -20,16 +21,23 @@ pub(super) struct Processes {
     last_id: u32,
     shared: TempDir,
     pub(super) urls: Urls,
+    /// The executable of the processes that start from now on.
+    pub(super) program: PathBuf,
 }
 
 impl Processes {
     pub(super) fn start(count: u32) -> Self {
+        Self::start_with(count, &binary())
+    }
+
+    pub(super) fn start_with(count: u32, program: &Path) -> Self {
         let mut cluster = Self {
             nodes: BTreeMap::new(),
             old_proxies: Vec::new(),
             last_id: 0,
             shared: tempfile::tempdir().unwrap(),
             urls: Urls::default(),
+            program: program.to_owned(),
         };
         for _ in 0..count {
             cluster.join();
@@ -85,6 +93,7 @@ impl Processes {
         let advertise = format!("--advertise={}", proxy.address);
         let flags = [&[super::PEER_LISTEN, &advertise, secret_flag], flags].concat();
         server.args = flags.iter().map(ToString::to_string).collect();
+        server.program.clone_from(&self.program);
         spawn_behind(server, proxy);
     }
 

@@ -14,24 +14,26 @@ use ringlab::store::protocol::layout::Layout;
 use super::{Manifest, REMOVED, sync_directory};
 use crate::cluster::node_dir::{NodeDir, random};
 use crate::cluster::plan::default_spec;
+use crate::peer::Founding;
 use crate::{Error, Peering};
 
 const STAGING: &str = ".founding";
 const NODES: u32 = 3;
 const VIRTUAL_NODES: u32 = 160;
 
+/// Only a `cluster` whose id is not new needs a `founding`, and it starts with one node.
 pub(super) fn begin(
     path: &Path,
     cluster: ClusterId,
     nodes: Option<u32>,
     settings: Config,
+    founding: Option<Founding>,
 ) -> Result<Manifest, Error> {
-    let manifest = create(
-        &path.join(STAGING),
-        cluster,
-        nodes.unwrap_or(NODES),
-        settings,
-    )?;
+    let staging = path.join(STAGING);
+    let manifest = create(&staging, cluster, nodes.unwrap_or(NODES), settings)?;
+    if let Some(founding) = founding {
+        NodeDir::new(&staging, cluster, NodeId(1)).set_founding(founding)?;
+    }
     manifest.write(path)?;
     Ok(manifest)
 }
@@ -125,7 +127,7 @@ pub(super) fn adopt(path: &Path) -> Result<Manifest, Error> {
 }
 
 /// Lists a directory, which counts as empty if it is missing.
-fn names(path: &Path) -> io::Result<Vec<String>> {
+pub(super) fn names(path: &Path) -> io::Result<Vec<String>> {
     match fs::read_dir(path) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(Vec::new()),
         entries => entries?

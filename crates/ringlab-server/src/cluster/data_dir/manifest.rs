@@ -11,6 +11,7 @@ use ringlab_wire::Contact;
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 
 use super::replace_file;
+use super::site::Site;
 use crate::Error;
 
 const FILE: &str = "cluster.json";
@@ -28,12 +29,20 @@ pub(super) struct Manifest {
     pub(super) layout: u64,
     /// Each node's id, with the stamp last written to its directory.
     pub(super) stamps: BTreeMap<u32, u64>,
-    /// Where each node last ran, including the local one. Empty for an embedded cluster.
+    /// Where each node last ran, starting with the local one. Empty for an embedded cluster.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(super) peers: Vec<Contact>,
     /// Tells a node whose join was rolled back from one that an operator removed.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(super) joining: bool,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) site: Option<Site>,
+    /// The `peers` that are not dialled, because the directory may be a copy.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(super) withheld: Vec<NodeId>,
+    /// The address at which a node of another founding was met, until an operator accepts that.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) other_founding: Option<String>,
 }
 
 /// The part of the manifest that every format has.
@@ -52,6 +61,9 @@ impl Manifest {
             stamps: BTreeMap::new(),
             peers: Vec::new(),
             joining: false,
+            site: None,
+            withheld: Vec::new(),
+            other_founding: None,
         }
     }
 
@@ -62,6 +74,14 @@ impl Manifest {
 
     pub(super) fn set_peers(&mut self, peers: Vec<Contact>) {
         (self.format, self.peers) = (FORMAT, peers);
+    }
+
+    /// Returns whether `found`, in place of this manifest's file, cannot be an earlier state of it.
+    pub(super) fn is_displaced_by(&self, found: &Self) -> bool {
+        let mut locals = self.peers.first().zip(found.peers.first()).into_iter();
+        found.cluster != self.cluster
+            || (self.stamps.is_empty() && !found.stamps.is_empty())
+            || locals.any(|(own, found)| (own.id, own.instance) != (found.id, found.instance))
     }
 
     pub(super) fn read(directory: &Path) -> Result<Option<Self>, Error> {

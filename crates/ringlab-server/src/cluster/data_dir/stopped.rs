@@ -1,0 +1,98 @@
+//! Finds the nodes in the directories that an operator names, without changing anything.
+
+use std::path::{Path, PathBuf};
+
+use ringlab::ring::NodeId;
+use ringlab_wire::Contact;
+
+use super::founding::names;
+use super::{Manifest, REMOVED};
+use crate::Error;
+use crate::cluster::node_dir::{NodeDir, read_founding, read_stamp};
+use crate::peer::Founding;
+
+/// The directory of a node that is not running.
+pub(crate) struct StoppedNode {
+    pub(crate) path: PathBuf,
+    /// The id in the directory's name.
+    pub(crate) id: Option<NodeId>,
+    /// Whether the manifest beside it shows that it is an older copy.
+    pub(crate) is_stale: bool,
+    /// Whether the server has moved it aside.
+    pub(crate) is_removed: bool,
+    founding: Option<Founding>,
+    contacts: Vec<Contact>,
+}
+
+impl StoppedNode {
+    /// Returns the nodes of a data directory, or `path` itself if it is one node's directory.
+    pub(crate) fn find(path: &Path) -> Result<Vec<Self>, Error> {
+        let list = |path: &Path| names(path).map_err(|error| Error::data(path, error));
+        let directory = path.canonicalize().map_err(|e| Error::data(path, e))?;
+        if list(path)?.iter().any(|name| is_node_file(name)) {
+            let manifest = directory.parent().and_then(read_manifest);
+            let id = directory.file_name().and_then(|name| id_in(name.to_str()?));
+            return Ok(vec![Self::new(path.to_owned(), id, manifest.as_ref())]);
+        }
+        let (manifest, mut nodes) = (read_manifest(path), Vec::new());
+        for (parent, is_removed) in [(path.to_owned(), false), (path.join(REMOVED), true)] {
+            for name in list(&parent)? {
+                if let Some(id) = id_in(&name) {
+                    let node = Self::new(parent.join(name), Some(id), manifest.as_ref());
+                    nodes.push(Self { is_removed, ..node });
+                }
+            }
+        }
+        nodes.sort_by_key(|node| (node.is_removed, node.id));
+        // Restoring every node rolls the cluster back, as it does at a start.
+        let mut members = nodes.iter().filter(|node| !node.is_removed);
+        if members.all(|node| node.is_stale && node.contacts.len() < 2) {
+            let restored = |node: &&mut Self| read_stamp(&node.path) != Some(0);
+            for node in nodes.iter_mut().filter(restored) {
+                node.is_stale = false;
+            }
+        }
+        Ok(nodes)
+    }
+
+    /// Returns whether the two are known to come from different foundings.
+    pub(crate) fn conflicts_with(&self, other: &Self) -> bool {
+        if let (Some(own), Some(other)) = (self.founding, other.founding) {
+            return own != other;
+        }
+        let is_shared = |own: &Contact| {
+            let mut others = other.contacts.iter();
+            others.any(|other| (other.id, other.instance) == (own.id, own.instance))
+        };
+        let have_peers = !self.contacts.is_empty() && !other.contacts.is_empty();
+        have_peers && !self.contacts.iter().any(is_shared)
+    }
+
+    fn new(path: PathBuf, id: Option<NodeId>, manifest: Option<&Manifest>) -> Self {
+        let expected = manifest.zip(id).and_then(|(all, id)| all.stamps.get(&id.0));
+        let stamps = read_stamp(&path).zip(expected);
+        Self {
+            id,
+            is_stale: stamps.is_some_and(|(found, &expected)| found < expected),
+            is_removed: false,
+            founding: read_founding(&path),
+            contacts: manifest.map(|all| all.peers.clone()).unwrap_or_default(),
+            path,
+        }
+    }
+}
+
+/// The nodes' own files are enough, so a damaged manifest is ignored.
+fn read_manifest(directory: &Path) -> Option<Manifest> {
+    Manifest::read(directory).ok()?
+}
+
+/// Parses a directory's name, which may have gained an extension when it was moved aside.
+fn id_in(name: &str) -> Option<NodeId> {
+    NodeDir::parse_name(name.split('.').next()?)
+}
+
+fn is_node_file(name: &str) -> bool {
+    let is_numbered = |(stem, _): (&str, &str)| stem.len() == 12 && stem.parse::<u64>().is_ok();
+    matches!(name, "identity" | "manifest") || name.split_once('.').is_some_and(is_numbered)
+}
