@@ -16,6 +16,7 @@ mod output;
 mod process;
 mod profile;
 mod program;
+mod rehearsals;
 mod release;
 mod runner;
 mod semver;

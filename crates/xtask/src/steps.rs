@@ -4,7 +4,7 @@ use crate::checkout::Checkout;
 use crate::process::Failure;
 use crate::profile::Profile;
 use crate::tally::Tally;
-use crate::{checks, release};
+use crate::{checks, rehearsals, release};
 
 /// A test step. Steps are independent, so each can run alone.
 #[derive(Debug)]
@@ -222,5 +222,19 @@ pub(crate) const STEPS: &[Step] = &[
         suite: Suite::Release,
         lane: Lane::Last,
         run: |checkout| checks::live(checkout, Profile::Release),
+    },
+    Step {
+        name: "upgrades",
+        about: "a rolling upgrade under load from each released binary, with joins",
+        suite: Suite::Release,
+        lane: Lane::Last,
+        run: rehearsals::upgrades,
+    },
+    Step {
+        name: "power-cuts",
+        about: "power cuts under load on a loop device; needs root",
+        suite: Suite::Release,
+        lane: Lane::Last,
+        run: rehearsals::power_cuts,
     },
 ];

@@ -1,0 +1,81 @@
+//! The release checks on real processes: upgrades from released binaries, and power cuts.
+
+use std::fs;
+use std::path::PathBuf;
+
+use crate::checkout::Checkout;
+use crate::process::{self, Failure};
+use crate::tally::Tally;
+use crate::{apt, files};
+
+/// The releases that have a server.
+const RELEASES: [&str; 3] = ["b63fe00", "83ff498e", "f2e16b7a"];
+const RELEASES_FOLDER: &str = "target/releases";
+
+pub(crate) fn upgrades(checkout: &Checkout) -> Result<Tally, Failure> {
+    let mut tally = Tally::default();
+    for revision in RELEASES {
+        let binary = released_binary(checkout, revision)?;
+        let mut test = ignored_test(checkout, "peers::upgrade::");
+        tally += process::count(test.env("RINGLAB_RELEASED_BINARY", binary))?;
+    }
+    Ok(tally)
+}
+
+pub(crate) fn power_cuts(checkout: &Checkout) -> Result<Tally, Failure> {
+    if process::stdout(checkout.command("id").arg("-u")).as_deref() != Some("0") {
+        let remedy = "power cuts need root, to mount loop devices; run this step as root";
+        return Err(Failure::Missing(remedy.into()));
+    }
+    if ["mkfs.ext4", "xfs_io"]
+        .map(|name| checkout.find(name))
+        .contains(&None)
+    {
+        apt::install(checkout, &["e2fsprogs", "xfsprogs"], || {
+            Failure::Missing("power cuts need mkfs.ext4 and xfs_io; install them".into())
+        })?;
+    }
+    process::count(&mut ignored_test(checkout, "peers::power_cut::"))
+}
+
+fn ignored_test(checkout: &Checkout, filter: &str) -> std::process::Command {
+    let mut cargo = checkout.cargo();
+    cargo
+        .args(["test", "--package=ringlab-cli", "--test=cli", filter])
+        .args(["--", "--ignored", "--nocapture"]);
+    cargo
+}
+
+/// Builds the command of a release from the repository's history, unless that has been done.
+fn released_binary(checkout: &Checkout, revision: &str) -> Result<PathBuf, Failure> {
+    let folder = checkout.path(RELEASES_FOLDER);
+    let binary = folder.join(format!("ringlab-{revision}"));
+    if binary.exists() {
+        return Ok(binary);
+    }
+    let [source, archive, target] = ["source", "source.tar", "build"].map(|name| folder.join(name));
+    files::recreate(&source)?;
+    let mut git = checkout.command("git");
+    process::run(git.args(["archive", revision, "--output"]).arg(&archive))?;
+    // The releases share their dependencies' builds, so their own files must look new to Cargo.
+    let mut tar = checkout.command("tar");
+    process::run(tar.arg("-xmf").arg(&archive).arg("-C").arg(&source))?;
+    process::run(
+        checkout
+            .cargo()
+            .args([
+                "build",
+                "--locked",
+                "--package=ringlab-cli",
+                "--bin=ringlab",
+            ])
+            .arg("--config=profile.dev.package.ringlab.opt-level=0")
+            .arg("--manifest-path")
+            .arg(source.join("Cargo.toml"))
+            .arg("--target-dir")
+            .arg(&target),
+    )?;
+    let path = target.join("debug/ringlab");
+    fs::rename(&path, &binary).map_err(|error| Failure::File { path, error })?;
+    Ok(binary)
+}
