@@ -3,6 +3,7 @@
 mod get;
 mod write;
 mod increment;
+mod touch;
 mod list;
 mod watch;
 mod batch;
@@ -19,6 +20,7 @@ pub(crate) use self::batch::RunBatch;
 pub(crate) use self::get::Get;
 pub(crate) use self::increment::Increment;
 pub(crate) use self::list::List;
+pub(crate) use self::touch::Touch;
 pub(crate) use self::watch::Watch;
 pub(crate) use self::write::{Delete, Put};
 

@@ -55,6 +55,8 @@ enum Command {
     Delete(Remote<keys::Delete>),
     /// Add to a counter, and print its new value
     Increment(Remote<keys::Increment>),
+    /// Give a value a new lifetime, without sending it
+    Touch(Remote<keys::Touch>),
     /// List keys, percent-encoded and in byte order
     List(Remote<keys::List>),
     /// Print a key's value, and again whenever it changes
@@ -119,6 +121,7 @@ fn main() -> ExitCode {
         Command::Put(command) => command.run(),
         Command::Delete(command) => command.run(),
         Command::Increment(command) => command.run(),
+        Command::Touch(command) => command.run(),
         Command::List(command) => command.run(),
         Command::Watch(command) => command.run(),
         Command::Batch(command) => command.run(),

@@ -25,12 +25,18 @@ pub struct IncrementRequest {
 pub struct Count {
     /// The counter's new value.
     pub value: i64,
+    /// When the counter expires, in milliseconds since 1970, if it does.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub expires_at_ms: Option<u64>,
 }
 
 impl Count {
     /// Creates a result.
     #[must_use]
     pub const fn new(value: i64) -> Self {
-        Self { value }
+        Self {
+            value,
+            expires_at_ms: None,
+        }
     }
 }

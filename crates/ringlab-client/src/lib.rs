@@ -10,6 +10,7 @@
 mod batch;
 mod listing;
 mod increment;
+mod touch;
 mod watch;
 mod status;
 mod health;
@@ -36,4 +37,5 @@ pub use status::{
     ChangeStatus, NodeCondition, NodeRelease, NodeStatus, RepairStatus, Status, StatusResponse,
     StoreStatus, ValkeyNode, ValkeyStatus,
 };
+pub use touch::{TouchRequest, Touched};
 pub use watch::{KeyChange, KeyChanges, WatchRequest, WatchedKey};

@@ -13,7 +13,7 @@ pub struct WatchRequest {
     /// At most 1,000.
     #[cfg_attr(feature = "schema", schema(max_items = 1000))]
     pub keys: Vec<WatchedKey>,
-    /// How long to wait for a change: up to 55,000 milliseconds, and 25,000 by default.
+    /// How long to wait for a change: up to 55,000 milliseconds, and 10,000 by default.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub wait_ms: Option<u64>,
 }

@@ -5,7 +5,7 @@ mod cors;
 use std::net::IpAddr;
 
 use axum::http::uri::Authority;
-use axum::http::{HeaderMap, Method, header};
+use axum::http::{Extensions, HeaderMap, Method, header};
 use subtle::ConstantTimeEq;
 
 use self::cors::{Cors, is_key_route};
@@ -20,15 +20,24 @@ pub(crate) struct Access {
     pub(crate) cors: Cors,
 }
 
-/// What an admitted request may do on its route. Only a batch needs to know, because its method
-/// does not say whether it writes.
-#[derive(Clone, Copy)]
+/// What an admitted request may do on its route. It also decides which limits apply.
+#[derive(Clone, Copy, Default)]
 pub(crate) enum Permission {
+    #[default]
     Full,
     ReadOnly,
 }
 
 impl Permission {
+    /// Returns that of an admitted request.
+    pub(crate) fn of(extensions: &Extensions) -> Self {
+        extensions.get().copied().unwrap_or_default()
+    }
+
+    pub(crate) const fn is_read_only(self) -> bool {
+        matches!(self, Self::ReadOnly)
+    }
+
     pub(crate) fn check_write(self) -> ApiResult<()> {
         match self {
             Self::Full => Ok(()),
@@ -63,10 +72,7 @@ impl Access {
             _ if route.starts_with("/v1/admin/") => &self.admin_token,
             _ => &self.token,
         };
-        let presents = |token: &Option<String>| match (token, bearer_token(headers)) {
-            (Some(token), Some(given)) => token.as_bytes().ct_eq(given.as_bytes()).into(),
-            _ => false,
-        };
+        let presents = |token: &Option<String>| presents(headers, token.as_deref());
         if required.is_none() || presents(required) || presents(&self.admin_token) {
             Ok(Permission::Full)
         } else if presents(&self.token) {
@@ -82,6 +88,10 @@ impl Access {
             let message = "the token is missing or wrong; send `Authorization: Bearer <token>`";
             Err(Code::Unauthorized.error(message))
         }
+    }
+
+    pub(crate) fn has_read_token(&self, headers: &HeaderMap) -> bool {
+        presents(headers, self.read_token.as_deref())
     }
 
     /// A cross-site write carries a foreign `Origin`. A page that points its own domain at this
@@ -129,6 +139,11 @@ impl Access {
 
 fn read_only() -> ApiError {
     Code::Forbidden.error("the read token can only get, list and watch keys; use another token")
+}
+
+fn presents(headers: &HeaderMap, token: Option<&str>) -> bool {
+    let is_given = |token: &str| Some(token.as_bytes().ct_eq(bearer_token(headers)?.as_bytes()));
+    token.and_then(is_given).is_some_and(bool::from)
 }
 
 fn bearer_token(headers: &HeaderMap) -> Option<&str> {

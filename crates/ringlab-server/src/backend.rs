@@ -1,11 +1,19 @@
 //! The key operations that the HTTP routes need from a store.
 
+mod limits;
+mod combiner;
+mod shared;
+
 use std::collections::BTreeMap;
 
 use futures_util::future::{BoxFuture, join_all};
-use ringlab::store::api::{Operation, Page, Quorum, Reply, Scan, Versions, Write, Written};
+use ringlab::store::api::{
+    Counted, Increment, Operation, Page, Quorum, Reply, Scan, Touch, Versions, Write, Written,
+};
 
-use crate::api_error::ApiResult;
+pub(crate) use self::limits::{KeyLimit, Limit, Permit, Usage, share_of};
+pub(crate) use self::shared::Shared;
+use crate::api_error::{ApiResult, Code};
 use crate::watches::Writes;
 
 /// The slots for the operations that all batches and imports together have in progress. A slot
@@ -22,6 +30,16 @@ pub(crate) trait Backend: Send + Sync {
     /// Reads a key, and never returns an older state than an earlier such read through any process.
     fn read_monotonic<'a>(&'a self, key: &'a [u8]) -> BoxFuture<'a, ApiResult<Versions>>;
 
+    /// Like [`read_monotonic`](Self::read_monotonic), for a caller that needs no values.
+    fn read_state<'a>(&'a self, key: &'a [u8]) -> BoxFuture<'a, ApiResult<KeyState>> {
+        Box::pin(async move {
+            Ok(KeyState {
+                versions: self.read_monotonic(key).await?,
+                hashed_bytes: 0,
+            })
+        })
+    }
+
     /// Reports the store's writes, whichever process took them. Never returns.
     fn follow_writes<'a>(&'a self, report: WriteReport<'a>) -> BoxFuture<'a, ()>;
 
@@ -31,6 +49,41 @@ pub(crate) trait Backend: Send + Sync {
     /// Stores writes to distinct keys concurrently, and returns their results in order.
     fn write_all<'a>(&'a self, writes: Vec<&'a Write>) -> BoxFuture<'a, Vec<ApiResult<Written>>> {
         Box::pin(join_all(writes.into_iter().map(|write| self.write(write))))
+    }
+
+    /// Applies one or more increments of one key and quorum, in order and in one write.
+    fn increment_all<'a>(&'a self, increments: &'a [Increment]) -> BoxFuture<'a, Counts> {
+        Box::pin(async move {
+            for _ in 0..Increment::ATTEMPTS_MAX {
+                let found = self.read(increments[0].key(), Quorum::default()).await?;
+                let (write, sums) = Increment::apply_all(increments, &found)?;
+                let Some(write) = write else {
+                    return Ok(counts(sums, None));
+                };
+                match self.write(&write).await {
+                    Err(error) if error.code == Code::PreconditionFailed => {}
+                    written => return Ok(counts(sums, written?.expires_at)),
+                }
+            }
+            Err(Increment::contended())
+        })
+    }
+
+    /// Moves a value's deadline and returns the new one, or `None` if the key is missing.
+    fn renew<'a>(&'a self, touch: &'a Touch) -> BoxFuture<'a, ApiResult<Option<u64>>> {
+        Box::pin(async move {
+            for _ in 0..Increment::ATTEMPTS_MAX {
+                let found = self.read(touch.key(), Quorum::default()).await?;
+                let Some(write) = touch.apply(&found)? else {
+                    return Ok(None);
+                };
+                match self.write(&write).await {
+                    Err(error) if error.code == Code::PreconditionFailed => {}
+                    written => return Ok(written?.expires_at),
+                }
+            }
+            Err(Touch::contended())
+        })
     }
 
     /// Returns how many writes with values of up to `value_bytes` count as one operation towards the
@@ -52,6 +105,29 @@ pub(crate) trait Backend: Send + Sync {
 
     /// Checks that every key can be read and written.
     fn check_ready(&self) -> ApiResult<()>;
+
+    /// Returns the state of the store's own limits.
+    fn usage(&self) -> Vec<Usage>;
+}
+
+/// What a watch needs to know of a key.
+pub(crate) struct KeyState {
+    /// Their entity tag and deadlines. The values may be incomplete.
+    pub(crate) versions: Versions,
+    /// How much the store had to hash to tell the entity tag.
+    pub(crate) hashed_bytes: usize,
+}
+
+/// The result of each increment of a group, unless the whole group has failed.
+pub(crate) type Counts = ApiResult<Vec<ApiResult<Counted>>>;
+
+/// Pairs the sums that a counter has reached with its deadline.
+pub(crate) fn counts(
+    sums: Vec<ApiResult<i64>>,
+    expires_at: Option<u64>,
+) -> Vec<ApiResult<Counted>> {
+    let counted = |value| Counted { value, expires_at };
+    sums.into_iter().map(|sum| sum.map(counted)).collect()
 }
 
 /// Receives the writes that a store reports.

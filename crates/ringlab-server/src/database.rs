@@ -2,7 +2,6 @@
 
 mod lifecycle;
 mod keys;
-mod counters;
 mod watch;
 
 use std::fmt;

@@ -5,14 +5,14 @@ use std::convert::Infallible;
 use std::sync::Arc;
 
 use axum::body::Body;
-use axum::http::{HeaderValue, Method, Request, Uri, header};
+use axum::http::{HeaderValue, Method, Request, StatusCode, Uri, header};
 use axum::response::{IntoResponse, Response};
 use hyper::body::Incoming;
 use tokio::sync::watch;
 
 use crate::Config;
 use crate::access::Access;
-use crate::api_error::{Code, ErrorBody};
+use crate::api_error::{ApiResult, Code, ErrorBody};
 use crate::http::Api;
 
 const STOPPING: &str = "this process is shutting down; use another node";
@@ -72,7 +72,16 @@ impl Gate {
         });
     }
 
-    pub(crate) async fn call(self, mut request: Request<Incoming>) -> Result<Response, Infallible> {
+    pub(crate) fn has_read_token<B>(&self, request: &Request<B>) -> bool {
+        self.access.has_read_token(request.headers())
+    }
+
+    /// `admission` is the error of a request that the listener has no room for.
+    pub(crate) async fn call(
+        self,
+        mut request: Request<Incoming>,
+        admission: ApiResult<()>,
+    ) -> Result<Response, Infallible> {
         redirect_health_check(&mut request);
         let grant = self.access.cors.grant(&request);
         let mut response = match grant.as_ref().and_then(|grant| grant.preflight(&request)) {
@@ -85,8 +94,17 @@ impl Gate {
                     |()| response,
                 )
             }
-            None => self.dispatch(request).await?,
+            None => match admission {
+                Ok(()) => self.dispatch(request).await?,
+                Err(error) => {
+                    ([(header::CONNECTION, "close")], ErrorBody::from(error)).into_response()
+                }
+            },
         };
+        // The router gives the empty body of a `HEAD` a length, which a 304 may not have.
+        if response.status() == StatusCode::NOT_MODIFIED {
+            response.headers_mut().remove(header::CONTENT_LENGTH);
+        }
         if let Some(grant) = grant {
             grant.apply(response.headers_mut());
         }

@@ -5,6 +5,7 @@ pub(crate) mod conditions;
 mod keys;
 mod listing;
 mod increment;
+mod touch;
 mod watch;
 mod batch;
 mod classic;
@@ -16,6 +17,7 @@ mod health;
 mod metrics;
 mod openapi;
 mod scheduler;
+mod limits;
 mod body;
 mod encoding;
 mod query;
@@ -33,13 +35,13 @@ use utoipa_axum::router::OpenApiRouter;
 
 use self::body::Buffers;
 use self::duplicates::RecentRequests;
+use self::limits::Limits;
 use self::metrics::RequestMetrics;
 use self::scheduler::Scheduler;
 use crate::Config;
 use crate::access::{Access, Permission};
 use crate::api_error::{Code, ErrorBody};
-use crate::backend::{BULK_SLOTS, Backend};
-use crate::cluster::WriteOrder;
+use crate::backend::{BULK_SLOTS, Backend, Shared};
 use crate::dashboard::Files;
 use crate::store::Store;
 use crate::watches::Watches;
@@ -50,6 +52,8 @@ const UNKNOWN_ROUTE: &str = "unknown";
 /// The state that all handlers share.
 struct App {
     backend: Arc<dyn Backend>,
+    /// The same store as `backend`, for the operations that it combines.
+    shared: Arc<Shared>,
     /// For administration and metrics. Keys are reached only through `backend`.
     store: Store,
     dashboard: Files,
@@ -57,8 +61,7 @@ struct App {
     recent_requests: RecentRequests,
     buffers: Buffers,
     scheduler: Scheduler,
-    /// Serializes this process's increments of a key, so their conditional writes do not conflict.
-    increments: WriteOrder,
+    limits: Limits,
     watches: Arc<Watches>,
     /// How long a batch keeps starting operations.
     batch_time_max: Duration,
@@ -100,6 +103,7 @@ pub(crate) fn api(config: &Config, store: Store, watches: Arc<Watches>) -> Api {
         .merge(keys::routes())
         .merge(listing::routes())
         .merge(increment::routes())
+        .merge(touch::routes())
         .merge(watch::routes())
         .merge(batch::routes())
         .merge(classic::routes())
@@ -111,15 +115,17 @@ pub(crate) fn api(config: &Config, store: Store, watches: Arc<Watches>) -> Api {
         .merge(metrics::routes())
         .merge(openapi::routes())
         .split_for_parts();
+    let shared = Shared::new(store.backend());
     let app = Arc::new(App {
-        backend: store.backend(),
+        backend: shared.clone(),
+        shared,
         store,
         dashboard: Files::new(&config.dashboard).with_live_view(),
         access: Access::new(config),
         recent_requests: RecentRequests::default(),
         buffers: Buffers::new(config),
         scheduler: Scheduler::new(BULK_SLOTS),
-        increments: WriteOrder::default(),
+        limits: Limits::new(config),
         watches,
         batch_time_max: config.client_timeout,
         metrics: RequestMetrics::new(),

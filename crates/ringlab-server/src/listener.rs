@@ -18,7 +18,7 @@ use tokio::task::JoinSet;
 pub(crate) use self::client_connection::ClientConnection;
 use self::client_connection::{Place, Shared};
 use self::connection::Connection;
-use self::pool::{Activity, Pool};
+use self::pool::{Activity, Pools};
 use self::timeouts::Timeouts;
 pub use self::tls::Certificate;
 use crate::gate::Gate;
@@ -37,11 +37,9 @@ pub(crate) struct Listener {
     tls: Option<Certificate>,
     gate: Gate,
     connections: JoinSet<()>,
-    /// One permit for each connection that may be accepted, with or without a slot in `pool`.
+    /// One permit for each connection that may be accepted, with or without a slot in a pool.
     admissions: Arc<Semaphore>,
-    pool: Arc<Pool>,
-    /// A connection moves here when it first waits for a watched key.
-    watch_pool: Arc<Pool>,
+    pools: Arc<Pools>,
     /// Dropped at shutdown.
     stop: watch::Sender<()>,
     client_timeout: Duration,
@@ -73,8 +71,7 @@ impl Listener {
             gate,
             connections: JoinSet::new(),
             admissions: Arc::new(Semaphore::new(admissions)),
-            pool: Pool::new(connections_max),
-            watch_pool: Pool::new(watching_max.min(config.watches_max)),
+            pools: Pools::new(connections_max, watching_max.min(config.watches_max)),
             stop: watch::Sender::new(()),
             client_timeout: config.client_timeout,
             idle_timeout: config.idle_timeout,
@@ -115,16 +112,19 @@ impl Listener {
 
     fn spawn(&mut self, stream: TcpStream, admission: Option<OwnedSemaphorePermit>) {
         let activity = Arc::new(Activity::default());
-        let slot = self.pool.try_enter(&activity);
+        let slot = self.pools.ordinary.all.try_enter(&activity);
         let connection = Connection {
             gate: self.gate.clone(),
-            pool: self.pool.clone(),
             timeouts: Timeouts::new(self.client_timeout, self.idle_timeout, activity.clone()),
             shared: Arc::new(Shared {
                 socket: Arc::new(Mutex::new(stream)),
                 activity,
-                place: Mutex::new(Place { slot, admission }),
-                watch_pool: self.watch_pool.clone(),
+                place: Mutex::new(Place {
+                    slot,
+                    share: None,
+                    admission,
+                }),
+                pools: self.pools.clone(),
                 stopping: self.stop.subscribe(),
             }),
         };

@@ -11,10 +11,14 @@ mod failure;
 mod routing;
 mod keys;
 mod read;
+mod script;
 mod write;
+mod update;
 mod wait;
 mod stamp;
 mod scan;
+mod sorted;
+mod listings;
 mod overview;
 mod survey;
 
@@ -23,31 +27,38 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use redis::{FromRedisValue, RedisError, Value};
-use tokio::sync::Semaphore;
 use tokio::time::sleep;
 
 use self::endpoint::Endpoint;
 pub use self::endpoint::Options;
 use self::failure::api_error;
+use self::listings::Listings;
 use self::monitor::Monitor;
 pub use self::survey::Survey;
 use self::topology::Topology;
 use crate::Error;
 use crate::api_error::ApiResult;
+use crate::backend::{KeyLimit, Limit, share_of};
 use crate::watches::WriteLog;
 
 const REFRESH_INTERVAL: Duration = Duration::from_secs(1);
 /// How often a new connection checks where a single server's address leads.
 const REDIAL_INTERVAL: Duration = Duration::from_secs(4);
+/// Maximum number of requests that wait for copies at once, each on its own connection.
+const WAITS_MAX: usize = 32;
+const TOO_MANY_WAITS: &str = "too many writes are waiting for their copies; try again later";
 
 /// The [`Backend`](crate::backend::Backend) that keeps keys in Valkey.
 pub(crate) struct Gateway {
     options: Options,
     monitor: Monitor,
-    waits: Semaphore,
+    /// The writes that wait for copies, and those of each key.
+    waits: Limit,
+    key_waits: KeyLimit,
+    listings: Listings,
     /// The writes that went through this gateway.
     write_log: WriteLog,
-    /// Whether the last attempt to run the write script succeeded.
+    /// Whether the last attempt to run a script succeeded.
     has_run_script: AtomicBool,
     /// Whether transactions were refused since the last refresh.
     lacks_transactions: AtomicBool,
@@ -64,7 +75,9 @@ impl Gateway {
         Ok(Self {
             options: options.clone(),
             monitor,
-            waits: Semaphore::new(routing::WAITS_MAX),
+            waits: Limit::new("valkey_waits", WAITS_MAX, TOO_MANY_WAITS),
+            key_waits: KeyLimit::new("key_valkey_waits", share_of(WAITS_MAX), TOO_MANY_WAITS),
+            listings: Listings::default(),
             write_log: WriteLog::new(),
             has_run_script: AtomicBool::new(false),
             lacks_transactions: AtomicBool::new(false),
@@ -81,6 +94,7 @@ impl Gateway {
             loop {
                 sleep(REFRESH_INTERVAL).await;
                 self.monitor.refresh().await;
+                self.listings.sweep();
                 self.lacks_transactions.store(false, Ordering::Relaxed);
             }
         };

@@ -7,6 +7,7 @@
 mod write_log;
 
 use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, UNIX_EPOCH};
 
@@ -15,15 +16,17 @@ use futures_util::future::{AbortHandle, AbortRegistration, Abortable};
 use futures_util::stream::FuturesUnordered;
 use ringlab::ring::hash::{Token, token};
 use ringlab::store::api::{Versions, Watch};
-use tokio::sync::{Notify, OwnedSemaphorePermit, Semaphore, watch};
+use tokio::sync::{Notify, Semaphore, SemaphorePermit, watch};
 use tokio::time::{interval, sleep, timeout};
 
 pub(crate) use self::write_log::{WriteLog, Writes};
-use crate::api_error::{ApiResult, Code};
-use crate::backend::Backend;
+use crate::api_error::ApiResult;
+use crate::backend::{Backend, KeyLimit, KeyState, Limit, Permit, Usage, share_of};
 
 /// Maximum number of reads that all watches together have in progress.
 const READS_MAX: usize = 64;
+/// Maximum number of those for one key, which may have thousands of watchers to answer.
+const KEY_READS_MAX: usize = 32;
 /// The longest time between two reads of a watched key.
 const RECHECK_INTERVAL: Duration = Duration::from_secs(30);
 /// The shortest, which bounds the cost of a key that is written all the time.
@@ -33,6 +36,9 @@ const RETRY_INTERVAL: Duration = Duration::from_secs(1);
 /// The shortest time between two rounds of reading every key, and what each key adds to a round.
 const POLL_INTERVAL_MIN: Duration = Duration::from_millis(250);
 const POLL_INTERVAL_PER_KEY: Duration = Duration::from_micros(500);
+/// What each KiB that the store must hash adds. Such keys have rounds of their own, so that they do
+/// not delay the others.
+const POLL_INTERVAL_PER_KIB: Duration = Duration::from_micros(50);
 /// A key is dropped when two sweeps in a row find it unwatched. It thus outlasts the gap between two
 /// requests of one client.
 const SWEEP_INTERVAL: Duration = Duration::from_secs(1);
@@ -40,10 +46,13 @@ const SWEEP_INTERVAL: Duration = Duration::from_secs(1);
 pub(crate) struct Watches {
     table: Mutex<Table>,
     /// One permit for each key of each waiting request.
-    capacity: Arc<Semaphore>,
+    capacity: Limit,
+    key_capacity: KeyLimit,
     reads: Semaphore,
+    key_reads: KeyLimit,
     has_new_keys: Notify,
     needs_poll: Notify,
+    needs_hashing_poll: Notify,
     has_keys: watch::Sender<bool>,
 }
 
@@ -64,6 +73,8 @@ struct WatchedKey {
     bytes: Arc<[u8]>,
     hint: watch::Sender<Hint>,
     needs_read: Notify,
+    /// That of the last [`KeyState`].
+    hashed_bytes: AtomicUsize,
 }
 
 enum Hint {
@@ -76,25 +87,31 @@ enum Hint {
 pub(crate) struct Subscription {
     key: Arc<WatchedKey>,
     hint: watch::Receiver<Hint>,
-    _permit: OwnedSemaphorePermit,
+    _permits: [Permit; 2],
 }
 
 impl Watches {
     pub(crate) fn new(capacity: usize) -> Self {
+        let full = "too many watches; try again later, or raise --max-watches";
+        let busy = "too many watches of this key are being answered; try again later";
         Self {
             table: Mutex::default(),
-            capacity: Arc::new(Semaphore::new(capacity.min(Semaphore::MAX_PERMITS))),
+            capacity: Limit::new("watches", capacity, full),
+            key_capacity: KeyLimit::new("key_watches", share_of(capacity), full),
+            key_reads: KeyLimit::new("key_watch_reads", KEY_READS_MAX, busy),
             reads: Semaphore::new(READS_MAX),
             has_new_keys: Notify::new(),
             needs_poll: Notify::new(),
+            needs_hashing_poll: Notify::new(),
             has_keys: watch::Sender::new(false),
         }
     }
 
     pub(crate) fn subscribe(&self, key: &[u8]) -> ApiResult<Subscription> {
-        let permit = self.capacity.clone().try_acquire_owned().map_err(|_| {
-            Code::Overloaded.error("too many watches; try again later, or raise --max-watches")
-        })?;
+        let permits = [
+            self.key_capacity.try_take(token(key), 1)?,
+            self.capacity.try_take(1)?,
+        ];
         let Table { keys, new } = &mut *self.table();
         let row = keys.entry((token(key), key.into()));
         let row = row.or_insert_with_key(|(_, bytes)| {
@@ -102,6 +119,7 @@ impl Watches {
                 bytes: bytes.clone(),
                 hint: watch::Sender::new(Hint::Unread),
                 needs_read: Notify::new(),
+                hashed_bytes: AtomicUsize::new(0),
             });
             let (reading, registration) = AbortHandle::new_pair();
             new.push((key.clone(), registration));
@@ -118,14 +136,46 @@ impl Watches {
         Ok(Subscription {
             key: row.key.clone(),
             hint,
-            _permit: permit,
+            _permits: permits,
         })
     }
 
     /// Reads a key for a watch. A burst of such reads cannot crowd out other requests.
     pub(crate) async fn read(&self, backend: &dyn Backend, key: &[u8]) -> ApiResult<Versions> {
-        let _slot = self.reads.acquire().await;
+        let _slots = self.wait_to_read(key).await?;
         backend.read_monotonic(key).await
+    }
+
+    /// Like [`read`](Self::read), for a caller that needs no values.
+    pub(crate) async fn read_state(
+        &self,
+        backend: &dyn Backend,
+        key: &[u8],
+    ) -> ApiResult<KeyState> {
+        let _slots = self.wait_to_read(key).await?;
+        backend.read_state(key).await
+    }
+
+    async fn wait_to_read(&self, key: &[u8]) -> ApiResult<(Permit, Option<SemaphorePermit<'_>>)> {
+        let share = self.key_reads.wait(token(key)).await?;
+        Ok((share, self.reads.acquire().await.ok()))
+    }
+
+    /// Returns whether `key` is watched, but has no hint yet.
+    pub(crate) fn is_unread(&self, key: &[u8]) -> bool {
+        let table = self.table();
+        let row = table.keys.get(&(token(key), key.into()));
+        row.is_some_and(|row| matches!(*row.key.hint.borrow(), Hint::Unread))
+    }
+
+    pub(crate) fn usage(&self) -> [Usage; 4] {
+        let reads = Usage::of("watch_reads", &self.reads, READS_MAX);
+        [
+            self.capacity.usage(),
+            self.key_capacity.usage(),
+            reads,
+            self.key_reads.usage(),
+        ]
     }
 
     /// Keeps the hints current. Never returns.
@@ -134,7 +184,8 @@ impl Watches {
         tokio::join!(
             self.read_keys(&*backend),
             self.follow_writes(&*backend),
-            self.poll_on_request(),
+            self.poll_on_request(&self.needs_poll, false),
+            self.poll_on_request(&self.needs_hashing_poll, true),
         );
     }
 
@@ -172,8 +223,12 @@ impl Watches {
 
     async fn keep_reading(&self, backend: &dyn Backend, key: Arc<WatchedKey>) {
         loop {
-            let (hint, pause) = match self.read(backend, &key.bytes).await {
-                Ok(versions) => {
+            let (hint, pause) = match self.read_state(backend, &key.bytes).await {
+                Ok(KeyState {
+                    versions,
+                    hashed_bytes,
+                }) => {
+                    key.hashed_bytes.store(hashed_bytes, Relaxed);
                     let now = UNIX_EPOCH.elapsed().unwrap_or_default().as_millis() as u64;
                     let expiry = versions.time_to_expiry(now).unwrap_or(Duration::MAX);
                     (Hint::State(versions.state().to_owned()), expiry)
@@ -214,6 +269,7 @@ impl Watches {
 
     fn report(&self, writes: Writes) {
         let Writes::To(tokens) = writes else {
+            self.needs_hashing_poll.notify_one();
             return self.needs_poll.notify_one();
         };
         let keys = &self.table().keys;
@@ -226,13 +282,16 @@ impl Watches {
     }
 
     /// Has every key read when the store cannot say which were written, at a limited rate.
-    async fn poll_on_request(&self) {
+    async fn poll_on_request(&self, request: &Notify, are_hashed: bool) {
         loop {
-            self.needs_poll.notified().await;
+            request.notified().await;
             let mut pause = Duration::ZERO;
             for row in self.table().keys.values() {
-                row.key.needs_read.notify_one();
-                pause += POLL_INTERVAL_PER_KEY;
+                let kib = row.key.hashed_bytes.load(Relaxed) >> 10;
+                if (kib > 0) == are_hashed {
+                    row.key.needs_read.notify_one();
+                    pause += POLL_INTERVAL_PER_KEY + POLL_INTERVAL_PER_KIB * kib as u32;
+                }
             }
             sleep(pause.max(POLL_INTERVAL_MIN)).await;
         }

@@ -5,7 +5,6 @@ use std::ffi::OsString;
 use anyhow::Result;
 use clap::Args;
 use ringlab_client::http::{Client, IncrementOptions, Quorum};
-use serde_json::json;
 
 use super::KeyOptions;
 use crate::ClientCommand;
@@ -34,7 +33,8 @@ impl ClientCommand for Increment {
         let mut options = IncrementOptions::default();
         options.ttl = self.ttl;
         options.quorum = Quorum::new(self.key_options.r, self.w);
-        let value = client.increment(self.key_options.parse(&self.key)?, self.by, &options)?;
-        output.print(&json!({ "value": value }), &[value.to_string()])
+        let key = self.key_options.parse(&self.key)?;
+        let count = client.increment_with_expiry(key, self.by, &options)?;
+        output.print(&serde_json::to_value(count)?, &[count.value.to_string()])
     }
 }

@@ -55,8 +55,8 @@ fn compare(server: &mut RealServer, seed: u64, program: &[Call]) -> Vec<u16> {
     assert_eq!(real.len(), simulated.len());
     for (index, (step, (real, simulated))) in steps.zip(real.iter().zip(&simulated)).enumerate() {
         assert_eq!(
-            real.comparable(),
-            simulated.comparable(),
+            real.comparable(server.is_gateway),
+            simulated.comparable(server.is_gateway),
             "the server (left) and the simulation differ in seed {seed}, step {index}: {step}"
         );
     }
@@ -81,4 +81,23 @@ fn run(target: &mut impl Target, program: &[Call]) -> Vec<Answer> {
         answers.extend(target.call(operations.collect()));
     }
     answers
+}
+
+mod real_services {
+    use ringlab_testkit::Cluster;
+
+    use super::*;
+
+    #[test]
+    fn a_gateway_to_a_valkey_cluster_gives_the_same_answers_to_programs_without_siblings() {
+        let cluster = Cluster::start();
+        let mut gateway = RealServer::gateway(&cluster.url());
+        let mut statuses = BTreeSet::new();
+        for seed in 1..=SEEDS {
+            let program = programs::without_siblings(programs::random(seed));
+            statuses.extend(compare(&mut gateway, seed, &program));
+        }
+        assert_eq!(statuses, [200, 204, 400, 404, 409, 412, 413, 414].into());
+        concurrent::check_server(&gateway);
+    }
 }

@@ -104,12 +104,22 @@ fn lists_a_range_of_keys_or_entries() {
 }
 
 #[test]
+fn touches_only_a_key_that_has_a_value() {
+    let server = Server::start(&[]);
+    server.fails(&["touch", "a", "--ttl=600"], 3, "not found");
+    server.ok(&["put", "a", "tea"]);
+    let deadline = server.json(&["touch", "a", "--ttl=600"])["expires_at_ms"].take();
+    let read = server.json(&["get", "a"]);
+    assert!(deadline.is_u64() && deadline == read["siblings"][0]["expires_at_ms"]);
+}
+
+#[test]
 fn increments_a_counter() {
     let server = Server::start(&[]);
     assert_eq!(server.ok(&["increment", "..", "--ttl=600"]), "1\n");
     assert_eq!(
         server.json(&["increment", "..", "--by", "-3"]),
-        json!({"value": -2})
+        json!({"value": -2, "expires_at_ms": server.json(&["get", ".."])["siblings"][0]["expires_at_ms"]})
     );
     server.ok(&["put", "text", "tea"]);
     server.fails(&["increment", "text", "--json"], 1, "not_an_integer");

@@ -1,7 +1,9 @@
-//! Adds to counters.
+//! Adds to counters, and moves deadlines.
 
-use super::{Client, Method, Quorum, encode_key, read_json, unsupported_if_unknown};
-use crate::{ApiError, Count, IncrementRequest};
+use serde::de::DeserializeOwned;
+
+use super::{Client, Method, Quorum, Response, encode_key, read_json, unsupported_if_unknown};
+use crate::{ApiError, Count, IncrementRequest, TouchRequest, Touched};
 
 /// The options of [`Client::increment`].
 #[derive(Clone, Copy, Debug, Default)]
@@ -27,17 +29,49 @@ impl Client {
         by: i64,
         options: &IncrementOptions,
     ) -> Result<i64, ApiError> {
+        Ok(self.increment_with_expiry(key, by, options)?.value)
+    }
+
+    /// Like [`Self::increment`], but also returns the counter's deadline.
+    ///
+    /// # Errors
+    ///
+    /// Fails in the same cases.
+    pub fn increment_with_expiry(
+        &self,
+        key: impl AsRef<[u8]>,
+        by: i64,
+        options: &IncrementOptions,
+    ) -> Result<Count, ApiError> {
         let request = self.request(Method::POST, "/v1/increment");
         let request = request.quorum(options.quorum).json(&IncrementRequest {
             key: encode_key(key.as_ref()),
             by: Some(by),
             ttl: options.ttl,
         });
-        let response = request.send().map_err(unsupported_if_unknown)?;
-        let count: Count = read_json(response).map_err(|error| ApiError {
-            may_be_stored: true,
-            ..error
-        })?;
-        Ok(count.value)
+        result_of(request.send())
     }
+
+    /// Makes a value expire `ttl` seconds from now, without sending it. A missing key stays missing.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the key has siblings, or the store has no conditional writes.
+    pub fn touch(
+        &self,
+        key: impl AsRef<[u8]>,
+        ttl: u64,
+        quorum: Quorum,
+    ) -> Result<Touched, ApiError> {
+        let key = encode_key(key.as_ref());
+        let request = self.request(Method::POST, "/v1/touch").quorum(quorum);
+        result_of(request.json(&TouchRequest { key, ttl }).send())
+    }
+}
+
+fn result_of<T: DeserializeOwned>(response: Result<Response, ApiError>) -> Result<T, ApiError> {
+    read_json(response.map_err(unsupported_if_unknown)?).map_err(|error| ApiError {
+        may_be_stored: true,
+        ..error
+    })
 }

@@ -9,8 +9,7 @@ use crate::{ApiError, ListedValues};
 
 const PAGE_KEYS: u64 = 1000;
 
-/// Which keys to list. Any of `start`, `end`, `reverse` and `limit` needs a store that has an order,
-/// which Valkey does not.
+/// Which keys to list.
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 pub struct ListOptions {
@@ -65,6 +64,10 @@ struct Pages<'a> {
     values: vec::IntoIter<ListedValues>,
     cursor: Option<String>,
     is_last_page: bool,
+    /// Set once the server has refused an order that the listing can do without.
+    is_unordered: bool,
+    /// The last key that came in order.
+    last_ordered: Vec<u8>,
 }
 
 #[derive(Deserialize)]
@@ -78,7 +81,7 @@ struct Page {
 impl Client {
     /// Lists the keys that start with `prefix`, in byte order, and fetches pages as it needs them.
     ///
-    /// On Valkey, it scans the whole store in no useful order, and may repeat a key.
+    /// If the server cannot give that order, the keys come in another, and may repeat.
     pub fn list(&self, prefix: impl AsRef<[u8]>, quorum: Quorum) -> Keys<'_> {
         self.list_with(ListOptions {
             prefix: prefix.as_ref().to_vec(),
@@ -104,6 +107,8 @@ impl Client {
             keys: Vec::new().into_iter(),
             values: Vec::new().into_iter(),
             cursor: None,
+            is_unordered: false,
+            last_ordered: Vec::new(),
             is_last_page: options.limit == Some(0),
             options,
         }
@@ -112,13 +117,43 @@ impl Client {
 
 impl Pages<'_> {
     fn next_key(&mut self) -> Option<Result<ListedKey, ApiError>> {
-        while self.keys.len() == 0 && !self.is_last_page {
-            if let Err(error) = self.fetch() {
-                return Some(Err(error));
+        loop {
+            while self.keys.len() == 0 && !self.is_last_page {
+                match self.fetch() {
+                    Err(error) if self.can_do_without_order(&error) => {
+                        (self.is_unordered, self.is_last_page, self.cursor) = (true, false, None);
+                    }
+                    Err(error) => return Some(Err(error)),
+                    Ok(()) => {}
+                }
+            }
+            let encoded = self.keys.next()?;
+            match decode_key(encoded.as_bytes()) {
+                Ok(bytes) if self.is_unordered && bytes <= self.last_ordered => {
+                    drop(self.values.next())
+                }
+                Ok(bytes) => {
+                    if !self.is_unordered {
+                        self.last_ordered.clone_from(&bytes);
+                    }
+                    return Some(Ok(ListedKey { bytes, encoded }));
+                }
+                Err(error) => return Some(Err(error)),
             }
         }
-        let encoded = self.keys.next()?;
-        Some(decode_key(encoded.as_bytes()).map(|bytes| ListedKey { bytes, encoded }))
+    }
+
+    /// Returns whether to start again in any order: on an older server, or over a gateway's limit.
+    fn can_do_without_order(&self, error: &ApiError) -> bool {
+        let ListOptions {
+            start,
+            end,
+            reverse,
+            limit,
+            ..
+        } = &self.options;
+        let needs_order = start.is_some() || end.is_some() || *reverse || limit.is_some();
+        !self.is_unordered && !needs_order && matches!(&*error.code, "unsupported" | "bad_request")
     }
 
     fn fetch(&mut self) -> Result<(), ApiError> {
@@ -132,7 +167,7 @@ impl Pages<'_> {
             .query("start", options.start.as_deref().map(encode_key))
             .query("end", options.end.as_deref().map(encode_key))
             .query("reverse", options.reverse.then_some(true))
-            .query("ordered", options.limit.map(|_| true))
+            .query("ordered", (!self.is_unordered).then_some(true))
             .query("limit", options.limit.map(|limit| limit.min(PAGE_KEYS)))
             .query("values", self.has_values.then_some(true))
             .query("r", options.quorum.r)

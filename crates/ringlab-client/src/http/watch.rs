@@ -6,8 +6,8 @@ use std::time::Duration;
 use super::{Client, Method, Versions, encode_key, unsupported_if_unknown};
 use crate::{ApiError, KeyChanges, WatchRequest, WatchedKey};
 
-/// How long the server holds one request. It is below the timeouts of common proxies.
-const WAIT_MAX: Duration = Duration::from_secs(25);
+/// How long the server holds one request. Some proxies end a request after 15 seconds.
+const WAIT_MAX: Duration = Duration::from_secs(10);
 /// The pause before the request that follows a failure.
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
 /// What stands for the entity tag of a key without a value.

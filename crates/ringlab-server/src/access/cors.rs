@@ -83,6 +83,6 @@ impl Grant {
 pub(super) fn is_key_route(route: &str) -> bool {
     matches!(
         route,
-        "/v1/keys" | "/v1/batch" | "/v1/increment" | "/v1/watch"
+        "/v1/keys" | "/v1/batch" | "/v1/increment" | "/v1/touch" | "/v1/watch"
     ) || route.starts_with("/v1/keys/")
 }

@@ -17,10 +17,11 @@ use tokio::time::{Instant, timeout};
 
 use super::Cluster;
 use super::ordering::await_replies;
+use super::scan::SCANS_MAX;
 use super::status::problem;
 use super::view::no_node;
 use crate::api_error::{ApiError, ApiResult, Code};
-use crate::backend::{Backend, KeySizes, WriteReport};
+use crate::backend::{Backend, KeySizes, Usage, WriteReport};
 use crate::driver::Job;
 
 /// How long a request may wait for a slot, and again in a node's queue.
@@ -87,6 +88,13 @@ impl Backend for Cluster {
 
     fn check_ready(&self) -> ApiResult<()> {
         self.check_cluster_ready()
+    }
+
+    fn usage(&self) -> Vec<Usage> {
+        vec![
+            Usage::of("operations", &self.request_slots, api::REQUESTS_MAX),
+            Usage::of("scans", &self.scan_slots, SCANS_MAX),
+        ]
     }
 }
 

@@ -36,36 +36,21 @@ struct PendingReplies<'a> {
 
 impl WriteOrder {
     pub(super) async fn wait_for_turn(&self, write: &Request) -> ApiResult<Turn> {
-        let admit = |ticket| self.sequencer().admit(write, ticket);
-        self.wait(write.command().key(), admit).await
-    }
-
-    /// Returns the turn of `write` if it need not wait.
-    pub(super) fn try_turn(&self, write: &Request) -> Option<Turn> {
-        let is_admitted = self.sequencer().try_admit(write);
-        is_admitted.then(|| self.turn(write.command().key()))
-    }
-
-    /// Waits for a turn that no other write to `key` shares.
-    pub(crate) async fn wait_until_alone(&self, key: &Key) -> ApiResult<Turn> {
-        let admit = |ticket| self.sequencer().admit_alone(key, ticket);
-        self.wait(key, admit).await
-    }
-
-    async fn wait(
-        &self,
-        key: &Key,
-        admit: impl FnOnce(Ticket) -> Option<Ticket>,
-    ) -> ApiResult<Turn> {
         let (ticket, turn) = oneshot::channel();
-        if admit(ticket).is_some() {
-            return Ok(self.turn(key));
+        if self.sequencer().admit(write, ticket).is_some() {
+            return Ok(self.turn(write.command().key()));
         }
         match timeout(QUEUE_TIME_MAX, turn).await {
             Ok(Ok(turn)) => Ok(turn),
             _ => Err(Code::Overloaded
                 .error("earlier writes to this key have not finished; try again later")),
         }
+    }
+
+    /// Returns the turn of `write` if it need not wait.
+    pub(super) fn try_turn(&self, write: &Request) -> Option<Turn> {
+        let is_admitted = self.sequencer().try_admit(write);
+        is_admitted.then(|| self.turn(write.command().key()))
     }
 
     fn turn(&self, key: &Key) -> Turn {

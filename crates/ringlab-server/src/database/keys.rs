@@ -150,8 +150,8 @@ impl Database {
     ) -> kv::Result<kv::Count> {
         let increment = options.into_increment(key.as_ref(), by)?;
         let open = self.state.enter()?;
-        let count = open.counters.add(&*open.backend, &increment);
-        count.await.map_err(reword)
+        let counted = open.shared.increment(increment).await.map_err(reword)?;
+        Ok(kv::Count::new(counted.value, counted.expires_at))
     }
 
     async fn execute(&self, operation: Operation) -> kv::Result<Reply> {

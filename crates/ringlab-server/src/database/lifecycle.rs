@@ -7,9 +7,8 @@ use tokio::sync::{oneshot, watch};
 use tokio::time::timeout;
 
 use super::closed;
-use super::counters::Counters;
 use crate::api_error::ApiResult;
-use crate::backend::Backend;
+use crate::backend::{Backend, Shared};
 use crate::gate::Gate;
 use crate::store::Store;
 use crate::watches::Watches;
@@ -27,7 +26,8 @@ pub(super) struct State {
 pub(super) struct Open {
     pub(super) store: Store,
     pub(super) backend: Arc<dyn Backend>,
-    pub(super) counters: Counters,
+    /// The same store as `backend`, for the operations that it combines.
+    pub(super) shared: Arc<Shared>,
     pub(super) watches: Arc<Watches>,
     /// Tells the background task that the last call has ended. It is the last field to be dropped.
     _in_use: oneshot::Sender<()>,
@@ -40,7 +40,7 @@ impl State {
         let (in_use, unused) = oneshot::channel();
         let open = Arc::new(Open {
             backend: store.backend(),
-            counters: Counters::new(),
+            shared: Shared::new(store.backend()),
             store,
             watches: Arc::new(Watches::new(config.watches_max)),
             _in_use: in_use,

@@ -15,12 +15,12 @@ use serde::de::IgnoredAny;
 use tokio::time::Instant;
 use utoipa_axum::routes;
 
-use super::body::Reservation;
+use super::body::{Reservation, User};
 use super::encoding::{decode_value, encode_result, from_json, to_json, unescape};
 use super::keys::json_response;
 use super::query::{Query, QuorumParams};
+use super::scheduler::Scheduler;
 use super::{App, AppState, Routes};
-use crate::access::Permission;
 use crate::api_error::{ApiResult, Code, HttpResult};
 use crate::backend::largest_value;
 
@@ -36,6 +36,7 @@ pub(super) fn routes() -> Routes {
 /// A batch in progress.
 struct Run<'a> {
     app: &'a App,
+    scheduler: &'a Scheduler,
     /// The size of the request, and of the results without their values.
     base_bytes: usize,
     memory: Mutex<Memory>,
@@ -58,19 +59,24 @@ struct Memory {
 async fn run_batch(State(app): AppState, request: Request) -> HttpResult<Response> {
     let (request, body) = request.into_parts();
     let quorum = Query::parse(&request.uri, &["r", "w"])?.quorum()?;
-    let (body, mut reservation) = app.buffers.read_reserved(body, BYTES_MAX).await?;
+    let user = User::of(&request);
+    let (body, mut reservation) = app.buffers.read_reserved(user, body, BYTES_MAX).await?;
     let operations = parse(&body)?.operations;
     let base_bytes = body.len() + operations.len() * RESULT_BYTES;
     drop(body);
     let kinds: Vec<_> = operations.iter().map(|operation| operation.op).collect();
     if kinds.iter().any(|&kind| kind != OperationKind::Get) {
-        let permission = request.extensions.get::<Permission>();
-        permission.unwrap_or(&Permission::Full).check_write()?;
+        user.permission.check_write()?;
     }
     // Once an operation has run, nothing may fail the request as a whole.
     app.buffers.grow(&mut reservation, base_bytes)?;
     let run = Run {
         app: &app,
+        scheduler: if user.permission.is_read_only() {
+            &app.limits.read_token.scheduler
+        } else {
+            &app.scheduler
+        },
         base_bytes,
         memory: Mutex::new(Memory {
             reservation,
@@ -128,8 +134,7 @@ impl Run<'_> {
         let valid: Vec<&Operation> = operations.iter().flatten().collect();
         let keys: Vec<&[u8]> = valid.iter().map(|operation| operation.key()).collect();
         let deadline = Instant::now() + self.app.batch_time_max;
-        let scheduler = &self.app.scheduler;
-        let executing = scheduler.run(
+        let executing = self.scheduler.run(
             &keys,
             self.operations_per_slot(&valid),
             Some(deadline),

@@ -1,85 +1,144 @@
 //! Bounds the size, duration and total memory of request and response bodies.
 
-use std::sync::Arc;
 use std::time::Duration;
 
 use axum::body::{Body, BodyDataStream, HttpBody};
+use axum::http::request::Parts;
 use bytes::Bytes;
 use futures_util::StreamExt;
-use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use ringlab::ring::hash::{Token, token};
 use tokio::time::{Instant, timeout_at};
 
+use super::limits::take_if;
 use crate::Config;
+use crate::access::Permission;
 use crate::api_error::{ApiError, ApiResult, Code};
+use crate::backend::{KeyLimit, Limit, Permit, Usage, share_of};
 
 /// Bodies up to this size are bounded by the connection limit alone, so that small requests keep
 /// working while large ones fill the budget.
 const UNCOUNTED_BYTES: usize = 4 << 10;
+const FULL: &str = "too much data is in flight; try again later";
 
-/// The memory budget for bodies.
+/// The memory budget for bodies, and the share of it that each kind of [`User`] may have.
 pub(super) struct Buffers {
-    free: Arc<Semaphore>,
-    /// The most that one body is charged. A key's siblings can exceed the whole budget and must
-    /// still be readable. This is over half the budget, so there is only one such body at a time.
+    all: Limit,
+    read_token: Limit,
+    watches: Limit,
+    keys: KeyLimit,
+    /// The most that one body is charged, which is a whole share. A key's siblings can exceed the
+    /// budget and must still be readable, one such body at a time.
     charge_max: usize,
     timeout: Duration,
 }
 
-/// A share of the budget, returned on drop.
+/// Whose share a body counts towards.
+#[derive(Clone, Copy, Default)]
+pub(super) struct User {
+    pub(super) permission: Permission,
+    pub(super) key: Option<Token>,
+    pub(super) is_watch: bool,
+}
+
+/// A part of the budget, returned on drop.
 #[derive(Default)]
-pub(super) struct Reservation(Option<OwnedSemaphorePermit>);
+pub(super) struct Reservation {
+    user: User,
+    bytes: usize,
+    permits: [Option<Permit>; 4],
+}
 
 struct ReservedBytes {
     bytes: Bytes,
     _reservation: Reservation,
 }
 
+impl User {
+    pub(super) fn of(request: &Parts) -> Self {
+        Self {
+            permission: Permission::of(&request.extensions),
+            ..Self::default()
+        }
+    }
+
+    pub(super) fn with_key(self, key: &[u8]) -> Self {
+        let key = Some(token(key));
+        Self { key, ..self }
+    }
+}
+
 impl Buffers {
     pub(super) fn new(config: &Config) -> Self {
-        let capacity = config.buffer_bytes_max.min(Semaphore::MAX_PERMITS);
+        let share = share_of(config.buffer_bytes_max);
         Self {
-            free: Arc::new(Semaphore::new(capacity)),
-            charge_max: capacity / 4 * 3,
+            all: Limit::new("buffer_bytes", config.buffer_bytes_max, FULL),
+            read_token: Limit::new("read_token_buffer_bytes", share, FULL),
+            watches: Limit::new("watch_buffer_bytes", share, FULL),
+            keys: KeyLimit::new("key_buffer_bytes", share, FULL),
+            charge_max: share,
             timeout: config.client_timeout,
         }
     }
 
+    pub(super) fn usage(&self) -> [Usage; 4] {
+        [
+            self.all.usage(),
+            self.read_token.usage(),
+            self.watches.usage(),
+            self.keys.usage(),
+        ]
+    }
+
     pub(super) fn reserve(&self, bytes: usize) -> ApiResult<Reservation> {
-        let mut reservation = Reservation::default();
+        self.reserve_for(User::default(), bytes)
+    }
+
+    pub(super) fn reserve_for(&self, user: User, bytes: usize) -> ApiResult<Reservation> {
+        let mut reservation = Reservation {
+            user,
+            ..Reservation::default()
+        };
         self.grow(&mut reservation, bytes)?;
         Ok(reservation)
     }
 
     /// Makes `reservation` cover at least `bytes`.
     pub(super) fn grow(&self, reservation: &mut Reservation, bytes: usize) -> ApiResult<()> {
-        if bytes <= UNCOUNTED_BYTES {
+        let missing = bytes.min(self.charge_max).saturating_sub(reservation.bytes);
+        if bytes <= UNCOUNTED_BYTES || missing == 0 {
             return Ok(());
         }
-        let held = reservation
-            .0
-            .as_ref()
-            .map_or(0, OwnedSemaphorePermit::num_permits);
-        let missing = bytes.min(self.charge_max).saturating_sub(held);
-        let missing = u32::try_from(missing).unwrap_or(u32::MAX);
-        let Ok(mut permit) = self.free.clone().try_acquire_many_owned(missing) else {
-            return Err(Code::Overloaded.error("too much data is in flight; try again later"));
-        };
-        if let Some(held) = reservation.0.take() {
-            permit.merge(held);
+        let user = reservation.user;
+        let permits = [
+            take_if(user.permission, &self.read_token, missing)?,
+            user.is_watch
+                .then(|| self.watches.try_take(missing))
+                .transpose()?,
+            user.key
+                .map(|key| self.keys.try_take(key, missing))
+                .transpose()?,
+            Some(self.all.try_take(missing)?),
+        ];
+        for (held, permit) in reservation.permits.iter_mut().zip(permits) {
+            match (held.as_mut(), permit) {
+                (Some(held), Some(permit)) => held.merge(permit),
+                (_, permit) => *held = permit,
+            }
         }
-        reservation.0 = Some(permit);
+        reservation.bytes += missing;
         Ok(())
     }
 
     /// Reads a whole body. Memory is reserved as data arrives, not as it is announced.
     pub(super) async fn read(&self, body: Body, limit: usize) -> ApiResult<Bytes> {
-        let (bytes, reservation) = self.read_reserved(body, limit).await?;
+        let (bytes, reservation) = self.read_reserved(User::default(), body, limit).await?;
         Ok(reservation.attach(bytes))
     }
 
     /// Like [`read`](Self::read), for a caller that keeps the reservation for what it parses.
     pub(super) async fn read_reserved(
         &self,
+        user: User,
         body: Body,
         limit: usize,
     ) -> ApiResult<(Vec<u8>, Reservation)> {
@@ -89,7 +148,7 @@ impl Buffers {
         }
         let started = Instant::now();
         let mut chunks = body.into_data_stream();
-        let (mut bytes, mut reservation) = (Vec::new(), Reservation::default());
+        let (mut bytes, mut reservation) = (Vec::new(), self.reserve_for(user, 0)?);
         while let Some(chunk) = self.next_chunk(&mut chunks, started).await? {
             if bytes.len() + chunk.len() > limit {
                 return Err(too_large());
@@ -120,13 +179,13 @@ impl Reservation {
     /// Holds the reservation for as long as `bytes` is in use.
     pub(super) fn attach(self, bytes: impl Into<Bytes>) -> Bytes {
         let bytes = bytes.into();
-        match self.0 {
-            Some(_) => Bytes::from_owner(ReservedBytes {
-                bytes,
-                _reservation: self,
-            }),
-            None => bytes,
+        if self.bytes == 0 {
+            return bytes;
         }
+        Bytes::from_owner(ReservedBytes {
+            bytes,
+            _reservation: self,
+        })
     }
 }
 

@@ -14,6 +14,7 @@ use serde_json::value::RawValue;
 use utoipa::ToSchema;
 use utoipa_axum::routes;
 
+use super::body::User;
 use super::encoding::decode_key;
 use super::keys::value_response;
 use super::query::Query;
@@ -85,6 +86,7 @@ async fn client_put(State(app): AppState, request: Request) -> ClassicResult<Sta
     let object = parse_value(&body, is_json)?;
     let mut write = Write::replacing(key, Some(object), Quorum::default());
     write.condition = conditions::parse(&request.headers).of_write(None)?;
+    let _request = app.limits.admit(&write.key)?;
     app.backend.write(&write).await?;
     Ok(StatusCode::CREATED)
 }
@@ -159,6 +161,7 @@ pub(super) fn not_found() -> Response {
 
 async fn read(app: &App, uri: &Uri) -> ApiResult<Option<Response>> {
     let key = decode_key(last_segment(uri))?;
+    let _request = app.limits.admit(&key)?;
     let reply = Reply::from(app.backend.read(&key, Quorum::default()).await?);
     let Some(object) = reply.objects.last() else {
         return Ok(None);
@@ -168,7 +171,12 @@ async fn read(app: &App, uri: &Uri) -> ApiResult<Option<Response>> {
     } else {
         TEXT
     };
-    let response = value_response(app, content_type, &object.bytes)?;
+    let response = value_response(
+        app,
+        User::default().with_key(&key),
+        content_type,
+        &object.bytes,
+    )?;
     let etag = reply.etag.map(|etag| [(header::ETAG, etag)]);
     Ok(Some((etag, response).into_response()))
 }

@@ -2,18 +2,17 @@
 
 use axum::Json;
 use axum::extract::{Request, State};
-use ringlab::store::api::{Increment, Quorum};
-use ringlab::store::model::pair::Key;
+use ringlab::store::api::Increment;
 use ringlab_client::{Count, IncrementRequest};
 use utoipa_axum::routes;
 
 use super::encoding::{from_json, unescape};
 use super::query::{Query, QuorumParams};
-use super::{App, AppState, Routes};
-use crate::api_error::{ApiError, ApiResult, Code, ErrorBody, HttpResult};
+use super::{AppState, Routes};
+use crate::api_error::{ErrorBody, HttpResult};
 
 /// Enough for the longest key, fully escaped.
-const BODY_BYTES_MAX: usize = 64 << 10;
+pub(super) const BODY_BYTES_MAX: usize = 64 << 10;
 
 pub(super) fn routes() -> Routes {
     Routes::default().routes(routes!(increment))
@@ -27,7 +26,7 @@ pub(super) fn routes() -> Routes {
     post, path = "/v1/increment", tag = "keys", params(QuorumParams),
     request_body = IncrementRequest,
     responses(
-        (status = 200, description = "The new value", body = Count),
+        (status = 200, description = "The new value and its deadline", body = Count),
         (status = 409, description = "The value is no integer, or would overflow", body = ErrorBody),
     ),
 )]
@@ -37,19 +36,9 @@ async fn increment(State(app): AppState, request: Request) -> HttpResult<Json<Co
     let body = app.buffers.read(body, BODY_BYTES_MAX).await?;
     let json: IncrementRequest = from_json(&body, "increment")?;
     let increment = Increment::new(unescape(&json.key)?, json.by, json.ttl, quorum)?;
-    Ok(Json(Count::new(add(&app, &increment).await?)))
-}
-
-async fn add(app: &App, increment: &Increment) -> ApiResult<i64> {
-    let key = Key::new(increment.key()).map_err(ApiError::bad_request)?;
-    let _turn = app.increments.wait_until_alone(&key).await?;
-    for _ in 0..Increment::ATTEMPTS_MAX {
-        let found = app.backend.read(key.bytes(), Quorum::default()).await?;
-        let (write, sum) = increment.apply(&found)?;
-        match app.backend.write(&write).await {
-            Err(error) if error.code == Code::PreconditionFailed => {}
-            written => return written.map(|_| sum),
-        }
-    }
-    Err(Increment::contended())
+    let _request = app.limits.admit(increment.key())?;
+    let counted = app.shared.increment(increment).await?;
+    let mut count = Count::new(counted.value);
+    count.expires_at_ms = counted.expires_at;
+    Ok(Json(count))
 }

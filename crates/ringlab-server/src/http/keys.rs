@@ -16,7 +16,9 @@ use serde::Serialize;
 use utoipa::{IntoParams, ToSchema};
 use utoipa_axum::routes;
 
+use super::body::User;
 use super::encoding::{decode_key, encode_sibling, to_json};
+use super::limits::wait_if;
 use super::openapi::Binary;
 use super::query::{Query, QuorumParams};
 use super::{App, AppState, Routes, conditions};
@@ -101,16 +103,20 @@ struct WriteHeaders {
 )]
 async fn get_key(State(app): AppState, request: Parts) -> HttpResult<Response> {
     let (key, query) = target(&request.uri, &["r", "w"])?;
+    let user = User::of(&request).with_key(&key);
+    let _request = app.limits.admit(&key)?;
+    let _slot = wait_if(user.permission, &app.limits.read_token.reads).await?;
     let reply = Reply::from(app.backend.read(&key, query.quorum()?).await?);
     let response = match reply.objects.as_slice() {
         [] => ErrorBody::from(Code::NotFound.error("the key has no value")).into_response(),
         [object] => {
-            let response = value_response(&app, object.content_type_or_default(), &object.bytes)?;
+            let response =
+                value_response(&app, user, object.content_type_or_default(), &object.bytes)?;
             let deadline = object.expires_at.map(HeaderValue::from);
             (deadline.map(|at| [(EXPIRES_AT, at)]), response).into_response()
         }
         objects => {
-            let reservation = app.buffers.reserve(Object::json_bytes(objects))?;
+            let reservation = app.buffers.reserve_for(user, Object::json_bytes(objects))?;
             let body = to_json(&Siblings {
                 context: reply.context.as_deref().unwrap_or_default(),
                 siblings: objects.iter().map(encode_sibling).collect(),
@@ -160,8 +166,9 @@ async fn head_key(app: AppState, request: Parts) -> HttpResult<Response> {
 )]
 async fn put_key(State(app): AppState, request: Request) -> HttpResult<Response> {
     let (request, body) = request.into_parts();
-    let value = app.buffers.read(body, VALUE_BYTES_MAX).await?;
-    let (key, query) = target(&request.uri, &["r", "w", "ttl"])?;
+    let target = target(&request.uri, &["r", "w", "ttl"]);
+    let value = read_value(&app, target.as_ref().map_or(&[], |(key, _)| key), body).await?;
+    let (key, query) = target?;
     Ok(write(&app, key, &query, &request.headers, Some(value)).await?)
 }
 
@@ -206,18 +213,28 @@ async fn delete_key(State(app): AppState, request: Parts) -> HttpResult<Response
 )]
 async fn post_key(State(app): AppState, request: Request) -> HttpResult<Response> {
     let (request, body) = request.into_parts();
-    let body = app.buffers.read(body, VALUE_BYTES_MAX).await?;
-    let query = Query::parse(
-        &request.uri,
-        &["op", "key", "r", "w", "ttl", "expires_at_ms"],
-    )?;
+    let parameters = ["op", "key", "r", "w", "ttl", "expires_at_ms"];
+    let target = Query::parse(&request.uri, &parameters)
+        .and_then(|query| Ok((query.bytes("key")?.unwrap_or_default(), query)));
+    let body = read_value(&app, target.as_ref().map_or(&[], |(key, _)| key), body).await?;
+    let (key, query) = target?;
     let value = match query.raw("op") {
         Some("put") => Some(body),
         Some("delete") => None,
         _ => return Err(ApiError::bad_request("`op` must be put or delete").into()),
     };
-    let key = query.bytes("key")?.unwrap_or_default();
     Ok(write(&app, key, &query, &request.headers, value).await?)
+}
+
+/// Reads the body of a write to `key`. That of an invalid request is read too, so that its connection
+/// stays open.
+async fn read_value(app: &App, key: &[u8], body: Body) -> ApiResult<Bytes> {
+    let user = User::default().with_key(key);
+    let (bytes, reservation) = app
+        .buffers
+        .read_reserved(user, body, VALUE_BYTES_MAX)
+        .await?;
+    Ok(reservation.attach(bytes))
 }
 
 /// Parses the key from the raw path, because axum's `Path` accepts only UTF-8.
@@ -247,6 +264,7 @@ async fn write(
     };
     let content_type = headers.get(header::CONTENT_TYPE);
     let headers = WriteHeaders::parse(headers);
+    let _request = app.limits.admit(&key)?;
     let mut arguments = Arguments::new(kind, key, query.quorum()?);
     arguments.content_type = content_type.filter(|_| value.is_some()).map(text);
     arguments.value = value;
@@ -282,8 +300,17 @@ fn version_headers(reply: Reply) -> impl IntoResponseParts {
 
 /// Serves stored bytes so that a browser neither renders them as a page nor lets another site
 /// embed them.
-pub(super) fn value_response(app: &App, content_type: &str, bytes: &Bytes) -> ApiResult<Response> {
-    let body = Body::from(app.buffers.reserve(bytes.len())?.attach(bytes.clone()));
+pub(super) fn value_response(
+    app: &App,
+    user: User,
+    content_type: &str,
+    bytes: &Bytes,
+) -> ApiResult<Response> {
+    let body = Body::from(
+        app.buffers
+            .reserve_for(user, bytes.len())?
+            .attach(bytes.clone()),
+    );
     let mut response = ([(header::CONTENT_TYPE, content_type)], body).into_response();
     let mut set = |name, value| {
         response

@@ -3,7 +3,8 @@
 use std::time::{Duration, Instant};
 
 use axum::extract::State;
-use axum::http::{StatusCode, Uri};
+use axum::http::StatusCode;
+use axum::http::request::Parts;
 use axum::response::Response;
 use ringlab::store::api::{Bounds, Entry, Listing, ListingArguments};
 use ringlab_client::ListedValues;
@@ -11,8 +12,10 @@ use serde::Serialize;
 use utoipa::ToSchema;
 use utoipa_axum::routes;
 
+use super::body::User;
 use super::encoding::{encode_key, encode_sibling, to_json};
 use super::keys::json_response;
+use super::limits::wait_if;
 use super::query::Query;
 use super::{AppState, Routes};
 use crate::api_error::HttpResult;
@@ -42,9 +45,9 @@ struct Page {
 
 /// List keys
 ///
-/// Keys come in byte order, and one that exists throughout appears exactly once. Valkey has no
-/// order: it scans the whole store, may repeat a key, and answers 501 to `start`, `end`, `reverse`
-/// and `ordered`.
+/// Keys come in byte order, and one that exists throughout appears exactly once. Valkey scans the
+/// whole store, and sorts only for `start`, `end`, `reverse` or `ordered`. Otherwise its pages come in
+/// no order, and may repeat a key.
 #[utoipa::path(
     get, path = "/v1/keys", tag = "keys",
     params(
@@ -52,7 +55,7 @@ struct Page {
         ("start" = Option<String>, Query, description = "The lowest key, inclusive"),
         ("end" = Option<String>, Query, description = "The upper bound, exclusive"),
         ("reverse" = Option<bool>, Query, description = "Begin with the highest key"),
-        ("ordered" = Option<bool>, Query, description = "Fail rather than list in another order"),
+        ("ordered" = Option<bool>, Query, description = "List in byte order on every store, or fail"),
         ("values" = Option<bool>, Query, description = "Also return each key's values"),
         ("limit" = Option<u32>, Query, minimum = 1, maximum = 10000,
             description = "Keys per page, by default 1000"),
@@ -63,8 +66,8 @@ struct Page {
     ),
     responses((status = 200, description = "One page", body = Page)),
 )]
-async fn list_keys(State(app): AppState, uri: Uri) -> HttpResult<Response> {
-    let query = Query::parse(&uri, PARAMETERS)?;
+async fn list_keys(State(app): AppState, request: Parts) -> HttpResult<Response> {
+    let query = Query::parse(&request.uri, PARAMETERS)?;
     let has_values = query.flag("values")?;
     let mut listing = Listing::new(ListingArguments {
         prefix: query.bytes("prefix")?.unwrap_or_default(),
@@ -80,8 +83,10 @@ async fn list_keys(State(app): AppState, uri: Uri) -> HttpResult<Response> {
         quorum: query.quorum()?,
     })?;
     let started = Instant::now();
-    let mut reservation = app.buffers.reserve(0)?;
+    let user = User::of(&request);
+    let mut reservation = app.buffers.reserve_for(user, 0)?;
     loop {
+        let _slot = wait_if(user.permission, &app.limits.read_token.scans).await?;
         let page = app.backend.scan(listing.scan()).await?;
         let has_more = listing.add(page);
         app.buffers.grow(&mut reservation, listing.bytes())?;

@@ -4,6 +4,7 @@ use std::sync::atomic::AtomicU64;
 use std::time::{Duration, Instant};
 
 use axum::extract::State;
+use axum::http::request::Parts;
 use axum::http::{Method, header};
 use axum::response::IntoResponse;
 use prometheus_client::encoding::{EncodeLabelSet, text};
@@ -17,7 +18,9 @@ use ringlab_wire::{Counters, Details};
 use utoipa_axum::routes;
 
 use super::{AppState, Routes};
+use crate::backend::Usage;
 use crate::cluster::Cluster;
+use crate::listener::ClientConnection;
 use crate::store::Store;
 
 const CONTENT_TYPE: &str = "application/openmetrics-text; version=1.0.0; charset=utf-8";
@@ -113,9 +116,15 @@ struct NodeLabels {
     node: u32,
 }
 
+#[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
+struct StatusLabels {
+    status: u16,
+}
+
 pub(super) struct RequestMetrics {
     durations: Family<RequestLabels, Histogram>,
     operations: Family<OperationLabels, Counter>,
+    changes: Family<StatusLabels, Counter>,
     started: Instant,
     reads: Counter,
     writes: Counter,
@@ -129,6 +138,7 @@ impl RequestMetrics {
         Self {
             durations: Family::new_with_constructor(histogram),
             operations: Family::default(),
+            changes: Family::default(),
             started: Instant::now(),
             reads: Counter::default(),
             writes: Counter::default(),
@@ -164,6 +174,11 @@ impl RequestMetrics {
         self.count(counter, status);
     }
 
+    /// Counts one key in the response to a watch, whose own status is 200 even if no key can be read.
+    pub(super) fn record_change(&self, status: u16) {
+        self.changes.get_or_create(&StatusLabels { status }).inc();
+    }
+
     pub(super) fn traffic(&self) -> Traffic {
         Traffic {
             seconds: self.started.elapsed().as_secs_f64(),
@@ -175,7 +190,7 @@ impl RequestMetrics {
 
     fn count_traffic(&self, method: &str, route: &str, status: u16) {
         let counter = match (method, route) {
-            ("POST", "/v1/keys" | "/v1/increment") => &self.writes,
+            ("POST", "/v1/keys" | "/v1/increment" | "/v1/touch") => &self.writes,
             _ if !route.ends_with("key}") => return,
             // This classic route removes a node.
             ("DELETE", "/coordinator/{key}") => return,
@@ -203,7 +218,7 @@ pub(super) fn routes() -> Routes {
     responses((status = 200, description = "The metrics", body = String,
         content_type = "application/openmetrics-text")),
 )]
-async fn metrics(State(app): AppState) -> impl IntoResponse {
+async fn metrics(State(app): AppState, request: Parts) -> impl IntoResponse {
     let mut registry = Registry::with_prefix("ringlab");
     registry.register(
         "http_request_duration_seconds",
@@ -215,6 +230,19 @@ async fn metrics(State(app): AppState) -> impl IntoResponse {
         "Operations in batches, by their own status",
         app.metrics.operations.clone(),
     );
+    registry.register(
+        "watch_changes",
+        "Keys that watches reported, by their own status",
+        app.metrics.changes.clone(),
+    );
+    let mut limits = app.backend.usage();
+    limits.push(app.scheduler.usage("batch_slots"));
+    limits.extend(app.buffers.usage());
+    limits.extend(app.watches.usage());
+    limits.extend(app.limits.usage());
+    let connection = request.extensions.get::<ClientConnection>();
+    limits.extend(connection.into_iter().flat_map(ClientConnection::usage));
+    register_limits(&mut registry, &limits);
     match &app.store {
         Store::Ringlab(cluster) => register_cluster(&mut registry, cluster),
         Store::Valkey(_) => {
@@ -229,6 +257,27 @@ async fn metrics(State(app): AppState) -> impl IntoResponse {
     let mut body = String::new();
     text::encode(&mut body, &registry).expect("writing to a string cannot fail");
     ([(header::CONTENT_TYPE, CONTENT_TYPE)], body)
+}
+
+fn register_limits(registry: &mut Registry, limits: &[Usage]) {
+    type Labels = [(&'static str, &'static str); 1];
+    let (used, capacity) = <(Family<Labels, Gauge>, Family<Labels, Gauge>)>::default();
+    let refusals = Family::<Labels, Counter>::default();
+    for limit in limits {
+        let labels = [("limit", limit.name)];
+        used.get_or_create(&labels).set(limit.used as i64);
+        capacity.get_or_create(&labels).set(limit.capacity as i64);
+        if let Some(count) = limit.refusals {
+            refusals.get_or_create(&labels).inc_by(count);
+        }
+    }
+    registry.register(
+        "limit_used",
+        "What is in use of a limit, by the busiest key if each has its own",
+        used,
+    );
+    registry.register("limit_capacity", "The size of a limit", capacity);
+    registry.register("limit_refusals", "Requests that a limit refused", refusals);
 }
 
 fn register_health(registry: &mut Registry, health: &Health) {

@@ -15,6 +15,7 @@ use tokio::sync::{Semaphore, SemaphorePermit};
 use tokio::time::{Instant, timeout_at};
 
 use crate::api_error::{ApiResult, Code};
+use crate::backend::Usage;
 
 /// How many full groups fit in the slots. While one waits for a sync, the nodes work on the others.
 const GROUPS_IN_FLIGHT: usize = 4;
@@ -24,6 +25,7 @@ const SINGLE_REQUEST_PRIORITY: Duration = Duration::from_millis(250);
 
 pub(super) struct Scheduler {
     slots: Semaphore,
+    capacity: usize,
     group_slots: usize,
     created: time::Instant,
     /// When operations may share slots again, in milliseconds since `created`.
@@ -34,10 +36,15 @@ impl Scheduler {
     pub(super) fn new(slots: usize) -> Self {
         Self {
             slots: Semaphore::new(slots),
+            capacity: slots,
             group_slots: slots.div_ceil(GROUPS_IN_FLIGHT),
             created: time::Instant::now(),
             sharing_resumes_ms: AtomicU64::new(0),
         }
+    }
+
+    pub(super) fn usage(&self, name: &'static str) -> Usage {
+        Usage::of(name, &self.slots, self.capacity)
     }
 
     /// Records that a request for a single key arrived at `now`.

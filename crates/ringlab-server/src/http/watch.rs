@@ -10,23 +10,28 @@ use futures_util::future::join_all;
 use futures_util::stream::FuturesUnordered;
 use futures_util::{FutureExt, StreamExt};
 use ringlab::store::api::batch::ResponseSize;
-use ringlab::store::api::{Reply, Watch};
+use ringlab::store::api::{Reply, Versions, Watch};
 use ringlab_client::{KeyChange, KeyChanges, WatchRequest};
 use tokio::time::sleep;
 use utoipa_axum::routes;
 
-use super::body::Reservation;
+use super::body::{Reservation, User};
 use super::encoding::{encode_result, from_json, to_json, unescape};
 use super::keys::json_response;
+use super::limits::{take_if, wait_if};
 use super::query::Query;
 use super::{App, AppState, Routes};
+use crate::access::Permission;
 use crate::api_error::{ApiResult, Code, HttpResult};
+use crate::backend::Permit;
 use crate::listener::ClientConnection;
 use crate::watches::Subscription;
 
 const BODY_BYTES_MAX: usize = 1 << 20;
 /// The number of keys that one request reads at once, which bounds the values held in memory.
 const READS_AT_ONCE: usize = 16;
+/// Roughly the memory of a waiting key, besides the copies of its bytes.
+const KEY_OVERHEAD_BYTES: usize = 512;
 
 pub(super) fn routes() -> Routes {
     Routes::default().routes(routes!(watch_keys))
@@ -35,6 +40,7 @@ pub(super) fn routes() -> Routes {
 /// A request in progress.
 struct Poll<'a> {
     app: &'a App,
+    permission: Permission,
     watches: &'a [Watch],
     changes: Vec<KeyChange>,
     size: ResponseSize,
@@ -52,19 +58,30 @@ struct Poll<'a> {
 async fn watch_keys(State(app): AppState, request: Request) -> HttpResult<Response> {
     let (request, body) = request.into_parts();
     Query::parse(&request.uri, &[])?;
-    let (body, _request_memory) = app.buffers.read_reserved(body, BODY_BYTES_MAX).await?;
+    let user = User {
+        is_watch: true,
+        ..User::of(&request)
+    };
+    let (body, upload) = app
+        .buffers
+        .read_reserved(user, body, BODY_BYTES_MAX)
+        .await?;
+    let body_bytes = body.len();
     let (watches, wait) = parse(body)?;
+    let _memory = reserve_keys(&app, user.permission, body_bytes, watches.len())?;
+    drop(upload);
     let mut poll = Poll {
         app: &app,
+        permission: user.permission,
         watches: &watches,
         changes: Vec::new(),
         size: ResponseSize::default(),
-        reservation: Reservation::default(),
+        reservation: app.buffers.reserve_for(user, 0)?,
     };
     let connection = request.extensions.get::<ClientConnection>();
     match connection.filter(|_| !wait.is_zero()) {
         Some(connection) => poll.wait(connection, wait).await?,
-        None => poll.read(&Vec::from_iter(0..watches.len())).await,
+        None => poll.check(&Vec::from_iter(0..watches.len())).await,
     }
     let body = to_json(&KeyChanges::new(poll.changes));
     Ok(json_response(StatusCode::OK, poll.reservation.attach(body)))
@@ -85,6 +102,19 @@ fn parse(body: Vec<u8>) -> ApiResult<(Vec<Watch>, Duration)> {
     Ok((watches, Watch::wait(request.wait_ms)?))
 }
 
+/// Charges a request's keys to the budget of watches, which other requests do not depend on.
+fn reserve_keys(
+    app: &App,
+    permission: Permission,
+    body_bytes: usize,
+    keys: usize,
+) -> ApiResult<[Option<Permit>; 2]> {
+    // The request has each key, and so has the table of watched keys.
+    let bytes = 2 * body_bytes + keys * KEY_OVERHEAD_BYTES;
+    let share = take_if(permission, &app.limits.read_token.watch_bytes, bytes)?;
+    Ok([share, Some(app.limits.watch_bytes.try_take(bytes)?)])
+}
+
 impl Poll<'_> {
     /// Returns once there are changes, the time is over, or the connection must not wait any longer.
     async fn wait(&mut self, connection: &ClientConnection, time: Duration) -> ApiResult<()> {
@@ -93,6 +123,8 @@ impl Poll<'_> {
             subscription.changed(&watches[index]).await;
             (index, subscription)
         };
+        let count = watches.iter().filter(|watch| !watch.is_first()).count();
+        let _share = take_if(self.permission, &self.app.limits.read_token.watches, count)?;
         let (mut due, mut waiting) = (Vec::new(), FuturesUnordered::new());
         for (index, watch) in watches.iter().enumerate() {
             if watch.is_first() {
@@ -109,7 +141,7 @@ impl Poll<'_> {
             }
             due.extend(hinted.iter().map(|(index, _)| index));
             // Boxed, so that an idle request does not hold the memory of a read.
-            Box::pin(self.read(&std::mem::take(&mut due))).await;
+            Box::pin(self.read(&std::mem::take(&mut due), false)).await;
             if !self.changes.is_empty() {
                 return Ok(());
             }
@@ -120,25 +152,48 @@ impl Poll<'_> {
             connection.move_to_watch_pool()?;
             tokio::select! {
                 Some(next) = waiting.next() => hinted.push(next),
-                () = &mut timer => return Ok(()),
+                () = &mut timer => break,
                 () = connection.interrupted() => return Ok(()),
             }
         }
+        // However short the wait, every key is looked at once.
+        let is_unread = |&index: &usize| self.app.watches.is_unread(watches[index].key());
+        let unread = Vec::from_iter((0..watches.len()).filter(is_unread));
+        Box::pin(self.check(&unread)).await;
+        Ok(())
+    }
+
+    /// Like [`read`](Self::read), for keys that have probably not changed.
+    async fn check(&mut self, indexes: &[usize]) {
+        self.read(indexes, true).await;
+    }
+
+    /// Returns a key's values, unless its state is `checked_first` and has not changed.
+    async fn read_key(&self, watch: &Watch, checked_first: bool) -> ApiResult<Option<Versions>> {
+        let (watches, backend) = (&self.app.watches, &*self.app.backend);
+        let _slot = wait_if(self.permission, &self.app.limits.read_token.watch_reads).await?;
+        if checked_first && !watch.is_first() {
+            let state = watches.read_state(backend, watch.key()).await?;
+            if watch.has_seen(state.versions.state()) {
+                return Ok(None);
+            }
+        }
+        let versions = watches.read(backend, watch.key()).await?;
+        Ok(Some(versions).filter(|versions| !watch.has_seen(versions.state())))
     }
 
     /// Reads these keys, and records those that have changed or cannot be read.
-    async fn read(&mut self, indexes: &[usize]) {
+    async fn read(&mut self, indexes: &[usize], checked_first: bool) {
         let (app, watches) = (self.app, self.watches);
         for indexes in indexes.chunks(READS_AT_ONCE) {
-            let read = |&index: &usize| app.watches.read(&*app.backend, watches[index].key());
+            let read = |&index: &usize| self.read_key(&watches[index], checked_first);
             let results = join_all(indexes.iter().map(read)).await;
             for (&index, result) in indexes.iter().zip(results) {
                 let watch = &watches[index];
-                let reply = match result {
-                    Ok(versions) if watch.has_seen(versions.state()) => continue,
-                    result => result.map(Reply::from),
+                let Some(result) = result.transpose() else {
+                    continue;
                 };
-                let reply = reply.and_then(|reply| {
+                let reply = result.map(Reply::from).and_then(|reply| {
                     let reserve = |bytes| app.buffers.grow(&mut self.reservation, bytes);
                     self.size.add(watch.key(), &reply.objects, reserve)?;
                     Ok(reply)
@@ -147,8 +202,9 @@ impl Poll<'_> {
                 if matches!(&reply, Err(error) if error.code == Code::TooLarge) {
                     return;
                 }
-                self.changes
-                    .push(KeyChange::new(index, encode_result(reply)));
+                let result = encode_result(reply);
+                app.metrics.record_change(result.status);
+                self.changes.push(KeyChange::new(index, result));
             }
         }
     }

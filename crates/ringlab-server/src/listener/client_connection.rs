@@ -1,4 +1,4 @@
-//! What a request that waits for a long time needs from its connection.
+//! What a request needs from its connection: a place in the right pool, and notice when to stop waiting.
 
 use std::future::poll_fn;
 use std::sync::{Arc, Mutex};
@@ -7,10 +7,11 @@ use tokio::io::ReadBuf;
 use tokio::net::TcpStream;
 use tokio::sync::{OwnedSemaphorePermit, watch};
 
-use super::pool::{Activity, Pool, Slot, lock};
+use super::pool::{Activity, Pools, Slot, lock};
 use crate::api_error::{ApiResult, Code};
+use crate::backend::Usage;
 
-/// The connection of a watch, which the request carries as an extension.
+/// A connection. A watch, and a request for the metrics, carry theirs as an extension.
 #[derive(Clone)]
 pub(crate) struct ClientConnection(pub(super) Arc<Shared>);
 
@@ -19,7 +20,7 @@ pub(super) struct Shared {
     pub(super) socket: Arc<Mutex<TcpStream>>,
     pub(super) activity: Arc<Activity>,
     pub(super) place: Mutex<Place>,
-    pub(super) watch_pool: Arc<Pool>,
+    pub(super) pools: Arc<Pools>,
     /// Closed at shutdown.
     pub(super) stopping: watch::Receiver<()>,
 }
@@ -28,8 +29,33 @@ pub(super) struct Shared {
 pub(super) struct Place {
     /// `None` while the connection is over the limit.
     pub(super) slot: Option<Slot>,
+    /// Its place in the read token's share of that pool, if its latest request had that token.
+    pub(super) share: Option<Slot>,
     /// Counts it among the accepted connections. `None` once `slot` is in the pool for watches.
     pub(super) admission: Option<OwnedSemaphorePermit>,
+}
+
+impl Shared {
+    /// Counts the connection towards the read token's share, or no longer, as a request begins.
+    pub(super) fn admit(&self, has_read_token: bool) -> ApiResult<()> {
+        let mut place = lock(&self.place);
+        if !has_read_token {
+            place.share = None;
+        } else if place.share.is_none() {
+            let pool = match place.admission {
+                Some(_) => &self.pools.ordinary,
+                None => &self.pools.watching,
+            };
+            let full = || {
+                Code::Overloaded.error(
+                    "the read token has too many connections; try again later, or raise \
+                     --max-connections",
+                )
+            };
+            place.share = Some(pool.read_token.enter_now(&self.activity).ok_or_else(full)?);
+        }
+        Ok(())
+    }
 }
 
 impl ClientConnection {
@@ -37,16 +63,33 @@ impl ClientConnection {
     pub(crate) fn move_to_watch_pool(&self) -> ApiResult<()> {
         let mut place = lock(&self.0.place);
         if place.admission.is_some() {
-            let slot = self.0.watch_pool.try_enter(&self.0.activity);
-            place.slot = Some(slot.ok_or_else(|| {
+            let (watching, activity) = (&self.0.pools.watching, &self.0.activity);
+            let full = || {
                 Code::Overloaded.error(
                     "too many connections are watching; try again later, or raise --max-watches \
                      and `ulimit -n`",
                 )
-            })?);
-            place.admission = None;
+            };
+            let enter_share = |_| watching.read_token.enter_now(activity).ok_or_else(full);
+            *place = Place {
+                share: place.share.as_ref().map(enter_share).transpose()?,
+                slot: Some(watching.all.enter_now(activity).ok_or_else(full)?),
+                admission: None,
+            };
         }
         Ok(())
+    }
+
+    /// Returns the state of the listener's pools.
+    pub(crate) fn usage(&self) -> [Usage; 4] {
+        let Pools { ordinary, watching } = &*self.0.pools;
+        [
+            &ordinary.all,
+            &ordinary.read_token,
+            &watching.all,
+            &watching.read_token,
+        ]
+        .map(|pool| pool.usage())
     }
 
     /// Waits until the server shuts down, or the client closes the connection or sends more input.

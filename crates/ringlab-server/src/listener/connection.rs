@@ -14,7 +14,7 @@ use tokio::time::timeout;
 use tokio_rustls::TlsAcceptor;
 
 use super::client_connection::{ClientConnection, Shared};
-use super::pool::{Pool, lock};
+use super::pool::lock;
 use super::timeouts::{HeadTimer, Socket, Timeouts};
 use crate::api_error::{ApiError, Code, ErrorBody, status_code};
 use crate::gate::Gate;
@@ -27,7 +27,6 @@ const LINGER: Duration = Duration::from_millis(250);
 
 pub(super) struct Connection {
     pub(super) gate: Gate,
-    pub(super) pool: Arc<Pool>,
     pub(super) timeouts: Arc<Timeouts>,
     pub(super) shared: Arc<Shared>,
 }
@@ -64,10 +63,13 @@ impl Connection {
     /// Returns whether the connection has a slot, or could get one.
     async fn find_slot(&self) -> bool {
         let Shared {
-            place, activity, ..
+            place,
+            activity,
+            pools,
+            ..
         } = &*self.shared;
         if lock(place).slot.is_none() {
-            let slot = self.pool.enter(activity).await;
+            let slot = pools.ordinary.all.enter(activity).await;
             lock(place).slot = slot;
         }
         lock(place).slot.is_some()
@@ -76,14 +78,15 @@ impl Connection {
     async fn serve(&self, stream: Box<dyn Stream>) -> io::Result<Box<dyn Stream>> {
         let service = service_fn(|mut request: hyper::Request<Incoming>| {
             self.shared.activity.set_idle(false);
-            if request.uri().path() == "/v1/watch" {
+            let admission = self.shared.admit(self.gate.has_read_token(&request));
+            if matches!(request.uri().path(), "/v1/watch" | "/metrics") {
                 let connection = ClientConnection(self.shared.clone());
                 request.extensions_mut().insert(connection);
             }
             let timeouts = self.timeouts.clone();
             self.gate
                 .clone()
-                .call(request)
+                .call(request, admission)
                 .inspect_ok(move |response| timeouts.on_response(response))
         });
         let mut http = http1::Builder::new()

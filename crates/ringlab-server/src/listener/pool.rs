@@ -1,11 +1,14 @@
 //! A limited number of slots for connections. When all are taken, the longest idle one is evicted.
 
 use std::collections::HashMap;
+use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use tokio::sync::Notify;
 use tokio::time::sleep;
+
+use crate::backend::{Usage, share_of};
 
 /// A connection that was in use more recently is not evicted. Its client may be sending a write,
 /// and could not tell whether that had been stored.
@@ -15,8 +18,23 @@ const IDLE_MIN: Duration = Duration::from_millis(250);
 const ATTEMPTS: u32 = 7;
 const ATTEMPT_INTERVAL: Duration = Duration::from_millis(50);
 
+/// A pool, and the share of it that connections with the read token may have.
+pub(super) struct SharedPool {
+    pub(super) all: Arc<Pool>,
+    pub(super) read_token: Arc<Pool>,
+}
+
+/// The pools of a listener.
+pub(super) struct Pools {
+    pub(super) ordinary: SharedPool,
+    /// A connection moves here when it first waits for a watched key.
+    pub(super) watching: SharedPool,
+}
+
 pub(super) struct Pool {
+    name: &'static str,
     capacity: usize,
+    refusals: AtomicU64,
     occupants: Mutex<Occupants>,
 }
 
@@ -40,12 +58,45 @@ pub(super) struct Slot {
     number: u64,
 }
 
-impl Pool {
-    pub(super) fn new(capacity: usize) -> Arc<Self> {
+impl Pools {
+    pub(super) fn new(ordinary: usize, watching: usize) -> Arc<Self> {
         Arc::new(Self {
+            ordinary: SharedPool {
+                all: Pool::new("connections", ordinary),
+                read_token: Pool::new("read_token_connections", share_of(ordinary)),
+            },
+            watching: SharedPool {
+                all: Pool::new("watch_connections", watching),
+                read_token: Pool::new("read_token_watch_connections", share_of(watching)),
+            },
+        })
+    }
+}
+
+impl Pool {
+    fn new(name: &'static str, capacity: usize) -> Arc<Self> {
+        Arc::new(Self {
+            name,
             capacity,
+            refusals: AtomicU64::new(0),
             occupants: Mutex::default(),
         })
+    }
+
+    pub(super) fn usage(&self) -> Usage {
+        Usage {
+            name: self.name,
+            used: lock(&self.occupants).by_number.len(),
+            capacity: self.capacity,
+            refusals: Some(self.refusals.load(Relaxed)),
+        }
+    }
+
+    /// Like [`try_enter`](Self::try_enter), for a connection that does not try again.
+    pub(super) fn enter_now(self: &Arc<Self>, activity: &Arc<Activity>) -> Option<Slot> {
+        let slot = self.try_enter(activity);
+        self.refusals.fetch_add(slot.is_none().into(), Relaxed);
+        slot
     }
 
     pub(super) fn try_enter(self: &Arc<Self>, activity: &Arc<Activity>) -> Option<Slot> {
@@ -76,6 +127,7 @@ impl Pool {
                 return Some(slot);
             }
         }
+        self.refusals.fetch_add(1, Relaxed);
         None
     }
 }

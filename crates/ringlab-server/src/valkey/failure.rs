@@ -13,7 +13,7 @@ pub(super) struct Failure {
 }
 
 impl Failure {
-    /// Attributes `error` to `command`, or to the command inside it that `write.lua` names.
+    /// Attributes `error` to `command`, or to the command inside it that a script names.
     pub(super) fn new(command: &Cmd, error: RedisError) -> Self {
         let name = match command.args_iter().next() {
             Some(Arg::Simple(name)) => String::from_utf8_lossy(name),

@@ -4,20 +4,18 @@ use std::time::Duration;
 
 use futures_util::future::BoxFuture;
 use ringlab::ring::hash::token;
-use ringlab::store::api::{Page, Quorum, Scan, Versions, Write, Written};
+use ringlab::store::api::{Increment, Page, Quorum, Scan, Touch, Versions, Write, Written};
 use tokio::time::sleep;
 
 use super::Gateway;
-use super::read::Found;
+use super::read::versions;
 use crate::api_error::{ApiResult, Code};
-use crate::backend::{Backend, KeySizes, WriteReport};
+use crate::backend::{Backend, Counts, KeySizes, KeyState, Usage, WriteReport};
 use crate::watches::Writes;
 
 /// The context of every read. A client that relies on siblings sends it back and gets an error,
 /// instead of silently overwriting a concurrent write.
 pub(super) const CONTEXT: &str = "unsupported";
-const NO_ORDER: &str = "Valkey cannot list keys in order, which a range, reverse order or the first \
-                        few keys need; list by prefix alone, or use Ringlab's own nodes";
 /// The interval at which watched keys are reread to detect writes by other gateways and clients.
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
@@ -25,20 +23,17 @@ impl Backend for Gateway {
     fn read<'a>(&'a self, key: &'a [u8], quorum: Quorum) -> BoxFuture<'a, ApiResult<Versions>> {
         Box::pin(async move {
             check_read_quorum(quorum)?;
-            let found = self.get(key).await?;
-            let etag = found.as_ref().map(|found| found.stored.etag());
-            Ok(Versions {
-                objects: Vec::from_iter(found.map(Found::decode).transpose()?),
-                context: CONTEXT.to_owned(),
-                etag,
-                newest: None,
-            })
+            versions(self.get(key).await?)
         })
     }
 
     fn read_monotonic<'a>(&'a self, key: &'a [u8]) -> BoxFuture<'a, ApiResult<Versions>> {
         // Every read goes to the key's primary.
         self.read(key, Quorum::default())
+    }
+
+    fn read_state<'a>(&'a self, key: &'a [u8]) -> BoxFuture<'a, ApiResult<KeyState>> {
+        Box::pin(self.state(key))
     }
 
     fn follow_writes<'a>(&'a self, report: WriteReport<'a>) -> BoxFuture<'a, ()> {
@@ -71,16 +66,36 @@ impl Backend for Gateway {
             let etag = self.apply(write).await;
             self.write_log.append(&[token(&write.key)]);
             Ok(Written {
-                context: None,
                 etag: etag?,
+                ..Written::default()
             })
+        })
+    }
+
+    fn increment_all<'a>(&'a self, increments: &'a [Increment]) -> BoxFuture<'a, Counts> {
+        Box::pin(async move {
+            check_read_quorum(increments[0].quorum())?;
+            let counts = self.add(increments).await;
+            self.write_log.append(&[token(increments[0].key())]);
+            counts
+        })
+    }
+
+    fn renew<'a>(&'a self, touch: &'a Touch) -> BoxFuture<'a, ApiResult<Option<u64>>> {
+        Box::pin(async move {
+            check_read_quorum(touch.quorum())?;
+            let deadline = self.move_deadline(touch).await;
+            self.write_log.append(&[token(touch.key())]);
+            deadline
         })
     }
 
     fn scan<'a>(&'a self, scan: &'a Scan) -> BoxFuture<'a, ApiResult<Page>> {
         Box::pin(async move {
             check_read_quorum(scan.quorum)?;
-            scan.is_ordered(Some(NO_ORDER))?;
+            if scan.requires_order() {
+                return self.sorted_page(scan).await;
+            }
             self.scan_page(scan).await
         })
     }
@@ -107,6 +122,14 @@ impl Backend for Gateway {
             return Ok(());
         }
         Err(Code::Unavailable.error("some slots lack a primary or replicas; see /v1/admin/status"))
+    }
+
+    fn usage(&self) -> Vec<Usage> {
+        vec![
+            self.waits.usage(),
+            self.key_waits.usage(),
+            self.listings.usage(),
+        ]
     }
 }
 

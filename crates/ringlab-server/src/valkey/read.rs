@@ -3,22 +3,30 @@
 //! They take two commands, which run in a transaction. If the server refuses that, as a full Redis
 //! does, the deadline is read before and after the value, until it is the same.
 
+use std::sync::LazyLock;
 use std::sync::atomic::Ordering;
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use redis::{Cmd, Value, cmd, pipe};
-use ringlab::store::api::Object;
+use ringlab::store::api::{Object, Versions};
 use ringlab::store::model::pair::VALUE_BYTES_MAX;
 
+use super::keys::CONTEXT;
 use super::routing::{Access, Request};
+use super::script::{Script, Session};
 use super::stamp::{HEADER_BYTES, Stored};
 use super::{Gateway, api_error, parse};
-use crate::api_error::{ApiResult, Code};
+use crate::api_error::{ApiError, ApiResult, Code};
+use crate::backend::KeyState;
 
 /// What `PTTL` and `PEXPIRETIME` answer for a missing key. For one that never expires, it is -1.
-const MISSING: i64 = -2;
+pub(super) const MISSING: i64 = -2;
 /// How far `PTTL` may count down during a read before the key is taken to have been rewritten.
 const COUNTDOWN_MILLIS_MAX: i64 = 50;
+/// How much of a string is fetched to tell its ETag. It holds both headers.
+const STATE_BYTES: usize = 320;
+
+static DIGEST: LazyLock<Script> = LazyLock::new(|| Script::new(include_str!("digest.lua")));
 
 /// A key's value, not yet decoded.
 pub(super) struct Found {
@@ -27,8 +35,35 @@ pub(super) struct Found {
 }
 
 impl Found {
+    pub(super) const fn new(stored: Stored, expires_at: Option<u64>) -> Self {
+        Self { stored, expires_at }
+    }
+
     pub(super) fn decode(self) -> ApiResult<Object> {
         Object::decode(self.stored.value, self.expires_at)
+    }
+}
+
+/// The command that reports a key's expiry.
+#[derive(Clone, Copy)]
+pub(super) struct ExpiryCommand {
+    /// Whether it reports a key's deadline, and not its remaining time.
+    is_absolute: bool,
+}
+
+impl ExpiryCommand {
+    pub(super) const fn name(self) -> &'static str {
+        if self.is_absolute {
+            "PEXPIRETIME"
+        } else {
+            "PTTL"
+        }
+    }
+
+    /// Converts a reply that has just arrived to Unix milliseconds.
+    pub(super) fn deadline(self, reply: i64) -> Option<u64> {
+        let origin = if self.is_absolute { 0 } else { unix_millis() };
+        u64::try_from(reply).ok().map(|millis| origin + millis)
     }
 }
 
@@ -36,40 +71,92 @@ impl Found {
 struct Reader<'a> {
     gateway: &'a Gateway,
     request: Request<'a>,
-    /// Whether the server reports a key's deadline, and not its remaining time.
-    is_absolute: bool,
+    expiry: ExpiryCommand,
 }
 
 impl Gateway {
-    pub(super) async fn get(&self, key: &[u8]) -> ApiResult<Option<Found>> {
+    pub(super) fn expiry_command(&self) -> ExpiryCommand {
         let is_absolute = self.topology().has_expire_time();
+        ExpiryCommand { is_absolute }
+    }
+
+    pub(super) async fn get(&self, key: &[u8]) -> ApiResult<Option<Found>> {
+        // Other clients can store up to 512 MB, so fetch at most one byte more than the limit.
+        match self
+            .get_start(key, HEADER_BYTES + VALUE_BYTES_MAX + 1)
+            .await?
+        {
+            Some(found) if found.stored.value.len() > VALUE_BYTES_MAX => Err(too_large()),
+            found => Ok(found),
+        }
+    }
+
+    /// Reads a key's ETag and deadline without fetching a long value, unless there are no scripts.
+    pub(super) async fn state(&self, key: &[u8]) -> ApiResult<KeyState> {
+        let start = self.get_start(key, STATE_BYTES).await?;
+        let is_cut =
+            |found: &Found| found.stored.is_plain() && found.stored.value.len() >= STATE_BYTES;
+        let needs_digest = start.as_ref().is_some_and(is_cut);
+        let (mut versions, mut hashed_bytes) = (versions(start)?, 0);
+        if needs_digest {
+            match self.digest(key).await? {
+                Some((etag, bytes)) => (versions.etag, hashed_bytes) = (Some(etag), bytes),
+                None => {
+                    versions = self::versions(self.get(key).await?)?;
+                    hashed_bytes = Object::json_bytes(&versions.objects);
+                }
+            }
+        }
+        Ok(KeyState {
+            versions,
+            hashed_bytes,
+        })
+    }
+
+    /// Has Valkey compute a value's ETag, and returns it with the value's length.
+    async fn digest(&self, key: &[u8]) -> ApiResult<Option<(String, usize)>> {
+        match Session::for_read(self, key).evaluate(&DIGEST, |_| {}).await {
+            Ok(replies) => parse(replies.last),
+            // The server lacks scripts, or a command that a read does not need.
+            Err(failure) if failure.has_code("ERR") || failure.has_code("NOPERM") => Ok(None),
+            Err(failure) => Err(api_error(failure)),
+        }
+    }
+
+    async fn get_start(&self, key: &[u8], bytes: usize) -> ApiResult<Option<Found>> {
+        let expiry = self.expiry_command();
         let mut reader = Reader {
             gateway: self,
             request: Request::new(self, key),
-            is_absolute,
+            expiry,
         };
-        let (bytes, millis) = reader.read().await?;
-        let Some(bytes) = bytes.filter(|_| millis != MISSING) else {
-            return Ok(None);
-        };
-        let stored = Stored::parse(bytes.into());
-        if stored.value.len() > VALUE_BYTES_MAX {
-            return Err(Code::Conflict.error(format!(
-                "the stored value exceeds {VALUE_BYTES_MAX} bytes; read it with a Valkey client"
-            )));
-        }
-        let origin = if is_absolute { 0 } else { unix_millis() };
-        let expires_at = u64::try_from(millis).ok().map(|millis| origin + millis);
-        Ok(Some(Found { stored, expires_at }))
+        let (bytes, millis) = reader.read(bytes).await?;
+        let stored = bytes.filter(|_| millis != MISSING);
+        Ok(stored.map(|bytes| Found::new(Stored::parse(bytes.into()), expiry.deadline(millis))))
     }
 }
 
+/// Returns the result of a read that `found` this.
+pub(super) fn versions(found: Option<Found>) -> ApiResult<Versions> {
+    Ok(Versions {
+        etag: found.as_ref().map(|found| found.stored.etag()),
+        objects: Vec::from_iter(found.map(Found::decode).transpose()?),
+        context: CONTEXT.to_owned(),
+        newest: None,
+    })
+}
+
+pub(super) fn too_large() -> ApiError {
+    Code::Conflict.error(format!(
+        "the stored value exceeds {VALUE_BYTES_MAX} bytes; use a Valkey client for it"
+    ))
+}
+
 impl Reader<'_> {
-    /// Returns the stored string and its expiry.
-    async fn read(&mut self) -> ApiResult<(Option<Vec<u8>>, i64)> {
+    /// Returns the first `bytes` of the stored string, and its expiry.
+    async fn read(&mut self, bytes: usize) -> ApiResult<(Option<Vec<u8>>, i64)> {
         let key = self.request.key;
-        // Other clients can store up to 512 MB, so fetch at most one byte more than the limit.
-        let fetch = Cmd::getrange(key, 0, (HEADER_BYTES + VALUE_BYTES_MAX) as isize);
+        let fetch = Cmd::getrange(key, 0, bytes as isize - 1);
         let lacks_transactions = &self.gateway.lacks_transactions;
         if !lacks_transactions.load(Ordering::Relaxed) {
             let mut commands = pipe();
@@ -103,7 +190,7 @@ impl Reader<'_> {
             let replies = self.request.execute(|| commands.clone(), Access::Read);
             let replies = replies.await.map_err(api_error)?;
             let (before, bytes, after): (i64, _, i64) = parse(Some(Value::Array(replies)))?;
-            let has_counted_down = !self.is_absolute
+            let has_counted_down = !self.expiry.is_absolute
                 && after >= 0
                 && (0..=COUNTDOWN_MILLIS_MAX).contains(&(before - after));
             if before == after || has_counted_down {
@@ -113,11 +200,7 @@ impl Reader<'_> {
     }
 
     fn expiry(&self) -> Cmd {
-        let mut command = cmd(if self.is_absolute {
-            "PEXPIRETIME"
-        } else {
-            "PTTL"
-        });
+        let mut command = cmd(self.expiry.name());
         command.arg(self.request.key);
         command
     }

@@ -13,8 +13,6 @@ use super::failure::Failure;
 /// How long a request keeps trying.
 const DEADLINE: Duration = Duration::from_secs(10);
 const RETRY_PAUSE: Duration = Duration::from_millis(100);
-/// Maximum number of requests that wait for copies at once, each on its own connection.
-pub(super) const WAITS_MAX: usize = 32;
 /// Redirects to follow without a pause. It is enough for a stale slot map, a slot in migration, and
 /// that migration ending meanwhile.
 const REDIRECTS_MAX: u32 = 3;
@@ -74,10 +72,6 @@ impl<'a> Request<'a> {
         mut commands: impl FnMut() -> Pipeline,
         access: Access<'_>,
     ) -> Result<Vec<Value>, Failure> {
-        let _permit = match access {
-            Access::WriteAndWait(_) => Some(self.gateway.waits.acquire().await),
-            Access::Read | Access::ReadTransaction | Access::Write => None,
-        };
         let (mut redirect, mut redirects) = (None, 0);
         loop {
             let (address, is_ask) = match redirect.take() {

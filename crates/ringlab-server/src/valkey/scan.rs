@@ -6,7 +6,7 @@
 use std::sync::Arc;
 
 use futures_util::future::try_join_all;
-use redis::cmd;
+use redis::{Cmd, cmd};
 use ringlab::ring::hash::token;
 use ringlab::store::api::{Content, Entry, Page, Scan};
 
@@ -17,7 +17,7 @@ use super::{Gateway, api_error};
 use crate::api_error::{ApiError, ApiResult, Code};
 
 /// Keys to examine per page. It bounds the values held in memory.
-const BATCH_KEYS: usize = 64;
+pub(super) const BATCH_KEYS: usize = 64;
 
 /// A position in a scan. Any gateway can continue from it.
 #[derive(Clone, Copy, Default)]
@@ -35,20 +35,15 @@ struct Cursor {
 impl Gateway {
     pub(super) async fn scan_page(&self, scan: &Scan) -> ApiResult<Page> {
         let cursor = scan.cursor.as_deref().map(Cursor::decode).transpose()?;
-        let (topology, cursor) = resume(&self.monitor, cursor).await?;
+        let (topology, fingerprint) =
+            resume(&self.monitor, cursor.map(|at| at.fingerprint)).await?;
+        let cursor = Cursor {
+            fingerprint,
+            ..cursor.unwrap_or_default()
+        };
         let node = topology.primaries().nth(cursor.node as usize);
         let address = &node.ok_or_else(invalid_cursor)?.address;
-        let mut command = cmd("SCAN");
-        command.arg((
-            cursor.start,
-            "MATCH",
-            pattern(&scan.prefix),
-            "COUNT",
-            BATCH_KEYS,
-        ));
-        if scan.content != Content::Values {
-            command.arg(("TYPE", "string"));
-        }
+        let command = scan_command(scan, cursor.start, BATCH_KEYS);
         let (end, mut keys) = self
             .monitor
             .connections
@@ -68,7 +63,7 @@ impl Gateway {
     }
 
     /// Returns `None` if the key has been deleted since it was scanned.
-    async fn entry(&self, key: Vec<u8>, scan: &Scan) -> ApiResult<Option<Entry>> {
+    pub(super) async fn entry(&self, key: Vec<u8>, scan: &Scan) -> ApiResult<Option<Entry>> {
         if scan.content == Content::Keys {
             return Ok(Some(Entry {
                 key,
@@ -96,25 +91,22 @@ impl Gateway {
     }
 }
 
-/// Returns the topology that `cursor` refers to, or starts a scan.
-async fn resume(monitor: &Monitor, cursor: Option<Cursor>) -> ApiResult<(Arc<Topology>, Cursor)> {
+/// Returns the topology that has the `expected` fingerprint, or for a new scan the latest, and its
+/// fingerprint.
+pub(super) async fn resume(
+    monitor: &Monitor,
+    expected: Option<u64>,
+) -> ApiResult<(Arc<Topology>, u64)> {
     let mut topology = monitor.topology();
-    if cursor.is_none_or(|cursor| cursor.fingerprint != fingerprint(&topology)) {
+    if expected != Some(fingerprint(&topology)) {
         topology = monitor.refresh().await;
     }
     check_ready(&topology)?;
-    let fingerprint = fingerprint(&topology);
-    match cursor {
-        None => Ok((
-            topology,
-            Cursor {
-                fingerprint,
-                ..Cursor::default()
-            },
-        )),
-        Some(cursor) if cursor.fingerprint == fingerprint => Ok((topology, cursor)),
-        Some(_) => Err(topology_changed()),
+    let found = fingerprint(&topology);
+    if expected.is_some_and(|expected| expected != found) {
+        return Err(topology_changed());
     }
+    Ok((topology, found))
 }
 
 /// Checks that the primaries and their slots are still those of `topology`, with none migrating.
@@ -150,6 +142,15 @@ fn fingerprint(topology: &Topology) -> u64 {
         );
     }
     token(&bytes).0
+}
+
+pub(super) fn scan_command(scan: &Scan, cursor: u64, count: usize) -> Cmd {
+    let mut command = cmd("SCAN");
+    command.arg((cursor, "MATCH", pattern(&scan.prefix), "COUNT", count));
+    if scan.content != Content::Values {
+        command.arg(("TYPE", "string"));
+    }
+    command
 }
 
 /// Returns the glob pattern for keys that start with `prefix`.

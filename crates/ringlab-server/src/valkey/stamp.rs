@@ -11,7 +11,7 @@
 //! The stamp is part of the value because a second key would not work in a cluster, which refuses
 //! a script on two keys while their slot moves, unless both exist and are on the same node.
 //!
-//! `write.lua` reads and writes this format too.
+//! The scripts read and write this format too, through `prelude.lua`.
 
 use bytes::Bytes;
 use ringlab::store::model::envelope;
@@ -61,6 +61,11 @@ impl Stored {
                 value: bytes,
             },
         }
+    }
+
+    /// Returns whether the ETag depends on the whole value.
+    pub(super) const fn is_plain(&self) -> bool {
+        self.stamp.is_none()
     }
 
     pub(super) fn etag(&self) -> String {

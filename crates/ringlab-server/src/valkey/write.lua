@@ -1,37 +1,12 @@
--- Checks a condition on KEYS[1], and then sets or deletes the key. stamp.rs describes the header.
+-- Checks a condition on KEYS[1], and then sets or deletes the key.
 --
 -- condition: 'none', 'exists', 'absent', or one that has ETags in ARGV[6] onwards: 'matches',
 --            'none-match' or 'exists-except'
 -- stamp:     the new stamp, or empty to delete the key
 -- expiry:    'PX' or 'PXAT' with its milliseconds, 'KEEPTTL', or empty
---
--- An error reply ends with the command that drew it, as in ' [SET]', and means that nothing changed.
-local key = KEYS[1]
 local condition, stamp, value, expiry, milliseconds = unpack(ARGV, 1, 5)
 
 local CONDITION_FAILED, WRITTEN, WRITTEN_WITH_STAMP = 0, 1, 2
-local MAGIC = '\245RL'
-local HEADER_BYTES = 21
-local VALUE_BYTES_MAX = 1048576
-
--- Returns an error as it would read outside a script, starting with its code.
-local function normalize(message)
-  -- Redis 6.2 puts the script's position first, and has no code for some errors.
-  message = message:match('^@user_script: %d+: %-?(.-)%s*$') or message
-  if message:find('ACL failure') or message:find('user executing the script') then
-    return 'NOPERM ' .. message:gsub('^ERR ', '')
-  end
-  return message:find('^%u%u+ ') and message or 'ERR ' .. message
-end
-
--- Runs a command on the key, and ends the script if it fails.
-local function call(command, ...)
-  local reply = redis.pcall(command, key, ...)
-  if type(reply) == 'table' and reply.err then
-    error(normalize(reply.err) .. ' [' .. command .. ']', 0)
-  end
-  return reply
-end
 
 local function holds(header, etag)
   local exists = header ~= '' or call('EXISTS') == 1
@@ -58,29 +33,24 @@ local function delete()
   return WRITTEN
 end
 
-local function put(pin)
-  local outcome = WRITTEN
-  if pin or value:sub(1, #MAGIC) == MAGIC then
-    value = MAGIC .. '\2' .. (pin and '\1' or '\0') .. stamp .. value
-    outcome = WRITTEN_WITH_STAMP
-  end
+local function put(is_pinned)
+  local stored, has_stamp = join(is_pinned, stamp, value)
   if expiry == '' then
-    call('SET', value)
+    call('SET', stored)
   elseif expiry == 'KEEPTTL' then
-    call('SET', value, expiry)
+    call('SET', stored, expiry)
   else
-    call('SET', value, expiry, milliseconds)
+    call('SET', stored, expiry, milliseconds)
   end
-  return outcome
+  return has_stamp and WRITTEN_WITH_STAMP or WRITTEN
 end
 
-local succeeded, result = pcall(function()
+return run(function()
   -- This fails if the key is not a string.
   local header = call('GETRANGE', 0, HEADER_BYTES - 1)
-  local pinned, old_stamp = header:match('^' .. MAGIC .. '\2(.)(%x+)$')
+  local pin, old_stamp = split(header)
   if condition ~= 'none' and not holds(header, old_stamp) then
     return CONDITION_FAILED
   end
-  return stamp == '' and delete() or put(condition ~= 'none' or pinned == '\1')
+  return stamp == '' and delete() or put(condition ~= 'none' or pin == '\1')
 end)
-return succeeded and result or redis.error_reply(result)

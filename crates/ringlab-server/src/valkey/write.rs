@@ -5,51 +5,34 @@
 //! one is not, because its own first run would make the condition fail.
 
 use std::sync::LazyLock;
-use std::sync::atomic::Ordering;
 
 use redis::{ErrorKind, Pipeline, RedisError, Value, pipe};
 use ringlab::store::api::{Object, Precondition, Write};
 
 use super::failure::Failure;
-use super::routing::{Access, Request};
-use super::wait::Wait;
+use super::routing::Access;
+use super::script::{Replies, Script, Session, needs_scripts};
 use super::{Gateway, api_error, parse, stamp};
 use crate::api_error::{ApiResult, Code};
 
-const SCRIPT: &str = include_str!("write.lua");
-static SCRIPT_SHA1: LazyLock<String> = LazyLock::new(|| stamp::sha1_hex(SCRIPT.as_bytes()));
+static SCRIPT: LazyLock<Script> = LazyLock::new(|| Script::new(include_str!("write.lua")));
 /// The script's replies, other than the one for a write without a stamp.
 const CONDITION_FAILED: Value = Value::Int(0);
 const WRITTEN_WITH_STAMP: Value = Value::Int(2);
 
 /// One write in progress.
 struct Writer<'a> {
-    gateway: &'a Gateway,
-    request: Request<'a>,
+    session: Session<'a>,
     write: &'a Write,
-    wait: Option<Wait>,
-}
-
-/// The answer to a write that the primary did not refuse.
-struct Replies {
-    /// The reply to the last command.
-    last: Option<Value>,
-    /// Whether enough nodes have confirmed the write.
-    confirmation: ApiResult<()>,
 }
 
 impl Gateway {
     /// Applies a write, and returns the new value's ETag.
     pub(super) async fn apply(&self, write: &Write) -> ApiResult<Option<String>> {
         let value = write.object.as_ref().map(Object::encode).transpose()?;
-        let copies = write.quorum.w.unwrap_or(self.options.w);
-        let mut writer = Writer {
-            gateway: self,
-            request: Request::new(self, &write.key),
-            write,
-            wait: self.wait_for(&write.key, copies)?,
-        };
-        writer.request.may_resend = write.condition.is_none();
+        let mut session = Session::for_write(self, &write.key, write.quorum.w).await?;
+        session.request.may_resend = write.condition.is_none();
+        let mut writer = Writer { session, write };
         let result = match (&value, &write.condition) {
             (None, None) => writer.delete().await.map(|()| None),
             (value, _) => {
@@ -58,36 +41,28 @@ impl Gateway {
                     .await
             }
         };
-        result.map_err(|error| error.uncertain_if(writer.request.may_have_written))
+        result.map_err(|error| error.uncertain_if(writer.session.request.may_have_written))
     }
 }
 
 impl Writer<'_> {
     /// Stores `value`, or deletes the key, if the condition holds. Returns the value's ETag.
     async fn script(&mut self, value: Option<&[u8]>) -> ApiResult<Option<String>> {
-        if self.gateway.topology().scripts_ignore_min_replicas() {
-            self.check_min_replicas().await.map_err(api_error)?;
-        }
-        let result = self.load_and_evaluate(value).await;
-        let has_run_script = &self.gateway.has_run_script;
-        has_run_script.store(result.is_ok(), Ordering::Relaxed);
-        let (replies, stamp) = match result {
+        let checked = self.session.check_min_replicas(value.is_none()).await;
+        checked.map_err(api_error)?;
+        let (replies, stamp) = match self.evaluate(value).await {
             Err(failure) if failure.lacks_scripts() => {
                 return match (&self.write.condition, value) {
                     (None, Some(value)) => self.put_without_script(value).await.map(Some),
                     (None, None) => self.delete_without_script().await.map(|()| None),
-                    (Some(_), _) => Err(Code::Unsupported.error(format!(
-                        "conditional writes need Lua scripts; check that Valkey has them, and \
-                         allows the gateway's user EVAL and EVALSHA ({})",
-                        failure.error
-                    ))),
+                    (Some(_), _) => Err(needs_scripts(&failure)),
                 };
             }
             result => result.map_err(api_error)?,
         };
         if replies.last == Some(CONDITION_FAILED) {
             // A conditional write runs only once, so this run was the only one.
-            self.request.may_have_written = false;
+            self.session.request.may_have_written = false;
             return Err(Code::PreconditionFailed.error(match self.write.condition {
                 Some(Precondition::Absent) => "the key already has a value",
                 Some(Precondition::Exists) => "the key has no value",
@@ -104,50 +79,8 @@ impl Writer<'_> {
         })
     }
 
-    /// Fails if the primary would refuse a write outside a script. This sends a write with an invalid
-    /// option, which changes nothing. The server counts its replicas before it parses options.
-    async fn check_min_replicas(&mut self) -> Result<(), Failure> {
-        let key = &self.write.key;
-        let set = || pipe().set(key, "").arg("PROBE").clone();
-        let mut result = self.request.execute(set, Access::Read).await;
-        // A full server refuses `SET` before it counts replicas, but it takes deletes.
-        let is_full = result
-            .as_ref()
-            .is_err_and(|failure| failure.has_code("OOM"));
-        if is_full && self.write.object.is_none() {
-            let getex = || pipe().cmd("GETEX").arg((key, "PROBE")).clone();
-            result = self.request.execute(getex, Access::Read).await;
-        }
-        match result {
-            Err(failure) if !failure.has_code("ERR") => Err(failure),
-            _ => Ok(()),
-        }
-    }
-
-    /// Runs the script by its digest if the node probably has it, and otherwise sends its text.
-    async fn load_and_evaluate(
-        &mut self,
-        value: Option<&[u8]>,
-    ) -> Result<(Replies, String), Failure> {
-        // A server with scripts disabled quotes the first arguments in its error. Those of EVALSHA
-        // include the key and the value, and an error that is not UTF-8 breaks the connection.
-        if self.gateway.has_run_script.load(Ordering::Relaxed) {
-            let result = self.evaluate("EVALSHA", &SCRIPT_SHA1, value).await;
-            match &result {
-                Err(failure) if failure.has_code("NOSCRIPT") || failure.lacks_scripts() => {}
-                _ => return result,
-            }
-        }
-        self.evaluate("EVAL", SCRIPT, value).await
-    }
-
     /// Runs the script, and returns the stamp that it was given.
-    async fn evaluate(
-        &mut self,
-        command: &str,
-        script: &str,
-        value: Option<&[u8]>,
-    ) -> Result<(Replies, String), Failure> {
+    async fn evaluate(&mut self, value: Option<&[u8]>) -> Result<(Replies, String), Failure> {
         let write = self.write;
         let (condition, etags) = match &write.condition {
             None => ("none", &[][..]),
@@ -162,16 +95,13 @@ impl Writer<'_> {
             }
         };
         let mut stamp = String::new();
-        let commands = || {
+        let arguments = |command: &mut Pipeline| {
             // A write that is applied twice must not restore an ETag, so each attempt has its own.
             stamp = value.map(|_| stamp::generate()).unwrap_or_default();
-            let mut commands = pipe();
-            commands.cmd(command).arg((script, 1, &write.key));
-            commands.arg((condition, &stamp, value.unwrap_or_default()));
-            commands.arg(expiry(write).unwrap_or(("", 0))).arg(etags);
-            commands
+            command.arg((condition, &stamp, value.unwrap_or_default()));
+            command.arg(expiry(write).unwrap_or(("", 0))).arg(etags);
         };
-        let replies = self.send(commands).await?;
+        let replies = self.session.evaluate(&SCRIPT, arguments).await?;
         Ok((replies, stamp))
     }
 
@@ -187,7 +117,11 @@ impl Writer<'_> {
             commands.arg((!has_content).then_some("GET"));
             commands
         };
-        self.send(commands).await.map_err(api_error)?.confirmation?;
+        self.session
+            .send(commands)
+            .await
+            .map_err(api_error)?
+            .confirmation?;
         Ok(etag)
     }
 
@@ -197,7 +131,7 @@ impl Writer<'_> {
         {
             return Ok(());
         }
-        if self.wait.is_none() {
+        if self.session.wait.is_none() {
             return self.store(pipe().get_del(key)).await.map(drop);
         }
         // Deleting a missing key replicates nothing. Without a write to wait for, repeating a
@@ -209,7 +143,11 @@ impl Writer<'_> {
     async fn delete_without_script(&mut self) -> ApiResult<()> {
         // If `MULTI` were refused below, the rest would still run, and expose the empty value.
         let empty = || pipe().cmd("MULTI").cmd("EXEC").clone();
-        let checked = self.request.execute(empty, Access::ReadTransaction).await;
+        let checked = self
+            .session
+            .request
+            .execute(empty, Access::ReadTransaction)
+            .await;
         checked.map_err(api_error)?;
         let (key, mut commands) = (&self.write.key, pipe());
         commands.cmd("MULTI").set(key, "").arg("NX");
@@ -226,6 +164,7 @@ impl Writer<'_> {
         let key = &self.write.key;
         let commands = || pipe().getrange(key, 0, 0).clone();
         let mut replies = self
+            .session
             .request
             .execute(commands, Access::Read)
             .await
@@ -235,20 +174,12 @@ impl Writer<'_> {
 
     /// Runs a write and requires its copies. Returns the write's last reply.
     async fn store(&mut self, commands: &Pipeline) -> ApiResult<Option<Value>> {
-        let Replies { last, confirmation } =
-            self.send(|| commands.clone()).await.map_err(api_error)?;
+        let Replies { last, confirmation } = self
+            .session
+            .send(|| commands.clone())
+            .await
+            .map_err(api_error)?;
         confirmation.map(|()| last)
-    }
-
-    async fn send(&mut self, commands: impl FnMut() -> Pipeline) -> Result<Replies, Failure> {
-        let wait = self.wait.map(Wait::command);
-        let access = wait.as_ref().map_or(Access::Write, Access::WriteAndWait);
-        let mut replies = self.request.execute(commands, access).await?;
-        let confirmation = self.wait.map_or(Ok(()), |wait| wait.check(replies.pop()));
-        Ok(Replies {
-            last: replies.pop(),
-            confirmation,
-        })
     }
 }
 

@@ -4,6 +4,7 @@ mod batches;
 mod conditions;
 mod counters;
 mod expiry;
+mod ordering;
 mod watches;
 
 use std::collections::BTreeSet;
@@ -54,6 +55,7 @@ pub(crate) fn check(server: &TestServer) {
         conditions::CASES,
         counters::CASES,
         expiry::CASES,
+        ordering::CASES,
         watches::CASES,
     ];
     for case in cases.concat() {

@@ -159,6 +159,23 @@ impl TestServer {
         self.call("GET /v1/admin/status").assert(200).json()
     }
 
+    /// Returns how much of a limit is in use, as the metrics have it.
+    #[track_caller]
+    pub(crate) fn used(&self, limit: &str) -> usize {
+        let token = self.config.token.as_deref().unwrap_or_default();
+        let metrics = self.send(
+            "GET /metrics",
+            &[&format!("authorization: Bearer {token}")],
+            "",
+        );
+        let (text, name) = (
+            metrics.text(),
+            format!("ringlab_limit_used{{limit=\"{limit}\"}} "),
+        );
+        let used = text.lines().find_map(|line| line.strip_prefix(&name));
+        used.unwrap().parse().unwrap()
+    }
+
     /// Returns one field of every node's status.
     pub(crate) fn nodes(&self, field: &str) -> Vec<Value> {
         self.status()["nodes"]

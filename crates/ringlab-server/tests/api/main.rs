@@ -19,6 +19,7 @@ mod formats;
 mod access;
 mod cors;
 mod limits;
+mod isolation;
 mod timeouts;
 mod operations;
 mod dashboard;

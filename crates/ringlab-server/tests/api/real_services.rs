@@ -7,6 +7,9 @@ mod expiry;
 mod conditions;
 mod reads;
 mod acl;
+mod counters;
+mod listings;
+mod isolation;
 
 use std::fs;
 use std::path::Path;

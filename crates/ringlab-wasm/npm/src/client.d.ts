@@ -52,7 +52,7 @@ export type Change = (old: Entry | undefined) => Data | null | undefined | Promi
 
 /** Options that can be set for a client and overridden for one call. */
 export interface RequestOptions {
-  /** Milliseconds to wait for each request, or `Infinity`. Default: 10,000. */
+  /** Milliseconds to wait for each request, or `Infinity`. A wait in the client's queue counts. Default: 10,000. */
   timeout?: number | undefined;
   /** How many more times to try every address, where that is safe. Default: 3. */
   retries?: number | undefined;
@@ -65,7 +65,7 @@ export interface RequestOptions {
 export interface ClientOptions extends RequestOptions {
   /** The default for every call that reads. */
   merge?: Merge | undefined;
-  /** How many requests may be in progress at once, apart from watches. Further calls wait. Default: 64. */
+  /** How many requests may be in progress at once, apart from watches. One key gets three quarters. Further calls wait. Default: 64. */
   concurrency?: number | undefined;
 }
 
@@ -125,14 +125,28 @@ export interface IncrementOptions extends CallOptions {
   ttl?: number | undefined;
 }
 
-/** Valkey has no order, so there `start`, `end`, `reverse` and `limit` fail with `unsupported`. */
-export interface ListOptions extends CallOptions {
+/** A counter after an increment. */
+export interface Count {
+  readonly value: number;
+  /** When it expires, in Unix milliseconds by the server's clock. */
+  readonly expiresAt: number | undefined;
+}
+
+export interface TouchOptions extends CallOptions {
+  /** Whole seconds from now until the value expires, up to ten years. */
+  ttl: number;
+}
+
+export interface RangeOptions extends CallOptions {
   /** The lowest key, inclusive. */
   start?: Key | undefined;
   /** The upper bound, exclusive. */
   end?: Key | undefined;
   /** Begins with the highest key. `start` and `end` keep their meaning. */
   reverse?: boolean | undefined;
+}
+
+export interface ListOptions extends RangeOptions {
   /** The most keys to give. */
   limit?: number | undefined;
   /** Keys to ask for in one request, 1 to 10,000. Default: 1,000. */
@@ -140,6 +154,23 @@ export interface ListOptions extends CallOptions {
 }
 
 export interface EntriesOptions extends ListOptions, GetOptions {}
+
+export interface PageOptions extends RangeOptions, GetOptions {
+  /** The keys in the page, 1 to 10,000. Only the last page has fewer. Default: 100. */
+  limit?: number | undefined;
+  /** That of the previous page, which must have had the same prefix. */
+  cursor?: string | undefined;
+  /** Also gives each key's entry. */
+  values?: boolean | undefined;
+}
+
+export interface Page {
+  readonly keys: Key[];
+  /** Empty without the option `values`. */
+  readonly entries: ListedEntry[];
+  /** Continues the listing through any client of the store, and is safe in a URL. Undefined after the last page. */
+  readonly cursor: string | undefined;
+}
 
 export interface WatchOptions {
   /** Ends the watch with the error `aborted`. */
@@ -182,14 +213,19 @@ export interface Client {
    * Atomically adds to a decimal integer, and gives the sum. A missing key counts as 0. It is never
    * repeated after a failure with `mayBeStored`. It needs a server with conditional writes.
    */
+  increment(key: Key, options: IncrementOptions & { withExpiry: true }): Promise<Count>;
   increment(key: Key, options?: IncrementOptions): Promise<number>;
   /**
-   * Lists the keys with a prefix in byte order, or on Valkey in no useful order. A key is a string if it
-   * is valid UTF-8, and bytes otherwise.
+   * Gives a value a new lifetime without sending it, and tells whether the key had one. It never brings back
+   * a deleted or expired key, even if it fails. It needs a server with conditional writes.
    */
+  touch(key: Key, options: TouchOptions): Promise<boolean>;
+  /** Lists the keys with a prefix in byte order. A key is a string if it is valid UTF-8, and bytes otherwise. */
   list(prefix?: Key, options?: ListOptions): AsyncGenerator<Key, void, undefined>;
   /** Like `list`, but gives each key with its value. */
   entries(prefix?: Key, options?: EntriesOptions): AsyncGenerator<ListedEntry, void, undefined>;
+  /** Gives one page of a listing, and the cursor of the next. */
+  page(prefix?: Key, options?: PageOptions): Promise<Page>;
   /**
    * Gives a key's entry, or `undefined` if it is missing, and then its latest state after each change,
    * deletion or expiry. It may skip intermediate states, but never goes backwards or misses the last
@@ -201,11 +237,13 @@ export interface Client {
    * Operations on one key run in order. An invalid operation rejects the call before anything is sent.
    */
   batch(operations: Iterable<BatchOperation>, options?: GetOptions): Promise<BatchResult[]>;
+  /** Ends the watches, and resolves once the calls in progress have ended. Later calls fail with `closed`. */
+  close(): Promise<void>;
 }
 
 /** The client's own codes, followed by the server's. A newer server may send others. */
 export type ClientErrorCode =
-  | 'invalid_argument' | 'siblings' | 'contention' | 'aborted' | 'network' | 'bad_response'
+  | 'invalid_argument' | 'siblings' | 'contention' | 'aborted' | 'closed' | 'network' | 'bad_response'
   | 'bad_request' | 'unauthorized' | 'forbidden' | 'not_found' | 'request_timeout' | 'precondition_failed'
   | 'too_many_siblings' | 'too_large' | 'key_too_long' | 'internal' | 'unsupported' | 'overloaded'
   | 'unavailable' | 'quorum_unreachable' | 'timeout' | 'disk_full' | 'conflict' | 'not_an_integer' | 'overflow'
@@ -226,7 +264,7 @@ export class ClientError extends Error {
 
 /**
  * Creates a client of the server at `address`, such as `http://127.0.0.1:3000`. It opens no connection
- * until the first call, and needs no closing. Several addresses must belong to one cluster: the client
+ * until the first call. Several addresses must belong to one cluster: the client
  * uses the first until it fails, and then the next.
  */
 export function connect(address: string | URL | readonly (string | URL)[], options?: ConnectOptions): Client;

@@ -39,7 +39,7 @@ declare module '#wasm' {
   }
 
   export interface RawOperation {
-    op: 'get' | 'put' | 'delete' | 'list' | 'increment' | 'watch';
+    op: 'get' | 'put' | 'delete' | 'list' | 'increment' | 'touch' | 'watch';
     key: Uint8Array;
     value?: Uint8Array;
     content_type?: string;

@@ -6,6 +6,7 @@ import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { mock } from 'node:test';
 import { setTimeout as realSleep } from 'node:timers/promises';
+import { inspect } from 'node:util';
 
 import { CONTRACT } from '../consumers/client/contract.mjs';
 import { check } from './harness.mjs';
@@ -22,6 +23,8 @@ export function testing(folder) {
     return error;
   });
   contract(simulate);
+  touches(simulate);
+  stacks(failure);
   likeTheServer(simulate);
   faults(simulate, ClientError);
   time(simulate);
@@ -34,11 +37,41 @@ function contract(simulate) {
   for (const processes of [false, true]) {
     for (const { name, run } of CONTRACT) {
       check(`contract, simulated ${processes ? 'processes' : 'server'}: ${name}`, () => simulate(
-        ({ connect, sleep }) => run({ connect, sleep, contexts: true, conditions: !processes, ordered: true }),
+        ({ connect, sleep }) => run({ connect, sleep, contexts: true, conditions: !processes }),
         { seeds: 3, processes },
       ));
     }
   }
+}
+
+function touches(simulate) {
+  check('a touch that failed does not bring back a deleted key', async () => {
+    let failures = 0;
+    await simulate(async (sim) => {
+      const db = sim.connect();
+      try {
+        await db.put('session', 'ada', { ttl: 1800 });
+        await db.touch('session', { ttl: 1800 }).catch(() => { failures += 1; });
+        await db.delete('session');
+      } catch {
+        return;
+      }
+      await sim.heal();
+      assert.equal(await db.get('session'), undefined);
+      await db.put('session', 'ben', { ifAbsent: true });
+    }, { seeds: 500, faults: 'all' });
+    assert.ok(failures > 0);
+  });
+}
+
+function stacks(failure) {
+  check("a failure prints its message first, and then the test's own line", async () => {
+    for (const test of [async () => assert.fail('no tea'), async (sim) => { await sim.connect().put('k', 'x', { ifMatch: '*' }); }]) {
+      const printed = inspect(await failure(test, { seeds: 1 }));
+      assert.match(printed, /^SimulationError: Seed 1 failed: /);
+      assert.ok(/^\s+at .*/m.exec(printed)[0].includes(import.meta.url), printed);
+    }
+  });
 }
 
 function likeTheServer(simulate) {

@@ -13,7 +13,9 @@
 //! | [`batch`] | the order of a batch's operations, and the size of its response |
 //! | [`Listing`] | the size of a listing's response, and whether it can be ordered |
 //! | [`OrderedPlan`], [`ScanPlan`] | a page in byte or token order: its quorum, merge and expiry |
+//! | [`SortedKeys`] | a page in byte order, from a store that has no order |
 //! | [`Increment`] | counters |
+//! | [`Touch`] | moving a deadline |
 //! | [`Watch`] | when a watched key counts as changed |
 //!
 //! This module is public only so that those two crates can share it. It is not part of the stable
@@ -30,13 +32,16 @@ mod routing;
 pub mod batch;
 mod listing;
 mod scan;
+mod cursor;
 mod ordered;
+mod sorted;
 mod increment;
+mod touch;
 mod watch;
 
 pub use self::deployment::Deployment;
 pub use self::error::{ApiError, ApiResult, Code};
-pub use self::increment::Increment;
+pub use self::increment::{Counted, Increment};
 pub use self::listing::{Bounds, Content, Entry, Listing, ListingArguments, Order, Page, Scan};
 pub use self::object::Object;
 pub use self::operation::{
@@ -48,6 +53,8 @@ pub use self::refusals::record_of;
 pub use self::reply::{Reply, Versions, Written};
 pub use self::routing::{REQUESTS_MAX, pick_coordinator, writes_per_slot};
 pub use self::scan::{Presentation, ScanPlan, Slice};
+pub use self::sorted::SortedKeys;
+pub use self::touch::Touch;
 pub use self::watch::Watch;
 
 #[cfg(test)]

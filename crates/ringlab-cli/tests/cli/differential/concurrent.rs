@@ -32,7 +32,11 @@ struct Client<'a> {
 
 #[test]
 fn concurrent_programs_are_linearizable_on_the_server() {
-    let (server, history) = (&RealServer::start(SETTINGS), History::default());
+    check_server(&RealServer::start(SETTINGS));
+}
+
+pub(super) fn check_server(server: &RealServer) {
+    let history = History::default();
     for seed in 1..=SEEDS {
         thread::scope(|scope| {
             for mut client in clients(seed, &history) {

@@ -4,7 +4,7 @@ use std::fmt;
 
 use fastrand::Rng;
 use ringlab::store::api::{Increment, KEY_BYTES_MAX, TTL_SECONDS};
-use ringlab::store::model::envelope::MAGIC;
+use ringlab::store::model::envelope::{DEFAULT_TYPE, MAGIC};
 use ringlab::store::model::pair::VALUE_BYTES_MAX;
 use ringlab_sim::lab::protocol::{Operation, OperationKind};
 
@@ -48,6 +48,26 @@ pub(super) fn random(seed: u64) -> Vec<Call> {
     (0..CALLS).map(|_| generator.call()).collect()
 }
 
+/// Removes the contexts, quorums and cursors that only Ringlab's own nodes have.
+pub(super) fn without_siblings(mut program: Vec<Call>) -> Vec<Call> {
+    for Step { operation, reuse } in program.iter_mut().flatten() {
+        reuse.take_if(|reuse| matches!(reuse, Reuse::Context(_)));
+        (operation.context, operation.r, operation.w) = (None, None, None);
+        operation.cursor.take_if(|cursor| cursor.starts_with('8'));
+        // Valkey gives a value an ETag even if it has expired already.
+        operation.expires_at_ms.take_if(|deadline| *deadline == 0);
+        // Without a content type, the ETag is a digest, which matches again when the bytes do.
+        let is_untyped = operation
+            .content_type
+            .as_deref()
+            .is_none_or(|text| text == DEFAULT_TYPE);
+        if operation.op == OperationKind::Put && is_untyped && operation.value.len() < 10 {
+            operation.content_type = Some(TEXT.to_owned());
+        }
+    }
+    program
+}
+
 /// Writes `count` different values with the context of one read.
 pub(super) fn siblings(bytes: usize, count: usize) -> Vec<Call> {
     let key = format!("siblings of {bytes}").into_bytes();
@@ -76,11 +96,12 @@ fn put(key: &[u8], value: Vec<u8>) -> Operation {
 
 impl Generator {
     fn call(&mut self) -> Call {
-        let call = match self.rng.u8(..23) {
+        let call = match self.rng.u8(..25) {
             0..2 => vec![self.listing().into()],
             2..5 => (0..self.rng.u8(2..8)).map(|_| self.step()).collect(),
             5..9 => vec![self.step_at_limit().into()],
             9..12 => vec![self.increment().into()],
+            12..14 => vec![self.touch().into()],
             _ => vec![self.step()],
         };
         let keys = call.iter().map(|step| step.operation.key.clone());
@@ -162,6 +183,12 @@ impl Generator {
         increment.by = self.pick([None, None, Some(-8), Some(most), Some(most + 1)]);
         increment.ttl = self.pick([None, Some(LIFETIME_UNIT_SECONDS)]);
         increment
+    }
+
+    fn touch(&mut self) -> Operation {
+        let mut touch = operation(OperationKind::Touch, &self.key());
+        touch.ttl = Some(self.pick([0, 5, 5, 6]) * LIFETIME_UNIT_SECONDS);
+        touch
     }
 
     fn listing(&mut self) -> Operation {

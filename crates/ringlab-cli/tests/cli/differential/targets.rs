@@ -5,10 +5,11 @@ use std::time::UNIX_EPOCH;
 
 use base64::prelude::{BASE64_STANDARD, Engine};
 use ringlab::ring::hash::{Token, token};
+use ringlab::store::model::envelope::DEFAULT_TYPE;
 use ringlab::store::model::pair::VALUE_BYTES_MAX;
 use ringlab::store::model::settings::Setting;
 use ringlab_client::http::{Client, Method, Options, Response, decode_key, read_json};
-use ringlab_client::{ApiError, Batch, BatchResults, Count, ListedValues, Sibling};
+use ringlab_client::{ApiError, Batch, BatchResults, Count, ListedValues, Sibling, Touched};
 use ringlab_sim::lab::protocol::{Operation, OperationKind, OperationResult, TIME_MAX};
 use ringlab_sim::lab::test_run::{TestOptions, TestRun};
 use serde::Deserialize;
@@ -62,6 +63,7 @@ pub(super) struct Value {
 
 pub(super) struct RealServer {
     client: Client,
+    pub(super) is_gateway: bool,
     _process: Server,
 }
 
@@ -74,24 +76,34 @@ pub(super) fn operation(kind: OperationKind, key: &[u8]) -> Operation {
 }
 
 impl Answer {
-    fn count(digits: Vec<u8>) -> Self {
+    /// Creates the answer to an increment or a touch, which has no value if the key is missing.
+    fn update(value: Option<Value>) -> Self {
+        let untyped = |value| Value {
+            content_type: String::new(),
+            ..value
+        };
         Self {
             status: 200,
-            values: vec![Value::new(digits, String::new(), None, 0)],
+            values: Vec::from_iter(value.map(untyped)),
             ..Self::default()
         }
     }
 
-    /// Leaves out what may differ: the text of contexts and tags, and the order of siblings.
-    pub(super) fn comparable(&self) -> impl Debug + PartialEq {
+    /// Leaves out what may differ: the text of contexts and tags, and the order of siblings. A
+    /// gateway also has no contexts, and gives a new counter no content type.
+    pub(super) fn comparable(&self, with_gateway: bool) -> impl Debug + PartialEq {
+        let content_type = |value: &Value| match &*value.content_type {
+            "text/plain; charset=utf-8" if with_gateway => DEFAULT_TYPE.to_owned(),
+            other => other.to_owned(),
+        };
         let digest = |bytes: &[u8]| -> (usize, Token) { (bytes.len(), token(bytes)) };
         let values = self.values.iter();
         let mut values: Vec<_> = values
-            .map(|value| (digest(&value.bytes), &value.content_type, value.lifetime))
+            .map(|value| (digest(&value.bytes), content_type(value), value.lifetime))
             .collect();
         values.sort();
         let keys: Vec<_> = self.keys.iter().map(|key| digest(key)).collect();
-        let has_tokens = (self.context.is_some(), self.etag.is_some());
+        let has_tokens = (self.context.is_some() || with_gateway, self.etag.is_some());
         (self.status, &self.error, values, has_tokens, keys)
     }
 }
@@ -155,13 +167,16 @@ impl Simulation {
 
 impl Target for Simulation {
     fn send(&mut self, operations: Vec<Operation>) -> Vec<Answer> {
-        let is_increment = operations[0].op == OperationKind::Increment;
+        let is_update = matches!(
+            operations[0].op,
+            OperationKind::Increment | OperationKind::Touch
+        );
         self.0.send("client", operations).unwrap();
-        let (_, answers) = self.receive();
-        match answers[0].values.first().filter(|_| is_increment) {
-            Some(sum) => vec![Answer::count(sum.bytes.clone())],
-            None => answers,
+        let (_, mut answers) = self.receive();
+        if is_update && answers[0].error.is_none() {
+            return vec![Answer::update(answers[0].values.pop())];
         }
+        answers
     }
 }
 
@@ -171,8 +186,17 @@ impl RealServer {
             .iter()
             .map(|(name, text)| format!("--set={name}={text}"));
         let args: Vec<String> = settings.chain([format!("--nodes={NODES}")]).collect();
-        let process = Server::start(&Vec::from_iter(args.iter().map(String::as_str)));
+        Self::with(&Vec::from_iter(args.iter().map(String::as_str)), false)
+    }
+
+    pub(super) fn gateway(url: &str) -> Self {
+        Self::with(&["--backend", url], true)
+    }
+
+    fn with(args: &[&str], is_gateway: bool) -> Self {
+        let process = Server::start(args);
         Self {
+            is_gateway,
             client: Client::new(Options::new(process.url.parse().unwrap())).unwrap(),
             _process: process,
         }
@@ -183,6 +207,7 @@ impl RealServer {
         match operations {
             [list] if list.op == OperationKind::List => vec![self.list(list)],
             [one] if one.op == OperationKind::Increment => vec![self.increment(one)],
+            [one] if one.op == OperationKind::Touch => vec![self.touch(one)],
             [one] if fits_key_route(one) => vec![self.single(one)],
             _ => self.batch(operations),
         }
@@ -196,7 +221,24 @@ impl RealServer {
             return failure(response);
         }
         let count: Count = read_json(response).unwrap();
-        Answer::count(count.value.to_string().into())
+        let digits = count.value.to_string().into();
+        Answer::update(Some(Value::from_server(
+            digits,
+            String::new(),
+            count.expires_at_ms,
+        )))
+    }
+
+    fn touch(&self, touch: &Operation) -> Answer {
+        let body = json!({"key": escape(&touch.key), "ttl": touch.ttl});
+        let request = self.client.request(Method::POST, "/v1/touch");
+        let response = request.json(&body).send_unchecked().unwrap();
+        if response.status() != 200 {
+            return failure(response);
+        }
+        let touched: Touched = read_json(response).unwrap();
+        let value = || Value::from_server(Vec::new(), String::new(), touched.expires_at_ms);
+        Answer::update(touched.found.then(value))
     }
 
     fn list(&self, list: &Operation) -> Answer {
@@ -214,6 +256,7 @@ impl RealServer {
             .query("start", list.start.as_deref().map(escape))
             .query("end", list.end.as_deref().map(escape))
             .query("reverse", Some(list.reverse))
+            .query("ordered", Some(self.is_gateway))
             .query("values", Some(list.values))
             .query("limit", list.limit)
             .query("cursor", list.cursor.as_ref())

@@ -125,7 +125,10 @@ fn every_route_takes_conditions(server: &TestServer) {
     let delete = json!({"operations": [{"op": "delete", "key": "a"}]}).to_string();
     assert_failed(server.send("POST /v1/batch", &[EXISTS], delete));
     assert_failed(server.send("GET /v1/keys", &[&read.if_match()], ""));
-    server.send("GET /v1/keys", &[ABSENT], "").assert(304);
+    for method in ["GET", "HEAD"] {
+        let unchanged = server.send(&format!("{method} /v1/keys"), &[ABSENT], "");
+        assert_eq!(unchanged.assert(304).header("content-length"), None);
+    }
     server.get("a").assert(200);
 }
 

@@ -1,4 +1,4 @@
-//! `POST /v1/increment`.
+//! `POST /v1/increment` and `POST /v1/touch`.
 
 use std::collections::BTreeSet;
 use std::thread;
@@ -15,6 +15,8 @@ pub(super) const CASES: &[Case] = &[
     racing_increments_each_get_another_number,
     only_a_new_counter_takes_the_ttl,
     a_refused_increment_changes_nothing,
+    an_increment_reports_the_deadline_and_keeps_the_content_type,
+    a_touch_moves_only_the_deadline_and_revives_nothing,
 ];
 
 #[track_caller]
@@ -74,4 +76,46 @@ fn a_refused_increment_changes_nothing(server: &TestServer) {
         response.assert_refused(400, "bad_request");
     }
     server.get("b").assert(404);
+}
+
+fn an_increment_reports_the_deadline_and_keeps_the_content_type(server: &TestServer) {
+    let count = |key| {
+        server
+            .post("/v1/increment", &json!({"key": key, "ttl": 600}))
+            .json()
+    };
+    let (first, second) = (count("a"), count("a"));
+    let deadline = server.get("a").expires_at().unwrap();
+    assert_eq!(first, json!({"value": 1, "expires_at_ms": deadline}));
+    assert_eq!(second, json!({"value": 2, "expires_at_ms": deadline}));
+
+    let written = server.send("PUT /v1/keys/b", super::JSON, (COUNT_MAX - 1).to_string());
+    assert_eq!(count("b"), json!({"value": COUNT_MAX}));
+    let read = server.get("b");
+    assert_eq!(read.text(), COUNT_MAX.to_string());
+    assert_eq!(read.header("content-type"), Some("application/json"));
+    assert_ne!(read.if_match(), written.if_match());
+}
+
+fn a_touch_moves_only_the_deadline_and_revives_nothing(server: &TestServer) {
+    let touch = |ttl: u32| server.post("/v1/touch", &json!({"key": "a", "ttl": ttl}));
+    for (headers, value) in [(super::JSON, &b"{}"[..]), (&[], b""), (&[], b"\xF5RL\x03")] {
+        server
+            .send("PUT /v1/keys/a?ttl=600", headers, value)
+            .assert(204);
+        let before = server.get("a");
+        let touched = touch(9000).assert(200).json();
+        let after = server.get("a");
+        assert!(after.expires_at() > before.expires_at());
+        assert_eq!(
+            touched,
+            json!({"found": true, "expires_at_ms": after.expires_at()})
+        );
+        assert_eq!(after.header("content-type"), before.header("content-type"));
+        assert_eq!(after.body, value);
+    }
+    touch(0).assert_refused(400, "bad_request");
+    server.call("DELETE /v1/keys/a").assert(204);
+    assert_eq!(touch(600).assert(200).json(), json!({"found": false}));
+    server.get("a").assert(404);
 }

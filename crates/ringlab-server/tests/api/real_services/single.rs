@@ -31,10 +31,6 @@ fn refuses_what_valkey_cannot_offer() {
         .assert_refused(501, "unsupported");
     for target in [
         "GET /v1/keys/a?r=2",
-        "GET /v1/keys?start=a",
-        "GET /v1/keys?end=a",
-        "GET /v1/keys?reverse",
-        "GET /v1/keys?ordered",
         "POST /v1/admin/nodes",
         "DELETE /v1/admin/nodes/1",
         "DELETE /v1/admin/change",

@@ -27,7 +27,7 @@ pub struct Call {
     pub processes: bool,
 }
 
-/// A get, put, delete or increment, one page of a listing, or one long poll of a watch.
+/// A get, put, delete, increment or touch, one page of a listing, or one long poll of a watch.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 #[non_exhaustive]
@@ -42,7 +42,7 @@ pub struct Operation {
     pub value: Vec<u8>,
     /// The content type of a put.
     pub content_type: Option<String>,
-    /// The seconds until the value of a put, or a new counter, expires.
+    /// The seconds until the value of a put or a touch, or a new counter, expires.
     pub ttl: Option<u64>,
     /// The deadline of a put's value, in milliseconds of simulated time, in place of `ttl`.
     pub expires_at_ms: Option<u64>,
@@ -96,6 +96,8 @@ pub enum OperationKind {
     Increment,
     /// Waits for a key to change, and has status 304 if it does not. It must be alone in its call.
     Watch,
+    /// Moves a value's deadline. Its result has the new one in an empty value, or status 404.
+    Touch,
 }
 
 /// The delays and the fate of a call between the client and the server.
@@ -228,16 +230,19 @@ impl TestFailure {
 }
 
 impl OperationKind {
-    /// Returns whether the operation is a put, a delete or an increment.
+    /// Returns whether the operation is a put, a delete, an increment or a touch.
     #[must_use]
     pub const fn is_write(self) -> bool {
-        matches!(self, Self::Put | Self::Delete | Self::Increment)
+        matches!(
+            self,
+            Self::Put | Self::Delete | Self::Increment | Self::Touch
+        )
     }
 }
 
 impl Operation {
     pub(crate) const fn is_conditional(&self) -> bool {
-        let is_increment = matches!(self.op, OperationKind::Increment);
-        is_increment || self.if_match.is_some() || self.if_none_match.is_some()
+        let reads_first = matches!(self.op, OperationKind::Increment | OperationKind::Touch);
+        reads_first || self.if_match.is_some() || self.if_none_match.is_some()
     }
 }

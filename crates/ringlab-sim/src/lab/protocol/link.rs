@@ -1,6 +1,6 @@
 //! Shareable links. Version 3 is `v3.` followed by zlib-compressed JSON in base64url.
 //! Version 4 adds the actions of an application's test, version 5 the settings that a spec cannot hold,
-//! and version 6 counters, watches and the options of an ordered listing.
+//! version 6 counters, watches and the options of an ordered listing, and version 7 touches.
 //! A link has the lowest version that can hold its run.
 //!
 //! The JSON names the fields and variants of [`Link`] and its parts, so renaming one breaks links.
@@ -35,6 +35,7 @@ const PREFIX: &str = "v3.";
 const TEST_PREFIX: &str = "v4.";
 const SETTINGS_PREFIX: &str = "v5.";
 const COUNTERS_PREFIX: &str = "v6.";
+const TOUCH_PREFIX: &str = "v7.";
 const COMPRESSION_LEVEL: u8 = 6;
 
 /// Settings under which hints, repairs and flushes all happen within minutes of light traffic.
@@ -76,7 +77,7 @@ pub enum LinkError {
     #[error("the link exceeds the limit of {FRAGMENT_BYTES_MAX} bytes ({} MiB uncompressed): share a run with fewer actions or smaller values", JSON_BYTES_MAX >> 20)]
     TooLong,
     /// The format version is unsupported.
-    #[error("unsupported link version {0:?}; expected v1 to v6")]
+    #[error("unsupported link version {0:?}; expected v1 to v7")]
     Version(String),
     /// The link is truncated or corrupt.
     #[error("part of the link is missing or changed: copy the whole link again")]
@@ -112,6 +113,11 @@ fn needs_version_6(action: &Action) -> bool {
             || operation.values
     };
     matches!(action, Action::Call(call) if call.operations.iter().any(is_new))
+}
+
+fn has_touch(action: &Action) -> bool {
+    let is_touch = |operation: &Operation| operation.op == OperationKind::Touch;
+    matches!(action, Action::Call(call) if call.operations.iter().any(is_touch))
 }
 
 /// The largest encoded link of one form, and the error beyond that.
@@ -238,7 +244,9 @@ impl Link {
 
     fn prefix(&self) -> &'static str {
         let has = |is_kind: fn(&Action) -> bool| self.actions.iter().any(|at| is_kind(&at.action));
-        if has(needs_version_6) {
+        if has(has_touch) {
+            TOUCH_PREFIX
+        } else if has(needs_version_6) {
             COUNTERS_PREFIX
         } else if !self.later_settings.is_empty() || has(|action| matches!(action, Action::Set(..)))
         {
@@ -254,7 +262,14 @@ impl Link {
         if text.len() > limits.text_bytes {
             return Err(limits.error);
         }
-        let mut prefixes = [PREFIX, TEST_PREFIX, SETTINGS_PREFIX, COUNTERS_PREFIX].into_iter();
+        let mut prefixes = [
+            PREFIX,
+            TEST_PREFIX,
+            SETTINGS_PREFIX,
+            COUNTERS_PREFIX,
+            TOUCH_PREFIX,
+        ]
+        .into_iter();
         let Some(packed) = prefixes.find_map(|prefix| text.strip_prefix(prefix)) else {
             return Ok(Self::new(ClusterSpec::from_fragment(text)?));
         };

@@ -5,12 +5,12 @@
 //! back. A coordinator answers by its deadline unless it crashes, which fails its operations. So every
 //! call ends.
 
-mod counters;
 mod encoding;
 mod history;
 mod listing;
 mod nodes;
 mod report;
+mod updates;
 mod watches;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -28,8 +28,8 @@ use ringlab::store::protocol::{Command, Event};
 use ringlab::store::{Request, RequestId, Sequencer};
 use ringlab::time::Instant;
 
-use self::counters::Counting;
 use self::history::{History, Success};
+use self::updates::Update;
 use self::watches::Poll;
 use super::metrics::Metrics;
 use super::tracer::Tracer;
@@ -56,8 +56,8 @@ pub(crate) struct Application {
     /// The operations that may be validated and queued.
     unblocked: VecDeque<u32>,
     sequencer: Sequencer<(u32, Pending)>,
-    /// Runs the increments of one key in turn.
-    counters: Sequencer<(u32, Counting)>,
+    /// Runs the increments and touches of one key in turn.
+    updates: Sequencer<(u32, Update)>,
     polls: BTreeMap<u32, Poll>,
     /// The operations that wait for room in `running`.
     admitted: VecDeque<(u32, Pending)>,
@@ -78,7 +78,7 @@ struct OpenCall {
     /// The number of operations that have no outcome.
     unfinished: usize,
     response: ResponseSize,
-    /// The number of requests that its increments or its watch have made.
+    /// The number of requests that its increments, touches or watch have made.
     rounds: u32,
 }
 
@@ -94,7 +94,7 @@ struct Pending {
 enum Purpose {
     /// The only request of a get, put or delete.
     Single(Operation),
-    Increment(Counting),
+    Update(Update),
     Watch,
 }
 
@@ -315,7 +315,7 @@ impl Application {
         let deployment = self.deployment(number);
         match sent.op {
             OperationKind::List => return listing::page(sent, deployment, engine).map(Some),
-            OperationKind::Increment => self.admit_increment(number)?,
+            OperationKind::Increment | OperationKind::Touch => self.admit_update(number)?,
             OperationKind::Watch => self.admit_watch(number, engine)?,
             OperationKind::Get | OperationKind::Put | OperationKind::Delete => {
                 let operation = encoding::decode(sent, engine)?;
@@ -377,9 +377,7 @@ impl Application {
         }
         let outcome = match purpose {
             Purpose::Single(operation) => Some(self.reply(number, &operation, record, engine)),
-            Purpose::Increment(counting) => {
-                self.continue_increment(number, counting, record, engine)
-            }
+            Purpose::Update(update) => self.continue_update(number, update, record, engine),
             Purpose::Watch => self.continue_watch(number, record, engine),
         };
         if let Some(outcome) = outcome {

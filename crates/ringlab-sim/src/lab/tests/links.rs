@@ -72,8 +72,8 @@ fn invalid_contents_are_explained() {
         assert!(error.contains(message), "{invalid}: {error}");
     }
     assert_eq!(
-        Link::from_fragment("v7.AA"),
-        Err(LinkError::Version("v7".into()))
+        Link::from_fragment("v8.AA"),
+        Err(LinkError::Version("v8".into()))
     );
 }
 

@@ -5,7 +5,6 @@
 //   sleep(ms)         lets time pass
 //   contexts          whether the store keeps siblings
 //   conditions        whether it has conditional writes
-//   ordered           whether it lists keys in order
 
 import { equal, equalSets, fails } from './assert.mjs';
 
@@ -112,7 +111,7 @@ const cases = {
     const db = connect();
     const keys = range(25).map((index) => `page:${index}`);
     await db.batch([...keys, 'pages'].map((key) => ({ op: 'put', key, value: '' })));
-    equalSets([...new Set(await collect(db.list('page:', { pageSize: 4 })))], keys);
+    equal(await collect(db.list('page:', { pageSize: 4 })), keys.sort());
   },
 
   async 'entries have their keys and values'({ connect }) {
@@ -123,12 +122,13 @@ const cases = {
     equal(entries[0].etag, (await db.get(entries[0].key)).etag);
   },
 
-  async 'a listing is in byte order, or refuses what depends on it'({ connect, ordered }) {
+  async 'a listing is in byte order'({ connect }) {
     const db = connect();
     // In UTF-16, the last two sort the other way round.
     const keys = ['log:10', 'log:2', 'log:2/..', 'log:3', 'log:\uFFFD', 'log:🔑'];
     await db.batch([...keys, 'log', 'log;'].map((key) => ({ op: 'put', key, value: '' })));
     for (const [options, expected] of [
+      [{}, keys],
       [{ limit: 100 }, keys],
       [{ limit: 3 }, keys.slice(0, 3)],
       [{ start: 'log:2' }, keys.slice(1)],
@@ -138,11 +138,50 @@ const cases = {
     ]) {
       const listed = () => collect(db.list('log:', { ...options, pageSize: 2 }));
       const entries = async () => (await collect(db.entries('log:', options))).map(({ key }) => key);
-      for (const list of [listed, entries]) {
-        if (ordered) equal(await list(), expected);
-        else await fails(list(), 'unsupported');
-      }
+      for (const list of [listed, entries]) equal(await list(), expected);
     }
+  },
+
+  async 'a page has a cursor, which any client can use with the same prefix'({ connect }) {
+    await connect().batch(range(5).map((index) => ({ op: 'put', key: `paged:${index}`, value: [index] })));
+    const first = await connect().page('paged:', { limit: 3 });
+    equal([first.keys, first.entries], [['paged:0', 'paged:1', 'paged:2'], []]);
+    const { entries, cursor } = await connect().page('paged:', { limit: 3, cursor: first.cursor, values: true });
+    equal([entries.map((entry) => [entry.key, entry.json()]), cursor], [[['paged:3', [3]], ['paged:4', [4]]], undefined]);
+    await fails(connect().page('pages:', { cursor: first.cursor }), 'invalid_argument');
+    await fails(connect().page('paged:', { cursor: 'x&limit=1' }), 'invalid_argument');
+  },
+
+  async 'touch moves a deadline, and leaves a missing key missing'({ connect, conditions }) {
+    const db = connect();
+    await db.put('touched', { user: 'ada' }, { ttl: HOUR });
+    await fails(db.touch('touched', {}), 'invalid_argument');
+    if (!conditions) {
+      await fails(db.touch('touched', { ttl: HOUR }), 'unsupported');
+      return;
+    }
+    const before = await db.get('touched');
+    equal(await Promise.all(range(3).map(() => db.touch('touched', { ttl: 2 * HOUR }))), [true, true, true]);
+    const after = await db.get('touched');
+    equal([after.json(), after.contentType, after.expiresAt > before.expiresAt], [{ user: 'ada' }, before.contentType, true]);
+    await db.delete('touched');
+    equal([await db.touch('touched', { ttl: HOUR }), await db.get('touched')], [false, undefined]);
+  },
+
+  async 'a waiting watch ends when it is returned, or its client is closed'({ connect, sleep }) {
+    const db = connect({ merge: union });
+    const watches = range(2).map(() => db.watch('quiet'));
+    await Promise.all(watches.map((watch) => watch.next()));
+    const [returned, closed] = watches.map((watch) => watch.next());
+    await sleep(10);
+    await watches[0].return();
+    equal((await returned).done, true);
+    const update = db.update('closing', () => 'finished');
+    await db.close();
+    equal([(await closed).done, await textOf(connect(), 'closing')], [true, 'finished']);
+    await update;
+    await fails(db.get('quiet'), 'closed');
+    await fails(db.watch('quiet').next(), 'closed');
   },
 
   async 'increments are atomic, and only the first sets the deadline'({ connect, conditions }) {
@@ -158,6 +197,7 @@ const cases = {
     await fails(db.increment('hits', { by: 0.5 }), 'invalid_argument');
     const entry = await db.get('hits');
     equal([entry.text(), entry.expiresAt], ['19', expiresAt]);
+    equal(await db.increment('hits', { withExpiry: true }), { value: 20, expiresAt });
     await db.put('hits', 'many');
     await fails(db.increment('hits'), 'not_an_integer');
   },

@@ -47,7 +47,7 @@ const NETWORK = {
 /** Gives a line for each case that fails, and how many ran. */
 export async function runSuite(connect, setup) {
   const { url, token } = setup;
-  const environment = { connect: (options) => connect(url, { token, timeout: 120_000, ...options }), sleep, contexts: true, conditions: true, ordered: true };
+  const environment = { connect: (options) => connect(url, { token, timeout: 120_000, ...options }), sleep, contexts: true, conditions: true };
   const runs = [
     ...CONTRACT.map(({ name, run }) => [name, () => run(environment)]),
     ...Object.entries(NETWORK).map(([name, run]) => [name, () => run(connect, setup)]),

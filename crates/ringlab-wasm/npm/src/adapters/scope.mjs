@@ -1,6 +1,7 @@
 // What the adapters share: the keys under one prefix, with one value each and failures as exceptions.
 
 import { ClientError, connect } from '../client.mjs';
+import { TTL_MAX } from '../client/arguments.mjs';
 import { toBytes } from '../client/data.mjs';
 import { invalidArgument } from '../client/errors.mjs';
 
@@ -41,7 +42,8 @@ export class Scope {
     await this.#run(items.map(({ key, value, seconds }) => {
       // An object would come back as the text of its JSON.
       if (typeof value !== 'string') toBytes('the value', value);
-      const ttl = !seconds || seconds === Infinity ? undefined : Math.max(Math.ceil(seconds), 1);
+      // A value that should outlast the longest ttl gets none. Keyv still hides it at its own deadline.
+      const ttl = !seconds || seconds > TTL_MAX ? undefined : Math.max(Math.ceil(seconds), 1);
       return { op: 'put', key: this.#prefix + key, value, ttl };
     }));
   }
@@ -56,7 +58,7 @@ export class Scope {
    * @param {string} base
    */
   async *groups(base) {
-    // The Valkey backend may list a key twice.
+    // A listing that the server cannot order may repeat a key.
     const seen = new Set();
     let group = [];
     for await (const key of this.client.list(this.#prefix + base)) {

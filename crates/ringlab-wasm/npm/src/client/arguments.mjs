@@ -8,7 +8,7 @@ import { ClientError, invalidArgument } from './errors.mjs';
 
 const KEY_BYTES_MAX = 16_384;
 const VALUE_BYTES_MAX = 1 << 20;
-const TTL_MAX = 315_360_000;
+export const TTL_MAX = 315_360_000;
 /** The longest delay that `setTimeout` takes. */
 const TIMEOUT_MAX = 2 ** 31 - 1;
 
@@ -54,7 +54,8 @@ const PRECONDITION = {
 };
 const VALUE = { ttl, contentType: text(/^[!-~]([ -~]*[!-~])?$/, 'printable ASCII, such as "application/json"') };
 const CLIENT = { ...REQUEST, merge: callback, concurrency: integer(1) };
-const LIST = { ...CALL, start: checkedElsewhere, end: checkedElsewhere, reverse: flag, limit: integer(0), pageSize: integer(1, 10_000) };
+const RANGE = { ...CALL, start: checkedElsewhere, end: checkedElsewhere, reverse: flag };
+const LIST = { ...RANGE, limit: integer(0), pageSize: integer(1, 10_000) };
 const OPERATION = { op: checkedElsewhere, key: checkedElsewhere };
 
 /** @satisfies {Record<string, Record<string, Rule>>} */
@@ -72,9 +73,11 @@ const OPTIONS = {
     merge: callback,
     attempts: integer(1),
   },
-  increment: { ...CALL, by: integer(Number.MIN_SAFE_INTEGER, Number.MAX_SAFE_INTEGER), ttl },
+  increment: { ...CALL, by: integer(Number.MIN_SAFE_INTEGER, Number.MAX_SAFE_INTEGER), ttl, withExpiry: flag },
+  touch: { ...CALL, ttl },
   list: LIST,
   entries: { ...LIST, merge: callback },
+  page: { ...RANGE, limit: LIST.pageSize, cursor: text(/^[0-9a-f]{8}\.[\w.~-]+$/, 'the cursor of an earlier page'), values: flag, merge: callback },
   watch: { signal: CALL.signal, merge: callback, onError: callback },
   batch: { ...CALL, merge: callback },
   'a get in a batch': OPERATION,
@@ -118,16 +121,14 @@ export function keyBytes(name, key) {
 /**
  * @param {unknown} prefix
  * @param {ListOptions} options
- * @returns {Omit<ListQuery, 'limit' | 'values'>}
+ * @returns {Omit<ListQuery, 'limit' | 'values' | 'ordered'>}
  */
-export function listQuery(prefix, { start, end, reverse = false, limit }) {
+export function listQuery(prefix, { start, end, reverse = false }) {
   return {
     prefix: keyBytes('prefix', prefix),
     start: start === undefined ? undefined : keyBytes('start', start),
     end: end === undefined ? undefined : keyBytes('end', end),
     reverse,
-    // The first few keys mean something only in an order.
-    ordered: limit !== undefined,
   };
 }
 

@@ -4,7 +4,9 @@
 import { batchOperation, checkOptions, deleteOperation, getOperation, keyBytes, listQuery, putOperation } from './arguments.mjs';
 import { NOW } from './clock.mjs';
 import { JSON_TYPE, encodeData } from './data.mjs';
-import { ClientError, aborted, invalidArgument, quoteKey, requestError } from './errors.mjs';
+import { ClientError, invalidArgument, quoteKey, requestError } from './errors.mjs';
+import { openCursor, pages, sealCursor } from './listing.mjs';
+import { link } from './semaphore.mjs';
 import { Sender, isTransient } from './sender.mjs';
 import { Turns } from './turns.mjs';
 import { Entry, Value, decodeKey } from './value.mjs';
@@ -14,7 +16,7 @@ import { Watcher } from './watcher.mjs';
 /** @import { Operation, Result, Success, Transport } from './transport.js' */
 /** @import { Turn } from './turns.mjs' */
 
-const PAGE_KEYS = 1000;
+const PAGE_KEYS = 100;
 const BATCH_OPERATIONS_MAX = 1000;
 /** The encoded size at which a batch is split. Proxies limit a request to 1 MiB. */
 const BATCH_BYTES_MAX = 1_000_000;
@@ -33,6 +35,11 @@ export class Client {
   #turns;
   #watcher;
   #merge;
+  #isClosed = false;
+  /** @type {Set<Promise<unknown>>} */
+  #calls = new Set();
+  /** @type {Set<AbortController>} */
+  #watches = new Set();
 
   /**
    * @param {Transport} transport
@@ -78,20 +85,34 @@ export class Client {
     checkOptions('update', options);
     if (typeof change !== 'function') throw invalidArgument('the second argument of update', 'a function', change);
     const read = getOperation(key);
-    const turn = await this.#turns.take(read.key, options.signal);
-    if (!turn) throw requestError('update', read.key, aborted(/** @type {AbortSignal} */ (options.signal), false));
-    try {
-      return await this.#update(read, change, turn, options);
-    } finally {
-      turn.end();
-    }
+    return this.#call(async () => {
+      const turn = await this.#turns.take(read.key, this.#sender.limitsOf(options));
+      if ('code' in turn) throw requestError('update', read.key, turn);
+      try {
+        return await this.#update(read, change, turn, options);
+      } finally {
+        turn.end();
+      }
+    });
   }
 
-  /** @type {api.Client['increment']} */
+  /**
+   * @param {api.Key} key
+   * @param {api.IncrementOptions & { withExpiry?: boolean }} [options]
+   * @returns {Promise<any>} A number, or with `withExpiry` a count.
+   */
   async increment(key, options = {}) {
     checkOptions('increment', options);
-    const { count } = await this.#send('increment', { op: 'increment', key: keyBytes('key', key), by: options.by, ttl: options.ttl }, options);
-    return /** @type {number} */ (count);
+    const { count, expiresAt } = await this.#send('increment', { op: 'increment', key: keyBytes('key', key), by: options.by, ttl: options.ttl }, options);
+    return options.withExpiry ? { value: count, expiresAt } : count;
+  }
+
+  /** @type {api.Client['touch']} */
+  async touch(key, options) {
+    checkOptions('touch', options);
+    if (options.ttl === undefined) throw new ClientError('invalid_argument', 'touch needs the option `ttl`, in seconds');
+    const { expiresAt } = await this.#send('touch', { op: 'touch', key: keyBytes('key', key), ttl: options.ttl }, options);
+    return expiresAt !== undefined;
   }
 
   /**
@@ -100,8 +121,9 @@ export class Client {
    * @returns {AsyncGenerator<api.Key, void, undefined>}
    */
   async *list(prefix = '', options = {}) {
-    for await (const { keys } of this.#pages('list', prefix, options)) {
-      for (const key of keys) yield decodeKey(key);
+    checkOptions('list', options);
+    for await (const { items } of this.#pages('list', { ...listQuery(prefix, options), values: false }, options)) {
+      for (const { key } of items) yield decodeKey(key);
     }
   }
 
@@ -111,43 +133,47 @@ export class Client {
    * @returns {AsyncGenerator<api.ListedEntry, void, undefined>}
    */
   async *entries(prefix = '', options = {}) {
-    for await (const { keys, values = [] } of this.#pages('entries', prefix, options)) {
-      for (const [index, key] of keys.entries()) {
-        const entry = await this.#toEntry(key, values[index], options);
+    checkOptions('entries', options);
+    for await (const { items } of this.#pages('entries', { ...listQuery(prefix, options), values: true }, options)) {
+      for (const { key, found } of items) {
+        const entry = await this.#toEntry(key, found, options);
         if (entry) yield Object.assign(entry, { key: decodeKey(key) });
       }
     }
   }
 
-  /**
-   * @param {api.Key} key
-   * @param {api.WatchOptions} [options]
-   * @returns {AsyncGenerator<api.Entry | undefined, void, undefined>}
-   */
-  async *watch(key, options = {}) {
-    checkOptions('watch', options);
-    const { signal, onError } = options;
-    const bytes = keyBytes('key', key);
-    const subscription = this.#watcher.subscribe(bytes);
-    try {
-      /** @type {string | undefined} */
-      let after;
-      for (let failures = 0; ;) {
-        const found = await subscription.next(after, signal);
-        if (found.error) {
-          const error = requestError('watch', bytes, found.error);
-          if (!isTransient(found.error)) throw error;
-          await onError?.(error);
-          await this.#sender.backOff({ round: failures, firstMs: WATCH_BACKOFF_MS, extraMs: error.retryAfter, signal });
-          failures += 1;
-        } else {
-          [after, failures] = [found.etag ?? MISSING, 0];
-          yield await this.#toEntry(bytes, found, options);
-        }
+  /** @type {api.Client['page']} */
+  async page(prefix = '', options = {}) {
+    checkOptions('page', options);
+    const { limit = PAGE_KEYS, values = false } = options;
+    const range = listQuery(prefix, options);
+    const query = { ...range, values, cursor: openCursor(options.cursor, range.prefix) };
+    /** @type {{ keys: api.Key[], entries: api.ListedEntry[], cursor: string | undefined }} */
+    const page = { keys: [], entries: [], cursor: undefined };
+    for await (const { items, cursor } of this.#pages('page', query, { ...options, limit, pageSize: limit })) {
+      for (const { key, found } of items) {
+        page.keys.push(decodeKey(key));
+        const entry = await this.#toEntry(key, found, options);
+        if (entry) page.entries.push(Object.assign(entry, { key: decodeKey(key) }));
       }
-    } finally {
-      subscription.close();
+      page.cursor = sealCursor(cursor, range.prefix);
     }
+    return page;
+  }
+
+  /** @type {api.Client['watch']} */
+  watch(key, options = {}) {
+    const stop = new AbortController();
+    const entries = this.#watch(key, options, stop);
+    // A generator would queue these two behind a pending `next`, which may wait for ever.
+    for (const name of /** @type {const} */ (['return', 'throw'])) {
+      const end = entries[name].bind(entries);
+      entries[name] = (/** @type {any} */ value) => {
+        stop.abort();
+        return end(value);
+      };
+    }
+    return entries;
   }
 
   /** @type {api.Client['batch']} */
@@ -156,25 +182,64 @@ export class Client {
     if (typeof operations !== 'object' || !operations?.[Symbol.iterator]) {
       throw invalidArgument('the operations of a batch', 'an array or another iterable', operations);
     }
-    /** @type {api.BatchResult[]} */
-    const outcomes = [];
-    for (const part of split(Array.from(operations, batchOperation))) {
-      const results = await this.#sender.execute(part, options);
-      for (const [index, operation] of part.entries()) outcomes.push(await this.#toOutcome(operation, results[index], options));
-    }
-    return outcomes;
+    return this.#call(async () => {
+      /** @type {api.BatchResult[]} */
+      const outcomes = [];
+      for (const part of split(Array.from(operations, batchOperation))) {
+        const results = await this.#sender.execute(part, options);
+        for (const [index, operation] of part.entries()) outcomes.push(await this.#toOutcome(operation, results[index], options));
+      }
+      return outcomes;
+    });
+  }
+
+  /** @type {api.Client['close']} */
+  async close() {
+    this.#isClosed = true;
+    for (const stop of this.#watches) stop.abort();
+    await Promise.allSettled(this.#calls);
   }
 
   [NOW]() {
     return this.#transport.now();
   }
 
+  #checkOpen() {
+    if (this.#isClosed) throw new ClientError('closed', 'the client has been closed; create another with connect()');
+  }
+
   /**
+   * Runs a call that `close` waits for.
+   * @template T
+   * @param {() => Promise<T>} task
+   */
+  async #call(task) {
+    this.#checkOpen();
+    const call = task();
+    this.#calls.add(call);
+    try {
+      return await call;
+    } finally {
+      this.#calls.delete(call);
+    }
+  }
+
+  /**
+   * Runs a call that is one operation.
    * @param {string} action The method to name in an error.
    * @param {Operation} operation
    * @param {api.CallOptions} options
    */
-  async #send(action, operation, options) {
+  #send(action, operation, options) {
+    return this.#call(() => this.#execute(action, operation, options));
+  }
+
+  /**
+   * @param {string} action
+   * @param {Operation} operation
+   * @param {api.CallOptions} options
+   */
+  async #execute(action, operation, options) {
     const [result] = await this.#sender.execute([operation], options);
     if (!result.error) return result;
     throw requestError(action, operation.key, { ...result.error, mayBeStored: operation.op !== 'get' && result.error.mayBeStored });
@@ -190,7 +255,7 @@ export class Client {
     const { attempts = UPDATE_ATTEMPTS, signal } = options;
     for (let round = 0; round < attempts; round += 1) {
       if (round > 0) await this.#sender.backOff({ round: round - 1, firstMs: UPDATE_BACKOFF_MS, signal });
-      const found = await this.#send('update', read, options);
+      const found = await this.#execute('update', read, options);
       const old = await this.#toEntry(read.key, found, options);
       const data = await turn.waitFor(change(old));
       if (data === undefined || (data === null && !old)) return old;
@@ -204,22 +269,48 @@ export class Client {
   }
 
   /**
-   * @param {'list' | 'entries'} method
-   * @param {api.Key} prefix
+   * @param {string} method
+   * @param {Parameters<typeof pages>[1]} query
    * @param {api.ListOptions} options
    */
-  async *#pages(method, prefix, options) {
-    checkOptions(method, options);
-    const query = { ...listQuery(prefix, options), values: method === 'entries' };
-    let remaining = options.limit ?? Infinity;
-    /** @type {string | undefined} */
-    let cursor;
-    while (remaining > 0) {
-      const page = await this.#sender.list({ ...query, limit: Math.min(options.pageSize ?? PAGE_KEYS, remaining), cursor }, options);
-      if (page.error) throw requestError(method, query.prefix, page.error);
-      yield page;
-      if (page.cursor === undefined) return;
-      [cursor, remaining] = [page.cursor, remaining - page.keys.length];
+  #pages(method, query, options) {
+    return pages(method, query, options, (next) => this.#call(() => this.#sender.list(next, options)));
+  }
+
+  /**
+   * @param {api.Key} key
+   * @param {api.WatchOptions} options
+   * @param {AbortController} stop Ends the watch. That is an error only if the application's own signal did it.
+   * @returns {AsyncGenerator<api.Entry | undefined, void, undefined>}
+   */
+  async *#watch(key, options, stop) {
+    checkOptions('watch', options);
+    this.#checkOpen();
+    const [bytes, { signal }] = [keyBytes('key', key), stop];
+    const subscription = this.#watcher.subscribe(bytes);
+    const unlink = link(options.signal, stop);
+    this.#watches.add(stop);
+    try {
+      /** @type {string | undefined} */
+      let after;
+      for (let failures = 0; ;) {
+        const found = await subscription.next(after, signal);
+        if (signal.aborted && !options.signal?.aborted) return;
+        if (found.error) {
+          const error = requestError('watch', bytes, found.error);
+          if (!isTransient(found.error)) throw error;
+          await options.onError?.(error);
+          await this.#sender.backOff({ round: failures, firstMs: WATCH_BACKOFF_MS, extraMs: error.retryAfter, signal });
+          failures += 1;
+        } else {
+          [after, failures] = [found.etag ?? MISSING, 0];
+          yield await this.#toEntry(bytes, found, options);
+        }
+      }
+    } finally {
+      this.#watches.delete(stop);
+      unlink();
+      subscription.close();
     }
   }
 

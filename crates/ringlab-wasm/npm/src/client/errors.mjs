@@ -45,7 +45,7 @@ export class ClientError extends Error {
  * @param {Failure} failure
  */
 export function requestError(action, key, failure) {
-  const isWrite = !['get', 'list', 'entries', 'watch'].includes(action);
+  const isWrite = !['get', 'list', 'entries', 'page', 'watch'].includes(action);
   const mayBeStored = isWrite && failure.mayBeStored;
   const effect = mayBeStored ? 'It may have taken effect, or still may.' : 'It had no effect.';
   const message = `${action} ${quoteKey(key)} failed: ${failure.message}${isWrite ? `. ${effect}` : ''}`;

@@ -1,20 +1,27 @@
 // The transport of `ringlab/client`: `fetch` and real timers.
 
 import { aborted } from './errors.mjs';
-import { IS_WORKERD, NO_CACHE, NO_REDIRECTS, STREAMS_WRITES, networkFailure, readBody, redirected, requestId, streamed } from './network.mjs';
-import { batchExchange, incrementExchange, keyExchange, listExchange, parseError, watchExchange } from './wire.mjs';
+import {
+  IS_BROWSER, IS_WORKERD, NO_CACHE, NO_REDIRECTS, STREAMS_WRITES, networkFailure, readBody, redirected, requestId, streamed, withSpareConnection,
+} from './network.mjs';
+import { batchExchange, incrementExchange, keyExchange, listExchange, parseError, touchExchange, watchExchange } from './wire.mjs';
 
 /** @import { ConnectOptions } from '../client.js' */
 /** @import { Failed, Failure, Request, Result, Transport } from './transport.js' */
 
 const NO_BODY = new Uint8Array();
 const WATCH_KEYS_MAX = 1000;
+/** Some proxies end a request after 15 seconds. */
+const WATCH_WAIT_MS = 10_000;
+/** How often a tab asks for changes while it may not hold a connection. */
+const SHORT_POLL_INTERVAL_MS = 500;
 /** How long writes go in batches to a server that has turned out to be of an older release. */
 const BATCHES_ONLY_MS = 60_000;
 
 /** @implements {Transport} */
 export class HttpTransport {
   watchKeysMax = IS_WORKERD ? 1 : WATCH_KEYS_MAX;
+  watchWaitMs = WATCH_WAIT_MS;
   isolatesCalls = IS_WORKERD;
   #urls;
   #authorization;
@@ -37,6 +44,7 @@ export class HttpTransport {
   async execute(operations, request) {
     const [first] = operations;
     if (first.op === 'increment') return this.#write(incrementExchange(first, request), request);
+    if (first.op === 'touch') return this.#write(touchExchange(first, request), request);
     const isRead = operations.every(({ op }) => op === 'get');
     const alone = operations.length === 1 ? keyExchange(first, request) : undefined;
     if (isRead) return this.#send(alone ?? batchExchange(operations, request), request);
@@ -57,8 +65,17 @@ export class HttpTransport {
   }
 
   /** @type {Transport['watch']} */
-  watch(keys, waitMs, request) {
-    return this.#send(watchExchange(keys, waitMs), request);
+  async watch(keys, waitMs, request) {
+    const { address, signal } = request;
+    /** @param {number} ms */
+    const poll = async (ms) => (signal?.aborted ? { error: aborted(signal, false) } : this.#send(watchExchange(keys, ms), request));
+    if (!IS_BROWSER || waitMs <= SHORT_POLL_INTERVAL_MS) return poll(waitMs);
+    const held = await withSpareConnection(this.#urls[address], () => poll(waitMs));
+    if (held) return held;
+    // With a wait of 0 the server would read every key, instead of using what it knows of them.
+    const outcome = await poll(1);
+    if (!outcome.error && outcome.changes.length === 0) await this.sleep(SHORT_POLL_INTERVAL_MS, signal);
+    return outcome;
   }
 
   /** @type {Transport['sleep']} */
@@ -112,7 +129,7 @@ export class HttpTransport {
     } catch (error) {
       if (signal?.aborted) return { error: aborted(signal, true) };
       if (!controller.signal.aborted) return { error: networkFailure(url, error) };
-      return { error: { code: 'timeout', message: `${url} did not answer within ${timeout} ms`, mayBeStored: true } };
+      return { error: { code: 'timeout', message: `${url} did not answer within ${Math.round(timeout)} ms`, mayBeStored: true } };
     } finally {
       clearTimeout(timer);
       signal?.removeEventListener('abort', abort);

@@ -11,6 +11,8 @@ export const STREAMS_WRITES = 'Deno' in globalThis || 'Bun' in globalThis;
 /** workerd cancels a request's I/O when that request ends, and never settles its promises. */
 export const IS_WORKERD = 'WebSocketPair' in globalThis;
 
+export const IS_BROWSER = !STREAMS_WRITES && !IS_WORKERD && ('document' in globalThis || 'importScripts' in globalThis);
+
 const IS_NODE = !STREAMS_WRITES && !IS_WORKERD && typeof globalThis.process?.versions?.undici === 'string';
 
 /**
@@ -35,6 +37,27 @@ function acceptsCacheMode() {
   } catch {
     return false;
   }
+}
+
+/** How many of a browser's six connections to a server its tabs together may hold with long polls. */
+const BROWSER_POLLS_MAX = 3;
+
+/**
+ * Runs `poll` if the tabs of this origin have a connection to spare for it. Gives undefined if they do not, or cannot tell,
+ * because only a secure context has locks.
+ * @template T
+ * @param {string} url
+ * @param {() => Promise<T>} poll
+ * @returns {Promise<T | undefined>}
+ */
+export async function withSpareConnection(url, poll) {
+  for (let index = 0; index < BROWSER_POLLS_MAX; index += 1) {
+    const name = `ringlab watch ${index} ${new URL(url).origin}`;
+    // A sandboxed frame may not take locks.
+    const outcome = await navigator.locks?.request(name, { ifAvailable: true }, (lock) => lock && poll()).catch(() => undefined);
+    if (outcome) return outcome;
+  }
+  return undefined;
 }
 
 /** Codes of Node and Bun for failures to resolve a name, to connect, or to verify a certificate. */
@@ -88,8 +111,7 @@ export function networkFailure(url, error) {
   if (isNotConnected(reason)) {
     return { code: 'network', message: `could not connect to ${url} (${detail}); check the address, and that the server is running`, mayBeStored: false, cause: error };
   }
-  const inBrowser = 'document' in globalThis || 'importScripts' in globalThis;
-  const advice = inBrowser ? "; check that the server is running, and that its --cors-origin names this page's origin" : '';
+  const advice = IS_BROWSER ? "; check that the server is running, and that its --cors-origin names this page's origin" : '';
   return { code: 'network', message: `the request to ${url} got no complete response (${detail})${advice}`, mayBeStored: true, cause: error };
 }
 

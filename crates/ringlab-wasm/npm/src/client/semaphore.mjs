@@ -1,5 +1,9 @@
 // Limits how many tasks run at once. The others start in the order in which they arrived.
 
+import { aborted } from './errors.mjs';
+
+/** @import { Failure, Transport } from './transport.js' */
+
 /** @typedef {{ start?: () => void, next?: Waiter }} Waiter A waiter that has given up has no `start`. */
 
 export class Semaphore {
@@ -61,4 +65,65 @@ export class Semaphore {
     }
     this.#running -= 1;
   }
+}
+
+/** A semaphore for each name that is in use. */
+export class Semaphores {
+  #capacity;
+  /** @type {Map<string, Semaphore>} */
+  #inUse = new Map();
+
+  /** @param {number} capacity */
+  constructor(capacity) {
+    this.#capacity = capacity;
+  }
+
+  /**
+   * Gives the semaphore of a name. Take a permit or wait for one at once, and return it with `release`.
+   * @param {string} name
+   */
+  get(name) {
+    const semaphore = this.#inUse.get(name) ?? new Semaphore(this.#capacity);
+    this.#inUse.set(name, semaphore);
+    return semaphore;
+  }
+
+  /** @param {string} name */
+  release(name) {
+    const semaphore = this.get(name);
+    semaphore.release();
+    if (semaphore.isIdle) this.#inUse.delete(name);
+  }
+}
+
+/**
+ * Takes a permit, and gives the time that is left of `timeout`, or else the failure.
+ * @param {Semaphore} semaphore
+ * @param {Transport} transport
+ * @param {{ timeout: number, signal: AbortSignal | undefined }} limits
+ * @returns {Promise<number | Failure>}
+ */
+export async function acquireWithin(semaphore, transport, { timeout, signal }) {
+  if (semaphore.tryAcquire()) return timeout;
+  const [controller, started] = [new AbortController(), transport.now()];
+  if (timeout !== Infinity) transport.sleep(Math.ceil(timeout), controller.signal).then(() => controller.abort());
+  const unlink = link(signal, controller);
+  const isAcquired = await semaphore.acquire(controller.signal);
+  unlink();
+  controller.abort();
+  if (isAcquired) return Math.min(Math.max(timeout - (transport.now() - started), 1), timeout);
+  if (signal?.aborted) return aborted(signal, false);
+  return { code: 'timeout', message: "the timeout passed while the call waited behind this client's earlier calls", mayBeStored: false };
+}
+
+/**
+ * Makes `signal` abort `controller`, and gives a function that ends this.
+ * @param {AbortSignal | undefined} signal
+ * @param {AbortController} controller
+ */
+export function link(signal, controller) {
+  const abort = () => controller.abort(signal?.reason);
+  if (signal?.aborted) abort();
+  signal?.addEventListener('abort', abort);
+  return () => signal?.removeEventListener('abort', abort);
 }

@@ -1,7 +1,7 @@
 // Sends requests, and decides which of them to repeat, where and when.
 
 import { aborted } from './errors.mjs';
-import { Semaphore } from './semaphore.mjs';
+import { Semaphore, Semaphores, acquireWithin, link } from './semaphore.mjs';
 
 /** @import { CallOptions, ClientOptions } from '../client.js' */
 /** @import { Changes, Failed, Failure, ListQuery, Operation, Page, Request, Result, Transport, WatchedKey } from './transport.js' */
@@ -12,8 +12,10 @@ const TIMEOUT_MAX_MS = 2 ** 31 - 1;
 const RETRIES = 3;
 /** Each request in progress takes one of the server's connections. */
 const CONCURRENCY = 64;
-/** How long the server holds a watch's request. It is below the timeouts of common proxies. */
-const WATCH_WAIT_MS = 25_000;
+/** The part of the concurrency that one key may use. So may all batches together, and all listings. */
+const LANE_SHARE = 3 / 4;
+/** How long a watch's request stays at an address that the client has left. It may be about to be answered. */
+const FAILOVER_GRACE_MS = 500;
 const RETRY_BACKOFF_MS = 100;
 const BACKOFF_MAX_MS = 2000;
 /** If the server asks for a longer pause than this, the call fails instead of waiting. */
@@ -32,6 +34,9 @@ export class Sender {
   #transport;
   #defaults;
   #requests;
+  #lanes;
+  /** @type {Set<() => void>} Each is called when the address changes. */
+  #onFailover = new Set();
   /** The address for the next call. It changes only after a failure. */
   #address = 0;
 
@@ -42,7 +47,14 @@ export class Sender {
   constructor(transport, defaults) {
     this.#transport = transport;
     this.#defaults = defaults;
-    this.#requests = new Semaphore(defaults.concurrency ?? (transport.isolatesCalls ? Infinity : CONCURRENCY));
+    const concurrency = defaults.concurrency ?? (transport.isolatesCalls ? Infinity : CONCURRENCY);
+    this.#requests = new Semaphore(concurrency);
+    this.#lanes = new Semaphores(Math.max(Math.floor(concurrency * LANE_SHARE), 1));
+  }
+
+  /** @param {CallOptions} options */
+  limitsOf({ timeout = this.#defaults.timeout ?? TIMEOUT_MS, signal }) {
+    return { timeout, signal };
   }
 
   /**
@@ -78,7 +90,8 @@ export class Sender {
       // A deferred get has to come along, or a later write of its key would run without it.
       return isDeferred(operations[index], results[index]) || (isTransient(error) && hadNoEffect(operations[index], results[index]));
     };
-    const abort = await this.#repeat(options, async (request) => {
+    const lane = operations.length === 1 ? operations[0].key.join() : 'batch';
+    const abort = await this.#repeat(lane, options, async (request) => {
       const outcome = await this.#transport.execute(pending.map((index) => operations[index]), request);
       pending.forEach((index, position) => {
         results[index] = Array.isArray(outcome) ? outcome[position] : outcome;
@@ -98,7 +111,7 @@ export class Sender {
   async list(query, options) {
     /** @type {Page | Failed} */
     let page = { keys: [] };
-    const abort = await this.#repeat(options, async (request) => {
+    const abort = await this.#repeat('list', options, async (request) => {
       page = await this.#transport.list(query, request);
       return { failure: isTransient(page.error) ? page.error : undefined, isFinal: false };
     });
@@ -108,15 +121,16 @@ export class Sender {
   /**
    * Sends one long poll, to one address after another until it is answered.
    * @param {WatchedKey[]} keys
+   * @param {number} waitMs
    * @param {AbortSignal | undefined} signal
    * @returns {Promise<Changes | Failed>}
    */
-  async watch(keys, signal) {
+  async watch(keys, waitMs, signal) {
     /** @type {Changes | Failed} */
     let outcome = { changes: [] };
-    const timeout = Math.min(WATCH_WAIT_MS + (this.#defaults.timeout ?? TIMEOUT_MS), TIMEOUT_MAX_MS);
+    const timeout = Math.min(waitMs + this.limitsOf({}).timeout, TIMEOUT_MAX_MS);
     const abort = await this.#tryAddresses({ signal, timeout, retries: 0 }, async (request) => {
-      outcome = await this.#transport.watch(keys, WATCH_WAIT_MS, request);
+      outcome = await this.#watchUntilFailover(keys, waitMs, request);
       const failures = outcome.error ? [outcome.error] : outcome.changes.map(({ result }) => result.error);
       return { failure: failures.find(isTransient), isFinal: !outcome.error };
     });
@@ -133,17 +147,53 @@ export class Sender {
   }
 
   /**
-   * Like `#tryAddresses`, once fewer than `concurrency` other calls are in progress.
+   * Sends a long poll, and ends it without changes once other calls have moved to another address.
+   * @type {Transport['watch']}
+   */
+  async #watchUntilFailover(keys, waitMs, request) {
+    if (this.#transport.addresses === 1 || this.#transport.isolatesCalls) return this.#transport.watch(keys, waitMs, request);
+    const controller = new AbortController();
+    const unlink = link(request.signal, controller);
+    let isLeaving = false;
+    const leave = async () => {
+      if (isLeaving) return;
+      isLeaving = true;
+      await this.#transport.sleep(FAILOVER_GRACE_MS, controller.signal);
+      isLeaving = false;
+      if (this.#address !== request.address) controller.abort();
+    };
+    this.#onFailover.add(leave);
+    try {
+      const outcome = await this.#transport.watch(keys, waitMs, { ...request, signal: controller.signal });
+      return outcome.error?.code === 'aborted' && !request.signal?.aborted ? { changes: [] } : outcome;
+    } finally {
+      this.#onFailover.delete(leave);
+      unlink();
+      controller.abort();
+    }
+  }
+
+  /**
+   * Like `#tryAddresses`, once the call's lane and the client have room for it. The wait counts towards its timeout.
+   * @param {string} lane
    * @param {CallOptions} options
    * @param {Attempt} attempt
    */
-  async #repeat(options, attempt) {
-    const { signal } = options;
-    if (!this.#requests.tryAcquire() && !await this.#requests.acquire(signal)) return { error: aborted(/** @type {AbortSignal} */ (signal), false) };
+  async #repeat(lane, options, attempt) {
+    const { timeout, signal } = this.limitsOf(options);
+    const inLane = this.#lanes.get(lane);
+    let left = inLane.tryAcquire() ? timeout : await acquireWithin(inLane, this.#transport, { timeout, signal });
+    if (typeof left !== 'number') return { error: left };
     try {
-      return await this.#tryAddresses(options, attempt);
+      if (!this.#requests.tryAcquire()) left = await acquireWithin(this.#requests, this.#transport, { timeout: left, signal });
+      if (typeof left !== 'number') return { error: left };
+      try {
+        return await this.#tryAddresses(options, attempt, left);
+      } finally {
+        this.#requests.release();
+      }
     } finally {
-      this.#requests.release();
+      this.#lanes.release(lane);
     }
   }
 
@@ -151,23 +201,29 @@ export class Sender {
    * Calls `attempt` for one address after another, and pauses after each round of all addresses.
    * @param {CallOptions} options
    * @param {Attempt} attempt
+   * @param {number} [firstTimeout] What is left of the timeout for the first attempt.
    * @returns {Promise<Failed | undefined>} A failure if the signal prevented an attempt.
    */
-  async #tryAddresses(options, attempt) {
+  async #tryAddresses(options, attempt, firstTimeout) {
     const { addresses } = this.#transport;
     const defaults = this.#defaults;
     const { signal, r = defaults.r, w = defaults.w } = options;
-    const { timeout = defaults.timeout ?? TIMEOUT_MS, retries = defaults.retries ?? RETRIES } = options;
+    const { retries = defaults.retries ?? RETRIES } = options;
+    const { timeout } = this.limitsOf(options);
     let address = this.#address;
     for (let round = 0; ; round += 1) {
       let retryAfter = 0;
       for (let tried = 0; tried < addresses; tried += 1) {
         if (signal?.aborted) return { error: aborted(signal, false) };
-        const { failure, isFinal } = await attempt({ address, timeout, signal, r, w });
+        const { failure, isFinal } = await attempt({ address, timeout: firstTimeout ?? timeout, signal, r, w });
+        firstTimeout = undefined;
         if (!failure) return undefined;
         const next = (address + 1) % addresses;
         // A concurrent call may have moved on already.
-        if (this.#address === address) this.#address = next;
+        if (this.#address === address) {
+          this.#address = next;
+          for (const listener of this.#onFailover) listener();
+        }
         if (isFinal) return undefined;
         address = next;
         retryAfter = Math.max(retryAfter, failure.retryAfter ?? 0);

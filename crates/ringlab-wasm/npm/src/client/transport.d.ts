@@ -6,11 +6,13 @@ export interface Transport {
   readonly addresses: number;
   /** How many keys one long poll may watch. */
   readonly watchKeysMax: number;
+  /** How long the server should hold one. */
+  readonly watchWaitMs: number;
   /** Whether the runtime can cancel one call without notice, so that no other may wait for it. */
   readonly isolatesCalls?: boolean;
   /**
    * Runs 1 to 1,000 operations, those on one key in order, and gives a result for each. If the request
-   * fails as a whole, as on a timeout or an abort, it gives one failure instead. An increment is always alone.
+   * fails as a whole, as on a timeout or an abort, it gives one failure instead. An increment or a touch is always alone.
    */
   execute(operations: Operation[], request: Request): Promise<Result[] | Failed>;
   /** Gives one page of keys, which may be empty without being the last. */
@@ -38,7 +40,7 @@ export interface Request {
 
 /** A validated operation. It has at most one of `context`, `ifMatch` and `ifAbsent`. */
 export interface Operation {
-  op: 'get' | 'put' | 'delete' | 'increment';
+  op: 'get' | 'put' | 'delete' | 'increment' | 'touch';
   key: Uint8Array;
   /** Set for every put, like `contentType`. */
   value?: Uint8Array;
@@ -65,6 +67,8 @@ export interface Success {
   etag?: string;
   /** Set for every increment. */
   count?: number;
+  /** The deadline after an increment or a touch. A touch has none only if the key is missing. */
+  expiresAt?: number;
 }
 
 export interface Sibling {
@@ -95,7 +99,7 @@ export interface ListQuery {
   start?: Uint8Array;
   end?: Uint8Array;
   reverse: boolean;
-  /** Whether a store without an order must refuse the query, even if it has no bounds. */
+  /** Whether the keys must come in byte order, even if the query has no bounds. */
   ordered: boolean;
   values: boolean;
   /** Of this page. */

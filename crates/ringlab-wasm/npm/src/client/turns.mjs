@@ -1,9 +1,10 @@
 // Runs one client's updates of a key in turn, so that they do not make each other start again.
 // This only saves requests. The conditional write is what keeps an update correct.
 
-import { Semaphore } from './semaphore.mjs';
+import { aborted } from './errors.mjs';
+import { Semaphores, acquireWithin } from './semaphore.mjs';
 
-/** @import { Transport } from './transport.js' */
+/** @import { Failure, Transport } from './transport.js' */
 
 /** How long an update's function may keep the others waiting. It may itself be waiting for one of them. */
 const CALLBACK_MS_MAX = 1000;
@@ -16,8 +17,7 @@ const CALLBACK_MS_MAX = 1000;
 
 export class Turns {
   #transport;
-  /** @type {Map<string, Semaphore>} */
-  #queues = new Map();
+  #queues = new Semaphores(1);
 
   /** @param {Transport} transport */
   constructor(transport) {
@@ -25,23 +25,21 @@ export class Turns {
   }
 
   /**
-   * Waits for the earlier updates of `key`. Gives undefined if `signal` aborts first.
+   * Waits for the earlier updates of `key`.
    * @param {Uint8Array} key
-   * @param {AbortSignal | undefined} signal
-   * @returns {Promise<Turn | undefined>}
+   * @param {{ timeout: number, signal: AbortSignal | undefined }} limits
+   * @returns {Promise<Turn | Failure>}
    */
-  async take(key, signal) {
-    if (signal?.aborted) return undefined;
+  async take(key, limits) {
+    if (limits.signal?.aborted) return aborted(limits.signal, false);
     const name = key.join();
-    const queue = this.#queues.get(name) ?? new Semaphore(1);
-    if (!this.#transport.isolatesCalls) this.#queues.set(name, queue);
-    if (!await queue.acquire(signal)) return undefined;
+    const queues = this.#transport.isolatesCalls ? new Semaphores(1) : this.#queues;
+    const outcome = await acquireWithin(queues.get(name), this.#transport, limits);
+    if (typeof outcome !== 'number') return outcome;
     let hasEnded = false;
     const end = () => {
-      if (hasEnded) return;
+      if (!hasEnded) queues.release(name);
       hasEnded = true;
-      queue.release();
-      if (queue.isIdle) this.#queues.delete(name);
     };
     return { end, waitFor: (result) => this.#waitFor(result, end) };
   }

@@ -12,6 +12,8 @@ const POLL_BYTES_MAX = 900_000;
 const KEY_OVERHEAD_BYTES = 100;
 /** How long a poll goes on after a watch has asked to join it. This batches the restarts. */
 const RESTART_DELAY_MS = 50;
+/** How long the server holds a poll while watches keep joining. */
+const BRIEF_WAIT_MS = 100;
 
 /**
  * @typedef {object} Subscription
@@ -67,14 +69,18 @@ export class Watcher {
    */
   async #pollAlone(watched, signal) {
     for (;;) {
-      const outcome = await this.#sender.watch([watched], signal);
+      const outcome = await this.#sender.watch([watched], this.#transport.watchWaitMs, signal);
       if (outcome.error) return outcome;
       if (outcome.changes.length > 0) return outcome.changes[0].result;
     }
   }
 }
 
-/** One long poll after another, for the members that are waiting for a change. */
+/**
+ * One poll after another, for the members that are waiting for a change. A long one is cancelled when another member
+ * starts to wait. The polls are then brief, and never cancelled, until one passes without a newcomer. So however often
+ * members join, answers keep arriving.
+ */
 class SharedPoll {
   members = 0;
   bytes = 0;
@@ -83,8 +89,10 @@ class SharedPoll {
   /** @type {Set<Waiter>} */
   #waiters = new Set();
   #isRunning = false;
-  /** @type {{ controller: AbortController, isOutdated: boolean } | undefined} */
+  /** @type {{ controller: AbortController, isBrief: boolean } | undefined} */
   #request;
+  /** Whether a member started to wait during the latest request. */
+  #isOutdated = false;
 
   /**
    * @param {Transport} transport
@@ -136,8 +144,10 @@ class SharedPoll {
   /** @param {Waiter[]} waiters */
   async #poll(waiters) {
     const controller = new AbortController();
-    this.#request = { controller, isOutdated: false };
-    const outcome = await this.#sender.watch(waiters, controller.signal);
+    // The server answers at once for a key without a state.
+    const isBrief = this.#isOutdated || waiters.some(({ after }) => after === undefined);
+    [this.#request, this.#isOutdated] = [{ controller, isBrief }, false];
+    const outcome = await this.#sender.watch(waiters, isBrief ? BRIEF_WAIT_MS : this.#transport.watchWaitMs, controller.signal);
     this.#request = undefined;
     if (!outcome.error) {
       for (const { index, result } of outcome.changes) waiters[index].settle(result);
@@ -149,9 +159,9 @@ class SharedPoll {
   }
 
   #restartSoon() {
-    if (!this.#request || this.#request.isOutdated) return;
-    const { controller } = this.#request;
-    this.#request.isOutdated = true;
-    this.#transport.sleep(RESTART_DELAY_MS, controller.signal).then(() => controller.abort());
+    if (!this.#request || this.#isOutdated) return;
+    const { controller, isBrief } = this.#request;
+    this.#isOutdated = true;
+    if (!isBrief) this.#transport.sleep(RESTART_DELAY_MS, controller.signal).then(() => controller.abort());
   }
 }

@@ -57,8 +57,26 @@ export function incrementExchange({ key, by, ttl }, { r, w }) {
     headers: JSON_BODY,
     body: JSON.stringify({ key: escape(key), by, ttl }),
     parse(response, body) {
-      const count = response.status === 200 ? parseJson(body).value : undefined;
-      return Number.isInteger(count) ? [{ count }] : undefined;
+      const { value: count, expires_at_ms: expiresAt } = response.status === 200 ? parseJson(body) : /** @type {any} */ ({});
+      return Number.isInteger(count) ? [{ count, expiresAt }] : undefined;
+    },
+  };
+}
+
+/**
+ * @param {Operation} operation
+ * @param {Request} request
+ * @returns {Exchange<Result[]>}
+ */
+export function touchExchange({ key, ttl }, { r, w }) {
+  return {
+    method: 'POST',
+    path: `/v1/touch${query({ r, w })}`,
+    headers: JSON_BODY,
+    body: JSON.stringify({ key: escape(key), ttl }),
+    parse(response, body) {
+      const { found, expires_at_ms: expiresAt } = response.status === 200 ? parseJson(body) : /** @type {any} */ ({});
+      return typeof found === 'boolean' ? [{ expiresAt }] : undefined;
     },
   };
 }

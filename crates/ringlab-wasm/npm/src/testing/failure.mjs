@@ -12,7 +12,11 @@ const PRINTED_LINK_MAX = 8000;
 /** Colour codes, which some assertion libraries put in their messages. */
 const ANSI_STYLE = new RegExp(`${String.fromCharCode(27)}\\[[\\d;]*m`, 'g');
 
+const FRAME = /^\s+at /;
+
 export class SimulationError extends Error {
+  // Node prints the name of an error's class, which the minifier would shorten.
+  static name = 'SimulationError';
   #link;
   #recording;
 
@@ -57,10 +61,11 @@ export function describe(failure) {
 
 /**
  * @param {{ failure: Failure, realTimeUses: RealTimeUses, recording: Recording }} run
- * @param {{ seed: number, replays: boolean | undefined }} replay `replays` is undefined if that was not checked.
+ * @param {{ seed: number, replays: boolean | undefined, caller: { stack?: string } }} replay `replays` is undefined if that
+ *   was not checked. `caller` has the stack of the call of `simulate`.
  * @param {Options} options
  */
-export function simulationError({ failure, realTimeUses, recording }, { seed, replays }, { dashboard, directory }) {
+export function simulationError({ failure, realTimeUses, recording }, { seed, replays, caller }, { dashboard, directory }) {
   const link = recording.fragment && `${dashboard}#${recording.fragment}`;
   const isShort = link !== undefined && link.length <= PRINTED_LINK_MAX;
   const { file, problem } = isShort ? {} : save(recording, seed, directory);
@@ -78,7 +83,25 @@ export function simulationError({ failure, realTimeUses, recording }, { seed, re
   } else {
     lines.push(`The run is too long for a dashboard link, and ${problem}.`);
   }
-  return new SimulationError(lines.join('\n'), { failure, seed, recording, link, file });
+  const error = new SimulationError(lines.join('\n'), { failure, seed, recording, link, file });
+  const frames = [...(failure.code === 'test_failed' ? applicationFrames(failure.cause, error) : []), ...framesOf(caller)];
+  if (frames.length > 0) error.stack = [`${error.name}: ${error.message}`, ...frames].join('\n');
+  return error;
+}
+
+/**
+ * Gives the frames of what a test threw that are neither the runtime's nor this package's.
+ * @param {unknown} thrown
+ * @param {Error} own An error that this package has created.
+ */
+function applicationFrames(thrown, own) {
+  const ownFile = /([^\s(]+):\d+:\d+\)?$/.exec(framesOf(own)[0] ?? '')?.[1];
+  return framesOf(thrown).filter((frame) => /:\d+:\d+\)?$/.test(frame) && !/[ (]node:/.test(frame) && !(ownFile && frame.includes(ownFile)));
+}
+
+/** @param {any} error */
+function framesOf(error) {
+  return typeof error?.stack === 'string' ? /** @type {string} */ (error.stack).split('\n').filter((line) => FRAME.test(line)) : [];
 }
 
 /** @param {RealTimeUses} uses */

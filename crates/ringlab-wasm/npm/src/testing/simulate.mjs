@@ -27,6 +27,8 @@ export async function simulate(test, given) {
   if (typeof test !== 'function') throw wrong('BAD_ARGUMENT', 'the test to be a function', test);
   const options = parseOptions(given);
   ready();
+  const caller = {};
+  Error.captureStackTrace?.(caller, simulate);
   const [first, last] = options.seed === undefined ? [1, options.seeds] : [options.seed, options.seed];
   for (let seed = first; seed <= last; seed += 1) {
     const failed = await runSeed(test, seed, options);
@@ -34,7 +36,7 @@ export async function simulate(test, given) {
     // Whoever chose the seed is debugging, and wants each breakpoint and log line once.
     const checksReplay = options.seed === undefined && failed.failure.code === 'test_failed';
     const replays = checksReplay ? (await runSeed(test, seed, options))?.recording.file === failed.recording.file : undefined;
-    throw simulationError(failed, { seed, replays }, options);
+    throw simulationError(failed, { seed, replays, caller }, options);
   }
 }
 

@@ -16,6 +16,8 @@ const U32_MAX = 0xffff_ffff;
 export class SimulatedTransport {
   addresses = 1;
   watchKeysMax = 1;
+  // No proxy limits it here, and each poll counts towards the requests of a run.
+  watchWaitMs = 25_000;
   #scheduler;
   #client;
   #onEnd;
@@ -141,7 +143,9 @@ function toRawOperation(operation, startTime) {
 function toResult({ op }, result, startTime) {
   const { error, siblings, context, etag } = result;
   if (error) return { error: toFailure(error) };
-  if (op === 'increment') return { count: Number(lenientDecoder.decode(siblings[0].value)) };
+  const expiresAt = shift(siblings[0]?.expires_at_ms, startTime);
+  if (op === 'increment') return { count: Number(lenientDecoder.decode(siblings[0].value)), expiresAt };
+  if (op === 'touch') return { expiresAt };
   return op === 'get' ? toFound(result, startTime) : { context, etag };
 }
 

@@ -61,6 +61,7 @@ export function adapters(check, { connect, ClientError, KeyvRinglab, ringlabDriv
     check(`${name}: the adapter answers like Keyv's own store`, async (servers) => {
       await assertSameResults(new Keyv(), new Keyv({ store: new KeyvRinglab({ url: await servers.ringlab('--nodes=1') }) }), [
         ...VALUES.flatMap((value) => [['set', 'k', value], ['get', 'k'], ['has', 'k']]),
+        ['set', 'lasting', 'x', 100_000 * HOUR_MS], ['get', 'lasting'], ['has', 'lasting'],
         ['set', 'bytes', Buffer.of(0, 255)], ['get', 'bytes'], ['get', 'none'], ['has', 'none'],
         ['setMany', [{ key: 'a', value: 1 }, { key: 'b', value: 2, ttl: HOUR_MS }]], ['getMany', ['a', 'none', 'b']], ['getMany', []],
         ['hasMany', ['a', 'none']], ['delete', 'k'], ['delete', 'k'], ['deleteMany', ['a', 'none']], ['deleteMany', ['bytes']],

@@ -1,9 +1,10 @@
-// Runs the modules of docs/recipes.md under every simulated fault, and checks what that page promises.
+// Runs the modules of docs/recipes.md under every simulated fault and on Valkey Cluster, and checks that page's promises and advice.
 
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { mock } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
 
 const SEEDS = 1000;
@@ -18,18 +19,27 @@ const attempt = (promise) => promise.catch((error) => {
 });
 
 const tests = {
-  async sessions(sim, { logIn, currentUser, logOut }) {
+  async sessions(sim, { logIn, currentUser, renew, logOut }) {
+    const ended = [];
     await times(3, async (user) => {
       const [db, other] = [sim.connect(), sim.connect()];
       const id = await attempt(logIn(db, user));
       if (id === FAILED) return;
       assert.ok([user, FAILED].includes(await attempt(currentUser(other, id))));
+      assert.ok([true, FAILED].includes(await attempt(renew(other, id))));
+      assert.ok([user, FAILED].includes(await attempt(currentUser(other, id))));
+      const renewal = user === 0 && attempt(renew(other, id));
       while (await attempt(logOut(db, id)) === FAILED) await sim.sleep(100);
-      for (let read = 0; read < 3; read += 1) assert.ok([undefined, FAILED].includes(await attempt(currentUser(other, id))));
+      await renewal;
+      assert.ok([false, FAILED].includes(await attempt(renew(other, id))));
+      assert.ok([undefined, FAILED].includes(await attempt(currentUser(other, id))));
+      ended.push(id);
     });
+    await sim.heal();
+    for (const id of ended) assert.equal(await currentUser(sim.connect(), id), undefined);
   },
 
-  async 'rate-limiter'(sim, { isAllowed }) {
+  async 'rate-limiter'(sim, { isAllowed, secondsToWait }) {
     const rule = { limit: 3, seconds: 2 };
     const started = sim.now();
     let allowed = 0;
@@ -47,6 +57,12 @@ const tests = {
       assert.ok(tries <= rule.seconds, 'the user is locked out');
       await sim.sleep(1000);
     }
+    let seconds = 0;
+    while (seconds === 0) seconds = await secondsToWait(db, 'ben', rule);
+    assert.ok(seconds <= rule.seconds, `${seconds}`);
+    // A real timer can fire a moment early.
+    await sim.sleep(1000 * seconds + 10);
+    assert.equal(await secondsToWait(db, 'ben', rule), 0);
   },
 
   async lease(sim, { acquire, release }) {
@@ -71,7 +87,14 @@ const tests = {
     });
     await sim.heal();
     await sim.sleep(1000);
-    assert.ok(await acquire(sim.connect(), 'leader', 1));
+    const [paused, next] = [sim.connect(), sim.connect()];
+    assert.ok(await acquire(paused, 'leader', 1));
+    // A holder that pauses beyond its lease cannot overwrite the next one's work, if both write with ifMatch.
+    const { etag } = await paused.put('report', 'draft');
+    await sim.sleep(1100);
+    assert.ok(await acquire(next, 'leader', 1));
+    await next.put('report', 'final', { ifMatch: (await next.get('report')).etag });
+    await assert.rejects(paused.put('report', 'stale', { ifMatch: etag }), { code: 'precondition_failed' });
   },
 
   async queue(sim, { enqueue, runNext }) {
@@ -88,6 +111,14 @@ const tests = {
     while (await work(db));
     assert.deepEqual(accepted.filter((id) => !done.has(id)), []);
     assert.equal((await db.list('job:').next()).done, true);
+
+    // Jobs run oldest first, and one whose worker fails runs again after its lease.
+    for (const id of [4, 5, 6]) await Promise.all([enqueue(db, { id }), sim.sleep(2)]);
+    await assert.rejects(runNext(db, ({ id }) => Promise.reject(id), 1), (id) => id === 4);
+    await sim.sleep(1100);
+    done.clear();
+    while (await work(db));
+    assert.deepEqual([...done], [4, 5, 6]);
   },
 
   async configuration(sim, { publish, follow }) {
@@ -117,13 +148,15 @@ const tests = {
 /** The recipes that need no conditional writes, and so run on a cluster of processes too. */
 const ON_PROCESSES = ['sessions', 'configuration'];
 
-export async function recipes(check, { simulate }, modules, folder) {
+export async function recipes(check, { simulate, connect }, modules, folder) {
   const names = modules.map((code) => /^\/\/ (.*)\.mjs/.exec(code)[1]);
   assert.deepEqual(names, Object.keys(tests));
+  const runs = [];
   for (const [index, name] of names.entries()) {
     const file = join(folder, `${name}.mjs`);
     writeFileSync(file, modules[index]);
     const recipe = await import(pathToFileURL(file));
+    runs.push((store) => tests[name](store, recipe));
     for (const processes of ON_PROCESSES.includes(name) ? [false, true] : [false]) {
       check(`recipe on ${processes ? 'processes' : 'the server'}: ${name}`, async () => {
         // Keys decide placement, so they must follow the seed for a failure to replay.
@@ -135,4 +168,9 @@ export async function recipes(check, { simulate }, modules, folder) {
       });
     }
   }
+  check('recipes on Valkey Cluster', async (servers) => {
+    const url = await servers.clusterGateway();
+    const store = { connect: () => connect(url, { timeout: 120_000 }), sleep, now: Date.now, random: Math.random, heal() {} };
+    await Promise.all(runs.map((run) => run(store)));
+  });
 }

@@ -146,6 +146,14 @@ export function retries(check, { connect }) {
     assert.deepEqual(requests.map(({ body }) => JSON.parse(body).keys[0].after), [undefined, '"1"', '"1"', '"1"', '"1"', '"2"']);
   });
 
+  check('a listing by prefix goes on in any order where the server has none, without its earlier keys', async (servers) => {
+    const answers = [reply(200, { keys: ['a', 'b'], cursor: 'kYw' }), reply(501, error('unsupported', false)), reply(200, { keys: ['d', 'b', 'ba', 'a'], cursor: null })];
+    const keys = [];
+    for await (const key of connect((await scripted(servers, ...answers)).url).list()) keys.push(key);
+    assert.deepEqual(keys, ['a', 'b', 'd', 'ba']);
+    await fails(connect((await scripted(servers, ...answers)).url).page(), 'unsupported');
+  });
+
   check("a read bypasses the runtime's cache", async (servers) => {
     const spy = mock.fn(fetch);
     await connect((await scripted(servers, found('x'))).url, { fetch: spy }).get('k');

@@ -10,6 +10,8 @@ import { parseArgs } from 'node:util';
 import { check, report } from '../harness.mjs';
 import { home, node, packed, tool } from '../workspace.mjs';
 import { adapters } from './adapters.mjs';
+import { isolation } from './isolation.mjs';
+import { nestjs } from './nestjs.mjs';
 import { recipes } from './recipes.mjs';
 import { retries } from './retries.mjs';
 import { runtimes } from './runtimes.mjs';
@@ -21,7 +23,7 @@ const options = { only: { type: 'string', default: '' } };
 const { values: { only }, positionals: [binary] } = parseArgs({ options, allowPositionals: true });
 
 const folder = await (await packed()).install('client', 'consumers/client');
-const linked = ['keyv', 'keyv6', 'unstorage', '@keyv/test-suite', 'timekeeper', 'vitest'].map((name) => [home, name]);
+const linked = ['keyv', 'keyv6', 'unstorage', '@keyv/test-suite', 'timekeeper', 'vitest', '@nestjs'].map((name) => [home, name]);
 for (const [owner, name] of [...linked, [root, '@types/node']]) {
   const link = join(folder, 'node_modules', name);
   mkdirSync(dirname(link), { recursive: true });
@@ -44,8 +46,10 @@ const entries = { ...require('ringlab/client'), ...require('ringlab/keyv'), ...r
 retries(checkWithServers, entries);
 stores(checkWithServers, entries);
 runtimes(checkWithServers, folder);
+isolation(checkWithServers, entries, folder);
 adapters(checkWithServers, entries, folder);
-await recipes(checkWithServers, require('ringlab/testing'), examplesIn('docs/recipes.md'), folder);
+nestjs(checkWithServers, folder);
+await recipes(checkWithServers, { ...entries, ...require('ringlab/testing') }, examplesIn('docs/recipes.md'), folder);
 
 const READMES = ['README.md', 'crates/ringlab-wasm/npm/README.md'];
 

@@ -1,13 +1,15 @@
-// Servers on loopback for the client's tests and benchmark: Ringlab, Valkey, nginx and mocks.
+// Servers on loopback for the client's tests and benchmark: Ringlab, Valkey, nginx, relays and mocks.
 
 import { execFile, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer, request as forward } from 'node:http';
+import { connect, createServer as createTcpServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { buffer } from 'node:stream/consumers';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 
 /** @import { AddressInfo } from 'node:net' */
@@ -93,12 +95,55 @@ export class Servers {
     return `http://${host}/store`;
   }
 
-  /** Starts Valkey, or else Redis, and gives its URL. */
-  async valkey() {
-    const program = spawnSync('valkey-server', ['--version']).error ? 'redis-server' : 'valkey-server';
+  /**
+   * Starts Valkey, or else Redis, and gives its URL.
+   * @param {string[]} options
+   */
+  async valkey(...options) {
     const { port } = new URL(await unusedUrl());
-    await this.#start(program, ['--bind', '127.0.0.1', '--port', port, '--save', ''], /ready to accept connections/i);
+    await this.#start(valkeyProgram('server'), ['--bind', '127.0.0.1', '--port', port, '--save', '', ...options], /ready to accept connections/i);
     return `redis://127.0.0.1:${port}`;
+  }
+
+  /** Starts a cluster of three primaries, and gives the URL of a gateway to it. */
+  async clusterGateway() {
+    /** @type {(url: string, ...args: (string | number)[]) => Promise<string>} */
+    const cluster = async (url, ...args) => (await promisify(execFile)(valkeyProgram('cli'), ['-u', url, 'cluster', ...args.map(String)])).stdout;
+    /** @type {string[]} */
+    const nodes = [];
+    for (const slots of [[0, 5460], [5461, 10_922], [10_923, 16_383]]) {
+      const bus = new URL(await unusedUrl()).port;
+      const node = await this.valkey('--cluster-enabled', 'yes', '--cluster-port', bus);
+      await cluster(node, 'addslotsrange', ...slots);
+      for (const peer of nodes) await cluster(peer, 'meet', '127.0.0.1', new URL(node).port, bus);
+      nodes.push(node);
+    }
+    for (let waits = 0; waits < 600; waits += 1) {
+      const states = await Promise.all(nodes.map((node) => cluster(node, 'info')));
+      if (states.every((state) => state.includes('cluster_state:ok'))) return this.ringlab(`--backend=${nodes[0]}`);
+      await sleep(100);
+    }
+    throw new Error('the Valkey cluster did not form');
+  }
+
+  /**
+   * Starts a TCP relay for `url` that adds `ms` to each round trip. Once it is frozen, it loses all responses.
+   * @param {string} url
+   * @param {number} ms
+   */
+  async relay(url, ms) {
+    const target = new URL(url);
+    let isFrozen = false;
+    const server = createTcpServer({ noDelay: true }, (near) => {
+      const far = connect({ host: target.hostname, port: Number(target.port), noDelay: true });
+      this.#stops.push(() => near.destroy());
+      near.on('data', (data) => far.write(data)).on('close', () => far.destroy()).on('error', () => {});
+      far.on('data', (data) => setTimeout(() => isFrozen || near.write(data), ms)).on('error', () => {});
+      far.on('close', () => setTimeout(() => near.destroy(), ms));
+    });
+    this.#stops.push(() => server.close());
+    const { host } = new URL(await listen(server));
+    return { url: `${target.protocol}//${host}`, freeze: () => { isFrozen = true; } };
   }
 
   /**
@@ -155,6 +200,11 @@ export class Servers {
   }
 }
 
+/** @param {'server' | 'cli'} name */
+function valkeyProgram(name) {
+  return spawnSync(`valkey-${name}`, ['--version']).error ? `redis-${name}` : `valkey-${name}`;
+}
+
 /** Gives the URL of a port that was free a moment ago. */
 export async function unusedUrl() {
   const server = createServer();
@@ -163,7 +213,7 @@ export async function unusedUrl() {
   return url;
 }
 
-/** @param {import('node:http').Server} server */
+/** @param {import('node:net').Server} server */
 async function listen(server) {
   await once(server.listen(0, '127.0.0.1'), 'listening');
   return `http://127.0.0.1:${/** @type {AddressInfo} */ (server.address()).port}`;

@@ -7,13 +7,13 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { fails } from '../../consumers/client/assert.mjs';
 import { CONTRACT } from '../../consumers/client/contract.mjs';
 
-const RINGLAB = { contexts: true, conditions: true, ordered: true };
+const RINGLAB = { contexts: true, conditions: true };
 const STORES = {
   'the server': { ...RINGLAB, start: (servers) => servers.ringlab() },
   'the server behind nginx': { ...RINGLAB, start: async (servers) => servers.nginx(await servers.ringlab()) },
   // Sloppy quorums need not overlap, so this server refuses conditional writes.
   'sloppy quorums': { ...RINGLAB, conditions: false, start: (servers) => servers.ringlab('--set=strictness=sloppy') },
-  'the Valkey gateway': { contexts: false, conditions: true, ordered: false, start: async (servers) => servers.ringlab(`--backend=${await servers.valkey()}`) },
+  'the Valkey gateway': { contexts: false, conditions: true, start: async (servers) => servers.ringlab(`--backend=${await servers.valkey()}`) },
 };
 
 export function stores(check, { connect }) {
@@ -25,6 +25,11 @@ export function stores(check, { connect }) {
       });
     }
   }
+
+  check('a gateway to Valkey Cluster: the whole contract', async (servers) => {
+    const url = await servers.clusterGateway();
+    for (const { run } of CONTRACT) await run({ contexts: false, conditions: true, sleep, connect: (options) => connect(url, { timeout: 120_000, ...options }) });
+  });
 
   check('a hundred updates at once all count, with two requests each', async (servers) => {
     const spy = mock.fn(fetch);

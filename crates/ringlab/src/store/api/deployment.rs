@@ -5,7 +5,8 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 
 use super::{ApiError, ApiResult, Code, Object, Quorum, Versions, Write, Written};
 use crate::ring::hash::token;
-use crate::store::model::pair::Key;
+use crate::store::model::envelope;
+use crate::store::model::pair::{Key, Value};
 use crate::store::model::quorum::QuorumConfig;
 use crate::store::model::settings::{ReadRepair, Strictness};
 use crate::store::model::version::{ClusterId, ContextError, Siblings, VersionVector};
@@ -66,7 +67,7 @@ impl Deployment {
     pub fn write_request(self, write: &Write) -> ApiResult<Request> {
         let key = Key::new(&write.key).map_err(ApiError::bad_request)?;
         let mut request = match &write.object {
-            Some(object) => Request::put(key, object.encode()?),
+            Some(object) => Request::put(key, object.encode_as(write.is_renewal)?),
             None => Request::delete(key),
         };
         if let Some(ttl) = write.ttl {
@@ -75,8 +76,8 @@ impl Deployment {
         request = match (&write.condition, &write.context) {
             (Some(_), _) if !self.has_sequencer => {
                 return Err(Code::Unsupported.error(
-                    "a cluster of processes has no conditional writes, which counters and locks \
-                     need; run the store as one process, or as a gateway to Valkey",
+                    "a cluster of processes has no conditional writes, which counters, locks \
+                     and touch need; run the store as one process, or as a gateway to Valkey",
                 ));
             }
             (Some(precondition), _) => request.with_condition(precondition.into()),
@@ -108,13 +109,28 @@ impl Deployment {
     /// Returns the result of a write that left `record`.
     #[must_use]
     pub fn written(self, write: &Write, record: &Siblings) -> Written {
+        let is_own = |value: &&Value| {
+            let stored = envelope::decode(value.bytes()).map(|(_, bytes)| bytes);
+            stored == write.object.as_ref().map(|object| &*object.bytes)
+        };
+        let expiring = record.values().filter(|value| value.expires_at().is_some());
+        let expires_at = expiring.filter(is_own).filter_map(Value::expires_at).max();
         if record.values().count() > usize::from(write.object.is_some()) {
-            return Written::default();
+            return Written {
+                expires_at,
+                ..Written::default()
+            };
         }
         Written {
             context: Some(self.encode_context(&write.key, record)),
             etag: record.etag().map(|etag| etag.to_string()),
+            expires_at,
         }
+    }
+
+    /// Returns whether all nodes share a process, and so are of one release.
+    pub(super) const fn is_one_process(self) -> bool {
+        self.has_sequencer
     }
 
     pub(super) fn encode_context(self, key: &[u8], record: &Siblings) -> String {

@@ -1,7 +1,8 @@
 //! Counters. An increment is a read and a conditional write, which the driver repeats until the
 //! condition holds. A failed condition stored nothing, so no increment is ever applied twice.
 //!
-//! A driver should run its own increments of one key in turn, so that they do not fail each other.
+//! A driver should run its own increments of one key in turn, so that they do not fail each other. Those
+//! that wait can then share one write.
 
 use std::ops::RangeInclusive;
 use std::time::Duration;
@@ -20,6 +21,15 @@ pub struct Increment {
     /// The lifetime of a new counter.
     ttl: Option<Duration>,
     quorum: Quorum,
+}
+
+/// The result of an increment.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Counted {
+    /// The counter's new value.
+    pub value: i64,
+    /// Its deadline in Unix milliseconds.
+    pub expires_at: Option<u64>,
 }
 
 impl Increment {
@@ -55,6 +65,24 @@ impl Increment {
         &self.key
     }
 
+    /// Returns the amount to add.
+    #[must_use]
+    pub const fn by(&self) -> i64 {
+        self.by
+    }
+
+    /// Returns the lifetime of a new counter.
+    #[must_use]
+    pub const fn ttl(&self) -> Option<Duration> {
+        self.ttl
+    }
+
+    /// Returns the quorums of the write.
+    #[must_use]
+    pub const fn quorum(&self) -> Quorum {
+        self.quorum
+    }
+
     /// Returns the write that follows a read with the default quorum, and the sum that it stores.
     ///
     /// # Errors
@@ -62,7 +90,33 @@ impl Increment {
     /// Fails if the key holds something other than one integer, or if the sum is out of range.
     pub fn apply(&self, found: &Versions) -> ApiResult<(Write, i64)> {
         let old = current_value(found)?;
-        let count = old.map(parse).transpose()?.unwrap_or(0);
+        let sum = self.add_to(old.map(parse).transpose()?.unwrap_or(0))?;
+        Ok((self.write(sum, old, found), sum))
+    }
+
+    /// Like [`apply`](Self::apply), for increments of one key and quorum that run in this order.
+    /// Returns the one write that stores them all, and the sum that each has reached. One that
+    /// overflows fails alone.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the key holds something other than one integer.
+    pub fn apply_all(
+        increments: &[Self],
+        found: &Versions,
+    ) -> ApiResult<(Option<Write>, Vec<ApiResult<i64>>)> {
+        let old = current_value(found)?;
+        let (mut count, mut first) = (old.map(parse).transpose()?.unwrap_or(0), None);
+        let sums = increments.iter().map(|increment| {
+            count = increment.add_to(count)?;
+            first.get_or_insert(increment);
+            Ok(count)
+        });
+        let sums = sums.collect();
+        Ok((first.map(|first| first.write(count, old, found)), sums))
+    }
+
+    fn add_to(&self, count: i64) -> ApiResult<i64> {
         let sum = count + self.by;
         if !Self::RANGE.contains(&sum) {
             return Err(Code::Overflow.error(format!(
@@ -71,12 +125,16 @@ impl Increment {
                 self.by
             )));
         }
+        Ok(sum)
+    }
+
+    fn write(&self, sum: i64, old: Option<&Object>, found: &Versions) -> Write {
         let object = Object {
             content_type: old.map_or(CONTENT_TYPE, |old| &old.content_type).to_owned(),
             bytes: sum.to_string().into(),
             expires_at: old.and_then(|old| old.expires_at),
         };
-        let write = Write {
+        Write {
             ttl: self.ttl.filter(|_| old.is_none()),
             keeps_deadline: old.is_some(),
             condition: Some(match &found.etag {
@@ -84,8 +142,7 @@ impl Increment {
                 None => Precondition::Absent,
             }),
             ..Write::replacing(self.key.clone(), Some(object), self.quorum)
-        };
-        Ok((write, sum))
+        }
     }
 
     /// Returns the error for an increment whose every attempt lost against another write.

@@ -2,8 +2,8 @@
 
 use std::ops::RangeInclusive;
 
+use super::cursor::CURSOR_MARK;
 use super::error::in_range;
-use super::ordered::CURSOR_MARK;
 use super::{ApiError, ApiResult, Code, Object, Quorum, check_key};
 use crate::store::protocol::layout::Placement;
 
@@ -12,6 +12,9 @@ const DEFAULT_KEYS: u32 = 1000;
 const RESPONSE_BYTES_MAX: usize = 1 << 20;
 /// Roughly the size of an entry's field names and punctuation in JSON.
 const ENTRY_SYNTAX_BYTES: usize = 64;
+/// The factor by which a scan's surplus grows with each short page, and the most that it reaches.
+const SURPLUS_GROWTH: usize = 16;
+const SURPLUS_MAX: usize = 10_000;
 
 /// A request for a bounded part of a store's keys.
 #[derive(Clone, Debug)]
@@ -31,6 +34,8 @@ pub struct Scan {
     pub content: Content,
     /// The number of replicas that must answer for each key.
     pub quorum: Quorum,
+    /// How many keys to examine beyond `limit`, because earlier pages came short.
+    surplus: usize,
 }
 
 /// How much a scan depends on the byte order of its keys.
@@ -38,7 +43,7 @@ pub struct Scan {
 pub enum Order {
     /// The store uses the order in which it keeps its records, which is fastest for reading them all.
     Stored,
-    /// Byte order if the store has it.
+    /// Byte order if the store keeps its keys so.
     Preferred,
     /// Byte order, or else an error.
     Required,
@@ -127,7 +132,15 @@ impl Scan {
             limit: usize::MAX,
             content: Content::Values,
             quorum,
+            surplus: 0,
         }
+    }
+
+    /// Returns how many keys an ordered page may examine. It exceeds the limit where keys turn out to
+    /// have expired, so that a small limit does not pass them one round at a time.
+    #[must_use]
+    pub const fn window(&self) -> usize {
+        self.limit.saturating_add(self.surplus)
     }
 
     /// Returns whether to read the next page in byte order. `obstacle` is the reason that the store
@@ -146,6 +159,17 @@ impl Scan {
         }
     }
 
+    /// Returns whether a store that has to sort its keys must do so. Without bounds, it does only if
+    /// the client asked, because a gateway of release 0.2.0 cannot continue an ordered listing.
+    #[must_use]
+    pub fn requires_order(&self) -> bool {
+        let began_ordered = self
+            .cursor
+            .as_ref()
+            .is_some_and(|at| at.starts_with(CURSOR_MARK));
+        self.order == Order::Required || (self.order == Order::Preferred && began_ordered)
+    }
+
     /// Returns the number of nodes that must answer for each token.
     pub(super) fn replicas_needed(&self, placement: &Placement) -> ApiResult<u32> {
         let quorum = self.quorum.options().quorum_config(placement.sizes);
@@ -157,6 +181,7 @@ impl Scan {
     pub fn advance(&mut self, page: &Page) -> bool {
         self.cursor.clone_from(&page.cursor);
         self.limit = self.limit.saturating_sub(page.entries.len());
+        self.surplus = (self.surplus.max(1) * SURPLUS_GROWTH).min(SURPLUS_MAX);
         self.cursor.is_some() && self.limit > 0
     }
 }
@@ -189,6 +214,7 @@ impl Listing {
                 Content::Keys
             },
             quorum: arguments.quorum,
+            surplus: 0,
         };
         Ok(Self {
             scan,
@@ -229,7 +255,11 @@ impl Listing {
 
     /// Returns the entries, and a cursor if the listing continues on another page.
     #[must_use]
-    pub fn finish(self) -> (Vec<Entry>, Option<String>) {
+    pub fn finish(mut self) -> (Vec<Entry>, Option<String>) {
+        // A listing that fits in one response is then in order on every store.
+        if self.scan.order == Order::Preferred {
+            self.entries.sort_by(|one, other| one.key.cmp(&other.key));
+        }
         (self.entries, self.scan.cursor)
     }
 }

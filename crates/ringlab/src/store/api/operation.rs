@@ -62,6 +62,8 @@ pub struct Write {
     /// Whether the object has the deadline of the value that it replaces. A store that cannot report
     /// deadlines exactly should then keep its own.
     pub keeps_deadline: bool,
+    /// Whether the write only moves a deadline, as that of a [`Touch`](super::Touch) does.
+    pub(super) is_renewal: bool,
     /// Never set with `context`: a conditional write replaces all the versions that it checked.
     pub condition: Option<Precondition>,
     /// The quorums of the write, and of its read.
@@ -69,7 +71,7 @@ pub struct Write {
 }
 
 /// Per-request overrides of the cluster's R and W.
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub struct Quorum {
     /// Replicas that must answer a read, from 1 to N.
@@ -118,6 +120,7 @@ impl Arguments {
             object: self.value.map(object).transpose()?,
             ttl: lifetime(self.ttl)?,
             keeps_deadline: false,
+            is_renewal: false,
             condition: conditions.of_write(self.context.as_deref())?,
             context: self.context,
             quorum: self.quorum,
@@ -174,6 +177,7 @@ impl Write {
             context: None,
             ttl: None,
             keeps_deadline: false,
+            is_renewal: false,
             condition: None,
             quorum,
         }

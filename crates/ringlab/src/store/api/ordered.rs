@@ -7,11 +7,9 @@
 //!    second round.
 
 use std::collections::BTreeMap;
+use std::mem::take;
 
-use base64::Engine;
-use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-
-use super::scan::{Presentation, SLICE_BYTES, check_coverage, intact_tokens, invalid_cursor};
+use super::scan::{Presentation, SLICE_BYTES, check_coverage, intact_tokens};
 use super::{ApiResult, Code, Page, Scan};
 use crate::ring::NodeId;
 use crate::store::model::pair::Key;
@@ -20,9 +18,6 @@ use crate::store::node::{Node, held_ranges};
 use crate::store::protocol::layout::Placement;
 use crate::store::storage::disk::Disk;
 use crate::store::storage::{KeyRange, OrderedRecords, RangeSet, StorageEngine, boundary};
-
-/// Starts the cursor of an ordered listing. The cursors of other scans are hexadecimal.
-pub(super) const CURSOR_MARK: char = 'k';
 
 /// The reading of one page under one placement.
 #[derive(Debug)]
@@ -88,26 +83,12 @@ impl<'a> OrderedPlan<'a> {
     ///
     /// Fails if the cursor or the quorum is invalid.
     pub fn new(scan: &'a Scan, version: u64, placement: &'a Placement) -> ApiResult<Self> {
-        let mut range = KeyRange {
-            start: scan.prefix.clone(),
-            end: prefix_end(&scan.prefix),
-            reverse: scan.bounds.reverse,
-        };
-        range.raise_start(scan.bounds.start.clone().unwrap_or_default());
-        if let Some(end) = &scan.bounds.end {
-            range.lower_end(end.clone());
-        }
-        if let Some(cursor) = &scan.cursor {
-            let rest = cursor.strip_prefix(CURSOR_MARK);
-            let rest = rest.and_then(|text| URL_SAFE_NO_PAD.decode(text).ok());
-            range.skip_to([scan.prefix.clone(), rest.ok_or_else(invalid_cursor)?].concat());
-        }
         Ok(Self {
             scan,
             version,
             placement,
             needed: scan.replicas_needed(placement)?,
-            range,
+            range: scan.range()?,
             has_more: false,
             answered: BTreeMap::new(),
             candidates: BTreeMap::new(),
@@ -117,7 +98,7 @@ impl<'a> OrderedPlan<'a> {
     /// Returns the requests of the first round. Pass each answer to [`Self::add_slice`].
     #[must_use]
     pub fn requests(&self) -> Vec<(NodeId, IndexRequest)> {
-        let limit = u32::try_from(self.scan.limit).unwrap_or(u32::MAX);
+        let limit = u32::try_from(self.scan.window()).unwrap_or(u32::MAX);
         let selection = Selection::First(self.range.clone(), limit);
         let owners = held_ranges(&self.placement.ring, self.placement.sizes.replication);
         let request = |(id, tokens)| (id, self.request(tokens, selection.clone()));
@@ -177,33 +158,38 @@ impl<'a> OrderedPlan<'a> {
     ///
     /// Fails with [`Code::QuorumUnreachable`] if too few nodes answered for some token, or with
     /// another code if a value cannot be decoded.
-    pub fn finish(self, presentation: Presentation) -> ApiResult<Page> {
+    pub fn finish(mut self, presentation: Presentation) -> ApiResult<Page> {
         let all = RangeSet::default().complement();
-        check_coverage(&all, self.needed, self.answered.into_values())?;
+        check_coverage(&all, self.needed, take(&mut self.answered).into_values())?;
         let mut entries = Vec::new();
-        for Candidate { key, record, .. } in self.candidates.into_values() {
+        for Candidate { key, record, .. } in take(&mut self.candidates).into_values() {
             entries.extend(presentation.entry(&key, record, self.scan.content)?);
         }
-        let mut stop = self.range.end.unwrap_or_default();
         if self.range.reverse {
             entries.reverse();
-            stop = self.range.start;
         }
-        // The cursor omits the prefix, which the next request repeats.
-        let rest = stop.strip_prefix(&self.scan.prefix[..]);
-        let rest = rest.filter(|_| self.has_more);
-        let cursor = rest.map(|rest| format!("{CURSOR_MARK}{}", URL_SAFE_NO_PAD.encode(rest)));
+        if let Some([last, next, ..]) = entries.get(self.scan.limit.saturating_sub(1)..) {
+            self.stop_at(boundary(&last.key, &next.key));
+            entries.truncate(self.scan.limit);
+        }
+        let stop = match self.range.reverse {
+            true => self.range.start,
+            false => self.range.end.unwrap_or_default(),
+        };
+        let has_checksum = presentation.deployment.is_one_process();
+        let cursor = (self.has_more && stop.starts_with(&self.scan.prefix))
+            .then(|| self.scan.cursor_at(Some(&stop), has_checksum));
         Ok(Page { entries, cursor })
     }
 
-    /// Drops the keys beyond the page's end or its limit.
+    /// Drops the keys beyond the page's end or its window.
     fn cut_to_page(&mut self) {
         let mut keys = Vec::from_iter(self.candidates.keys());
         keys.retain(|key| self.range.contains(key));
         if self.range.reverse {
             keys.reverse();
         }
-        if let Some([last, next, ..]) = keys.get(self.scan.limit.saturating_sub(1)..) {
+        if let Some([last, next, ..]) = keys.get(self.scan.window().saturating_sub(1)..) {
             self.stop_at(boundary(last, next));
         }
         self.candidates.retain(|key, _| self.range.contains(key));
@@ -269,10 +255,4 @@ impl IndexRequest {
             boundary: found.boundary,
         }))
     }
-}
-
-/// Returns the lowest bytes above every key that starts with `prefix`, if there are any.
-fn prefix_end(prefix: &[u8]) -> Option<Vec<u8>> {
-    let last = prefix.iter().rposition(|&byte| byte < u8::MAX)?;
-    Some([&prefix[..last], &[prefix[last] + 1]].concat())
 }

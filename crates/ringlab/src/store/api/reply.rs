@@ -15,14 +15,16 @@ pub struct Versions {
     pub newest: Option<Object>,
 }
 
-/// What a further write of the key can send. Both are `None` if siblings remain, which that write
-/// would replace without the writer having seen them.
+/// The result of a write. It has no context and no entity tag if siblings remain, which a further
+/// write would replace without the writer having seen them.
 #[derive(Debug, Default)]
 pub struct Written {
     /// The causal context that a later write sends to replace this one.
     pub context: Option<String>,
     /// Without quotes. `None` after a delete.
     pub etag: Option<String>,
+    /// The stored value's deadline in Unix milliseconds, if it has one and the store reports it.
+    pub expires_at: Option<u64>,
 }
 
 /// The response to an operation that did not fail.

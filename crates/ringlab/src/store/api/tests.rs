@@ -13,6 +13,12 @@ fn object(content_type: &str, bytes: impl Into<Vec<u8>>, expires_at: Option<u64>
     Object::new(content_type.to_owned(), bytes.into().into(), expires_at).unwrap()
 }
 
+fn dot(node: u32, counter: u64) -> Dot {
+    let node = NodeId(node);
+    let actor = Actor { node, since: 0 };
+    Dot { actor, counter }
+}
+
 #[test]
 fn equal_siblings_merge_and_keep_the_latest_deadline() {
     let merged = Object::distinct(vec![
@@ -58,13 +64,6 @@ fn a_deferred_read_defers_the_later_operations_on_its_key() {
 
 /// Increments a key whose values were each written after reading the given number of earlier ones.
 fn increment_siblings(values: &[(&str, u64)]) -> Result<i64, Code> {
-    let dot = |node, counter| Dot {
-        actor: Actor {
-            node: NodeId(node),
-            since: 0,
-        },
-        counter,
-    };
     let mut record = Siblings::default();
     for (node, &(text, seen)) in (1..).zip(values) {
         let mut context = VersionVector::default();
@@ -123,4 +122,182 @@ fn a_listing_skips_keys_that_no_request_can_name_and_stops_at_its_size() {
     while listing.add(page(KEY_BYTES_MAX)) {}
     let (keys, cursor) = listing.finish();
     assert_eq!((keys.len(), cursor.as_deref()), (64, Some("next")));
+}
+
+#[test]
+fn combined_increments_each_get_their_sum_and_the_first_sets_the_lifetime() {
+    let most = *Increment::RANGE.end();
+    let increments = [(2, Some(60)), (most, Some(70)), (-5, None)]
+        .map(|(by, ttl)| Increment::new(b"hits".into(), Some(by), ttl, Quorum::default()).unwrap());
+    let missing = Deployment::new(ClusterId(0), true).versions(b"hits", &Siblings::default());
+    let (write, sums) = Increment::apply_all(&increments, &missing.unwrap()).unwrap();
+    let sums = sums.into_iter().map(|sum| sum.map_err(|error| error.code));
+    assert_eq!(Vec::from_iter(sums), [Ok(2), Err(Code::Overflow), Ok(-3)]);
+    let write = write.unwrap();
+    assert_eq!(write.ttl.map(|ttl| ttl.as_secs()), Some(60));
+    assert_eq!(write.object.unwrap().bytes, "-3");
+}
+
+#[test]
+fn a_renewal_ends_with_the_value_that_it_renews() {
+    let put = |text| object("", text, None).encode().ok();
+    let renewal = |deadline| object("", "ada", Some(deadline)).encode_as(true).ok();
+    let after = |record: &Siblings, node, value| {
+        let mut next = record.clone();
+        next.write(dot(node, 1), record.context(), value);
+        next
+    };
+    let session = after(&Siblings::default(), 1, put("ada"));
+    let (failed, renewed) = (
+        after(&session, 2, renewal(50)),
+        after(&session, 3, renewal(60)),
+    );
+    let deleted = after(&session, 4, None);
+    let replaced = after(&session, 4, put("ben"));
+    for (one, other, expected) in [
+        (&failed, &deleted, None),
+        (&failed, &after(&renewed, 4, None), None),
+        (&failed, &replaced, Some(object("", "ben", None))),
+        (&failed, &renewed, Some(object("", "ada", Some(60)))),
+        // A failed delete does not end a session that has been renewed twice since.
+        (
+            &deleted,
+            &after(&renewed, 5, renewal(70)),
+            Some(object("", "ada", Some(70))),
+        ),
+    ] {
+        let mut record = one.clone();
+        record.join(other);
+        record.expire(0);
+        let found = Object::decode_all(record.values()).unwrap();
+        assert_eq!(found, Vec::from_iter(expected));
+    }
+
+    let mut record = after(&session, 9, renewal(50));
+    record.join(&deleted);
+    assert_eq!(record.last_writer_wins().values().count(), 0);
+}
+
+#[test]
+fn reads_renewals_as_they_are_stored() {
+    for (stored, content_type) in [
+        (&b"\xF5RL\x03\x00ada"[..], ""),
+        (b"\xF5RL\x03\x03a/bada", "a/b"),
+    ] {
+        let expected = object(content_type, "ada", None);
+        assert_eq!(expected.encode_as(true).unwrap().bytes(), stored);
+        assert_eq!(Object::decode(stored.into(), None), Ok(expected));
+    }
+}
+
+#[test]
+fn a_cursor_is_refused_with_another_prefix_unless_it_has_the_form_of_0_2_0() {
+    let scan = |prefix: &str, cursor: &str| {
+        let mut scan = Scan::new(prefix.into(), Quorum::default());
+        scan.cursor = Some(cursor.to_owned());
+        scan
+    };
+    let cursor = scan("a:", "").cursor_at(Some(b"a:tea"), true);
+    assert_eq!(scan("a:", &cursor).position(), Ok(Some(b"a:tea".into())));
+    let refused = scan("b:", &cursor).position().unwrap_err();
+    assert!(refused.message.contains("another prefix"));
+    assert_eq!(scan("a:", "").cursor_at(Some(b"a:tea"), false), "kdGVh");
+    assert_eq!(scan("b:", "kdGVh").position(), Ok(Some(b"b:tea".into())));
+}
+
+#[test]
+fn a_limit_of_one_passes_ten_thousand_expired_keys_in_five_rounds() {
+    let mut scan = Scan::new(Vec::new(), Quorum::default());
+    scan.limit = 1;
+    let mut examined = 0;
+    for _ in 0..5 {
+        examined += scan.window();
+        let (entries, cursor) = (Vec::new(), Some("next".to_owned()));
+        assert!(scan.advance(&Page { entries, cursor }));
+    }
+    assert!(examined > 10_000, "{examined}");
+}
+
+/// Lists `store` page by page, with a new scan whenever the keys that fit in `bytes` run out.
+fn list_sorted(store: &[Vec<u8>], mut scan: Scan, limit: usize, bytes: usize) -> Vec<Vec<u8>> {
+    let (mut listed, mut sorted) = (Vec::new(), None::<SortedKeys>);
+    loop {
+        if !sorted
+            .as_ref()
+            .is_some_and(|keys| keys.serves(&scan).unwrap())
+        {
+            let keys = sorted.insert(SortedKeys::new(&scan).unwrap());
+            scan.cursor = Some(SortedKeys::cursor_in_place(&scan).unwrap());
+            for key in store.iter().chain(store) {
+                keys.offer(key.clone()).unwrap();
+                keys.shrink_to(bytes);
+            }
+            assert!(keys.serves(&scan).unwrap());
+        }
+        let (keys, cursor) = sorted.as_ref().unwrap().page(&scan, limit).unwrap();
+        assert!(keys.len() <= limit);
+        listed.extend(keys);
+        match cursor {
+            None => return listed,
+            cursor => scan.cursor = cursor,
+        }
+    }
+}
+
+#[test]
+fn sorted_keys_list_like_a_sorted_store_in_any_memory() {
+    let letters = [b'a', 0xFF, 0];
+    let mut store = Vec::from_iter(letters.map(|letter| vec![letter]));
+    for index in 0..12 {
+        store.extend(letters.map(|letter| [&store[index][..], &[letter]].concat()));
+    }
+    let ranges = [
+        (&b""[..], None, None),
+        (b"\xFF", None, None),
+        (b"a", Some(&b"a\0a"[..]), Some(&b"a\xFF"[..])),
+        (b"", Some(b"b"), Some(b"a")),
+    ];
+    for (prefix, start, end) in ranges {
+        let is_listed = |key: &&Vec<u8>| {
+            let is_within = Some(&key[..]) >= start && end.is_none_or(|end| key[..] < *end);
+            key.starts_with(prefix) && is_within
+        };
+        let mut expected = Vec::from_iter(store.iter().filter(is_listed).cloned());
+        expected.sort();
+        for reverse in [false, true] {
+            let mut scan = Scan::new(prefix.into(), Quorum::default());
+            let (start, end) = (start.map(Vec::from), end.map(Vec::from));
+            scan.bounds = Bounds {
+                start,
+                end,
+                reverse,
+            };
+            for (limit, bytes) in [
+                (1, 0),
+                (2, 300),
+                (5, 300),
+                (3, usize::MAX),
+                (99, usize::MAX),
+            ] {
+                let listed = list_sorted(&store, scan.clone(), limit, bytes);
+                assert_eq!(listed, expected, "{scan:?}, {limit} keys, {bytes} bytes");
+            }
+            expected.reverse();
+        }
+    }
+}
+
+#[test]
+fn sorted_keys_stay_within_their_memory_and_refuse_a_listing_over_the_limit() {
+    let mut sorted = SortedKeys::new(&Scan::new(Vec::new(), Quorum::default())).unwrap();
+    let key = |index: usize| [&index.to_be_bytes()[..], &[0; KEY_BYTES_MAX - 56]].concat();
+    let count = SortedKeys::MATCHED_BYTES_MAX / KEY_BYTES_MAX;
+    for index in 0..count {
+        sorted.offer(key(index)).unwrap();
+    }
+    assert_eq!(sorted.bytes(), SortedKeys::BYTES_MAX);
+    assert_eq!(
+        sorted.offer(key(count)).unwrap_err().code,
+        Code::Unsupported
+    );
 }

@@ -17,7 +17,8 @@ use crate::store::protocol::Record;
 
 /// The state of a key that has no value.
 const MISSING: &str = "none";
-const DEFAULT_WAIT_MILLIS: u32 = 25_000;
+/// Some proxies end a request after 15 seconds.
+const DEFAULT_WAIT_MILLIS: u32 = 10_000;
 /// The pause between reads of a value that has expired by the driver's clock, but not the store's.
 const OVERDUE_INTERVAL: Duration = Duration::from_millis(250);
 

@@ -26,6 +26,7 @@ pub(super) fn request(operation: &OperationSummary) -> String {
         OperationKind::Delete => "delete".to_owned(),
         OperationKind::List => "list".to_owned(),
         OperationKind::Increment => format!("increment by {}", operation.value),
+        OperationKind::Touch => "touch".to_owned(),
         OperationKind::Watch => "watch".to_owned(),
         _ => "get".to_owned(),
     };
@@ -85,6 +86,7 @@ fn outcome(operation: &OperationSummary) -> (String, Tone) {
         _ if operation.is_unchanged => "No change.".to_owned(),
         OperationKind::Get | OperationKind::Watch => format!("Read {}.", found(operation)),
         OperationKind::List => format!("Found {}.", plural(operation.listed.into(), "key", "keys")),
+        OperationKind::Touch if operation.expires_at.is_none() => "Found no value.".to_owned(),
         _ if replaced.is_empty() => "Stored.".to_owned(),
         _ if !is_lost => format!("Stored, replacing {replaced}."),
         _ if operation.lost == operation.replaced => {
@@ -123,6 +125,7 @@ pub(super) fn lost_update(
 ) -> [String; 3] {
     let wrote = |write: &OperationSummary| match write.kind {
         OperationKind::Put => format!("wrote {}", value(&write.value)),
+        OperationKind::Touch => "moved the deadline".to_owned(),
         OperationKind::Increment => format!("added {}", write.value),
         _ => "deleted the key".to_owned(),
     };

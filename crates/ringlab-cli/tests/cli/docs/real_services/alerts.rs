@@ -12,6 +12,7 @@ use crate::support::{Server, wait_until};
 /// How long each state lasts. It exceeds the longest `for` of a rule.
 const MINUTES: u32 = 7 * 60;
 const BATCH: &str = r#"{"operations":[{"op":"put","key":"k","value":"eA=="}]}"#;
+const INCREMENT: &str = r#"{"key":"k"}"#;
 
 /// Metrics whose values are replaced, each with promtool's notation for a start and a step.
 type Overrides = &'static [(&'static str, &'static str)];
@@ -106,6 +107,10 @@ fn each_alert_fires_for_its_own_cause_and_none_on_a_healthy_cluster() {
         (&[(DISK, "80+0"), (FREE, "20+0")], &[]),
         (&[(DISK, "81+0"), (FREE, "19+0")], &["RinglabDiskFilling"]),
         (&[("ringlab_warnings", "1+0")], &["RinglabWarning"]),
+        (
+            &[("ringlab_limit_refusals_total", "0+1")],
+            &["RinglabLimitReached"],
+        ),
         (&[CHANGING, REPAIRING], &["RinglabChangeStuck"]),
         (&[REPAIRING], &["RinglabRepairStuck"]),
         (&[REPAIRING, (REPAIRED, "0+60")], &[]),
@@ -130,6 +135,7 @@ fn failures_fire_an_alert_on_every_route_and_inside_batches() {
         ("GET", "/v1/keys/k", "", &[][..]),
         ("PUT", "/v1/keys/k", "x", &["RinglabErrors"]),
         ("POST", "/v1/batch", BATCH, &["RinglabErrors"]),
+        ("POST", "/v1/increment", INCREMENT, &["RinglabErrors"]),
         ("POST", "/client/put/k", "value=x", &["RinglabErrors"]),
         ("POST", "/coordinator/k", "value=x", &["RinglabErrors"]),
     ] {

@@ -1,0 +1,206 @@
+//! Counted resources that requests share, and the part of one that a single user may take.
+
+use std::collections::HashMap;
+use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::time::Duration;
+
+use ringlab::ring::hash::Token;
+use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use tokio::time::timeout;
+
+use crate::api_error::{ApiError, ApiResult, Code};
+
+/// How long a request waits for a permit.
+const WAIT_MAX: Duration = Duration::from_secs(5);
+/// The number of keys below which a [`KeyLimit`] does not look for unused ones.
+const SWEEP_KEYS_MIN: usize = 256;
+
+/// Some units of a limit, which are returned on drop.
+pub(crate) type Permit = OwnedSemaphorePermit;
+
+/// Returns how much of `capacity` one key, or the read token, may use: three quarters.
+pub(crate) const fn share_of(capacity: usize) -> usize {
+    match capacity {
+        0 | 1 => capacity,
+        _ => capacity - capacity.div_ceil(4),
+    }
+}
+
+/// The state of a limit, for the metrics.
+pub(crate) struct Usage {
+    pub(crate) name: &'static str,
+    pub(crate) used: usize,
+    pub(crate) capacity: usize,
+    /// `None` if they are not counted.
+    pub(crate) refusals: Option<u64>,
+}
+
+impl Usage {
+    pub(crate) fn of(name: &'static str, free: &Semaphore, capacity: usize) -> Self {
+        Self {
+            name,
+            used: capacity - free.available_permits(),
+            capacity,
+            refusals: None,
+        }
+    }
+}
+
+/// What [`Limit`] and [`KeyLimit`] have in common.
+struct Rule {
+    name: &'static str,
+    capacity: usize,
+    /// The cause and the remedy of a refusal.
+    message: &'static str,
+    refusals: AtomicU64,
+}
+
+/// A number of units for all requests together.
+pub(crate) struct Limit {
+    rule: Rule,
+    free: Arc<Semaphore>,
+}
+
+/// The same number of units for each key.
+pub(crate) struct KeyLimit {
+    rule: Rule,
+    keys: Mutex<Keys>,
+}
+
+#[derive(Default)]
+struct Keys {
+    /// A semaphore lives as long as its permits and waiters.
+    free: HashMap<Token, Weak<Semaphore>>,
+    /// The size at which the entries of the others are next removed.
+    sweep_at: usize,
+}
+
+impl Rule {
+    fn new(name: &'static str, capacity: usize, message: &'static str) -> Self {
+        Self {
+            name,
+            capacity: capacity.min(Semaphore::MAX_PERMITS),
+            message,
+            refusals: AtomicU64::new(0),
+        }
+    }
+
+    fn try_take(&self, free: Arc<Semaphore>, units: usize) -> ApiResult<Permit> {
+        let permit = free.try_acquire_many_owned(u32::try_from(units).unwrap_or(u32::MAX));
+        permit.map_err(|_| self.refuse())
+    }
+
+    async fn wait(&self, free: Arc<Semaphore>) -> ApiResult<Permit> {
+        if let Ok(permit) = free.clone().try_acquire_owned() {
+            return Ok(permit);
+        }
+        match timeout(WAIT_MAX, free.acquire_owned()).await {
+            Ok(Ok(permit)) => Ok(permit),
+            _ => Err(self.refuse()),
+        }
+    }
+
+    fn refuse(&self) -> ApiError {
+        self.refusals.fetch_add(1, Relaxed);
+        Code::Overloaded.error(self.message)
+    }
+
+    fn usage(&self, free: usize) -> Usage {
+        Usage {
+            name: self.name,
+            used: self.capacity - free,
+            capacity: self.capacity,
+            refusals: Some(self.refusals.load(Relaxed)),
+        }
+    }
+}
+
+impl Limit {
+    pub(crate) fn new(name: &'static str, capacity: usize, message: &'static str) -> Self {
+        let rule = Rule::new(name, capacity, message);
+        let free = Arc::new(Semaphore::new(rule.capacity));
+        Self { rule, free }
+    }
+
+    pub(crate) fn try_take(&self, units: usize) -> ApiResult<Permit> {
+        self.rule.try_take(self.free.clone(), units)
+    }
+
+    /// Waits a while for one unit. Requests get theirs in the order in which they asked.
+    pub(crate) async fn wait(&self) -> ApiResult<Permit> {
+        self.rule.wait(self.free.clone()).await
+    }
+
+    pub(crate) fn usage(&self) -> Usage {
+        self.rule.usage(self.free.available_permits())
+    }
+}
+
+impl KeyLimit {
+    pub(crate) fn new(name: &'static str, capacity: usize, message: &'static str) -> Self {
+        Self {
+            rule: Rule::new(name, capacity, message),
+            keys: Mutex::default(),
+        }
+    }
+
+    pub(crate) fn try_take(&self, key: Token, units: usize) -> ApiResult<Permit> {
+        self.rule.try_take(self.free(key), units)
+    }
+
+    /// Like [`Limit::wait`].
+    pub(crate) async fn wait(&self, key: Token) -> ApiResult<Permit> {
+        self.rule.wait(self.free(key)).await
+    }
+
+    /// Returns the usage of the busiest key.
+    pub(crate) fn usage(&self) -> Usage {
+        let keys = self.keys();
+        let in_use = keys.free.values().filter_map(Weak::upgrade);
+        let least = in_use.map(|free| free.available_permits()).min();
+        self.rule.usage(least.unwrap_or(self.rule.capacity))
+    }
+
+    fn free(&self, key: Token) -> Arc<Semaphore> {
+        let keys = &mut *self.keys();
+        if keys.free.len() >= keys.sweep_at {
+            keys.free.retain(|_, free| free.strong_count() > 0);
+            keys.sweep_at = SWEEP_KEYS_MIN.max(2 * keys.free.len());
+        }
+        let entry = keys.free.entry(key).or_default();
+        entry.upgrade().unwrap_or_else(|| {
+            let free = Arc::new(Semaphore::new(self.rule.capacity));
+            *entry = Arc::downgrade(&free);
+            free
+        })
+    }
+
+    fn keys(&self) -> MutexGuard<'_, Keys> {
+        self.keys.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_share_leaves_something_of_any_capacity_above_one() {
+        assert_eq!([0, 1, 2, 3, 4, 1024].map(share_of), [0, 1, 1, 2, 3, 768]);
+    }
+
+    #[test]
+    fn each_key_has_its_own_units_and_unused_keys_are_forgotten() {
+        let limit = KeyLimit::new("test", 2, "full");
+        let held = limit.try_take(Token(0), 2).unwrap();
+        for key in 1..10_000 {
+            drop(limit.try_take(Token(key), 2).unwrap());
+        }
+        assert!(limit.keys().free.len() <= SWEEP_KEYS_MIN);
+        assert!(limit.try_take(Token(0), 1).is_err());
+        assert_eq!((limit.usage().used, limit.usage().refusals), (2, Some(1)));
+        drop(held);
+        assert_eq!(limit.usage().used, 0);
+    }
+}

@@ -1,0 +1,135 @@
+//! A store as its users share it, so that one busy key cannot stall the others.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures_util::future::BoxFuture;
+use ringlab::ring::hash::token;
+use ringlab::store::api::{
+    Counted, Increment, Page, Quorum, REQUESTS_MAX, Scan, Touch, Versions, Write, Written,
+};
+
+use super::combiner::Combiner;
+use super::{Backend, Counts, KeyLimit, KeySizes, KeyState, Usage, WriteReport};
+use crate::api_error::ApiResult;
+
+/// Maximum number of one key's reads and writes in the store at once.
+const KEY_OPERATIONS_MAX: usize = REQUESTS_MAX / 4;
+
+/// Increments share a write if their keys and quorums are equal.
+type Increments = Combiner<(Vec<u8>, Quorum), Increment, Counted>;
+/// Touches share one if their lifetimes are equal too.
+type Touches = Combiner<(Vec<u8>, Quorum, Duration), Touch, Option<u64>>;
+
+/// A [`Backend`] that limits each key's operations in progress, and combines those that would
+/// otherwise run one at a time.
+pub(crate) struct Shared {
+    store: Arc<dyn Backend>,
+    operations: KeyLimit,
+    increments: Arc<Increments>,
+    touches: Arc<Touches>,
+}
+
+impl Shared {
+    pub(crate) fn new(store: Arc<dyn Backend>) -> Arc<Self> {
+        let message = "earlier requests for this key have not finished; try again later";
+        Arc::new(Self {
+            store,
+            operations: KeyLimit::new("key_operations", KEY_OPERATIONS_MAX, message),
+            increments: Combiner::new(),
+            touches: Combiner::new(),
+        })
+    }
+
+    /// Adds to a counter, in one write with the other increments that wait for it.
+    pub(crate) async fn increment(&self, increment: Increment) -> ApiResult<Counted> {
+        let queue = (increment.key().to_vec(), increment.quorum());
+        let store = self.store.clone();
+        let run = move |group: Vec<Increment>| {
+            let store = store.clone();
+            async move { store.increment_all(&group).await }
+        };
+        self.increments.submit(queue, increment, run).await
+    }
+
+    /// Moves a value's deadline and returns the new one, or `None` if the key is missing.
+    pub(crate) async fn touch(&self, touch: Touch) -> ApiResult<Option<u64>> {
+        let queue = (touch.key().to_vec(), touch.quorum(), touch.ttl());
+        let store = self.store.clone();
+        let run = move |group: Vec<Touch>| {
+            let store = store.clone();
+            async move { Ok(vec![store.renew(&group[0]).await; group.len()]) }
+        };
+        self.touches.submit(queue, touch, run).await
+    }
+}
+
+impl Backend for Shared {
+    fn read<'a>(&'a self, key: &'a [u8], quorum: Quorum) -> BoxFuture<'a, ApiResult<Versions>> {
+        Box::pin(async move {
+            let _slot = self.operations.wait(token(key)).await?;
+            self.store.read(key, quorum).await
+        })
+    }
+
+    fn write<'a>(&'a self, write: &'a Write) -> BoxFuture<'a, ApiResult<Written>> {
+        Box::pin(async move {
+            let _slot = self.operations.wait(token(&write.key)).await?;
+            self.store.write(write).await
+        })
+    }
+
+    fn usage(&self) -> Vec<Usage> {
+        let mut usage = self.store.usage();
+        usage.push(self.operations.usage());
+        usage
+    }
+
+    fn read_monotonic<'a>(&'a self, key: &'a [u8]) -> BoxFuture<'a, ApiResult<Versions>> {
+        self.store.read_monotonic(key)
+    }
+
+    fn read_state<'a>(&'a self, key: &'a [u8]) -> BoxFuture<'a, ApiResult<KeyState>> {
+        self.store.read_state(key)
+    }
+
+    fn follow_writes<'a>(&'a self, report: WriteReport<'a>) -> BoxFuture<'a, ()> {
+        self.store.follow_writes(report)
+    }
+
+    fn write_all<'a>(&'a self, writes: Vec<&'a Write>) -> BoxFuture<'a, Vec<ApiResult<Written>>> {
+        self.store.write_all(writes)
+    }
+
+    fn increment_all<'a>(&'a self, increments: &'a [Increment]) -> BoxFuture<'a, Counts> {
+        self.store.increment_all(increments)
+    }
+
+    fn renew<'a>(&'a self, touch: &'a Touch) -> BoxFuture<'a, ApiResult<Option<u64>>> {
+        self.store.renew(touch)
+    }
+
+    fn writes_per_slot(&self, value_bytes: usize) -> usize {
+        self.store.writes_per_slot(value_bytes)
+    }
+
+    fn scan<'a>(&'a self, scan: &'a Scan) -> BoxFuture<'a, ApiResult<Page>> {
+        self.store.scan(scan)
+    }
+
+    fn sample(&self, limit: u64) -> BoxFuture<'_, ApiResult<KeySizes>> {
+        self.store.sample(limit)
+    }
+
+    fn keeps_siblings(&self) -> bool {
+        self.store.keeps_siblings()
+    }
+
+    fn estimated_keys(&self) -> u64 {
+        self.store.estimated_keys()
+    }
+
+    fn check_ready(&self) -> ApiResult<()> {
+        self.store.check_ready()
+    }
+}

@@ -1,0 +1,70 @@
+//! Increments and touches, next to other clients of the same keys.
+
+use ringlab_testkit::Node;
+use serde_json::json;
+
+use super::{gateway, put_if};
+
+#[test]
+fn a_plain_number_stays_plain() {
+    for node in [Node::start(&[]), Node::start_oldest(&[])] {
+        let server = gateway(node.url());
+        node.run(("INCRBY", "theirs", 5));
+        for (key, expected) in [("theirs", 6), ("ours", 1)] {
+            let request = json!({"key": key, "ttl": 600});
+            assert_eq!(
+                server.post("/v1/increment", &request).json()["value"],
+                expected
+            );
+            assert_eq!(server.post("/v1/touch", &request).json()["found"], true);
+            assert_eq!(node.query::<i64>(("INCR", key)), expected + 1);
+            assert!((500..=600).contains(&node.query::<i64>(("TTL", key))));
+        }
+        node.run(("RPUSH", "queue", "job"));
+        for path in ["/v1/increment", "/v1/touch"] {
+            let response = server.post(path, &json!({"key": "queue", "ttl": 600}));
+            response.assert_refused(409, "conflict");
+        }
+    }
+}
+
+#[test]
+fn increments_do_not_restore_an_etag_that_has_been_used() {
+    let node = Node::start(&[]);
+    let server = gateway(node.url());
+    let mut used = server.put("a", "5").if_match();
+    for _ in 0..2 {
+        let next = put_if(&server, "a", &used, "5").assert(204).if_match();
+        for by in [1, -1] {
+            server
+                .post("/v1/increment", &json!({"key": "a", "by": by}))
+                .assert(200);
+        }
+        for stale in [&used, &next] {
+            put_if(&server, "a", stale, "9").assert(412);
+        }
+        used = server.get("a").if_match();
+    }
+}
+
+#[test]
+fn counts_beside_the_script_of_83ff498e() {
+    // Release 0.2.0 increments with a read and a conditional write through this script.
+    const SCRIPT: &str = include_str!("../../fixtures/83ff498e/write.lua");
+    let node = Node::start(&[]);
+    let server = gateway(node.url());
+    let increment = || server.post("/v1/increment", &json!({"key": "a"})).json()["value"].take();
+    let etag = || server.get("a").header("etag").unwrap().replace('"', "");
+    let put_as_released = |etag: &str, count: u32| -> u8 {
+        let arguments = ("matches", format!("{count:016x}"), count, "", 0, etag);
+        node.query(("EVAL", SCRIPT, 1, "a", arguments))
+    };
+    assert_eq!(increment(), 1);
+    for count in [2, 5] {
+        let stale = etag();
+        assert_eq!(increment(), count);
+        assert_eq!(put_as_released(&stale, count), 0);
+        assert_ne!(put_as_released(&etag(), count + 1), 0);
+        assert_eq!(increment(), count + 2);
+    }
+}

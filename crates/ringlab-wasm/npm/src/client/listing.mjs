@@ -1,0 +1,77 @@
+// Follows a listing from page to page, and ties the cursors that an application sees to their prefix.
+
+import { ClientError, requestError } from './errors.mjs';
+
+/** @import { ListOptions } from '../client.js' */
+/** @import { Failed, ListQuery, Page, Success } from './transport.js' */
+
+const PAGE_KEYS = 1000;
+/** What an older server, or a gateway over its limit, answers when it is asked for an order. */
+const NO_ORDER_CODES = ['unsupported', 'bad_request'];
+
+/**
+ * Gives the keys of each page, with their values if the query asks for them. They come in byte order, unless the server
+ * refuses that and nothing depends on it.
+ * @param {string} method The one to name in an error.
+ * @param {Omit<ListQuery, 'limit' | 'ordered'>} query
+ * @param {ListOptions} options
+ * @param {(query: ListQuery) => Promise<Page | Failed>} send
+ * @returns {AsyncGenerator<{ items: { key: Uint8Array, found: Success }[], cursor: string | undefined }, void, undefined>}
+ */
+export async function* pages(method, query, { limit: remaining = Infinity, pageSize = PAGE_KEYS }, send) {
+  const needsOrder = Boolean(query.start || query.end || query.reverse) || remaining !== Infinity;
+  let { cursor } = query;
+  let ordered = true;
+  /** @type {Uint8Array} */
+  let lastOrdered = new Uint8Array();
+  while (remaining > 0) {
+    const page = await send({ ...query, ordered, limit: Math.min(pageSize, remaining), cursor });
+    if (page.error) {
+      if (needsOrder || !ordered || !NO_ORDER_CODES.includes(page.error.code)) throw requestError(method, query.prefix, page.error);
+      [ordered, cursor] = [false, undefined];
+      continue;
+    }
+    const items = page.keys.map((key, index) => ({ key, found: page.values?.[index] ?? {} }));
+    if (ordered) lastOrdered = page.keys.at(-1) ?? lastOrdered;
+    yield { items: ordered ? items : items.filter(({ key }) => isAbove(key, lastOrdered)), cursor: page.cursor };
+    if (page.cursor === undefined) return;
+    [cursor, remaining] = [page.cursor, remaining - items.length];
+  }
+}
+
+/**
+ * Not every server can tell which prefix its cursor belongs to, so the client adds a checksum.
+ * @param {string | undefined} cursor
+ * @param {Uint8Array} prefix
+ */
+export function sealCursor(cursor, prefix) {
+  return cursor && `${checksum(prefix)}.${cursor}`;
+}
+
+/**
+ * @param {string | undefined} sealed
+ * @param {Uint8Array} prefix
+ */
+export function openCursor(sealed, prefix) {
+  const seal = `${checksum(prefix)}.`;
+  if (sealed === undefined || sealed.startsWith(seal)) return sealed?.slice(seal.length);
+  throw new ClientError('invalid_argument', 'the cursor belongs to another prefix; repeat that prefix, or omit the cursor');
+}
+
+/**
+ * FNV-1a, as eight hexadecimal digits.
+ * @param {Uint8Array} bytes
+ */
+function checksum(bytes) {
+  const hash = bytes.reduce((sum, byte) => Math.imul(sum ^ byte, 0x0100_0193), 0x811c_9dc5);
+  return (hash >>> 0).toString(16).padStart(8, '0');
+}
+
+/**
+ * @param {Uint8Array} key
+ * @param {Uint8Array} other
+ */
+function isAbove(key, other) {
+  const index = key.findIndex((byte, at) => byte !== other[at]);
+  return index >= 0 && key[index] > (other[index] ?? -1);
+}
