@@ -47,7 +47,7 @@ test('a put does not change the number of keys that Plan says it uses', { tag: '
   await plan.request('Put', 'cart', 'eggs');
   await plan.role('link', 'Plan').click();
   await plan.addNode();
-  await expect(plan.results).toContainText(/Using 1,000 keys from the generator\. Plans leave out.* of 1,000 keys/s);
+  await expect(plan.results).toContainText(/Using 1,000 keys from the generator\..* of 1,000 keys/s);
 });
 
 test('the nodes on one host fail together', { tag: '@long' }, async ({ plan }) => {

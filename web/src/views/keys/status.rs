@@ -11,28 +11,21 @@ use crate::ui::text::plural;
 use crate::ui::widgets::{Notice, Progress, Tone};
 use crate::wire::{LoadOutcome, LoadingState};
 
-const SAMPLE: &str = "the sample of npm package names";
-const SAMPLE_KEYS: u64 = 50_000;
-
-/// Describes the keys that were loaded, which are those that the planner places.
+/// Describes the keys in use.
 pub(crate) fn current(shared: &Shared) -> String {
-    let (Some(spec), Some(stored)) = (&shared.spec, shared.key_count) else {
+    let (Some(spec), Some(keys)) = (&shared.spec, shared.key_count) else {
         return String::new();
     };
     if spec.keys == KeySource::none() {
         return "This cluster started without keys.".to_owned();
     }
-    let (loaded, source) = match &spec.keys {
-        KeySource::Sample => (SAMPLE_KEYS, SAMPLE),
-        KeySource::Own { keys, .. } if spec.keys == KeySource::small_sample() => (*keys, SAMPLE),
-        KeySource::Generated(dataset) => (dataset.keys.into(), "the generator"),
-        KeySource::Own { label, keys } => (*keys, label.as_str()),
+    let source = match &spec.keys {
+        KeySource::Sample => "the sample of npm package names",
+        small if *small == KeySource::small_sample() => "the sample of npm package names",
+        KeySource::Generated(_) => "the generator",
+        KeySource::Own { label, .. } => label,
     };
-    let mut status = format!("Using {} from {source}.", plural(loaded, "key", "keys"));
-    if stored != loaded {
-        status += " Plans leave out the puts and deletes made since.";
-    }
-    status
+    format!("Using {} from {source}.", plural(keys, "key", "keys"))
 }
 
 pub(super) fn view(shared: &Shared, engine: &EngineHandle) -> Html {
