@@ -147,12 +147,14 @@ fn use_tasks(
     results: UseReducerDispatcher<Results>,
 ) -> Callback<Option<Task>> {
     let (engine, dispatch) = (use_engine(), use_dispatch());
-    let latest = use_mut_ref(|| 0);
+    // The latest task's id, and the revision that it was started for. The inputs may change before it replies.
+    let latest = use_mut_ref(|| (0, revision));
     let sender = use_channel::<PlanChannel>({
         let (latest, results) = (latest.clone(), results.clone());
         move |(id, reply)| {
+            let (latest_id, revision) = *latest.borrow();
             match &reply {
-                _ if id != *latest.borrow() => return,
+                _ if id != latest_id => return,
                 Reply::Moves(ListFormat::Csv, file) => {
                     download("keys-to-migrate.csv", "text/csv", file)
                 }
@@ -170,8 +172,8 @@ fn use_tasks(
     });
     let inputs = draft.inputs.clone();
     use_callback(revision, move |task: Option<Task>, _| {
-        *latest.borrow_mut() += 1;
-        let id = *latest.borrow();
+        let id = latest.borrow().0 + 1;
+        latest.replace((id, revision));
         sender.send(&task.map_or(Request::Cancel, |task| Request::Run {
             id,
             inputs: Box::new((*inputs).clone()),
