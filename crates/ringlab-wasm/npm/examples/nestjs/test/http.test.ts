@@ -11,7 +11,8 @@ test('two instances share sessions and a throttler', async (context) => {
   const [first, second] = await Promise.all([0, 1].map(async () => {
     const app = await NestFactory.create<NestExpressApplication>(AppModule, { logger: ['error'] });
     context.after(() => app.close());
-    await app.set('trust proxy', true).listen(0, '127.0.0.1');
+    app.set('trust proxy', true);
+    await app.listen(0, '127.0.0.1');
     return `${await app.getUrl()}/session`;
   }));
   // An address of its own lets the test run again within the throttler's window.
