@@ -248,6 +248,7 @@ fn seeds_that_once_failed_pass() {
         779_045_505,
         898_283_231,
         898_421_965,
+        981_006_000,
     ] {
         // Batches change the timing that these failures depend on.
         let trial = Trial::without_batches(seed);

@@ -99,12 +99,16 @@ impl<D: Disk> Node<D> {
     }
 
     /// Returns whether every acknowledged write in the unreadable block is on a confirmed replica.
+    /// If quorums do not overlap, some may date from W = 1, and the resync reports a possible loss.
     fn is_replaceable(&self) -> bool {
         let (Some(probe), Some(layout)) = (&self.probe, self.layout()) else {
             return false;
         };
         let placements = written_placements(layout);
-        let copies = placements.map(|placement| placement.effective_quorum().min_copies());
+        let copies = placements.map(|placement| {
+            let quorum = placement.effective_quorum();
+            quorum.min_copies().max(quorum.w.min(2))
+        });
         let unconfirmed = probe.unconfirmed.values().cloned();
         self.read_failure().map(|(_, ranges)| ranges) == Some(&probe.ranges)
             && RangeSet::in_at_least(copies.min().unwrap_or(0).max(1), unconfirmed).is_empty()

@@ -45,7 +45,7 @@ impl Problem {
             }
             Self::Unreadable => {
                 "the node keeps the file and retries, so fix the cause; it replaces a bad sector by \
-                 itself once the other replicas have that data"
+                 itself if w is at least 2 and the other replicas have that data"
             }
             Self::AllEmpty => {
                 "every node has lost its data, so none can refill; restore their directories, or stop \
