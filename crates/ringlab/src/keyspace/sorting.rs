@@ -53,8 +53,11 @@ enum Stage {
 
 impl Sorting {
     /// `slots` is scratch space for at least `keys` rows.
-    pub(super) fn new(slots: Vec<Slot>, columns: Columns, keys: u64) -> Self {
+    pub(super) fn new(mut slots: Vec<Slot>, columns: Columns, keys: u64) -> Self {
         let keys = usize::try_from(keys).expect("every key is in memory");
+        // The columns can then reuse the rest of the table, which lowers the peak.
+        slots.truncate(keys);
+        slots.shrink_to_fit();
         let bits = (keys / 8).max(2).ilog2().min(BUCKET_BITS_MAX);
         Self {
             stage: Stage::Count,

@@ -290,8 +290,8 @@ fn sorted_keys_list_like_a_sorted_store_in_any_memory() {
 #[test]
 fn sorted_keys_stay_within_their_memory_and_refuse_a_listing_over_the_limit() {
     let mut sorted = SortedKeys::new(&Scan::new(Vec::new(), Quorum::default())).unwrap();
-    let key = |index: usize| [&index.to_be_bytes()[..], &[0; KEY_BYTES_MAX - 56]].concat();
-    let count = SortedKeys::MATCHED_BYTES_MAX / KEY_BYTES_MAX;
+    let key = |index: u64| [&index.to_be_bytes()[..], &[0; KEY_BYTES_MAX - 56]].concat();
+    let count = (SortedKeys::MATCHED_BYTES_MAX / KEY_BYTES_MAX) as u64;
     for index in 0..count {
         sorted.offer(key(index)).unwrap();
     }
