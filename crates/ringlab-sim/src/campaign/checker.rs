@@ -2,6 +2,7 @@
 //!
 //! Checkers observe events and node state but never modify them, so they do not affect a run.
 
+mod accepted_losses;
 mod acknowledged;
 mod bounds;
 mod clean_reads;
@@ -30,14 +31,14 @@ use ringlab::ring::NodeId;
 use ringlab::ring::hash::Token;
 use ringlab::store::model::pair::Key;
 use ringlab::store::protocol::layout::{Layout, Placement};
-use ringlab::store::storage::RangeSet;
 use ringlab::time::Instant;
 
-use crate::campaign::oracle::Oracle;
+use crate::campaign::oracle::{KeyHistory, Oracle};
 use crate::campaign::settings_bounds::SettingsBounds;
 use crate::campaign::workload::Users;
 use crate::world::cluster::{Cluster, Observed};
 
+pub(crate) use accepted_losses::AcceptedLosses;
 #[doc(hidden)]
 pub use lost_updates::PAIRS_MAX;
 #[doc(hidden)]
@@ -149,9 +150,23 @@ pub struct Violation {
 #[derive(Clone, Debug, Default)]
 pub struct Violations {
     violations: Vec<Violation>,
-    /// In a run that may lose data, the signs of a loss so far, each with its key's token. They
-    /// become violations unless the store warns of that loss.
-    losses: Option<Vec<(Token, Violation)>>,
+    /// In a run that may lose data, the signs of a loss so far. They become violations unless the
+    /// store warns of that loss.
+    losses: Option<Vec<(MissingWrite, Violation)>>,
+}
+
+/// The write whose loss would explain a violation.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct MissingWrite {
+    token: Token,
+    began: Instant,
+}
+
+impl MissingWrite {
+    fn new(key: &Key, began: Instant) -> Self {
+        let token = key.token();
+        Self { token, began }
+    }
 }
 
 /// A read-only view of a run for checkers.
@@ -253,20 +268,29 @@ impl Violations {
         }
     }
 
-    /// Records a violation that the loss of a write to `key` would explain.
-    pub(crate) fn report_loss(&mut self, check: Check, key: &Key, at: Instant, what: String) {
+    /// Records a violation that the loss of `write` would explain.
+    pub(crate) fn report_loss(
+        &mut self,
+        check: Check,
+        write: MissingWrite,
+        at: Instant,
+        what: String,
+    ) {
         match &mut self.losses {
-            Some(losses) => losses.push((key.token(), Violation { check, at, what })),
+            Some(losses) => losses.push((write, Violation { check, at, what })),
             None => self.report(check, at, what),
         }
     }
 
-    /// Turns the losses into violations, except those in the ranges that the store `warned` of (D5).
-    pub(crate) fn reject_silent_losses(&mut self, warned: &RangeSet) {
-        for (token, Violation { check, at, what }) in self.losses.take().into_iter().flatten() {
-            if !warned.contains(token) {
-                self.report(check, at, format!("{what}, and no loss was reported"));
-            }
+    /// Turns the losses into violations, except those of writes that the store `warned` of (D5).
+    pub(crate) fn reject_silent_losses(&mut self, warned: &AcceptedLosses) {
+        for (write, Violation { check, at, what }) in self.losses.take().into_iter().flatten() {
+            let reason = match warned.before(write.token) {
+                Some(before) if write.began < before => continue,
+                Some(_) => "the reported loss is of earlier writes",
+                None => "no loss was reported",
+            };
+            self.report(check, at, format!("{what}, and {reason}"));
         }
     }
 
@@ -282,6 +306,23 @@ impl CheckContext<'_> {
     #[must_use]
     pub fn now(&self) -> Instant {
         self.cluster.now()
+    }
+
+    /// Identifies the write of `key` with this index in its history.
+    fn write(&self, key: &Key, index: usize) -> MissingWrite {
+        let history = self.oracle.history(key);
+        let id = history.and_then(|history| history.writes()[index].request);
+        let request = id.and_then(|id| self.oracle.request(id));
+        MissingWrite::new(key, request.map_or(Instant::ZERO, |request| request.began))
+    }
+
+    /// Identifies the first write that superseded the one with this index, or else that one itself.
+    fn successor(&self, key: &Key, index: usize) -> MissingWrite {
+        let writes = self.oracle.history(key).map_or(&[][..], KeyHistory::writes);
+        let first = writes
+            .iter()
+            .position(|write| write.replaced.contains(index));
+        self.write(key, first.unwrap_or(index))
     }
 
     /// Returns one node's placement, which is the cluster's placement once all nodes agree.

@@ -25,12 +25,13 @@ use ringlab::store::model::pair::Key;
 use ringlab::store::model::settings::Setting;
 use ringlab::store::protocol::Event;
 use ringlab::store::protocol::layout::Stage;
-use ringlab::store::storage::RangeSet;
 use ringlab::time::Instant;
 
 use self::operator::Operator;
 use self::rows::{preloaded_keyspace, row_value};
-use crate::campaign::checker::{self, Check, CheckContext, Invariant, Violation, Violations};
+use crate::campaign::checker::{
+    self, AcceptedLosses, Check, CheckContext, Invariant, Violation, Violations,
+};
 use crate::campaign::fault::{ActiveFault, Fault, NodeIndex};
 use crate::campaign::operation_history::{Guarantees, OperationHistory};
 use crate::campaign::oracle::{KeyHistory, Oracle};
@@ -85,8 +86,7 @@ struct Run<'a> {
     victim: Option<NodeId>,
     /// The nodes that have been wiped or restored, or have lost a log.
     damaged: BTreeSet<NodeId>,
-    /// The ranges in which the operator has accepted a loss of data.
-    accepted_loss: RangeSet,
+    accepted_losses: AcceptedLosses,
     /// The only node whose wall clock may be wrong in this run.
     wrong_clock: Option<NodeId>,
     joiners: Vec<supervision::Joiner>,
@@ -241,7 +241,7 @@ impl<'a> Run<'a> {
             victim: None,
             replacing: Default::default(),
             damaged: BTreeSet::new(),
-            accepted_loss: RangeSet::default(),
+            accepted_losses: AcceptedLosses::default(),
             wrong_clock: None,
             joiners: Vec::new(),
             unexplained_wait: None,
@@ -539,8 +539,8 @@ impl<'a> Run<'a> {
     /// Returns the operations on the keys for which no loss was accepted. The guarantees cover those.
     fn operations_outside_losses(&self) -> Vec<OperationRecord> {
         let mut operations = self.operations();
-        operations
-            .retain(|operation| !self.accepted_loss.contains(token(operation.key.as_bytes())));
+        let loss_at = |key: &str| self.accepted_losses.before(token(key.as_bytes()));
+        operations.retain(|operation| loss_at(&operation.key).is_none());
         operations
     }
 
@@ -561,8 +561,8 @@ impl<'a> Run<'a> {
         for checker in &mut self.checkers {
             checker.finish(&context, &mut self.findings);
         }
-        self.findings.reject_silent_losses(&self.accepted_loss);
-        if self.trial.keeps_every_byte && !self.accepted_loss.is_empty() {
+        self.findings.reject_silent_losses(&self.accepted_losses);
+        if self.trial.keeps_every_byte && !self.accepted_losses.is_empty() {
             let message = "the status advised accepting a loss, although no byte was lost";
             let now = self.cluster.now();
             self.findings
@@ -598,5 +598,7 @@ fn dropped(context: &CheckContext<'_>) -> usize {
     context.oracle.keys().filter_map(count_for_key).sum()
 }
 
+#[cfg(test)]
+mod exception_tests;
 #[cfg(test)]
 mod tests;

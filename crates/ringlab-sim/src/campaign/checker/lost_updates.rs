@@ -43,7 +43,7 @@ impl Invariant for LostUpdates {
             );
             violations.report_loss(
                 Check::DeletedStaysDeleted,
-                &request.key,
+                context.successor(&request.key, index),
                 context.now(),
                 message,
             );
@@ -66,9 +66,14 @@ impl Invariant for LostUpdates {
                     if check != Check::NoLostUpdate && context.chosen.may_truncate(PAIRS_MAX) {
                         continue;
                     }
-                    match flaw {
-                        Flaw::Foreign(_) => violations.report(check, context.now(), message),
-                        _ => violations.report_loss(check, key, context.now(), message),
+                    let missing = match flaw {
+                        Flaw::Foreign(_) => None,
+                        Flaw::Lost(index) => Some(context.write(key, index)),
+                        Flaw::Replaced(index) => Some(context.successor(key, index)),
+                    };
+                    match missing {
+                        Some(write) => violations.report_loss(check, write, context.now(), message),
+                        None => violations.report(check, context.now(), message),
                     }
                 }
             }

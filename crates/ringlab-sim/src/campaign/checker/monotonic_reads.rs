@@ -55,12 +55,12 @@ impl Invariant for MonotonicReads {
                 let Some(history) = context.oracle.history(&request.key) else {
                     return;
                 };
-                if !history.unseen(&required, &answer.siblings).is_empty() {
+                for index in history.unseen(&required, &answer.siblings) {
                     let message =
                         format!("{:?}: {id:?} missed a previously read write", request.key);
                     violations.report_loss(
                         Check::MonotonicReads,
-                        &request.key,
+                        context.write(&request.key, index),
                         context.now(),
                         message,
                     );

@@ -63,7 +63,8 @@ impl Invariant for RegularReads {
                  {write:?}",
                 request.key, answer.replicas
             );
-            violations.report_loss(Check::RegularReads, &request.key, context.now(), message);
+            let write = context.write(&request.key, index);
+            violations.report_loss(Check::RegularReads, write, context.now(), message);
         }
     }
 }
@@ -88,7 +89,8 @@ fn check_replacing_write(
                 "{:?}: {write:?} does not replace the write of {missed:?}",
                 get.key
             );
-            violations.report_loss(Check::RegularReads, &get.key, context.now(), message);
+            let missed = context.write(&get.key, index);
+            violations.report_loss(Check::RegularReads, missed, context.now(), message);
         }
     }
 }

@@ -2,8 +2,9 @@
 //! client observations alone, without the oracle.
 
 use ringlab::store::model::pair::{Key, Value};
+use ringlab::time::Instant;
 
-use super::{Check, CheckContext, Invariant, Violations};
+use super::{Check, CheckContext, Invariant, MissingWrite, Violations};
 use crate::campaign::workload::{OperationData, OperationRecord, OperationStatus};
 
 pub(super) struct Sets;
@@ -23,10 +24,14 @@ impl Invariant for Sets {
             .iter()
             .filter(|operation| operation.end == OperationStatus::Done);
         let added = |operation: &OperationRecord| match &operation.what {
-            OperationData::Added(element) => Some((operation.key.clone(), element.clone())),
+            OperationData::Added(element) => Some((
+                operation.key.clone(),
+                element.clone(),
+                Instant(operation.began),
+            )),
             _ => None,
         };
-        for (name, element) in done.filter_map(added) {
+        for (name, element, began) in done.filter_map(added) {
             let Ok(key) = Key::new(name.as_bytes()) else {
                 continue;
             };
@@ -41,7 +46,8 @@ impl Invariant for Sets {
                 };
                 if !record.values().any(has_element) {
                     let message = format!("{owner:?}: {name} lacks {element}: {record:?}");
-                    violations.report_loss(Check::SetsAreWhole, &key, context.now(), message);
+                    let write = MissingWrite::new(&key, began);
+                    violations.report_loss(Check::SetsAreWhole, write, context.now(), message);
                 }
             }
         }

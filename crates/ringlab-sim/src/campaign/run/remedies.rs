@@ -3,8 +3,10 @@
 use ringlab::ring::NodeId;
 use ringlab::store::AdminCommand;
 use ringlab::store::supervision::{NodeReport, Problem};
+use ringlab::time::Instant;
 
 use super::Run;
+use crate::campaign::checker::Clocks;
 use crate::world::fault::Fault;
 
 impl Run<'_> {
@@ -66,14 +68,21 @@ impl Run<'_> {
     /// Runs `ringlab node accept-loss`.
     fn accept_loss(&mut self, node: NodeId) {
         if let Some(report) = self.cluster_state().reports.get(&node) {
-            let summary = report.summary();
-            let accepted = self
-                .accepted_loss
-                .union(summary.unrecoverable)
-                .union(summary.possibly_lost);
-            self.accepted_loss = accepted;
+            let (summary, now) = (report.summary(), self.cluster.now());
+            let unrecoverable = summary.unrecoverable.clone();
+            let possibly_lost = summary.possibly_lost.clone();
+            let before = self.reported_loss_time(node).unwrap_or(now);
+            self.accepted_losses.add(&unrecoverable, now);
+            self.accepted_losses.add(&possibly_lost, before);
         }
         self.cluster.command(node, AdminCommand::AcceptDataLoss);
+    }
+
+    /// Returns the time before which `node` says that writes may be lost, if its clock is right.
+    fn reported_loss_time(&self, node: NodeId) -> Option<Instant> {
+        let before = self.cluster.node(node)?.possible_loss()?.before?;
+        let epoch = self.cluster.unix_time() - self.cluster.now().since(Instant::ZERO);
+        (self.trial.clocks() == Clocks::Exact).then(|| Instant::ZERO + before.saturating_sub(epoch))
     }
 
     /// Runs `ringlab node replace`, and adds `--force` if that is refused for the risk of a loss.

@@ -4,20 +4,10 @@
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use super::*;
-use crate::campaign::checker::Violation;
 use crate::campaign::script::Keep;
 use crate::campaign::trial::{Trial, TrialAction};
 use crate::world::cluster::Startup;
 use crate::world::fault::Fault;
-
-/// Runs `trial`, and calls `tamper` just before the verdict.
-fn violations(trial: &Trial, tamper: impl FnOnce(&mut Run<'_>)) -> Vec<Violation> {
-    let mut run = Run::new(trial, None);
-    run.run_safety_phase(&Keep::All);
-    run.run_liveness_phase();
-    tamper(&mut run);
-    run.verdict().violations
-}
 
 /// Returns a trial of three servers without faults or requests.
 fn quiet_trial() -> Trial {
@@ -29,20 +19,6 @@ fn quiet_trial() -> Trial {
 
 fn wait(run: &mut Run<'_>, seconds: u64) {
     run.run_until(run.cluster.now() + Duration::from_secs(seconds));
-}
-
-#[test]
-fn catches_a_loss_that_is_not_reported() {
-    let mut trials = (0..400)
-        .map(Trial::from_seed)
-        .filter(|trial| trial.has_widespread_damage);
-    let ignore_warnings = |run: &mut Run<'_>| run.accepted_loss = RangeSet::default();
-    assert!(trials.any(|trial| {
-        let found = violations(&trial, ignore_warnings);
-        found
-            .iter()
-            .any(|violation| violation.what.ends_with("no loss was reported"))
-    }));
 }
 
 #[test]

@@ -1,0 +1,189 @@
+//! Tests that the checkers still catch a bug in the runs for which they make an exception.
+
+#[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
+use wasm_bindgen_test::wasm_bindgen_test as test;
+
+use std::rc::Rc;
+
+use ringlab::store::model::settings::Settings;
+use ringlab::store::protocol::message::{MembershipMessage, Message};
+use ringlab::store::storage::disk::Disk;
+
+use super::*;
+use crate::campaign::history_checker::check_history;
+use crate::campaign::injected_bug::InjectedBug;
+use crate::campaign::script::MembershipAction;
+use crate::world::cluster::{Interceptor, Tampered};
+
+/// The node that is restored in [`restores_then_changes`].
+const RESTORED: NodeId = NodeId(4);
+/// The version that the second change there leads to.
+const SECOND_VERSION: u64 = 3;
+
+fn damaged_trials() -> impl Iterator<Item = Trial> {
+    let trials = (0..400).map(Trial::from_seed);
+    trials.filter(|trial| trial.has_widespread_damage)
+}
+
+fn mentions(verdict: &Verdict, evidence: &str) -> bool {
+    let mut violations = verdict.violations.iter();
+    violations.any(|violation| violation.what.contains(evidence))
+}
+
+fn run_with(trial: &Trial, bug: impl Interceptor + 'static) -> Verdict {
+    let mut run = Run::new(trial, None);
+    run.cluster.set_interceptor(Rc::new(bug));
+    run.execute(&Keep::All)
+}
+
+/// Restores one node twice, and then makes three changes, a second apart.
+fn restores_then_changes() -> Trial {
+    let mut trial = Trial::from_seed(0);
+    (trial.startup, trial.zones) = (Startup::latest(), 0);
+    let setup = &mut trial.setup;
+    (setup.nodes, setup.virtual_nodes, setup.has_patron) = (5, 8, false);
+    setup.span = Duration::from_secs(4);
+    setup.settings = Settings {
+        gossips: false,
+        ..Settings::SMALL
+    };
+    let restore = TrialAction::Restore {
+        node: NodeIndex(0),
+        downtime: Duration::ZERO,
+        is_flagged: true,
+    };
+    let reweigh = |weight| {
+        let change = MembershipAction::Reweigh(NodeIndex(1), weight);
+        TrialAction::Script(Action::Move(change))
+    };
+    let steps = [
+        (100, TrialAction::BackUp(NodeIndex(RESTORED.0))),
+        (200, restore),
+        (500, restore),
+        (1_000, reweigh(2_000)),
+        (2_000, reweigh(3_000)),
+        (3_000, reweigh(4_000)),
+    ];
+    trial.steps = Vec::from(steps.map(|(at, action)| (Duration::from_millis(at), action)));
+    assert_eq!(trial.run(&Keep::All).violations, []);
+    trial
+}
+
+/// The leader abandons the second change while [`RESTORED`] has only heard it announced.
+#[derive(Debug)]
+struct NodeLeftBehind;
+
+impl Interceptor for NodeLeftBehind {
+    fn on_message(&self, _: &Cluster, from: NodeId, to: NodeId, message: Message) -> Tampered {
+        let mut tampered = Tampered::default();
+        match message {
+            Message::Membership(MembershipMessage::Take(stage))
+                if (to, stage.version) == (RESTORED, SECOND_VERSION) =>
+            {
+                let taken = Message::Membership(MembershipMessage::Taken(stage));
+                tampered.forged.push((to, from, taken));
+            }
+            Message::Membership(MembershipMessage::InForce { version, .. })
+                if (to, version) == (RESTORED, SECOND_VERSION) => {}
+            message => tampered.delivered = Some(message),
+        }
+        tampered
+    }
+
+    fn on_event(&self, event: &mut Event) {
+        if let Event::ChangeEnded { version, .. } = event
+            && *version == SECOND_VERSION
+        {
+            *version = 0;
+        }
+    }
+}
+
+/// The second change has the version of the first.
+#[derive(Debug)]
+struct VersionReused;
+
+impl Interceptor for VersionReused {
+    fn on_message(&self, _: &Cluster, _: NodeId, _: NodeId, message: Message) -> Tampered {
+        Tampered {
+            delivered: Some(message),
+            ..Tampered::default()
+        }
+    }
+
+    fn on_event(&self, event: &mut Event) {
+        if let Event::ChangeBegan { version, .. } = event
+            && *version == SECOND_VERSION
+        {
+            *version -= 1;
+        }
+    }
+}
+
+#[test]
+fn catches_a_restored_node_that_lags_after_it_has_caught_up() {
+    let verdict = run_with(&restores_then_changes(), NodeLeftBehind);
+    let evidence = format!("started during the change to {SECOND_VERSION}");
+    assert!(mentions(&verdict, &evidence), "{:?}", verdict.violations);
+}
+
+#[test]
+fn catches_a_reused_version_that_restores_have_not_erased() {
+    let verdict = run_with(&restores_then_changes(), VersionReused);
+    assert!(mentions(&verdict, "two changes target layout"));
+}
+
+#[test]
+fn catches_a_loss_that_is_not_reported() {
+    assert!(damaged_trials().any(|trial| {
+        let mut run = Run::new(&trial, None);
+        run.run_safety_phase(&Keep::All);
+        run.run_liveness_phase();
+        run.accepted_losses = AcceptedLosses::default();
+        mentions(&run.verdict(), "no loss was reported")
+    }));
+}
+
+#[test]
+fn catches_the_loss_of_a_write_that_follows_the_reported_loss() {
+    assert!(damaged_trials().any(|trial| {
+        let verdict = trial.run_with_bug(InjectedBug::CopyNotStored);
+        mentions(&verdict, "the reported loss is of earlier writes")
+    }));
+}
+
+#[test]
+fn catches_an_irregular_read_outside_the_accepted_loss() {
+    assert!(damaged_trials().any(|trial| {
+        let mut run = Run::new(&trial, None);
+        let bug = Rc::new(InjectedBug::CopyNotStored);
+        run.cluster.set_interceptor(bug);
+        run.run_safety_phase(&Keep::All);
+        run.run_liveness_phase();
+        let has_loss = !run.accepted_losses.is_empty();
+        let mut history = run.verdict().chronicle;
+        let flaws = check_history(&history).len();
+        history.promises.regular = false;
+        has_loss && flaws > check_history(&history).len()
+    }));
+}
+
+#[test]
+fn catches_nodes_that_discard_the_tables_they_could_not_read() {
+    let trials = (0..100).map(Trial::from_seed);
+    assert!(trials.filter(|trial| trial.keeps_every_byte).any(|trial| {
+        let mut run = Run::new(&trial, None);
+        run.run_safety_phase(&Keep::All);
+        for id in run.cluster.nodes().map(Node::id).collect::<Vec<_>>() {
+            run.cluster.inject(WorldFault::Crash(id));
+            let mut disk = run.cluster.disk(id).unwrap().clone();
+            for name in disk.list().unwrap_or_default() {
+                if name.ends_with(".table") {
+                    disk.delete(&name).unwrap();
+                }
+            }
+        }
+        run.run_liveness_phase();
+        mentions(&run.verdict(), "although no byte was lost")
+    }));
+}
