@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use futures_util::future::join_all;
 use ringlab::ring::NodeId;
-use ringlab::store::supervision::{JoinProgress, REJOIN_DELAY};
+use ringlab::store::supervision::{JoinProgress, Problem, REJOIN_DELAY};
 use tokio::time::sleep;
 
 use super::enrolment::Enrolment;
@@ -133,7 +133,9 @@ impl Cluster {
                 // A former member keeps running, to say that it has left.
                 JoinProgress::Failed => return view.reports.get(&id).is_some_and(has_layout),
             }
-            if started.elapsed() > HOLD_TIME_MAX {
+            if view.problem(id) == Some(Problem::AllEmpty) && view.reports.len() > 1 {
+                gate.refuse(Problem::AllEmpty.describe(id));
+            } else if started.elapsed() > HOLD_TIME_MAX {
                 gate.refuse(format!(
                     "node {} is waiting for the members; check that they run, and that it and \
                      they can reach each other",
