@@ -20,7 +20,7 @@ use ringlab::store::Input;
 use ringlab::store::client::ClientRequest;
 use ringlab::store::model::pair::Key;
 use ringlab::store::model::settings::Settings;
-use ringlab::store::node::NodeResources;
+use ringlab::store::node::{Identity, NodeResources, StartOptions};
 use ringlab::store::protocol::message::{
     Event, Message, NodeState, Outcome, Random, RequestId, TimerId,
 };
@@ -327,6 +327,8 @@ impl TestCluster {
             store: STORE,
             keyspace: Some(self.keyspace.clone()),
         };
-        Node::open(id, self.settings, resources).ok()
+        let cluster = Identity::read(&resources.disk).ok()??.cluster?;
+        let options = StartOptions::new(id, cluster, Duration::ZERO, 0);
+        Node::recover(&options, self.settings, resources).ok()
     }
 }

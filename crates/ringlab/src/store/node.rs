@@ -28,6 +28,8 @@ mod settings;
 mod space;
 mod startup;
 mod status;
+#[cfg(test)]
+pub(crate) mod testing;
 mod tombstone_gc;
 mod v1;
 

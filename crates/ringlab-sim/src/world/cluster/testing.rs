@@ -15,7 +15,7 @@ use super::{Cluster, InitialState, ScheduledEvent, Startup, WorldOptions};
 #[doc(hidden)]
 impl Cluster {
     /// Creates a cluster with custom storage settings and `users` clients, in which removed nodes
-    /// keep running. The caller must set the coordinators of each client.
+    /// keep running. Its nodes start as the server's do. The caller must set the coordinators of each client.
     ///
     /// The first layout has version 1. Gossip treats version 0 as "no layout", so a node left
     /// behind at that version would not be sent the current one.
@@ -37,7 +37,7 @@ impl Cluster {
                 seed,
                 store,
                 1,
-                Startup::Legacy,
+                Startup::latest(),
             )
         }
     }
@@ -60,7 +60,7 @@ impl Cluster {
         })
     }
 
-    /// Iterates over a node's pending timers.
+    /// Iterates over a node's pending timers, except those that level 1 lacks.
     pub fn pending_timers(&self, node: NodeId) -> impl Iterator<Item = TimerId> {
         let timers = self.timers.for_node(node).into_iter();
         timers.filter_map(|(id, _)| id.into_v1())

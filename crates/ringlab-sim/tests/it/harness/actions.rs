@@ -86,7 +86,7 @@ impl TestCluster {
 
     /// Restarts a crashed node. A failed recovery counts as a loss of acknowledged data.
     pub(crate) fn restart(&mut self, node: NodeId) {
-        if let Err(error) = self.drive(|cluster| cluster.restart(node)) {
+        if let Err(error) = self.recover(node) {
             let detail = format!("{node:?} failed to restart: {error}");
             self.checks.violate(Invariant::AcknowledgedIsStored, detail);
         }

@@ -1,5 +1,4 @@
-//! Tests that drive a single node: durability, request admission, timeouts and retries. They use
-//! `Node::handle`, so they also test the conversions of the released types.
+//! Tests that drive a single node: durability, request admission, timeouts and retries.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
@@ -26,7 +25,7 @@ use crate::store::protocol::message::{
     Command, Effect, Event, Input, MembershipMessage, Message, NewVersion, NodeState, Options,
     Outcome, OutcomeSummary, Refusal, RequestId, TimerId,
 };
-use crate::store::storage::{RangeSet, Storage};
+use crate::store::storage::RangeSet;
 
 const SETTINGS: Settings = Settings::DEFAULT;
 
@@ -45,19 +44,17 @@ fn ring(nodes: u32) -> Arc<Ring> {
 
 fn node(id: u32, nodes: u32) -> Node {
     let layout = Layout::settled(1, ring(nodes), SETTINGS.quorum_config());
-    Node::restored(NodeId(id), SETTINGS, layout, Storage::default())
+    testing::founder(NodeId(id), SETTINGS, layout)
 }
 
 /// Restarts `node` from its disk.
 fn reopened(mut node: Node) -> Node {
     let disk = std::mem::take(node.replica.storage_mut().engine_mut().disk_mut());
-    Node::open(node.id, SETTINGS, NodeResources::new(disk)).unwrap()
+    testing::recovered(node.id, SETTINGS, NodeResources::new(disk))
 }
 
 fn handle(node: &mut Node, input: Input) -> Vec<Effect> {
-    let mut out = Vec::new();
-    node.handle(Instant::ZERO, &mut || 0, input, &mut out);
-    out
+    testing::step(node, Instant::ZERO, input)
 }
 
 fn client_request(id: RequestId, command: Command) -> Input {
@@ -116,7 +113,7 @@ fn sends(effects: &[Effect]) -> Vec<(&NodeId, &Message)> {
 
 #[test]
 fn failed_sync_marks_storage_unhealthy() {
-    let mut node = Node::joining(NodeId(7), SETTINGS);
+    let mut node = testing::empty(NodeId(7), SETTINGS);
     assert!(node.is_storage_healthy());
     *node.replica.storage_mut().engine_mut().disk_mut() = MemoryDisk::default();
     handle(&mut node, Input::Sync);
@@ -259,7 +256,7 @@ fn declines_unowned_key_unless_sender_is_ahead() {
 /// The sender may have lost the change that removed this node and moved the key elsewhere.
 #[test]
 fn empty_node_accepts_writes_only_at_announced() {
-    let mut node = Node::joining(NodeId(1), SETTINGS);
+    let mut node = testing::empty(NodeId(1), SETTINGS);
     for (step, accepts) in [
         (Step::Released, false),
         (Step::Announced, true),
@@ -280,7 +277,7 @@ fn empty_node_accepts_writes_only_at_announced() {
 
 #[test]
 fn non_member_refuses_requests() {
-    let mut node = Node::joining(NodeId(8), SETTINGS);
+    let mut node = testing::empty(NodeId(8), SETTINGS);
     let command = Command::Get { key: key(1) };
     let id = RequestId::default();
     let effects = handle(&mut node, client_request(id, command));

@@ -6,18 +6,18 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::hash::{Hash, Hasher};
 use std::sync::{Arc, Mutex, MutexGuard};
+use std::time::Duration;
 
 use ringlab::ring::hash;
 use ringlab::ring::{NodeId, NodeSpec, Replication, Ring, Spread, Weight, Zone};
 use ringlab::store::model::pair::{Key, Value};
 use ringlab::store::model::settings::Settings;
-use ringlab::store::model::version::{Dot, Siblings, VersionVector};
-use ringlab::store::node::Node;
-use ringlab::store::protocol::layout::{Layout, Stage, Step};
-use ringlab::store::protocol::message::{
-    Command, Effect, Event, Input, Message, Options, Outcome, RequestId, TimerId,
-};
-use ringlab::store::storage::Storage;
+use ringlab::store::model::version::{ClusterId, Dot, Siblings, VersionVector};
+use ringlab::store::node::{Node, NodeResources, StartOptions};
+use ringlab::store::protocol::layout::Layout;
+use ringlab::store::protocol::message::TimerId;
+use ringlab::store::storage::disk::MemoryDisk;
+use ringlab::store::{Effect, Event, Input, Outcome, PeerMessage, Request, RequestId, Timer};
 use ringlab::time::Instant;
 
 use super::{Bug, Config, N, Operation};
@@ -107,7 +107,9 @@ impl System {
         let ring = Arc::new(Ring::with_nodes(1, specs).unwrap());
         let node = |id| {
             let layout = Layout::settled(1, ring.clone(), settings.quorum_config());
-            let node = Node::restored(id, settings, layout, Storage::default());
+            let options = StartOptions::new(id, ClusterId(1), Duration::ZERO, 0);
+            let resources = NodeResources::new(MemoryDisk::default());
+            let node = Node::create(&options, settings, layout, resources).unwrap();
             (id, Hashed::new(node))
         };
         Self {
@@ -176,7 +178,7 @@ impl System {
         };
         client.begun += 1;
         let read = client.read.clone();
-        let (coordinator, command) = match operation {
+        let (coordinator, request) = match operation {
             Operation::Get(coordinator) => {
                 let acknowledged = self.writes().filter(|write| write.is_acknowledged);
                 let acknowledged = acknowledged.filter_map(|write| write.dot).collect();
@@ -185,7 +187,7 @@ impl System {
                     ..Read::default()
                 };
                 self.reads.insert(id, read);
-                (coordinator, Command::Get { key: key() })
+                (coordinator, Request::get(key()))
             }
             Operation::Put(coordinator) => {
                 let context = match config.bug {
@@ -198,21 +200,13 @@ impl System {
                 };
                 self.writes.insert(id, write);
                 let value = Value::new(&[index as u8]).unwrap();
-                let put = Command::Put {
-                    key: key(),
-                    context,
-                    value,
-                };
-                (coordinator, put)
+                (
+                    coordinator,
+                    Request::put(key(), value).with_context(&context),
+                )
             }
         };
-        let options = Options::default();
-        let request = Input::Request {
-            id,
-            command,
-            options,
-        };
-        self.input(NodeId(coordinator), request);
+        self.input(NodeId(coordinator), Input::Request { id, request });
     }
 
     fn full_context(&self) -> VersionVector {
@@ -229,7 +223,7 @@ impl System {
         // Syncs complete immediately, because the model has no crashes.
         while let Some(input) = inputs.pop() {
             let mut effects = Vec::new();
-            node.handle(Instant::ZERO, &mut || 0, input, &mut effects);
+            node.step(Instant::ZERO, &mut || 0, input, &mut effects);
             for effect in effects {
                 if self.apply_effect(id, effect) {
                     inputs.push(Input::Sync);
@@ -245,7 +239,7 @@ impl System {
             Effect::Send { to, message } => self.enqueue(to, node, message),
             Effect::Sync => return true,
             Effect::Reply { id, outcome } => self.handle_reply(id, &outcome),
-            Effect::Observe(Event::Named { request, dot }) => {
+            Effect::Observe(Event::DotAssigned { request, dot, .. }) => {
                 if let Some(write) = self.writes.get_mut(&request) {
                     write.dot = Some(dot);
                 }
@@ -257,20 +251,17 @@ impl System {
             Effect::CancelTimer(id) => {
                 self.pending.remove(&Hashed::new((node, Input::Timer(id))));
             }
-            Effect::SetTimer { .. }
-            | Effect::Append { .. }
-            | Effect::Stored(_)
-            | Effect::Observe(_) => {}
+            _ => {}
         }
         false
     }
 
     /// Returns whether the model explores this timer. Deadlines are optional because they can end a
     /// request in any state, which multiplies the state space.
-    const fn can_fire(&self, timer: TimerId) -> bool {
-        match timer {
-            TimerId::Patience(_) => true,
-            TimerId::Request(_) => self.deadlines_expire,
+    fn can_fire(&self, timer: Timer) -> bool {
+        match timer.into_v1() {
+            Some(TimerId::Patience(_)) => true,
+            Some(TimerId::Request(_)) => self.deadlines_expire,
             _ => false,
         }
     }
@@ -298,11 +289,11 @@ impl System {
                     write.has_failed = true;
                 }
             }
-            Outcome::Refused(_) | Outcome::NoAnswer => {}
+            _ => {}
         }
     }
 
-    fn enqueue(&mut self, to: NodeId, from: NodeId, message: Message) {
+    fn enqueue(&mut self, to: NodeId, from: NodeId, message: PeerMessage) {
         let deliver = Hashed::new((to, Input::Message { from, message }));
         *self.pending.entry(deliver).or_default() += 1;
     }
@@ -323,30 +314,7 @@ fn key() -> Key {
 
 fn cell_of(node: &Node) -> Siblings {
     let mut cell = node.cell(&key()).unwrap();
-    let message = Message::Read {
-        request: RequestId::default(),
-        stage: Stage {
-            version: 1,
-            step: Step::Released,
-        },
-        key: key(),
-        place: Some(node.id()),
-    };
-    // Nodes ignore non-members, so send the read from a peer.
-    let from = NodeId(u32::from(node.id() == NodeId(0)));
-    let mut effects = Vec::new();
-    let input = Input::Message { from, message };
-    node.clone()
-        .handle(Instant::ZERO, &mut || 0, input, &mut effects);
-    for effect in effects {
-        if let Effect::Send {
-            message: Message::ReadReply { siblings, .. },
-            ..
-        } = effect
-        {
-            cell.join(&siblings);
-        }
-    }
+    cell.join(&node.hinted_versions(&key()));
     cell
 }
 

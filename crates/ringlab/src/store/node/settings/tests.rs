@@ -10,13 +10,12 @@ use crate::ring::{NodeSpec, Ring, Weight};
 use crate::store::model::pair::{Key, Value};
 use crate::store::model::settings::{Merge, Setting};
 use crate::store::model::version::{Siblings, VersionVector};
-use crate::store::node::{NodeResources, OpenError};
+use crate::store::node::{NodeResources, OpenError, testing};
 use crate::store::protocol::layout::{ChangeError, Layout, MembershipChange, Stage, Step};
 use crate::store::protocol::message::{
     Effect, Event, HintId, Input, MembershipMessage, Message, NewVersion, RequestId,
     SettingsMessage, TimerId,
 };
-use crate::store::storage::Storage;
 use crate::store::storage::disk::MemoryDisk;
 use crate::time::Instant;
 
@@ -35,13 +34,11 @@ fn single_node() -> Node {
     let ring = Arc::new(Ring::with_nodes(8, [amber]).unwrap());
     let settings = Settings::DEFAULT;
     let layout = Layout::settled(1, ring, settings.quorum_config());
-    Node::restored(ID, settings, layout, Storage::default())
+    testing::founder(ID, settings, layout)
 }
 
 fn handle(node: &mut Node, input: Input) -> Vec<Effect> {
-    let mut out = Vec::new();
-    node.handle(Instant::ZERO, &mut || 0, input, &mut out);
-    out
+    testing::step(node, Instant::ZERO, input)
 }
 
 fn configure(node: &mut Node, values: &[(Setting, u64)]) -> Vec<Effect> {
@@ -108,7 +105,7 @@ fn segments(node: &mut Node) -> usize {
 
 /// Reopens the node from a copy of its disk.
 fn reopen(node: &mut Node) -> Node {
-    Node::open(ID, Settings::DEFAULT, NodeResources::new(disk(node))).unwrap()
+    testing::recovered(ID, Settings::DEFAULT, NodeResources::new(disk(node)))
 }
 
 #[test]
@@ -314,7 +311,7 @@ fn forwards_request_at_most_once() {
     let ring = Arc::new(Ring::with_nodes(8, [spec(0), spec(1), spec(2)]).unwrap());
     let settings = Settings::DEFAULT;
     let layout = Layout::settled(4, ring, settings.quorum_config());
-    let node = Node::restored(NodeId(1), settings, layout, Storage::default());
+    let node: Node = testing::founder(NodeId(1), settings, layout);
     let change = SettingsMessage::Wanted([(Setting::GossipInterval, 700)].into());
     let removal = MembershipChange {
         remove: vec![NodeId(2)],

@@ -43,7 +43,7 @@ fn aborted_change_reserves_node_ids() {
 /// The leader of the join is lost, and no other node knows about that change.
 #[test]
 fn joiner_of_abandoned_change_refuses_next_one() {
-    let mut joiner = Node::joining(NodeId(NODES), SETTINGS);
+    let mut joiner = testing::empty(NodeId(NODES), SETTINGS);
     let first = node(0, NODES).layout().unwrap().placement().clone();
     let addition = MembershipChange {
         add: vec![spec(NODES)],

@@ -301,7 +301,7 @@ fn resyncs_lost_batches() {
     let copied = change.copied_to(NodeId(3));
     let mut machine = NodeResources::new(MemoryDisk::default());
     machine.keyspace = Some(Arc::new(KeyspaceBuilder::new(0).finish()));
-    let mut joining = Node::open(NodeId(3), SETTINGS, machine).unwrap();
+    let mut joining = testing::recovered(NodeId(3), SETTINGS, machine);
     let announce = Message::Membership(MembershipMessage::Announce(Arc::new(change)));
     drive(&mut joining, from(0, announce));
     // Sending no batches simulates a disk that lost them after the sync.
@@ -421,7 +421,7 @@ fn previous_release_does_not_remove_leaving_node() {
 /// The disk has no layout but still holds records, only some of which the node owns.
 #[test]
 fn wiped_node_deletes_unowned_records() {
-    let mut wiped = Node::joining(NodeId(2), SETTINGS);
+    let mut wiped = testing::empty(NodeId(2), SETTINGS);
     let record = Siblings::preloaded(Value::new(b"1").unwrap());
     let [own, foreign] = [true, false].map(|owned| key_of(2, 5, owned));
     for key in [&own, &foreign] {

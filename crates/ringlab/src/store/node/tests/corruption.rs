@@ -112,7 +112,7 @@ fn resyncs_malformed_record() {
     // Repeat with corruption that is first found on restart.
     plant(&mut node);
     let disk = node.replica.storage_mut().engine_mut().disk_mut().clone();
-    let mut node = Node::open(NodeId(0), SETTINGS, NodeResources::new(disk)).unwrap();
+    let mut node = testing::recovered(NodeId(0), SETTINGS, NodeResources::new(disk));
     handle(&mut node, Input::Start);
     assert_eq!(read(&mut node), None);
     assert_resyncs(&mut node);
@@ -125,7 +125,7 @@ fn marks_every_corrupt_block_for_resync() {
     let large = Siblings::preloaded(Value::new(&[7; 3_000]).unwrap());
     let keys: Vec<Key> = (0..KEYS).map(key).collect();
     let disk_of = |node: &mut Node| node.replica.storage_mut().engine_mut().disk_mut().clone();
-    let open = |disk| Node::open(NodeId(0), SETTINGS, NodeResources::new(disk)).unwrap();
+    let open = |disk| testing::recovered(NodeId(0), SETTINGS, NodeResources::new(disk));
     let corrupt = |disk: &mut MemoryDisk| {
         let names = disk.list().unwrap();
         let table = names.iter().find(|name| name.ends_with(".table")).unwrap();
@@ -203,7 +203,7 @@ fn wiped_node_restores_preloaded_rows_despite_corruption() {
     let mut dataset = KeyspaceBuilder::new(1);
     dataset.push(b"a", 1, None).unwrap();
     machine.keyspace = Some(Arc::new(dataset.finish()));
-    let mut wiped = Node::open(NodeId(1), SETTINGS, machine).unwrap();
+    let mut wiped = testing::recovered(NodeId(1), SETTINGS, machine);
     let engine = wiped.replica.storage_mut().engine_mut();
     engine.inject_malformed(&key_of(1, 5, true));
     let request = MembershipChange {

@@ -202,7 +202,7 @@ fn just_removed_node_does_not_rejoin() {
         let before = layout.placement().clone();
         Arc::new(Change::plan(version, NodeId(0), before, &request).unwrap())
     };
-    let mut node = Node::joining(NodeId(JOINED), SETTINGS);
+    let mut node = testing::empty(NodeId(JOINED), SETTINGS);
     drive(&mut node, from(0, announce(&joins(2))));
     drive(&mut node, from(0, take(2, Step::Withdrawn)));
     handle(&mut node, from(0, take(2, Step::Released)));
@@ -278,7 +278,7 @@ fn removed_node_polls_for_hint_owners() {
     let (_, poll) = sent.into_iter().find(is_poll).unwrap();
     let last = without(&[NodeId(LOST), owner]);
     let layout = Layout::settled(3, last, SETTINGS.quorum_config());
-    let mut peer = Node::restored(NodeId(1), SETTINGS, layout, Storage::default());
+    let mut peer = testing::founder(NodeId(1), SETTINGS, layout);
     for (_, answer) in drive(&mut peer, from(LOST, poll)) {
         drive(&mut lost, from(1, answer));
     }
@@ -405,7 +405,7 @@ fn follows_highest_ranked_leader() {
 /// The other replicas are alive, so the wiped node can fetch all of its ranges from them.
 #[test]
 fn wiped_node_acknowledges_after_resync() {
-    let mut wiped = Node::joining(NodeId(1), SETTINGS);
+    let mut wiped = testing::empty(NodeId(1), SETTINGS);
     let sent = drive(&mut wiped, from(0, announce(&loss_change())));
     assert!(!sent.iter().any(|(_, message)| is_ack(message)), "{sent:?}");
     assert_eq!(wiped.state(), NodeState::Live);

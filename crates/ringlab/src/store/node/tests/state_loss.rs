@@ -504,7 +504,7 @@ fn wiped_node_resyncs_writes_accepted_early() {
     let gained = (0..).map(key).find(|key| gains.contains(key.token()));
     let gained = gained.unwrap();
     for accepted in [false, true] {
-        let mut node = Node::joining(NodeId(1), SETTINGS);
+        let mut node = testing::empty(NodeId(1), SETTINGS);
         if accepted {
             let step = Step::Announced;
             let version = VERSION;

@@ -84,10 +84,7 @@ impl Cluster {
         };
         let (keys, record) = (Vec::from_iter((0..KEYS).map(key)), record(1));
         for id in 0..members {
-            let mut resources = NodeResources::new(MeteredDisk::default());
-            format(&mut resources.disk, &layout).unwrap();
-            let mut node =
-                Node::bootstrap(NodeId(id), settings, layout.clone(), resources).unwrap();
+            let mut node = testing::founder(NodeId(id), settings, layout.clone());
             node.preload(None, keys.iter().map(|key| (key, &record)))
                 .unwrap();
             cluster.nodes.push(node);
@@ -120,7 +117,7 @@ impl Cluster {
     }
 
     fn open(&self, id: usize, disk: MeteredDisk) -> Node<MeteredDisk> {
-        Node::open(NodeId(id as u32), self.settings, NodeResources::new(disk)).unwrap()
+        testing::recovered(NodeId(id as u32), self.settings, NodeResources::new(disk))
     }
 
     pub(super) fn disk(&mut self, id: usize) -> &mut MeteredDisk {
@@ -144,9 +141,8 @@ impl Cluster {
     }
 
     pub(super) fn handle(&mut self, id: usize, input: Input) {
-        let mut effects = Vec::new();
         self.disk(id).bytes.take();
-        self.nodes[id].handle(self.now, &mut || 0, input, &mut effects);
+        let effects = testing::step(&mut self.nodes[id], self.now, input);
         let bytes = self.disk(id).bytes.take();
         assert!(bytes <= CALL_BYTES_MAX, "one input moved {bytes} bytes");
         for effect in effects {

@@ -1,0 +1,53 @@
+//! Starts and drives nodes for unit tests as the server does: with [`Node::create`],
+//! [`Node::recover`] and [`Node::step`], at the latest level.
+
+use std::time::Duration;
+
+use crate::ring::NodeId;
+use crate::store::model::settings::Settings;
+use crate::store::model::version::ClusterId;
+use crate::store::protocol::layout::Layout;
+use crate::store::protocol::{Effect, message};
+use crate::store::storage::disk::{Disk, MemoryDisk};
+use crate::time::Instant;
+
+use super::{Node, NodeResources, StartOptions};
+
+const fn options(id: NodeId) -> StartOptions {
+    StartOptions::new(id, ClusterId(1), Duration::ZERO, 0)
+}
+
+/// Creates a founding member on an empty disk.
+pub(crate) fn founder<D: Disk + Default>(
+    id: NodeId,
+    settings: Settings,
+    layout: Layout,
+) -> Node<D> {
+    let resources = NodeResources::new(D::default());
+    Node::create(&options(id), settings, layout, resources).unwrap()
+}
+
+pub(crate) fn recovered<D: Disk>(
+    id: NodeId,
+    settings: Settings,
+    resources: NodeResources<D>,
+) -> Node<D> {
+    Node::recover(&options(id), settings, resources).unwrap()
+}
+
+/// Starts a node that has yet to join, or has been wiped.
+pub(crate) fn empty(id: NodeId, settings: Settings) -> Node {
+    recovered(id, settings, NodeResources::new(MemoryDisk::default()))
+}
+
+/// Processes one input. Returns the effects that the exhaustive types can express, since tests can
+/// match on those.
+pub(crate) fn step<D: Disk>(
+    node: &mut Node<D>,
+    now: Instant,
+    input: message::Input,
+) -> Vec<message::Effect> {
+    let mut effects = Vec::new();
+    node.step(now, &mut || 0, input.into(), &mut effects);
+    effects.into_iter().filter_map(Effect::into_v1).collect()
+}
