@@ -302,7 +302,8 @@ fn leaver_learns_of_removal_from_later_version() {
         }
         cluster.abort(NodeId(1), &[]);
         cluster.run_for(Duration::from_secs(60));
-        assert_eq!(changes_ended(&cluster), 1);
+        let abort_ended = (NodeId(1), Event::ChangeEnded { version: 3 });
+        assert!(cluster.events.contains(&abort_ended));
         cluster.heal();
         cluster.checks.lost.clear();
         cluster.run_requests(60);

@@ -28,7 +28,11 @@ fn every_second(buckets: u32) -> AntiEntropy {
 
 /// Returns a five-node cluster that has dropped a third of its replication messages.
 fn diverged(seed: u64, bug: Bug) -> TestCluster {
-    let mut setup = Setup::new(seed, 5);
+    diverged_among(5, seed, bug)
+}
+
+fn diverged_among(nodes: usize, seed: u64, bug: Bug) -> TestCluster {
+    let mut setup = Setup::new(seed, nodes);
     setup.loss = 3;
     setup.bug = bug;
     let mut cluster = TestCluster::new(setup);
@@ -96,15 +100,21 @@ fn replicas_stay_stale_when_disabled() {
     assert!(cluster.has_violation(Invariant::NoLostUpdate));
 }
 
+/// Repairs three replicas through the exchanges of one, so that the others depend on its pushes.
+fn repaired_by_one_node(seed: u64, bug: Bug) -> TestCluster {
+    let mut cluster = diverged_among(3, seed, bug);
+    cluster.filter.only_initiator.set(Some(NodeId(0)));
+    cluster.repair(every_second(BUCKETS), EXCHANGES);
+    check_converged(&mut cluster);
+    cluster
+}
+
 #[test]
 fn catches_peers_that_do_not_repair() {
+    for_each_seed(3, |seed| repaired_by_one_node(seed, Bug::None));
     for bug in [Bug::AllIsEqual, Bug::PushNotStored] {
-        assert_caught(Invariant::NoLostUpdate, 10, |seed| {
-            let mut cluster = diverged(seed, bug);
-            // Keep this short: a node that drops pushes still catches up through its own exchanges.
-            cluster.repair(every_second(BUCKETS), 2);
-            check_converged(&mut cluster);
-            cluster
+        assert_caught(Invariant::NoLostUpdate, 3, |seed| {
+            repaired_by_one_node(seed, bug)
         });
     }
 }

@@ -185,10 +185,10 @@ fn node_that_lost_a_log_refills() {
                 cluster.roll_back(node, copy);
                 cluster.recover(node).unwrap();
                 assert!(!cluster.node(node).is_storage_healthy());
-                let names_file = |(_, event): &(NodeId, Event)| matches!(event, Event::Damaged { what, .. } if what.contains(suffix));
-                assert!(cluster.events.iter().any(names_file));
                 cluster.heal();
                 cluster.run_for(6 * IDLE_TIME);
+                let names_file = |(_, event): &(NodeId, Event)| matches!(event, Event::Damaged { what, .. } if what.contains(suffix));
+                assert!(cluster.events.iter().any(names_file));
                 assert!(cluster.node(node).is_storage_healthy());
                 assert_eq!(cluster.node(node).load().keys, keys);
                 cluster

@@ -149,9 +149,9 @@ fn each_generation_uses_new_actor() {
     assert_eq!(cluster.checks.violations, []);
 }
 
-/// A wiped node has no layout, so it must not act as a replica.
+/// A wiped node must not act as a replica until it has refilled.
 #[test]
-fn wiped_node_assigns_no_dots() {
+fn wiped_node_assigns_no_dots_before_its_resync() {
     for_each_seed(SEEDS, |seed| {
         let mut setup = Setup::new(seed, 4);
         setup.loss = RARE_LOSS;
@@ -168,15 +168,10 @@ fn wiped_node_assigns_no_dots() {
             cluster.submit_random();
         }
         cluster.run_for(SETTLE_TIME);
-        let node = cluster.node(wiped);
-        assert_eq!(
-            (node.state(), node.layout().is_none()),
-            (NodeState::Joining, true)
-        );
-        let assigns_dot = |(node, event): &(NodeId, Event)| {
-            *node == wiped && matches!(event, Event::Named { .. })
-        };
-        assert!(!cluster.events[before..].iter().any(assigns_dot));
+        let events = cluster.events[before..].iter();
+        let events = events.filter_map(|(node, event)| (*node == wiped).then_some(event));
+        let mut events = events.filter(|event| matches!(event, Event::Named { .. } | Event::Whole));
+        assert_eq!(events.next(), Some(&Event::Whole));
         // The wipe destroyed data, so only the uniqueness of dots is required here.
         cluster
             .checks

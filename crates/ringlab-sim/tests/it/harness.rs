@@ -237,7 +237,9 @@ impl TestCluster {
             _ => false,
         };
         let is_periodic = |id| matches!(id, TimerId::Gossip | TimerId::Probe | TimerId::Collection);
-        let mut timers = self.node_ids().flat_map(|id| self.inner.pending_timers(id));
+        // A node that no change has added keeps asking for the layout.
+        let members = self.nodes().filter(|node| node.layout().is_some());
+        let mut timers = members.flat_map(|node| self.inner.pending_timers(node.id()));
         self.outcomes.len() == self.request_clients.len()
             && self.inner.pending_inputs().all(is_gossip)
             && timers.all(is_periodic)

@@ -51,7 +51,7 @@ fn older_copy_loses_no_write() {
 #[test]
 fn catches_older_copy_without_entropy() {
     assert_caught(Invariant::DotsAreUnique, SEEDS, |seed| {
-        with_rollbacks(seed, TestCluster::restart)
+        with_rollbacks(seed, TestCluster::restart_without_safeguards)
     });
 }
 

@@ -44,7 +44,7 @@ fn start_change(seed: u64) -> TestCluster {
     {
         cluster.step();
     }
-    for step in 0..cluster.random_below(1_200) {
+    for step in 0..cluster.random_below(2_400) {
         if step.is_multiple_of(25) {
             cluster.submit_random();
         }

@@ -193,6 +193,29 @@ fn the_documented_steps_replace_a_machine_with_one_at_another_address() {
 }
 
 #[test]
+fn processes_that_have_all_lost_their_nodes_say_how_to_start_afresh() {
+    let mut machines = Machines::start();
+    (0..3).for_each(|index| machines.kill(index));
+    for (server, _) in &machines.nodes {
+        for id in 1..=3 {
+            fs::remove_dir_all(server.path(&format!("ringlab-data/node-{id}"))).ok();
+        }
+    }
+    for index in 0..3 {
+        machines.spawn(index);
+    }
+    for (server, _) in &machines.nodes {
+        await_refusal(server, "every node has lost its data");
+        server.fails(&["status"], 1, "import a backup");
+    }
+    (0..3).for_each(|index| machines.lose_disk(index));
+    for index in 0..3 {
+        machines.spawn(index);
+    }
+    machines.await_one_cluster();
+}
+
+#[test]
 fn the_documented_steps_add_a_machine() {
     let mut machines = Machines::start();
     let contents = machines.nodes[0].0.fill(0..30, "value");

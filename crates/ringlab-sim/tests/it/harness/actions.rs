@@ -92,6 +92,11 @@ impl TestCluster {
         }
     }
 
+    /// Restarts a crashed node with `Node::open`, which has no entropy and asks no peer.
+    pub(crate) fn restart_without_safeguards(&mut self, node: NodeId) {
+        self.drive(|cluster| cluster.restart(node)).unwrap();
+    }
+
     pub(crate) fn recover(&mut self, node: NodeId) -> Result<(), StartError> {
         self.drive(|cluster| cluster.recover(node))
     }

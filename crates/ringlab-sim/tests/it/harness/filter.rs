@@ -3,7 +3,7 @@
 use std::cell::{Cell, RefCell};
 
 use ringlab::ring::NodeId;
-use ringlab::store::protocol::message::{Command, Message, Options, Random};
+use ringlab::store::protocol::message::{AntiEntropyMessage, Command, Message, Options, Random};
 use ringlab_sim::world::cluster::testing::Interceptor;
 use ringlab_sim::world::cluster::{Cluster, Tampered};
 use ringlab_sim::world::random::SimRng;
@@ -15,6 +15,8 @@ pub(crate) struct Filter {
     pub(crate) drop_hints: Cell<bool>,
     /// Drops the repairs that a coordinator sends after answering a read.
     pub(crate) drop_read_repairs: Cell<bool>,
+    /// If set, drops the requests with which any other node starts an anti-entropy exchange.
+    pub(crate) only_initiator: Cell<Option<NodeId>>,
     /// Options for puts and deletes. Reads keep the defaults.
     pub(crate) write_options: Cell<Options>,
     /// See [`Setup::loss`].
@@ -28,6 +30,7 @@ impl Filter {
         Self {
             drop_hints: Cell::default(),
             drop_read_repairs: Cell::default(),
+            only_initiator: Cell::default(),
             write_options: Cell::default(),
             loss: Cell::new(setup.loss),
             bug: setup.bug,
@@ -48,6 +51,11 @@ impl Interceptor for Filter {
         let is_dropped = match message {
             Message::HandOver { .. } => self.drop_hints.get(),
             Message::Repair { .. } => self.drop_read_repairs.get(),
+            Message::AntiEntropy(AntiEntropyMessage::Digests { .. })
+                if self.only_initiator.get().is_some_and(|node| node != from) =>
+            {
+                true
+            }
             Message::Replicate { .. } | Message::Gossip { .. } | Message::AntiEntropy(_) => {
                 let loss = self.loss.get();
                 loss > 0 && self.rng.borrow_mut().next_u64().is_multiple_of(loss)

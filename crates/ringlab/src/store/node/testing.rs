@@ -7,7 +7,7 @@ use crate::ring::NodeId;
 use crate::store::model::settings::Settings;
 use crate::store::model::version::ClusterId;
 use crate::store::protocol::layout::Layout;
-use crate::store::protocol::{Effect, message};
+use crate::store::protocol::{AntiEntropyMessage, Effect, Message, PeerMessage, message};
 use crate::store::storage::disk::{Disk, MemoryDisk};
 use crate::time::Instant;
 
@@ -41,7 +41,7 @@ pub(crate) fn empty(id: NodeId, settings: Settings) -> Node {
 }
 
 /// Processes one input. Returns the effects that the exhaustive types can express, since tests can
-/// match on those.
+/// match on those. A conditional fetch appears as a plain one, whose replies it also accepts.
 pub(crate) fn step<D: Disk>(
     node: &mut Node<D>,
     now: Instant,
@@ -49,5 +49,13 @@ pub(crate) fn step<D: Disk>(
 ) -> Vec<message::Effect> {
     let mut effects = Vec::new();
     node.step(now, &mut || 0, input.into(), &mut effects);
+    for effect in &mut effects {
+        if let Effect::Send { message, .. } = effect
+            && let PeerMessage(Message::AntiEntropy(fetch)) = message
+            && let AntiEntropyMessage::FetchIfDifferent { number, tokens, .. } = fetch.clone()
+        {
+            *fetch = AntiEntropyMessage::Fetch { number, tokens };
+        }
+    }
     effects.into_iter().filter_map(Effect::into_v1).collect()
 }

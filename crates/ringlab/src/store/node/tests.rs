@@ -25,6 +25,7 @@ use crate::store::protocol::message::{
     Command, Effect, Event, Input, MembershipMessage, Message, NewVersion, NodeState, Options,
     Outcome, OutcomeSummary, Refusal, RequestId, TimerId,
 };
+use crate::store::replica::journal::Entry;
 use crate::store::storage::RangeSet;
 
 const SETTINGS: Settings = Settings::DEFAULT;
@@ -103,6 +104,17 @@ fn write(key: Key, version: u64) -> Message {
     }
 }
 
+fn replicate(key: Key, version: u64) -> Message {
+    let step = Step::Released;
+    Message::Replicate {
+        request: RequestId::default(),
+        stage: Stage { version, step },
+        key,
+        siblings: Siblings::preloaded(Value::new(b"1").unwrap()),
+        place: None,
+    }
+}
+
 fn sends(effects: &[Effect]) -> Vec<(&NodeId, &Message)> {
     let sends = effects.iter().filter_map(|effect| match effect {
         Effect::Send { to, message } => Some((to, message)),
@@ -115,6 +127,7 @@ fn sends(effects: &[Effect]) -> Vec<(&NodeId, &Message)> {
 fn failed_sync_marks_storage_unhealthy() {
     let mut node = testing::empty(NodeId(7), SETTINGS);
     assert!(node.is_storage_healthy());
+    node.replica.defer_journal_entry(&Entry::Generation(1));
     *node.replica.storage_mut().engine_mut().disk_mut() = MemoryDisk::default();
     handle(&mut node, Input::Sync);
     assert!(!node.is_storage_healthy());
@@ -247,8 +260,10 @@ fn declines_unowned_key_unless_sender_is_ahead() {
         [(_, Message::Declined { .. })]
     ));
     assert_eq!(node.storage().try_records().unwrap().len(), 0);
-    // Use another coordinator, or the write would count as a duplicate.
-    handle(&mut node, from(3, write(foreign, 2)));
+    // The node lacks the key's earlier versions, so it takes a copy but assigns no dot.
+    handle(&mut node, from(3, write(foreign.clone(), 2)));
+    assert_eq!(node.storage().try_records().unwrap().len(), 0);
+    handle(&mut node, from(3, replicate(foreign, 2)));
     let cells = node.storage().try_records().unwrap();
     assert_eq!(cells.len(), 1, "a sender with a later layout is trusted");
 }
@@ -345,6 +360,13 @@ fn rejects_duplicate_request_id() {
 
 #[test]
 fn stuck_leader_reports_once_and_backs_off() {
+    let announcements = |effects: &[Effect]| {
+        let mut sent = sends(effects);
+        sent.retain(|(_, message)| {
+            matches!(message, Message::Membership(MembershipMessage::Announce(_)))
+        });
+        sent.len()
+    };
     let mut leader = node(0, 3);
     let request = Arc::new(MembershipChange {
         add: vec![spec(3)],
@@ -352,18 +374,18 @@ fn stuck_leader_reports_once_and_backs_off() {
     });
     let planned = handle(&mut leader, Input::Admin(request));
     assert!(
-        sends(&planned).is_empty(),
+        announcements(&planned) == 0,
         "the announcement is not durable yet"
     );
     let announced = handle(&mut leader, Input::Sync);
     assert_eq!(
-        sends(&announced).len(),
+        announcements(&announced),
         3,
         "all peers, including the new one"
     );
     for _ in 0..STEP_RETRIES_MAX {
         let again = handle(&mut leader, Input::Timer(TimerId::Step));
-        assert_eq!(sends(&again).len(), 3);
+        assert_eq!(announcements(&again), 3);
     }
     let effects = handle(&mut leader, Input::Timer(TimerId::Step));
     let stuck = Event::ChangeStuck {
@@ -371,13 +393,13 @@ fn stuck_leader_reports_once_and_backs_off() {
         waiting: vec![NodeId(1), NodeId(2), NodeId(3)],
     };
     let is_stuck = |effect: &Effect| matches!(effect, Effect::Observe(event) if *event == stuck);
-    assert!(is_stuck(&effects[0]));
-    assert_eq!(sends(&effects).len(), 3);
+    assert!(effects.iter().any(is_stuck));
+    assert_eq!(announcements(&effects), 3);
     let mut waits = vec![retry_deadline(&effects)];
     for _ in 0..9 {
         let again = handle(&mut leader, Input::Timer(TimerId::Step));
         assert!(!again.iter().any(is_stuck), "reported only once");
-        assert_eq!(sends(&again).len(), 3);
+        assert_eq!(announcements(&again), 3);
         waits.push(retry_deadline(&again));
     }
     let seconds: Vec<u64> = waits.iter().map(|wait| wait.0 / 1_000_000).collect();

@@ -80,10 +80,9 @@ fn run_deferred_work(node: &mut Node) {
     }
 }
 
-/// Returns whether `effects` schedule deferred storage work.
+/// Returns whether `effects` schedule deferred storage work before the next tick, which is in a second.
 fn schedules_work(effects: &[Effect]) -> bool {
-    let is_disk =
-        |effect: &Effect| matches!(effect, Effect::SetTimer { id, .. } if *id == TimerId::Disk);
+    let is_disk = |effect: &Effect| matches!(effect, Effect::SetTimer { id: TimerId::Disk, at } if at.0 < 1_000_000);
     effects.iter().any(is_disk)
 }
 
@@ -100,7 +99,7 @@ fn disk(node: &mut Node) -> MemoryDisk {
 
 fn segments(node: &mut Node) -> usize {
     let names = disk(node).list().unwrap();
-    names.iter().filter(|name| name.ends_with(".log")).count()
+    names.iter().filter(|name| name.ends_with(".wal")).count()
 }
 
 /// Reopens the node from a copy of its disk.
@@ -112,6 +111,7 @@ fn reopen(node: &mut Node) -> Node {
 fn shrinking_memtable_triggers_flush() {
     let mut node = single_node();
     write(&mut node, 0..KEYS);
+    handle(&mut node, Input::Timer(TimerId::Disk));
     assert_eq!(node.storage().engine().tables(), 0);
     let effects = configure(&mut node, &[(Setting::MemtableBytes, 2 << 10)]);
     assert!(
@@ -295,7 +295,7 @@ fn rejects_invalid_settings_from_peer() {
         _ => None,
     });
     assert_eq!(refused, Some(expected));
-    assert_eq!(node.epoch(), Epoch::default());
+    assert_eq!(node.epoch(), single_node().epoch());
     assert_eq!(node.settings(), Settings::DEFAULT);
 }
 

@@ -458,7 +458,7 @@ fn with_unowned_record(version: u64) -> (Node, Arc<Change>, Key) {
         lists.iter().any(|list| list.contains(&NodeId(1)))
     };
     let unowned = (0..).map(key).find(|key| !owns(key)).unwrap();
-    drive(&mut node, from(2, write(unowned.clone(), version)));
+    drive(&mut node, from(2, replicate(unowned.clone(), version)));
     assert!(
         !node.cell(&unowned).unwrap().is_empty(),
         "the sender is trusted"

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
 use super::*;
+use crate::store::protocol::{self, Timer};
 use crate::store::storage::disk::DiskError;
 
 /// The most disk traffic that one input may cause.
@@ -58,8 +59,8 @@ pub(super) struct Cluster {
     pub(super) nodes: Vec<Node<MeteredDisk>>,
     pub(super) events: Vec<Event>,
     settings: Settings,
-    inputs: VecDeque<(usize, Input)>,
-    timers: BTreeMap<(usize, TimerId), Instant>,
+    inputs: VecDeque<(usize, protocol::Input)>,
+    timers: BTreeMap<(usize, Timer), Instant>,
     now: Instant,
 }
 
@@ -88,8 +89,13 @@ impl Cluster {
             node.preload(None, keys.iter().map(|key| (key, &record)))
                 .unwrap();
             cluster.nodes.push(node);
-            cluster.restart(id as usize);
         }
+        (0..members as usize).for_each(|id| cluster.restart(id));
+        // The nodes verify their disks and compare their data.
+        while cluster.now < Instant::ZERO + Duration::from_secs(5) {
+            cluster.step();
+        }
+        cluster.events.clear();
         cluster
     }
 
@@ -140,20 +146,24 @@ impl Cluster {
         );
     }
 
-    pub(super) fn handle(&mut self, id: usize, input: Input) {
+    pub(super) fn handle(&mut self, id: usize, input: impl Into<protocol::Input>) {
+        use protocol::{Effect, Input};
+        let mut effects = Vec::new();
         self.disk(id).bytes.take();
-        let effects = testing::step(&mut self.nodes[id], self.now, input);
+        self.nodes[id].step(self.now, &mut || 0, input.into(), &mut effects);
         let bytes = self.disk(id).bytes.take();
         assert!(bytes <= CALL_BYTES_MAX, "one input moved {bytes} bytes");
         for effect in effects {
             match effect {
-                Effect::Send { to, message } => self
-                    .inputs
-                    .push_back((to.0 as usize, from(id as u32, message))),
+                Effect::Send { to, message } => {
+                    let from = NodeId(id as u32);
+                    let input = Input::Message { from, message };
+                    self.inputs.push_back((to.0 as usize, input));
+                }
                 Effect::Sync => self.inputs.push_back((id, Input::Sync)),
                 Effect::SetTimer { id: timer, at } => _ = self.timers.insert((id, timer), at),
                 Effect::CancelTimer(timer) => _ = self.timers.remove(&(id, timer)),
-                Effect::Observe(event) => self.events.push(event),
+                Effect::Observe(event) => self.events.extend(event.into_v1()),
                 _ => {}
             }
         }
@@ -171,7 +181,7 @@ impl Cluster {
         );
         self.timers.remove(&(id, timer));
         self.now = at;
-        self.handle(id, Input::Timer(timer));
+        self.handle(id, protocol::Input::Timer(timer));
     }
 
     /// Runs until an event matches, and returns it.
