@@ -82,6 +82,7 @@ pub(crate) struct RepairContext<'a, D> {
     /// The layout, or `None` if the node is not live or a membership change is in progress.
     pub(crate) layout: Option<&'a Layout>,
     pub(crate) replica: &'a mut Replica<D>,
+    pub(crate) shared: &'a mut SharedRanges,
 }
 
 impl AntiEntropyState {
@@ -302,7 +303,7 @@ impl AntiEntropyState {
 }
 
 pub(crate) use self::keys::up_to;
-pub(crate) use self::shared::{peers as sharing_peers, ranges as shared_ranges};
+pub(crate) use self::shared::{SharedRanges, peers as sharing_peers, ranges as shared_ranges};
 
 /// Records and the last token they cover, or `None` on the final page.
 type RecordPage = (Arc<[(Key, Siblings)]>, Option<Token>);
@@ -339,7 +340,7 @@ impl<D: Disk> RepairContext<'_, D> {
         let buckets = settings.ok_or(ExchangeRefusal::Off)?.buckets();
         let layout = self.layout.ok_or(ExchangeRefusal::Moving)?;
         let version = layout.stage().version;
-        let shared = || shared::ranges(layout.placement(), local, peer);
+        let shared = || self.shared.get(layout.placement(), local, peer);
         let tree = self.replica.tree(peer, version, buckets, shared);
         tree.ok_or(ExchangeRefusal::Unreadable)
     }

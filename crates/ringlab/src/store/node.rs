@@ -37,7 +37,7 @@ use std::collections::BTreeMap;
 
 use crate::ring::NodeId;
 use crate::sorted::SortedSet;
-use crate::store::anti_entropy::AntiEntropyState;
+use crate::store::anti_entropy::{AntiEntropyState, SharedRanges};
 use crate::store::coordinator::{ClusterView, Coordinator, Reply};
 use crate::store::gossip::Gossip;
 use crate::store::membership::settings_broadcast::SettingsBroadcast;
@@ -124,6 +124,7 @@ pub struct Node<D = MemoryDisk> {
     gossip: Gossip,
     settings_broadcast: SettingsBroadcast,
     anti_entropy: AntiEntropyState,
+    shared_ranges: SharedRanges,
     tombstone_gc: Collector,
     resync: Resync,
     probe: Option<Probe>,
@@ -176,6 +177,7 @@ impl<D: Disk> Node<D> {
             gossip,
             settings_broadcast: SettingsBroadcast::default(),
             anti_entropy: AntiEntropyState::default(),
+            shared_ranges: SharedRanges::default(),
             tombstone_gc: Collector::default(),
             resync: Resync::default(),
             probe: None,

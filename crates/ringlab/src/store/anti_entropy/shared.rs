@@ -6,12 +6,40 @@
 //! 1,000 nodes with 256 virtual nodes each. Two nodes share 1.1 ranges on average in that ring, and
 //! 107 in a ring of 5 nodes. A Merkle tree covers only those.
 
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
 use crate::ring::hash::{Token, virtual_token};
 use crate::ring::{NodeId, TokenRange};
 use crate::sorted::SortedSet;
 use crate::store::protocol::layout::Placement;
 use crate::store::protocol::outbox::Outbox;
 use crate::store::storage::RangeSet;
+
+/// The ranges that a node shares with each peer, from one walk of the ring. Clones share them.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct SharedRanges(Option<Arc<(Placement, BTreeMap<NodeId, RangeSet>)>>);
+
+impl SharedRanges {
+    /// Returns what [`ranges`] does. `local` must be the same in every call.
+    pub(super) fn get(&mut self, placement: &Placement, local: NodeId, peer: NodeId) -> RangeSet {
+        self.0.take_if(|cached| {
+            !Arc::ptr_eq(&cached.0.ring, &placement.ring) || cached.0.sizes != placement.sizes
+        });
+        let cached = self.0.get_or_insert_with(|| {
+            let mut shared = BTreeMap::<NodeId, Vec<TokenRange>>::new();
+            visit_ranges(placement, local, |range, replicas| {
+                for &replica in replicas.iter().filter(|&&replica| replica != local) {
+                    shared.entry(replica).or_default().push(range);
+                }
+            });
+            let sets = shared.into_iter();
+            let sets = sets.map(|(peer, ranges)| (peer, ranges.into_iter().collect()));
+            Arc::new((placement.clone(), sets.collect()))
+        });
+        cached.1.get(&peer).cloned().unwrap_or_default()
+    }
+}
 
 /// Picks another replica of a random range that this node owns. Peers that share more ranges are
 /// picked more often.

@@ -426,6 +426,7 @@ fn next_exchange_recovers_from_lost_message() {
 
 #[test]
 fn shared_ranges_equal_intersection_of_held_ranges() {
+    let mut cache = SharedRanges::default();
     for (nodes, zones, n) in [
         (1, 1, 3),
         (2, 1, 3),
@@ -444,6 +445,9 @@ fn shared_ranges_equal_intersection_of_held_ranges() {
                     let held_by = |node| held.get(&node).cloned().unwrap_or_default();
                     let both = held_by(one).intersection(&held_by(other));
                     assert_eq!(shared::ranges(&placement, one, other), both);
+                    if one == NodeId(1) && other != one {
+                        assert_eq!(cache.get(&placement, one, other), both);
+                    }
                 }
             }
         }

@@ -66,6 +66,7 @@ impl<D: Disk> Node<D> {
         let context = RepairContext {
             layout,
             replica: &mut self.replica,
+            shared: &mut self.shared_ranges,
         };
         (&mut self.anti_entropy, context)
     }
