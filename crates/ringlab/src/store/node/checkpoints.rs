@@ -37,6 +37,8 @@ pub(super) struct Checkpoints {
     appends: u64,
     /// The earliest time for the next checkpoint.
     next_at: Instant,
+    /// When the journal must be synced, because it has a peer's checkpoint.
+    sync_by: Option<Instant>,
     /// The deadline of the timer, if it is set.
     timer: Option<Instant>,
     /// The number that each witness remembers, once it has replied on its current connection.
@@ -74,6 +76,14 @@ impl<D: Disk> Node<D> {
 
     pub(super) fn handle_checkpoint_timeout(&mut self, out: &mut Outbox<'_>) {
         self.checkpoints.timer = None;
+        match self.checkpoints.sync_by {
+            Some(at) if out.now < at => self.checkpoints.wake_by(at, out),
+            Some(_) => {
+                self.checkpoints.sync_by = None;
+                self.replica.sync_deferred_entries(out);
+            }
+            None => {}
+        }
         let has_changed = self.checkpoints.appends != self.replica.appends();
         if has_changed && self.checkpoints.next_at <= out.now {
             self.checkpoints.next_at = out.now + CHECKPOINT_INTERVAL;
@@ -111,7 +121,8 @@ impl<D: Disk> Node<D> {
         self.continue_verification(out);
     }
 
-    /// Remembers a peer's checkpoint, and replies with the latest one known.
+    /// Remembers a peer's checkpoint, and replies with the latest one known. If this node crashes
+    /// within a [`CHECKPOINT_INTERVAL`] it may forget, until the peer reconnects and sends it again.
     pub(super) fn witness(
         &mut self,
         from: NodeId,
@@ -124,7 +135,16 @@ impl<D: Disk> Node<D> {
             && remembered.is_none_or(|known| known.number < latest.number)
             && self.can_journal()
         {
-            self.journal_checkpoint_entry(CheckpointEntry::Peer(from, latest), out);
+            // The reply does not wait for the entry, so that can share the sync of a later one.
+            let entry = CheckpointEntry::Peer(from, latest);
+            self.checkpoints.journaled.apply(entry);
+            if self.replica.is_journal_synced() {
+                self.checkpoints.sync_by = None;
+            }
+            self.replica.defer_journal_entry(&Entry::Checkpoint(entry));
+            let deadline = out.now + CHECKPOINT_INTERVAL;
+            let deadline = *self.checkpoints.sync_by.get_or_insert(deadline);
+            self.checkpoints.wake_by(deadline, out);
             remembered = Some(latest);
         }
         out.send(from, Message::CheckpointReply { run, remembered });
