@@ -43,15 +43,18 @@ pub const RECORDS_PER_ROUND: usize = 16_384;
 pub const TOMBSTONES_PER_CHECK_MAX: usize = 1_024;
 /// Maximum key bytes per check. The last key may exceed the limit.
 pub const BYTES_PER_CHECK_MAX: u64 = 4 << 20;
-/// The longest interval between rounds. At this pace a million records take an hour to scan.
+/// The longest interval between rounds. At this pace a million records take an hour to scan, so a
+/// larger store has shorter ones.
 pub const GC_INTERVAL: Duration = Duration::from_secs(60);
+/// How long a scan of all records should take.
+const PASS_TIME: Duration = Duration::from_secs(60 * 60);
 /// The assumed upper bound on message delay.
 pub const MESSAGE_AGE_MAX: Duration = Duration::from_secs(60 * 60);
 /// The number of rounds per grace period, when the period is short.
 const ROUNDS_PER_GRACE: u32 = 16;
 /// The shortest interval between rounds, which leaves time for replies.
 const INTERVAL_MIN: Duration = Duration::from_millis(10);
-/// The interval between rounds while they find many expired values.
+/// The interval between rounds while they find many expired values, and in the largest stores.
 const EXPIRY_INTERVAL: Duration = Duration::from_millis(250);
 /// The number of expired records in a round that counts as many.
 const EXPIRED_MANY: usize = RECORDS_PER_ROUND / 10;
@@ -127,12 +130,14 @@ impl Collector {
         self.expired += TombstoneScan::cost(record);
     }
 
-    /// Starts the next round early if this one found many expired values. At the usual pace, values
-    /// could expire faster than they are removed.
-    pub(crate) fn hasten_if_many_expired(&mut self, grace: Duration, out: &mut Outbox<'_>) {
+    /// Starts the next round early if this one found many expired values, or if the store has so many
+    /// `records` that a pass would take too long. Values could then expire faster than they are removed.
+    pub(crate) fn hasten_if_behind(&mut self, grace: Duration, records: u64, out: &mut Outbox<'_>) {
+        let usual = interval(grace);
         if std::mem::take(&mut self.expired) >= EXPIRED_MANY {
-            let interval = interval(grace).min(EXPIRY_INTERVAL);
-            out.set_timer(TimerId::TombstoneGc, out.now + interval);
+            out.set_timer(TimerId::TombstoneGc, out.now + usual.min(EXPIRY_INTERVAL));
+        } else if pass_interval(records) < usual {
+            out.set_timer(TimerId::TombstoneGc, out.now + pass_interval(records));
         }
     }
 
@@ -288,6 +293,12 @@ impl Collector {
 
 fn interval(grace: Duration) -> Duration {
     (grace / ROUNDS_PER_GRACE).clamp(INTERVAL_MIN, GC_INTERVAL)
+}
+
+/// Returns the interval at which rounds scan this many records in [`PASS_TIME`].
+fn pass_interval(records: u64) -> Duration {
+    let rounds = u32::try_from(records / RECORDS_PER_ROUND as u64 + 1).unwrap_or(u32::MAX);
+    (PASS_TIME / rounds).max(EXPIRY_INTERVAL)
 }
 
 fn digest_of((key, cell): &Tombstone) -> Digest {

@@ -10,6 +10,7 @@ use crate::store::protocol::layout::{Layout, Stage};
 use crate::store::protocol::outbox::Outbox;
 use crate::store::protocol::{Message, TimerId, TombstoneGcMessage};
 use crate::store::replica::{Replica, SLICE_INTERVAL};
+use crate::store::storage::StorageEngine;
 use crate::store::storage::disk::Disk;
 use crate::store::tombstone_gc::{Collector, GcContext, RECORDS_PER_ROUND};
 
@@ -33,7 +34,8 @@ impl<D: Disk> Node<D> {
         if context.layout.is_some() && replica.is_scanning_tombstones() {
             out.set_timer(TimerId::TombstoneGc, out.now + SLICE_INTERVAL);
         } else {
-            collector.hasten_if_many_expired(context.grace, out);
+            let records = replica.storage().engine().stats().cells;
+            collector.hasten_if_behind(context.grace, records, out);
         }
     }
 
