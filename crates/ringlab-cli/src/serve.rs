@@ -127,6 +127,10 @@ struct Limits {
     #[arg(long, env = "RINGLAB_MAX_BUFFER_BYTES", value_name = "BYTES")]
     #[arg(default_value_t = Config::default().buffer_bytes_max)]
     max_buffer_bytes: usize,
+    /// Memory in which each node caches blocks of its tables
+    #[arg(long, env = "RINGLAB_CACHE_BYTES", value_name = "BYTES")]
+    #[arg(default_value_t = Config::default().cache_bytes)]
+    cache_bytes: u64,
     /// Time after which a slow client is disconnected, and a batch starts no more operations
     #[arg(long, env = "RINGLAB_CLIENT_TIMEOUT", value_name = "SECONDS")]
     #[arg(default_value_t = Config::default().client_timeout.as_secs())]
@@ -187,6 +191,7 @@ impl Serve {
         config.dashboard = crate::dashboard::files();
         config.connections_max = limits.max_connections;
         config.watches_max = limits.max_watches;
+        config.cache_bytes = limits.cache_bytes;
         config.buffer_bytes_max = limits.max_buffer_bytes;
         config.client_timeout = Duration::from_secs(limits.client_timeout);
         config.idle_timeout = Duration::from_secs(limits.idle_timeout);

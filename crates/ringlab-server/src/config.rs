@@ -9,6 +9,8 @@ use std::net::{Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use ringlab::store::storage::CACHE_BYTES;
+
 pub use self::peering::Peering;
 use crate::{Error, valkey};
 
@@ -35,6 +37,8 @@ pub struct Config {
     pub nodes: Option<u32>,
     /// The names and values of settings for a new cluster. An existing cluster keeps its own.
     pub settings: Vec<(String, String)>,
+    /// The memory in which each node caches blocks of its tables.
+    pub cache_bytes: u64,
     /// Runs one node of a cluster of processes, instead of all nodes of an embedded cluster.
     pub peering: Option<Peering>,
     /// The bearer token that every route but the health checks requires.
@@ -102,6 +106,7 @@ impl Default for Config {
             listen: (Ipv4Addr::LOCALHOST, 3000).into(),
             nodes: None,
             settings: Vec::new(),
+            cache_bytes: 32 << 20,
             peering: None,
             token: None,
             admin_token: None,
@@ -156,6 +161,8 @@ impl Config {
             "the connection limit must be at least 1".to_owned()
         } else if self.buffer_bytes_max < BUFFER_BYTES_MIN {
             format!("the buffer limit must be at least {BUFFER_BYTES_MIN} bytes")
+        } else if !CACHE_BYTES.contains(&self.cache_bytes) {
+            format!("the cache can have at most {} bytes", CACHE_BYTES.end())
         } else if self.client_timeout.is_zero() || self.client_timeout > TIMEOUT_MAX {
             "the client timeout must be above zero and at most one day".to_owned()
         } else if self.idle_timeout > TIMEOUT_MAX {

@@ -42,6 +42,8 @@ pub(super) struct DataDir {
     founding: Option<Founding>,
     /// Whether the manifest of a node with peers was missing.
     has_lost_contacts: bool,
+    /// The size of each node's block cache.
+    pub(super) cache_bytes: u64,
     _lock: Directory,
 }
 
@@ -83,6 +85,7 @@ impl DataDir {
             manifest,
             stamped: Instant::now(),
             has_lost_contacts,
+            cache_bytes: config.cache_bytes,
             _lock: lock,
         })
     }

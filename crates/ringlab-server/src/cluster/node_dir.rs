@@ -19,7 +19,6 @@ use crate::Error;
 use crate::driver::Node;
 use crate::peer::Founding;
 
-const CACHE_BYTES: u64 = 32 << 20;
 /// Holds a counter that the manifest repeats, which exposes an older copy of the directory.
 const STAMP_FILE: &str = "stamp";
 /// Holds the [`Founding`], in hexadecimal.
@@ -50,7 +49,7 @@ impl NodeDir {
         options.settings = Parameter::all()
             .map(|parameter| (parameter, config.get(parameter)))
             .collect();
-        Node::create(&options, settings::DEFAULT, layout, self.resources()?)
+        Node::create(&options, settings::DEFAULT, layout, self.resources(0)?)
             .map(drop)
             .map_err(|error| Error::data(&self.path, error))
     }
@@ -70,11 +69,16 @@ impl NodeDir {
         }
     }
 
-    pub(super) fn recover(&self, peers: Vec<NodeId>, is_stale: bool) -> Result<Node, Error> {
+    pub(super) fn recover(
+        &self,
+        peers: Vec<NodeId>,
+        is_stale: bool,
+        cache_bytes: u64,
+    ) -> Result<Node, Error> {
         let mut options = self.options();
         options.peers = peers;
         options.stale = is_stale;
-        Node::recover(&options, settings::DEFAULT, self.resources()?)
+        Node::recover(&options, settings::DEFAULT, self.resources(cache_bytes)?)
             .map_err(|error| Error::data(&self.path, error))
     }
 
@@ -107,12 +111,12 @@ impl NodeDir {
         options
     }
 
-    fn resources(&self) -> Result<NodeResources<Directory>, Error> {
+    fn resources(&self, cache_bytes: u64) -> Result<NodeResources<Directory>, Error> {
         Ok(NodeResources {
             disk: Directory::open(&self.path)
                 .map_err(|error| Error::directory(&self.path, error))?,
             store: LsmSettings {
-                cache_bytes: CACHE_BYTES,
+                cache_bytes,
                 ..LsmSettings::DEFAULT
             },
             keyspace: None,

@@ -57,9 +57,9 @@ fn start(
     let recovered: Vec<_> = thread::scope(|scope| {
         let spawn = |&id| {
             let (directory, peers) = (data_dir.node(id), data_dir.known_nodes());
-            let is_stale = data_dir.is_stale(id);
+            let (is_stale, cache_bytes) = (data_dir.is_stale(id), data_dir.cache_bytes);
             scope.spawn(move || {
-                let node = directory.recover(peers, is_stale);
+                let node = directory.recover(peers, is_stale, cache_bytes);
                 (
                     id,
                     node.map(|node| AttachedNode::new(node, random(), transport.clone())),

@@ -80,7 +80,7 @@ pub(super) fn has_peers(path: &Path, manifest: &Manifest) -> Result<bool, Error>
     let [&id] = Vec::from_iter(manifest.stamps.keys())[..] else {
         return Ok(false);
     };
-    let node = NodeDir::new(path, manifest.cluster, NodeId(id)).recover(Vec::new(), false)?;
+    let node = NodeDir::new(path, manifest.cluster, NodeId(id)).recover(Vec::new(), false, 0)?;
     Ok(node.layout().is_none_or(|layout| {
         layout.change().is_some() || layout.reads().nodes().any(|member| member.id.0 != id)
     }))
