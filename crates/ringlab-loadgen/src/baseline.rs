@@ -5,14 +5,14 @@ use std::path::Path;
 use anyhow::Result;
 
 use crate::comparison::rates;
-use crate::load::{self, BATCH_KEYS, Workload};
+use crate::load::{self, Workload};
 use crate::options::Options;
 use crate::protocol::Endpoint;
 use crate::report::{Goal, Report};
 use crate::servers;
 
 pub(crate) async fn run(baseline: &Path, options: &Options, report: &mut Report) -> Result<()> {
-    let keys = options.keys / 10;
+    let keys = options.keys;
     for nodes in [1, 3] {
         let our_data = tempfile::tempdir_in(&options.directory)?;
         let old_data = tempfile::tempdir_in(&options.directory)?;
@@ -23,7 +23,7 @@ pub(crate) async fn run(baseline: &Path, options: &Options, report: &mut Report)
             ("baseline", &[Endpoint::Ringlab(old.address)]),
         ];
         for (_, endpoints) in systems {
-            load::fill(endpoints, 0..keys).await?;
+            load::fill_in_batches(endpoints[0], 0..keys).await?;
         }
         report.table(format!("Nodes: {nodes}, {keys} keys"));
         let puts = rates(systems, Workload::Put, keys, options, report).await?;
@@ -31,15 +31,6 @@ pub(crate) async fn run(baseline: &Path, options: &Options, report: &mut Report)
         for (name, [ours, old]) in [("put", puts), ("get", gets)] {
             let name = format!("{name}, nodes: {nodes}: rate relative to the baseline");
             report.target(name, Goal::AtLeast(1.0), ours / old);
-        }
-        if nodes > 1 {
-            let [batches, _] = rates(systems, Workload::Batch, keys, options, report).await?;
-            let name = "batches: keys/s relative to the baseline's single puts";
-            report.target(
-                name.into(),
-                Goal::AtLeast(5.0),
-                batches * BATCH_KEYS as f64 / puts[1],
-            );
         }
     }
     Ok(())

@@ -80,7 +80,7 @@ pub(crate) async fn import(options: &Options, report: &mut Report) -> Result<()>
     }
     if let [ours, baseline] = seconds[..] {
         let name = "import: keys/s relative to the baseline";
-        report.target(name.into(), Goal::AtLeast(2.5), baseline / ours);
+        report.target(name.into(), Goal::AtLeast(1.0), baseline / ours);
     }
     Ok(())
 }

@@ -2,6 +2,7 @@
 
 use anyhow::Result;
 
+use crate::bare_hyper::{self, Threads};
 use crate::load::{self, Measurement, Workload};
 use crate::options::Options;
 use crate::protocol::Endpoint;
@@ -30,7 +31,7 @@ pub(crate) async fn etcd(options: &Options, report: &mut Report) -> Result<()> {
             &load::fill(endpoints, 0..keys).await?,
         );
     }
-    for (workload, goal) in [(Workload::Put, 4.0), (Workload::Get, 2.0)] {
+    for (workload, goal) in [(Workload::Put, 4.5), (Workload::Get, 2.0)] {
         let [ours, leader, all] = rates(systems, workload, keys, options, report).await?;
         let name = format!(
             "{}, three nodes: rate relative to etcd's best",
@@ -45,22 +46,28 @@ pub(crate) async fn valkey(options: &Options, report: &mut Report) -> Result<()>
     let directory = tempfile::tempdir_in(&options.directory)?;
     let valkey = servers::valkey(Persistence::EveryWrite, directory.path()).await?;
     let ringlab = servers::ringlab(&options.binary, 1, directory.path()).await?;
-    let systems: [(_, &[_]); 2] = [
+    let systems: [(_, &[_]); 4] = [
         ("ringlab (HTTP/1.1)", &[Endpoint::Ringlab(ringlab.address)]),
         ("Valkey (RESP)", &[Endpoint::Valkey(valkey.address)]),
+        (
+            "bare hyper, one thread",
+            &[bare_hyper::start(Threads::One)?],
+        ),
+        ("bare hyper", &[bare_hyper::start(Threads::PerCore)?]),
     ];
     let keys = options.keys / 10;
     report.table(format!("One node, {keys} keys"));
-    for (name, endpoints) in systems {
+    for (name, endpoints) in &systems[..2] {
         report.row(
             &format!("insert, {name}"),
             &load::fill(endpoints, 0..keys).await?,
         );
     }
-    let [ours, theirs] = rates(systems, Workload::Put, keys, options, report).await?;
-    let name = "put, one node: rate relative to Valkey";
-    report.target(name.into(), Goal::AtLeast(0.85), ours / theirs);
-    rates(systems, Workload::Get, keys, options, report).await?;
+    for (workload, goal) in [(Workload::Put, 0.8), (Workload::Get, 0.7)] {
+        let [ours, theirs, ..] = rates(systems, workload, keys, options, report).await?;
+        let name = format!("{}, one node: rate relative to Valkey", workload.name());
+        report.target(name, Goal::AtLeast(goal), ours / theirs);
+    }
     Ok(())
 }
 

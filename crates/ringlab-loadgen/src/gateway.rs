@@ -1,13 +1,8 @@
 //! The Valkey gateway next to an empty HTTP handler, Valkey itself and twemproxy.
 
 use anyhow::Result;
-use axum::Router;
-use axum::body::Bytes;
-use axum::routing::any;
-use axum::serve::ListenerExt;
-use tokio::net::TcpListener;
-use tokio::runtime::Runtime;
 
+use crate::bare_hyper::{self, Threads};
 use crate::comparison::rates;
 use crate::load::{self, Workload};
 use crate::options::Options;
@@ -25,7 +20,7 @@ pub(crate) async fn run(options: &Options, report: &mut Report) -> Result<()> {
             "ringlab gateway (HTTP/1.1)",
             &[Endpoint::Ringlab(gateway.address)],
         ),
-        ("empty axum handler (HTTP/1.1)", &[start_empty_handler()?]),
+        ("bare hyper", &[bare_hyper::start(Threads::PerCore)?]),
         ("Valkey (RESP)", &[Endpoint::Valkey(valkey.address)]),
         ("twemproxy (RESP)", &[Endpoint::Valkey(twemproxy.address)]),
     ];
@@ -41,21 +36,4 @@ pub(crate) async fn run(options: &Options, report: &mut Report) -> Result<()> {
         report.target(name, Goal::AtLeast(0.5), ours / empty);
     }
     Ok(())
-}
-
-/// Serves on a runtime like the gateway's, until this process exits.
-fn start_empty_handler() -> Result<Endpoint> {
-    let socket = std::net::TcpListener::bind("127.0.0.1:0")?;
-    socket.set_nonblocking(true)?;
-    let address = socket.local_addr()?;
-    // Reading the body keeps the connection reusable.
-    let router = Router::new().route("/v1/keys/{*key}", any(async |_: Bytes| ()));
-    std::thread::spawn(move || {
-        Runtime::new()?.block_on(async {
-            let listener =
-                TcpListener::from_std(socket)?.tap_io(|stream| drop(stream.set_nodelay(true)));
-            axum::serve(listener, router).await
-        })
-    });
-    Ok(Endpoint::Empty(address))
 }

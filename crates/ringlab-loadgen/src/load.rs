@@ -16,6 +16,7 @@ pub(crate) const KEY_BYTES: usize = 16;
 pub(crate) const VALUE_BYTES: usize = 100;
 pub(crate) const BATCH_KEYS: usize = 100;
 /// Attempts to load a key before the benchmark gives up.
+const BATCH_CONNECTIONS: usize = 16;
 const FILL_ATTEMPTS: usize = 5;
 
 #[derive(Clone, Copy)]
@@ -135,6 +136,24 @@ pub(crate) async fn fill(endpoints: &[Endpoint], keys: Range<u64>) -> Result<Mea
         });
     }
     collect(tasks, Instant::now()).await
+}
+
+/// Writes each of `keys` once, as fast as a Ringlab server takes them.
+pub(crate) async fn fill_in_batches(endpoint: Endpoint, keys: Range<u64>) -> Result<()> {
+    let mut tasks = JoinSet::new();
+    for offset in 0..BATCH_CONNECTIONS {
+        let (mut connection, end) = (endpoint.connect().await?, keys.end);
+        let starts = keys.clone().step_by(BATCH_KEYS);
+        let starts = starts.skip(offset).step_by(BATCH_CONNECTIONS);
+        tasks.spawn(async move {
+            for start in starts {
+                let pairs: Vec<_> = (start..end).take(BATCH_KEYS).map(pair).collect();
+                connection.put_all(&pairs).await?;
+            }
+            Ok(())
+        });
+    }
+    tasks.join_all().await.into_iter().collect()
 }
 
 /// Sends requests for uniformly random keys below `keys` until `activity` completes.

@@ -8,9 +8,11 @@ mod gateway;
 mod bulk;
 mod baseline;
 mod scale;
+mod growth;
 mod load;
 mod protocol;
 mod servers;
+mod bare_hyper;
 mod report;
 
 use anyhow::{Context, Result, bail};
@@ -74,6 +76,9 @@ async fn run(options: &Options, report: &mut Report) -> Result<()> {
     }
     if options.selects("scale") || options.selects("changes") {
         scale::run(options, report).await?;
+    }
+    if options.selects("growth") {
+        growth::run(options, report).await?;
     }
     // Last, so that a missing twemproxy does not cost the other sections.
     if options.selects("gateway") {

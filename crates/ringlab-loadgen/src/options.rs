@@ -9,17 +9,18 @@ use lexopt::prelude::{Long, Short, Value, ValueExt};
 pub(crate) const HELP: &str = "\
 Usage: cargo xtask bench server [SECTION...] [OPTIONS]
 
-Sections (default: all):
+Sections (default: all but growth):
   etcd      Three nodes against three etcd members, at a tenth of --keys
-  valkey    One node against Valkey with appendfsync always, at a tenth of --keys
+  valkey    One node against Valkey with appendfsync always and bare hyper, at a tenth of --keys
   gateway   The Valkey gateway against an empty handler, Valkey and twemproxy, at 1% of --keys
   processes Three processes against three etcd members, at 1% of --keys
   failure   Five processes before and after one is killed or frozen, at 1% of --keys
   batch     Batches of 100 puts against single puts, at a tenth of --keys
-  baseline  Puts, gets and batches against those of --baseline, at a tenth of --keys
+  baseline  Puts and gets against those of --baseline, at --keys
   import    `ringlab import` against that of --baseline, at a tenth of --keys
   scale     Throughput and memory at a tenth of --keys and at --keys
   changes   Latency and failures during a join, a leave and repairs, at --keys
+  growth    One node's restart, memory and ordered pages, at --keys and ten times as many
 
 Options:
   --keys COUNT    Size of the largest data set [default: 1000000]
@@ -27,14 +28,14 @@ Options:
   --rounds COUNT  Measurements per throughput figure; the median is shown [default: 3]
   --minutes M     Stop after this long and report what was measured [default: 8]
   --binary FILE   The ringlab executable [default: a fresh release build]
-  --baseline FILE An older ringlab executable; the targets assume 83ff498e [default: none]
+  --baseline FILE An older ringlab executable; the targets assume the last release [default: none]
   --dir DIR       Where data and server.json go; must be on a real disk [default: target/bench]
 
 etcd and valkey-server come from PATH, or else from conda-forge through micromamba.
 nutcracker (twemproxy) must be on PATH.
 ";
 
-const SECTIONS: [&str; 10] = [
+const SECTIONS: [&str; 11] = [
     "etcd",
     "valkey",
     "gateway",
@@ -45,6 +46,7 @@ const SECTIONS: [&str; 10] = [
     "import",
     "scale",
     "changes",
+    "growth",
 ];
 
 pub(crate) struct Options {
@@ -103,6 +105,7 @@ impl Options {
     }
 
     pub(crate) fn selects(&self, section: &str) -> bool {
-        self.sections.is_empty() || self.sections.iter().any(|name| name == section)
+        (self.sections.is_empty() && section != "growth")
+            || self.sections.iter().any(|name| name == section)
     }
 }

@@ -33,7 +33,7 @@ pub(crate) async fn against_etcd(options: &Options, report: &mut Report) -> Resu
     let name = "put, three processes: best rate relative to etcd's best";
     report.target(
         name.into(),
-        Goal::AtLeast(3.0),
+        Goal::AtLeast(3.2),
         one.max(every) / leader.max(all),
     );
     Ok(())

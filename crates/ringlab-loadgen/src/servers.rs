@@ -15,7 +15,7 @@ use tokio::time::{sleep, timeout};
 use crate::protocol::{Endpoint, http};
 
 const START_TIMEOUT: Duration = Duration::from_secs(60);
-const POLL_INTERVAL: Duration = Duration::from_millis(50);
+const POLL_INTERVAL: Duration = Duration::from_millis(5);
 const SETTLE_INTERVAL: Duration = Duration::from_millis(200);
 
 pub(crate) enum Persistence {

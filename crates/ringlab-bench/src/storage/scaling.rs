@@ -17,7 +17,7 @@ use super::workload::{BATCH_SIZE, VALUE_BYTES, numbered_key, random_value};
 use super::{remove_scratch, to_message};
 use crate::split_mix::SplitMix64;
 
-const SIZES: [u64; 2] = [100_000, 1_000_000];
+const SIZES: [u64; 2] = [1_000_000, 10_000_000];
 const OPERATIONS: [&str; 4] = ["restart", "list", "refill", "repair"];
 /// The node to be repaired has missed one new key for this many old ones.
 const MISSED_ONE_IN: u64 = 100;
