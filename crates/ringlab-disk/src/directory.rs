@@ -169,7 +169,9 @@ impl Directory {
     /// Fails if the thread cannot be started.
     pub fn compact_in_background(&self) -> io::Result<()> {
         if self.task_thread.get().is_none() {
-            let thread = TaskThread::spawn(Self::unlocked(self.path.clone()))?;
+            let mut directory = Self::unlocked(self.path.clone());
+            directory.handle = self.handle.as_ref().map(File::try_clone).transpose()?;
+            let thread = TaskThread::spawn(directory)?;
             self.task_thread.get_or_init(|| thread);
         }
         Ok(())
@@ -263,8 +265,16 @@ impl Disk for Directory {
         let Some(thread) = self.task_thread.get_mut() else {
             return Err(task);
         };
-        // The cached length of the file is about to be out of date.
-        self.files.get_mut().remove(task.output());
+        // The cached lengths of the table and of its key files are about to be out of date.
+        let table = Path::new(task.output());
+        let is_output = |name: &str| {
+            let path = Path::new(name);
+            let is_derived = path
+                .extension()
+                .is_some_and(|kind| kind == "keys" || kind == "runs");
+            path == table || is_derived && path.file_stem() == table.file_stem()
+        };
+        self.files.get_mut().retain(|name, _| !is_output(name));
         thread.start(task)
     }
 
@@ -275,7 +285,10 @@ impl Disk for Directory {
     }
 
     fn finish_task(&mut self) -> Option<Box<Task>> {
-        self.task_thread.get_mut()?.finish()
+        let task = self.task_thread.get_mut()?.finish()?;
+        // Only an open file can be restored if another program deletes it.
+        let _ = self.with_file(task.output(), Operation::Read, |_| Ok(()));
+        Some(task)
     }
 
     fn read(&self, name: &str, offset: u64, bytes: &mut [u8]) -> Result<(), DiskError> {

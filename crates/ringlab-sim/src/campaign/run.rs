@@ -322,6 +322,11 @@ impl<'a> Run<'a> {
                 self.fill_disk(index, node, free, duration);
             }
             TrialAction::FailReads(node, outage) => self.fail_reads(node, outage),
+            TrialAction::DamageDerivedFiles(node, byte) => {
+                if let Some(disk) = self.cluster.disk(self.node_at(node)) {
+                    disk.borrow_mut().damage_derived_files(byte);
+                }
+            }
             TrialAction::RaceWrites => {
                 self.conditional
                     .start_operation(&mut self.cluster, &mut self.oracle);

@@ -91,6 +91,8 @@ pub(super) enum TrialAction {
     FillDisk(NodeIndex, u32, Duration),
     /// Starts or ends failures of reads, on one disk or else on all.
     FailReads(Option<NodeIndex>, Option<ReadOutage>),
+    /// Deletes the key files and the saved counts on a node's disk, or corrupts this byte of each.
+    DamageDerivedFiles(NodeIndex, Option<u32>),
     /// Reads a key, and then races conditional writes to it.
     RaceWrites,
     /// Kills and restarts a process that holds all nodes.
@@ -110,6 +112,9 @@ impl Trial {
         trial.has_batches = seed % 7 >= 4;
         if seed % 7 == 6 && !trial.has_tight_disks {
             trial.setup.settings.memtable_bytes = SMALL_MEMTABLE_BYTES;
+        }
+        if seed % 7 == 6 && seed.is_multiple_of(3) || trial.has_tight_disks {
+            trial.add_damage_to_derived_files();
         }
         if seed % 8 == 4 {
             return trial.with_read_outages();
@@ -414,6 +419,10 @@ impl fmt::Display for TrialAction {
             Self::FailReads(None, Some(outage)) => write!(f, "fail reads everywhere: {outage:?}"),
             Self::FailReads(Some(node), Some(outage)) => {
                 write!(f, "fail reads on {node}: {outage:?}")
+            }
+            Self::DamageDerivedFiles(node, None) => write!(f, "delete the derived files of {node}"),
+            Self::DamageDerivedFiles(node, Some(at)) => {
+                write!(f, "corrupt byte {at} of the derived files of {node}")
             }
             Self::RaceWrites => f.write_str("read a key, then race conditional writes"),
             Self::RestartProcess => f.write_str("kill and restart all nodes"),

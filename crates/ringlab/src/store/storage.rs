@@ -3,7 +3,7 @@
 //! A *record* (or *cell*, in some names) is a key with its siblings. An engine that implements
 //! [`StorageEngine`] stores records in ring order; nodes use [`Lsm`] on top of a [`disk::Disk`].
 //! [`Storage`] wraps an engine, tracks how much data it holds, and overlays its records on an
-//! optional preloaded dataset that all nodes share. It also keeps an index of the keys in byte order.
+//! optional preloaded dataset that all nodes share.
 
 pub mod disk;
 
@@ -11,8 +11,8 @@ mod batch;
 mod engine;
 #[cfg(any(test, feature = "testing"))]
 pub mod conformance;
-mod index;
 mod infallible;
+mod key_range;
 mod load;
 mod lsm;
 mod memory;
@@ -32,14 +32,13 @@ use crate::ring::hash::Token;
 use crate::store::model::pair::Key;
 use crate::store::model::version::Siblings;
 
-use index::{KeyIndex, has_value};
 use load::{LoadCounter, load_of};
 use preloaded::{PreloadedRow, PreloadedRows};
 use release::Sweep;
 
 pub use batch::Batch;
 pub use engine::{SequenceNumber, Stats, StorageEngine, Work};
-pub(crate) use index::{KeyRange, OrderedRecords, boundary};
+pub(crate) use key_range::{KeyRange, OrderedRecords, boundary};
 pub use lsm::{
     BLOCK_BYTES, CACHE_BYTES, Corruption, FILTER_ONE_IN, LOG_SEGMENT_BYTES, Lsm, LsmError,
     LsmSettings, MEMTABLE_BYTES, MERGE_WIDTH, OutOfBounds, Part, Recovery, TABLES_MAX, Task,
@@ -77,7 +76,6 @@ pub struct Storage<C = MemoryEngine> {
     engine: C,
     /// Total load, updated on every change.
     load: LoadCounter,
-    index: KeyIndex,
     sweep: Sweep,
 }
 
@@ -107,7 +105,6 @@ impl<C: StorageEngine> Storage<C> {
             preloaded: PreloadedRows::default(),
             engine,
             load: LoadCounter::default(),
-            index: KeyIndex::default(),
             sweep: Sweep::default(),
         }
     }
@@ -148,17 +145,11 @@ impl<C: StorageEngine> Storage<C> {
         let before = self.engine.get(key)?.map(Cow::into_owned);
         let row = self.preloaded.row(key);
         let load_before = load_of(key, row, before.as_ref());
-        let had_value = before.as_ref().is_some_and(has_value);
         let mut joined = before.as_ref().unwrap_or(siblings).clone();
         joined.join(siblings);
         let load_after = load_of(key, row, Some(&joined));
         let sequence = self.engine.put(key, &joined)?;
         self.load.replace_key(key, load_before, load_after);
-        match (had_value, has_value(&joined)) {
-            (false, true) => self.index.insert(key.bytes()),
-            (true, false) => self.index.remove(key.bytes()),
-            _ => {}
-        }
         self.sweep.track_write(key);
         Ok(Joined {
             sequence,

@@ -33,7 +33,7 @@ const DOCUMENT: &str = include_str!("../../../../../docs/invariants.md");
 const INVARIANTS: [(char, u32); 10] = [
     ('A', 7),
     ('C', 10),
-    ('D', 5),
+    ('D', 6),
     ('H', 5),
     ('L', 3),
     ('M', 6),

@@ -74,6 +74,19 @@ impl Trial {
         self
     }
 
+    /// Deletes and corrupts key files and saved counts. The last time is at the end, so that the final
+    /// listing meets the damage.
+    pub(super) fn add_damage_to_derived_files(&mut self) {
+        let mut rng = SimRng::new(self.seed ^ SALT.rotate_left(40));
+        let times = [self.draw_time(&mut rng), self.draw_time(&mut rng)];
+        for at in times.into_iter().chain([self.setup.span]) {
+            let byte = (rng.up_to(1) == 0).then(|| rng.up_to(999));
+            let damage = TrialAction::DamageDerivedFiles(draw_node(&mut rng), byte);
+            self.steps.push((at, damage));
+        }
+        self.steps.sort_by_key(|(at, _)| *at);
+    }
+
     /// Starts three nodes whose disks are 80% full, and has one refilled or restored and one replaced.
     pub(super) fn with_tight_disks(mut self) -> Self {
         let mut rng = SimRng::new(self.seed ^ SALT.rotate_left(16));

@@ -246,6 +246,20 @@ impl SimulatedDisk {
         });
     }
 
+    /// Flips a bit in this byte of each key file and of the saved counts, or else deletes them.
+    pub(crate) fn damage_derived_files(&mut self, byte: Option<u32>) {
+        self.files.retain(|name, file| {
+            let is_derived = name.ends_with(".keys") || name == "counts";
+            let at = byte.and_then(|byte| (byte as usize).checked_rem(file.bytes.len()));
+            if let Some(at) = at.filter(|_| is_derived) {
+                let mut byte = [0];
+                file.bytes.read(at as u64, &mut byte);
+                file.bytes.overwrite(at, &[byte[0] ^ 1]);
+            }
+            !is_derived || byte.is_some()
+        });
+    }
+
     /// Returns the total size of the files, with their preallocated space.
     pub(crate) fn used_bytes(&self) -> u64 {
         self.files

@@ -220,36 +220,34 @@ impl IndexSlice {
 
 impl IndexRequest {
     /// Answers the request. Returns `None` if the node may not have the tokens, or is rebuilding
-    /// its index after corruption.
+    /// a part of its index that was corrupt.
     ///
     /// # Errors
     ///
     /// Fails if the node cannot read its storage.
     pub fn read<D: Disk>(&self, node: &Node<D>) -> ApiResult<Option<IndexSlice>> {
-        let storage = node.storage();
+        let engine = node.storage().engine();
         let intact = intact_tokens(node, self.version, &self.placement, &self.tokens);
-        let Some(complete) = intact.filter(|_| !storage.is_recounting()) else {
+        let Some(complete) = intact else {
             return Ok(None);
         };
         let found = match &self.selection {
             Selection::First(range, limit) => {
-                storage.scan_ordered(range, &complete, *limit as usize, SLICE_BYTES)
+                engine.scan_ordered(range, &complete, *limit as usize, SLICE_BYTES)
             }
             Selection::Keys(keys) => {
                 let read = |key: &Key| {
-                    let record = storage.engine().get(key).transpose()?;
+                    let record = engine.get(key).transpose()?;
                     Some(record.map(|record| (key.clone(), record.into_owned())))
                 };
                 let intact = keys.iter().filter(|key| complete.contains(key.token()));
                 let records: Result<_, _> = intact.filter_map(read).collect();
-                records.map(|records| OrderedRecords {
-                    records,
-                    boundary: None,
-                })
+                let boundary = None;
+                records.map(|records| Some(OrderedRecords { records, boundary }))
             }
         };
         let found = found.map_err(|error| Code::Internal.error(error))?;
-        Ok(Some(IndexSlice {
+        Ok(found.map(|found| IndexSlice {
             records: found.records,
             complete,
             boundary: found.boundary,

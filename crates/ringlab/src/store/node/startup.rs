@@ -363,6 +363,7 @@ impl<D: Disk> Node<D> {
         let settings = latest_settings(settings, recovered.settings.take());
         settings.config.settings().check()?;
         let store = lsm_settings(resources.store, settings.config.settings());
+        let is_intact = recovered.corrupt_ranges.is_empty();
         // Unreadable ranges are journaled so that they are resynced from other replicas.
         let mut record_corruption = |corrupt: RangeSet, disk: &mut D| {
             recovered.corrupt_ranges = recovered.corrupt_ranges.union(&corrupt);
@@ -388,7 +389,10 @@ impl<D: Disk> Node<D> {
                 disk,
             )
         })?;
-        let mut storage = count_records(engine, options.is_some(), record_corruption)?;
+        let mut storage = count_records(engine, options.is_some(), is_intact, record_corruption)?;
+        if options.is_some() {
+            storage.engine_mut().write_missing_key_files();
+        }
         let layout = recovered.layout()?;
         let held = preloaded_ranges(id, &recovered, layout.as_ref());
         let is_over = |layout: &&Layout| recovered.unowned_version <= Some(layout.stage().version);
@@ -494,16 +498,17 @@ fn describe_loss(corrupt: &[Corruption], disk: &impl Disk) -> Option<String> {
     })
 }
 
-/// Scans the engine to count its records. Corrupt ranges are passed to `record_corruption` before
-/// they are removed. If there is no space for that or a read fails, `may_defer` leaves it to the
-/// running node.
+/// Scans the engine to count its records, unless it `is_intact` and has saved its counts. Corrupt
+/// ranges are passed to `record_corruption` before they are removed. If there is no space for that or
+/// a read fails, `may_defer` leaves it to the running node.
 fn count_records<D: Disk>(
     engine: Lsm<D>,
     may_defer: bool,
+    is_intact: bool,
     record_corruption: impl FnMut(RangeSet, &mut D) -> Result<(), DiskError>,
 ) -> Result<Storage<Lsm<D>>, LsmError> {
     let mut storage = Storage::uncounted(engine);
-    match count_and_salvage(&mut storage, may_defer, record_corruption) {
+    match count_and_salvage(&mut storage, may_defer, is_intact, record_corruption) {
         Err(LsmError::Disk(error))
             if may_defer && (error == DiskError::Full || error.unreadable_file().is_some()) =>
         {
@@ -517,11 +522,12 @@ fn count_records<D: Disk>(
 fn count_and_salvage<D: Disk>(
     storage: &mut Storage<Lsm<D>>,
     may_defer: bool,
+    is_intact: bool,
     mut record_corruption: impl FnMut(RangeSet, &mut D) -> Result<(), DiskError>,
 ) -> Result<(), LsmError> {
     let mut lost = RangeSet::default();
     loop {
-        match storage.count_at_startup() {
+        match storage.count_at_startup(is_intact) {
             Ok(()) => return Ok(()),
             Err(LsmError::Damaged(corruption)) => {
                 let mut result = Err(LsmError::Damaged(corruption));

@@ -126,7 +126,7 @@ impl<D: Disk> Replica<D> {
         self.schedule_work(out);
     }
 
-    /// Starts over a recount that the failure has ended. Until it completes, the index may lack keys.
+    /// Starts over a recount that the failure has ended.
     fn keep_recounting(&mut self) {
         if std::mem::take(&mut self.has_recount_failed) {
             self.storage.start_recount();

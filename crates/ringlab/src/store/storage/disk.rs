@@ -106,7 +106,7 @@ pub trait Disk {
     }
 
     /// Starts to [run](Task::run) `task` on another thread, which must see the same files. The caller
-    /// leaves the task's output file alone until it has called [`finish_task`](Self::finish_task), and
+    /// leaves the task's output files alone until it has called [`finish_task`](Self::finish_task), and
     /// starts no other task before that.
     ///
     /// # Errors

@@ -9,7 +9,6 @@ use crate::store::model::pair::Key;
 use crate::store::model::version::Siblings;
 
 use super::disk::Disk;
-use super::index::{IndexBuilder, has_value};
 use super::preloaded::PreloadedRow;
 use super::{Lsm, LsmError, RangeSet, Storage, StorageEngine, Work};
 
@@ -17,7 +16,7 @@ use super::{Lsm, LsmError, RangeSet, Storage, StorageEngine, Work};
 #[derive(Clone, Debug, Default)]
 pub(super) struct LoadCounter {
     total: Load,
-    /// The most bytes that one key has had since startup.
+    /// At least the most bytes that one key has had since startup.
     largest_bytes: u64,
     recount: Option<Recount>,
 }
@@ -82,8 +81,8 @@ impl<C: StorageEngine> Storage<C> {
         self.continue_recount(u64::MAX).map(drop)
     }
 
-    /// Starts recomputing the load and completing the index, after records were changed through the
-    /// engine. The old total is reported until the recount completes.
+    /// Starts recomputing the load, after records were changed through the engine.
+    /// The old total is reported until the recount completes.
     pub(crate) fn start_recount(&mut self) {
         self.sweep.restart();
         self.load.recount = Some(Recount::default());
@@ -96,15 +95,11 @@ impl<C: StorageEngine> Storage<C> {
         };
         let mut remaining = counted.complement();
         let mut hidden_rows = Load::default();
-        let mut index = std::mem::take(&mut self.index);
-        let scanned = self.try_scan(&mut remaining, &mut budget, &mut |key, record| {
+        self.try_scan(&mut remaining, &mut budget, &mut |key, record| {
             let row = self.preloaded.row(key);
             load += load_of(key, row, Some(record));
             hidden_rows += load_of(key, row, None);
-            index.add_record(key, record);
-        });
-        self.index = index;
-        scanned?;
+        })?;
         for range in remaining.union(&counted).complement().ranges() {
             load += self.preloaded.load_in(range);
         }
@@ -196,18 +191,17 @@ impl<C: StorageEngine> Storage<C> {
 }
 
 impl<D: Disk> Storage<Lsm<D>> {
-    /// Counts the load and the engine's dead bytes and builds the index, in one scan. No preloaded
-    /// rows may be held yet.
-    pub(crate) fn count_at_startup(&mut self) -> Result<(), LsmError> {
-        let (mut counted, mut index) = (LoadCounter::default(), IndexBuilder::default());
-        self.engine.count_dead_bytes(|key, record| {
-            counted.replace_key(key, Load::default(), load_of(key, None, Some(record)));
-            if has_value(record) {
-                index.push(key.bytes());
-            }
-        })?;
-        self.index = index.finish();
-        (self.load.total, self.load.largest_bytes) = (counted.total, counted.largest_bytes);
+    /// Counts the load and the engine's dead bytes in one scan, unless it `may_reuse` saved counts
+    /// and there are some. No preloaded rows may be held yet.
+    pub(crate) fn count_at_startup(&mut self, may_reuse: bool) -> Result<(), LsmError> {
+        if let Some(load) = self.engine.known_load().filter(|_| may_reuse) {
+            (self.load.total, self.load.largest_bytes) = (load, self.engine.largest_block_bytes());
+            return Ok(());
+        }
+        let mut largest = 0;
+        let visitor = |load: Load| largest = largest.max(load.bytes);
+        self.load.total = self.engine.count_records(visitor)?;
+        self.load.largest_bytes = largest;
         Ok(())
     }
 }

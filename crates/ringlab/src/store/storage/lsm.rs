@@ -8,7 +8,8 @@
 //! from a tombstone, which is a replicated version that the engine stores like any other.
 //!
 //! The engine of a node that `Node::create` or `Node::recover` started also *manages space*: it
-//! counts `dead_bytes`, rewrites tables to `reclaim` them, and keeps free `space` for doing so.
+//! counts `dead_bytes`, rewrites tables to `reclaim` them, and keeps free `space` for doing so. It also
+//! keeps its `key_index` and its `counts` on disk, so that a start need not read every record.
 
 mod settings;
 mod error;
@@ -22,6 +23,8 @@ mod manifest;
 mod neighbours;
 mod compaction;
 mod dead_bytes;
+mod counts;
+mod key_index;
 mod reclaim;
 mod space;
 pub(crate) mod ballast;
@@ -52,12 +55,15 @@ use crate::store::storage::disk::log::{self, Log, LogPosition};
 use crate::store::storage::disk::{Disk, DiskError, checksum};
 
 use super::engine::{ENTRY_COST_BYTES, SequenceNumber, Stats, StorageEngine, Work, spans};
+use super::key_range::has_value;
 use super::memory::keys_of;
 use background::RunningTask;
 use cache::Cache;
 use compaction::Job;
+use counts::Counts;
 use dead_bytes::DeadBytes;
 use garbage::Garbage;
+use key_index::KeyIndex;
 use lookups::{Flushed, RecentLookups};
 use memtable::{Entry, Memtable};
 use merge::{Merge, Source, Stored};
@@ -160,11 +166,13 @@ pub struct Lsm<D> {
     /// The rewrite of a corrupt table, which runs alongside the other jobs.
     salvage_job: Option<Job>,
     garbage: Garbage,
-    /// If this is not set, the next three fields keep their defaults.
+    /// If this is not set, the next four fields keep their defaults.
     manages_space: bool,
+    counts: Counts,
     dead: DeadBytes,
     reclaim: Reclaim,
     space: Space,
+    keys: RefCell<KeyIndex>,
     cache: RefCell<Cache>,
     lookups: RefCell<RecentLookups>,
     written: u64,
@@ -409,6 +417,7 @@ impl<D: Disk> Lsm<D> {
         self.memtable_log = self.log.number();
         self.logged = 0;
         self.dead.freeze();
+        self.counts.freeze();
         Ok(())
     }
 
@@ -494,8 +503,12 @@ impl<D: Disk> StorageEngine for Lsm<D> {
             record: siblings.clone(),
             bytes: self.encoded.len() as u64,
         };
-        if self.memtable.insert(key, entry) && self.manages_space {
-            self.count_overwrite(key);
+        let overwritten = self.memtable.insert(key, entry);
+        if self.manages_space {
+            self.count_write(key, siblings, overwritten);
+        }
+        if has_value(siblings) {
+            self.keys.get_mut().note_value(key.bytes());
         }
         self.written += 1;
         Ok(SequenceNumber(self.written))

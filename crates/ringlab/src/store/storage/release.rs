@@ -65,9 +65,6 @@ impl<C: StorageEngine> Storage<C> {
             return Err(error);
         }
         self.load.replace_ranges(released, Load::default());
-        if released.keys > 0 {
-            self.index.remove_tokens(&ranges);
-        }
         self.preloaded.release(&ranges);
         let uncovered = std::mem::take(&mut self.sweep.uncovered);
         Ok(replaced(
@@ -110,7 +107,6 @@ impl<C: StorageEngine> Storage<C> {
 
     fn delete(&mut self, key: &Key, record: &Siblings) -> Result<(), C::Error> {
         self.engine.put(key, &Siblings::default())?;
-        self.index.remove(key.bytes());
         let row = self.preloaded.row(key);
         let (before, after) = (load_of(key, row, Some(record)), load_of(key, row, None));
         self.load.replace_key(key, before, after);
@@ -145,7 +141,6 @@ impl<D: Disk> Storage<Lsm<D>> {
         }
         let result = self.engine.set_everything_aside();
         if self.engine.stats().cells == 0 {
-            self.index = Default::default();
             self.recount()?;
             self.sweep.load += before;
             self.sweep.uncovered += self.load();

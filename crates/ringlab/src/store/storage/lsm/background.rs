@@ -1,6 +1,6 @@
 //! Runs slices of a flush or compaction on another thread, if the disk has one.
 //!
-//! The slice takes the job with it and only writes the job's output file. The engine commits that file
+//! The slice takes the job with it and only writes the job's own files. The engine commits them
 //! on its own thread, and waits for the slice whenever it needs the job back.
 
 use std::sync::Arc;
@@ -33,26 +33,21 @@ pub struct Task {
 #[derive(Clone)]
 pub(super) struct RunningTask {
     pub(super) inputs: Vec<u64>,
-    /// The length of the output file when the task started.
+    /// The length of the output files when the task started.
     pub(super) file_bytes: u64,
 }
 
 impl Task {
-    /// Does the work. This reads tables, and appends to and syncs the [`output`](Self::output).
+    /// Does the work. This reads tables, and appends to and syncs the [`output`](Self::output). It
+    /// then creates that table's key file, which the engine can also do without.
     pub fn run(&mut self, disk: &mut impl Disk) {
         let neighbours = Some(Neighbours::of(self.job.inputs(), &self.tables));
         self.result = self
             .job
             .step(disk, self.frozen.as_deref(), neighbours, self.budget);
-        // The engine syncs the finished file too, and should find little left to write.
-        if self.result == Ok(true)
-            && let Err(error) = disk.sync(self.job.writer.name())
-        {
-            self.result = Err(error.into());
-        }
     }
 
-    /// Returns the name of the only file that the task changes.
+    /// Returns the name of the table that the task writes.
     #[must_use]
     pub fn output(&self) -> &str {
         self.job.writer.name()
@@ -79,7 +74,7 @@ impl<D: Disk> Lsm<D> {
         };
         let running = RunningTask {
             inputs: job.inputs().to_vec(),
-            file_bytes: job.writer.file_bytes(),
+            file_bytes: job.file_bytes(),
         };
         let task = Task {
             job,

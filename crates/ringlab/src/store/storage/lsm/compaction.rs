@@ -1,6 +1,7 @@
 //! Incremental flush and compaction jobs, and the choice of tables to compact.
 //!
-//! A job only writes its output file. The `work` module commits that file to the manifest.
+//! A job only writes its table, and then that table's key file. The `work` module commits the table
+//! to the manifest.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -12,6 +13,7 @@ use crate::store::storage::disk::Disk;
 use super::dead_bytes::Amount;
 use super::encode;
 use super::error::LsmError;
+use super::key_index::{BuildOptions, KeyFile, KeyFileBuilder};
 use super::memtable::Memtable;
 use super::merge::{Merge, Source};
 use super::neighbours::Neighbours;
@@ -25,6 +27,22 @@ use super::sstable::writer::TableWriter;
 pub(super) struct Job {
     pub(super) writer: TableWriter,
     pub(super) from: JobInput,
+    keys: KeyStage,
+}
+
+/// How far a job has got with its key file.
+#[derive(Clone)]
+enum KeyStage {
+    Unwanted,
+    /// The table is still being written.
+    Waiting(BuildOptions),
+    Started(Box<KeyFileBuilder>),
+}
+
+/// What a job has written.
+pub(super) struct Output {
+    pub(super) table: Arc<Table>,
+    pub(super) key_file: Option<Arc<KeyFile>>,
 }
 
 /// The input of a job.
@@ -57,10 +75,8 @@ impl Job {
         frozen: &Memtable,
         settings: &LsmSettings,
     ) -> Result<Self, LsmError> {
-        Ok(Self {
-            writer: TableWriter::create(disk, number, frozen.len(), settings)?,
-            from: JobInput::Memtable(None),
-        })
+        let writer = TableWriter::create(disk, number, frozen.len(), settings)?;
+        Ok(Self::new(writer, JobInput::Memtable(None)))
     }
 
     /// Starts compacting `cursors`, given oldest first, into table `number`.
@@ -77,13 +93,54 @@ impl Job {
         let sources = cursors.into_iter().rev();
         let sources = sources.map(|(_, cursor)| Source::Table(cursor)).collect();
         let merge = Merge::new(disk, sources, Token(0))?;
-        Ok(Self {
-            writer: TableWriter::create(disk, number, entries_max, settings)?,
-            from: JobInput::Tables {
-                merge,
-                inputs,
-                includes_oldest,
-                dead,
+        let writer = TableWriter::create(disk, number, entries_max, settings)?;
+        let from = JobInput::Tables {
+            merge,
+            inputs,
+            includes_oldest,
+            dead,
+        };
+        Ok(Self::new(writer, from))
+    }
+
+    pub(super) const fn new(writer: TableWriter, from: JobInput) -> Self {
+        let keys = KeyStage::Unwanted;
+        Self { writer, from, keys }
+    }
+
+    /// Makes the job also write a key file, if there are `options` for one.
+    pub(super) fn with_key_file(self, options: Option<BuildOptions>) -> Self {
+        let keys = options.map_or(KeyStage::Unwanted, KeyStage::Waiting);
+        Self { keys, ..self }
+    }
+
+    /// Returns the length of the files that the job has written.
+    pub(super) fn file_bytes(&self) -> u64 {
+        let keys = match &self.keys {
+            KeyStage::Started(builder) => builder.file_bytes(),
+            KeyStage::Unwanted | KeyStage::Waiting(_) => 0,
+        };
+        self.writer.file_bytes() + keys
+    }
+
+    /// Deletes the job's files. They are not in the manifest, so the next open does so if this fails.
+    pub(super) fn delete_files(&self, disk: &mut impl Disk) {
+        let _ = disk.delete(self.writer.name());
+        if let KeyStage::Started(builder) = &self.keys {
+            builder.delete_files(disk);
+        }
+    }
+
+    /// Completes a job whose last [`step`](Self::step) returned `true`.
+    pub(super) fn finish(&mut self, disk: &mut impl Disk) -> Result<Output, LsmError> {
+        Ok(match &self.keys {
+            KeyStage::Started(builder) => Output {
+                table: builder.table().clone(),
+                key_file: builder.file(),
+            },
+            KeyStage::Unwanted | KeyStage::Waiting(_) => Output {
+                table: self.writer.finish(disk)?.into(),
+                key_file: None,
             },
         })
     }
@@ -101,7 +158,7 @@ impl Job {
         }
     }
 
-    /// Processes about `budget` bytes. Returns `true` once the input is exhausted.
+    /// Processes about `budget` bytes. Returns `true` once the job is ready to finish.
     ///
     /// Given the `neighbours` of its inputs, a compaction also drops what they make obsolete.
     pub(super) fn step(
@@ -112,6 +169,29 @@ impl Job {
         budget: u64,
     ) -> Result<bool, LsmError> {
         let mut remaining = budget.max(1);
+        loop {
+            if let KeyStage::Started(builder) = &mut self.keys {
+                return Ok(builder.step(disk, &mut remaining));
+            }
+            if !self.write_table(disk, frozen, neighbours.take(), &mut remaining)? {
+                return Ok(false);
+            }
+            let KeyStage::Waiting(options) = self.keys else {
+                return Ok(true);
+            };
+            let table = self.writer.finish(disk)?.into();
+            self.keys = KeyStage::Started(KeyFileBuilder::new(table, options).into());
+        }
+    }
+
+    /// Returns `true` once the input is exhausted.
+    fn write_table(
+        &mut self,
+        disk: &mut impl Disk,
+        frozen: Option<&Memtable>,
+        mut neighbours: Option<Neighbours<'_>>,
+        remaining: &mut u64,
+    ) -> Result<bool, LsmError> {
         match &mut self.from {
             JobInput::Memtable(after) => {
                 let Some(frozen) = frozen else {
@@ -120,14 +200,14 @@ impl Job {
                 let mut last: Option<&Key> = None;
                 let mut value = Vec::new();
                 for (key, entry) in frozen.after(after.as_ref()) {
-                    if remaining == 0 {
+                    if *remaining == 0 {
                         *after = last.cloned();
                         return Ok(false);
                     }
                     encode(&entry.record, &mut value);
                     self.writer.add(disk, key.token(), key.bytes(), &value)?;
                     let bytes = (key.bytes().len() + value.len()) as u64;
-                    remaining = remaining.saturating_sub(bytes);
+                    *remaining = remaining.saturating_sub(bytes);
                     last = Some(key);
                 }
             }
@@ -137,7 +217,7 @@ impl Job {
                 ..
             } => {
                 while let Some((newest, (token, key, stored))) = merge.first() {
-                    if remaining == 0 {
+                    if *remaining == 0 {
                         return Ok(false);
                     }
                     let value = stored.bytes();
@@ -148,7 +228,7 @@ impl Job {
                     if !is_obsolete {
                         self.writer.add(disk, token, key, &value)?;
                     }
-                    remaining = remaining.saturating_sub(merge.advance(disk, newest)?);
+                    *remaining = remaining.saturating_sub(merge.advance(disk, newest)?);
                 }
             }
         }

@@ -1,19 +1,22 @@
 //! Counts the *dead* entries of each table: deletion markers, and records that a newer entry hides.
 //!
-//! The counts are taken in the scan at startup and updated by every write. They only guide
-//! compaction, so it is harmless that corruption or a failed read can make them inexact.
+//! The counts are taken in a scan at startup, or read from disk, and updated by every write. They only
+//! guide compaction, so it is harmless that corruption or a failed read can make them inexact.
 
 use std::cmp::max_by_key;
 use std::ops::{AddAssign, Range, SubAssign};
 use std::sync::Arc;
 
+use crate::codec::{Malformed, Reader, write_varint};
+use crate::keyspace::Load;
 use crate::ring::hash::Token;
 use crate::sorted::SortedMap;
 use crate::store::model::pair::Key;
-use crate::store::model::version::Siblings;
 use crate::store::storage::disk::Disk;
+use crate::store::storage::load::load_of;
 
 use super::compaction::JobInput;
+use super::counts::Counts;
 use super::sstable::Table;
 use super::{Lsm, LsmError, StorageEngine};
 
@@ -81,6 +84,40 @@ impl DeadBytes {
         sum(self.behind_memtable.values().copied()).bytes
     }
 
+    /// Counts entries of a table that another table hides, or deletion markers in a new one.
+    pub(super) fn add_flushed(&mut self, table: u64, amount: Amount) {
+        if amount.bytes > 0 {
+            add(&mut self.flushed, table, amount);
+        }
+    }
+
+    /// Encodes the counts that do not depend on the memtables.
+    pub(super) fn encode(&self, tables: &[Arc<Table>], out: &mut Vec<u8>) {
+        for table in tables {
+            for counts in [&self.flushed, &self.retained] {
+                let amount = counts.get(&table.number()).copied().unwrap_or_default();
+                write_varint(out, amount.entries);
+                write_varint(out, amount.bytes);
+            }
+        }
+    }
+
+    pub(super) fn decode(
+        tables: &[Arc<Table>],
+        reader: &mut Reader<'_>,
+    ) -> Result<Self, Malformed> {
+        let mut dead = Self::default();
+        for table in tables {
+            for counts in [&mut dead.flushed, &mut dead.retained] {
+                let (entries, bytes) = (reader.varint()?, reader.varint()?);
+                if bytes > 0 {
+                    add(counts, table.number(), Amount { entries, bytes });
+                }
+            }
+        }
+        Ok(dead)
+    }
+
     pub(super) fn freeze(&mut self) {
         self.behind_frozen = std::mem::take(&mut self.behind_memtable);
     }
@@ -109,17 +146,21 @@ impl<D: Disk> Lsm<D> {
         self.stats().bytes.saturating_sub(dead.bytes)
     }
 
-    /// Counts the dead entries of a newly opened engine, and calls `visitor` on every record.
-    pub(crate) fn count_dead_bytes(
+    /// Counts the load and the dead entries of a newly opened engine. Calls `visitor` with the load of
+    /// each record, and returns the total.
+    pub(crate) fn count_records(
         &mut self,
-        mut visitor: impl FnMut(&Key, &Siblings),
-    ) -> Result<(), LsmError> {
+        mut visitor: impl FnMut(Load),
+    ) -> Result<Load, LsmError> {
         debug_assert!(self.frozen.is_none());
-        let mut dead = DeadBytes::default();
+        let (mut total, mut dead) = (Load::default(), DeadBytes::default());
         let mut merge = self.merged(Token(0), Token(u64::MAX))?;
         while let Some((newest, (token, key, stored))) = merge.first() {
             if !stored.is_deletion() {
-                stored.with_record(token, key, &mut visitor)?;
+                let load = stored
+                    .with_record(token, key, |key, record| load_of(key, None, Some(record)))?;
+                total += load;
+                visitor(load);
             }
             // Source 0 is the memtable, and the tables follow from newest to oldest.
             let mut newer_source = None;
@@ -138,24 +179,34 @@ impl<D: Disk> Lsm<D> {
         }
         if self.manages_space {
             self.dead = dead;
+            self.counts = Counts::new(total, self.memtable.len() == 0);
+            self.save_counts();
         }
-        Ok(())
+        Ok(total)
     }
 
     /// Counts the older record of `key`, in the frozen memtable or a table, as dead. Call this only
     /// when `key` is first added to the active memtable, so that the record is counted once.
-    pub(super) fn count_overwrite(&mut self, key: &Key) {
-        let frozen = self.frozen.as_ref();
-        let frozen = frozen.and_then(|frozen| Some((FROZEN, frozen.record_bytes(key)?)));
-        let hidden = frozen.or_else(|| {
-            let flushed = self.find_flushed(key).ok()??;
-            Some((flushed.table, flushed.bytes))
-        });
+    ///
+    /// Returns the load of the older record, or `None` if that cannot be read.
+    pub(super) fn count_overwrite(&mut self, key: &Key) -> Option<Load> {
+        let (table, bytes, load) = match self.frozen.as_ref().and_then(|frozen| frozen.entry(key)) {
+            Some(entry) => (FROZEN, entry.bytes, load_of(key, None, Some(&entry.record))),
+            None => match &self.find_flushed(key).ok()? {
+                Some(flushed) => (
+                    flushed.table,
+                    flushed.bytes,
+                    load_of(key, None, Some(&flushed.record)),
+                ),
+                None => return Some(Load::default()),
+            },
+        };
         // A deletion marker has no bytes, and is dead already.
-        if let Some((table, bytes @ 1..)) = hidden {
+        if bytes > 0 {
             let amount = Amount::one(key.bytes().len() as u64 + bytes);
             add(&mut self.dead.behind_memtable, table, amount);
         }
+        Some(load)
     }
 
     /// Moves the counts of a finished job's input to its `output`, which has these deletion

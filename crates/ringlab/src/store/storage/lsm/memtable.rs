@@ -2,11 +2,14 @@
 
 use std::collections::{BTreeMap, btree_map};
 use std::ops::{Bound, RangeBounds};
+use std::sync::OnceLock;
 
 use crate::store::model::pair::Key;
 use crate::store::model::version::Siblings;
 
+use super::super::key_range::{KeyRange, has_value};
 use super::dead_bytes::Amount;
+use super::key_index::InlineKey;
 
 /// Estimated memory overhead per entry: the map slot and two allocations. Records are kept decoded,
 /// so one with many versions or context entries takes several times its encoded size.
@@ -22,6 +25,8 @@ pub(super) struct Memtable {
     stored_bytes: u64,
     /// The total of the entries that mark a key as deleted.
     markers: Amount,
+    /// Whether each key has a value, in byte order. It is kept from the first ordered listing on.
+    ordered: OnceLock<BTreeMap<InlineKey, bool>>,
 }
 
 /// A record and its encoded size.
@@ -32,8 +37,11 @@ pub(super) struct Entry {
 }
 
 impl Memtable {
-    /// Inserts or replaces the entry for `key`. Returns whether the key is new.
-    pub(super) fn insert(&mut self, key: &Key, entry: Entry) -> bool {
+    /// Inserts or replaces the entry for `key`. Returns the entry that it replaces.
+    pub(super) fn insert(&mut self, key: &Key, entry: Entry) -> Option<Entry> {
+        if let Some(ordered) = self.ordered.get_mut() {
+            ordered.insert(key.bytes().into(), has_value(&entry.record));
+        }
         let key_bytes = key.bytes().len() as u64;
         let added = key_bytes + entry.bytes;
         self.bytes += added + ENTRY_OVERHEAD_BYTES;
@@ -41,20 +49,19 @@ impl Memtable {
         if entry.record.is_empty() {
             self.markers += Amount::one(key_bytes);
         }
-        let Some(existing) = self.entries.insert(key.clone(), entry) else {
-            return true;
-        };
+        let existing = self.entries.insert(key.clone(), entry)?;
         let freed = key_bytes + existing.bytes;
         self.bytes -= freed + ENTRY_OVERHEAD_BYTES;
         self.stored_bytes -= freed;
         if existing.record.is_empty() {
             self.markers -= Amount::one(key_bytes);
         }
-        false
+        Some(existing)
     }
 
     /// Drops the first entries until about `bytes` of memory are freed.
     pub(super) fn shrink_by(&mut self, bytes: u64) {
+        self.ordered.take();
         let target = self.bytes.saturating_sub(bytes);
         while self.bytes > target
             && let Some((key, entry)) = self.entries.pop_first()
@@ -70,9 +77,21 @@ impl Memtable {
         self.entries.get(key).map(|entry| &entry.record)
     }
 
-    /// Returns the encoded size of the record of `key`, which is 0 for a deletion marker.
-    pub(super) fn record_bytes(&self, key: &Key) -> Option<u64> {
-        self.entries.get(key).map(|entry| entry.bytes)
+    pub(super) fn entry(&self, key: &Key) -> Option<&Entry> {
+        self.entries.get(key)
+    }
+
+    /// Returns the keys in `range` in ascending byte order, and whether each has a value.
+    pub(super) fn keys_in(&self, range: &KeyRange) -> btree_map::Range<'_, InlineKey, bool> {
+        let ordered = self.ordered.get_or_init(|| {
+            let entries = self.entries.iter();
+            let keys = entries.map(|(key, entry)| (key.bytes().into(), has_value(&entry.record)));
+            keys.collect()
+        });
+        let start = &range.start[..];
+        let end = range.end.as_deref().map(|end| end.max(start));
+        let end = end.map_or(Bound::Unbounded, Bound::Excluded);
+        ordered.range::<[u8], _>((Bound::Included(start), end))
     }
 
     pub(super) const fn markers(&self) -> Amount {

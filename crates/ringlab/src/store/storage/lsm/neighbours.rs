@@ -6,7 +6,7 @@ use crate::ring::hash::Token;
 use crate::store::storage::disk::Disk;
 
 use super::error::LsmError;
-use super::sstable::Table;
+use super::sstable::{BlockValue, Table};
 
 /// The tables that are older and newer than a compaction's inputs.
 pub(super) struct Neighbours<'a> {
@@ -15,7 +15,7 @@ pub(super) struct Neighbours<'a> {
 }
 
 /// A table with the last block read from it. Keys arrive in order, so one block is enough.
-struct Probe<'a> {
+pub(super) struct Probe<'a> {
     table: &'a Table,
     block: Option<(usize, Arc<[u8]>)>,
 }
@@ -23,7 +23,7 @@ struct Probe<'a> {
 impl<'a> Neighbours<'a> {
     /// Finds the neighbours of the adjacent `inputs` among the live `tables`.
     pub(super) fn of(inputs: &[u64], tables: &'a [Arc<Table>]) -> Self {
-        let mut probes = tables.iter().map(|table| Probe { table, block: None });
+        let mut probes = tables.iter().map(|table| Probe::new(table));
         let is_other = |probe: &Probe<'_>| !inputs.contains(&probe.table.number());
         Self {
             older: probes.by_ref().take_while(is_other).collect(),
@@ -40,23 +40,32 @@ impl<'a> Neighbours<'a> {
         key: &[u8],
         is_marker: bool,
     ) -> bool {
-        let contains = |probe: &mut Probe<'_>| probe.contains(disk, token, key);
+        let contains =
+            |probe: &mut Probe<'_>| probe.find(disk, token, key).map(|found| found.is_some());
         let mut newer = self.newer.iter_mut().map(contains);
         let mut older = self.older.iter_mut().map(contains);
         newer.any(|found| found == Ok(true)) || is_marker && older.all(|found| found == Ok(false))
     }
 }
 
-impl Probe<'_> {
-    fn contains(&mut self, disk: &impl Disk, token: Token, key: &[u8]) -> Result<bool, LsmError> {
-        let found = self.table.find(token, key, |index| {
+impl<'a> Probe<'a> {
+    pub(super) const fn new(table: &'a Table) -> Self {
+        Self { table, block: None }
+    }
+
+    pub(super) fn find(
+        &mut self,
+        disk: &impl Disk,
+        token: Token,
+        key: &[u8],
+    ) -> Result<Option<BlockValue>, LsmError> {
+        self.table.find(token, key, |index| {
             let block = match self.block.take() {
                 Some((cached, block)) if cached == index => block,
                 _ => self.table.read_block(disk, index)?,
             };
             self.block = Some((index, block.clone()));
             Ok(block)
-        })?;
-        Ok(found.is_some())
+        })
     }
 }

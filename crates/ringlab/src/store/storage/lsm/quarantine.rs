@@ -4,8 +4,10 @@
 //! A corrupt file stays in use until its intact part has been rewritten. Meanwhile an empty file
 //! reserves its quarantine name, so that it is not deleted as obsolete even after a crash.
 
+use crate::keyspace::Load;
 use crate::store::storage::disk::{Disk, DiskError, exists};
 
+use super::counts::Counts;
 use super::manifest::Manifest;
 use super::{DeadBytes, Lsm, LsmError, Memtable, sstable};
 
@@ -49,8 +51,10 @@ impl<D: Disk> Lsm<D> {
         (self.memtable, self.frozen) = (Memtable::default(), None);
         (self.memtable_log, self.logged) = (first_log, 0);
         self.dead = DeadBytes::default();
-        self.corrupt_tables.clear();
-        self.cache.take();
+        self.counts = Counts::new(Load::default(), true);
+        for table in &tables {
+            self.forget_table(table.number());
+        }
         self.lookups.take();
         let format = self.log_format;
         let tables = tables.iter().map(|table| table.number());

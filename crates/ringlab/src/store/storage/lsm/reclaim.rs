@@ -82,9 +82,10 @@ impl<D: Disk> Lsm<D> {
     }
 
     /// Returns whether a tick could change what the engine does, even without another write.
-    pub(crate) const fn needs_tick(&self) -> bool {
+    pub(crate) fn needs_tick(&self) -> bool {
         let reclaim = &self.reclaim;
-        let is_waiting = reclaim.is_paused() || reclaim.request.is_some();
+        let is_waiting =
+            reclaim.is_paused() || reclaim.request.is_some() || self.keys.borrow().has_lost_files();
         reclaim.written > 0 || reclaim.is_busy || is_waiting || self.space.needs_tick()
     }
 

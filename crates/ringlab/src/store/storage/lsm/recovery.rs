@@ -172,6 +172,7 @@ fn open<D: Disk>(
     } else {
         found.flush(&mut disk, log_format, &settings)
     };
+    let mut replayed = None;
     let engine = match flushed {
         Ok((manifest, tables)) => {
             let mut log = Log::deferred(log_format, manifest.first_log, 0);
@@ -180,6 +181,7 @@ fn open<D: Disk>(
                 ignore_full(log.create_file(&mut disk))?;
             }
             delete_obsolete_files(&mut disk, &manifest)?;
+            replayed = damaged.is_empty().then_some((found.tables, found.memtable));
             Lsm {
                 tables,
                 next_table: manifest.next_table,
@@ -197,6 +199,12 @@ fn open<D: Disk>(
     match engine.log.create_file(&mut engine.disk) {
         Err(DiskError::Full) if engine.manages_space => {}
         created => created?,
+    }
+    if engine.manages_space {
+        engine.open_key_files();
+        if let Some((tables, memtable)) = replayed {
+            engine.restore_counts(&tables, &memtable);
+        }
     }
     Ok(engine)
 }
@@ -321,7 +329,7 @@ impl Contents {
         if self.memtable.len() > 0 {
             let mut job = Job::flush(disk, next_table, &self.memtable, settings)?;
             job.step(disk, Some(&self.memtable), None, u64::MAX)?;
-            tables.push(Arc::new(job.writer.finish(disk)?));
+            tables.push(job.finish(disk)?.table);
             next_table += 1;
         }
         let manifest = Manifest {
@@ -395,6 +403,8 @@ fn empty<D>(disk: D, settings: LsmSettings, log_format: LogFormat, log: Log) -> 
         salvage_job: None,
         garbage: Garbage::default(),
         manages_space: false,
+        counts: Default::default(),
+        keys: RefCell::default(),
         dead: DeadBytes::default(),
         reclaim: Reclaim::default(),
         space: Space::UNLIMITED,

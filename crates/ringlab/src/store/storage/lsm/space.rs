@@ -50,6 +50,11 @@ impl Space {
         is_ballast_growing: false,
     };
 
+    /// Returns the free space that puts may not take.
+    pub(super) fn reserved(&self) -> u64 {
+        self.available.unwrap_or(0).saturating_sub(self.headroom)
+    }
+
     pub(super) const fn needs_tick(&self) -> bool {
         self.is_low || self.is_ballast_growing
     }
@@ -85,7 +90,7 @@ impl<D: Disk> Lsm<D> {
         let available = available.saturating_sub(self.log.buffered_bytes());
         // An unfinished job's output will replace its input, so that space is only borrowed.
         let jobs = self.job.iter().chain(&self.paused_jobs);
-        let outputs = jobs.map(|job| job.writer.file_bytes());
+        let outputs = jobs.map(|job| job.file_bytes());
         let outputs = outputs.chain(self.task.iter().map(|task| task.file_bytes));
         let free = available + outputs.sum::<u64>();
         let share = (free + self.stats().bytes) / TABLES_PER_CAPACITY;
@@ -95,7 +100,10 @@ impl<D: Disk> Lsm<D> {
             .into_iter()
             .chain([&self.memtable])
             .map(flush_bytes);
-        let tables = self.tables.iter().map(|table| self.rewritten_bytes(table));
+        // A key file is written twice, as sorted runs and merged.
+        let key_bytes = |table: &Table| 2 * self.keys.borrow().file_bytes(table.number());
+        let tables = self.tables.iter();
+        let tables = tables.map(|table| self.rewritten_bytes(table) + key_bytes(table));
         // A table from a time when the disk had more room must not claim most of what is left.
         let largest = memtables.chain(tables).max().unwrap_or(0).min(2 * share);
         let reserved = largest + RESERVED_MARGINS * margin;
@@ -151,7 +159,7 @@ impl<D: Disk> Lsm<D> {
     /// Returns whether `job` has taken space that the log needs, because the disk has filled since
     /// the job started.
     pub(super) fn is_crowding(&self, job: &Job) -> bool {
-        let needed = margin(&self.settings).min(job.writer.file_bytes()) / 2;
+        let needed = margin(&self.settings).min(job.file_bytes()) / 2;
         self.space.available.is_some_and(|left| left < needed)
     }
 

@@ -12,7 +12,7 @@ use std::sync::Arc;
 
 use crate::codec::{Malformed, Reader, write_varint};
 use crate::ring::TokenRange;
-use crate::ring::hash::Token;
+use crate::ring::hash::{Token, token};
 use crate::store::storage::disk::{Disk, DiskError};
 
 use super::bloom::Bloom;
@@ -26,8 +26,9 @@ const MAGIC: u64 = u64::from_le_bytes(*b"ringlab1");
 
 /// An open table, with its index and Bloom filter in memory.
 #[derive(Debug)]
-pub(super) struct Table {
+pub(crate) struct Table {
     number: u64,
+    fingerprint: u64,
     name: String,
     /// Length of the file.
     bytes: u64,
@@ -106,13 +107,14 @@ impl Table {
             return Err(part(Part::Footer, footer_at).into());
         };
         let index = read_part(disk, &name, number, index_at..filter_at)?;
-        let blocks = index.and_then(|bytes| decode_index(&bytes, index_at).ok());
-        let blocks = blocks.ok_or_else(|| part(Part::Index, index_at))?;
+        let index = index.ok_or_else(|| part(Part::Index, index_at))?;
+        let blocks = decode_index(&index, index_at).map_err(|_| part(Part::Index, index_at))?;
         let filter = read_part(disk, &name, number, filter_at..footer_at)?;
         let filter = filter.and_then(|bytes| Bloom::decode(&bytes).ok());
         let filter = filter.ok_or_else(|| part(Part::Filter, filter_at))?;
         Ok(Self {
             number,
+            fingerprint: fingerprint(number, &index, &footer),
             name,
             bytes: length,
             entries: footer.entries,
@@ -177,6 +179,16 @@ impl Table {
 
     pub(super) const fn number(&self) -> u64 {
         self.number
+    }
+
+    /// Returns a hash that tells this table from another with the same number.
+    pub(super) const fn fingerprint(&self) -> u64 {
+        self.fingerprint
+    }
+
+    pub(super) fn largest_block_bytes(&self) -> u64 {
+        let lengths = self.blocks.iter().map(|block| block.bytes);
+        lengths.max().unwrap_or(0).into()
     }
 
     /// Returns the length of the file.
@@ -358,6 +370,12 @@ impl Footer {
         let magic = reader.fixed_u64()?;
         (magic == MAGIC).then_some(footer).ok_or(Malformed)
     }
+}
+
+fn fingerprint(number: u64, index: &[u8], footer: &Footer) -> u64 {
+    let mut bytes = [number, token(index).0].map(u64::to_le_bytes).concat();
+    footer.encode(&mut bytes);
+    token(&bytes).0
 }
 
 fn encode_index(blocks: &[Block], out: &mut Vec<u8>) {

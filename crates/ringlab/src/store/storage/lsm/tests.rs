@@ -36,7 +36,7 @@ impl<D: Disk> Lsm<D> {
         added.unwrap();
         self.freeze().unwrap();
         let from = compaction::JobInput::Memtable(None);
-        self.job = Some(Job { writer, from });
+        self.job = Some(Job::new(writer, from));
         settle(self);
     }
 }

@@ -12,9 +12,11 @@ use crate::store::storage::disk::{Disk, DiskError};
 
 use super::super::RangeSet;
 use super::super::engine::{StorageEngine, Work};
-use super::compaction::{Job, JobInput, choose, cursors};
+use super::compaction::{Job, JobInput, Output, choose, cursors};
+use super::counts::Counts;
 use super::dead_bytes::Amount;
 use super::error::{LsmError, Part};
+use super::key_index::key_file_name;
 use super::manifest::Manifest;
 use super::merge::Stored;
 use super::neighbours::Neighbours;
@@ -67,6 +69,9 @@ impl<D: Disk> Lsm<D> {
         };
         let stepped = job.step(&mut self.disk, None, None, budget);
         if matches!(stepped, Ok(true)) {
+            // Records are about to vanish, and older ones may take their place.
+            self.counts = Counts::default();
+            self.keys.get_mut().forget_gaps();
             return self.finish(job).map(|()| Work::Idle);
         }
         self.salvage_job = Some(job);
@@ -97,6 +102,7 @@ impl<D: Disk> Lsm<D> {
             Amount::default(),
             &self.settings,
         )
+        .map(|job| job.with_key_file(self.key_file_options(false)))
     }
 
     /// Aborts all unfinished flushes and compactions and frees their disk space. They restart on
@@ -113,8 +119,7 @@ impl<D: Disk> Lsm<D> {
             .chain(self.paused_jobs.drain(..))
             .chain(self.salvage_job.take())
         {
-            // The file is not in the manifest, so the next open deletes it if this fails.
-            let _ = self.disk.delete(job.writer.name());
+            job.delete_files(&mut self.disk);
         }
     }
 
@@ -225,7 +230,8 @@ impl<D: Disk> Lsm<D> {
             let frozen = self.frozen.as_ref();
             let job =
                 frozen.map(|memtable| Job::flush(&mut self.disk, number, memtable, &self.settings));
-            return job.transpose();
+            let options = self.key_file_options(self.tables.is_empty());
+            return Ok(job.transpose()?.map(|job| job.with_key_file(options)));
         }
         let chosen = self.choose_tier();
         if chosen.is_none()
@@ -233,6 +239,7 @@ impl<D: Disk> Lsm<D> {
         {
             return Ok(Some(merge));
         }
+        let chosen = chosen.or_else(|| self.choose_reindexing());
         let chosen = chosen.or_else(|| self.choose_full_compaction());
         let Some(chosen) = chosen.or_else(|| self.choose_rewrite()) else {
             return Ok(None);
@@ -251,7 +258,9 @@ impl<D: Disk> Lsm<D> {
             dead,
             &self.settings,
         );
-        job.map(Some).map_err(|error| self.fail_job(error))
+        let job = job.map_err(|error| self.fail_job(error))?;
+        let options = self.key_file_options(includes_oldest);
+        Ok(Some(job.with_key_file(options)))
     }
 
     /// Selects a run of similar-sized tables. If there is no space to merge it, a shorter one is
@@ -306,19 +315,16 @@ impl<D: Disk> Lsm<D> {
     }
 
     /// Commits a job's table to the manifest and disposes of the job's inputs.
-    fn finish(&mut self, Job { writer, from }: Job) -> Result<(), LsmError> {
-        let (name, markers) = (writer.name().to_owned(), writer.markers());
-        let table = match writer.finish(&mut self.disk) {
-            Ok(table) => Arc::new(table),
+    fn finish(&mut self, mut job: Job) -> Result<(), LsmError> {
+        let Output { table, key_file } = match job.finish(&mut self.disk) {
+            Ok(output) => output,
             Err(error) => {
-                // The file is not in the manifest, so the next open deletes it if this fails.
-                let _ = self.disk.delete(&name);
+                job.delete_files(&mut self.disk);
                 return Err(self.fail_job(error));
             }
         };
-        let is_empty = table.entries() == 0;
-        let (tables, inputs) = self.tables_with(table.clone(), &from);
-        let flushed = matches!(from, JobInput::Memtable(_));
+        let (tables, mut inputs) = self.tables_with(table.clone(), &job.from);
+        let flushed = !job.is_merge();
         let first_log = if flushed {
             self.memtable_log
         } else {
@@ -334,13 +340,13 @@ impl<D: Disk> Lsm<D> {
         if matches!(written, Err(LsmError::Disk(DiskError::Full))) {
             // The old manifest is still valid. Free the space used by this table and by paused
             // jobs.
-            let _ = self.disk.delete(&name);
+            job.delete_files(&mut self.disk);
             self.fail_job(DiskError::Full.into());
         }
         self.stop_on_error(written)?;
         let input_bytes = self.table_bytes(&inputs);
         if self.manages_space {
-            self.count_output(&table, markers, &from);
+            self.count_output(&table, job.writer.markers(), &job.from);
             self.reclaim.count_success();
         }
         self.tables = tables;
@@ -348,20 +354,33 @@ impl<D: Disk> Lsm<D> {
         let logs = std::mem::replace(&mut self.first_log, first_log)..first_log;
         if flushed {
             self.garbage.memtable = Arc::unwrap_or_clone(self.frozen.take().unwrap_or_default());
+            self.counts.flush();
         }
-        for number in &inputs {
-            self.corrupt_tables.remove(number);
-            self.cache.get_mut().evict_table(*number);
+        self.save_counts();
+        if let Some(file) = key_file {
+            self.keys.get_mut().add_file(table.number(), file);
         }
-        let inputs = inputs.into_iter().map(sstable::file_name);
-        let files = logs.map(|log| self.log_format.file_name(log)).chain(inputs);
-        self.garbage
-            .files
-            .extend(files.chain(is_empty.then_some(name)));
+        let logs = logs.map(|log| self.log_format.file_name(log));
+        self.garbage.files.extend(logs);
+        inputs.extend((table.entries() == 0).then(|| table.number()));
+        for number in inputs {
+            self.forget_table(number);
+            self.garbage.files.push(sstable::file_name(number));
+        }
         if input_bytes + self.garbage.memtable.bytes() <= SMALL_JOB_BYTES {
             self.garbage.free_all(&mut self.disk)?;
         }
         Ok(())
+    }
+
+    /// Drops what the engine keeps for a table that is no longer live.
+    pub(super) fn forget_table(&mut self, number: u64) {
+        self.corrupt_tables.remove(&number);
+        self.cache.get_mut().evict_table(number);
+        self.keys.get_mut().remove_table(number);
+        if self.manages_space {
+            self.garbage.files.push(key_file_name(number));
+        }
     }
 
     /// Returns the live tables with `new` in place of its inputs, and the numbers of those inputs.

@@ -9,7 +9,7 @@ use super::super::checksum::{Address, seal};
 use super::super::dead_bytes::Amount;
 use super::super::error::LsmError;
 use super::super::settings::LsmSettings;
-use super::{Block, Footer, Table, encode_index, file_name, file_number};
+use super::{Block, Footer, Table, encode_index, file_name, file_number, fingerprint};
 
 /// Buffer size at which finished blocks are appended to the file.
 const APPEND_BYTES: usize = 1 << 18;
@@ -94,32 +94,32 @@ impl TableWriter {
         Ok(())
     }
 
-    /// Writes the index, filter and footer, and syncs the file.
-    pub(crate) fn finish(mut self, disk: &mut impl Disk) -> Result<Table, LsmError> {
+    /// Writes the index, filter and footer, and syncs the file. Nothing may be written afterwards.
+    pub(crate) fn finish(&mut self, disk: &mut impl Disk) -> Result<Table, LsmError> {
         self.end_block();
-        let index_bytes = self.add_part(|writer, out| encode_index(&writer.blocks, out));
-        let filter_bytes = self.add_part(|writer, out| writer.filter.encode(out));
-        self.add_part(|writer, out| {
-            let footer = Footer {
-                index_bytes,
-                filter_bytes,
-                entries: writer.entries,
-                deletions: writer.markers.entries,
-                stored_bytes: writer.stored_bytes,
-            };
-            footer.encode(out);
-        });
+        let mut index = Vec::new();
+        encode_index(&self.blocks, &mut index);
+        let footer = Footer {
+            index_bytes: self.add_part(|_, out| out.extend_from_slice(&index)),
+            filter_bytes: self.add_part(|writer, out| writer.filter.encode(out)),
+            entries: self.entries,
+            deletions: self.markers.entries,
+            stored_bytes: self.stored_bytes,
+        };
+        self.add_part(|_, out| footer.encode(out));
         self.write_out(disk)?;
+        self.out = Vec::new();
         disk.sync(&self.name)?;
         Ok(Table {
             number: self.number,
-            name: self.name,
+            fingerprint: fingerprint(self.number, &index, &footer),
+            name: self.name.clone(),
             bytes: self.written,
             entries: self.entries,
             deletions: self.markers.entries,
             stored_bytes: self.stored_bytes,
-            blocks: self.blocks,
-            filter: self.filter,
+            blocks: std::mem::take(&mut self.blocks),
+            filter: std::mem::replace(&mut self.filter, Bloom::new(1, 2)),
         })
     }
 

@@ -92,7 +92,7 @@ fn open(disk: LimitedDisk, watermark: Option<LogPosition>, settings: LsmSettings
         may_upgrade: true,
     };
     let mut lsm = Lsm::recover(disk, settings, Some(safeguards), |_, _| Ok(())).unwrap();
-    lsm.count_dead_bytes(|_, _| {}).unwrap();
+    lsm.count_records(drop).unwrap();
     lsm
 }
 

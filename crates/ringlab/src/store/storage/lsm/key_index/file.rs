@@ -1,0 +1,282 @@
+//! The format of a key file: blocks of sorted keys, a block index, and a footer that locates the
+//! index. Each part ends with a checksum that also covers the table's fingerprint.
+//!
+//! Blocks use prefix compression, as LevelDB's do. An entry is a varint with twice the length of the
+//! prefix that its key shares with the previous one, plus 1 if it has a value, and the rest of the key.
+
+use std::ops::Range;
+use std::sync::Arc;
+
+use crate::codec::{Malformed, Reader, write_bytes, write_varint};
+use crate::store::storage::disk::checksum::{Address, CHECKSUM_BYTES, seal, unseal};
+use crate::store::storage::disk::{Disk, DiskError};
+use crate::store::storage::key_range::common_prefix;
+use crate::store::storage::lsm::sstable::Table;
+use crate::store::storage::{KeyRange, boundary};
+
+use super::{InlineKey, KeyEntry, key_file_name};
+
+/// Identifies version 1 of the format.
+const MAGIC: u64 = u64::from_le_bytes(*b"ringkey1");
+/// Length of the footer: the offset of the index, the magic number and a checksum.
+const FOOTER_BYTES: u64 = 2 * 8 + CHECKSUM_BYTES as u64;
+/// Buffer size at which finished blocks are appended to the file.
+const APPEND_BYTES: usize = 1 << 18;
+
+/// A key file could not be read or written. The cause does not change what the engine does.
+#[derive(Debug)]
+pub(crate) struct Unusable;
+
+impl From<DiskError> for Unusable {
+    fn from(_: DiskError) -> Self {
+        Self
+    }
+}
+
+impl From<Malformed> for Unusable {
+    fn from(_: Malformed) -> Self {
+        Self
+    }
+}
+
+/// An open key file, or one sorted run in a temporary file.
+#[derive(Debug)]
+pub(crate) struct KeyFile {
+    name: String,
+    fingerprint: u64,
+    blocks: Vec<Block>,
+}
+
+#[derive(Clone, Debug)]
+struct Block {
+    /// Above all keys of the previous block, and not above any of this one.
+    bound: InlineKey,
+    /// Where the block and its checksum are in the file.
+    bytes: Range<u64>,
+}
+
+impl KeyFile {
+    /// Opens the key file of `table` by reading its footer and index.
+    pub(super) fn open(disk: &impl Disk, table: &Table) -> Result<Self, Unusable> {
+        let mut file = Self {
+            name: key_file_name(table.number()),
+            fingerprint: table.fingerprint(),
+            blocks: Vec::new(),
+        };
+        let length = disk.length(&file.name)?;
+        let footer_at = length.checked_sub(FOOTER_BYTES).ok_or(Unusable)?;
+        let footer = file.read_part(disk, footer_at..length)?;
+        let mut footer = Reader::new(&footer);
+        let index_at = footer.fixed_u64()?;
+        if footer.fixed_u64()? != MAGIC || index_at > footer_at {
+            return Err(Unusable);
+        }
+        let index = file.read_part(disk, index_at..footer_at)?;
+        let (mut index, mut start) = (Reader::new(&index), 0u64);
+        while !index.rest().is_empty() {
+            let bound = index.bytes()?.into();
+            let end = start.saturating_add(index.varint()?);
+            let bytes = std::mem::replace(&mut start, end)..end;
+            file.blocks.push(Block { bound, bytes });
+        }
+        (start == index_at).then_some(file).ok_or(Unusable)
+    }
+
+    /// Returns the length of the blocks, which is nearly that of the file.
+    pub(super) fn bytes(&self) -> u64 {
+        self.blocks.last().map_or(0, |block| block.bytes.end)
+    }
+
+    fn read_part(&self, disk: &impl Disk, range: Range<u64>) -> Result<Vec<u8>, Unusable> {
+        let mut bytes = vec![0; usize::try_from(range.end - range.start).or(Err(Unusable))?];
+        disk.read(&self.name, range.start, &mut bytes)?;
+        let address = Address {
+            file: self.fingerprint,
+            offset: range.start,
+        };
+        let length = unseal(address, &bytes).ok_or(Unusable)?.len();
+        bytes.truncate(length);
+        Ok(bytes)
+    }
+}
+
+/// Reads the keys of a file that lie in a range, in that range's direction.
+#[derive(Clone, Debug)]
+pub(super) struct KeyCursor {
+    file: Arc<KeyFile>,
+    range: KeyRange,
+    /// The blocks that have not been read.
+    blocks: Range<usize>,
+    /// What is left of the current block, last entry first.
+    entries: Vec<KeyEntry>,
+}
+
+impl KeyCursor {
+    pub(super) fn new(file: Arc<KeyFile>, range: KeyRange) -> Self {
+        let blocks = &file.blocks;
+        let first = blocks.partition_point(|block| *block.bound <= *range.start);
+        let below = |end: &[u8]| blocks.partition_point(|block| *block.bound < *end);
+        Self {
+            blocks: first.saturating_sub(1)..range.end.as_deref().map_or(blocks.len(), below),
+            entries: Vec::new(),
+            file,
+            range,
+        }
+    }
+
+    pub(super) fn next(&mut self, disk: &impl Disk) -> Result<Option<KeyEntry>, Unusable> {
+        while self.entries.is_empty() {
+            let index = match self.range.reverse {
+                true => self.blocks.next_back(),
+                false => self.blocks.next(),
+            };
+            let Some(index) = index else { break };
+            let bytes = self.file.blocks[index].bytes.clone();
+            self.decode(&self.file.read_part(disk, bytes)?)?;
+        }
+        Ok(self.entries.pop())
+    }
+
+    fn decode(&mut self, block: &[u8]) -> Result<(), Malformed> {
+        let (mut reader, mut key) = (Reader::new(block), Vec::new());
+        while !reader.rest().is_empty() {
+            let header = reader.varint()?;
+            key.truncate(usize::try_from(header >> 1).or(Err(Malformed))?);
+            key.extend_from_slice(reader.bytes()?);
+            if self.range.contains(&key) {
+                let key = InlineKey::from_slice(&key);
+                self.entries.push((key, header & 1 == 1));
+            }
+        }
+        if !self.range.reverse {
+            self.entries.reverse();
+        }
+        Ok(())
+    }
+}
+
+/// Writes a key file, or a temporary file of sorted runs.
+#[derive(Clone, Debug)]
+pub(super) struct KeyWriter {
+    name: String,
+    fingerprint: u64,
+    block_bytes: usize,
+    /// The space that must stay free on the disk.
+    reserved_bytes: u64,
+    /// The finished blocks of the current run.
+    blocks: Vec<Block>,
+    /// The bound of the current block, and its offset in `out`.
+    current: Option<(InlineKey, usize)>,
+    /// The previous key of the run. No key is empty.
+    previous: Vec<u8>,
+    out: Vec<u8>,
+    /// Number of bytes appended to the file.
+    written: u64,
+}
+
+impl KeyWriter {
+    pub(super) fn create(
+        disk: &mut impl Disk,
+        name: String,
+        fingerprint: u64,
+        block_bytes: usize,
+        reserved_bytes: u64,
+    ) -> Result<Self, Unusable> {
+        disk.create(&name)?;
+        Ok(Self {
+            name,
+            fingerprint,
+            block_bytes,
+            reserved_bytes,
+            blocks: Vec::new(),
+            current: None,
+            previous: Vec::new(),
+            out: Vec::new(),
+            written: 0,
+        })
+    }
+
+    pub(super) const fn file_bytes(&self) -> u64 {
+        self.written
+    }
+
+    /// Appends a key, which must be above the others of its run.
+    pub(super) fn add(
+        &mut self,
+        disk: &mut impl Disk,
+        key: &[u8],
+        has_value: bool,
+    ) -> Result<(), Unusable> {
+        let shared = match self.current {
+            Some(_) => common_prefix(&self.previous, key),
+            None => 0,
+        };
+        let bound = || (boundary(&self.previous, key).into(), self.out.len());
+        let (_, start) = *self.current.get_or_insert_with(bound);
+        write_varint(&mut self.out, (shared as u64) << 1 | u64::from(has_value));
+        write_bytes(&mut self.out, &key[shared..]);
+        key.clone_into(&mut self.previous);
+        if self.out.len() - start >= self.block_bytes {
+            self.end_block();
+            if self.out.len() >= APPEND_BYTES {
+                self.write_out(disk)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Makes the keys that were added readable, and starts another run.
+    pub(super) fn end_run(&mut self, disk: &mut impl Disk) -> Result<Arc<KeyFile>, Unusable> {
+        self.end_block();
+        self.write_out(disk)?;
+        self.previous.clear();
+        Ok(Arc::new(KeyFile {
+            name: self.name.clone(),
+            fingerprint: self.fingerprint,
+            blocks: std::mem::take(&mut self.blocks),
+        }))
+    }
+
+    /// Writes the index and the footer of a file with a single run, and syncs it.
+    pub(super) fn finish(&mut self, disk: &mut impl Disk) -> Result<Arc<KeyFile>, Unusable> {
+        self.end_block();
+        let start = self.out.len();
+        for Block { bound, bytes } in &self.blocks {
+            write_bytes(&mut self.out, bound);
+            write_varint(&mut self.out, bytes.end - bytes.start);
+        }
+        let index_at = self.seal_from(start).start;
+        let start = self.out.len();
+        self.out
+            .extend([index_at, MAGIC].into_iter().flat_map(u64::to_le_bytes));
+        self.seal_from(start);
+        let file = self.end_run(disk)?;
+        disk.sync(&self.name)?;
+        Ok(file)
+    }
+
+    fn end_block(&mut self) {
+        if let Some((bound, start)) = self.current.take() {
+            let bytes = self.seal_from(start);
+            self.blocks.push(Block { bound, bytes });
+        }
+    }
+
+    /// Appends the checksum of `out[start..]`, and returns where that part will be in the file.
+    fn seal_from(&mut self, start: usize) -> Range<u64> {
+        let (file, offset) = (self.fingerprint, self.written + start as u64);
+        seal(Address { file, offset }, &mut self.out, start);
+        offset..self.written + self.out.len() as u64
+    }
+
+    fn write_out(&mut self, disk: &mut impl Disk) -> Result<(), Unusable> {
+        let needed = self.reserved_bytes.saturating_add(self.out.len() as u64);
+        if disk.available_bytes().is_some_and(|free| free < needed) {
+            return Err(Unusable);
+        }
+        disk.append(&self.name, &self.out)?;
+        self.written += self.out.len() as u64;
+        self.out.clear();
+        Ok(())
+    }
+}

@@ -1,0 +1,66 @@
+//! Remembers ranges of keys in which a listing found only deleted ones, so that later listings can
+//! jump over them. The head of a queue is such a range, until a compaction drops its keys.
+
+use std::ops::Range;
+
+/// The most ranges that are remembered.
+const GAPS_MAX: usize = 64;
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Gaps {
+    /// In key order. No two overlap or touch.
+    gaps: Vec<Gap>,
+    /// Counts the insertions, to tell the oldest gap.
+    insertions: u64,
+}
+
+#[derive(Clone, Debug)]
+struct Gap {
+    keys: Range<Vec<u8>>,
+    inserted: u64,
+}
+
+impl Gaps {
+    /// Returns the gap that contains `key`.
+    pub(super) fn around(&self, key: &[u8]) -> Option<&Range<Vec<u8>>> {
+        Some(&self.gaps[self.position(key)?].keys)
+    }
+
+    /// Records that no key in `keys` has a value.
+    pub(super) fn insert(&mut self, mut keys: Range<Vec<u8>>) {
+        if keys.is_empty() {
+            return;
+        }
+        let first = self.gaps.partition_point(|gap| gap.keys.end < keys.start);
+        let end = self.gaps.partition_point(|gap| gap.keys.start <= keys.end);
+        for gap in self.gaps.drain(first..end) {
+            keys = keys.start.min(gap.keys.start)..keys.end.max(gap.keys.end);
+        }
+        self.insertions += 1;
+        let inserted = self.insertions;
+        self.gaps.insert(first, Gap { keys, inserted });
+        let oldest = (0..self.gaps.len()).min_by_key(|&index| self.gaps[index].inserted);
+        if let Some(oldest) = oldest.filter(|_| self.gaps.len() > GAPS_MAX) {
+            self.gaps.remove(oldest);
+        }
+    }
+
+    /// Splits the gap that contains `key`, if there is one.
+    pub(super) fn remove(&mut self, key: &[u8]) {
+        if let Some(position) = self.position(key) {
+            let Range { start, end } = self.gaps.remove(position).keys;
+            self.insert(start..key.to_vec());
+            self.insert(successor(key)..end);
+        }
+    }
+
+    fn position(&self, key: &[u8]) -> Option<usize> {
+        let position = self.gaps.partition_point(|gap| *gap.keys.end <= *key);
+        (*self.gaps.get(position)?.keys.start <= *key).then_some(position)
+    }
+}
+
+/// Returns the lowest bytes that are above `key`.
+pub(super) fn successor(key: &[u8]) -> Vec<u8> {
+    [key, &[0]].concat()
+}
