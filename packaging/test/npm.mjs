@@ -23,27 +23,21 @@ const FAILING_TEST = `
 
 const runModule = (user, code) => user.run(['node', '--input-type=module'], code);
 
-function install(tarballs) {
-  const user = new User();
-  user.ok(['npm', 'install', '--no-audit', ...tarballs]);
-  return user;
-}
-
 /** @param {string} release */
 export function npm(release) {
-  const user = install(filesOf(release, '.tgz'));
+  const user = new User();
+  user.ok(['npm', 'install', '--no-audit', ...filesOf(release, '.tgz')]);
   packages(user);
   commands(user);
   signals(user);
-  withoutBinary(release);
 }
 
 function packages(user) {
-  check('npm: the packages have no install script, and only test builds are private', () => {
+  check('npm: the packages have no install script, and cannot be published', () => {
     for (const name of ['ringlab', `@ringlab/${process.platform}-${process.arch}`]) {
       const folder = join(user.folder, 'node_modules', name);
       const manifest = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'));
-      assert.deepEqual([manifest.version, manifest.scripts, manifest.private], [version, undefined, testProfile && true]);
+      assert.deepEqual([manifest.version, manifest.scripts, manifest.private], [version, undefined, true]);
       assert.equal(readdirSync(folder).includes('THIRD-PARTY-NOTICES.txt'), !testProfile);
     }
   });
@@ -105,18 +99,5 @@ function signals(user) {
     await server.stop('SIGTERM', server.pid);
     assert.match(server.log(), /shutting down/);
     assert.doesNotMatch(server.log(), /second signal/);
-  });
-}
-
-function withoutBinary(release) {
-  check('npm: the library works without the binary, and the command says how to get it', () => {
-    const user = install([join(release, `ringlab-${version}.tgz`)]);
-    const ring = "import { HashRing } from 'ringlab'; console.log(new HashRing({ nodes: ['amber'] }).primary('key'));";
-    assert.equal(runModule(user, ring).stdout, 'amber\n');
-    const { status, stderr } = user.run([...NPX, 'serve', ANY_PORT]);
-    assert.equal(status, 1);
-    const [, tarball] = /`npm install path\/to\/(\S+)`/.exec(stderr) ?? assert.fail(stderr);
-    user.ok(['npm', 'install', '--no-audit', join(release, tarball)]);
-    assert.equal(user.ok([...NPX, '--version']), `ringlab ${version}`);
   });
 }

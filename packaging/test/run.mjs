@@ -1,5 +1,5 @@
 // Tries the files of a release outside the checkout. `cargo xtask release` and `cargo xtask install` run this.
-// Usage: node run.mjs FOLDER [archive | npm | container | crates]...
+// Usage: node run.mjs FOLDER [archive | npm | managers | container | crates]...
 
 import { resolve } from 'node:path';
 
@@ -9,12 +9,13 @@ import { run } from '../../crates/ringlab-wasm/npm/test/workspace.mjs';
 import { archive } from './archive.mjs';
 import { container } from './container.mjs';
 import { crates } from './crates.mjs';
+import { managers } from './managers.mjs';
 import { npm } from './npm.mjs';
 
 const [folder, ...selected] = process.argv.slice(2);
 const release = resolve(folder);
 // A test build has no crates, and its binary is not static.
-const trials = testProfile ? { archive, npm } : { archive, npm, container, crates };
+const trials = testProfile ? { archive, npm, managers } : { archive, npm, managers, container, crates };
 
 check('the checksums match', () => run(release, 'sha256sum', '--check', '--strict', 'SHA256SUMS'));
 for (const [name, register] of Object.entries(trials)) {

@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict';
 import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { readdirSync, symlinkSync } from 'node:fs';
-import { join } from 'node:path';
+import { copyFileSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout } from 'node:timers/promises';
 
@@ -14,7 +14,7 @@ import { temporaryFolder } from '../../crates/ringlab-wasm/npm/test/workspace.mj
 const TIMEOUT_MS = 120_000;
 
 const bin = temporaryFolder();
-for (const name of ['node', 'npm', 'npx', 'sh']) {
+for (const name of ['node', 'npm', 'npx', 'sh', 'dirname', 'gzip', 'install', 'sed', 'tar', 'uname']) {
   symlinkSync(execFileSync('sh', ['-c', `command -v ${name}`], { encoding: 'utf8' }).trim(), join(bin, name));
 }
 // Offline, npm cannot fall back to a registry's package of the same name.
@@ -22,7 +22,8 @@ const ENVIRONMENT = { PATH: bin, HOME: temporaryFolder(), npm_config_offline: 't
 
 /** @type {Set<number>} The process groups that may still run. */
 const groups = new Set();
-process.on('exit', () => {
+// This runs before the temporary folders are deleted, in which those processes may write.
+process.prependListener('exit', () => {
   for (const group of groups) {
     try {
       process.kill(-group, 'SIGKILL');
@@ -36,10 +37,25 @@ process.on('exit', () => {
 export class User {
   folder = temporaryFolder();
   env = { ...ENVIRONMENT };
+  timeoutMs = TIMEOUT_MS;
+
+  /** Copies files into the folder, and returns their new paths, such as `./NAME`. */
+  download(files) {
+    for (const file of files) copyFileSync(file, join(this.folder, basename(file)));
+    return files.map((file) => `./${basename(file)}`);
+  }
+
+  /** Puts a shell script on the user's `PATH`. */
+  addProgram(name, script) {
+    const folder = temporaryFolder();
+    writeFileSync(join(folder, name), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
+    this.env.PATH = `${folder}:${this.env.PATH}`;
+  }
 
   /** Runs a command to its end, and returns its `status`, `stdout` and `stderr`. */
   run([program, ...args], input = '') {
-    const result = spawnSync(program, args, { cwd: this.folder, env: this.env, input, encoding: 'utf8', timeout: TIMEOUT_MS });
+    const options = { cwd: this.folder, env: this.env, input, encoding: 'utf8', timeout: this.timeoutMs, maxBuffer: 1 << 26 };
+    const result = spawnSync(program, args, options);
     if (result.error) throw result.error;
     return result;
   }
@@ -61,7 +77,7 @@ export class User {
     const closed = once(child, 'close').finally(() => groups.delete(child.pid));
     const inTime = (promise) => Promise.race([
       promise,
-      setTimeout(TIMEOUT_MS, undefined, { ref: false }).then(() => assert.fail(`${program} timed out\n${log}`)),
+      setTimeout(this.timeoutMs, undefined, { ref: false }).then(() => assert.fail(`${program} timed out\n${log}`)),
     ]);
     const [line] = await inTime(Promise.race([once(createInterface(child.stdout), 'line'), closed.then(() => [])]));
     assert.ok(line, `${program} printed nothing\n${log}`);
@@ -69,6 +85,7 @@ export class User {
       url: line.replace('listening on ', ''),
       pid: child.pid,
       log: () => log,
+      isRunning: () => groups.has(child.pid),
       /** Waits until the log contains `text`. */
       async logs(text) {
         while (!log.includes(text)) await inTime(once(child.stderr, 'data'));

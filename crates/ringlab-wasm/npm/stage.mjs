@@ -1,14 +1,18 @@
 // Assembles the folders that are packed: the library, and the platform package with the binary.
+//
+// Each has two forms. Tarballs that users download must not name each other, because a package manager would ask its
+// registry for that name. They also leave out `os` and `cpu`, with which a project that lists the platform package could
+// not be installed on another platform. In a registry, the library selects the platform package through those fields.
 
 import { execFileSync } from 'node:child_process';
-import { cpSync, existsSync, mkdirSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 
+import { PAGES, copyManual } from '../../../packaging/manual.mjs';
+import { PLATFORMS } from './bin/platforms.mjs';
 import { buildPackage } from './build.mjs';
 import { here, made, root, staged, testProfile } from './paths.mjs';
 
-/** The platforms that have a published binary, as Node's `process.platform` and `process.arch`. */
-const PLATFORMS = ['linux-x64'];
 const LICENCES = ['LICENSE-MIT', 'LICENSE-APACHE'];
 const NOTICES = 'THIRD-PARTY-NOTICES.txt';
 
@@ -17,23 +21,26 @@ const manifest = JSON.parse(readFileSync(join(here, 'package.json'), 'utf8'));
 
 /**
  * Builds the library and returns its folder.
- * @param {string} [notices] The file with the third-party notices of the wasm modules.
+ * @param {object} [options]
+ * @param {string} [options.notices] The file with the third-party notices of the wasm modules.
+ * @param {boolean} [options.forRegistry]
  */
-export async function stageLibrary(notices) {
+export async function stageLibrary({ notices, forRegistry = false } = {}) {
   const optionalDependencies = Object.fromEntries(PLATFORMS.map((platform) => [`@ringlab/${platform}`, version]));
-  startPackage(staged, { ...manifest, devDependencies: undefined, optionalDependencies });
+  startPackage(staged, { ...manifest, devDependencies: undefined }, forRegistry && { optionalDependencies });
   await buildPackage({ dist: join(staged, 'dist') });
   cpSync(join(here, 'bin'), join(staged, 'bin'), { recursive: true });
   if (notices) cpSync(notices, join(staged, NOTICES));
-  copyManual();
+  copyManual(staged, 'crates/ringlab-wasm/npm/README.md', PAGES);
   return staged;
 }
 
 /**
  * Returns the folder of this machine's platform package.
  * @param {string} archive The folder of the release archive, which has the binary.
+ * @param {{ forRegistry?: boolean }} [options]
  */
-export function stageBinary(archive) {
+export function stageBinary(archive, { forRegistry = false } = {}) {
   const { platform, arch } = process;
   const folder = join(made, 'platform-package');
   const name = `@ringlab/${platform}-${arch}`;
@@ -41,7 +48,7 @@ export function stageBinary(archive) {
   // The static Linux binary contains glibc.
   const license = platform === 'linux' ? `(${manifest.license}) AND LGPL-2.1-or-later` : manifest.license;
   // `preferUnplugged` makes Yarn keep the binary out of its zip files, so that it can be run.
-  startPackage(folder, { name, description, license, os: [platform], cpu: [arch], preferUnplugged: true });
+  startPackage(folder, { name, description, license, preferUnplugged: true }, forRegistry && { os: [platform], cpu: [arch] });
   writeFileSync(join(folder, 'README.md'), `# ${name}\n\n${description} Install the package \`ringlab\`, which runs it.\n`);
   cpSync(join(archive, 'ringlab'), join(folder, 'bin/ringlab'));
   if (!testProfile) cpSync(join(archive, NOTICES), join(folder, NOTICES));
@@ -64,27 +71,13 @@ export function pack(folder, destination) {
  * Replaces `folder` with one that has only a manifest and the licences.
  * @param {string} folder
  * @param {{ name: string } & Record<string, unknown>} fields
+ * @param {Record<string, unknown> | false} registryFields The further fields of the form for a registry.
  */
-function startPackage(folder, { name, ...fields }) {
+function startPackage(folder, { name, ...fields }, registryFields) {
   rmSync(folder, { recursive: true, force: true });
   mkdirSync(folder, { recursive: true });
-  // npm refuses to publish a private package, so a test build cannot be released by mistake.
-  const published = { name, version, ...fields, private: testProfile ? true : undefined };
+  // npm refuses to publish a private package, so neither a test build nor the other form can be published by mistake.
+  const published = { name, version, ...fields, ...registryFields, private: registryFields && !testProfile ? undefined : true };
   writeFileSync(join(folder, 'package.json'), `${JSON.stringify(published, null, 2)}\n`);
   for (const licence of LICENCES) cpSync(join(root, licence), join(folder, licence));
-}
-
-/** Copies the README and the manual's text. A link to a file that the package lacks becomes plain text. */
-function copyManual() {
-  const pages = readdirSync(join(root, 'docs')).filter((name) => name.endsWith('.md')).map((name) => join('docs', name));
-  for (const page of pages) cpSync(join(root, page), join(staged, page));
-  cpSync(join(here, 'README.md'), join(staged, 'README.md'));
-  for (const page of ['README.md', ...pages]) {
-    const path = join(staged, page);
-    const text = readFileSync(path, 'utf8')
-      .replaceAll('](../../../docs/', '](docs/')
-      .replaceAll('](../crates/ringlab-wasm/npm/README.md', '](../README.md')
-      .replace(/!?\[([^[\]]*)\]\(([\w./-]+)(#[^)]*)?\)/g, (link, label, file) => (existsSync(join(dirname(path), file)) ? link : label));
-    writeFileSync(path, text);
-  }
 }

@@ -5,6 +5,7 @@ use std::fmt::Write as _;
 
 use lexopt::{Arg, Parser, ValueExt as _};
 
+use crate::node::Channel;
 use crate::process::Failure;
 use crate::steps::{STEPS, Step, Suite};
 
@@ -34,7 +35,7 @@ pub(crate) enum Task {
     /// Compare the public API with an earlier revision.
     Semver { rest: Vec<OsString> },
     /// Build and try everything that a release publishes.
-    Release,
+    Release { channel: Channel },
     /// Build the release archive.
     Dist,
     /// Install the tools that the test steps need.
@@ -73,7 +74,7 @@ pub(crate) fn parse(mut parser: Parser) -> Result<Task, Failure> {
         "semver" => Ok(Task::Semver {
             rest: rest(&mut parser)?,
         }),
-        "release" => without_options(parser, Task::Release),
+        "release" => parse_release(parser),
         "dist" => without_options(parser, Task::Dist),
         "setup" => without_options(parser, Task::Setup),
         "setup-wasm" => without_options(parser, Task::SetupWasm),
@@ -125,6 +126,7 @@ Usage: cargo xtask TASK
   fuzz [TARGET...]        Fuzz the parsers; --minutes M sets the time per target
   semver [REVISION]       Check the public Rust API against the last release, or REVISION
   release                 Build the archive, npm tarballs and crates in target/dist/, and try each
+      --for-registry        Also build the npm tarballs to publish, in target/dist/registry/
   dist                    Build only the archive, whose binary embeds the dashboard
   pack                    Build only the npm library's tarball, in target/npm/; needs no browser
   setup                   Install the tools that the steps need
@@ -171,6 +173,18 @@ fn parse_test(mut parser: Parser, mut steps: Vec<&'static Step>) -> Result<Task,
         None if steps.is_empty() => check(steps_of(&[Suite::Default]), Some(TEST_MINUTES)),
         None => check(steps, None),
     }
+}
+
+fn parse_release(mut parser: Parser) -> Result<Task, Failure> {
+    let mut channel = Channel::Download;
+    while let Some(argument) = parser.next().map_err(usage)? {
+        match argument {
+            Arg::Long("for-registry") => channel = Channel::Registry,
+            Arg::Short('h') | Arg::Long("help") => return Ok(Task::Help),
+            other => return Err(usage(other.unexpected())),
+        }
+    }
+    Ok(Task::Release { channel })
 }
 
 fn without_options(mut parser: Parser, task: Task) -> Result<Task, Failure> {

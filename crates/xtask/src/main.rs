@@ -32,6 +32,7 @@ use std::process::ExitCode;
 
 use arguments::Task;
 use checkout::Checkout;
+use node::Channel;
 use profile::Profile;
 
 /// The version of the workspace, and so of the release.
@@ -59,10 +60,19 @@ fn main() -> ExitCode {
         Ok(Task::Fuzz { rest }) => fuzz::run(&checkout, &rest),
         Ok(Task::Semver { rest }) => semver::run(&checkout, &rest).map(|()| true),
         Ok(Task::Dist) => dist::build(&checkout, Profile::Release).map(|_| true),
-        Ok(Task::Release) => release::run(&checkout, Profile::Release).map(runner::conclude),
+        Ok(Task::Release { channel }) => {
+            release::run(&checkout, Profile::Release, channel).map(runner::conclude)
+        }
         Ok(Task::Pack) => {
             let destination = checkout.path("target/npm");
-            node::pack(&checkout, Profile::Release, &destination, None).map(|()| true)
+            node::pack(
+                &checkout,
+                Profile::Release,
+                Channel::Download,
+                &destination,
+                None,
+            )
+            .map(|()| true)
         }
         Ok(Task::SetupWasm) => tools::wasm_target(&checkout)
             .and_then(|()| tools::wasm_bindgen(&checkout))

@@ -17,6 +17,13 @@ const PROFILE_VARIABLE: &str = "RINGLAB_NPM_PROFILE";
 /// The npm package that this repository publishes.
 pub(crate) const PACKAGE: &str = "crates/ringlab-wasm/npm";
 
+/// How users get the npm tarballs, which decides what their manifests say. See `stage.mjs`.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(crate) enum Channel {
+    Download,
+    Registry,
+}
+
 /// Checks that a supported version of Node is installed.
 pub(crate) fn node(checkout: &Checkout) -> Result<(), Failure> {
     let found = process::stdout(checkout.command("node").arg("--version"));
@@ -43,16 +50,25 @@ pub(crate) fn consumers(checkout: &Checkout) -> Result<(), Failure> {
     install(checkout, PACKAGE, description, "40 seconds")
 }
 
+/// Installs the versions of Yarn and pnpm with which a release is tried.
+pub(crate) fn package_managers(checkout: &Checkout) -> Result<(), Failure> {
+    install(checkout, "packaging/test", "Yarn and pnpm", "10 seconds")
+}
+
 /// Builds the package and writes its tarball to `destination`. Given the folder of an archive, also
 /// packs its binary as the platform package.
 pub(crate) fn pack(
     checkout: &Checkout,
     profile: Profile,
+    channel: Channel,
     destination: &Path,
     archive: Option<&Path>,
 ) -> Result<(), Failure> {
     let mut pack = script(checkout, profile, "pack.mjs")?;
     pack.arg("--destination").arg(destination);
+    if channel == Channel::Registry {
+        pack.arg("--for-registry");
+    }
     if let Some(archive) = archive {
         pack.arg("--archive").arg(archive);
     }

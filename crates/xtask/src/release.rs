@@ -3,6 +3,7 @@
 use std::path::Path;
 
 use crate::checkout::Checkout;
+use crate::node::Channel;
 use crate::process::{self, Failure};
 use crate::profile::Profile;
 use crate::tally::Tally;
@@ -21,14 +22,33 @@ pub(crate) const LIBRARIES: [&str; 7] = [
 const COMMAND: &str = "ringlab-cli";
 
 /// Builds and tries a release. With [`Profile::Test`], that is only the archive and the npm tarballs.
-pub(crate) fn run(checkout: &Checkout, profile: Profile) -> Result<Tally, Failure> {
+///
+/// [`Channel::Registry`] adds the tarballs to publish, in the subfolder `registry`.
+pub(crate) fn run(
+    checkout: &Checkout,
+    profile: Profile,
+    channel: Channel,
+) -> Result<Tally, Failure> {
     if let Some(mismatch) = tidy::version_mismatch(checkout.root())? {
         return Err(Failure::Usage(mismatch.to_string()));
     }
     let output = dist::output(checkout, profile);
     let archive = dist::build(checkout, profile)?;
-    node::pack(checkout, profile, &output, Some(&archive.folder))?;
+    let pack = |channel, destination: &Path| {
+        node::pack(
+            checkout,
+            profile,
+            channel,
+            destination,
+            Some(&archive.folder),
+        )
+    };
+    pack(Channel::Download, &output)?;
+    if channel == Channel::Registry {
+        pack(Channel::Registry, &output.join("registry"))?;
+    }
     if profile == Profile::Release {
+        node::package_managers(checkout)?;
         package_crates(checkout)?;
         copy_crates(checkout, &output)?;
     }

@@ -1,6 +1,7 @@
 //! The table of test steps, and the commands that run each.
 
 use crate::checkout::Checkout;
+use crate::node::Channel;
 use crate::process::Failure;
 use crate::profile::Profile;
 use crate::tally::Tally;
@@ -193,7 +194,7 @@ pub(crate) const STEPS: &[Step] = &[
         about: "test builds of the archive and the npm tarballs, installed and run without Rust",
         suite: Suite::Extended,
         lane: Lane::Last,
-        run: |checkout| release::run(checkout, Profile::Test),
+        run: |checkout| release::run(checkout, Profile::Test, Channel::Download),
     },
     Step {
         name: "build",

@@ -5,13 +5,16 @@ import { spawn } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { constants } from 'node:os';
+import { dirname, join, resolve } from 'node:path';
+import { fileURLToPath } from 'node:url';
+
+import { PLATFORMS } from './platforms.mjs';
 
 /** @type {NodeJS.Signals[]} */
 const FORWARDED = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT'];
 const PARENT_POLL_MS = 100;
+const PLATFORM = `${process.platform}-${process.arch}`;
 const BUILD_IT = 'run `cargo xtask dist` in a clone of the repository, and use the binary in the archive that it writes to target/dist/';
-
-const require = createRequire(import.meta.url);
 
 /**
  * @param {string} message
@@ -22,27 +25,49 @@ function fail(message) {
   process.exit(1);
 }
 
+/**
+ * Returns the path of a package's manifest, if it is installed. The library's tarball does not depend on the platform
+ * package, so a strict package manager may show that only to the project.
+ * @param {string} name
+ */
+function findManifest(name) {
+  for (const from of [fileURLToPath(import.meta.url), 'package.json']) {
+    try {
+      return createRequire(resolve(from)).resolve(`${name}/package.json`);
+    } catch {
+      // It is not visible from there.
+    }
+  }
+  return undefined;
+}
+
+/**
+ * Says how to get the binary that belongs to this library.
+ * @param {{ version?: string, optionalDependencies?: object }} library A git install has neither field.
+ */
+function remedy({ version, optionalDependencies }) {
+  if (process.platform === 'win32') return 'The command needs Unix; run it in WSL.';
+  if (!version) return `To build the command, ${BUILD_IT}.`;
+  if (!PLATFORMS.includes(PLATFORM)) return `The release has no binary for ${PLATFORM}. To build one, ${BUILD_IT}.`;
+  const manager = /^(yarn|pnpm|bun)\//.exec(process.env.npm_config_user_agent ?? '')?.[1];
+  if (optionalDependencies) {
+    return manager ? 'Install ringlab again, with its optional dependencies.' : 'Run `npm install --include=optional`.';
+  }
+  const tarball = `ringlab-${PLATFORM}-${version}.tgz`;
+  return `Copy ${tarball} from the release into your project, and run \`${manager ? `${manager} add` : 'npm install'} ./${tarball}\`.`;
+}
+
 /** Returns the path of the binary, or exits with advice on how to get one. */
 function findBinary() {
-  const platform = `${process.platform}-${process.arch}`;
-  const name = `@ringlab/${platform}`;
-  // A package that was installed from a git URL has neither field.
-  const { version, optionalDependencies } = JSON.parse(readFileSync(new URL('../package.json', import.meta.url), 'utf8'));
-  const tarball = `ringlab-${platform}-${version ?? 'VERSION'}.tgz`;
-  let installed;
-  try {
-    installed = require(`${name}/package.json`);
-  } catch {
-    const remedy = process.platform === 'win32' ? 'The command needs Unix; run it in WSL.'
-      : optionalDependencies?.[name] ? `Run \`npm install path/to/${tarball}\` with the tarball from the release. `
-        + 'If ringlab came from a registry, run `npm install --include=optional`.'
-        : `To build the command, ${BUILD_IT}.`;
-    fail(`the ringlab command needs the package ${name}, which is not installed. The library works without it.\n${remedy}`);
+  const name = `@ringlab/${PLATFORM}`;
+  const library = JSON.parse(readFileSync(new URL('../package.json', import.meta.url), 'utf8'));
+  const manifest = findManifest(name);
+  if (!manifest) fail(`the ringlab command needs the package ${name}, which is not installed. The library works without it.\n${remedy(library)}`);
+  const { version } = JSON.parse(readFileSync(manifest, 'utf8'));
+  if (library.version && version !== library.version) {
+    fail(`ringlab is version ${library.version}, but ${name} in ${dirname(manifest)} is ${version}.\n${remedy(library)}`);
   }
-  if (version && installed.version !== version) {
-    fail(`ringlab is version ${version}, but ${name} is ${installed.version}. Run \`npm install path/to/${tarball}\`.`);
-  }
-  return require.resolve(`${name}/bin/ringlab`);
+  return join(dirname(manifest), 'bin/ringlab');
 }
 
 const binary = findBinary();

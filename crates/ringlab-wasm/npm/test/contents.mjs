@@ -4,7 +4,6 @@ import assert from 'node:assert/strict';
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 
-import { testProfile } from '../paths.mjs';
 import { check } from './harness.mjs';
 import { home, NPM, run } from './workspace.mjs';
 
@@ -21,9 +20,9 @@ export function contents(project) {
     assert.deepEqual(links.filter((file) => !existsSync(join(folder, file))), []);
   });
 
-  check('a test build cannot be published, and the source folder cannot be packed', async () => {
+  check('the tarball for download cannot be published, and the source folder cannot be packed', async () => {
     const manifest = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'));
-    assert.equal(manifest.private, testProfile ? true : undefined);
+    assert.equal(manifest.private, true);
     await assert.rejects(run(home, NPM, 'pack', '--dry-run'), /must have name and version/);
   });
 }

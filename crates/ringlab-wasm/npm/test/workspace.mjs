@@ -43,11 +43,16 @@ export function otherRuntimes(denoPermission) {
   });
 }
 
+const temporaryFolders = [];
+
 /** Creates a folder outside the checkout, which is deleted when this process ends. */
 export function temporaryFolder() {
+  if (temporaryFolders.length === 0) {
+    process.on('exit', () => temporaryFolders.forEach((folder) => rmSync(folder, { recursive: true, force: true })));
+    for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => process.exit(1));
+  }
   const folder = mkdtempSync(join(tmpdir(), 'ringlab-'));
-  process.on('exit', () => rmSync(folder, { recursive: true, force: true }));
-  for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => process.exit(1));
+  temporaryFolders.push(folder);
   return folder;
 }
 

@@ -45,6 +45,16 @@ fn serve_forwards_options_to_trunk() {
 }
 
 #[test]
+fn release_is_for_a_registry_only_on_request() {
+    let channel = |line: &[&str]| match parse(Parser::from_args(line)) {
+        Ok(Task::Release { channel }) => channel,
+        other => panic!("{other:?}"),
+    };
+    assert_eq!(channel(&["release"]), Channel::Download);
+    assert_eq!(channel(&["release", "--for-registry"]), Channel::Registry);
+}
+
+#[test]
 fn errors_name_the_invalid_argument() {
     for (line, expected) in [
         (vec!["nonsense"], "`nonsense`"),
