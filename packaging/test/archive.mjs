@@ -2,10 +2,12 @@
 
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { existsSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
+import { homedir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { rootCertificates } from 'node:tls';
 
-import { testProfile } from '../../crates/ringlab-wasm/npm/paths.mjs';
+import { root, testProfile } from '../../crates/ringlab-wasm/npm/paths.mjs';
 import { version } from '../../crates/ringlab-wasm/npm/stage.mjs';
 import { check } from '../../crates/ringlab-wasm/npm/test/harness.mjs';
 import { run } from '../../crates/ringlab-wasm/npm/test/workspace.mjs';
@@ -32,6 +34,18 @@ export function archive(release) {
     assert.equal(await second.stop(), 0);
   });
 
+  check('archive: the manual links only to files in the archive', () => {
+    const pages = readdirSync(folder, { recursive: true }).filter((name) => name.endsWith('.md'));
+    const links = pages.flatMap((page) => Array.from(read(page).matchAll(/\]\((?!https?:|#)([^)#\s]+)/g), ([, file]) => join(dirname(page), file)));
+    for (const file of ['CHANGELOG.md', 'docs/examples', 'docs/operations.md']) assert.ok(links.includes(file), file);
+    assert.deepEqual(links.filter((file) => !existsSync(join(folder, file))), []);
+  });
+
+  check('archive: the image gets an empty data directory, and only public certificate authorities', () => {
+    assert.deepEqual(readdirSync(join(folder, 'image/data')), []);
+    assert.deepEqual(read('image/ca-certificates.crt').match(/-----BEGIN.*?END CERTIFICATE-----/gs), rootCertificates);
+  });
+
   checkWith('man', 'archive: man finds the pages', async () => {
     assert.match(await run(folder, 'man', '-M', 'man', '-w', 'ringlab-serve'), /man1\/ringlab-serve\.1$/);
   });
@@ -54,7 +68,16 @@ export function archive(release) {
 
   check('archive: the notices cover the command and the dashboard', () => {
     const notices = read('THIRD-PARTY-NOTICES.txt');
-    for (const name of ['tokio', 'libmimalloc-sys', 'yew', 'Inter Project']) assert.ok(notices.includes(name), name);
+    for (const name of ['tokio', 'libmimalloc-sys', 'yew', 'Inter Project', 'Mozilla']) assert.ok(notices.includes(name), name);
+  });
+
+  check("archive: the binary and its dashboard contain none of the builder's paths", () => {
+    const binary = readFileSync(join(folder, 'ringlab'), 'latin1');
+    const { CARGO_HOME = join(homedir(), '.cargo'), RUSTUP_HOME = join(homedir(), '.rustup') } = process.env;
+    for (const path of [root, CARGO_HOME, RUSTUP_HOME]) {
+      const start = binary.indexOf(Buffer.from(join(path, '/')).toString('latin1'));
+      assert.equal(start, -1, `the binary contains ${JSON.stringify(binary.slice(start, start + 150))}`);
+    }
   });
 
   checkWith('readelf', 'archive: the binary needs no shared library', async () => {

@@ -10,6 +10,8 @@ pub(crate) struct Checkout {
     root: PathBuf,
     /// Whether debug builds are set up for the least total work, instead of for quick rebuilds.
     builds_once: bool,
+    /// The flags for rustc that replace the caller's, as Cargo encodes them.
+    rustflags: Option<String>,
 }
 
 impl Checkout {
@@ -29,6 +31,7 @@ impl Checkout {
         Checkout {
             root: root.to_path_buf(),
             builds_once: false,
+            rustflags: None,
         }
     }
 
@@ -38,6 +41,15 @@ impl Checkout {
         Checkout {
             builds_once: true,
             ..self
+        }
+    }
+
+    /// Makes builds use `flags` instead of `RUSTFLAGS`, which may select the builder's CPU.
+    pub(crate) fn with_rustflags(&self, flags: &[String]) -> Checkout {
+        Checkout {
+            root: self.root.clone(),
+            rustflags: Some(flags.join("\x1f")),
+            ..*self
         }
     }
 
@@ -64,6 +76,9 @@ impl Checkout {
             command
                 .env("CARGO_PROFILE_DEV_INCREMENTAL", "false")
                 .env("CARGO_PROFILE_DEV_CODEGEN_UNITS", "1");
+        }
+        if let Some(flags) = &self.rustflags {
+            command.env("CARGO_ENCODED_RUSTFLAGS", flags);
         }
         // `cargo run` describes xtask in these. The build script of `ring` watches them, so passing
         // them on would rebuild it, and its dependents, after every plain `cargo` command.

@@ -5,15 +5,12 @@ use std::path::{Path, PathBuf};
 use crate::checkout::Checkout;
 use crate::process::{self, Failure};
 use crate::profile::Profile;
-use crate::{VERSION, checks, dashboard, files, notices, tools};
+use crate::{VERSION, checks, dashboard, files, notices, remap, tools};
 
-/// What the archive takes from the repository.
-const COPIED: [&str; 7] = [
-    "README.md",
-    "CHANGELOG.md",
+/// What the archive takes from the repository, besides the manual.
+const COPIED: [&str; 4] = [
     "LICENSE-APACHE",
     "LICENSE-MIT",
-    "docs",
     "packaging/Containerfile",
     "packaging/ringlab.service",
 ];
@@ -56,7 +53,10 @@ pub(crate) fn build(checkout: &Checkout, profile: Profile) -> Result<Archive, Fa
     let binary = build_binary(checkout, profile, &host)?;
     let mut copy = checkout.command("cp");
     process::run(copy.arg("-R").arg(&binary).args(COPIED).arg(&folder))?;
+    let mut manual = checkout.command("node");
+    process::run(manual.arg("packaging/manual.mjs").arg(&folder))?;
     write_help(checkout, &binary, &folder)?;
+    write_image_files(checkout, &folder.join("image"))?;
     let mut tar = checkout.command("tar");
     if cfg!(target_os = "linux") {
         // Otherwise root would unpack the files with the builder's user id.
@@ -76,24 +76,24 @@ pub(crate) fn contains_glibc(target: &str) -> bool {
 }
 
 fn build_binary(checkout: &Checkout, profile: Profile, host: &str) -> Result<PathBuf, Failure> {
-    dashboard::build(checkout, profile)?;
     let (mut cargo, binary) = match profile {
         Profile::Test => {
+            dashboard::build(checkout, profile)?;
             let cargo = checks::build_beside_tests(checkout, "ringlab");
             (cargo, "target/debug/ringlab".into())
         }
         Profile::Release => {
-            let mut flags = vec!["-Cstrip=symbols"];
+            let mut flags = remap::flags(checkout)?;
+            dashboard::build(&checkout.with_rustflags(&flags), profile)?;
+            flags.push("-Cstrip=symbols".into());
             if contains_glibc(host) {
-                flags.push("-Ctarget-feature=+crt-static");
+                flags.push("-Ctarget-feature=+crt-static".into());
             }
-            let mut cargo = checkout.cargo();
+            let mut cargo = checkout.with_rustflags(&flags).cargo();
             cargo
                 .args(["build", "--release", "--locked", "--package=ringlab-cli"])
                 // An explicit target keeps the flags away from build scripts and proc macros.
-                .args(["--target-dir=target", "--target", host])
-                // This also overrides RUSTFLAGS, which may select the builder's CPU.
-                .env("CARGO_ENCODED_RUSTFLAGS", flags.join("\x1f"));
+                .args(["--target-dir=target", "--target", host]);
             (cargo, format!("target/{host}/release/ringlab"))
         }
     };
@@ -104,6 +104,14 @@ fn build_binary(checkout: &Checkout, profile: Profile, host: &str) -> Result<Pat
             .env("RINGLAB_EMBED_DIR", embedded),
     )?;
     Ok(checkout.path(&binary))
+}
+
+/// Writes what only the Containerfile needs into `folder`.
+fn write_image_files(checkout: &Checkout, folder: &Path) -> Result<(), Failure> {
+    let certificates =
+        process::capture(checkout.command("node").arg("packaging/certificates.mjs"))?;
+    files::write(&folder.join("ca-certificates.crt"), &certificates)?;
+    files::recreate(&folder.join("data"))
 }
 
 /// Has the binary write its man pages and completion scripts into `folder`.

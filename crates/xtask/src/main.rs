@@ -18,6 +18,7 @@ mod profile;
 mod program;
 mod rehearsals;
 mod release;
+mod remap;
 mod runner;
 mod semver;
 mod serve;

@@ -10,6 +10,8 @@ use crate::{dist, files, tools};
 pub(crate) const FILE_NAME: &str = "THIRD-PARTY-NOTICES.txt";
 const SETTINGS: &str = "packaging/notices/about.toml";
 const TEMPLATE: &str = "packaging/notices/crates.hbs";
+const CERTIFICATES: &str = "image/ca-certificates.crt is Mozilla's list, from NSS. Copyright Mozilla Contributors.\n\
+                            Used under the Mozilla Public License 2.0: https://mozilla.org/MPL/2.0/";
 
 /// Returns the notices of the binary for `target`, including those of its dashboard.
 pub(crate) fn for_binary(checkout: &Checkout, target: &str) -> Result<String, Failure> {
@@ -20,6 +22,7 @@ pub(crate) fn for_binary(checkout: &Checkout, target: &str) -> Result<String, Fa
         section("Rust crates in the command", &command),
         section("Rust crates in the dashboard", &dashboard),
         section("The dashboard's font, Inter", &font),
+        section("The image's root certificates", CERTIFICATES),
         shared(checkout)?,
     ];
     if dist::contains_glibc(target) {

@@ -42,9 +42,14 @@ pub(crate) fn host(checkout: &Checkout) -> Result<String, Failure> {
     rustc_print(checkout, "host-tuple")
 }
 
+/// Returns the folder of the Rust toolchain.
+pub(crate) fn sysroot(checkout: &Checkout) -> Result<PathBuf, Failure> {
+    rustc_print(checkout, "sysroot").map(PathBuf::from)
+}
+
 /// Returns the path of `part` in the sysroot, running `rustup` with `args` if it is missing.
 fn toolchain_part(checkout: &Checkout, part: &str, args: &[&str; 3]) -> Result<PathBuf, Failure> {
-    let path = PathBuf::from(rustc_print(checkout, "sysroot")?).join(part);
+    let path = sysroot(checkout)?.join(part);
     if fs::exists(&path).unwrap_or(false) {
         return Ok(path);
     }
