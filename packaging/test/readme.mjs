@@ -1,0 +1,144 @@
+// Runs each code block of the README as it is written. Every section starts in a new folder with the release's files.
+
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:net';
+import { join } from 'node:path';
+import { setTimeout } from 'node:timers/promises';
+
+import { root, testProfile } from '../../crates/ringlab-wasm/npm/paths.mjs';
+import { check } from '../../crates/ringlab-wasm/npm/test/harness.mjs';
+import { temporaryFolder } from '../../crates/ringlab-wasm/npm/test/workspace.mjs';
+import { User, filesOf } from './user.mjs';
+
+/** A fenced block with its language, or an indented block of shell commands. */
+const BLOCK = /^```(\w*)\n([^]*?)^```|(?<=\n\n)((?: {4}.*\n)+)/gm;
+/** The commands that run until they are stopped, and where each has the dashboard. */
+const SERVERS = new Map([
+  ['npx ringlab serve', new URL('http://127.0.0.1:3000/ui/')],
+  ['npx ringlab dashboard', new URL('http://127.0.0.1:8080/')],
+  ['cargo xtask serve', new URL('http://127.0.0.1:8080/')],
+]);
+const COMPILING_TIMEOUT_MS = 3_600_000;
+
+const urlOf = (line) => SERVERS.get(line.replace(/\s+#.*/, ''));
+
+/** Returns the sections of a page that have code. Each line of a shell block is a step, and so is each other block. */
+function sectionsOf(page) {
+  return readFileSync(join(root, page), 'utf8').split(/^(?=## )/m).map((text) => {
+    const steps = [...text.matchAll(BLOCK)].flatMap(([, language = 'sh', fenced, indented]) => {
+      const code = fenced ?? indented;
+      return language === 'sh' ? code.trim().split('\n').map((line) => ({ language, code: line.trim() })) : [{ language, code }];
+    });
+    const runs = (start) => steps.some(({ code }) => code.startsWith(start));
+    return { name: `${page}: ${/^#+ (.*)/.exec(text)[1]}`, text, steps, needsRust: runs('cargo '), needsClone: runs('cargo xtask ') };
+  }).filter(({ steps }) => steps.length > 0);
+}
+
+/** Registers the sections that need no clone. The npm package's tests run the rest of its own README. */
+export async function readme(release) {
+  const install = testProfile ? [] : sectionsOf('crates/ringlab-wasm/npm/README.md').slice(0, 1);
+  for (const section of [...sectionsOf('README.md'), ...install]) {
+    if (!section.needsRust) await checkSection(section, () => downloader(release));
+    else if (!section.needsClone && !testProfile) await checkSection(section, rustProject);
+  }
+}
+
+/** Registers the sections that run in a clone. They use this checkout, where most of their work is already compiled. */
+export async function clone() {
+  for (const section of sectionsOf('README.md').filter(({ needsClone }) => needsClone)) {
+    await checkSection(section, () => Object.assign(rustUser(), { folder: root }));
+  }
+}
+
+async function checkSection(section, createUser) {
+  for (const { port } of section.steps.map(({ code }) => urlOf(code)).filter(Boolean)) {
+    if (!await isFree(port)) return console.log(`UNTRIED ${section.name} (stop the program on port ${port})`);
+  }
+  check(section.name, () => follow(section, createUser()));
+}
+
+async function isFree(port) {
+  const server = createServer().listen(port, '127.0.0.1');
+  return once(server, 'listening').then(() => once(server.close(), 'close').then(() => true), () => false);
+}
+
+function downloader(release) {
+  const user = new User();
+  user.download([...filesOf(release, '.tgz'), ...filesOf(release, '.tar.gz')]);
+  // A trial must not change this machine, so its `sudo` installs into a folder of its own.
+  const bin = temporaryFolder();
+  user.env.PATH += `:${bin}`;
+  user.addProgram('sudo', `test "$#:$1:$3" = 3:install:/usr/local/bin/ && exec install "$2" '${bin}'`);
+  return user;
+}
+
+function rustUser() {
+  return Object.assign(new User(), { env: process.env, timeoutMs: COMPILING_TIMEOUT_MS });
+}
+
+function rustProject() {
+  const user = rustUser();
+  user.ok(['cargo', 'init', '--name=app', '--vcs=none']);
+  mkdirSync(join(user.folder, 'path/to'), { recursive: true });
+  symlinkSync(root, join(user.folder, 'path/to/ringlab'));
+  return user;
+}
+
+/** Takes the steps of a section. A server runs until the next shell command needs its terminal. */
+async function follow({ text, steps }, user) {
+  let server;
+  const stopServer = () => server?.isRunning() && server.stop();
+  try {
+    for (const { language, code } of steps) {
+      if (language === 'js') {
+        runJavaScript(user, code, text);
+      } else if (language === 'rust') {
+        writeFileSync(join(user.folder, 'src/main.rs'), code);
+        assert.notEqual(user.ok(['cargo', 'run', '--quiet']), '');
+      } else {
+        assert.equal(language, 'sh', 'this trial cannot run a block in that language');
+        await stopServer();
+        const url = urlOf(code);
+        if (url) {
+          assert.ok(await isFree(url.port), `another program has taken port ${url.port}: stop it`);
+          server = await user.start(['sh', '-c', code]);
+          await dashboardAppears(server, url, user.timeoutMs);
+        } else {
+          user.ok(['sh', '-c', code]);
+        }
+      }
+    }
+  } finally {
+    await stopServer();
+  }
+}
+
+/** Runs a block under the name that its first line gives. It must fail if the section's `text` says so. */
+function runJavaScript(user, code, text) {
+  const name = /^\/\/ (\S+\.mjs)\n/.exec(code)?.[1] ?? 'example.mjs';
+  writeFileSync(join(user.folder, name), code);
+  if (text.includes(`\`node ${name}\` fails`)) {
+    const { status, stderr } = user.run(['node', name]);
+    assert.equal(status, 1, stderr);
+    assert.match(stderr, /Seed \d+ failed.*http:\/\/127\.0\.0\.1:8080\/#/s);
+  } else {
+    const output = user.ok(['node', name]);
+    assert.notEqual(output, '');
+    // A comment of one word after `console.log` gives its output.
+    const expected = Array.from(code.matchAll(/console\.log\(.*\); +\/\/ (\w+)$/gm), ([, line]) => line);
+    if (expected.length > 0) assert.deepEqual(output.split('\n'), expected);
+  }
+}
+
+/** Waits for the page, which Trunk has to build first. */
+async function dashboardAppears(server, url, timeoutMs) {
+  const deadline = Date.now() + timeoutMs;
+  for (;;) {
+    const page = await fetch(url).then((response) => response.text(), () => undefined);
+    if (page !== undefined) return assert.match(page, /\.wasm/, server.log());
+    assert.ok(server.isRunning() && Date.now() < deadline, `nothing answers at ${url}\n${server.log()}`);
+    await setTimeout(200);
+  }
+}
