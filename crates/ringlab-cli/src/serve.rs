@@ -6,9 +6,10 @@ use std::path::PathBuf;
 use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
-use std::{process, thread};
+use std::{env, process, thread};
 
 use anyhow::{Context, Result, anyhow, bail, ensure};
+use clap::error::ErrorKind;
 use clap::{ArgGroup, Args, value_parser};
 use ringlab_server::{Certificate, Config, Peering, Server, Tls};
 use rustix::process::Signal;
@@ -175,9 +176,15 @@ impl Serve {
         let (access, limits) = (self.access, self.limits);
         let tls = access.tls_cert.zip(access.tls_key);
         let mut config = Config::default();
+        config.backend = self.gateway.options();
+        // The image sets RINGLAB_DATA, and clap would count that as a conflict too.
+        let implicit = env::var_os("RINGLAB_DATA").map_or(config.data, PathBuf::from);
+        if config.backend.is_some() && self.data != implicit {
+            let message = "--backend cannot be used with --data, because a gateway stores nothing; remove one\n";
+            clap::Error::raw(ErrorKind::ArgumentConflict, message).exit();
+        }
         config.data = self.data;
         config.require_init = self.require_init;
-        config.backend = self.gateway.options();
         config.listen = self.listen;
         config.nodes = self.nodes;
         config.settings = self.set;

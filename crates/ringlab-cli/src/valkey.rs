@@ -19,7 +19,7 @@ pub(crate) struct Gateway {
         hide_env_values = true,
         value_name = "URL"
     )]
-    #[arg(conflicts_with_all = ["data", "nodes", "set"])]
+    #[arg(conflicts_with_all = ["nodes", "set"])]
     backend: Option<String>,
     /// Nodes that must confirm a write, counting the primary
     #[arg(

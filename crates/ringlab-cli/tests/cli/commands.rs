@@ -79,6 +79,7 @@ fn invalid_input_is_explained() {
         ("settings --load -", 1, "not the output of"),
         ("settings --load - w=3", 2, "cannot be used with"),
         ("serve --set w", 2, "NAME=VALUE"),
+        ("serve --backend x --data d", 2, "cannot be used with"),
         ("serve --tls-cert cert.pem", 2, "--tls-key"),
     ] {
         server.fails(&command.split(' ').collect::<Vec<_>>(), status, message);
@@ -87,6 +88,16 @@ fn invalid_input_is_explained() {
         server.json(&["settings", "siblings-max"])["settings"][0]["value"],
         "100"
     );
+}
+
+#[test]
+fn a_gateway_ignores_the_data_directory_in_its_environment() {
+    let server = Server::new(&[]);
+    let mut command = server.command(binary());
+    command.env("RINGLAB_DATA", "/data");
+    let output = command.args(["serve", "--backend=x"]).output().unwrap();
+    let error = String::from_utf8_lossy(&output.stderr);
+    assert!(error.contains("the Valkey URL is invalid"), "{error}");
 }
 
 #[test]
