@@ -187,8 +187,12 @@ fn node_that_lost_a_log_refills() {
                 assert!(!cluster.node(node).is_storage_healthy());
                 cluster.heal();
                 cluster.run_for(6 * IDLE_TIME);
-                let names_file = |(_, event): &(NodeId, Event)| matches!(event, Event::Damaged { what, .. } if what.contains(suffix));
-                assert!(cluster.events.iter().any(names_file));
+                // Without its journal, a node may also have lost a checkpoint that its peers remember.
+                let is_cause = |what: &str| {
+                    what.contains(suffix) || suffix == ".journal" && what.contains("older copy")
+                };
+                let names_cause = |(_, event): &(NodeId, Event)| matches!(event, Event::Damaged { what, .. } if is_cause(what));
+                assert!(cluster.events.iter().any(names_cause));
                 assert!(cluster.node(node).is_storage_healthy());
                 assert_eq!(cluster.node(node).load().keys, keys);
                 cluster

@@ -11,7 +11,7 @@ use ringlab::store::model::pair::Key;
 use ringlab::store::model::settings::{AntiEntropy, Setting, Strictness};
 use ringlab::store::model::version::Dot;
 use ringlab::store::protocol::layout::MembershipChange;
-use ringlab::store::protocol::message::{Event, NodeState, Outcome, TimerId};
+use ringlab::store::protocol::message::{Event, Outcome, TimerId};
 use ringlab::store::storage::disk::Disk;
 use ringlab_sim::world::disk::{DiskFaults, MILLION, SimulatedDisk};
 

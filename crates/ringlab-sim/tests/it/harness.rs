@@ -236,7 +236,17 @@ impl TestCluster {
             }
             _ => false,
         };
-        let is_periodic = |id| matches!(id, TimerId::Gossip | TimerId::Probe | TimerId::Collection);
+        // Settings are sent again and again to a member that is dead.
+        let mut layouts = self
+            .nodes()
+            .filter(|node| !self.killed.contains(&node.id()))
+            .filter_map(Node::layout);
+        let has_dead = layouts.any(|layout| self.killed.iter().any(|&dead| layout.has(dead)));
+        let is_periodic = |id| match id {
+            TimerId::Gossip | TimerId::Probe | TimerId::Collection => true,
+            TimerId::Settings => has_dead,
+            _ => false,
+        };
         // A node that no change has added keeps asking for the layout.
         let members = self.nodes().filter(|node| node.layout().is_some());
         let mut timers = members.flat_map(|node| self.inner.pending_timers(node.id()));
@@ -247,7 +257,17 @@ impl TestCluster {
 
     fn step_until(&mut self, until: Instant) -> bool {
         self.steps += 1;
-        assert!(self.steps < STEPS_MAX, "the cluster makes no progress");
+        let timers = || {
+            Vec::from_iter(
+                self.node_ids()
+                    .map(|id| Vec::from_iter(self.inner.pending_timers(id))),
+            )
+        };
+        assert!(
+            self.steps < STEPS_MAX,
+            "the cluster makes no progress, with the timers {:?}",
+            timers()
+        );
         let stepped = self.drive(|cluster| cluster.step(until));
         if stepped {
             self.checks.after_step(&self.inner);

@@ -140,14 +140,14 @@ fn strict_quorums_are_safe() {
 
 #[test]
 fn strict_quorums_are_safe_with_timeouts() {
-    assert_holds(with_deadlines(), 66_016);
+    assert_holds(with_deadlines(), 85_737);
 }
 
 /// A replica and a fallback can acknowledge a write while the other two replicas serve the next
 /// read (Q3). This is why replies list their fallbacks. The write is not lost.
 #[test]
 fn sloppy_reads_are_stale_only_with_fallbacks() {
-    assert_holds(sloppy(), 10_668);
+    assert_holds(sloppy(), 10_720);
 }
 
 #[test]

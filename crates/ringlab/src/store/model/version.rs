@@ -151,10 +151,13 @@ impl Siblings {
         };
     }
 
-    /// Returns the highest counter of `actor` in any version's context, or 0.
+    /// Returns the highest counter of `actor` in any version's dot or context, or 0.
     pub(crate) fn counter_of(&self, actor: Actor) -> u64 {
         let versions = self.versions.iter();
-        let counters = versions.map(|version| version.context.counter_of(actor));
+        let counters = versions.map(|version| {
+            let own = (version.dot.actor == actor).then_some(version.dot.counter);
+            version.context.counter_of(actor).max(own.unwrap_or(0))
+        });
         counters.max().unwrap_or_default()
     }
 

@@ -7,7 +7,7 @@ use crate::ring::NodeId;
 use crate::store::model::settings::Settings;
 use crate::store::model::version::ClusterId;
 use crate::store::protocol::layout::Layout;
-use crate::store::protocol::{AntiEntropyMessage, Effect, Message, PeerMessage, message};
+use crate::store::protocol::{AntiEntropyMessage, Effect, Input, Message, PeerMessage, message};
 use crate::store::storage::disk::{Disk, MemoryDisk};
 use crate::time::Instant;
 
@@ -41,14 +41,19 @@ pub(crate) fn empty(id: NodeId, settings: Settings) -> Node {
 }
 
 /// Processes one input. Returns the effects that the exhaustive types can express, since tests can
-/// match on those. A conditional fetch appears as a plain one, whose replies it also accepts.
+/// match on those. A conditional fetch appears as a plain one, whose replies it also accepts. Peers
+/// confirm checkpoints and reports of a loss at once.
 pub(crate) fn step<D: Disk>(
     node: &mut Node<D>,
     now: Instant,
     input: message::Input,
 ) -> Vec<message::Effect> {
-    let mut effects = Vec::new();
-    node.step(now, &mut || 0, input.into(), &mut effects);
+    let (mut inputs, mut effects) = (vec![input.into()], Vec::new());
+    while let Some(input) = inputs.pop() {
+        let earlier = effects.len();
+        node.step(now, &mut || 0, input, &mut effects);
+        inputs.extend(effects[earlier..].iter().filter_map(confirmation));
+    }
     for effect in &mut effects {
         if let Effect::Send { message, .. } = effect
             && let PeerMessage(Message::AntiEntropy(fetch)) = message
@@ -58,4 +63,26 @@ pub(crate) fn step<D: Disk>(
         }
     }
     effects.into_iter().filter_map(Effect::into_v1).collect()
+}
+
+fn confirmation(effect: &Effect) -> Option<Input> {
+    let Effect::Send { to, message } = effect else {
+        return None;
+    };
+    let reply = match message.0.clone() {
+        Message::Checkpoint { run, latest } => Message::CheckpointReply {
+            run,
+            remembered: latest,
+        },
+        Message::LossLog {
+            log,
+            is_reply: false,
+        } => Message::LossLog {
+            log,
+            is_reply: true,
+        },
+        _ => return None,
+    };
+    let (from, message) = (*to, PeerMessage(reply));
+    Some(Input::Message { from, message })
 }
