@@ -37,8 +37,8 @@ pub(super) struct Checkpoints {
     appends: u64,
     /// The earliest time for the next checkpoint.
     next_at: Instant,
-    /// When the journal must be synced, because it has a peer's checkpoint.
-    sync_by: Option<Instant>,
+    /// The peers' checkpoints that are not in the journal yet, and when they must be.
+    unsaved: Option<(SortedMap<NodeId, Checkpoint>, Instant)>,
     /// The deadline of the timer, if it is set.
     timer: Option<Instant>,
     /// The number that each witness remembers, once it has replied on its current connection.
@@ -76,13 +76,9 @@ impl<D: Disk> Node<D> {
 
     pub(super) fn handle_checkpoint_timeout(&mut self, out: &mut Outbox<'_>) {
         self.checkpoints.timer = None;
-        match self.checkpoints.sync_by {
-            Some(at) if out.now < at => self.checkpoints.wake_by(at, out),
-            Some(_) => {
-                self.checkpoints.sync_by = None;
-                self.replica.sync_deferred_entries(out);
-            }
-            None => {}
+        match self.checkpoints.unsaved {
+            Some((_, at)) if out.now < at => self.checkpoints.wake_by(at, out),
+            _ => self.save_peer_checkpoints(out),
         }
         let has_changed = self.checkpoints.appends != self.replica.appends();
         if has_changed && self.checkpoints.next_at <= out.now {
@@ -135,16 +131,16 @@ impl<D: Disk> Node<D> {
             && remembered.is_none_or(|known| known.number < latest.number)
             && self.can_journal()
         {
-            // The reply does not wait for the entry, so that can share the sync of a later one.
-            let entry = CheckpointEntry::Peer(from, latest);
-            self.checkpoints.journaled.apply(entry);
-            if self.replica.is_journal_synced() {
-                self.checkpoints.sync_by = None;
-            }
-            self.replica.defer_journal_entry(&Entry::Checkpoint(entry));
-            let deadline = out.now + CHECKPOINT_INTERVAL;
-            let deadline = *self.checkpoints.sync_by.get_or_insert(deadline);
-            self.checkpoints.wake_by(deadline, out);
+            // The reply does not wait for the entry, so that can share the sync of later ones.
+            let checkpoints = &mut self.checkpoints;
+            checkpoints
+                .journaled
+                .apply(CheckpointEntry::Peer(from, latest));
+            let first = (SortedMap::new(), out.now + CHECKPOINT_INTERVAL);
+            let (unsaved, deadline) = checkpoints.unsaved.get_or_insert(first);
+            unsaved.insert(from, latest);
+            let deadline = *deadline;
+            checkpoints.wake_by(deadline, out);
             remembered = Some(latest);
         }
         out.send(from, Message::CheckpointReply { run, remembered });
@@ -183,7 +179,16 @@ impl<D: Disk> Node<D> {
         self.replica.write_journal(&Entry::Checkpoint(entry), out);
     }
 
+    fn save_peer_checkpoints(&mut self, out: &mut Outbox<'_>) {
+        let (unsaved, _) = self.checkpoints.unsaved.take().unwrap_or_default();
+        for (peer, latest) in unsaved {
+            let entry = Entry::Checkpoint(CheckpointEntry::Peer(peer, latest));
+            self.replica.write_journal(&entry, out);
+        }
+    }
+
     fn take_checkpoint(&mut self, out: &mut Outbox<'_>) {
+        self.save_peer_checkpoints(out);
         self.checkpoints.appends = self.replica.appends();
         let checkpoint = Checkpoint {
             number: self.checkpoints.journaled.own.next_number(),

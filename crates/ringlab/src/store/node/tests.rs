@@ -127,7 +127,9 @@ fn sends(effects: &[Effect]) -> Vec<(&NodeId, &Message)> {
 fn failed_sync_marks_storage_unhealthy() {
     let mut node = testing::empty(NodeId(7), SETTINGS);
     assert!(node.is_storage_healthy());
-    node.replica.defer_journal_entry(&Entry::Generation(1));
+    let (mut effects, mut rng) = (Vec::new(), || 0);
+    let out = &mut Outbox::new(node.id, Instant::ZERO, &mut rng, &mut effects);
+    node.replica.write_journal(&Entry::Generation(1), out);
     *node.replica.storage_mut().engine_mut().disk_mut() = MemoryDisk::default();
     handle(&mut node, Input::Sync);
     assert!(!node.is_storage_healthy());

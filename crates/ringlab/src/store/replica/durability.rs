@@ -170,18 +170,6 @@ impl<D: Disk> Replica<D> {
         self.request_sync(out);
     }
 
-    /// Appends a journal entry without requesting a sync. See [`Self::sync_deferred_entries`].
-    pub(crate) fn defer_journal_entry(&mut self, entry: &Entry) {
-        self.journal.write(entry);
-    }
-
-    /// Requests a sync, unless another has already covered every journal entry.
-    pub(crate) fn sync_deferred_entries(&mut self, out: &mut Outbox<'_>) {
-        if !self.is_journal_synced() {
-            self.request_sync(out);
-        }
-    }
-
     /// Journals a membership step. Returns an ID to check with [`Self::is_durable`].
     pub(crate) fn journal_step(
         &mut self,
