@@ -6,6 +6,22 @@ import { expect, test } from './support/cluster.mjs';
 import { linkText } from './support/run-link.mjs';
 import { expectAccessible } from './support/test.mjs';
 
+test('a solved challenge does not offer the dismissal that would fail it', { tag: '@long' }, async ({ cluster, page }) => {
+  const act = async (node, fault) => {
+    await page.locator(`#app [data-marker=${node}]`).click({ force: true });
+    await cluster.click(fault, cluster.selected);
+  };
+  await cluster.open('#challenge/lost-write');
+  await act('node3', 'Crash');
+  await cluster.click('Put');
+  await expect(page.locator('.key-result')).toContainText('Stored');
+  await act('node1', 'Wipe disk');
+  await act('node2', 'Wipe disk');
+  await expect(cluster.role('region', 'Challenge')).toContainText('Solved · 3 of 3 actions');
+  await expect(cluster.summary).toContainText('1 key was lost.');
+  await expect(cluster.role('button', 'Dismiss the loss')).toHaveCount(0);
+});
+
 test('a solution is judged again when its link is opened, and an edited one fails', async ({ cluster, page }) => {
   const card = cluster.role('region', 'Challenge');
   const send = async (user, operation, value) => {

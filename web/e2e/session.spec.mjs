@@ -128,6 +128,18 @@ test('a long replay can stop at the last action', { tag: '@long' }, async ({ clu
   await expect(cluster.summary).toContainText('node-3 is down.');
 });
 
+test('a replay shows its progress on the first screen, and can be cancelled', { tag: '@long' }, async ({ cluster, page }) => {
+  const actions = [{ at: 29_999e6, action: { Command: { Fault: { Crash: 3 } } } }];
+  await page.goto(`./${runLink({ rate: 1_000, seconds: 30_000, actions })}`);
+  await cluster.role('progressbar', 'Replaying the link').waitFor();
+  await cluster.role('switch', 'Details').uncheck();
+  const guide = cluster.role('region', 'Next step');
+  await expect(guide).toContainText(/Replaying [\d.,]+\ss of 30,000/);
+  await cluster.click('Cancel', guide);
+  await expect(guide).not.toContainText('Replaying');
+  await expect(cluster.summary).toContainText('All 8 nodes are up.');
+});
+
 test('the planner and the large sample are downloaded on demand', async ({ plan, page }) => {
   /** @type {string[]} */
   const urls = [];

@@ -148,6 +148,19 @@ test('a node is broken on the picture, and lost keys stay until the loss is dism
   await expect(picture.locator('[data-node=node1]')).toHaveAttribute('data-status', 'dead');
 });
 
+test('a refusal does not hide a blocked change, its queue or its remedy', { tag: '@long' }, async ({ cluster, page }) => {
+  const guide = guideOf(cluster);
+  await cluster.open('');
+  await clickMarker(page, 'node3');
+  await cluster.click('Crash', cluster.selected);
+  await cluster.click('Add node');
+  await cluster.click('Add node');
+  await cluster.slide('Virtual nodes per node', 'ArrowRight');
+  await expect(guide.getByRole('alert')).toContainText('must wait until the current change has finished');
+  await expect(guide).toContainText('Queued: Add node6.');
+  await expect(cluster.role('button', 'Restart node3', guide)).toBeVisible();
+});
+
 test('the Details switch is remembered, kept by a reload, and on for other links', { tag: '@long' }, async ({ cluster, page }) => {
   const details = cluster.role('switch', 'Details');
   await cluster.open();

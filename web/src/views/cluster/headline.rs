@@ -9,14 +9,14 @@ use yew::prelude::*;
 use super::PanelProps;
 use super::faults::can_heal;
 use super::nodes::model::name_of;
-use super::playback::{Replay, long_replay};
+use super::playback::{Replay, replay};
 use super::summary::{balance, change, health};
 use crate::engine::EngineHandle;
 use crate::engine::state::EngineState;
 use crate::hooks::{Dispatch, action, use_dispatch, use_engine};
 use crate::ui::headline::HealthHeadline;
 use crate::ui::numbers::{count, duration, percent_of, ratio};
-use crate::ui::state::Action;
+use crate::ui::state::{Action, ViewState};
 use crate::ui::text::plural;
 use crate::ui::widgets::{Notice, Progress, Stat, Tone};
 
@@ -26,7 +26,7 @@ pub(super) fn Headline(PanelProps { state, view }: &PanelProps) -> Html {
     html! {
         <section class="cluster-summary" aria-label="Summary">
             if let Some(table) = state.nodes.get() {
-                { sentences(state, table, view.has_details, &engine, &dispatch) }
+                { sentences(state, table, view, &engine, &dispatch) }
             } else {
                 <h2 class="headline muted">{ "Starting the cluster…" }</h2>
                 { loading(state, &engine) }
@@ -42,7 +42,7 @@ pub(super) fn Headline(PanelProps { state, view }: &PanelProps) -> Html {
 fn sentences(
     state: &EngineState,
     table: &NodeTable,
-    has_details: bool,
+    view: &ViewState,
     engine: &EngineHandle,
     dispatch: &Dispatch,
 ) -> Html {
@@ -68,7 +68,7 @@ fn sentences(
         _ => {}
     }
     details.extend(change.and_then(change::data_loss));
-    if has_details && frame.health.down.is_empty() {
+    if view.has_details && frame.health.down.is_empty() {
         details.extend(match frame.workload.skew {
             Skew::Dataset => {
                 balance::busiest(table, change.and_then(|change| change.hottest.as_ref()))
@@ -76,11 +76,13 @@ fn sentences(
             _ => balance::busiest_measured(table, &frame.served),
         });
     }
+    // Every challenge forbids this action.
+    let can_dismiss = health::has_loss(&frame.health) && view.challenge.is_none();
     let wrong_read = frame.wrong_read.clone().map(Rc::new);
     html! {
         <HealthHeadline {tone} status={health::status(table, &frame.health, &frame.impairments)} effect={second}>
             // The buttons come first, so that the changing figures do not move them.
-            if health::has_loss(&frame.health) {
+            if can_dismiss {
                 <button class="link" onclick={engine.on_click(LabAction::AcceptLoss)}>{ "Dismiss the loss" }</button>
                 if !details.is_empty() || wrong_read.is_some() { { " · " } }
             }
@@ -104,19 +106,30 @@ fn loading(state: &EngineState, engine: &EngineHandle) -> Option<Html> {
     })
 }
 
-/// Renders the latest error, or else what the cluster is busy with.
+/// Renders the latest error, and what the cluster is busy with.
 pub(super) fn activity(state: &EngineState, engine: &EngineHandle) -> Option<Html> {
     let refusal = [Subject::Fault, Subject::Situation]
         .iter()
         .find_map(|subject| state.refusals.reason(subject));
-    if let Some(error) = state.error.clone().or(refusal) {
-        return Some(html! { <Notice tone={Tone::Bad}>{ error }</Notice> });
-    }
-    if let Some(seeking) = long_replay(state) {
+    let error = state.error.clone().or(refusal);
+    let work = work(state, engine);
+    (error.is_some() || work.is_some()).then(|| {
+        html! {
+            <div class="activity">
+                if let Some(error) = error { <Notice tone={Tone::Bad}>{ error }</Notice> }
+                { work }
+            </div>
+        }
+    })
+}
+
+/// Renders the running replay or change, or what that change is waiting for.
+fn work(state: &EngineState, engine: &EngineHandle) -> Option<Html> {
+    if let Some(seeking) = replay(state) {
         return Some(html! { <Replay {seeking} now={state.now} /> });
     }
     let [first, others @ ..] = &*state.frame.blockers else {
-        return Some(progress(state.transfer.as_ref()?, queue(state), engine));
+        return Some(progress(state.transfer.as_ref()?, state, engine));
     };
     let mut names = name_of(state.nodes.get()?, first.node);
     if !others.is_empty() {
@@ -143,7 +156,7 @@ fn queue(state: &EngineState) -> Option<String> {
     })
 }
 
-fn progress(transfer: &TransferProgress, queue: Option<String>, engine: &EngineHandle) -> Html {
+fn progress(transfer: &TransferProgress, state: &EngineState, engine: &EngineHandle) -> Html {
     let phase = match transfer.phase {
         Phase::Announce => "Announcing the change",
         Phase::Transfer => "Transferring copies",
@@ -151,13 +164,16 @@ fn progress(transfer: &TransferProgress, queue: Option<String>, engine: &EngineH
         Phase::Retire => "Deleting old copies",
     };
     let (copied, planned) = (transfer.copied.keys, transfer.planned.keys);
-    let mut facts = vec![format!(
-        "{} of {}",
-        count(copied),
-        plural(planned, "copy", "copies")
-    )];
+    // The transfer counts repeats and omits keys that were put by hand, so its total can differ from
+    // the one in the sentences.
+    let stated = state.change.get().map(|change| change.to_copy.keys);
+    let mut facts = vec![if stated == Some(planned) || planned == 0 {
+        format!("{} of {}", count(copied), plural(planned, "copy", "copies"))
+    } else {
+        percent_of(copied, planned)
+    }];
     facts.extend(transfer.is_stalled.then(|| "retrying".to_owned()));
-    facts.extend(queue);
+    facts.extend(queue(state));
     html! {
         <div class="transfer">
             <p><strong>{ phase }</strong>{ " " }<span class="muted small">{ facts.join(" · ") }</span></p>

@@ -136,18 +136,10 @@ fn Scrubber(PanelProps { state, .. }: &PanelProps) -> Html {
     }
 }
 
-/// Returns the seek in progress if it opens a link that runs on long after its last action.
-pub(super) fn long_replay(state: &EngineState) -> Option<Seeking> {
-    let is_long = |seeking: &Seeking| {
-        seeking
-            .target
-            .is_some_and(|target| target.since(seeking.last_action) > LONG_REPLAY)
-    };
-    state
-        .frame
-        .seeking
-        .filter(is_long)
-        .filter(|_| state.seek_target.is_none())
+/// Returns the seek in progress if it replays a link or a branch, and not a move on the timeline.
+pub(super) fn replay(state: &EngineState) -> Option<Seeking> {
+    let is_replay = |seeking: &Seeking| seeking.target.is_some() && state.seek_target.is_none();
+    state.frame.seeking.filter(is_replay)
 }
 
 #[derive(PartialEq, Properties)]
@@ -156,7 +148,7 @@ pub(super) struct ReplayProps {
     pub now: Instant,
 }
 
-/// Renders the progress of a long replay, and the offer to cut it short.
+/// Renders the progress of a replay, and the offers to cut it short.
 #[component]
 pub(super) fn Replay(&ReplayProps { seeking, now }: &ReplayProps) -> Html {
     let (engine, dispatch) = (use_engine(), use_dispatch());
@@ -166,14 +158,20 @@ pub(super) fn Replay(&ReplayProps { seeking, now }: &ReplayProps) -> Html {
     } else {
         "Stop at the last action"
     };
+    let target = seeking.target.unwrap_or(now);
     html! {
-        <div class="transfer">
+        <div class="transfer replay">
             <p>
                 <strong>{ "Replaying" }</strong>{ " " }
-                <span class="muted small">{ format!("{} of {}", time(now), time(seeking.target.unwrap_or(now))) }</span>
+                <span class="muted small">{ format!("{} of {}", time(now), time(target)) }</span>
             </p>
             <progress class="progress" max="1" value={format!("{:.3}", seeking.fraction)} aria-label="Replaying the link" />
-            <button class="button" {onclick}>{ label }</button>
+            <div class="row">
+                if target.since(seeking.last_action) > LONG_REPLAY {
+                    <button class="button" {onclick}>{ label }</button>
+                }
+                <button class="button" onclick={engine.on_click(Control::CancelSeek)}>{ "Cancel" }</button>
+            </div>
         </div>
     }
 }

@@ -70,12 +70,10 @@ pub(super) fn Controls(Props { panel, offers_add }: &Props) -> Html {
     let has_membership = allows(Command::Add(Vec::new()));
     html! {
         <>
-            if has_membership && *offers_add {
-                <button class={classes!("button", view.has_details.then_some("primary"))} disabled={is_full} onclick={engine.callback(|_| Command::Add(vec![NewNode::default()]))}>
+            if has_membership {
+                <button class={classes!("button", view.has_details.then_some("primary"))} hidden={!offers_add} disabled={is_full} onclick={engine.callback(|_| Command::Add(vec![NewNode::default()]))}>
                     { "Add node" }
                 </button>
-            }
-            if has_membership {
                 <button class="button" disabled={is_full || leaver.is_none()} title={leaver.map(|row| format!("Remove {}", row.name))} onclick={engine.on_click(remove)}>
                     { "Remove node" }
                 </button>

@@ -121,7 +121,7 @@ fn request(state: &EngineState, view: &ViewState) -> Vec<Option<String>> {
             )
         }
         _ if state.frame.health.unavailable > 0 => format!(
-            "In all, {} of reach.",
+            "A replica is a node that a key belongs on. In all, {} of reach.",
             plural(state.frame.health.unavailable, "key is out", "keys are out")
         ),
         _ => String::new(),
@@ -132,7 +132,7 @@ fn request(state: &EngineState, view: &ViewState) -> Vec<Option<String>> {
 fn underway(report: &ChangeReport, state: &EngineState) -> String {
     match &report.deed {
         UndoAction::Add(_, Some(name)) if state.frame.merged.is_empty() => {
-            format!("{name} takes over the highlighted part of the ring. Only the keys there change primary.")
+            format!("{name} takes over a part of the ring. Only the keys there change primary.")
         }
         UndoAction::Set(..) | UndoAction::Configure if report.to_copy.keys > 0 => {
             "Keys are being copied to further nodes clockwise. The copies gather above the primaries.".to_owned()
