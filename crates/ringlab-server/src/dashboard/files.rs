@@ -23,9 +23,12 @@ const POLICY: &str = "default-src 'self'; script-src 'self' 'wasm-unsafe-eval' '
 pub(crate) struct Files(BTreeMap<String, File>);
 
 impl Files {
+    /// Takes `NAME.br`, which the build writes, as the Brotli encoding of `NAME`.
     pub(crate) fn new(contents: &BTreeMap<String, &'static [u8]>) -> Self {
         let file = |(path, bytes): (&String, &&'static [u8])| {
-            (path.clone(), File::new(Bytes::from_static(bytes)))
+            let brotli = contents.get(&format!("{path}.br")).copied();
+            let file = File::new(Bytes::from_static(bytes), brotli.map(Bytes::from_static));
+            (path.clone(), file)
         };
         Self(contents.iter().map(file).collect())
     }
@@ -34,7 +37,7 @@ impl Files {
     pub(crate) fn with_live_view(mut self) -> Self {
         if let Some(index) = self.0.get_mut(INDEX) {
             let html = String::from_utf8_lossy(&index.bytes).replacen("<head>", LIVE_HEAD, 1);
-            *index = File::new(html.into());
+            *index = File::new(html.into(), None);
         }
         self
     }
@@ -47,7 +50,7 @@ impl Files {
     pub(crate) async fn respond(&self, path: &str, request: &HeaderMap) -> Option<Response> {
         let path = if path.is_empty() { INDEX } else { path };
         let file = self.0.get(path)?;
-        // The tag is weak, because both encodings have it.
+        // The tag is weak, because all encodings have it.
         let etag = format!("W/\"{}\"", file.etag);
         let headers = [
             (header::CONTENT_TYPE, content_type(path)),
@@ -57,8 +60,10 @@ impl Files {
             (header::VARY, "Accept-Encoding"),
             (header::ETAG, &etag),
         ];
-        let codings = request.get_all(header::ACCEPT_ENCODING).iter();
-        if codings.flat_map(HeaderValue::to_str).any(accepts_gzip)
+        if let Some(brotli) = file.brotli.clone().filter(|_| accepts(request, "br")) {
+            return Some((headers, [(header::CONTENT_ENCODING, "br")], brotli).into_response());
+        }
+        if accepts(request, "gzip")
             && let Ok(gzip) = file.gzip().await
         {
             return Some((headers, [(header::CONTENT_ENCODING, "gzip")], gzip).into_response());
@@ -71,15 +76,17 @@ struct File {
     bytes: Bytes,
     /// A hash of the bytes.
     etag: String,
+    brotli: Option<Bytes>,
     /// Compressed on first use, so that a server whose dashboard is never opened starts no slower.
     gzip: OnceCell<Bytes>,
 }
 
 impl File {
-    fn new(bytes: Bytes) -> Self {
+    fn new(bytes: Bytes, brotli: Option<Bytes>) -> Self {
         Self {
             etag: format!("{:016x}", seahash::hash(&bytes)),
             bytes,
+            brotli,
             gzip: OnceCell::new(),
         }
     }
@@ -96,12 +103,14 @@ impl File {
     }
 }
 
-/// Whether an `Accept-Encoding` field lists gzip, with a weight above zero.
-fn accepts_gzip(field: &str) -> bool {
-    field.split(',').any(|element| {
+/// Whether the request's `Accept-Encoding` lists `wanted`, with a weight above zero.
+fn accepts(request: &HeaderMap, wanted: &str) -> bool {
+    let fields = request.get_all(header::ACCEPT_ENCODING).iter();
+    let fields = fields.flat_map(HeaderValue::to_str);
+    fields.flat_map(|field| field.split(',')).any(|element| {
         let (coding, weight) = element.split_once(';').unwrap_or((element, "q=1"));
         let weight = weight.split_once('=').map(|(_, q)| q.trim().parse::<f32>());
-        coding.trim().eq_ignore_ascii_case("gzip") && matches!(weight, Some(Ok(q)) if q > 0.0)
+        coding.trim().eq_ignore_ascii_case(wanted) && matches!(weight, Some(Ok(q)) if q > 0.0)
     })
 }
 

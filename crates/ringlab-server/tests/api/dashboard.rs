@@ -65,6 +65,32 @@ fn the_files_are_compressed_on_request_and_can_be_revalidated() {
 }
 
 #[test]
+fn a_brotli_file_is_preferred_unless_the_server_has_changed_the_original() {
+    let server = TestServer::with(1, |config| {
+        for (name, contents) in [
+            ("a.wasm", "plain"),
+            ("a.wasm.br", "brotli"),
+            ("index.html", "<head></head>"),
+            ("index.html.br", "without the Live view"),
+        ] {
+            config.dashboard.insert(name.into(), contents.as_bytes());
+        }
+    });
+    let get = |path: &str, encodings: &str| {
+        let header = format!("Accept-Encoding: {encodings}");
+        server.send(&format!("GET /ui/{path}"), &[&header], "")
+    };
+    let response = get("a.wasm", "gzip, deflate, br");
+    assert_eq!(response.header("content-encoding"), Some("br"));
+    assert_eq!(response.header("content-type"), Some("application/wasm"));
+    assert_eq!(response.text(), "brotli");
+    let response = get("a.wasm", "gzip, br;q=0");
+    assert_eq!(response.header("content-encoding"), Some("gzip"));
+    assert_eq!(get("a.wasm", "identity").text(), "plain");
+    assert!(get("", "br").text().contains("ringlab-live"));
+}
+
+#[test]
 fn the_overview_counts_only_key_requests() {
     let server = TestServer::new(3);
     server.put("a", "tea").assert(204);
