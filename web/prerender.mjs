@@ -29,7 +29,7 @@ function copyPicture(name) {
 }
 
 /**
- * Runs in the page. Returns the screen without its behaviour, and marked as loading.
+ * Runs in the page. Returns the screen, marked as loading. loader/early-input.js stands in for its behaviour.
  * @param {string} pictures
  */
 function copyScreen(pictures) {
@@ -44,8 +44,7 @@ function copyScreen(pictures) {
   // The values of inputs are properties, which the markup lacks.
   const inputs = document.querySelectorAll('input');
   screen.querySelectorAll('input').forEach((input, index) => input.setAttribute('value', inputs[index].value));
-  screen.inert = true;
-  return `${screen.outerHTML}<p class="hidden" role="status">Loading the simulator…</p>`;
+  return screen.outerHTML;
 }
 
 const folder = process.argv[2];

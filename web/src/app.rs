@@ -24,8 +24,11 @@ use self::stopped::Stopped;
 use crate::engine::EngineHandle;
 use crate::engine::pace::Playback;
 use crate::engine::state::{CommandCount, EngineState, EngineUpdate};
-use crate::hooks::{Dispatch, Shared, prefers_details, use_focus_recovery, use_preferences};
+use crate::hooks::{
+    Dispatch, Shared, prefers_details, use_engine, use_focus_recovery, use_preferences,
+};
 use crate::ui::dom::focus;
+use crate::ui::download_notice::DownloadNotice;
 use crate::ui::route::{Route, View};
 use crate::ui::state::ViewState;
 use crate::ui::swatch::Tags;
@@ -45,14 +48,11 @@ pub fn App() -> Html {
             updates.dispatch(update)
         }))
     });
-    starting::use_replacement(
-        state.nodes.get().is_some() || engine.is_err() || state.stopped.is_some(),
-    );
-    match (&*engine, &state.stopped) {
-        (Err(error), _) => html! { <Stopped reason={format!("{error:?}")} /> },
-        (_, Some(reason)) => html! { <Stopped reason={reason.to_string()} /> },
-        (Ok(engine), None) => {
-            html! { <Dashboard engine={engine.clone()} state={Rc::new((*state).clone())} /> }
+    starting::use_hand_over(state.nodes.get().is_some() || state.stopped.is_some());
+    match &state.stopped {
+        Some(reason) => html! { <Stopped reason={reason.to_string()} /> },
+        None => {
+            html! { <Dashboard engine={(*engine).clone()} state={Rc::new((*state).clone())} /> }
         }
     }
 }
@@ -113,6 +113,8 @@ fn Dashboard(Props { engine, state }: &Props) -> Html {
 #[component]
 fn Page(props: &FrameProps) -> Html {
     let FrameProps { state, view } = props;
+    let engine = use_engine();
+    let uses_keys = !matches!(view.route.view, View::Learn | View::Live);
     let skip = use_callback(view.panel, |event: MouseEvent, &panel| {
         // Following the link would overwrite the run in the URL.
         event.prevent_default();
@@ -126,6 +128,9 @@ fn Page(props: &FrameProps) -> Html {
             <Header ..props.throttled() />
             <main data-ready={state.nodes.get().is_some().to_string()} data-busy={state.is_busy().to_string()}>
                 <AddressBar ..link::Props::new(props.throttled()) />
+                if let Some(error) = state.download_error().filter(|_| uses_keys) {
+                    <DownloadNotice subject="The sample keys are missing." error={error.clone()} on_retry={move |()| engine.retry_download()} />
+                }
                 <ViewSlot view={View::Cluster}><ClusterView ..props.clone() /></ViewSlot>
                 <ViewSlot view={View::Plan}><PlanView /></ViewSlot>
                 <ViewSlot view={View::Compare}><CompareView /></ViewSlot>

@@ -13,11 +13,12 @@ use std::sync::Arc;
 
 use gloo::events::EventListener;
 use gloo::render::{AnimationFrame, request_animation_frame};
-use js_sys::{Array, Uint8Array};
+use js_sys::{Array, Promise, Uint8Array};
 use ringlab_sim::engine::protocol::{ClusterSpec, KeySource, Subject};
 use ringlab_sim::lab::protocol::{BranchId, Control, Watch};
 use wasm_bindgen::prelude::wasm_bindgen;
 use wasm_bindgen::{JsCast, JsValue};
+use wasm_bindgen_futures::{JsFuture, spawn_local};
 use web_sys::{ErrorEvent, File, MessageEvent, MouseEvent, Worker};
 use yew::Callback;
 
@@ -29,9 +30,9 @@ use crate::wire::{Envelope, FromWorker, ToWorker, decode, encode};
 
 #[wasm_bindgen]
 extern "C" {
-    /// Returns the worker that `index.html` has started.
-    #[wasm_bindgen(catch, js_name = takeRinglabWorker)]
-    fn take_worker() -> Result<Worker, JsValue>;
+    /// Resolves to the worker that `web/loader/` starts, once it listens.
+    #[wasm_bindgen(thread_local_v2, js_namespace = ringlabLoader, js_name = worker)]
+    static WORKER: Promise;
 }
 
 /// A handle for sending commands to the engine.
@@ -44,10 +45,10 @@ type Subscriber = dyn Fn(&Envelope);
 
 struct Connection {
     subscribers: Vec<Weak<Subscriber>>,
-    worker: Worker,
+    worker: Option<Worker>,
     on_update: Callback<EngineUpdate>,
-    // Messages buffered until the worker starts listening; `None` afterwards.
-    unsent: Option<Vec<JsValue>>,
+    // Messages buffered until the worker starts listening.
+    unsent: Vec<JsValue>,
     // The generation of the open cluster, if any.
     generation: Option<u32>,
     poller: Poller,
@@ -58,36 +59,46 @@ struct Connection {
 impl EngineHandle {
     /// Connects to the worker and forwards its messages to `on_update`. Commands
     /// stay queued until a cluster is open.
-    ///
-    /// # Errors
-    ///
-    /// Fails if the browser does not support workers or blocks this one.
-    pub fn start(on_update: Callback<EngineUpdate>) -> Result<Self, JsValue> {
-        let worker = take_worker()?;
-        let connection = Rc::new(RefCell::new(Connection {
+    #[must_use]
+    pub fn start(on_update: Callback<EngineUpdate>) -> Self {
+        let engine = Self(Rc::new(RefCell::new(Connection {
             subscribers: Vec::new(),
-            worker: worker.clone(),
+            worker: None,
             on_update,
-            unsent: Some(Vec::new()),
+            unsent: Vec::new(),
             generation: None,
             poller: Poller::default(),
             frame: None,
             listeners: Vec::new(),
-        }));
-        let engine = Self(connection);
-        let for_messages = engine.clone();
+        })));
+        let waiting = engine.clone();
+        spawn_local(async move {
+            // The loader reports a worker that does not start.
+            if let Ok(worker) = JsFuture::from(WORKER.with(Promise::clone)).await {
+                waiting.connect(worker.unchecked_into());
+            }
+        });
+        engine
+    }
+
+    fn connect(&self, worker: Worker) {
+        let for_messages = self.clone();
         let on_message = EventListener::new(&worker, "message", move |event| {
             if let Some(event) = event.dyn_ref::<MessageEvent>() {
                 for_messages.receive(&event.data());
             }
         });
-        let for_errors = engine.clone();
+        let for_errors = self.clone();
         let on_error = EventListener::new(&worker, "error", move |event| {
             let message = event.dyn_ref::<ErrorEvent>().map(ErrorEvent::message);
             for_errors.stop(message.unwrap_or_default());
         });
-        engine.0.borrow_mut().listeners = vec![on_message, on_error];
-        Ok(engine)
+        let mut connection = self.0.borrow_mut();
+        connection.listeners = vec![on_message, on_error];
+        connection.worker = Some(worker);
+        for message in std::mem::take(&mut connection.unsent) {
+            connection.post(message);
+        }
     }
 
     /// Queues a command, fault or timeline control for the next poll.
@@ -156,6 +167,11 @@ impl EngineHandle {
         self.post(&ToWorker::CancelLoading);
     }
 
+    /// Tries again to download the sample.
+    pub fn retry_download(&self) {
+        self.post(&ToWorker::RetryDownload);
+    }
+
     /// Sends a request to a view's service.
     pub(crate) fn request(&self, envelope: Envelope, file: Option<&File>) {
         self.0
@@ -198,7 +214,6 @@ impl EngineHandle {
             return;
         };
         let update = match message {
-            FromWorker::Started => return self.0.borrow_mut().on_started(),
             FromWorker::Opened(generation) => {
                 let mut connection = self.0.borrow_mut();
                 connection.generation = Some(generation);
@@ -278,16 +293,10 @@ impl PartialEq for EngineHandle {
 
 impl Connection {
     fn post(&mut self, message: JsValue) {
-        match &mut self.unsent {
-            Some(unsent) => unsent.push(message),
+        match &self.worker {
             // Posting fails only if the worker has died, and `Stopped` has already reported that.
-            None => drop(self.worker.post_message(&message)),
-        }
-    }
-
-    fn on_started(&mut self) {
-        for message in self.unsent.take().unwrap_or_default() {
-            self.post(message);
+            Some(worker) => drop(worker.post_message(&message)),
+            None => self.unsent.push(message),
         }
     }
 }

@@ -3,6 +3,7 @@
 pub(crate) mod click;
 pub mod dom;
 pub mod download;
+pub(crate) mod download_notice;
 pub mod field;
 pub(crate) mod headline;
 pub mod linked;

@@ -37,6 +37,8 @@ pub enum ToWorker {
     Load(KeySource),
     /// Cancels the running load and keeps the previous keys.
     CancelLoading,
+    /// Repeats the load whose sample could not be downloaded.
+    RetryDownload,
     /// Polls the cluster of this generation. Ignored if another has been opened since.
     Poll(u32, Box<Poll>),
     /// A request to a view's service.
@@ -46,8 +48,6 @@ pub enum ToWorker {
 /// A message from the worker to the dashboard.
 #[derive(Debug, Serialize, Deserialize)]
 pub enum FromWorker {
-    /// The worker is ready to receive messages.
-    Started,
     /// A new cluster with this generation number is ready, and its revisions start over.
     Opened(u32),
     /// The reply to a poll.
@@ -85,6 +85,17 @@ pub enum LoadOutcome {
     },
     /// The user cancelled the load.
     Cancelled,
+    /// The sample could not be downloaded, and the previous keys are kept.
+    NotDownloaded(DownloadError),
+}
+
+/// The reason that a file of the dashboard could not be downloaded or started.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DownloadError {
+    /// The file and the cause.
+    pub message: String,
+    /// Whether the server has another release than this page, so that only a reload helps.
+    pub is_outdated: bool,
 }
 
 /// Serializes a message.

@@ -2,6 +2,7 @@
 //! No other module of this crate may build an engine.
 
 mod challenge;
+mod downloads;
 mod job;
 mod state;
 mod loading;
@@ -28,8 +29,7 @@ use self::service::Services;
 use self::state::WorkerState;
 use crate::wire::{FromWorker, decode};
 
-/// Installs the panic hook and the message listener, then notifies the dashboard. Call it once,
-/// from a dedicated worker.
+/// Installs the panic hook and the message listener. Call it once, from a dedicated worker.
 pub fn start() {
     report_panics();
     let worker = Rc::new(WorkerState::default());
@@ -62,10 +62,9 @@ pub fn start() {
     });
     // Keep the listener for the lifetime of the worker.
     listener.forget();
-    scope::post(&FromWorker::Started);
 }
 
-/// Starts the planner. Call it once, from the worker that the simulation's worker starts for it.
+/// Starts the planner. Call it once, from a dedicated worker of its own.
 pub fn start_planner() {
     report_panics();
     let mut server = plan::Server::default();
@@ -78,7 +77,6 @@ pub fn start_planner() {
         }
     });
     listener.forget();
-    scope::post(&FromWorker::Started);
 }
 
 fn report_panics() {

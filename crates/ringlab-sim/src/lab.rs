@@ -127,6 +127,17 @@ impl Lab {
         frame
     }
 
+    /// Continues a seek between polls, for as long as `has_time` returns `true`.
+    pub fn continue_seek(&mut self, mut has_time: impl FnMut() -> bool) {
+        self.pursue_goals(&mut has_time);
+    }
+
+    /// Returns whether a seek, a step or a settling is unfinished.
+    #[must_use]
+    pub const fn is_seeking(&self) -> bool {
+        self.goal.is_some()
+    }
+
     /// Applies a control, or queues it behind the seek in progress. If it is rejected, the reason
     /// appears in the next frame.
     pub fn control(&mut self, control: impl Into<Control>) {

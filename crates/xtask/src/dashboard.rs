@@ -48,7 +48,10 @@ pub(crate) fn build(checkout: &Checkout, profile: Profile) -> Result<(), Failure
             .args(trunk_options)
             .env_remove("NO_COLOR"),
     )?;
+    let folder = directory(profile);
+    process::run(checkout.command("node").args(["web/manifest.mjs", folder]))?;
     prerender(checkout, profile)?;
+    compress(checkout, profile)?;
     built.push(profile);
     Ok(())
 }
@@ -61,6 +64,16 @@ fn prerender(checkout: &Checkout, profile: Profile) -> Result<(), Failure> {
             .args(["web/prerender.mjs", directory(profile)])
             .env("CHROME", browser::browser(checkout)?.chromium),
     )
+}
+
+/// Writes the Brotli files that the server sends to browsers.
+fn compress(checkout: &Checkout, profile: Profile) -> Result<(), Failure> {
+    let quality = match profile {
+        Profile::Test => "1",
+        Profile::Release => "11",
+    };
+    let args = ["web/compress.mjs", directory(profile), quality];
+    process::run(checkout.command("node").args(args))
 }
 
 /// Creates the command that runs Playwright projects.

@@ -14,7 +14,8 @@ const PACKET_BYTES = 4_000;
 const TYPES = { '.html': 'text/html', '.css': 'text/css', '.js': 'text/javascript', '.wasm': 'application/wasm' };
 
 /**
- * Serves a build gzipped, with all responses sharing 1.6 Mbit/s and each delayed by 150 ms. The
+ * Serves a build as `ringlab dashboard` does: with its Brotli files, or else gzipped, and to be
+ * revalidated. All responses share 1.6 Mbit/s, and each is delayed by 150 ms. The
  * limits are applied here because the browser's own throttling misses the requests of workers.
  *
  * @param {string} folder
@@ -23,14 +24,22 @@ const TYPES = { '.html': 'text/html', '.css': 'text/css', '.js': 'text/javascrip
 export async function serveSlowly(folder) {
   const names = readdirSync(folder, { recursive: true, encoding: 'utf8' });
   const files = names.filter((name) => statSync(join(folder, name)).isFile());
-  const bodies = new Map(files.map((name) => [name, gzipSync(readFileSync(join(folder, name)), { level: 9 })]));
+  const read = (/** @type {string} */ name) => readFileSync(join(folder, name));
+  const hasBrotli = (/** @type {string} */ name) => files.includes(`${name}.br`);
+  const bodies = new Map(files.map((name) => [name, hasBrotli(name) ? read(`${name}.br`) : gzipSync(read(name), { level: 9 })]));
   let [sent, freeAt] = [0, 0];
   const server = createServer(async (request, response) => {
     const name = request.url?.slice(1) || 'index.html';
     const body = bodies.get(name);
     if (!body) return void response.writeHead(404).end();
     await sleep(LATENCY_MS);
-    response.writeHead(200, { 'content-type': TYPES[extname(name)] ?? 'application/octet-stream', 'content-encoding': 'gzip' });
+    if (request.headers['if-none-match']) return void response.writeHead(304).end();
+    response.writeHead(200, {
+      'content-type': TYPES[extname(name)] ?? 'application/octet-stream',
+      'content-encoding': hasBrotli(name) ? 'br' : 'gzip',
+      'cache-control': 'no-cache',
+      etag: '"build"',
+    });
     for (let offset = 0; offset < body.length; offset += PACKET_BYTES) {
       const packet = body.subarray(offset, offset + PACKET_BYTES);
       // The allowance keeps a late timer from leaving the link idle.

@@ -3,13 +3,9 @@
 // RINGLAB_BASELINE names another build to compare startup with. RINGLAB_BENCH_SECONDS shortens the
 // run that is scrubbed, to try the benchmark out.
 
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { createServer } from 'node:net';
-import { fileURLToPath } from 'node:url';
-
-import { ADDRESS, BASE } from '../support/address.mjs';
+import { ADDRESS } from '../support/address.mjs';
 import { expect, test } from '../support/cluster.mjs';
+import { BUILD, serve } from '../support/host.mjs';
 import { runLink } from '../support/run-link.mjs';
 import { framesDuring } from './frames.mjs';
 import { serveSlowly } from './network.mjs';
@@ -103,7 +99,7 @@ test('time to the first ring', async ({ browser }) => {
 });
 
 test('a first visit at 1.6 Mbit/s', async ({ page }) => {
-  const server = await serveSlowly(process.env.RINGLAB_DIST ?? 'dist');
+  const server = await serveSlowly(BUILD);
   try {
     await page.addInitScript(recordFirstMatch, { ring: RING, picture: PRERENDERED });
     await page.goto(server.url, { waitUntil: 'commit' });
@@ -113,8 +109,8 @@ test('a first visit at 1.6 Mbit/s', async ({ page }) => {
     const paint = (await page.evaluate(() => performance.getEntriesByName('first-contentful-paint')[0].startTime)) / 1_000;
     note('First paint at 1.6 Mbit/s', paint, 's', verdict('1 s or less', paint <= 1));
     note('Prerendered picture at 1.6 Mbit/s', picture, 's', verdict('1.5 s or less', picture <= 1.5));
-    note('Live ring at 1.6 Mbit/s', ring, 's', verdict('7 s or less', ring <= 7));
-    note('Downloaded by then, gzipped', server.sent() / 1_000, 'kB', verdict('1,500 kB or less', server.sent() <= 1.5e6));
+    note('Live ring at 1.6 Mbit/s', ring, 's', verdict('6 s or less', ring <= 6));
+    note('Downloaded by then', server.sent() / 1_000, 'kB', verdict('1,250 kB or less', server.sent() <= 1.25e6));
   } finally {
     server.close();
   }
@@ -141,20 +137,6 @@ async function firstRing(browser, url) {
   const time = await page.evaluate(() => window.firstMatch.ring);
   await page.close();
   return time;
-}
-
-/** Serves a build on a free port, the same way as the build under test. */
-async function serve(folder) {
-  const probe = createServer().listen(0, '127.0.0.1');
-  await once(probe, 'listening');
-  const { port } = probe.address();
-  await once(probe.close(), 'close');
-  const script = fileURLToPath(new URL('../support/serve.mjs', import.meta.url));
-  const server = spawn(process.execPath, [script, folder], { env: { ...process.env, RINGLAB_PORT: port } });
-  process.once('exit', () => server.kill());
-  const url = `http://127.0.0.1:${port}${BASE}`;
-  await expect(async () => expect((await fetch(url)).ok, `${folder} has an index.html`).toBe(true)).toPass({ timeout: 10_000 });
-  return { url, server };
 }
 
 // The functions below run in the page, so that Playwright's round trips are not measured.

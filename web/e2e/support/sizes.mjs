@@ -9,7 +9,7 @@ const folder = process.argv[2];
 const pack = (bytes) =>
   brotliCompressSync(bytes, { params: { [constants.BROTLI_PARAM_QUALITY]: 11 } }).length;
 const files = readdirSync(folder, { recursive: true })
-  .filter((name) => statSync(join(folder, name)).isFile())
+  .filter((name) => !name.endsWith('.br') && statSync(join(folder, name)).isFile())
   .sort()
   .map((name) => ({ name, bytes: readFileSync(join(folder, name)) }))
   .map(({ name, bytes }) => ({ name, raw: bytes.length, packed: pack(bytes) }));

@@ -4,13 +4,17 @@
 export async function holdJobs(page) {
   const inWorkers = (script) => Promise.all(page.workers().map((worker) => worker.evaluate(script)));
   await inWorkers(() => {
-    const [{ setTimeout }, held] = [self, []];
+    const [{ postMessage }, held] = [MessagePort.prototype, []];
     let now = performance.now();
     performance.now = () => (now += 1_000);
-    self.setTimeout = (resume) => held.push(resume);
+    // A job yields by posting null to itself.
+    MessagePort.prototype.postMessage = function (...message) {
+      const post = () => postMessage.apply(this, message);
+      return message[0] === null ? held.push(post) : post();
+    };
     self.releaseJobs = () => {
       delete performance.now;
-      self.setTimeout = setTimeout;
+      MessagePort.prototype.postMessage = postMessage;
       for (const resume of held) resume();
     };
   });

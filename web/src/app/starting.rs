@@ -1,16 +1,21 @@
-//! Removes the loading screen of `index.html`.
+//! Takes over from the prerendered screen of `index.html`.
 
+use wasm_bindgen::prelude::wasm_bindgen;
 use yew::{hook, use_effect_with};
 
-/// Removes a plain loading screen at once. A prerendered one hides the app, and stays until the app
-/// `is_ready` to show the same.
+#[wasm_bindgen]
+extern "C" {
+    #[wasm_bindgen(js_namespace = ringlabLoader, js_name = handOver)]
+    fn hand_over();
+}
+
+/// Removes the prerendered screen once the app `is_ready` to show the same. The loader then repeats
+/// on the app what the user has done meanwhile.
 #[hook]
-pub(super) fn use_replacement(is_ready: bool) {
+pub(super) fn use_hand_over(is_ready: bool) {
     use_effect_with(is_ready, |&is_ready| {
-        if let Some(screen) = gloo::utils::document().get_element_by_id("starting")
-            && (is_ready || !screen.has_attribute("data-prerendered"))
-        {
-            screen.remove();
+        if is_ready {
+            hand_over();
         }
     });
 }

@@ -3,7 +3,9 @@
 pub mod text;
 
 use web_sys::{Document, Element, window};
-use yew::{AttrValue, Callback, Html, Properties, component, html};
+use yew::{AttrValue, Html, Properties, component, html};
+
+use crate::ui::dom::reload;
 
 /// Properties of [`Stopped`].
 #[derive(Clone, Debug, PartialEq, Properties)]
@@ -15,18 +17,12 @@ pub struct Props {
 /// Renders the error screen after the worker has failed.
 #[component]
 pub fn Stopped(props: &Props) -> Html {
-    let reload = Callback::from(|_| {
-        if let Some(page) = window() {
-            // Cannot fail for a page that is being displayed.
-            let _ = page.location().reload();
-        }
-    });
     html! {
         <main class="stopped" role="alert">
             <h1>{ text::STOPPED_TITLE }</h1>
             <p>{ text::STOPPED_ADVICE }</p>
             <pre>{ &props.reason }</pre>
-            <button class="button primary" onclick={reload}>{ text::RELOAD }</button>
+            <button class="button primary" onclick={|_| reload()}>{ text::RELOAD }</button>
         </main>
     }
 }

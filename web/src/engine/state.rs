@@ -13,7 +13,7 @@ use ringlab_sim::lab::protocol::{Action, BranchId, Control, Frame, KeySample, Ow
 use yew::{AttrValue, Reducible};
 
 use crate::ui::text::reason;
-use crate::wire::{LoadOutcome, LoadingState};
+use crate::wire::{DownloadError, LoadOutcome, LoadingState};
 
 mod refusals;
 mod pending;
@@ -151,10 +151,25 @@ impl EngineState {
         self.number < self.awaited.max(1) || self.frame.seeking.is_some()
     }
 
-    /// Drops the report of a failed or cancelled load once the user has moved on.
+    /// Drops the report of a failed or cancelled load once the user has moved on. A failed download
+    /// stays, because it can be retried.
     fn clear_failure(&mut self) {
         let report = self.report.take();
-        self.report = report.filter(|report| matches!(**report, LoadOutcome::Loaded(_)));
+        self.report = report.filter(|report| {
+            matches!(
+                **report,
+                LoadOutcome::Loaded(_) | LoadOutcome::NotDownloaded(_)
+            )
+        });
+    }
+
+    /// Returns why the latest load could not download its sample, unless another load is running.
+    #[must_use]
+    pub fn download_error(&self) -> Option<&DownloadError> {
+        match (self.report.as_deref(), &self.loading) {
+            (Some(LoadOutcome::NotDownloaded(error)), None) => Some(error),
+            _ => None,
+        }
     }
 
     fn record_sent(&mut self, control: &Control, number: u64) {
@@ -239,7 +254,11 @@ impl Reducible for EngineState {
         }
         match update {
             EngineUpdate::Opened => {
-                // Load reports do not depend on the cluster, so keep them.
+                // Load reports do not depend on the cluster, so keep them. But retrying an earlier
+                // download would replace this cluster.
+                state
+                    .report
+                    .take_if(|report| matches!(**report, LoadOutcome::NotDownloaded(_)));
                 state = Self {
                     generation: state.generation + 1,
                     report: state.report,

@@ -41,6 +41,12 @@ pub(crate) fn open_fragment(fragment: &str) {
     let _ = gloo::utils::window().location().set_hash(fragment);
 }
 
+/// Reloads the page, which restores the run from the address.
+pub(crate) fn reload() {
+    // Cannot fail for a page that is being displayed.
+    let _ = gloo::utils::window().location().reload();
+}
+
 /// Returns the milliseconds since the page was opened, on the clock of animation frames.
 #[must_use]
 pub fn now_ms() -> f64 {

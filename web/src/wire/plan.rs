@@ -189,6 +189,7 @@ pub(crate) struct NodeRow {
 pub(crate) enum Problem {
     Topology(String),
     Change(String),
+    Download(super::DownloadError),
     Other(String),
 }
 

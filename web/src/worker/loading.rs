@@ -10,18 +10,18 @@ use ringlab_sim::dataset::reader::{Options, ReadError, Reader};
 use ringlab_sim::engine::protocol::KeySource;
 use wasm_bindgen::{JsCast, JsValue};
 use wasm_bindgen_futures::{JsFuture, spawn_local};
-use web_sys::{File, ReadableStream, ReadableStreamDefaultReader, Response};
+use web_sys::{File, ReadableStream, ReadableStreamDefaultReader};
 
 use super::service::Service;
 use super::state::{Purpose, WorkerState};
-use super::{scope, transcoder};
+use super::{downloads, scope, transcoder};
 use crate::wire::keys::{KeysChannel, KeysRequest, Reading};
-use crate::wire::{FromWorker, LoadOutcome, LoadingState, SAMPLE_NAME};
+use crate::wire::{DownloadError, FromWorker, LoadOutcome, LoadingState, SAMPLE_NAME};
 
 /// The length of a time slice, which bounds how long a poll waits.
 pub(super) const SLICE_MS: f64 = 20.0;
 /// The folder of the samples, relative to the page.
-const SAMPLES_URL: &str = "./keys/";
+const SAMPLES_FOLDER: &str = "keys";
 
 /// The reason a load produced no keys.
 enum LoadError {
@@ -29,6 +29,8 @@ enum LoadError {
     Cancelled,
     /// The load failed with this message.
     Failed(String),
+    /// The sample could not be downloaded.
+    NotDownloaded(DownloadError),
 }
 
 impl From<ReadError> for LoadError {
@@ -124,6 +126,11 @@ pub(super) fn load_source(worker: &Rc<WorkerState>, source: KeySource, purpose: 
                 "links do not contain your keys, so load the file".to_owned(),
             )),
         };
+        if matches!(loaded, Err(LoadError::NotDownloaded(_)))
+            && task.worker.is_current(task.task_id)
+        {
+            task.worker.keep_for_retry(source.clone(), purpose.clone());
+        }
         task.finish(loaded, &purpose, |_| source);
     });
 }
@@ -145,15 +152,11 @@ impl Task {
     }
 
     async fn fetch(&mut self) -> Result<Loaded, LoadError> {
-        let failed = |_| LoadError::Failed("it could not be downloaded".to_owned());
-        let response =
-            JsFuture::from(scope::scope().fetch_with_str(&format!("{SAMPLES_URL}{}", self.label)))
-                .await;
-        let response: Response = response.and_then(JsCast::dyn_into).map_err(failed)?;
-        let body = response.body().filter(|_| response.ok());
-        let body = body.ok_or(JsValue::NULL).map_err(failed)?;
-        self.read(&body, &mut key_file(&self.label, None, Options::default()))
-            .await
+        let mut keys = key_file(&self.label, None, Options::default());
+        self.report(keys.progress());
+        let file = downloads::file(&format!("{SAMPLES_FOLDER}/{}", self.label)).await;
+        let file = file.map_err(LoadError::NotDownloaded)?;
+        self.read(&file.stream(), &mut keys).await
     }
 
     async fn read(
@@ -203,11 +206,15 @@ impl Task {
         if scope::now_ms() - self.slice_start_ms < SLICE_MS {
             return Ok(());
         }
-        let label = self.label.clone();
-        scope::post(&FromWorker::Loading(LoadingState { label, loading }));
+        self.report(loading);
         scope::yield_now().await;
         self.slice_start_ms = scope::now_ms();
         Ok(())
+    }
+
+    fn report(&self, loading: Loading) {
+        let label = self.label.clone();
+        scope::post(&FromWorker::Loading(LoadingState { label, loading }));
     }
 
     fn finish(
@@ -225,6 +232,10 @@ impl Task {
                 self.worker
                     .install_keys(purpose, source(report.total.keys), keyspace);
                 LoadOutcome::Loaded(report)
+            }
+            Err(LoadError::NotDownloaded(error)) => {
+                self.worker.open_fallback(purpose);
+                LoadOutcome::NotDownloaded(error)
             }
             Err(LoadError::Failed(reason)) => {
                 self.worker.open_fallback(purpose);

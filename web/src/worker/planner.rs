@@ -12,19 +12,18 @@ use ringlab::plan::Dump;
 use ringlab_sim::engine::protocol::ClusterSpec;
 use serde::{Deserialize, Serialize};
 use wasm_bindgen::JsCast;
-use web_sys::{File, MessageEvent, Worker, WorkerOptions, WorkerType};
+use wasm_bindgen_futures::spawn_local;
+use web_sys::{File, MessageEvent, MessagePort};
 
 use super::link::Links;
-use super::scope;
 use super::service::Service;
 use super::state::WorkerState;
-use crate::wire::encode;
+use super::{downloads, scope};
 use crate::wire::keys::DropChannel;
 use crate::wire::link::{LinkReply, SharedPlan};
 use crate::wire::plan::{PlanChannel, Problem, Reply, Request};
+use crate::wire::{DownloadError, encode};
 
-/// The planner's script, relative to this worker's.
-const PLANNER_URL: &str = "./planner_loader.js";
 /// The number of keys per message, so that neither worker holds a second copy of them all.
 const KEYS_PER_MESSAGE: u32 = 1 << 16;
 
@@ -55,8 +54,7 @@ pub(super) struct PlannerHandle(Rc<RefCell<Connection>>);
 
 #[derive(Default)]
 struct Connection {
-    worker: Option<Worker>,
-    is_listening: bool,
+    port: Option<MessagePort>,
     /// Messages that wait for the planner to listen, each with the keys that it needs.
     unsent: Vec<(ToPlanner, Option<Arc<Keyspace>>)>,
     /// The keys that the planner has.
@@ -70,8 +68,8 @@ impl PlannerHandle {
     pub(super) fn send(&self, message: ToPlanner, keys: Option<Arc<Keyspace>>) {
         let mut connection = self.0.borrow_mut();
         connection.unsent.push((message, keys));
-        if connection.worker.is_none() {
-            connection.worker = self.start();
+        if connection.port.is_none() && connection.unsent.len() == 1 {
+            spawn_local(self.clone().start());
         }
         connection.flush();
     }
@@ -81,59 +79,49 @@ impl PlannerHandle {
         self.0.borrow_mut().dump = (Arc::downgrade(keys), dump);
     }
 
-    fn start(&self) -> Option<Worker> {
-        let options = WorkerOptions::new();
-        options.set_type(WorkerType::Module);
-        let worker = Worker::new_with_options(PLANNER_URL, &options).ok()?;
-        let handle = self.clone();
-        let on_message = EventListener::new(&worker, "message", move |event| {
-            let mut connection = handle.0.borrow_mut();
-            // The first message says only that the planner listens.
-            if !std::mem::replace(&mut connection.is_listening, true) {
-                connection.flush();
-            } else if let Some(event) = event.dyn_ref::<MessageEvent>() {
-                scope::post_bytes(event.data().unchecked_ref());
-            }
-        });
-        let handle = self.clone();
-        let on_error = EventListener::new(&worker, "error", move |_| {
-            let mut connection = handle.0.borrow_mut();
-            // The next message tries again. A later failure is a panic, which reports itself.
-            if !connection.is_listening {
-                connection.worker = None;
+    /// Starts the planner for the messages that wait. After a failure, the next message tries again.
+    async fn start(self) {
+        let started = downloads::planner().await;
+        let mut connection = self.0.borrow_mut();
+        match started {
+            Ok(port) => {
+                let listener = EventListener::new(&port, "message", |event| {
+                    if let Some(event) = event.dyn_ref::<MessageEvent>() {
+                        scope::post_bytes(event.data().unchecked_ref());
+                    }
+                });
+                listener.forget();
+                port.start();
+                connection.port = Some(port);
                 connection.flush();
             }
-        });
-        on_message.forget();
-        on_error.forget();
-        Some(worker)
+            Err(error) => {
+                for (message, _) in connection.unsent.drain(..) {
+                    refuse(message, error.clone());
+                }
+            }
+        }
     }
 }
 
 impl Connection {
     fn flush(&mut self) {
-        let Some(worker) = &self.worker else {
-            return self
-                .unsent
-                .drain(..)
-                .for_each(|(message, _)| refuse(message));
-        };
-        if !self.is_listening {
+        let Some(port) = &self.port else {
             return;
-        }
+        };
         for (message, keys) in self.unsent.drain(..) {
             if let Some(keys) = keys.filter(|keys| Arc::as_ptr(keys) != self.keys.as_ptr()) {
                 let (dumped, dump) = &self.dump;
                 let dump = (Arc::as_ptr(&keys) == dumped.as_ptr()).then(|| dump.clone());
-                post_keys(worker, &keys, &dump.unwrap_or_default());
+                post_keys(port, &keys, &dump.unwrap_or_default());
                 self.keys = Arc::downgrade(&keys);
             }
-            post(worker, &message);
+            post(port, &message);
         }
     }
 }
 
-fn post_keys(worker: &Worker, keys: &Keyspace, dump: &Dump) {
+fn post_keys(port: &MessagePort, keys: &Keyspace, dump: &Dump) {
     for first in (0..=keys.len()).step_by(KEYS_PER_MESSAGE as usize) {
         let end = keys.len().min(first + KEYS_PER_MESSAGE);
         let rows = (first..end).map(|row| {
@@ -142,7 +130,7 @@ fn post_keys(worker: &Worker, keys: &Keyspace, dump: &Dump) {
         });
         let is_last = end - first < KEYS_PER_MESSAGE;
         post(
-            worker,
+            port,
             &ToPlanner::Keys {
                 rows: rows.collect(),
                 dump: is_last.then(|| dump.clone()),
@@ -151,21 +139,19 @@ fn post_keys(worker: &Worker, keys: &Keyspace, dump: &Dump) {
     }
 }
 
-fn post(worker: &Worker, message: &ToPlanner) {
+fn post(port: &MessagePort, message: &ToPlanner) {
     let bytes = Uint8Array::from(encode(message).as_slice());
     // This fails only for an object that cannot be transferred.
-    let _ = worker.post_message_with_transfer(&bytes, &Array::of1(&bytes.buffer()));
+    let _ = port.post_message_with_transferable(&bytes, &Array::of1(&bytes.buffer()));
 }
 
 /// Answers a message in the planner's place, because it could not be started.
-fn refuse(message: ToPlanner) {
-    let reason =
-        "the planner could not be downloaded: check the connection and reload the page".to_owned();
+fn refuse(message: ToPlanner, error: DownloadError) {
     match message {
         ToPlanner::Plan(Request::Run { id, .. }, _) => {
-            Planner::reply(&(id, Reply::Failed(Problem::Other(reason))))
+            Planner::reply(&(id, Reply::Failed(Problem::Download(error))))
         }
-        ToPlanner::Share { .. } => Links::reply(&LinkReply::Shared(Err(reason))),
+        ToPlanner::Share { .. } => Links::reply(&LinkReply::Shared(Err(error.message))),
         ToPlanner::Identify(_) => DroppedFiles::reply(&None),
         ToPlanner::Keys { .. } | ToPlanner::Plan(Request::Cancel, _) => {}
     }

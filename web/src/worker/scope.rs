@@ -1,9 +1,9 @@
 //! Wrappers around the worker's global scope: messaging, the clock and yielding.
 
 use js_sys::{Promise, Uint8Array};
-use wasm_bindgen::JsCast;
+use wasm_bindgen::{JsCast, JsValue};
 use wasm_bindgen_futures::JsFuture;
-use web_sys::DedicatedWorkerGlobalScope;
+use web_sys::{DedicatedWorkerGlobalScope, MessageChannel};
 
 use crate::wire::{FromWorker, encode};
 
@@ -28,11 +28,19 @@ pub(super) fn now_ms() -> f64 {
     scope().performance().map_or(0.0, |clock| clock.now())
 }
 
-/// Yields to the event loop so that pending messages are handled.
+/// Returns a function that is true for the next `budget_ms` milliseconds.
+pub(super) fn time_limit(budget_ms: f64) -> impl Fn() -> bool {
+    let until_ms = now_ms() + budget_ms;
+    move || now_ms() < until_ms
+}
+
+/// Yields to the event loop so that pending messages are handled. It waits for a message of its own,
+/// because browsers delay a repeated timer by 4 ms.
 pub(super) async fn yield_now() {
-    let promise = Promise::new(&mut |resolve, _| {
-        // Every worker has timers, so the promise always resolves.
-        let _ = scope().set_timeout_with_callback(&resolve);
-    });
+    let channel = MessageChannel::new().expect("every worker has message channels");
+    let promise = Promise::new(&mut |resolve, _| channel.port1().set_onmessage(Some(&resolve)));
+    // Only a value that cannot be cloned fails to be posted.
+    let _ = channel.port2().post_message(&JsValue::NULL);
     let _ = JsFuture::from(promise).await;
+    channel.port1().close();
 }

@@ -8,6 +8,7 @@ use ringlab::keyspace::{Keyspace, KeyspaceBuilder};
 use ringlab_sim::engine::protocol::{ClusterSpec, KeySource};
 use ringlab_sim::lab::Lab;
 use ringlab_sim::lab::protocol::{Link, Poll};
+use wasm_bindgen_futures::spawn_local;
 use web_sys::File;
 
 use super::link::{self, MissingKeys};
@@ -20,6 +21,11 @@ use crate::wire::{FromWorker, LoadOutcome, ToWorker};
 /// The wall-clock budget for answering a poll. A longer delay would be visible, so any remaining
 /// work is left for the next poll.
 const POLL_BUDGET_MS: f64 = 12.0;
+/// The budget of a poll that only asks how far a seek has come. Making and drawing fewer frames
+/// leaves more time for the seek.
+const SEEK_POLL_BUDGET_MS: f64 = 50.0;
+/// How long a seek runs between polls before it lets messages in.
+const CATCH_UP_SLICE_MS: f64 = 8.0;
 
 /// The engine, the most recently loaded keys, and the running background tasks.
 #[derive(Default)]
@@ -34,6 +40,10 @@ pub(super) struct WorkerState {
     // Incremented whenever a load starts or stops. A load whose id is older stops itself.
     task_id: Cell<u64>,
     is_loading: Cell<bool>,
+    /// The latest load whose sample could not be downloaded.
+    retry: RefCell<Option<(KeySource, Purpose)>>,
+    /// Whether a task continues the seek between polls.
+    is_catching_up: Cell<bool>,
     pub(super) planner: PlannerHandle,
 }
 
@@ -42,6 +52,8 @@ pub(super) struct WorkerState {
 pub(super) enum Purpose {
     /// Opening a new cluster.
     Open(Rc<Link>),
+    /// Replaying the current run, which had to open without its keys.
+    Reopen,
     /// Replacing the keys of the current cluster.
     Replace,
 }
@@ -57,6 +69,7 @@ pub(super) fn handle_message(
         ToWorker::Open(spec) => worker.load_and_open(Link::new(Arc::unwrap_or_clone(spec)), None),
         ToWorker::Load(source) => loading::load_source(worker, source, Purpose::Replace),
         ToWorker::CancelLoading => worker.cancel(),
+        ToWorker::RetryDownload => worker.retry_download(),
         ToWorker::Request(envelope) => services.dispatch(worker, &envelope, file),
         ToWorker::Poll(generation, poll) => worker.poll(generation, *poll),
     }
@@ -137,6 +150,9 @@ impl WorkerState {
         if let Purpose::Open(link) = purpose {
             return self.open(Link::clone(link), keyspace);
         }
+        if let (Purpose::Reopen, Some(link)) = (purpose, self.with_lab(Lab::link)) {
+            return self.open(link, keyspace);
+        }
         if source == KeySource::Sample {
             // The user chose the sample, so it no longer stands in for a file.
             self.missing.take();
@@ -166,6 +182,18 @@ impl WorkerState {
         }
     }
 
+    /// Remembers a load whose sample could not be downloaded. Call it before `open_fallback`.
+    pub(super) fn keep_for_retry(&self, source: KeySource, purpose: Purpose) {
+        let purpose = self.keys().map_or(Purpose::Reopen, |_| purpose);
+        self.retry.replace(Some((source, purpose)));
+    }
+
+    fn retry_download(self: &Rc<Self>) {
+        if let Some((source, purpose)) = self.retry.take() {
+            loading::load_source(self, source, purpose);
+        }
+    }
+
     fn open(self: &Rc<Self>, link: Link, keyspace: Arc<Keyspace>) {
         match Lab::open(link, keyspace) {
             Ok(lab) => {
@@ -177,15 +205,33 @@ impl WorkerState {
         }
     }
 
-    fn poll(&self, generation: u32, poll: Poll) {
+    fn poll(self: &Rc<Self>, generation: u32, poll: Poll) {
         // A poll that was meant for an earlier cluster must not advance or change this one.
         if let Some(lab) = &mut *self.lab.borrow_mut()
             && generation == self.generation.get()
         {
-            let until_ms = scope::now_ms() + POLL_BUDGET_MS;
-            let frame = lab.poll(poll, || scope::now_ms() < until_ms);
+            let budget_ms = if lab.is_seeking() && poll.controls.is_empty() {
+                SEEK_POLL_BUDGET_MS
+            } else {
+                POLL_BUDGET_MS
+            };
+            let frame = lab.poll(poll, scope::time_limit(budget_ms));
             scope::post(&FromWorker::Frame(Box::new(frame)));
+            if lab.is_seeking() && !self.is_catching_up.replace(true) {
+                spawn_local(Rc::clone(self).catch_up());
+            }
         }
+    }
+
+    /// Continues a seek while the page draws the last frame and waits for its next one.
+    async fn catch_up(self: Rc<Self>) {
+        while self.with_lab(Lab::is_seeking) == Some(true) {
+            if let Some(lab) = &mut *self.lab.borrow_mut() {
+                lab.continue_seek(scope::time_limit(CATCH_UP_SLICE_MS));
+            }
+            scope::yield_now().await;
+        }
+        self.is_catching_up.set(false);
     }
 
     pub(super) fn cached_keys(&self, source: &KeySource) -> Option<Arc<Keyspace>> {

@@ -10,6 +10,7 @@ use super::log_column::LogColumnNotice;
 use super::planner::{Status, use_planner};
 use super::{balance, failures, migration};
 use crate::hooks::use_shared;
+use crate::ui::download_notice::DownloadNotice;
 use crate::ui::field::Field;
 use crate::ui::numbers::parse_integer;
 use crate::ui::text::reason;
@@ -54,6 +55,9 @@ pub(crate) fn AnswerPanel(props: &Props) -> Html {
         Status::Failed(Problem::Other(message)) => {
             html! { <Notice tone={Tone::Bad}>{ reason(message) }</Notice> }
         }
+        Status::Failed(Problem::Download(error)) => html! {
+            <DownloadNotice subject="The planner cannot start." error={error.clone()} on_retry={planner.run.reform(move |()| Some(Task::Answer(question)))} />
+        },
         Status::Failed(Problem::Topology(_)) => {
             html! { <Notice tone={Tone::Warn}>{ "Correct the topology to update these results." }</Notice> }
         }

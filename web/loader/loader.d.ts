@@ -1,0 +1,46 @@
+// The scripts in this folder are inlined into index.html, so that they work when no other file does.
+// They share one global object, which the app calls too.
+
+/** Why a file could not be used. It is a plain object, so that it can be posted to a worker. */
+export interface Failure {
+  /** The cause and the file, without a capital or a full stop. */
+  message: string;
+  /** Whether the server has another release than this page. */
+  isOutdated?: boolean;
+}
+
+/** The length and the hexadecimal SHA-256 of each file of the build, by its relative path. */
+export type Manifest = Record<string, { bytes: number; sha256: string }>;
+
+/** What a worker asks of the page. The `Answer` goes to the port that comes with it. */
+export type Question = { kind: 'module' | 'planner' | 'started' } | { kind: 'file'; name: string } | { kind: 'failed'; message: string };
+export type Answer = { value: unknown } | { failure: Failure };
+
+export interface Loader {
+  /** Empty under `cargo xtask serve`. */
+  manifest: Manifest;
+  showProgress(fraction: number): void;
+  showNote(text: string): void;
+  hideProgress(): void;
+  /** Reports that the page cannot start. Only the first call has an effect. */
+  showFailure(message: string, canRetry: boolean): void;
+  isSupported: boolean;
+  /** Rejects with a `Failure`. `onBytes` gets the length of each chunk. */
+  download(name: string, onBytes?: (bytes: number) => void): Promise<Blob>;
+  /** Resolves once the worker listens. Rejects with a `Failure`. */
+  startWorker(name: 'worker' | 'planner', download: (name: string) => Promise<Blob>): Promise<Worker>;
+  /** Starts the app, whose files have these names. */
+  start(script: string, wasm: string): void;
+  /** The simulation's worker. */
+  worker: Promise<Worker>;
+  /** Swaps the prerendered screen for the app, and repeats on the app what the user did to it. */
+  handOver(): void;
+}
+
+declare global {
+  var ringlabLoader: Loader;
+  /** In a worker: downloads a file of the build. Rejects with a `Failure`. */
+  var ringlabDownload: (name: string) => Promise<unknown>;
+  /** In a worker: starts the planner, and resolves to a port to it. Rejects with a `Failure`. */
+  var ringlabStartPlanner: () => Promise<unknown>;
+}

@@ -1,0 +1,38 @@
+//! Asks the page for the files that are downloaded on demand. `web/loader/` checks them, and
+//! explains a failure.
+
+use js_sys::Reflect;
+use wasm_bindgen::prelude::wasm_bindgen;
+use wasm_bindgen::{JsCast, JsValue};
+use web_sys::{Blob, MessagePort};
+
+use crate::wire::DownloadError;
+
+#[wasm_bindgen]
+extern "C" {
+    #[wasm_bindgen(catch, js_name = ringlabDownload)]
+    async fn download(name: &str) -> Result<JsValue, JsValue>;
+
+    #[wasm_bindgen(catch, js_name = ringlabStartPlanner)]
+    async fn start_planner() -> Result<JsValue, JsValue>;
+}
+
+/// Downloads a file of the build, by its path relative to the page.
+pub(super) async fn file(name: &str) -> Result<Blob, DownloadError> {
+    convert(download(name).await)
+}
+
+/// Downloads and starts the planner, and returns the port on which it listens.
+pub(super) async fn planner() -> Result<MessagePort, DownloadError> {
+    convert(start_planner().await)
+}
+
+fn convert<T: JsCast>(result: Result<JsValue, JsValue>) -> Result<T, DownloadError> {
+    result.map(JsCast::unchecked_into).map_err(|failure| {
+        let field = |name: &str| Reflect::get(&failure, &name.into()).unwrap_or_default();
+        DownloadError {
+            message: field("message").as_string().unwrap_or_default(),
+            is_outdated: field("isOutdated").is_truthy(),
+        }
+    })
+}
