@@ -64,6 +64,7 @@ export default defineConfig({
     { name: 'page', testMatch: '**/*.spec.mjs', grepInvert: /@long/, fullyParallel: true },
     { name: 'long', testMatch: '**/*.spec.mjs', grep: /@long/, fullyParallel: true },
     { name: 'live', testMatch: '*.live.mjs', fullyParallel: true },
+    { name: 'browsers', testMatch: '*.browsers.mjs', timeout: 300_000, workers: 1 },
     { name: 'screenshots', testMatch: '*.screenshots.mjs', timeout: 900_000, workers: 1 },
     { name: 'bench', testMatch: 'bench/*.bench.mjs', timeout: 900_000, workers: 1 },
   ],

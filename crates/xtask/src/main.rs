@@ -12,6 +12,7 @@ mod files;
 mod fuzz;
 mod node;
 mod notices;
+mod other_browsers;
 mod output;
 mod process;
 mod profile;

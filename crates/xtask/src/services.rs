@@ -69,7 +69,11 @@ pub(crate) fn install_nginx(checkout: &Checkout) -> Result<(), Failure> {
 }
 
 /// Installs a package of conda-forge in `folder`, among the tools.
-fn install_from_conda(checkout: &Checkout, package: &str, folder: &str) -> Result<(), Failure> {
+pub(crate) fn install_from_conda(
+    checkout: &Checkout,
+    package: &str,
+    folder: &str,
+) -> Result<(), Failure> {
     installing(package, "20 seconds", || {
         process::run(
             checkout

@@ -5,7 +5,7 @@ use crate::node::Channel;
 use crate::process::Failure;
 use crate::profile::Profile;
 use crate::tally::Tally;
-use crate::{checks, rehearsals, release};
+use crate::{checks, other_browsers, rehearsals, release};
 
 /// A test step. Steps are independent, so each can run alone.
 #[derive(Debug)]
@@ -216,6 +216,13 @@ pub(crate) const STEPS: &[Step] = &[
         suite: Suite::Release,
         lane: Lane::Last,
         run: |checkout| checks::e2e(checkout, Profile::Release, &["page", "long"]),
+    },
+    Step {
+        name: "browsers",
+        about: "the dashboard's main paths in Firefox and WebKitGTK",
+        suite: Suite::Release,
+        lane: Lane::Last,
+        run: other_browsers::run,
     },
     Step {
         name: "live-release",

@@ -1,0 +1,78 @@
+//! The release check of the dashboard in Firefox and WebKitGTK, which it installs on Debian.
+
+use std::env::consts::ARCH;
+use std::path::PathBuf;
+
+use crate::checkout::Checkout;
+use crate::process::{self, Failure};
+use crate::profile::Profile;
+use crate::tally::Tally;
+use crate::{apt, browser, dashboard, services};
+
+/// Programs, and the Debian packages that have them.
+const PACKAGES: [(&str, &str); 5] = [
+    ("firefox-esr", "firefox-esr"),
+    ("WebKitWebDriver", "webkit2gtk-driver"),
+    ("dbus-run-session", "dbus-daemon"),
+    ("xvfb-run", "xvfb"),
+    ("xauth", "xauth"),
+];
+
+pub(crate) fn run(checkout: &Checkout) -> Result<Tally, Failure> {
+    install(checkout)?;
+    dashboard::build(checkout, Profile::Release)?;
+    let playwright = dashboard::playwright(checkout, &browser::browser(checkout)?, &["browsers"]);
+    let mut command = checkout.command("xvfb-run");
+    command
+        .args(["--auto-servernum", "--server-args=-screen 0 1600x1200x24"])
+        .arg(playwright.get_program())
+        .args(playwright.get_args())
+        .envs(
+            playwright
+                .get_envs()
+                .filter_map(|(name, value)| Some((name, value?))),
+        )
+        .env("RINGLAB_DIST", dashboard::directory(Profile::Release))
+        .env("FIREFOX", checkout.find("firefox-esr").ok_or_else(missing)?)
+        .env("GECKODRIVER", geckodriver(checkout)?)
+        .env("MINIBROWSER", mini_browser().ok_or_else(missing)?);
+    process::count(&mut command)
+}
+
+fn install(checkout: &Checkout) -> Result<(), Failure> {
+    let absent = PACKAGES
+        .iter()
+        .filter(|(program, _)| checkout.find(program).is_none());
+    let packages: Vec<_> = absent.map(|&(_, package)| package).collect();
+    if packages.is_empty() {
+        return Ok(());
+    }
+    apt::install(checkout, &packages, missing)
+}
+
+/// Returns Firefox's driver. Debian 12 has no package of it.
+fn geckodriver(checkout: &Checkout) -> Result<PathBuf, Failure> {
+    let installed = checkout.tools().join("geckodriver/bin/geckodriver");
+    let program = checkout.find("geckodriver").unwrap_or(installed);
+    if !program.is_file() {
+        checkout.find("micromamba").ok_or_else(missing)?;
+        services::install_from_conda(checkout, "geckodriver", "geckodriver")?;
+    }
+    Ok(program)
+}
+
+/// Returns WebKitGTK's browser, which is in the folder of the library's version.
+fn mini_browser() -> Option<PathBuf> {
+    ["webkit2gtk-4.1", "webkit2gtk-4.0", "webkitgtk-6.0"]
+        .map(|library| PathBuf::from(format!("/usr/lib/{ARCH}-linux-gnu/{library}/MiniBrowser")))
+        .into_iter()
+        .find(|path| path.is_file())
+}
+
+fn missing() -> Failure {
+    Failure::Missing(
+        "this step needs Debian's firefox-esr, webkit2gtk-driver, dbus-daemon, xvfb and xauth, and \
+         geckodriver or micromamba on PATH; install them"
+            .into(),
+    )
+}
