@@ -1,12 +1,11 @@
-// Measures ordered listing, what its index costs a put, and idle watches. It reads /proc, so it needs Linux.
+// Measures an ordered listing on the Valkey gateway, and idle watches. It reads /proc, so it needs Linux.
 // Usage: node applications.mjs RINGLAB_BINARY RESULTS_FOLDER [--keys=COUNT]
-// RINGLAB_BASELINE names the binary of a release without the index, to compare puts with.
 
 import assert from 'node:assert/strict';
-import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { request } from 'node:http';
+import { createConnection } from 'node:net';
 import { join, resolve } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -18,88 +17,62 @@ import { median } from './median.mjs';
 
 const VALUE = 'v'.repeat(100);
 const SAMPLES = 200;
-const PUT_ROUNDS = 20;
+const LISTING_ROUNDS = 5;
 const WATCHES = 10_000;
 /** How many watches connect at once. */
 const WATCH_GROUP = 250;
 
-const { values, positionals: [binary, folder] } = parseArgs({ options: { keys: { type: 'string', default: '200000' } }, allowPositionals: true });
+const { values, positionals: [binary, folder] } = parseArgs({ options: { keys: { type: 'string', default: '1000000' } }, allowPositionals: true });
 const keys = Number(values.keys);
 
-/** @typedef {Awaited<ReturnType<typeof start>>} Store */
-
-/** @param {Servers} servers */
-async function start(servers) {
-  const url = await servers.ringlab('--nodes=3');
-  const proc = `/proc/${servers.lastPid}`;
-  return {
-    url,
-    db: connect(url, { timeout: 120_000 }),
-    memoryBytes: () => 1024 * Number(/VmRSS:\s*(\d+)/.exec(readFileSync(`${proc}/status`, 'utf8'))?.[1]),
-    /** The user and system time, in clock ticks. */
-    cpuTicks: () => readFileSync(`${proc}/stat`, 'utf8').split(') ')[1].split(' ').slice(11, 13).reduce((sum, ticks) => sum + Number(ticks), 0),
-  };
+/**
+ * Has Valkey generate `count` keys, named `prefix:NUMBER`.
+ * @param {string} url
+ * @param {string} prefix
+ * @param {number} count
+ */
+async function populate(url, prefix, count) {
+  const socket = createConnection(Number(new URL(url).port), '127.0.0.1');
+  socket.write(`DEBUG POPULATE ${count} ${prefix} ${VALUE.length}\r\n`);
+  assert.equal(String(await once(socket, 'data')), '+OK\r\n');
+  socket.destroy();
 }
 
 /**
- * Writes new keys in random order, which is the index's worst case.
- * @param {Store} store
- * @param {number} first
- * @param {number} count
+ * Reads all pages of a listing, and gives the time that took.
+ * @param {string} url
+ * @param {number} expected
  */
-async function fill({ db }, first, count) {
-  for (let done = 0; done < count; done += 10_000) {
-    const results = await db.batch(Array.from({ length: Math.min(10_000, count - done) }, (_, index) => {
-      const key = `user:${createHash('sha256').update(String(first + done + index)).digest('hex').slice(0, 16)}`;
-      return /** @type {const} */ ({ op: 'put', key, value: VALUE });
-    }));
-    assert.ok(results.every(({ ok }) => ok));
-  }
-}
-
-/** @param {() => Promise<unknown>} run */
-async function milliseconds(run) {
+async function listingMs(url, expected) {
   const started = performance.now();
-  await run();
+  let [listed, next] = [0, url];
+  for (;;) {
+    const page = /** @type {{ keys: string[], cursor: string | null }} */ (await (await fetch(next)).json());
+    listed += page.keys.length;
+    if (!page.cursor) break;
+    next = `${url}&cursor=${page.cursor}`;
+  }
+  assert.equal(listed, expected);
   return performance.now() - started;
 }
 
 /**
- * Gives the median time for ten entries, in two stores in turn.
+ * Pages through a tenth of the keys, in no order and in order. Each round has a new gateway, which has sorted nothing yet.
  * @param {Servers} servers
  */
 async function listing(servers) {
-  const stores = [await start(servers), await start(servers)];
-  await fill(stores[0], 0, keys);
-  await fill(stores[1], 0, 10 * keys);
-  /** @type {number[][]} */
-  const times = [[], []];
-  for (let sample = 0; sample < SAMPLES; sample += 1) {
-    for (const [index, { db }] of stores.entries()) {
-      const found = [];
-      times[index].push(await milliseconds(async () => {
-        for await (const entry of db.entries(`user:${(sample % 16).toString(16)}`, { limit: 10 })) found.push(entry);
-      }));
-      assert.equal(found.length, 10);
-    }
+  const valkey = await servers.valkey('--enable-debug-command', 'local');
+  const listed = Math.ceil(keys / 10);
+  await populate(valkey, 'user', listed);
+  await populate(valkey, 'other', keys - listed);
+  const [unordered, ordered] = /** @type {number[][]} */ ([[], []]);
+  for (let round = 0; round < LISTING_ROUNDS; round += 1) {
+    const url = `${await servers.ringlab(`--backend=${valkey}`)}/v1/keys?prefix=user:`;
+    unordered.push(await listingMs(url, listed));
+    ordered.push(await listingMs(`${url}&ordered=true`, listed));
   }
-  const [smallMs, largeMs] = times.map(median);
-  return { keys, smallMs, largeMs, ratio: largeMs / smallMs };
-}
-
-/**
- * Compares the servers' CPU time for the same puts, in interleaved rounds.
- * @param {Servers} servers
- * @param {Servers} baselineServers
- */
-async function puts(servers, baselineServers) {
-  const stores = [await start(servers), await start(baselineServers)];
-  const count = Math.ceil(keys / PUT_ROUNDS);
-  for (let round = 0; round < PUT_ROUNDS; round += 1) {
-    for (const store of stores) await fill(store, round * count, count);
-  }
-  const [ticks, baselineTicks] = stores.map((store) => store.cpuTicks());
-  return { keys, ticks, baselineTicks, ratio: ticks / baselineTicks };
+  const [unorderedMs, orderedMs] = [unordered, ordered].map(median);
+  return { keys, listed, unorderedMs, orderedMs, ratio: orderedMs / unorderedMs, targetRatio: 2 };
 }
 
 /**
@@ -107,7 +80,9 @@ async function puts(servers, baselineServers) {
  * @param {Servers} servers
  */
 async function watches(servers) {
-  const { url, db, memoryBytes } = await start(servers);
+  const url = await servers.ringlab('--nodes=3');
+  const db = connect(url, { timeout: 120_000 });
+  const memoryBytes = () => 1024 * Number(/VmRSS:\s*(\d+)/.exec(readFileSync(`/proc/${servers.lastPid}/status`, 'utf8'))?.[1]);
   await db.put('warm-up', VALUE);
   const before = memoryBytes();
   const requests = [];
@@ -134,11 +109,9 @@ async function watches(servers) {
   return { watches: WATCHES, bytesPerWatch, medianDelayMs: median(delays), longestDelayMs: Math.max(...delays) };
 }
 
-const baseline = process.env.RINGLAB_BASELINE;
 const results = {
   watches: await Servers.with(resolve(binary), watches),
   listing: await Servers.with(resolve(binary), listing),
-  puts: baseline && await Servers.with(resolve(binary), (servers) => Servers.with(resolve(baseline), (others) => puts(servers, others))),
 };
 console.log(results);
 writeFileSync(join(folder, 'applications.json'), `${JSON.stringify(results, null, 2)}\n`);
