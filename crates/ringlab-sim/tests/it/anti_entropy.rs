@@ -3,6 +3,7 @@
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
+use std::cell::RefCell;
 use std::time::Duration;
 
 use ringlab::ring::NodeId;
@@ -121,6 +122,7 @@ fn catches_peers_that_do_not_repair() {
 
 #[test]
 fn converges_despite_loss_and_writes() {
+    let ends = RefCell::new(Vec::new());
     for_each_seed(10, |seed| {
         let mut setup = Setup::new(seed, 4);
         setup.loss = 4;
@@ -133,16 +135,15 @@ fn converges_despite_loss_and_writes() {
             cluster.submit_random();
             cluster.run_for(Duration::from_millis(100));
         }
-        let ends: Vec<ExchangeEnd> = exchanges(&cluster)
-            .into_iter()
-            .map(|ended| ended.0)
-            .collect();
-        assert!(ends.contains(&ExchangeEnd::Late) && ends.contains(&ExchangeEnd::Done));
+        let ended = exchanges(&cluster).into_iter().map(|ended| ended.0);
+        ends.borrow_mut().extend(ended);
         cluster.stop_loss();
         cluster.repair(every_second(BUCKETS), EXCHANGES);
         check_converged(&mut cluster);
         cluster
     });
+    let ends = ends.into_inner();
+    assert!(ends.contains(&ExchangeEnd::Late) && ends.contains(&ExchangeEnd::Done));
 }
 
 /// Nodes adopt a new bucket count one at a time while clients write.

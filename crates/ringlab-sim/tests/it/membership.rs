@@ -24,7 +24,10 @@ fn check(weights: &[u32], change: impl Fn(&mut TestCluster) -> MembershipChange)
 }
 
 fn run(setup: Setup, change: impl Fn(&mut TestCluster) -> MembershipChange) -> TestCluster {
+    let is_lossy = setup.loss > 0;
     let mut cluster = TestCluster::new(setup);
+    // A write that fails may have reached only a replica that then gives up its range.
+    cluster.checks.allow_unacknowledged_loss = is_lossy;
     let nodes = cluster.nodes().count() as u64;
     for _ in 0..40 {
         cluster.submit_random();

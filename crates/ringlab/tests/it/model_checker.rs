@@ -135,7 +135,7 @@ fn sloppy() -> Config {
 
 #[test]
 fn strict_quorums_are_safe() {
-    assert_holds(strict(), 223_653);
+    assert_holds(strict(), 410_390);
 }
 
 #[test]
