@@ -212,17 +212,14 @@ pub(crate) const STEPS: &[Step] = &[
     },
     Step {
         name: "e2e-release",
-        about: "`e2e` and `e2e-long` on the release build",
+        about: "`e2e` and `e2e-long` on the release build, and its main paths in Firefox and WebKit",
         suite: Suite::Release,
         lane: Lane::Last,
-        run: |checkout| checks::e2e(checkout, Profile::Release, &["page", "long"]),
-    },
-    Step {
-        name: "browsers",
-        about: "the dashboard's main paths in Firefox and WebKitGTK",
-        suite: Suite::Release,
-        lane: Lane::Last,
-        run: other_browsers::run,
+        run: |checkout| {
+            let mut tally = checks::e2e(checkout, Profile::Release, &["page", "long"])?;
+            tally += other_browsers::run(checkout)?;
+            Ok(tally)
+        },
     },
     Step {
         name: "live-release",

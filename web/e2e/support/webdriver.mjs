@@ -1,5 +1,5 @@
 // Starts Firefox and WebKitGTK under WebDriver. Playwright drives only its own builds of them.
-// `cargo xtask test browsers` installs the programs and provides a display.
+// `cargo xtask test e2e-release` installs the programs and provides a display.
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
