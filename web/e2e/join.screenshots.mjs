@@ -3,7 +3,7 @@
 import { execFileSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 
-import { test } from './support/cluster.mjs';
+import { expect, test } from './support/cluster.mjs';
 
 const OUTPUT = fileURLToPath(new URL('../../docs/join.gif', import.meta.url));
 const FRAME_MS = 80;
@@ -44,8 +44,10 @@ test('the animation of a put and a join', async ({ cluster, page }, testInfo) =>
   await cluster.open('');
   await capture(2_000);
   await cluster.click('Put');
-  await page.evaluate(() => (globalThis.clockMs += 50));
-  await page.locator('.narration').waitFor();
+  await expect(async () => {
+    await page.evaluate((ms) => (globalThis.clockMs += ms), FRAME_MS);
+    expect(await page.locator('.key-result').textContent()).toContain('Stored');
+  }).toPass({ intervals: [250] });
   const next = cluster.role('button', 'Next step of the request');
   for (let hasNext = true; hasNext; ) {
     for (const ms of [200, 400, 600, 2_000]) {
