@@ -117,6 +117,18 @@ for (const [name, options] of [['with conditions', []], ['without conditions', [
   });
 }
 
+test('the files come as Brotli, and Live works without the simulator', async ({ servers, context }) => {
+  const { url } = await servers.ringlab();
+  // This page may log its failed request.
+  const page = await context.newPage();
+  await page.route('**/worker_bg.wasm', (route) => route.fulfill({ status: 500 }));
+  const wasm = page.waitForResponse(/ringlab-web.*\.wasm$/);
+  await page.goto(`${url}/ui`);
+  expect(await (await wasm).headerValue('content-encoding')).toBe('br');
+  await expect(page.getByRole('alert')).toContainText('worker_bg.wasm could not be downloaded');
+  await expect(page.locator('#view-live').getByText('All 3 nodes are up.')).toBeVisible();
+});
+
 test('giving up a copy of every key needs an explicit confirmation', async ({ servers, ui, page }) => {
   const { url } = await servers.ringlab();
   await page.goto(`${url}/ui`);

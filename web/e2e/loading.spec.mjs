@@ -143,7 +143,7 @@ test('a tab that outlives its release says so, and a reload keeps the run', LONG
 test('a server that stops responding is reported', LONG, async ({ plan }) => {
   const { page } = plan;
   await page.clock.install();
-  await page.route('**/*.wasm', () => {});
+  await page.route(/\.(wasm|js|csv)$/, () => {});
   await page.goto('./');
   await page.clock.fastForward(31_000);
   await expect(alertOf(plan)).toContainText('the server stopped responding');

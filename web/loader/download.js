@@ -4,33 +4,41 @@
   /** How long a server may send nothing. */
   const SILENCE_MS_MAX = 30_000;
 
+  // All downloads share the timeout, because a server may send them one after another.
+  let silence = new AbortController();
+  /** @type {ReturnType<typeof setTimeout> | undefined} */
+  let timer;
+  const restartTimeout = () => {
+    clearTimeout(timer);
+    timer = setTimeout(() => {
+      silence.abort();
+      silence = new AbortController();
+    }, SILENCE_MS_MAX);
+  };
+
   /**
    * Rejects with an `Error` that gives the cause.
    * @param {string} url
    * @param {(bytes: number) => void} [onBytes]
    */
   const fetchBlob = async (url, onBytes) => {
-    const abort = new AbortController();
-    const watch = () => setTimeout(() => abort.abort(), SILENCE_MS_MAX);
-    let timer = watch();
+    const { signal } = silence;
+    restartTimeout();
     /** @type {Response | undefined} */
     let response;
     const chunks = [];
     try {
       // Revalidating keeps a cached error page or an earlier release from outliving a retry.
-      response = await fetch(url, { cache: 'no-cache', signal: abort.signal });
+      response = await fetch(url, { cache: 'no-cache', signal });
       const reader = response.ok ? response.body?.getReader() : undefined;
       for (let chunk; (chunk = (await reader?.read())?.value); ) {
-        clearTimeout(timer);
-        timer = watch();
+        restartTimeout();
         chunks.push(chunk);
         onBytes?.(chunk.length);
       }
     } catch (cause) {
       const lost = response ? 'it was cut short' : 'the server could not be reached';
-      throw new Error(abort.signal.aborted ? 'the server stopped responding' : lost, { cause });
-    } finally {
-      clearTimeout(timer);
+      throw new Error(signal.aborted ? 'the server stopped responding' : lost, { cause });
     }
     if (!response.ok) throw new Error(`the server answered with status ${response.status}`);
     return new Blob(chunks);

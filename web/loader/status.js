@@ -5,7 +5,7 @@
   const part = (/** @type {string} */ selector) => /** @type {HTMLElement} */ (document.querySelector(selector));
   const [progress, failure] = [part('#load-progress'), part('#load-failure')];
   const [bar, note] = [part('#load-progress progress'), part('#load-progress p')];
-  const retry = part('#load-failure button');
+  const [reason, retry] = [part('#load-failure p'), part('#load-failure button')];
   // The address holds the run, so a reload loses nothing.
   retry.onclick = () => location.reload();
 
@@ -19,7 +19,7 @@
     if (!failure.hidden) return;
     progress.remove();
     for (const screen of document.querySelectorAll('#starting')) screen.remove();
-    part('#load-failure p').textContent = `${message[0].toUpperCase()}${message.slice(1)}.`;
+    reason.textContent = `${message[0].toUpperCase()}${message.slice(1)}.`;
     retry.hidden = !canRetry;
     failure.hidden = false;
   };

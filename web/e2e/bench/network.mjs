@@ -15,8 +15,8 @@ const TYPES = { '.html': 'text/html', '.css': 'text/css', '.js': 'text/javascrip
 
 /**
  * Serves a build as `ringlab dashboard` does: with its Brotli files, or else gzipped, and to be
- * revalidated. All responses share 1.6 Mbit/s, and each is delayed by 150 ms. The
- * limits are applied here because the browser's own throttling misses the requests of workers.
+ * revalidated. All responses share 1.6 Mbit/s, and each is delayed by 150 ms. The limits are applied
+ * here because the browser's own throttling misses the requests of workers.
  *
  * @param {string} folder
  * @returns {Promise<{ url: string, sent: () => number, close: () => void }>} `sent` counts the bytes so far.
