@@ -139,7 +139,7 @@ for (const name of Object.keys(BROWSERS)) {
     try {
       for (const [file, open, ready] of [
         ['worker_bg.wasm', () => tab.open(url), ['#app .headline', 'All 4 nodes are up.']],
-        ['planner_bg.wasm', () => tab.press('Plan'), ['.plan-summary', 'fair share']],
+        ['planner_bg.wasm', () => tab.press('Plan'), ['.plan-summary', 'The busiest of 4 nodes']],
       ]) {
         renameSync(join(folder, file), join(folder, 'absent'));
         await open();
