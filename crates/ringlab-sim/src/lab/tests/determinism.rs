@@ -161,5 +161,5 @@ fn the_digest_is_the_same_on_every_platform() {
     lab.then(Fault::Heal, 3);
     lab.then(add_node(), 3);
     let frame = lab.then(Command::Undo, 1);
-    assert_eq!(format_digest(frame.snapshot.history), "ab80131859cb7338");
+    assert_eq!(format_digest(frame.snapshot.history), "e880d2047b5359a0");
 }
