@@ -196,10 +196,17 @@ impl Run<'_> {
     /// If the victim has lost synced state, others may wait for it forever. The first timeout then
     /// declares it dead and restarts the wait.
     fn settle(&mut self, mut from: Instant) -> bool {
+        let mut has_last_resort = self.cluster.is_server();
         while let Some(message) = self.pending_work() {
             let now = self.cluster.now();
             if now.since(from) > SETTLE_TIMEOUT && self.ever_lost && !self.is_victim_abandoned {
                 (self.dead, self.is_victim_abandoned, from) = (self.victim, true, now);
+            }
+            if now.since(from) > SETTLE_TIMEOUT
+                && std::mem::take(&mut has_last_resort)
+                && self.follow_last_resort_advice()
+            {
+                from = now;
             }
             if now.since(from) > SETTLE_TIMEOUT {
                 let status = self.describe_status();

@@ -2,6 +2,7 @@
 
 use ringlab::ring::NodeId;
 use ringlab::store::AdminCommand;
+use ringlab::store::storage::disk::Disk;
 use ringlab::store::supervision::{NodeReport, Problem};
 use ringlab::time::Instant;
 
@@ -37,6 +38,37 @@ impl Run<'_> {
         if let Some((node, _)) = warning {
             self.accept_loss(node);
         }
+    }
+
+    /// Follows the advice for two states that never end by themselves. Returns whether the cluster is in
+    /// one. This comes late, so that it does not hide a cluster that should have needed no help.
+    pub(super) fn follow_last_resort_advice(&mut self) -> bool {
+        let (state, mut has_acted) = (self.cluster_state(), false);
+        for (node, problem) in state.problems() {
+            // The status warns of the files that were set aside, which only an operator removes.
+            if let Some(disk) = self
+                .cluster
+                .disk(node)
+                .filter(|_| problem == Problem::LowOnSpace)
+            {
+                let mut disk = disk.clone();
+                let names = disk.list().unwrap_or_default();
+                for name in names.iter().filter(|name| name.ends_with(".aside")) {
+                    has_acted |= disk.delete(name).is_ok();
+                }
+            }
+        }
+        // A joiner may give its id up while the members that wait for it are down.
+        let is_gone = |id: &NodeId| {
+            self.cluster.node(*id).is_none()
+                && state.layout.last_settled().1.ring.node(*id).is_none()
+        };
+        let gone = state.waiting_for().into_iter().find(is_gone);
+        if let Ok(Some(takeover)) = state.takeover(&state.lost_nodes(gone, false), false) {
+            self.submit(takeover);
+            return true;
+        }
+        has_acted
     }
 
     fn upgrade(&mut self, node: NodeId) {

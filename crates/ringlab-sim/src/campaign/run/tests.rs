@@ -263,6 +263,16 @@ fn empty_node_ignores_a_finished_change_from_a_restored_leader() {
     assert_eq!(Trial::from_seed(898_421_965).run(&keep).violations, []);
 }
 
+/// In the first a joiner is gone before its aborted change ends. In the second, files that were set
+/// aside fill a disk.
+#[test]
+fn the_advice_of_last_resort_ends_stuck_runs() {
+    for seed in [1_639, 991_012_995] {
+        let verdict = Trial::from_seed(seed).run(&Keep::All);
+        assert_eq!(verdict.violations, [], "seed {seed}");
+    }
+}
+
 #[test]
 fn lower_seeds_are_deterministic_and_pass() {
     check_seeds(0..SEEDS / 2);
