@@ -10,7 +10,7 @@ use std::path::Path;
 use crate::checkout::Checkout;
 use crate::process::{self, Failure};
 use crate::profile::Profile;
-use crate::{browser, dashboard, node, tools};
+use crate::{browser, dashboard, node, services, tools};
 
 const CORE: &str = "crates/ringlab-bench/Cargo.toml";
 
@@ -100,6 +100,7 @@ fn client(checkout: &Checkout) -> Result<(), Failure> {
 
 fn applications(checkout: &Checkout) -> Result<(), Failure> {
     node::node(checkout)?;
+    services::install(checkout)?;
     script_with_binary(checkout, "applications.mjs")
 }
 
