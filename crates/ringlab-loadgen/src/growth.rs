@@ -38,7 +38,7 @@ pub(crate) async fn run(options: &Options, report: &mut Report) -> Result<()> {
     Ok(())
 }
 
-/// Returns the [`FIGURES`] for a store of `keys`.
+/// Fills one node with this many keys, and returns the measurements in the order of [`FIGURES`].
 async fn measure(keys: u64, options: &Options) -> Result<[f64; 6]> {
     let directory = tempfile::tempdir_in(&options.directory)?;
     let peak = |server: &Server| server.peak_megabytes().context("memory needs Linux");

@@ -138,7 +138,7 @@ pub(crate) async fn fill(endpoints: &[Endpoint], keys: Range<u64>) -> Result<Mea
     collect(tasks, Instant::now()).await
 }
 
-/// Writes each of `keys` once, as fast as a Ringlab server takes them.
+/// Writes each key numbered in `keys` once, in concurrent batch requests. Only Ringlab supports them.
 pub(crate) async fn fill_in_batches(endpoint: Endpoint, keys: Range<u64>) -> Result<()> {
     let mut tasks = JoinSet::new();
     for offset in 0..BATCH_CONNECTIONS {

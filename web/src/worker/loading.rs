@@ -29,7 +29,7 @@ enum LoadError {
     Cancelled,
     /// The load failed with this message.
     Failed(String),
-    /// The sample could not be downloaded.
+    /// The file of sample keys could not be downloaded.
     NotDownloaded(DownloadError),
 }
 

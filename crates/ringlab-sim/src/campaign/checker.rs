@@ -282,7 +282,8 @@ impl Violations {
         }
     }
 
-    /// Turns the losses into violations, except those of writes that the store `warned` of (D5).
+    /// Reports each lost write as a violation, unless a data-loss warning covers its key and its time.
+    /// This is invariant D5 in `docs/invariants.md`.
     pub(crate) fn reject_silent_losses(&mut self, warned: &AcceptedLosses) {
         for (write, Violation { check, at, what }) in self.losses.take().into_iter().flatten() {
             let reason = match warned.before(write.token) {

@@ -16,7 +16,8 @@ use crate::store::protocol::layout::Placement;
 use crate::store::protocol::outbox::Outbox;
 use crate::store::storage::RangeSet;
 
-/// The ranges that a node shares with each peer, from one walk of the ring. Clones share them.
+/// Caches, for each peer, the token ranges that both it and this node replicate. The cache is rebuilt
+/// when the placement changes, and is cheap to clone.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct SharedRanges(Option<Arc<(Placement, BTreeMap<NodeId, RangeSet>)>>);
 

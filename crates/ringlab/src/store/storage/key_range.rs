@@ -7,9 +7,9 @@ use crate::store::model::version::Siblings;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[cfg_attr(feature = "wire", derive(serde::Serialize, serde::Deserialize))]
 pub(crate) struct KeyRange {
-    /// Inclusive.
+    /// The lower bound, inclusive.
     pub(crate) start: Vec<u8>,
-    /// Exclusive. `None` is after every key.
+    /// The upper bound, exclusive. `None` means that there is none.
     pub(crate) end: Option<Vec<u8>>,
     pub(crate) reverse: bool,
 }

@@ -19,7 +19,8 @@ use super::{key_file_name, runs_file_name};
 
 /// A run takes at most the memory of a memtable divided by this, which is enough for most flushes.
 const RUNS_PER_MEMTABLE: u64 = 4;
-/// The most memory for a run. Sorting it is one step.
+/// Maximum memory for one sorted run of keys. A run is sorted without yielding, so this also limits
+/// the duration of a step.
 const RUN_BYTES_MAX: u64 = 4 << 20;
 
 #[derive(Clone, Copy, Debug)]

@@ -165,7 +165,7 @@ pub(super) struct KeyWriter {
     reserved_bytes: u64,
     /// The finished blocks of the current run.
     blocks: Vec<Block>,
-    /// The bound of the current block, and its offset in `out`.
+    /// The block being written: the lower bound of its keys, and where it starts in `out`.
     current: Option<(InlineKey, usize)>,
     /// The previous key of the run. No key is empty.
     previous: Vec<u8>,
@@ -237,7 +237,8 @@ impl KeyWriter {
         }))
     }
 
-    /// Writes the index and the footer of a file with a single run, and syncs it.
+    /// Completes a key file: writes its block index and footer, and syncs it. Do not call
+    /// [`Self::end_run`] before this, because the index covers only the current sorted run.
     pub(super) fn finish(&mut self, disk: &mut impl Disk) -> Result<Arc<KeyFile>, Unusable> {
         self.end_block();
         let start = self.out.len();

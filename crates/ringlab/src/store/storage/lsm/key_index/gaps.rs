@@ -45,7 +45,7 @@ impl Gaps {
         }
     }
 
-    /// Splits the gap that contains `key`, if there is one.
+    /// Records that `key` now has a value, by splitting any range of deleted keys that contains it.
     pub(super) fn remove(&mut self, key: &[u8]) {
         if let Some(position) = self.position(key) {
             let Range { start, end } = self.gaps.remove(position).keys;

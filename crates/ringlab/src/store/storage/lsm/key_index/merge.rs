@@ -19,7 +19,8 @@ struct Head {
     reverse: bool,
 }
 
-/// The greatest head comes next.
+/// `BinaryHeap` pops its maximum, so the key that is next in the listing compares as greatest. For
+/// equal keys, the newest source does.
 impl Ord for Head {
     fn cmp(&self, other: &Self) -> Ordering {
         let keys = self.entry.0.cmp(&other.entry.0);
