@@ -62,7 +62,8 @@ pub(crate) struct MembershipState {
     transfer: Option<Transfer>,
     /// The ranges of preloaded rows received in the current change.
     received: RangeSet,
-    /// The version of the change that a restart interrupted. Its data may already have been sent.
+    /// The version of the change that a restart or a restore may have interrupted. Its data may
+    /// already have been sent.
     interrupted_version: Option<u64>,
     /// Whether this node led the last change, and may have stopped before reporting its end.
     must_report_end: bool,

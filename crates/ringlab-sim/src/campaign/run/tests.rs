@@ -263,6 +263,12 @@ fn empty_node_ignores_a_finished_change_from_a_restored_leader() {
     assert_eq!(Trial::from_seed(898_421_965).run(&keep).violations, []);
 }
 
+/// The restored node has streamed a range and forgotten it, and coordinates a write to the old owners.
+#[test]
+fn restored_source_declines_a_write_that_skips_the_new_owners() {
+    assert_eq!(Trial::from_seed(991_011_569).run(&Keep::All).violations, []);
+}
+
 /// In the first a joiner is gone before its aborted change ends. In the second, files that were set
 /// aside fill a disk.
 #[test]

@@ -172,6 +172,9 @@ impl MembershipState {
             }
         }
         self.journal_step(&Entry::Announced(announced), stage, cx.replica, out);
+        if is_member && cx.replica.is_restored() && cx.replica.has_safeguards() {
+            self.interrupted_version = Some(change.version);
+        }
         if change.targets.contains(&self.id) {
             cx.replica.renew_actor(change.version);
         }

@@ -141,7 +141,11 @@ impl<D: Disk> Node<D> {
                 siblings,
                 intended,
             } => {
-                if self.accepts_write(&key, intended, stage) {
+                // During a change, the sender either writes to both rings or is fenced by its peers.
+                let may_skip_new_owners = intended.is_none()
+                    && !matches!(stage.step, Step::Announced | Step::Committed)
+                    && self.may_have_forgotten_change();
+                if self.accepts_write(&key, intended, stage) && !may_skip_new_owners {
                     self.membership
                         .track_unowned(&key, intended, stage, &mut self.replica, out);
                     self.replica

@@ -52,6 +52,8 @@ pub(super) struct Resync {
     replicas: Vec<NodeId>,
     /// Whether the pass has all its data, and waits for `replicas` to learn of a possible loss.
     awaits_replicas: bool,
+    /// The latest generation in which an intact replica has sent a page.
+    confirmed_generation: Option<u64>,
     /// When a page last could not be stored.
     refused_at: Option<Instant>,
     /// The number of the latest request, unique across generations.
@@ -200,6 +202,18 @@ impl<D: Disk> Node<D> {
         }
     }
 
+    /// Returns whether this node was restored, and no intact replica has confirmed its layout yet.
+    ///
+    /// It may have streamed its ranges in a change that it has forgotten, and would then fail to fence
+    /// a write that goes only to the old owners. One intact replica rules that out, because streaming
+    /// starts only after every member has stored the change.
+    pub(super) fn may_have_forgotten_change(&self) -> bool {
+        self.replica.is_restored()
+            && self.replica.has_safeguards()
+            && self.layout().is_some()
+            && self.resync.confirmed_generation != Some(self.replica.generation())
+    }
+
     /// Starts fetching from `from` if `message` shows that it knows no later layout.
     pub(super) fn confirm_source(
         &mut self,
@@ -262,6 +276,7 @@ impl<D: Disk> Node<D> {
         let received = page_tokens(&source.tokens, until);
         source.tokens = source.tokens.difference(&received);
         if is_intact {
+            self.resync.confirmed_generation = self.resync.scope.map(|(_, generation)| generation);
             let expected = received.intersection(&source.complete);
             self.resync.missing = self.resync.missing.difference(&expected);
         } else {
