@@ -189,7 +189,10 @@ impl<D: Disk> Node<D> {
         // brings a tombstone for each deleted value, and no local write has to be given up.
         if latest.is_none() || gc_checks > self.checkpoints.gc_checks {
             self.checkpoints.gc_checks = self.checkpoints.gc_checks.max(gc_checks);
-            self.replica.drop_hints(out);
+            // A hint may bring a deleted value back, but may also be the last copy of a write.
+            if !self.replica.set_hints_aside(out) {
+                self.note_possible_loss(&RangeSet::default().complement(), out);
+            }
             self.distrust_values(out);
         }
         // Other witnesses may remember higher numbers, but numbers grow more slowly than the clock.

@@ -1,5 +1,6 @@
 //! Connects [hinted handoff](super::handoff) to the replica's storage and journal.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use crate::ring::NodeId;
@@ -65,11 +66,25 @@ impl<D: Disk> Replica<D> {
         }
     }
 
-    /// Drops all hints undelivered.
-    pub(crate) fn drop_hints(&mut self, out: &mut Outbox<'_>) {
+    /// Moves all hints to a file for the operator, undelivered. Returns `false`, and keeps them, if the
+    /// file cannot be written.
+    pub(crate) fn set_hints_aside(&mut self, out: &mut Outbox<'_>) -> bool {
+        let mut merged = BTreeMap::<Key, Siblings>::new();
+        for ((key, _), hint) in self.hints.snapshot_all(out.now) {
+            merged.entry(key.clone()).or_default().join(&hint.siblings);
+        }
+        let mut records = BTreeMap::new();
+        for (key, siblings) in merged {
+            siblings.encode(records.entry(key).or_default());
+        }
+        let written = self.storage.engine_mut().write_aside(&records);
+        if self.ok_or_queue_error(written).is_none() {
+            return false;
+        }
         for hint_key in self.hints.expire_all(out) {
             self.journal_hint_removal(hint_key, out);
         }
+        true
     }
 
     /// Handles the acknowledgement of a hint by a replica or successor.

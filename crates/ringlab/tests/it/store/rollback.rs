@@ -2,9 +2,10 @@
 
 use std::time::Duration;
 
+use ringlab::store::offline::{OfflineScan, Source};
 use ringlab::store::protocol::Options;
 use ringlab::store::storage::disk::MemoryDisk;
-use ringlab::store::{Level, Outcome, Request};
+use ringlab::store::{Level, Outcome, Parameter, Request};
 
 use super::cluster::{Cluster, key, put};
 
@@ -208,4 +209,38 @@ fn a_copy_that_served_alone_reports_a_possible_loss() {
     assert!(cluster.node(0).is_storage_healthy());
     let loss = cluster.node(0).possible_loss().unwrap();
     assert!(loss.ranges.contains(key("alone").token()));
+}
+
+#[test]
+fn hints_that_could_revive_deleted_values_are_set_aside() {
+    let mut cluster = Cluster::new(4);
+    cluster.configure(Parameter::STRICTNESS, 1);
+    let replicas = cluster.replicas("hinted");
+    let fallback = (0..4).find(|id| !replicas.contains(id)).unwrap();
+    cluster.isolated.insert(replicas[2]);
+    cluster.write(replicas[0], put("hinted", "v"));
+    cluster.run_until(|cluster| (cluster.node(fallback).hints() > 0).then_some(()));
+    cluster.run_for(SECOND);
+    let snapshot = cluster.snapshot(fallback);
+    cluster.isolated.clear();
+    cluster.run_for(30 * SECOND);
+    cluster.shorten_grace();
+    cluster.write(replicas[0], Request::delete(key("hinted")));
+    cluster.run_for(90 * SECOND);
+
+    cluster.restore(fallback, &snapshot);
+    cluster.run_for(30 * SECOND);
+    assert!((0..4).all(|id| cluster.copies(id, "hinted") == 0));
+    assert_eq!(cluster.node(fallback).set_aside_files().unwrap().len(), 1);
+    let sources = [Source {
+        disk: cluster.snapshot(fallback),
+        node: None,
+        is_stale: false,
+    }];
+    let exported = |salvage| {
+        let scan = OfflineScan::new(&sources, salvage, 0).unwrap();
+        Vec::from_iter(scan.map(|(key, _)| key))
+    };
+    assert_eq!(exported(false), []);
+    assert_eq!(exported(true), [key("hinted")]);
 }

@@ -4,11 +4,15 @@
 //! A corrupt file stays in use until its intact part has been rewritten. Meanwhile an empty file
 //! reserves its quarantine name, so that it is not deleted as obsolete even after a crash.
 
+use std::collections::BTreeMap;
+
 use crate::keyspace::Load;
+use crate::store::model::pair::Key;
 use crate::store::storage::disk::{Disk, DiskError, exists};
 
 use super::counts::Counts;
 use super::manifest::Manifest;
+use super::sstable::writer::TableWriter;
 use super::{DeadBytes, Lsm, LsmError, Memtable, sstable};
 
 const CORRUPT: &str = ".corrupt";
@@ -28,6 +32,26 @@ impl<D: Disk> Lsm<D> {
             (name.ends_with(CORRUPT) || name.ends_with(ASIDE)) && self.disk.length(name) != Ok(0)
         });
         Ok(names)
+    }
+
+    /// Writes encoded `records` to a synced table of their own, and sets that aside.
+    pub(crate) fn write_aside(&mut self, records: &BTreeMap<Key, Vec<u8>>) -> Result<(), LsmError> {
+        if records.is_empty() {
+            return Ok(());
+        }
+        let number = self.allocate_table_number();
+        let (disk, name) = (&mut self.disk, sstable::file_name(number));
+        let mut writer = TableWriter::create(disk, number, records.len() as u64, &self.settings)?;
+        let written = records
+            .iter()
+            .try_for_each(|(key, record)| writer.add(disk, key.token(), key.bytes(), record))
+            .and_then(|()| writer.finish(disk));
+        if let Err(error) = written {
+            // The caller still has the records. The next open disposes of the file if this fails.
+            let _ = disk.delete(&name);
+            return Err(error);
+        }
+        Ok(set_aside(disk, &name)?)
     }
 
     /// Empties the store by setting all its tables and logs aside. O(files).

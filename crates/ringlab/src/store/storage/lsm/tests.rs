@@ -282,6 +282,9 @@ fn reports_and_erases_malformed_record() {
         .unwrap();
     assert_eq!(lsm.written, before, "valid records are kept");
     lsm.erase_malformed(key.token()).unwrap();
+    let [kept]: [String; 1] = lsm.set_aside_files().unwrap().try_into().unwrap();
+    let kept = lsm.disk.read_all(&kept).unwrap();
+    assert!(kept.windows(7).any(|bytes| bytes == b"garbage"));
     state.remove(&key);
     assert_eq!(content(&lsm).unwrap(), state);
     lsm.put(&key, &record(9)).unwrap();

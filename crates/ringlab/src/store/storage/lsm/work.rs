@@ -2,6 +2,7 @@
 //!
 //! The set of live tables changes in one atomic manifest update, after the new table is synced.
 
+use std::collections::BTreeMap;
 use std::ops::{ControlFlow, Range};
 use std::sync::Arc;
 
@@ -123,7 +124,8 @@ impl<D: Disk> Lsm<D> {
         }
     }
 
-    /// Erases the undecodable records at `token`, which can be neither read nor merged.
+    /// Erases the undecodable records at `token`, which can be neither read nor merged. Their bytes
+    /// are kept in a file whose name ends in `.aside`, since a later release may have written them.
     ///
     /// The caller must first record that the data at this token is lost.
     ///
@@ -132,19 +134,21 @@ impl<D: Disk> Lsm<D> {
     /// Returns any error from [`StorageEngine::visit`] or [`StorageEngine::put`].
     pub fn erase_malformed(&mut self, token: Token) -> Result<(), LsmError> {
         let after = Token(token.0.wrapping_sub(1));
-        let mut malformed = Vec::new();
+        let mut malformed = BTreeMap::new();
         let range = TokenRange { after, to: token };
         // A scan covers its first token even without a budget.
         self.entries(range, &mut 0, &mut |_, key, stored| {
             if let Stored::Table(bytes) = stored
                 && Siblings::decode(bytes).is_err()
             {
-                malformed.push(Key::new(key).map_err(|_| LsmError::Malformed(token))?);
+                let key = Key::new(key).map_err(|_| LsmError::Malformed(token))?;
+                malformed.insert(key, bytes.to_vec());
             }
             Ok(ControlFlow::Continue(()))
         })?;
-        for key in malformed {
-            self.put(&key, &Siblings::default())?;
+        self.write_aside(&malformed)?;
+        for key in malformed.keys() {
+            self.put(key, &Siblings::default())?;
         }
         Ok(())
     }
