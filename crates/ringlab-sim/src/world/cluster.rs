@@ -319,6 +319,19 @@ impl Cluster {
             }
             return;
         }
+        if host.node.layout().is_none()
+            && let Some(observations) = &mut self.observations
+            && let Some(version) = messages::layout_version(&input)
+        {
+            observations.push(Observed::LayoutReceived(id, version));
+            if self
+                .interceptor
+                .as_ref()
+                .is_some_and(|bug| bug.ignores_first_layouts())
+            {
+                return;
+            }
+        }
         let mut effects = std::mem::take(&mut self.effects);
         host.node.step(now, &mut self.rng, input, &mut effects);
         if self.accepts_losses && !host.node.unrecoverable_ranges().is_empty() {

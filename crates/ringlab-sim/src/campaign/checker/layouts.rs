@@ -16,6 +16,9 @@ use crate::world::cluster::{Node, Observed};
 pub(super) struct Layouts {
     /// Each node's latest stage and the leader it followed.
     stages: BTreeMap<NodeId, (Stage, Option<NodeId>)>,
+    /// The entries of `stages` for removed nodes whose ids now belong to new, empty nodes. Such a node
+    /// cannot tell a finished change from a current one until a peer has sent it the outcome.
+    predecessors: BTreeMap<NodeId, (Stage, Option<NodeId>)>,
     active: Option<ActiveChange>,
     begun: BTreeSet<u64>,
     /// The nodes that have been wiped or restored, and have not caught up since.
@@ -178,9 +181,22 @@ impl Invariant for Layouts {
             Observed::Event(leader, Event::ChangeBegan { version, .. }) => {
                 self.check_start(*leader, *version, context, violations);
             }
+            Observed::Event(id, Event::State(NodeState::Joining))
+                if context.cluster.node(*id).and_then(Node::layout).is_none() =>
+            {
+                self.predecessors.extend(self.stages.remove_entry(id));
+            }
+            Observed::LayoutReceived(id, version) => {
+                if let Some(&(stage, leader)) = self.predecessors.get(id)
+                    && stage.version <= *version
+                {
+                    self.stages.insert(*id, (stage, leader));
+                }
+            }
             // After a crash, a node may repeat steps that were not synced.
             Observed::Crashed(node) => {
                 self.stages.remove(node);
+                self.predecessors.remove(node);
                 for nodes in self.decided.values_mut() {
                     nodes.remove(node);
                 }

@@ -120,6 +120,37 @@ impl Interceptor for VersionReused {
     }
 }
 
+/// An empty node ignores the layouts which show that a change has ended.
+#[derive(Debug)]
+struct OutcomeIgnored;
+
+impl Interceptor for OutcomeIgnored {
+    fn on_message(&self, _: &Cluster, _: NodeId, _: NodeId, message: Message) -> Tampered {
+        Tampered {
+            delivered: Some(message),
+            ..Tampered::default()
+        }
+    }
+
+    fn ignores_first_layouts(&self) -> bool {
+        true
+    }
+}
+
+/// In both runs, a restored leader repeats the change that removed the id of a new, empty node. Only in
+/// the second has another peer reached that node first.
+#[test]
+fn catches_an_empty_node_that_repeats_a_change_whose_outcome_it_received() {
+    let keep: Keep = "13,72-73,202,219,224,228".parse().unwrap();
+    assert_eq!(Trial::from_seed(991_015_666).run(&keep).violations, []);
+
+    let trial = Trial::from_seed(898_421_965);
+    let mut run = Run::new(&trial, None);
+    run.cluster.set_interceptor(Rc::new(OutcomeIgnored));
+    let verdict = run.execute(&"25-26,71,136".parse().unwrap());
+    assert!(mentions(&verdict, "regressed"), "{:?}", verdict.violations);
+}
+
 #[test]
 fn catches_a_restored_node_that_lags_after_it_has_caught_up() {
     let verdict = run_with(&restores_then_changes(), NodeLeftBehind);

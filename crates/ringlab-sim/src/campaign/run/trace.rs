@@ -54,6 +54,9 @@ pub(super) fn observation(now: Instant, observation: &Observed) -> Option<String
         Observed::ChangeRequested(change) => {
             format!("change requested: {}", truncate(&format!("{change:?}")))
         }
+        Observed::LayoutReceived(NodeId(node), version) => {
+            format!("node {node} receives layout {version}")
+        }
         Observed::Resumed(NodeId(node), pause) => format!("node {node} resumes after {pause:?}"),
         Observed::Crashed(NodeId(node)) => format!("node {node} crashes"),
         Observed::Wiped(NodeId(node)) => format!("node {node} loses its data"),

@@ -34,6 +34,11 @@ pub trait Interceptor: Debug {
     /// Alters an event before it is recorded.
     fn on_event(&self, _event: &mut Event) {}
 
+    /// Returns whether a node without a layout ignores those that it receives.
+    fn ignores_first_layouts(&self) -> bool {
+        false
+    }
+
     /// Returns whether nodes see a sync complete before the data is reported as durable.
     fn completes_syncs_early(&self) -> bool {
         false

@@ -2,8 +2,10 @@
 
 use ringlab::ring::NodeId;
 use ringlab::store::protocol::AppendId;
+use ringlab::store::protocol::contents::{MembershipMessage, Message};
 use ringlab::store::{Input, PeerMessage};
 
+use super::batches::messages_in;
 use super::{Cluster, Node, Observed, ScheduledEvent, Tampered};
 use crate::world::network::Endpoint;
 
@@ -75,4 +77,14 @@ impl Cluster {
         let sender: &Node = self.node(from).filter(|_| is_disconnected)?;
         sender.rejection_of(message)
     }
+}
+
+/// Returns the version of the latest settled layout that `input` delivers.
+pub(super) fn layout_version(input: &Input) -> Option<u64> {
+    let (_, messages) = messages_in(input)?;
+    let version = |message: &PeerMessage| match message.contents() {
+        Message::Membership(MembershipMessage::Layout { version, .. }) => Some(*version),
+        _ => None,
+    };
+    messages.iter().filter_map(version).max()
 }

@@ -32,6 +32,8 @@ pub(crate) enum Observed {
     Received(RequestId, Outcome),
     /// The first node sent a message to the second.
     Sent(NodeId, NodeId, PeerMessage),
+    /// A node without a layout received the settled layout of this version.
+    LayoutReceived(NodeId, u64),
     /// A node appended a record to its disk.
     Appended(NodeId, AppendId, Record),
     /// An append became durable.
