@@ -61,7 +61,9 @@ impl Cluster {
                     Some((version, target)) => Response::Moving(version, target),
                     None => Response::Done,
                 }),
-                AdminRequest::AcceptLoss(id) => cluster.submit_loss(id).map(|()| Response::Done),
+                AdminRequest::AcceptLoss(id) => {
+                    cluster.submit_loss(id, data_dir).map(|()| Response::Done)
+                }
                 AdminRequest::Repair(id) => cluster
                     .submit_to_local(id, AdminCommand::Repair)
                     .map(|()| Response::Done),
@@ -177,6 +179,7 @@ impl Cluster {
     }
 
     /// Makes a node serve the damaged ranges that it cannot restore, and all stop warning of a loss.
+    /// That node also stops warning of another founding.
     pub(crate) async fn accept_loss(self: &Arc<Self>, id: NodeId) -> ApiResult<()> {
         self.administer(AdminRequest::AcceptLoss(id)).await?;
         // The node tells the other members, which would otherwise still warn in the next status.
@@ -185,10 +188,19 @@ impl Cluster {
         Ok(())
     }
 
-    fn submit_loss(&self, id: NodeId) -> ApiResult<()> {
+    fn submit_loss(&self, id: NodeId, data_dir: &mut DataDir) -> ApiResult<()> {
         let view = self.view();
         let report = view.reports.get(&id).ok_or(RingError::UnknownNode(id))?;
-        if report.unrecoverable.is_empty() && report.extended.possibly_lost.is_empty() {
+        let is_intact = report.unrecoverable.is_empty() && report.extended.possibly_lost.is_empty();
+        if let Some(peers) = self.peers.as_ref().filter(|peers| peers.local.id == id)
+            && peers.network.forget_other_founding()
+        {
+            data_dir.record_network(&peers.network)?;
+            if is_intact {
+                return Ok(());
+            }
+        }
+        if is_intact {
             return Err(Code::Conflict.error(format!("node {} has no unrecoverable data", id.0)));
         }
         self.submit_to_local(id, AdminCommand::AcceptDataLoss)

@@ -23,7 +23,14 @@ impl Cluster {
             )
         });
         let stranger = peers.network.stranger_warning();
-        losses.chain(stranger).chain(clocks).chain(hints).collect()
+        let founding = peers.network.other_founding();
+        let founding = founding.map(|address| founding_warning(peers.local.id, &address));
+        losses
+            .chain(founding)
+            .chain(stranger)
+            .chain(clocks)
+            .chain(hints)
+            .collect()
     }
 
     fn set_aside_warnings(&self, view: &View) -> Vec<String> {
@@ -40,6 +47,14 @@ impl Cluster {
         };
         keepers.map(|(&id, _)| warning(id)).collect()
     }
+}
+
+fn founding_warning(NodeId(id): NodeId, address: &str) -> String {
+    format!(
+        "node {id} has met ANOTHER FOUNDING of this cluster at {address}, which may hold writes that \
+         this one lacks; stop the one that you give up, save its keys with `ringlab export --data \
+         DIR`, import those that you need, then run `ringlab node accept-loss {id}`"
+    )
 }
 
 fn loss_warning(view: &View) -> Option<String> {

@@ -48,6 +48,11 @@ impl Network {
         lock(&self.other_founding).clone()
     }
 
+    /// Forgets that another founding was met. Returns whether one was.
+    pub(crate) fn forget_other_founding(&self) -> bool {
+        lock(&self.other_founding).take().is_some()
+    }
+
     pub(crate) fn note_other_founding(&self, address: &str) {
         let mut noted = lock(&self.other_founding);
         if noted.is_none() {
