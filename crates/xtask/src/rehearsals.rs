@@ -6,13 +6,14 @@ use std::path::PathBuf;
 use crate::checkout::Checkout;
 use crate::process::{self, Failure};
 use crate::tally::Tally;
-use crate::{apt, files};
+use crate::{apt, files, services};
 
 /// The releases that have a server.
 const RELEASES: [&str; 3] = ["b63fe00", "83ff498e", "f2e16b7a"];
 const RELEASES_FOLDER: &str = "target/releases";
 
 pub(crate) fn upgrades(checkout: &Checkout) -> Result<Tally, Failure> {
+    services::install(checkout)?;
     let mut tally = Tally::default();
     for revision in RELEASES {
         let binary = released_binary(checkout, revision)?;

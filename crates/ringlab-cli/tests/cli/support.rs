@@ -14,6 +14,7 @@ use rustix::process::{Pid, Signal, kill_process};
 use serde_json::{Value, json};
 use tempfile::TempDir;
 use ureq::Agent;
+use ureq::http::{Request, Response};
 
 /// Only a hang takes this long, even on a busy machine.
 const TIMEOUT: Duration = Duration::from_secs(120);
@@ -249,15 +250,7 @@ impl Server {
     }
 
     pub(crate) fn http(&self) -> Http {
-        let config = Agent::config_builder()
-            .proxy(None)
-            .http_status_as_error(false)
-            .max_redirects(0)
-            .timeout_per_read(Some(TIMEOUT));
-        Http {
-            agent: config.build().new_agent(),
-            url: self.url.clone(),
-        }
+        Http::new(&self.url)
     }
 }
 
@@ -282,17 +275,44 @@ pub(crate) struct Http {
 }
 
 impl Http {
+    pub(crate) fn new(url: &str) -> Self {
+        let config = Agent::config_builder()
+            .proxy(None)
+            .http_status_as_error(false)
+            .max_redirects(0)
+            .timeout_per_read(Some(TIMEOUT));
+        Self {
+            agent: config.build().new_agent(),
+            url: url.to_owned(),
+        }
+    }
+
     /// Returns the response's status and body, or `None` if the connection failed.
     pub(crate) fn send(&self, method: &str, path: &str, body: &str) -> Option<(u16, String)> {
-        let request = ureq::http::Request::builder()
+        let response = self.exchange(method, path, &[], body)?;
+        Some((response.status().as_u16(), response.into_body()))
+    }
+
+    /// Like [`Self::send`], with the headers of the request and of the response.
+    pub(crate) fn exchange(
+        &self,
+        method: &str,
+        path: &str,
+        headers: &[(&str, &str)],
+        body: &str,
+    ) -> Option<Response<String>> {
+        let mut request = Request::builder()
             .method(method)
             .uri(format!("{}{path}", self.url));
+        for &(name, value) in headers {
+            request = request.header(name, value);
+        }
         let response = match body {
             "" => self.agent.run(request.body(()).unwrap()),
             _ => self.agent.run(request.body(body).unwrap()),
         };
         let (head, mut body) = response.ok()?.into_parts();
-        Some((head.status.as_u16(), body.read_to_string().ok()?))
+        Some(Response::from_parts(head, body.read_to_string().ok()?))
     }
 
     pub(crate) fn status(&self, method: &str, path: &str, body: &str) -> Option<u16> {

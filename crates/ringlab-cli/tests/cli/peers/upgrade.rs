@@ -1,18 +1,25 @@
-//! A rolling upgrade under load, from the binary that `RINGLAB_RELEASED_BINARY` names.
+//! Upgrades under load, from the binary that `RINGLAB_RELEASED_BINARY` names.
 
-use std::env;
-use std::path::PathBuf;
+mod application;
+mod release;
+mod traffic;
 
+use ringlab_testkit::Node;
+use serde_json::Value;
+
+use self::application::Reading;
+use self::release::Release;
+use self::traffic::Traffic;
 use super::load::Load;
-use super::processes::Processes;
-use crate::support::binary;
+use super::processes::{Processes, Urls};
+use crate::support::{Server, binary};
 
 const WRITES_PER_STEP: u64 = 40;
 
 #[test]
 #[ignore = "needs a released binary; run `cargo xtask upgrades`"]
 fn a_released_cluster_is_upgraded_under_load_and_grows_while_mixed() {
-    let released = PathBuf::from(env::var_os("RINGLAB_RELEASED_BINARY").unwrap());
+    let released = Release::from_environment().program;
     let mut cluster = Processes::start_with(3, &released);
     let mut before = cluster[1].fill(100_000..100_200, "before");
     let load = Load::heavy(&cluster.urls);
@@ -27,6 +34,12 @@ fn a_released_cluster_is_upgraded_under_load_and_grows_while_mixed() {
     // Node 1 leads the changes, so each release leads a join of the other.
     upgrade(&mut cluster, 2);
     cluster.join();
+    // Older peers could not read a touched value.
+    let touch = r#"{"key":"key-100000","ttl":600}"#;
+    assert_eq!(
+        cluster[2].http().status("POST", "/v1/touch", touch),
+        Some(501)
+    );
     upgrade(&mut cluster, 1);
     cluster.program = released;
     cluster.join();
@@ -44,4 +57,108 @@ fn a_released_cluster_is_upgraded_under_load_and_grows_while_mixed() {
     cluster[2].ok(&["put", "session", "x", "--ttl=600"]);
     let status = cluster[4].json(&["status"]);
     assert_eq!(status["warnings"].as_array().unwrap().len(), 0, "{status}");
+}
+
+#[test]
+#[ignore = "needs a released binary; run `cargo xtask upgrades`"]
+fn a_released_process_is_upgraded_under_load() {
+    let (release, urls) = (Release::from_environment(), Urls::default());
+    // Small memtables leave records in both tables and logs.
+    let mut server = release.server(&["--set=memtable-bytes=4096"]);
+    start(&mut server, 1, &urls);
+    let (load, traffic) = (Load::heavy(&urls), Traffic::start(&urls, release.features));
+    load.await_writes(WRITES_PER_STEP);
+    traffic.run_and_check();
+
+    // The second start reads the files that the first has converted or added.
+    for _ in 0..2 {
+        stop_and_replace(&mut server, 1, &urls);
+        start(&mut server, 1, &urls);
+        load.await_writes(WRITES_PER_STEP);
+        traffic.run_and_check();
+    }
+    load.check();
+    traffic.finish(&server);
+    let status = server.json(&["status"]);
+    assert_eq!(status["warnings"].as_array().unwrap().len(), 0, "{status}");
+}
+
+#[test]
+#[ignore = "needs a released binary; run `cargo xtask upgrades`"]
+fn a_released_pair_of_gateways_is_upgraded_under_load() {
+    let (release, urls) = (Release::from_environment(), Urls::default());
+    let valkey = Node::start(&[]);
+    let [mut first, mut second] = [1, 2].map(|id| {
+        let mut gateway = release.server(&["--backend", &valkey.url()]);
+        start(&mut gateway, id, &urls);
+        gateway
+    });
+    let traffic = Traffic::start(&urls, release.features);
+    traffic.run_and_check();
+
+    stop_and_replace(&mut first, 1, &urls);
+    if release.features.has_conditions {
+        start(&mut first, 1, &urls);
+        traffic.run_and_check();
+        assert_reads_touched_values(&second, &first);
+        assert_share_cursors([&first, &second]);
+        stop_and_replace(&mut second, 2, &urls);
+    } else {
+        // Such a release cannot read stamped values, so its gateways are upgraded together.
+        stop_and_replace(&mut second, 2, &urls);
+        start(&mut first, 1, &urls);
+    }
+    start(&mut second, 2, &urls);
+    traffic.run_and_check();
+    traffic.finish(&second);
+}
+
+fn start(server: &mut Server, id: u32, urls: &Urls) {
+    server.restart();
+    urls.lock().unwrap().insert(id, server.url.clone());
+}
+
+/// Stops a server without waiting for its clients, and gives it the current binary.
+fn stop_and_replace(server: &mut Server, id: u32, urls: &Urls) {
+    urls.lock().unwrap().remove(&id);
+    server.stop();
+    server.program = binary();
+}
+
+fn assert_reads_touched_values(old: &Server, new: &Server) {
+    for headers in [
+        &[][..],
+        &[("content-type", "text/plain")],
+        &[("if-match", "*")],
+    ] {
+        let put = old
+            .http()
+            .exchange("PUT", "/v1/keys/session", headers, "ada");
+        assert_eq!(put.unwrap().status(), 204);
+        new.ok(&["touch", "session", "--ttl=86400"]);
+        let reading = Reading::fetch(&old.http(), "session");
+        assert_eq!(reading.value.as_deref(), Some("ada"));
+        assert!(reading.deadline.is_some());
+        assert_eq!(reading, Reading::fetch(&new.http(), "session"));
+    }
+}
+
+/// Takes the pages of one listing from each gateway in turn.
+fn assert_share_cursors(gateways: [&Server; 2]) {
+    let mut unlisted = gateways[0].fill(0..200, "listed");
+    let mut cursor = String::new();
+    for gateway in gateways.iter().cycle() {
+        let path = format!("/v1/keys?prefix=key-&limit=20&cursor={cursor}");
+        let (status, body) = gateway.http().send("GET", &path, "").unwrap();
+        assert_eq!(status, 200, "{body}");
+        let page: Value = body.parse().unwrap();
+        for key in page["keys"].as_array().unwrap() {
+            unlisted.remove(key.as_str().unwrap());
+        }
+        let Some(next) = page["cursor"].as_str() else {
+            break;
+        };
+        next.clone_into(&mut cursor);
+    }
+    assert!(unlisted.is_empty(), "{unlisted:?}");
 }
