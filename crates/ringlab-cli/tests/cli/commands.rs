@@ -225,6 +225,28 @@ fn saved_settings_load_together_or_not_at_all() {
 }
 
 #[test]
+fn the_saved_settings_of_each_release_load() {
+    for release in ["f2e16b7a", "0.3.0"] {
+        let path = format!("../ringlab-server/tests/fixtures/{release}/settings.json");
+        let (server, saved) = (Server::start(&[]), std::fs::read(path).unwrap());
+        let output = server.run(&["settings", "--load=-"], &saved);
+        assert!(output.status.success(), "{output:?}");
+        let listing = server.json(&["settings"]);
+        for (name, value) in [
+            ("siblings-max", "20"),
+            ("sibling-bytes-max", "3 MiB"),
+            ("memtable-bytes", "1 KiB"),
+        ] {
+            let mut rows = listing["settings"].as_array().unwrap().iter();
+            assert_eq!(
+                rows.find(|row| row["name"] == name).unwrap()["value"],
+                value
+            );
+        }
+    }
+}
+
+#[test]
 fn membership_and_settings_survive_a_restart() {
     let mut server = Server::start(&[]);
     let expected = server.fill(0..100, "value");

@@ -7,6 +7,7 @@ mod load;
 mod chaos;
 mod copies;
 mod formation;
+mod formats;
 mod health;
 mod restarts;
 mod remedies;

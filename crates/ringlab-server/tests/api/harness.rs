@@ -230,7 +230,13 @@ impl TestServer {
     /// Follows a listing to its end, and returns the keys as they came.
     #[track_caller]
     pub(crate) fn list_in_order(&self, query: &str, limit: usize) -> Vec<String> {
-        let (mut keys, mut cursor) = (Vec::new(), Some(String::new()));
+        self.list_from("", query, limit)
+    }
+
+    /// Like [`Self::list_in_order`], starting at a cursor.
+    #[track_caller]
+    pub(crate) fn list_from(&self, cursor: &str, query: &str, limit: usize) -> Vec<String> {
+        let (mut keys, mut cursor) = (Vec::new(), Some(cursor.to_owned()));
         while let Some(at) = cursor {
             let target = format!("GET /v1/keys?{query}&limit={limit}&cursor={at}");
             let page = self.call(&target).assert(200).json();

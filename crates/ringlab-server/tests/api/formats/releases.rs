@@ -1,5 +1,7 @@
 //! Opens what the `ringlab` binary of each release wrote. `tests/fixtures/record.sh` shows how.
 
+mod level_3;
+
 use std::collections::BTreeMap;
 use std::fs;
 use std::net::SocketAddr;
@@ -15,9 +17,9 @@ use crate::harness::{TestServer, read_files, replace_files};
 /// Each key's sorted siblings, as content types and bytes.
 type Contents = BTreeMap<String, Vec<(String, Vec<u8>)>>;
 
-const RELEASES: [&str; 2] = ["b63fe00", "83ff498e"];
+const RELEASES: [&str; 4] = ["b63fe00", "83ff498e", "f2e16b7a", "0.3.0"];
 /// Those that have deadlines, ETags and the settings of protocol level 2.
-const LEVEL_2_RELEASES: [&str; 1] = ["83ff498e"];
+const LEVEL_2_RELEASES: [&str; 3] = ["83ff498e", "f2e16b7a", "0.3.0"];
 /// The deadline of `note` in those releases.
 const IN_2200: u64 = 7_258_118_400_000;
 
@@ -89,7 +91,7 @@ fn assert_replica_is_whole(server: &TestServer) {
         assert_eq!(siblings(server, &format!("{key}?r=1")), expected, "{key}");
     }
     server.get("deleted?r=1").assert(404);
-    // Their files hold no index. The only key that is not ASCII comes last.
+    // The only key that is not ASCII comes last.
     let mut keys: Vec<_> = store().into_keys().collect();
     keys.rotate_left(1);
     assert_eq!(server.list_in_order("r=1&ordered", 7), keys);
