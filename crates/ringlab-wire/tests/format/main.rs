@@ -19,6 +19,12 @@ const CONVERSATION_1: &[u8] = include_bytes!("../fixtures/v1-conversation.bin");
 /// Frames of each kind that 83ff498e processes exchanged at level 2.
 const CONVERSATION_2: &[u8] = include_bytes!("../fixtures/v2-conversation.bin");
 
+/// Packets of each kind that f2e16b7a processes exchanged at level 3.
+const CONVERSATION_3: &[u8] = include_bytes!("../fixtures/v3-conversation.bin");
+
+/// A report with the details that 0.3.0 added to level 3.
+const REPORT_0_3_0: &[u8] = include_bytes!("../fixtures/0.3.0-report.bin");
+
 fn encode(frame: &Frame) -> Vec<u8> {
     let mut bytes = Vec::new();
     frame.encode(&mut bytes).unwrap();
@@ -98,6 +104,49 @@ fn a_recorded_conversation_is_understood_and_could_be_repeated_at_level_2() {
         let has_parts = |text: &String| parts.iter().all(|part| text.contains(part));
         assert!(decoded.iter().any(has_parts), "{parts:?}");
     }
+}
+
+#[test]
+fn a_recorded_conversation_is_understood_and_could_be_repeated_at_level_3() {
+    let (mut rest, mut decoded) = (CONVERSATION_3, Vec::new());
+    while let Some((packet, length)) = Packet::decode(rest).unwrap() {
+        let text = format!("{packet:?}");
+        // These two carry JSON, which may gain fields.
+        if !text.contains("Details {") && !text.contains("Discovery(") {
+            assert_eq!(encode_for(Level::V3, packet).unwrap(), rest[..length]);
+        }
+        decoded.push(text);
+        rest = &rest[length..];
+    }
+    assert!(rest.is_empty());
+    for parts in [
+        ["Call(", ", Report(Some("],
+        ["Reply(", r#"release: Some("0.2.0")"#],
+        ["Reply(", "lost_before_seconds: Some("],
+        ["Call(", "Index(IndexRequest {"],
+        ["Index(Some(", "cart"],
+        ["Call(", "Writes(Some("],
+        ["Reply(", "Writes(Some([Token("],
+        ["(LossLog {", "open: [Report {"],
+        ["AntiEntropy(", "FetchIfDifferent {"],
+    ] {
+        let has_parts = |text: &String| parts.iter().all(|part| text.contains(part));
+        assert!(decoded.iter().any(has_parts), "{parts:?}");
+    }
+}
+
+#[test]
+fn a_report_names_unreadable_files_and_counts_those_set_aside() {
+    let Some((Packet::Reply(_, reply), _)) = Packet::decode(REPORT_0_3_0).unwrap() else {
+        panic!("the fixture is not a reply");
+    };
+    let Reply::Report(_, _, details) = *reply else {
+        panic!("the fixture is not a report");
+    };
+    let (cause, ranges) = details.read_failure.unwrap();
+    assert_eq!(cause, "cannot read 000000000001.table");
+    assert!(ranges.complement().is_empty());
+    assert_eq!(details.set_aside_files, 2);
 }
 
 #[test]
