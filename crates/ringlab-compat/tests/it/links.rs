@@ -9,7 +9,7 @@ use ringlab::time::Instant;
 use ringlab_sim::dataset::loading::Loader;
 use ringlab_sim::engine::protocol::{ClusterSpec, Condition, KeySource};
 use ringlab_sim::lab::Lab;
-use ringlab_sim::lab::protocol::{Action, Link, Operation, Skew, Watch, Workload};
+use ringlab_sim::lab::protocol::{Action, Link, Operation, OperationKind, Skew, Watch, Workload};
 
 #[test]
 fn v1_and_v2_links_open_as_the_same_cluster_without_traffic() {
@@ -109,6 +109,26 @@ fn v6_link_replays_a_counter_a_range_and_a_watch() {
     let mut lab = Lab::open(link, Arc::new(KeyspaceBuilder::new(0).finish())).unwrap();
     let report = lab.frame(&Watch::default()).test.unwrap();
     assert_eq!(report.failure.unwrap().message, "the counter is gone");
+}
+
+#[test]
+fn v7_link_and_file_replay_a_touch() {
+    for link in [
+        Link::from_fragment(include_str!("../../fixtures/0.3.0/link.txt").trim_end()),
+        Link::from_file(include_str!("../../fixtures/0.3.0/run.ringlab")),
+    ] {
+        let link = link.unwrap();
+        assert!(link.to_fragment().unwrap().starts_with("v7."));
+        let operations = first_operations(&link);
+        let (put, touch) = (&operations[0], &operations[1]);
+        assert_eq!((put.op, put.ttl), (OperationKind::Put, Some(2)));
+        assert_eq!((touch.op, touch.ttl), (OperationKind::Touch, Some(60)));
+
+        // The get comes after the put's own deadline.
+        let mut lab = Lab::open(link, Arc::new(KeyspaceBuilder::new(0).finish())).unwrap();
+        let report = lab.frame(&Watch::default()).test.unwrap();
+        assert_eq!(report.operations[2].found[0].0, "ada");
+    }
 }
 
 /// Returns the first operation of each call.
