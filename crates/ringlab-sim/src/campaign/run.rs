@@ -487,6 +487,7 @@ impl<'a> Run<'a> {
             }
             Observed::Crashed(node) => {
                 self.failed.remove(node);
+                self.note_crash_after_backup(*node);
             }
             Observed::Wiped(node) => {
                 self.damaged.insert(*node);

@@ -20,6 +20,40 @@ pub(super) struct HintsStored {
     sent: BTreeMap<(NodeId, NodeId, HintId), Sent>,
     /// For each holder and receiver, the time of the latest send and the number of hints sent then.
     rounds: BTreeMap<(NodeId, NodeId), (Instant, u64)>,
+    /// Confirmations by nodes whose records do not cover the hint. A truncated context omits superseded
+    /// writes, so the oracle decides, once it has observed all the writes of that instant.
+    doubtful: Vec<Confirmation>,
+}
+
+/// A confirmed hint, and the receiver's record at that time.
+struct Confirmation {
+    at: Instant,
+    receiver: NodeId,
+    key: Key,
+    hinted: Siblings,
+    stored: Siblings,
+}
+
+impl Confirmation {
+    fn check(self, context: &CheckContext<'_>, violations: &mut Violations) {
+        let Self {
+            at,
+            receiver,
+            key,
+            hinted,
+            stored,
+        } = self;
+        let lacks = |history: &KeyHistory| {
+            !history
+                .unseen(&history.covered_by(&hinted), &stored)
+                .is_empty()
+        };
+        if context.oracle.history(&key).is_some_and(lacks) {
+            let message =
+                format!("{receiver:?} confirmed a hint for {key:?} but stores {stored:?}");
+            violations.report(Check::HintsAreStored, at, message);
+        }
+    }
 }
 
 /// A hint's key and siblings, and its intended replica if that is not the receiver.
@@ -32,6 +66,12 @@ impl Invariant for HintsStored {
         context: &CheckContext<'_>,
         violations: &mut Violations,
     ) {
+        for confirmation in self
+            .doubtful
+            .extract_if(.., |found| found.at < context.now())
+        {
+            confirmation.check(context, violations);
+        }
         let Observed::Sent(from, to, message) = observation else {
             return;
         };
@@ -61,25 +101,16 @@ impl Invariant for HintsStored {
                 let Some(stored) = node.cell(key).filter(|_| node.is_storage_healthy()) else {
                     return;
                 };
-                // Compare through the oracle, since a truncated context omits superseded writes.
-                let lacks = |history: &KeyHistory| {
-                    !history
-                        .unseen(&history.covered_by(siblings), &stored)
-                        .is_empty()
-                };
-                // The node may already hold a later write that the oracle has yet to observe.
-                let is_covered = siblings
-                    .versions()
-                    .iter()
-                    .all(|version| stored.knows(version.dot));
+                let mut versions = siblings.versions().iter();
                 // A successor stores the record as a hint, which is not visible here.
-                let is_stored = replica.is_some()
-                    || is_covered
-                    || !context.oracle.history(key).is_some_and(lacks);
-                if !is_stored {
-                    let message =
-                        format!("{receiver:?} confirmed a hint for {key:?} but stores {stored:?}");
-                    violations.report(Check::HintsAreStored, context.now(), message);
+                if replica.is_none() && !versions.all(|version| stored.knows(version.dot)) {
+                    self.doubtful.push(Confirmation {
+                        at: context.now(),
+                        receiver: *receiver,
+                        key: key.clone(),
+                        hinted: siblings.clone(),
+                        stored,
+                    });
                 }
             }
             _ => {}
@@ -87,6 +118,9 @@ impl Invariant for HintsStored {
     }
 
     fn finish(&mut self, context: &CheckContext<'_>, violations: &mut Violations) {
+        for confirmation in self.doubtful.drain(..) {
+            confirmation.check(context, violations);
+        }
         for node in context.cluster.nodes().filter(|node| node.hints() > 0) {
             let message = format!("{:?} still keeps {} hints", node.id(), node.hints());
             violations.report(Check::HintsEnd, context.now(), message);

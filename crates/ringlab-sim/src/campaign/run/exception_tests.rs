@@ -151,6 +151,16 @@ fn catches_an_empty_node_that_repeats_a_change_whose_outcome_it_received() {
     assert!(mentions(&verdict, "regressed"), "{:?}", verdict.violations);
 }
 
+/// The copy lacks only a write from just before a crash, of which no witness has heard.
+#[test]
+fn catches_the_loss_if_a_node_is_not_told_of_a_restore_that_no_peer_can_notice() {
+    let keep: Keep = "26,29,31,39,61".parse().unwrap();
+    let mut trial = Trial::from_seed(1_228_052_369);
+    assert_eq!(trial.run(&keep).violations, []);
+    trial.has_unsafe_restores = true;
+    assert!(mentions(&trial.run(&keep), "no loss was reported"));
+}
+
 #[test]
 fn catches_a_restored_node_that_lags_after_it_has_caught_up() {
     let verdict = run_with(&restores_then_changes(), NodeLeftBehind);

@@ -17,6 +17,8 @@ const UNNOTICED_AGE_MAX: Duration = Duration::from_millis(500);
 pub(super) struct Backup {
     taken: Instant,
     disk: SimulatedDisk,
+    /// Whether the node crashed so soon afterwards that peers may never hear of its last writes.
+    precedes_crash: bool,
 }
 
 impl Run<'_> {
@@ -32,7 +34,20 @@ impl Run<'_> {
             && let Some(disk) = self.cluster.disk(node)
         {
             let (taken, disk) = (self.cluster.now(), disk.borrow().clone());
-            self.backups.insert(node, Backup { taken, disk });
+            self.backups.insert(
+                node,
+                Backup {
+                    taken,
+                    disk,
+                    precedes_crash: false,
+                },
+            );
+        }
+    }
+
+    pub(super) fn note_crash_after_backup(&mut self, node: NodeId) {
+        if let Some(backup) = self.backups.get_mut(&node) {
+            backup.precedes_crash |= self.cluster.now().since(backup.taken) < UNNOTICED_AGE_MAX;
         }
     }
 
@@ -44,11 +59,12 @@ impl Run<'_> {
         downtime: Duration,
     ) {
         let position = index as usize % self.backups.len().max(1);
-        let Some((node, Backup { taken, disk })) = self.backups.iter().nth(position) else {
+        let Some((node, backup)) = self.backups.iter().nth(position) else {
             return;
         };
-        let (node, copy) = (*node, Box::new(disk.clone()));
-        let age = self.cluster.now().since(*taken);
+        let (node, copy) = (*node, Box::new(backup.disk.clone()));
+        let age = self.cluster.now().since(backup.taken);
+        let has_later_checkpoint = age >= UNNOTICED_AGE_MAX && !backup.precedes_crash;
         let is_unsafe = self.trial.has_unsafe_restores;
         let is_upgraded = self.cluster.is_upgraded();
         let may_resurrect = age >= self.trial.setup.settings.tombstone_grace && !is_upgraded;
@@ -59,7 +75,7 @@ impl Run<'_> {
         // starts.
         let has_witnesses =
             self.ongoing.is_empty() && self.damaged.iter().all(|&other| other == node);
-        let is_noticed = is_upgraded && age >= UNNOTICED_AGE_MAX && has_witnesses;
+        let is_noticed = is_upgraded && has_later_checkpoint && has_witnesses;
         let is_flagged = is_flagged || !(is_noticed || is_unsafe);
         self.cluster.restore(node, &copy, is_flagged);
         let downtime = if is_flagged || is_unsafe {

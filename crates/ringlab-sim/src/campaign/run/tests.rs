@@ -269,6 +269,15 @@ fn restored_source_declines_a_write_that_skips_the_new_owners() {
     assert_eq!(Trial::from_seed(991_011_569).run(&Keep::All).violations, []);
 }
 
+/// In one step, a node confirms a hint and supersedes it with a write whose context is truncated.
+#[test]
+fn a_hint_that_is_superseded_at_once_counts_as_stored() {
+    assert_eq!(
+        Trial::from_seed(1_228_002_995).run(&Keep::All).violations,
+        []
+    );
+}
+
 /// In the first a joiner is gone before its aborted change ends. In the second, files that were set
 /// aside fill a disk.
 #[test]
