@@ -230,6 +230,7 @@ impl Driver {
     fn publish(&mut self, is_synced: bool) {
         let unix_millis = self.node.expiry_clock(self.now());
         self.reporter.set_expiry_clock(unix_millis);
+        self.reporter.note_progress(&self.node, self.syncing_since);
         self.reporter.publish(&self.node, is_synced);
     }
 

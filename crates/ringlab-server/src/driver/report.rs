@@ -16,7 +16,8 @@ use tokio::sync::watch;
 
 use super::Node;
 
-/// How long a turn may take before the node counts as down.
+/// A node counts as down once a turn or a sync has outlasted the request deadline, within these bounds.
+const STALL_MIN: Duration = Duration::from_secs(5);
 const STALL_MAX: Duration = Duration::from_secs(30);
 /// The time between measurements of a node's files, which list its directory.
 const MEASUREMENT_INTERVAL: Duration = Duration::from_millis(500);
@@ -56,6 +57,8 @@ pub(crate) struct Report {
     /// The time by which values expire, as of `published`. Only a local node has it.
     expiry_clock: Option<u64>,
     published: Instant,
+    /// When the node counts as down, unless a later report arrives.
+    stalls_at: Instant,
 }
 
 /// Builds a node's report, and logs its notable events.
@@ -91,11 +94,12 @@ impl Report {
             largest_record_bytes: 0,
             expiry_clock: None,
             published: Instant::now(),
+            stalls_at: Instant::now() + STALL_MAX,
         }
     }
 
     pub(crate) fn is_running(&self) -> bool {
-        self.failure.is_none() && self.published.elapsed() < STALL_MAX
+        self.failure.is_none() && Instant::now() < self.stalls_at
     }
 
     /// Returns the time by which a local node expires values, in milliseconds since the Unix epoch.
@@ -233,6 +237,12 @@ impl Reporter {
 
     pub(super) fn set_expiry_clock(&mut self, unix_millis: u64) {
         self.draft.expiry_clock = Some(unix_millis);
+    }
+
+    /// Records that the node is running, and since when it has been waiting for a sync, if it is.
+    pub(super) fn note_progress(&mut self, node: &Node, syncing_since: Option<Instant>) {
+        let limit = node.settings().request_deadline.clamp(STALL_MIN, STALL_MAX);
+        self.draft.stalls_at = syncing_since.unwrap_or_else(Instant::now) + limit;
     }
 
     pub(super) fn publish(&mut self, node: &Node, is_synced: bool) {

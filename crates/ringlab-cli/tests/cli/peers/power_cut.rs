@@ -1,4 +1,4 @@
-//! Cuts the power of three nodes at once, by shutting their file system down without a flush.
+//! Faults of a whole file system: power cuts, made by shutting it down without a flush, and hangs.
 
 use std::path::PathBuf;
 use std::process::Command;
@@ -10,7 +10,7 @@ use tempfile::TempDir;
 
 use super::load::Load;
 use super::processes::Processes;
-use crate::support::{Contents, files};
+use crate::support::{Contents, Server, files, wait_until};
 
 const CUTS: u32 = 6;
 const IMAGE_BYTES: u64 = 512 << 20;
@@ -94,4 +94,25 @@ fn no_acknowledged_write_is_lost_when_all_nodes_lose_power() {
     let mut corrupt = files(&disk.path(""));
     corrupt.retain(|path| path.extension() == Some("corrupt".as_ref()));
     assert_eq!(corrupt, [] as [PathBuf; 0]);
+}
+
+#[test]
+#[ignore = "needs root; run `cargo xtask power-cuts`"]
+fn a_server_whose_disk_hangs_is_not_ready() {
+    let disk = LoopDisk::new();
+    let server = Server::start(&[&format!("--data={}", disk.path("data").display())]);
+    server.ok(&["settings", "request-deadline=1s"]);
+    let http = server.http();
+    assert!(disk.run("mountpoint -q mount && fsfreeze --freeze mount"));
+    // Each put stops the node that coordinates it. Nothing may panic before the thaw, because a
+    // process that waits for a frozen disk cannot be killed.
+    let puts: Vec<_> = (0..3)
+        .map(|_| http.status("PUT", "/v1/keys/key", "value"))
+        .collect();
+    let readiness = http.status("GET", "/readyz", "");
+    assert!(disk.run("fsfreeze --unfreeze mount"));
+    assert_eq!(readiness, Some(503), "after {puts:?}");
+    wait_until("the server is ready again", || {
+        http.status("GET", "/readyz", "") == Some(200)
+    });
 }
