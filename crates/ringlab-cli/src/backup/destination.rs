@@ -1,7 +1,7 @@
 //! Where a backup goes: to stdout, or to a file that is replaced only by a finished one.
 
 use std::fs::{self, File, Permissions};
-use std::io::{self, ErrorKind, IsTerminal, Seek, Write};
+use std::io::{self, BufRead, BufReader, ErrorKind, IsTerminal, Read, Seek, Write};
 use std::os::fd::AsRawFd;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{self, Path, PathBuf};
@@ -65,10 +65,10 @@ fn save(path: &Path, export: impl FnOnce(&mut File) -> Result<Exported>) -> Resu
     file.set_permissions(Permissions::from_mode(0o600)).ok();
     let mut exported = export(&mut file)?;
     file.sync_all()?;
-    let length = file.metadata()?.len();
     let named = give_name(file, directory)?;
     // Repeating an export that found nothing must not pile up copies.
-    let is_other = |old: fs::Metadata| ![0, length].contains(&old.len());
+    let is_other =
+        |old: fs::Metadata| old.len() > 0 && !have_same_records(&path, &named).unwrap_or(false);
     if !exported.supersedes && path.metadata().is_ok_and(is_other) {
         let kept = set_aside(&path)?.display().to_string();
         let warning =
@@ -79,6 +79,22 @@ fn save(path: &Path, export: impl FnOnce(&mut File) -> Result<Exported>) -> Resu
     named.persist(&path)?;
     File::open(directory)?.sync_all()?;
     Ok(exported)
+}
+
+/// Returns whether two backups are equal after their first lines, which describe the export itself.
+fn have_same_records(one: &Path, other: &Path) -> io::Result<bool> {
+    let records = |path| {
+        let mut reader = BufReader::new(File::open(path)?);
+        reader.skip_until(b'\n')?;
+        io::Result::Ok(reader.bytes())
+    };
+    let mut other = records(other)?;
+    for byte in records(one)? {
+        if Some(byte?) != other.next().transpose()? {
+            return Ok(false);
+        }
+    }
+    Ok(other.next().is_none())
 }
 
 /// Renames a file to a name that is not taken, and returns that.

@@ -94,8 +94,11 @@ impl Export {
     }
 }
 
+/// A new name without an extension is more likely a mistyped directory.
 fn names_file(path: &Path) -> bool {
-    !path.is_dir() && !path.as_os_str().as_encoded_bytes().ends_with(b"/")
+    (path == Path::new("-") || path.exists() || path.extension().is_some())
+        && !path.is_dir()
+        && !path.as_os_str().as_encoded_bytes().ends_with(b"/")
 }
 
 /// Keeps a backup from replacing, or adding to, what it is made from.

@@ -58,7 +58,9 @@ fn it_matches_the_servers_export_and_changes_nothing() {
     // With N=3 and W=2, any three of the four nodes have every write, and two do not.
     let nodes = [1, 2, 3].map(|id| format!("ringlab-data/node-{id}"));
     let [one, two, three] = nodes.each_ref().map(String::as_str);
-    server.ok(&["export", "--data", one, two, three, "whole"]);
+    server.fails(&["export", "--data", one, two, "mistyped"], 1, "mistyped");
+    server.ok(&["export", "--data", one, two, three, "whole.ndjson"]);
+    server.shell("mv whole.ndjson whole");
     let whole = fs::read_to_string(server.path("whole")).unwrap();
     assert_eq!(records(&whole), records(&online));
     let summary = server.json(&["export", "whole", "--data", one, one]);
@@ -192,4 +194,26 @@ fn salvage_reads_every_block_and_log_record_that_verifies() {
         fs::write(node.join(name), "damaged").unwrap();
     }
     assert_eq!(export(&server, &salvage).1, expected);
+}
+
+#[test]
+fn an_incomplete_export_keeps_another_backup_of_the_same_length() {
+    let mut server = Server::start(&["--set=w=3"]);
+    server.ok(&["put", "key", "one"]);
+    server.ok(&["settings", "w=2"]);
+    server.stop();
+    let export = ["export", "backup", "--data=ringlab-data/node-1"];
+    server.ok(&export);
+    server.ok(&export);
+    assert!(!server.path("backup.aside").exists());
+
+    let backup = fs::read_to_string(server.path("backup")).unwrap();
+    let other = backup.replace("\"key\":\"key\"", "\"key\":\"old\"");
+    assert_ne!(other, backup);
+    fs::write(server.path("backup"), &other).unwrap();
+    server.ok(&export);
+    assert_eq!(
+        fs::read_to_string(server.path("backup.aside")).unwrap(),
+        other
+    );
 }
