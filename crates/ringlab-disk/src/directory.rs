@@ -48,7 +48,7 @@ pub struct Directory {
     /// Declared before the lock, so that it is dropped first.
     task_thread: OnceCell<TaskThread>,
     /// Holds the directory lock. Closing the file releases it. The task thread's copy has none.
-    _lock: Option<File>,
+    lock: RefCell<Option<File>>,
 }
 
 #[derive(Debug)]
@@ -123,7 +123,7 @@ impl Directory {
         })?;
         let mut directory = Self::unlocked(path.clone());
         directory.handle = open_directory(&path).map_err(lock_error)?;
-        directory._lock = Some(lock);
+        directory.lock.replace(Some(lock));
         // A killed process may have left a rename unsynced, and recovery deletes files based on it.
         directory.sync_names(LOCK_FILE, Ok(()))?;
         Ok(directory)
@@ -137,7 +137,7 @@ impl Directory {
             sync_thread: OnceCell::new(),
             syncing: None,
             task_thread: OnceCell::new(),
-            _lock: None,
+            lock: RefCell::default(),
         }
     }
 

@@ -77,6 +77,8 @@ struct State {
     nodes: BTreeMap<NodeId, NodeHandle>,
     /// The latest layout that any node had reported at the last call to [`Cluster::view`].
     layout: Layout,
+    /// The result of [`DataDir::retired_with_set_aside_files`], so that a status needs no disk.
+    retired_with_set_aside_files: Vec<PathBuf>,
 }
 
 impl Cluster {
@@ -104,14 +106,25 @@ impl Cluster {
                     "restore them, or import a backup into a new directory; `ringlab export --data` \
                      makes one from what is left"
                 };
-                let problem = format!("no node can start ({cause}); {remedy}");
+                let first_remedy = match failure {
+                    Some(_) => {
+                        "after an I/O or permission error, fix its cause, for example with `chown -R`, \
+                         and start again; only if the files are damaged, "
+                    }
+                    None => "",
+                };
+                let problem = format!("no node can start ({cause}); {first_remedy}{remedy}");
                 return Err(Error::data(&config.data, problem));
             }
         };
         Ok(Self {
             id: data_dir.cluster(),
             path: config.data.clone(),
-            state: RwLock::new(State { nodes, layout }),
+            state: RwLock::new(State {
+                nodes,
+                layout,
+                retired_with_set_aside_files: data_dir.retired_with_set_aside_files(),
+            }),
             data_dir: Arc::new(Mutex::new(data_dir)),
             transport,
             write_order: peers.is_none().then(WriteOrder::default),

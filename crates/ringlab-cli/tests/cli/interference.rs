@@ -32,6 +32,51 @@ fn logs_that_are_deleted_or_truncated_on_every_node_lose_nothing() {
     }
 }
 
+/// Deletes the files that an idle node does not write to, as a cleanup by age would.
+const DELETE_OLD_FILES: &str = "for node in ringlab-data/node-*; do \
+    (cd $node && rm .lock identity manifest watermarks *.table *.wal); done";
+
+#[test]
+fn a_cleanup_that_also_deletes_the_lock_files_loses_nothing() {
+    let mut server = Server::start(&[]);
+    let mut expected = server.fill(0..50, "before");
+    server.ok(&["compact"]);
+    server.shell(DELETE_OLD_FILES);
+    // A node checks its files before it carries out a command.
+    server.ok(&["repair"]);
+    expected.extend(server.fill(50..60, "after"));
+    server.restart();
+    assert_eq!(server.contents(), expected);
+}
+
+#[test]
+fn a_cleanup_of_a_stopped_store_is_not_taken_for_an_empty_store() {
+    let mut server = Server::start(&[]);
+    server.fill(0..50, "value");
+    server.ok(&["compact"]);
+    server.stop();
+    server.shell(DELETE_OLD_FILES);
+    server.spawn();
+    server.read_url();
+    let http = server.http();
+    wait_until("the status reports the loss", || {
+        assert_eq!(http.status("GET", "/v1/keys/key-0", ""), Some(503));
+        String::from_utf8_lossy(&server.run(&["status"], b"").stdout).contains("accept-loss")
+    });
+}
+
+#[test]
+fn the_status_names_files_that_were_set_aside_until_they_are_deleted() {
+    let server = Server::start(&["--nodes=4"]);
+    let warns = |text| server.ok(&["status", "--json"]).contains(text);
+    server.shell("echo data > ringlab-data/node-4/000000000900.table.corrupt");
+    wait_until("the warning", || warns("node 4 has set files aside"));
+    server.ok(&["node", "remove", "4"]);
+    wait_until("the warning follows the files", || warns("removed/node-4"));
+    server.shell("rm ringlab-data/removed/node-4/*.corrupt");
+    wait_until("the warning ends", || !warns("set files aside"));
+}
+
 #[test]
 fn a_stalled_reader_of_stderr_stops_nothing() {
     let mut server = Server::new(&[]);

@@ -4,7 +4,10 @@
 use std::fs::{self, File};
 use std::io::{self, ErrorKind};
 use std::os::unix::fs::MetadataExt;
+use std::path::Path;
 use std::sync::Arc;
+use std::thread;
+use std::time::Duration;
 
 use super::{Directory, LOCK_FILE, OpenFile, private_file, read_at, write_at};
 
@@ -13,6 +16,8 @@ const LOG_SUFFIXES: [&str; 3] = [".wal", ".log", ".journal"];
 const ESSENTIAL_SUFFIXES: [&str; 4] = [".table", "manifest", "node", "identity"];
 const TEMPORARY_FILE: &str = "restored.new";
 const COPY_BYTES: u64 = 1 << 20;
+/// How long a delete of the whole directory gets to finish. New files would make it fail.
+const RECURSIVE_DELETE_TIME: Duration = Duration::from_millis(100);
 
 /// What has happened to an open file.
 #[derive(Debug)]
@@ -30,7 +35,7 @@ impl Directory {
     /// Durably writes back the open files that were deleted, and returns them and the truncated logs,
     /// by name. Does nothing if the whole directory was deleted, moved or replaced. O(open files).
     pub fn restore_files(&self) -> Vec<(String, Tampering)> {
-        if !self.is_in_place() {
+        if !self.keep_locked() {
             return Vec::new();
         }
         let mut found = Vec::new();
@@ -52,13 +57,26 @@ impl Directory {
         found
     }
 
-    /// Returns whether the path still leads to the directory that was locked. A recursive delete
-    /// removes the lock file too.
-    fn is_in_place(&self) -> bool {
-        let held = self._lock.as_ref().and_then(|lock| lock.metadata().ok());
-        let found = self.path.join(LOCK_FILE).metadata().ok();
-        held.zip(found)
-            .is_some_and(|(held, found)| (held.dev(), held.ino()) == (found.dev(), found.ino()))
+    /// Returns whether the path still leads to the directory that was locked. Locks it again if only
+    /// the lock file is gone, which a cleanup job takes for the oldest file of all.
+    fn keep_locked(&self) -> bool {
+        let path = self.path.join(LOCK_FILE);
+        if is_at(self.lock.borrow().as_ref(), &path) {
+            return true;
+        }
+        let is_unlocked = || is_at(self.handle.as_ref(), &self.path) && !path.exists();
+        if !is_unlocked() {
+            return false;
+        }
+        thread::sleep(RECURSIVE_DELETE_TIME);
+        if is_unlocked()
+            && let Ok(lock) = private_file().create_new(true).open(&path)
+            && lock.try_lock().is_ok()
+        {
+            self.lock.replace(Some(lock));
+            return true;
+        }
+        false
     }
 
     fn write_back(&self, name: &str, open: &mut OpenFile) -> io::Result<()> {
@@ -73,6 +91,13 @@ impl Directory {
         (open.file, open.preallocated) = (Arc::new(file), 0);
         self.handle.iter().try_for_each(File::sync_all)
     }
+}
+
+/// Returns whether `path` leads to the open `file`.
+fn is_at(file: Option<&File>, path: &Path) -> bool {
+    let held = file.and_then(|file| file.metadata().ok());
+    held.zip(path.metadata().ok())
+        .is_some_and(|(held, found)| (held.dev(), held.ino()) == (found.dev(), found.ino()))
 }
 
 /// An append after a truncation restores the length, but leaves zeros where a checksum began the log.

@@ -319,6 +319,24 @@ impl DataDir {
         })
     }
 
+    /// Returns the directories of former nodes in which files had been set aside.
+    pub(super) fn retired_with_set_aside_files(&self) -> Vec<PathBuf> {
+        let list = |path: &Path| fs::read_dir(path).into_iter().flatten().flatten();
+        let is_set_aside = |file: fs::DirEntry| {
+            let has_suffix = file
+                .path()
+                .extension()
+                .is_some_and(|suffix| suffix == "corrupt" || suffix == "aside");
+            has_suffix && file.metadata().is_ok_and(|file| file.len() > 0)
+        };
+        let retired = list(&self.path.join(REMOVED)).map(|node| node.path());
+        let mut found: Vec<_> = retired
+            .filter(|node| list(node).any(is_set_aside))
+            .collect();
+        found.sort();
+        found
+    }
+
     fn stamp(&self, id: NodeId) -> u64 {
         self.manifest.stamps.get(&id.0).copied().unwrap_or(0)
     }

@@ -77,7 +77,7 @@ impl NodeDir {
     ) -> Result<Node, Error> {
         let mut options = self.options();
         options.peers = peers;
-        options.stale = is_stale;
+        options.stale = is_stale || self.has_lost_store();
         Node::recover(&options, settings::DEFAULT, self.resources(cache_bytes)?)
             .map_err(|error| Error::data(&self.path, error))
     }
@@ -102,6 +102,13 @@ impl NodeDir {
 
     pub(super) fn set_stamp(&self, stamp: u64) -> Result<(), Error> {
         replace_file(&self.path, STAMP_FILE, &format!("{stamp}\n"))
+    }
+
+    /// Returns whether a node has run here, but the files that mark an existing store are gone. It
+    /// would otherwise start as a new store, and answer that no key exists.
+    fn has_lost_store(&self) -> bool {
+        let is_missing = |name| matches!(self.path.join(name).try_exists(), Ok(false));
+        self.stamp() > Some(0) && ["identity", "manifest"].into_iter().all(is_missing)
     }
 
     fn options(&self) -> StartOptions {

@@ -205,12 +205,14 @@ impl Cluster {
             data_dir.record_network(network)?;
         } else if is_current && view.is_settled() {
             for (&id, report) in &view.reports {
-                let is_delivering = report.is_running() && report.hints > 0;
+                let is_delivering = report.failure.is_none() && report.hints > 0;
                 if !members.contains_key(&id) && !is_delivering {
                     self.retire(id, data_dir)?;
                 }
             }
         }
+        let retired = data_dir.retired_with_set_aside_files();
+        self.state_mut().retired_with_set_aside_files = retired;
         Ok(())
     }
 

@@ -1,5 +1,6 @@
 //! Problems that keep no member from serving, but need an operator.
 
+use std::fmt::Display;
 use std::time::{Duration, UNIX_EPOCH};
 
 use ringlab::ring::NodeId;
@@ -36,17 +37,22 @@ impl Cluster {
     fn set_aside_warnings(&self, view: &View) -> Vec<String> {
         let reports = view.reports.iter();
         let keepers = reports.filter(|(_, report)| report.extended.set_aside_files > 0);
-        let warning = |id: NodeId| {
-            format!(
-                "node {} has set files aside in {}, as *.corrupt or *.aside; they may hold the last \
-                 copy of some writes, which `ringlab export --data DIR --salvage` reads, so delete \
-                 them only once you know that nothing is missing",
-                id.0,
-                self.directory(id)
-            )
-        };
-        keepers.map(|(&id, _)| warning(id)).collect()
+        let current = keepers
+            .map(|(&id, _)| set_aside_warning(&format!("node {}", id.0), self.directory(id)));
+        let retired = self.state().retired_with_set_aside_files.clone();
+        let former = retired
+            .iter()
+            .map(|path| set_aside_warning("a former node", path.display()));
+        current.chain(former).collect()
     }
+}
+
+fn set_aside_warning(node: &str, directory: impl Display) -> String {
+    format!(
+        "{node} has set files aside in {directory}, as *.corrupt or *.aside; they may hold the last \
+         copy of some writes, which `ringlab export --data DIR --salvage` reads, so delete them only \
+         once you know that nothing is missing"
+    )
 }
 
 fn founding_warning(NodeId(id): NodeId, address: &str) -> String {
