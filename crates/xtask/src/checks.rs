@@ -1,10 +1,10 @@
 //! What each of the test [steps](crate::steps) does.
 
 use std::process::Command;
-use std::thread;
 
 use crate::browser;
 use crate::checkout::Checkout;
+use crate::native::build_beside_tests;
 use crate::process::{self, Failure};
 use crate::profile::{self, Profile};
 use crate::tally::Tally;
@@ -13,26 +13,6 @@ use crate::{dashboard, dist, node, output, release, services, tidy, tools};
 /// Crates in separate workspaces, which `--workspace` does not reach.
 const TOOLS_CRATE: &str = "crates/xtask/tools/Cargo.toml";
 const BENCH_CRATE: &str = "crates/ringlab-bench/Cargo.toml";
-
-/// Name filters for the tests that `native` and `--quick` leave to `native-all`.
-const SLOW_TESTS: &[&str] = &[
-    // These need other programs or real timeouts.
-    "crash::",
-    "exhaustion::",
-    "peers::",
-    "real_services::",
-    "reshard::",
-    "timeouts::",
-    // These take more than about ten seconds each.
-    "accepts_simulated_histories",
-    "changes_all_settings_under_load",
-    "every_bug_is_caught",
-    "incremental_changes_match_rebuild",
-    "model_checker::",
-    "seeds_are_deterministic",
-    "stops_at_run_limit",
-    "toggling_any_setting",
-];
 
 /// Selects the library crates. Using one list everywhere keeps their features, and so their builds,
 /// identical between commands.
@@ -59,21 +39,6 @@ pub(crate) fn setup(checkout: &Checkout) -> Result<(), Failure> {
     browser::browser(checkout).map(|_| ())
 }
 
-/// Creates the command that builds a binary in `target/debug` from the libraries that the native
-/// tests use. Selecting the examples activates the dev-dependencies, and so the same features.
-pub(crate) fn build_beside_tests(checkout: &Checkout, binary: &str) -> Command {
-    let mut cargo = checkout.cargo();
-    cargo.args([
-        "build",
-        "--workspace",
-        "--examples",
-        "--target-dir=target",
-        "--bin",
-        binary,
-    ]);
-    cargo
-}
-
 pub(crate) fn fmt(checkout: &Checkout) -> Result<Tally, Failure> {
     let mut clean = true;
     for manifest in ["Cargo.toml", TOOLS_CRATE, BENCH_CRATE] {
@@ -96,53 +61,6 @@ pub(crate) fn tidy(checkout: &Checkout) -> Result<Tally, Failure> {
 
 pub(crate) fn lint(checkout: &Checkout) -> Result<Tally, Failure> {
     Ok(clippy(checkout, &["--workspace", "--all-targets"]))
-}
-
-pub(crate) fn native(checkout: &Checkout) -> Result<Tally, Failure> {
-    // The simulator's own tests take minutes to build and run. With their
-    // feature enabled here, `native-all` reuses everything else.
-    let packages = [
-        "--workspace",
-        "--exclude=ringlab-sim",
-        "--features=ringlab-sim/testing",
-    ];
-    fast_tests(checkout, &packages.map(String::from))
-}
-
-pub(crate) fn seeds(checkout: &Checkout) -> Result<Tally, Failure> {
-    process::run(&mut build_beside_tests(checkout, "sim"))?;
-    let mut sim = checkout.command("target/debug/sim");
-    Ok(check(sim.args(["--seeds", "0..100"])))
-}
-
-/// Runs the native tests of `packages`, or of all if there are none, except the slow ones.
-pub(crate) fn quick(checkout: &Checkout, packages: &[String]) -> Result<Tally, Failure> {
-    let mut flags: Vec<_> = packages
-        .iter()
-        .map(|name| format!("--package={name}"))
-        .collect();
-    if packages.is_empty() {
-        flags.push("--workspace".into());
-    }
-    fast_tests(checkout, &flags)
-}
-
-fn fast_tests(checkout: &Checkout, package_flags: &[String]) -> Result<Tally, Failure> {
-    // The server's tests mostly wait for timers and disks, so they need more threads than cores.
-    let threads = 2 * thread::available_parallelism().map_or(1, usize::from);
-    let mut cargo = checkout.cargo();
-    cargo
-        .args(["test", "--tests", "--no-fail-fast"])
-        .args(package_flags)
-        .args(["--", &format!("--test-threads={threads}")])
-        .args(SLOW_TESTS.iter().map(|filter| format!("--skip={filter}")));
-    process::count(&mut cargo)
-}
-
-pub(crate) fn native_all(checkout: &Checkout) -> Result<Tally, Failure> {
-    services::install_all(checkout)?;
-    let args = ["test", "--workspace", "--tests", "--no-fail-fast"];
-    process::count(checkout.cargo().args(args))
 }
 
 pub(crate) fn doctests(checkout: &Checkout) -> Result<Tally, Failure> {

@@ -7,7 +7,7 @@ use crate::browser::{self, Browser};
 use crate::checkout::Checkout;
 use crate::process::{self, Failure};
 use crate::profile::{self, Profile};
-use crate::{node, tools};
+use crate::{node, remap, tools};
 
 /// Returns the directory of a build, relative to the repository.
 pub(crate) fn directory(profile: Profile) -> &'static str {
@@ -17,43 +17,76 @@ pub(crate) fn directory(profile: Profile) -> &'static str {
     }
 }
 
-/// Builds the dashboard, at most once per process: Trunk reruns wasm-bindgen and wasm-opt every
-/// time.
+/// Builds the dashboard, at most once per process: each build reruns wasm-bindgen and wasm-opt.
 pub(crate) fn build(checkout: &Checkout, profile: Profile) -> Result<(), Failure> {
     static BUILT: Mutex<Vec<Profile>> = Mutex::new(Vec::new());
     let mut built = BUILT.lock().expect("no build has panicked");
     if built.contains(&profile) {
         return Ok(());
     }
-    tools::wasm_target(checkout)?;
-    tools::trunk(checkout)?;
-    tools::wasm_bindgen(checkout)?;
-    node::packages(checkout)?;
-    let (cargo_profile, trunk_options): (_, &[_]) = match profile {
-        Profile::Test => (profile::WASM_TEST, &["--cargo-profile", profile::WASM_TEST]),
-        Profile::Release => ("web", &["--release"]),
-    };
-    // Link the app and the worker in parallel. Trunk would link them in turn, but reuses these.
-    process::run(
-        checkout
-            .cargo()
-            .args(["build", "--package", "ringlab-web", "--bins"])
-            .args(["--profile", cargo_profile, "--target", tools::WASM_TARGET]),
-    )?;
-    // Trunk parses NO_COLOR as a boolean and rejects the conventional `1`.
-    process::run(
-        checkout
-            .command("trunk")
-            .args(["build", "--dist", directory(profile)])
-            .args(trunk_options)
-            .env_remove("NO_COLOR"),
-    )?;
     let folder = directory(profile);
+    match profile {
+        Profile::Test => assemble(checkout, folder)?,
+        Profile::Release => {
+            let checkout = checkout.with_rustflags(&remap::flags(checkout)?);
+            // This links the app and the workers in parallel. Trunk would link them in turn.
+            compile(&checkout, "web")?;
+            process::run(trunk(&checkout, folder)?.arg("--release"))?;
+        }
+    }
     process::run(checkout.command("node").args(["web/manifest.mjs", folder]))?;
     prerender(checkout, profile)?;
     compress(checkout, profile)?;
     built.push(profile);
     Ok(())
+}
+
+/// Checks that the test build has the same files, byte for byte, with Trunk and without it.
+pub(crate) fn compare_with_trunk(checkout: &Checkout) -> Result<(), Failure> {
+    let [assembled, expected] = ["target/dashboard-assembled", "target/dashboard-trunk"];
+    assemble(checkout, assembled)?;
+    let options = ["--cargo-profile", profile::WASM_TEST, "--filehash=false"];
+    process::run(trunk(checkout, expected)?.args(options))?;
+    process::run(checkout.command("diff").args(["-ru", expected, assembled]))
+}
+
+fn compile(checkout: &Checkout, cargo_profile: &str) -> Result<(), Failure> {
+    tools::wasm_target(checkout)?;
+    tools::wasm_bindgen(checkout)?;
+    node::packages(checkout)?;
+    process::run(
+        checkout
+            .cargo()
+            .args([
+                "build",
+                "--package=ringlab-web",
+                "--bins",
+                "--target-dir=target",
+            ])
+            .args(["--profile", cargo_profile, "--target", tools::WASM_TARGET]),
+    )
+}
+
+/// Writes the test build to `folder` without Trunk, which takes minutes to install.
+fn assemble(checkout: &Checkout, folder: &str) -> Result<(), Failure> {
+    compile(checkout, profile::WASM_TEST)?;
+    let modules = format!("target/{}/{}", tools::WASM_TARGET, profile::WASM_TEST);
+    process::run(
+        checkout
+            .command("node")
+            .args(["web/assemble.mjs", &modules, folder]),
+    )
+}
+
+/// Creates the command that has Trunk build into `folder`.
+fn trunk(checkout: &Checkout, folder: &str) -> Result<Command, Failure> {
+    tools::trunk(checkout)?;
+    let mut trunk = checkout.command("trunk");
+    // Trunk parses NO_COLOR as a boolean and rejects the conventional `1`.
+    trunk
+        .args(["build", "--dist", folder])
+        .env_remove("NO_COLOR");
+    Ok(trunk)
 }
 
 /// Saves the first screen into the build's `index.html`, as Chromium renders it.

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use crate::checkout::Checkout;
 use crate::process::{self, Failure};
 use crate::profile::Profile;
-use crate::{VERSION, checks, dashboard, files, notices, remap, tools};
+use crate::{VERSION, dashboard, files, native, notices, remap, tools};
 
 /// What the archive takes from the repository, besides the manual.
 const COPIED: [&str; 4] = [
@@ -76,15 +76,14 @@ pub(crate) fn contains_glibc(target: &str) -> bool {
 }
 
 fn build_binary(checkout: &Checkout, profile: Profile, host: &str) -> Result<PathBuf, Failure> {
+    dashboard::build(checkout, profile)?;
     let (mut cargo, binary) = match profile {
         Profile::Test => {
-            dashboard::build(checkout, profile)?;
-            let cargo = checks::build_beside_tests(checkout, "ringlab");
+            let cargo = native::build_beside_tests(checkout, "ringlab");
             (cargo, "target/debug/ringlab".into())
         }
         Profile::Release => {
             let mut flags = remap::flags(checkout)?;
-            dashboard::build(&checkout.with_rustflags(&flags), profile)?;
             flags.push("-Cstrip=symbols".into());
             if contains_glibc(host) {
                 flags.push("-Ctarget-feature=+crt-static".into());

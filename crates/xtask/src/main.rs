@@ -10,6 +10,7 @@ mod dashboard;
 mod dist;
 mod files;
 mod fuzz;
+mod native;
 mod node;
 mod notices;
 mod other_browsers;
@@ -56,7 +57,7 @@ fn main() -> ExitCode {
             }
             runner::run(&checkout.building_once(), &steps)
         }
-        Ok(Task::Quick { packages }) => checks::quick(&checkout, &packages).map(runner::conclude),
+        Ok(Task::Quick { packages }) => native::quick(&checkout, &packages).map(runner::conclude),
         Ok(Task::Bench { rest }) => bench::run(&checkout, &rest).map(|()| true),
         Ok(Task::Sim { rest }) => sim::run(&checkout, &rest),
         Ok(Task::Fuzz { rest }) => fuzz::run(&checkout, &rest),

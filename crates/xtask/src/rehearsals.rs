@@ -42,7 +42,7 @@ pub(crate) fn power_cuts(checkout: &Checkout) -> Result<Tally, Failure> {
 fn ignored_test(checkout: &Checkout, filter: &str) -> std::process::Command {
     let mut cargo = checkout.cargo();
     cargo
-        .args(["test", "--package=ringlab-cli", "--test=cli", filter])
+        .args(["test", "--workspace", "--test=cli", filter])
         .args(["--", "--ignored", "--nocapture"]);
     cargo
 }

@@ -5,7 +5,7 @@ use crate::node::Channel;
 use crate::process::Failure;
 use crate::profile::Profile;
 use crate::tally::Tally;
-use crate::{checks, other_browsers, rehearsals, release};
+use crate::{checks, dashboard, native, other_browsers, rehearsals, release};
 
 /// A test step. Steps are independent, so each can run alone.
 #[derive(Debug)]
@@ -43,17 +43,17 @@ pub(crate) enum Lane {
 pub(crate) const STEPS: &[Step] = &[
     Step {
         name: "native",
-        about: "native tests, except the slow ones and the simulator's",
+        about: "the quick native tests of the core, the server and the released formats",
         suite: Suite::Default,
         lane: Lane::Native,
-        run: checks::native,
+        run: native::main_tests,
     },
     Step {
         name: "seeds",
-        about: "100 simulated runs with random faults",
+        about: "20 simulated runs with random faults",
         suite: Suite::Default,
         lane: Lane::Native,
-        run: checks::seeds,
+        run: native::seeds,
     },
     Step {
         name: "dashboard",
@@ -106,6 +106,13 @@ pub(crate) const STEPS: &[Step] = &[
         run: checks::lint,
     },
     Step {
+        name: "native-build",
+        about: "the build for `native-all`",
+        suite: Suite::Extended,
+        lane: Lane::Native,
+        run: native::build_all,
+    },
+    Step {
         name: "doctests",
         about: "the examples in the libraries' documentation",
         suite: Suite::Extended,
@@ -141,6 +148,13 @@ pub(crate) const STEPS: &[Step] = &[
         run: checks::lint_js,
     },
     Step {
+        name: "trunk",
+        about: "Trunk builds the same dashboard that the tests use",
+        suite: Suite::Extended,
+        lane: Lane::Wasm,
+        run: |checkout| dashboard::compare_with_trunk(checkout).map(|()| Tally::one(true)),
+    },
+    Step {
         name: "npm-consumers",
         about: "the packed npm package in other runtimes, bundlers and browsers",
         suite: Suite::Extended,
@@ -166,7 +180,7 @@ pub(crate) const STEPS: &[Step] = &[
         about: "every native test, including the simulator's, faulty processes and Valkey",
         suite: Suite::Extended,
         lane: Lane::Last,
-        run: checks::native_all,
+        run: native::all,
     },
     Step {
         name: "npm-client",
@@ -230,14 +244,14 @@ pub(crate) const STEPS: &[Step] = &[
     },
     Step {
         name: "upgrades",
-        about: "a rolling upgrade under load from each released binary, with joins",
+        about: "a rolling upgrade under load from each released binary: a process, a cluster and gateways",
         suite: Suite::Release,
         lane: Lane::Last,
         run: rehearsals::upgrades,
     },
     Step {
         name: "power-cuts",
-        about: "power cuts under load on a loop device; needs root",
+        about: "power cuts under load, and a hung disk, on a loop device; needs root",
         suite: Suite::Release,
         lane: Lane::Last,
         run: rehearsals::power_cuts,

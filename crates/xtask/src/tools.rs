@@ -173,6 +173,9 @@ fn install(checkout: &Checkout, args: &[&str]) -> Result<(), Failure> {
             // Some tools optimize their dependencies even in debug builds.
             .args(["--config", r#"profile.dev.package."*".opt-level=0"#])
             .env("CARGO_PROFILE_DEV_DEBUG", "0")
+            .env("CARGO_PROFILE_DEV_DEBUG_ASSERTIONS", "false")
+            .env("CARGO_PROFILE_DEV_OVERFLOW_CHECKS", "false")
+            .env("CARGO_PROFILE_DEV_PANIC", "abort")
             .env("CARGO_TARGET_DIR", &build),
     )?;
     fs::remove_dir_all(&build).map_err(|error| Failure::File { path: build, error })

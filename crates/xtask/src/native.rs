@@ -1,0 +1,141 @@
+//! Builds and runs the native tests: a part of them unoptimized, or all of them.
+
+use std::process::Command;
+use std::thread;
+
+use crate::checkout::Checkout;
+use crate::process::{self, Failure};
+use crate::services;
+use crate::tally::Tally;
+
+/// The build of `native` and `seeds`. Optimizing these crates takes longer than it saves in one run.
+const UNOPTIMIZED_BUILD: &[&str] = &[
+    "--package=ringlab",
+    "--package=ringlab-compat",
+    "--package=ringlab-server",
+    "--package=ringlab-wire",
+    // Selecting the simulator turns this on, so both steps must have it to share their build.
+    "--features=ringlab-sim/testing",
+    "--config=profile.dev.package.ringlab.opt-level=0",
+    "--config=profile.dev.package.ringlab-keyfile.opt-level=0",
+    "--config=profile.dev.package.ringlab-sim.opt-level=0",
+    "--target-dir=target",
+];
+
+/// Name filters for the tests that `native` and `--quick` leave to `native-all`.
+const SLOW_TESTS: &[&str] = &[
+    // These need other programs or real timeouts.
+    "crash::",
+    "exhaustion::",
+    "peers::",
+    "real_services::",
+    "reshard::",
+    "timeouts::",
+    // These take more than about ten seconds each.
+    "accepts_simulated_histories",
+    "changes_all_settings_under_load",
+    "every_bug_is_caught",
+    "incremental_changes_match_rebuild",
+    "model_checker::",
+    "seeds_are_deterministic",
+    "stops_at_run_limit",
+    "toggling_any_setting",
+];
+
+/// Name filters for further tests that `native` leaves out, because they are that slow unoptimized.
+const SLOW_UNOPTIMIZED_TESTS: &[&str] = &[
+    "a_key_is_available_and_current",
+    "bloom::tests::",
+    "every_placement_matches_a_count",
+    "gossip::tests::convergence::",
+    "injected_bugs",
+    "listings_and_counts_match_a_map",
+    "proposals_lower_the_real_peak",
+    "topology::limits::",
+    "version::tests::truncated::",
+];
+
+/// Creates the command that builds a binary in `target/debug` from the libraries that the native
+/// tests use. Selecting the examples activates the dev-dependencies, and so the same features.
+pub(crate) fn build_beside_tests(checkout: &Checkout, binary: &str) -> Command {
+    let mut cargo = checkout.cargo();
+    cargo.args([
+        "build",
+        "--workspace",
+        "--examples",
+        "--target-dir=target",
+        "--bin",
+        binary,
+    ]);
+    cargo
+}
+
+/// Runs the quick tests of the core, the server and the released formats.
+pub(crate) fn main_tests(checkout: &Checkout) -> Result<Tally, Failure> {
+    // The wasm lane is longer and ends with steps that use one core, so its compilers go first.
+    let mut build = checkout.command("nice");
+    build.arg(checkout.cargo().get_program());
+    process::run(
+        build
+            .args(["test", "--tests", "--no-run"])
+            .args(UNOPTIMIZED_BUILD),
+    )?;
+    let skipped = [SLOW_TESTS, SLOW_UNOPTIMIZED_TESTS].concat();
+    run_tests(
+        checkout.cargo().arg("test").args(UNOPTIMIZED_BUILD),
+        &skipped,
+    )
+}
+
+pub(crate) fn seeds(checkout: &Checkout) -> Result<Tally, Failure> {
+    // Selecting a test activates the dev-dependencies, and so the features that `native` has built.
+    let args = [
+        "build",
+        "--package=ringlab-sim",
+        "--bin=sim",
+        "--test=format",
+    ];
+    process::run(checkout.cargo().args(args).args(UNOPTIMIZED_BUILD))?;
+    process::run(
+        checkout
+            .command("target/debug/sim")
+            .args(["--seeds", "0..20"]),
+    )?;
+    Ok(Tally::one(true))
+}
+
+/// Runs the native tests of `packages`, or of all if there are none, except the slow ones.
+pub(crate) fn quick(checkout: &Checkout, packages: &[String]) -> Result<Tally, Failure> {
+    let mut cargo = checkout.cargo();
+    cargo
+        .arg("test")
+        .args(packages.iter().map(|name| format!("--package={name}")))
+        .args(packages.is_empty().then_some("--workspace"));
+    run_tests(&mut cargo, SLOW_TESTS)
+}
+
+pub(crate) fn build_all(checkout: &Checkout) -> Result<Tally, Failure> {
+    process::run(
+        checkout
+            .cargo()
+            .args(["test", "--workspace", "--tests", "--no-run"]),
+    )?;
+    Ok(Tally::one(true))
+}
+
+pub(crate) fn all(checkout: &Checkout) -> Result<Tally, Failure> {
+    services::install_all(checkout)?;
+    let args = ["test", "--workspace", "--tests", "--no-fail-fast"];
+    process::count(checkout.cargo().args(args))
+}
+
+fn run_tests(cargo_test: &mut Command, skipped: &[&str]) -> Result<Tally, Failure> {
+    // The server's tests mostly wait for timers and disks, so they need more threads than cores.
+    let threads = 2 * thread::available_parallelism().map_or(1, usize::from);
+    process::count(
+        cargo_test
+            .args(["--tests", "--no-fail-fast", "--"])
+            .arg(format!("--test-threads={threads}"))
+            .args(skipped.iter().map(|filter| format!("--skip={filter}"))),
+    )
+}
