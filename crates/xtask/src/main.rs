@@ -51,9 +51,7 @@ fn main() -> ExitCode {
         Ok(Task::Serve { trunk }) => serve::run(&checkout, &trunk).map(|()| true),
         Ok(Task::Check { steps, minutes }) => {
             if let Some(minutes) = minutes {
-                println!(
-                    "In a fresh clone with the tools installed, this takes about {minutes} minutes on two cores."
-                );
+                println!("In a fresh clone, this takes about {minutes} minutes on two cores.");
             }
             runner::run(&checkout.building_once(), &steps)
         }
