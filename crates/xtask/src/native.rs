@@ -42,7 +42,8 @@ const SLOW_TESTS: &[&str] = &[
     "toggling_any_setting",
 ];
 
-/// Name filters for further tests that `native` leaves out, because they are that slow unoptimized.
+/// Name filters for tests that are slow in an unoptimized build. The `native` step skips them as well
+/// as [`SLOW_TESTS`], and the `native-all` step runs them.
 const SLOW_UNOPTIMIZED_TESTS: &[&str] = &[
     "a_key_is_available_and_current",
     "bloom::tests::",

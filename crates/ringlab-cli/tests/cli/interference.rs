@@ -32,7 +32,8 @@ fn logs_that_are_deleted_or_truncated_on_every_node_lose_nothing() {
     }
 }
 
-/// Deletes the files that an idle node does not write to, as a cleanup by age would.
+/// A shell script that imitates a cleanup job such as `find -mtime +30 -delete`. It deletes the files
+/// that an idle node does not modify.
 const DELETE_OLD_FILES: &str = "for node in ringlab-data/node-*; do \
     (cd $node && rm .lock identity manifest watermarks *.table *.wal); done";
 

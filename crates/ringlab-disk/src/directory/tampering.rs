@@ -16,7 +16,8 @@ const LOG_SUFFIXES: [&str; 3] = [".wal", ".log", ".journal"];
 const ESSENTIAL_SUFFIXES: [&str; 4] = [".table", "manifest", "node", "identity"];
 const TEMPORARY_FILE: &str = "restored.new";
 const COPY_BYTES: u64 = 1 << 20;
-/// How long a delete of the whole directory gets to finish. New files would make it fail.
+/// How long to wait before recreating a deleted lock file. An `rm -r` of the directory may be running,
+/// and would fail with "Directory not empty" if files reappeared.
 const RECURSIVE_DELETE_TIME: Duration = Duration::from_millis(100);
 
 /// What has happened to an open file.

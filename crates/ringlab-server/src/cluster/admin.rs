@@ -179,7 +179,7 @@ impl Cluster {
     }
 
     /// Makes a node serve the damaged ranges that it cannot restore, and all stop warning of a loss.
-    /// That node also stops warning of another founding.
+    /// Also clears that node's warning that it has met a separately created cluster with the same secret.
     pub(crate) async fn accept_loss(self: &Arc<Self>, id: NodeId) -> ApiResult<()> {
         self.administer(AdminRequest::AcceptLoss(id)).await?;
         // The node tells the other members, which would otherwise still warn in the next status.

@@ -27,7 +27,8 @@ impl Addresses {
         &self.0[number - 1]
     }
 
-    /// Starts a process in a copy of the fixture.
+    /// Starts a server on its own copy of `FIXTURE`, with the recorded peer addresses replaced by
+    /// this test's.
     fn spawn(&self, args: &[&str]) -> Server {
         let mut server = Server::new(args);
         for source in files(Path::new(FIXTURE)) {

@@ -1,4 +1,5 @@
-//! Upgrades under load, from the binary that `RINGLAB_RELEASED_BINARY` names.
+//! Tests of upgrading running servers to this build while clients use them. The environment variable
+//! `RINGLAB_RELEASED_BINARY` gives the path of the old release's binary.
 
 mod application;
 mod release;
@@ -143,7 +144,8 @@ fn assert_reads_touched_values(old: &Server, new: &Server) {
     }
 }
 
-/// Takes the pages of one listing from each gateway in turn.
+/// Checks that the gateways accept each other's cursors: a key listing that alternates between them
+/// for each page must return every key.
 fn assert_share_cursors(gateways: [&Server; 2]) {
     let mut unlisted = gateways[0].fill(0..200, "listed");
     let mut cursor = String::new();

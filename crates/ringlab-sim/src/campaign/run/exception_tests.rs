@@ -151,7 +151,8 @@ fn catches_an_empty_node_that_repeats_a_change_whose_outcome_it_received() {
     assert!(mentions(&verdict, "regressed"), "{:?}", verdict.violations);
 }
 
-/// The copy lacks only a write from just before a crash, of which no witness has heard.
+/// A node is backed up, stores a write, and crashes before it sends its peers another checkpoint. When
+/// the backup is restored, no peer can tell that the write is missing.
 #[test]
 fn catches_the_loss_if_a_node_is_not_told_of_a_restore_that_no_peer_can_notice() {
     let keep: Keep = "26,29,31,39,61".parse().unwrap();

@@ -79,7 +79,7 @@ impl Cluster {
     }
 }
 
-/// Returns the version of the latest settled layout that `input` delivers.
+/// Returns the highest version among the `Layout` messages in `input`, or `None` if it has none.
 pub(super) fn layout_version(input: &Input) -> Option<u64> {
     let (_, messages) = messages_in(input)?;
     let version = |message: &PeerMessage| match message.contents() {

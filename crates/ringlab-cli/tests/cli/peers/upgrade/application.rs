@@ -28,7 +28,7 @@ pub(super) struct Ledger {
 pub(super) struct Sum {
     /// The result of each acknowledged addition.
     pub(super) results: BTreeSet<u64>,
-    /// The additions that a stop interrupted.
+    /// The number of increments that a server shutdown interrupted, which may have been applied.
     pub(super) unknown: u64,
 }
 

@@ -79,7 +79,8 @@ impl Traffic {
         }
     }
 
-    /// Stops the clients, and checks the sums, an export and a listing.
+    /// Stops the clients, and checks that each counter includes every acknowledged increment, and
+    /// that an export and a key listing match what the clients wrote.
     pub(super) fn finish(self, server: &Server) {
         drop(self.running);
         for client in self.clients {

@@ -1,4 +1,5 @@
-//! The formats that came with the releases of protocol level 3.
+//! Tests that the server reads the data formats that releases 0.2.0 and 0.3.0 introduced. Both use
+//! protocol level 3.
 
 use std::fs;
 use std::time::UNIX_EPOCH;
