@@ -10,17 +10,18 @@ use hyper_util::rt::TokioIo;
 use tokio::net::TcpListener;
 use tokio::runtime::Builder;
 
+use crate::load::System;
 use crate::protocol::Endpoint;
 
 #[derive(Clone, Copy)]
 pub(crate) enum Threads {
     One,
-    /// One for each core, as Ringlab has.
+    /// One for each core, with work stealing.
     PerCore,
 }
 
 /// Serves until this process exits.
-pub(crate) fn start(threads: Threads) -> Result<Endpoint> {
+pub(crate) fn start(threads: Threads) -> Result<System> {
     let socket = std::net::TcpListener::bind("127.0.0.1:0")?;
     socket.set_nonblocking(true)?;
     let address = socket.local_addr()?;
@@ -30,7 +31,10 @@ pub(crate) fn start(threads: Threads) -> Result<Endpoint> {
     };
     let runtime = runtime.enable_io().build()?;
     std::thread::spawn(move || runtime.block_on(accept(socket)));
-    Ok(Endpoint::Empty(address))
+    Ok(System {
+        endpoints: vec![Endpoint::Empty(address)],
+        processes: vec![std::process::id()],
+    })
 }
 
 async fn accept(socket: std::net::TcpListener) -> Result<()> {

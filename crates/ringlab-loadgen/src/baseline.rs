@@ -7,7 +7,6 @@ use anyhow::Result;
 use crate::comparison::rates;
 use crate::load::{self, Workload};
 use crate::options::Options;
-use crate::protocol::Endpoint;
 use crate::report::{Goal, Report};
 use crate::servers;
 
@@ -18,12 +17,9 @@ pub(crate) async fn run(baseline: &Path, options: &Options, report: &mut Report)
         let old_data = tempfile::tempdir_in(&options.directory)?;
         let ours = servers::ringlab(&options.binary, nodes, our_data.path()).await?;
         let old = servers::ringlab(baseline, nodes, old_data.path()).await?;
-        let systems: [(_, &[_]); 2] = [
-            ("this build", &[Endpoint::Ringlab(ours.address)]),
-            ("baseline", &[Endpoint::Ringlab(old.address)]),
-        ];
-        for (_, endpoints) in systems {
-            load::fill_in_batches(endpoints[0], 0..keys).await?;
+        let systems = [("this build", &ours.alone()), ("baseline", &old.alone())];
+        for (_, system) in systems {
+            load::fill_in_batches(system.endpoints[0], 0..keys).await?;
         }
         report.table(format!("Nodes: {nodes}, {keys} keys"));
         let puts = rates(systems, Workload::Put, keys, options, report).await?;

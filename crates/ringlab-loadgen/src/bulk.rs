@@ -9,9 +9,9 @@ use anyhow::Result;
 use base64::prelude::{BASE64_STANDARD, Engine};
 use serde_json::json;
 
+use crate::comparison::rates;
 use crate::load::{self, BATCH_KEYS, CONNECTIONS, Measurement, Workload};
 use crate::options::Options;
-use crate::protocol::Endpoint;
 use crate::report::{Goal, Report};
 use crate::servers;
 
@@ -21,9 +21,9 @@ const NODES: u32 = 3;
 pub(crate) async fn batches(options: &Options, report: &mut Report) -> Result<()> {
     let directory = tempfile::tempdir_in(&options.directory)?;
     let server = servers::ringlab(&options.binary, NODES, directory.path()).await?;
-    let endpoints = [Endpoint::Ringlab(server.address)];
+    let system = server.alone();
     let keys = options.keys / 10;
-    load::fill(&endpoints, 0..keys).await?;
+    load::fill(&system, 0..keys).await?;
     for connections in [1, CONNECTIONS] {
         report.table(format!(
             "Three nodes, {keys} keys, connections: {connections}"
@@ -32,7 +32,7 @@ pub(crate) async fn batches(options: &Options, report: &mut Report) -> Result<()
         for _ in 0..options.rounds {
             for (workload, rounds) in &mut workloads {
                 let activity = load::wait(options.duration);
-                let round = load::over(connections, &endpoints, *workload, keys, activity);
+                let round = load::over(connections, &system, *workload, keys, activity);
                 rounds.push(round.await?);
             }
         }
@@ -43,6 +43,15 @@ pub(crate) async fn batches(options: &Options, report: &mut Report) -> Result<()
         });
         let name = format!("batches, connections: {connections}: keys/s relative to single puts");
         report.target(name, Goal::AtLeast(4.0), batches * BATCH_KEYS as f64 / puts);
+    }
+    if let Some(binary) = &options.baseline {
+        let directory = tempfile::tempdir_in(&options.directory)?;
+        let old = servers::ringlab(binary, NODES, directory.path()).await?;
+        load::fill(&old.alone(), 0..keys).await?;
+        let systems = [("this build", &system), ("baseline", &old.alone())];
+        let [ours, old] = rates(systems, Workload::Batch, keys, options, report).await?;
+        let name = format!("batches, connections: {CONNECTIONS}: rate relative to the baseline");
+        report.target(name, Goal::AtLeast(1.3), ours / old);
     }
     Ok(())
 }

@@ -3,32 +3,26 @@
 use anyhow::Result;
 
 use crate::bare_hyper::{self, Threads};
-use crate::load::{self, Measurement, Workload};
+use crate::load::{self, Measurement, System, Workload};
 use crate::options::Options;
-use crate::protocol::Endpoint;
 use crate::report::{Goal, Report};
-use crate::servers::{self, Persistence};
+use crate::servers::{self, Persistence, system};
 
 pub(crate) async fn etcd(options: &Options, report: &mut Report) -> Result<()> {
     let directory = tempfile::tempdir_in(&options.directory)?;
     let members = servers::etcd(directory.path()).await?;
     let server = servers::ringlab(&options.binary, 3, directory.path()).await?;
-    let ringlab = [Endpoint::Ringlab(server.address)];
-    let etcd: Vec<_> = members
-        .iter()
-        .map(|member| Endpoint::Etcd(member.address))
-        .collect();
     let systems = [
-        ("ringlab (HTTP/1.1)", &ringlab[..]),
-        ("etcd (gRPC, leader)", &etcd[..1]),
-        ("etcd (gRPC, all members)", &etcd[..]),
+        ("ringlab (HTTP/1.1)", &server.alone()),
+        ("etcd (gRPC, leader)", &system(&members[..1], &members)),
+        ("etcd (gRPC, all members)", &system(&members, &members)),
     ];
     let keys = options.keys / 10;
     report.table(format!("Three nodes, {keys} keys"));
-    for (name, endpoints) in &systems[..2] {
+    for (name, system) in &systems[..2] {
         report.row(
             &format!("insert, {name}"),
-            &load::fill(endpoints, 0..keys).await?,
+            &load::fill(system, 0..keys).await?,
         );
     }
     for (workload, goal) in [(Workload::Put, 4.5), (Workload::Get, 2.0)] {
@@ -46,24 +40,21 @@ pub(crate) async fn valkey(options: &Options, report: &mut Report) -> Result<()>
     let directory = tempfile::tempdir_in(&options.directory)?;
     let valkey = servers::valkey(Persistence::EveryWrite, directory.path()).await?;
     let ringlab = servers::ringlab(&options.binary, 1, directory.path()).await?;
-    let systems: [(_, &[_]); 4] = [
-        ("ringlab (HTTP/1.1)", &[Endpoint::Ringlab(ringlab.address)]),
-        ("Valkey (RESP)", &[Endpoint::Valkey(valkey.address)]),
-        (
-            "bare hyper, one thread",
-            &[bare_hyper::start(Threads::One)?],
-        ),
-        ("bare hyper", &[bare_hyper::start(Threads::PerCore)?]),
+    let systems = [
+        ("ringlab (HTTP/1.1)", &ringlab.alone()),
+        ("Valkey (RESP)", &valkey.alone()),
+        ("bare hyper, one thread", &bare_hyper::start(Threads::One)?),
+        ("bare hyper", &bare_hyper::start(Threads::PerCore)?),
     ];
     let keys = options.keys / 10;
     report.table(format!("One node, {keys} keys"));
-    for (name, endpoints) in &systems[..2] {
+    for (name, system) in &systems[..2] {
         report.row(
             &format!("insert, {name}"),
-            &load::fill(endpoints, 0..keys).await?,
+            &load::fill(system, 0..keys).await?,
         );
     }
-    for (workload, goal) in [(Workload::Put, 0.8), (Workload::Get, 0.7)] {
+    for (workload, goal) in [(Workload::Put, 0.9), (Workload::Get, 0.8)] {
         let [ours, theirs, ..] = rates(systems, workload, keys, options, report).await?;
         let name = format!("{}, one node: rate relative to Valkey", workload.name());
         report.target(name, Goal::AtLeast(goal), ours / theirs);
@@ -73,17 +64,17 @@ pub(crate) async fn valkey(options: &Options, report: &mut Report) -> Result<()>
 
 /// Measures the systems in interleaved rounds, reports each one's median round and returns its rate.
 pub(crate) async fn rates<const N: usize>(
-    systems: [(&str, &[Endpoint]); N],
+    systems: [(&str, &System); N],
     workload: Workload,
     keys: u64,
     options: &Options,
     report: &mut Report,
 ) -> Result<[f64; N]> {
-    let mut systems = systems.map(|(name, endpoints)| (name, endpoints, Vec::new()));
+    let mut systems = systems.map(|(name, system)| (name, system, Vec::new()));
     for _ in 0..options.rounds {
-        for (_, endpoints, rounds) in &mut systems {
+        for (_, system, rounds) in &mut systems {
             let activity = load::wait(options.duration);
-            rounds.push(load::during(endpoints, workload, keys, activity).await?);
+            rounds.push(load::during(system, workload, keys, activity).await?);
         }
     }
     Ok(systems.map(|(name, _, rounds)| {

@@ -6,23 +6,25 @@ use crate::bare_hyper::{self, Threads};
 use crate::comparison::rates;
 use crate::load::{self, Workload};
 use crate::options::Options;
-use crate::protocol::Endpoint;
 use crate::report::{Goal, Report};
-use crate::servers::{self, Persistence};
+use crate::servers::{self, Persistence, system};
 
 pub(crate) async fn run(options: &Options, report: &mut Report) -> Result<()> {
     let directory = tempfile::tempdir_in(&options.directory)?;
     let valkey = servers::valkey(Persistence::Off, directory.path()).await?;
     let gateway = servers::gateway(&options.binary, &valkey, directory.path()).await?;
     let twemproxy = servers::twemproxy(&valkey, directory.path()).await?;
-    let systems: [(_, &[_]); 4] = [
+    let systems = [
         (
             "ringlab gateway (HTTP/1.1)",
-            &[Endpoint::Ringlab(gateway.address)],
+            &system([&gateway], [&gateway, &valkey]),
         ),
-        ("bare hyper", &[bare_hyper::start(Threads::PerCore)?]),
-        ("Valkey (RESP)", &[Endpoint::Valkey(valkey.address)]),
-        ("twemproxy (RESP)", &[Endpoint::Valkey(twemproxy.address)]),
+        ("bare hyper", &bare_hyper::start(Threads::PerCore)?),
+        ("Valkey (RESP)", &valkey.alone()),
+        (
+            "twemproxy (RESP)",
+            &system([&twemproxy], [&twemproxy, &valkey]),
+        ),
     ];
     let keys = options.few_keys();
     load::fill(systems[0].1, 0..keys).await?;

@@ -46,8 +46,8 @@ async fn measure(keys: u64, options: &Options) -> Result<[f64; 6]> {
     load::fill_in_batches(Endpoint::Ringlab(server.address), 0..keys + PAGE_KEYS).await?;
     let (mut restarts, mut under_load, mut starting) = (Vec::new(), 0f64, 0f64);
     for _ in 0..options.rounds {
-        let (endpoints, wait) = ([Endpoint::Ringlab(server.address)], options.duration);
-        load::during(&endpoints, Workload::Mixed, keys, load::wait(wait)).await?;
+        let wait = load::wait(options.duration);
+        load::during(&server.alone(), Workload::Mixed, keys, wait).await?;
         under_load = under_load.max(peak(&server)?);
         // This sends SIGKILL.
         drop(server);

@@ -10,13 +10,14 @@ use fastrand::Rng;
 use tokio::task::JoinSet;
 
 use crate::protocol::{Connection, Endpoint};
+use crate::usage::{Snapshot, Usage};
 
 pub(crate) const CONNECTIONS: usize = 64;
 pub(crate) const KEY_BYTES: usize = 16;
 pub(crate) const VALUE_BYTES: usize = 100;
 pub(crate) const BATCH_KEYS: usize = 100;
-/// Attempts to load a key before the benchmark gives up.
 const BATCH_CONNECTIONS: usize = 16;
+/// Attempts to load a key before the benchmark gives up.
 const FILL_ATTEMPTS: usize = 5;
 
 #[derive(Clone, Copy)]
@@ -40,12 +41,22 @@ impl Workload {
     }
 }
 
+/// A store under test.
+pub(crate) struct System {
+    /// The connections are spread over these.
+    pub(crate) endpoints: Vec<Endpoint>,
+    /// The IDs of all processes that work on its requests.
+    pub(crate) processes: Vec<u32>,
+}
+
 #[derive(Default)]
 pub(crate) struct Measurement {
     /// The latency of every request, including failed ones, in ascending order.
     latencies: Vec<Duration>,
     pub(crate) failures: usize,
     pub(crate) elapsed: Duration,
+    /// What the system's processes used meanwhile.
+    usage: Option<Usage>,
 }
 
 impl Measurement {
@@ -59,6 +70,13 @@ impl Measurement {
         let rank = (self.latencies.len() * percent).div_ceil(100);
         let latency = self.latencies.get(rank.saturating_sub(1));
         latency.map_or(f64::NAN, |latency| latency.as_secs_f64() * 1000.0)
+    }
+
+    /// Returns the system's microseconds of CPU time and its context switches, per request.
+    pub(crate) fn cost(&self) -> [f64; 2] {
+        let totals = |usage: Usage| [usage.cpu.as_secs_f64() * 1e6, usage.switches as f64];
+        let totals = self.usage.map_or([f64::NAN; 2], totals);
+        totals.map(|total| total / self.latencies.len() as f64)
     }
 
     /// Returns the round with the median rate.
@@ -112,9 +130,9 @@ pub(crate) fn pair(index: u64) -> Pair {
 }
 
 /// Writes each of `keys` once.
-pub(crate) async fn fill(endpoints: &[Endpoint], keys: Range<u64>) -> Result<Measurement> {
+pub(crate) async fn fill(system: &System, keys: Range<u64>) -> Result<Measurement> {
     let mut tasks = JoinSet::new();
-    for (offset, mut worker) in connect(endpoints, CONNECTIONS)
+    for (offset, mut worker) in connect(&system.endpoints, CONNECTIONS)
         .await?
         .into_iter()
         .enumerate()
@@ -135,7 +153,8 @@ pub(crate) async fn fill(endpoints: &[Endpoint], keys: Range<u64>) -> Result<Mea
             Ok(worker)
         });
     }
-    collect(tasks, Instant::now()).await
+    let before = Snapshot::take(&system.processes);
+    collect(tasks, system, &before, Instant::now()).await
 }
 
 /// Writes each key numbered in `keys` once, in concurrent batch requests. Only Ringlab supports them.
@@ -158,25 +177,25 @@ pub(crate) async fn fill_in_batches(endpoint: Endpoint, keys: Range<u64>) -> Res
 
 /// Sends requests for uniformly random keys below `keys` until `activity` completes.
 pub(crate) async fn during(
-    endpoints: &[Endpoint],
+    system: &System,
     workload: Workload,
     keys: u64,
     activity: impl Future<Output = Result<()>>,
 ) -> Result<Measurement> {
-    over(CONNECTIONS, endpoints, workload, keys, activity).await
+    over(CONNECTIONS, system, workload, keys, activity).await
 }
 
 /// Like [`during`], with another number of connections.
 pub(crate) async fn over(
     connections: usize,
-    endpoints: &[Endpoint],
+    system: &System,
     workload: Workload,
     keys: u64,
     activity: impl Future<Output = Result<()>>,
 ) -> Result<Measurement> {
     let stop = Arc::new(AtomicBool::new(false));
     let mut tasks = JoinSet::new();
-    for mut worker in connect(endpoints, connections).await? {
+    for mut worker in connect(&system.endpoints, connections).await? {
         let stop = Arc::clone(&stop);
         tasks.spawn(async move {
             while !stop.load(Ordering::Relaxed) {
@@ -185,10 +204,10 @@ pub(crate) async fn over(
             Ok(worker)
         });
     }
-    let start = Instant::now();
+    let (before, start) = (Snapshot::take(&system.processes), Instant::now());
     activity.await?;
     stop.store(true, Ordering::Relaxed);
-    collect(tasks, start).await
+    collect(tasks, system, &before, start).await
 }
 
 /// An activity for [`during`] that only lets time pass.
@@ -212,10 +231,16 @@ async fn connect(endpoints: &[Endpoint], connections: usize) -> Result<Vec<Worke
     Ok(workers)
 }
 
-async fn collect(tasks: JoinSet<Result<Worker>>, start: Instant) -> Result<Measurement> {
+async fn collect(
+    tasks: JoinSet<Result<Worker>>,
+    system: &System,
+    before: &Snapshot,
+    start: Instant,
+) -> Result<Measurement> {
     let workers = tasks.join_all().await;
     let mut total = Measurement {
         elapsed: start.elapsed(),
+        usage: Snapshot::take(&system.processes).since(before),
         ..Measurement::default()
     };
     let mut example = None;
@@ -242,8 +267,13 @@ mod tests {
             latencies: (1..=150).map(Duration::from_secs).collect(),
             failures: 50,
             elapsed: Duration::from_secs(4),
+            usage: Some(Usage {
+                cpu: Duration::from_secs(3),
+                switches: 75,
+            }),
         };
         assert_eq!(measurement.rate(), 25.0);
+        assert_eq!(measurement.cost(), [20e3, 0.5]);
         let percentiles = [50, 99, 100].map(|percent| measurement.percentile(percent));
         assert_eq!(percentiles, [75e3, 149e3, 150e3]);
     }

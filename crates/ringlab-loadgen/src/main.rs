@@ -13,6 +13,7 @@ mod load;
 mod protocol;
 mod servers;
 mod bare_hyper;
+mod usage;
 mod report;
 
 use anyhow::{Context, Result, bail};

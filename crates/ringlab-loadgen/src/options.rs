@@ -15,7 +15,7 @@ Sections (default: all but growth):
   gateway   The Valkey gateway against an empty handler, Valkey and twemproxy, at 1% of --keys
   processes Three processes against three etcd members, at 1% of --keys
   failure   Five processes before and after one is killed or frozen, at 1% of --keys
-  batch     Batches of 100 puts against single puts, at a tenth of --keys
+  batch     Batches of 100 puts against single puts and those of --baseline, at a tenth of --keys
   baseline  Puts and gets against those of --baseline, at --keys
   import    `ringlab import` against that of --baseline, at a tenth of --keys
   scale     Throughput and memory at a tenth of --keys and at --keys
@@ -28,7 +28,7 @@ Options:
   --rounds COUNT  Measurements per throughput figure; the median is shown [default: 3]
   --minutes M     Stop after this long and report what was measured [default: 8]
   --binary FILE   The ringlab executable [default: a fresh release build]
-  --baseline FILE An older ringlab executable; the targets assume the last release [default: none]
+  --baseline FILE An older ringlab executable; the targets assume 0.3.0 [default: none]
   --dir DIR       Where data and server.json go; must be on a real disk [default: target/bench]
 
 etcd and valkey-server come from PATH, or else from conda-forge through micromamba.

@@ -6,28 +6,23 @@ use rustix::process::Signal;
 use crate::comparison::rates;
 use crate::load::{self, Workload};
 use crate::options::Options;
-use crate::protocol::Endpoint;
 use crate::report::{Goal, Report};
-use crate::servers::{self, Server};
+use crate::servers::{self, system};
 
 pub(crate) async fn against_etcd(options: &Options, report: &mut Report) -> Result<()> {
     let directory = tempfile::tempdir_in(&options.directory)?;
     let members = servers::etcd(directory.path()).await?;
     let nodes = servers::ringlab_processes(&options.binary, 3, directory.path()).await?;
-    let ringlab = endpoints(&nodes);
-    let etcd: Vec<_> = members
-        .iter()
-        .map(|member| Endpoint::Etcd(member.address))
-        .collect();
+    let (ringlab, etcd) = (system(&nodes, &nodes), system(&members, &members));
     let keys = options.few_keys();
     load::fill(&ringlab, 0..keys).await?;
     load::fill(&etcd, 0..keys).await?;
     report.table(format!("Three processes, {keys} keys"));
     let systems = [
-        ("ringlab (one node)", &ringlab[..1]),
-        ("ringlab (all nodes)", &ringlab[..]),
-        ("etcd (leader)", &etcd[..1]),
-        ("etcd (all members)", &etcd[..]),
+        ("ringlab (one node)", &system(&nodes[..1], &nodes)),
+        ("ringlab (all nodes)", &ringlab),
+        ("etcd (leader)", &system(&members[..1], &members)),
+        ("etcd (all members)", &etcd),
     ];
     let [one, every, leader, all] = rates(systems, Workload::Put, keys, options, report).await?;
     let name = "put, three processes: best rate relative to etcd's best";
@@ -58,7 +53,7 @@ async fn lose_a_node(
 ) -> Result<()> {
     let directory = tempfile::tempdir_in(&options.directory)?;
     let nodes = servers::ringlab_processes(&options.binary, 5, directory.path()).await?;
-    let (survivors, keys) = (endpoints(&nodes[1..]), options.few_keys());
+    let (survivors, keys) = (system(&nodes[1..], &nodes), options.few_keys());
     load::fill(&survivors, 0..keys).await?;
     // A median of rounds would hide the time before the failure is detected.
     let duration = options.duration * options.rounds;
@@ -77,11 +72,4 @@ async fn lose_a_node(
         );
     }
     Ok(())
-}
-
-fn endpoints(nodes: &[Server]) -> Vec<Endpoint> {
-    nodes
-        .iter()
-        .map(|node| Endpoint::Ringlab(node.address))
-        .collect()
 }

@@ -22,8 +22,10 @@ pub(crate) struct Report {
 
 impl Report {
     pub(crate) fn table(&mut self, title: String) {
-        println!("\n| {title} | requests/s | p50, ms | p99, ms | max, ms | failed | seconds |");
-        println!("|---|--:|--:|--:|--:|--:|--:|");
+        println!(
+            "\n| {title} | requests/s | p50, ms | p99, ms | max, ms | failed | seconds | CPU per request, µs | switches per request |"
+        );
+        println!("|---|--:|--:|--:|--:|--:|--:|--:|--:|");
         self.title = title;
     }
 
@@ -31,12 +33,13 @@ impl Report {
         let [p50, p99, max] = [50, 99, 100].map(|percent| measurement.percentile(percent));
         let (rate, failed) = (measurement.rate(), measurement.failures);
         let seconds = measurement.elapsed.as_secs_f64();
+        let [cpu, switches] = measurement.cost();
         println!(
-            "| {name} | {rate:.0} | {p50:.1} | {p99:.1} | {max:.0} | {failed} | {seconds:.1} |"
+            "| {name} | {rate:.0} | {p50:.1} | {p99:.1} | {max:.0} | {failed} | {seconds:.1} | {cpu:.1} | {switches:.2} |"
         );
         self.rows.push(json!({
             "table": self.title, "name": name, "rate": rate, "failed": failed, "seconds": seconds,
-            "p50_ms": p50, "p99_ms": p99, "max_ms": max,
+            "p50_ms": p50, "p99_ms": p99, "max_ms": max, "cpu_us": cpu, "switches": switches,
         }));
     }
 
@@ -44,7 +47,7 @@ impl Report {
     pub(crate) fn total(&mut self, name: &str, count: u64, elapsed: Duration) {
         let seconds = elapsed.as_secs_f64();
         let rate = count as f64 / seconds;
-        println!("| {name} | {rate:.0} | | | | | {seconds:.1} |");
+        println!("| {name} | {rate:.0} | | | | | {seconds:.1} | | |");
         let row = json!({ "table": self.title, "name": name, "rate": rate, "seconds": seconds });
         self.rows.push(row);
     }

@@ -7,7 +7,7 @@ use anyhow::Result;
 use crate::comparison;
 use crate::load::{self, Measurement, Workload};
 use crate::options::Options;
-use crate::protocol::{Endpoint, http};
+use crate::protocol::http;
 use crate::report::{Goal, Report};
 use crate::servers::{self, Server, settle};
 
@@ -16,17 +16,17 @@ const NODES: u32 = 3;
 pub(crate) async fn run(options: &Options, report: &mut Report) -> Result<()> {
     let directory = tempfile::tempdir_in(&options.directory)?;
     let server = servers::ringlab(&options.binary, NODES, directory.path()).await?;
-    let endpoints = [Endpoint::Ringlab(server.address)];
+    let system = server.alone();
     report.table("Three nodes".into());
     for range in [0..options.keys / 10, options.keys / 10..options.keys] {
         let (keys, name) = (range.end, format!("{} keys", range.end));
         report.row(
             &format!("insert, up to {name}"),
-            &load::fill(&endpoints, range).await?,
+            &load::fill(&system, range).await?,
         );
         if options.selects("scale") {
             for workload in [Workload::Put, Workload::Get] {
-                comparison::rates([(&name, &endpoints)], workload, keys, options, report).await?;
+                comparison::rates([(&name, &system)], workload, keys, options, report).await?;
             }
             memory(&name, &server, NODES, report);
         }
@@ -79,13 +79,7 @@ async fn mixed(
     keys: u64,
     activity: impl Future<Output = Result<()>>,
 ) -> Result<Measurement> {
-    load::during(
-        &[Endpoint::Ringlab(server.address)],
-        Workload::Mixed,
-        keys,
-        activity,
-    )
-    .await
+    load::during(&server.alone(), Workload::Mixed, keys, activity).await
 }
 
 fn compare(name: &str, measurement: &Measurement, steady: &Measurement, report: &mut Report) {

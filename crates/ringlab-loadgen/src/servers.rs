@@ -12,6 +12,7 @@ use serde_json::Value;
 use tokio::task::spawn_blocking;
 use tokio::time::{sleep, timeout};
 
+use crate::load::System;
 use crate::protocol::{Endpoint, http};
 
 const START_TIMEOUT: Duration = Duration::from_secs(60);
@@ -27,10 +28,16 @@ pub(crate) struct Server {
     child: Child,
     log: PathBuf,
     pub(crate) address: SocketAddr,
+    endpoint: Endpoint,
 }
 
 impl Server {
-    fn spawn(command: &mut Command, address: SocketAddr, directory: &Path) -> Result<Self> {
+    fn spawn(
+        command: &mut Command,
+        protocol: fn(SocketAddr) -> Endpoint,
+        address: SocketAddr,
+        directory: &Path,
+    ) -> Result<Self> {
         let log = directory.join(format!("{}.log", address.port()));
         let file = File::create(&log)?;
         // Both Ringlab and etcd would take options from the environment.
@@ -44,12 +51,18 @@ impl Server {
             child,
             log,
             address,
+            endpoint: protocol(address),
         })
     }
 
+    /// Returns the system that consists of this server alone.
+    pub(crate) fn alone(&self) -> System {
+        system([self], [self])
+    }
+
     /// Waits until the server accepts a write.
-    async fn ready(&mut self, endpoint: fn(SocketAddr) -> Endpoint) -> Result<()> {
-        let endpoint = endpoint(self.address);
+    async fn ready(&mut self) -> Result<()> {
+        let endpoint = self.endpoint;
         let probe = async || endpoint.connect().await?.put("probe", b"1").await;
         let started = timeout(START_TIMEOUT, async {
             while let Ok(None) = self.child.try_wait() {
@@ -101,6 +114,17 @@ impl Drop for Server {
     }
 }
 
+/// Returns the system whose clients connect to `contacted`, and whose work is done by `all`.
+pub(crate) fn system<'a>(
+    contacted: impl IntoIterator<Item = &'a Server>,
+    all: impl IntoIterator<Item = &'a Server>,
+) -> System {
+    System {
+        endpoints: contacted.into_iter().map(|one| one.endpoint).collect(),
+        processes: all.into_iter().map(|one| one.child.id()).collect(),
+    }
+}
+
 /// Starts Ringlab with default settings and its data in `directory/ringlab`.
 pub(crate) async fn ringlab(binary: &Path, nodes: u32, directory: &Path) -> Result<Server> {
     serve(
@@ -147,8 +171,8 @@ async fn serve(binary: &Path, flags: &[String], directory: &Path) -> Result<Serv
         .current_dir(directory)
         .args(["serve", &format!("--listen={address}")])
         .args(flags);
-    let mut server = Server::spawn(&mut command, address, directory)?;
-    server.ready(Endpoint::Ringlab).await?;
+    let mut server = Server::spawn(&mut command, Endpoint::Ringlab, address, directory)?;
+    server.ready().await?;
     Ok(server)
 }
 
@@ -178,9 +202,9 @@ pub(crate) async fn twemproxy(valkey: &Server, directory: &Path) -> Result<Serve
         "--stats-addr=127.0.0.1",
         &format!("--stats-port={statistics}"),
     ]);
-    let mut server = Server::spawn(&mut command, address, directory)
+    let mut server = Server::spawn(&mut command, Endpoint::Valkey, address, directory)
         .context("install twemproxy (Debian: nutcracker, in /usr/sbin) and put it on PATH")?;
-    server.ready(Endpoint::Valkey).await?;
+    server.ready().await?;
     Ok(server)
 }
 
@@ -192,8 +216,8 @@ pub(crate) async fn valkey(persistence: Persistence, directory: &Path) -> Result
         command.args(["--appendonly", "yes", "--appendfsync", "always"]);
     }
     command.args(["--save", "", "--dir"]).arg(directory);
-    let mut server = Server::spawn(&mut command, address, directory)?;
-    server.ready(Endpoint::Valkey).await?;
+    let mut server = Server::spawn(&mut command, Endpoint::Valkey, address, directory)?;
+    server.ready().await?;
     Ok(server)
 }
 
@@ -220,10 +244,15 @@ pub(crate) async fn etcd(directory: &Path) -> Result<Vec<Server>> {
             format!("--initial-cluster={}", cluster.join(",")),
         ]);
         command.args(["--logger=zap", "--log-level=error"]);
-        members.push(Server::spawn(&mut command, *client, directory)?);
+        members.push(Server::spawn(
+            &mut command,
+            Endpoint::Etcd,
+            *client,
+            directory,
+        )?);
     }
     for member in &mut members {
-        member.ready(Endpoint::Etcd).await?;
+        member.ready().await?;
     }
     for (index, client) in clients.iter().enumerate() {
         let metrics = http::fetch(*client, "GET", "/metrics", "").await?;
