@@ -2,6 +2,7 @@
 
 use std::io::{self, Write};
 use std::net::{Ipv4Addr, SocketAddr};
+use std::num::NonZeroUsize;
 use std::path::PathBuf;
 use std::pin::pin;
 use std::sync::Arc;
@@ -116,6 +117,9 @@ struct Access {
 #[derive(Args)]
 #[command(next_help_heading = "Limits")]
 struct Limits {
+    /// Threads that serve connections [default: one for every two cores]
+    #[arg(long, env = "RINGLAB_HTTP_THREADS", value_name = "COUNT")]
+    http_threads: Option<NonZeroUsize>,
     /// Maximum number of open connections
     #[arg(long, env = "RINGLAB_MAX_CONNECTIONS", value_name = "COUNT")]
     #[arg(default_value_t = Config::default().connections_max)]
@@ -196,6 +200,7 @@ impl Serve {
         config.tls = tls.map(|(cert, key)| Tls::new(cert, key));
         config.allowed_hosts = access.allow_host;
         config.dashboard = crate::dashboard::files();
+        config.http_threads = limits.http_threads;
         config.connections_max = limits.max_connections;
         config.watches_max = limits.max_watches;
         config.cache_bytes = limits.cache_bytes;

@@ -6,6 +6,7 @@ mod peering;
 use std::collections::BTreeMap;
 use std::fmt;
 use std::net::{Ipv4Addr, SocketAddr};
+use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -16,6 +17,7 @@ use crate::{Error, valkey};
 
 /// Maximum number of nodes in a cluster.
 pub(crate) const NODES_MAX: u32 = 64;
+const HTTP_THREADS_MAX: usize = 256;
 const BUFFER_BYTES_MIN: usize = 1 << 20;
 const TIMEOUT_MAX: Duration = Duration::from_secs(24 * 60 * 60);
 
@@ -56,6 +58,9 @@ pub struct Config {
     pub allowed_hosts: Vec<String>,
     /// The files of a built dashboard, by relative path, to serve under `/ui`.
     pub dashboard: BTreeMap<String, &'static [u8]>,
+    /// The number of threads that serve connections, up to 256. If unset, there is one for every two cores.
+    /// Longer work, such as batches, exports and TLS handshakes, runs on the caller's runtime instead.
+    pub http_threads: Option<NonZeroUsize>,
     /// Maximum number of open connections, capped at half the process's limit on open files.
     pub connections_max: usize,
     /// Maximum number of keys that requests watch at once. Their connections do not count towards
@@ -115,6 +120,7 @@ impl Default for Config {
             tls: None,
             allowed_hosts: Vec::new(),
             dashboard: BTreeMap::new(),
+            http_threads: None,
             connections_max: 1024,
             watches_max: 20_000,
             buffer_bytes_max: 128 << 20,
@@ -148,6 +154,11 @@ impl Config {
             .is_some_and(|nodes| !(1..=NODES_MAX).contains(&nodes))
         {
             format!("the number of nodes must be from 1 to {NODES_MAX}")
+        } else if self
+            .http_threads
+            .is_some_and(|count| count.get() > HTTP_THREADS_MAX)
+        {
+            format!("--http-threads must be from 1 to {HTTP_THREADS_MAX}")
         } else if self.backend.as_ref().is_some_and(|backend| backend.w == 0) {
             "the backend's w counts the primary, so it must be at least 1".to_owned()
         } else if self.peering.is_some() && self.backend.is_some() {

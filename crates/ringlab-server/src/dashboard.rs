@@ -5,6 +5,7 @@ mod files;
 use std::collections::BTreeMap;
 use std::fmt;
 use std::net::SocketAddr;
+use std::num::NonZeroUsize;
 use std::sync::Arc;
 
 use axum::Router;
@@ -46,6 +47,7 @@ impl Dashboard {
         }
         let config = Config {
             listen: address,
+            http_threads: Some(NonZeroUsize::MIN),
             ..Config::default()
         };
         let gate = Gate::new(&config);

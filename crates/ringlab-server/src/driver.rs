@@ -7,6 +7,7 @@
 mod file_check;
 mod handle;
 mod mailbox;
+pub(crate) mod relay;
 mod report;
 mod requests;
 mod timers;
@@ -29,6 +30,7 @@ use self::file_check::FileCheck;
 pub(crate) use self::handle::{AttachedNode, NodeHandle};
 use self::mailbox::Inbox;
 pub(crate) use self::mailbox::{Job, Mailbox};
+pub(crate) use self::relay::ReplyTo;
 pub(crate) use self::report::Report;
 use self::report::Reporter;
 pub(crate) use self::requests::Outcomes;

@@ -45,6 +45,7 @@ use crate::backend::{BULK_SLOTS, Backend, Shared};
 use crate::dashboard::Files;
 use crate::store::Store;
 use crate::watches::Watches;
+use crate::workers::offload;
 
 /// Stands for the route of a request that matches none.
 const UNKNOWN_ROUTE: &str = "unknown";
@@ -89,12 +90,27 @@ impl From<Router> for Api {
 impl Api {
     pub(crate) async fn call(mut self, request: Request) -> Response {
         let Some(app) = self.app.filter(|_| keys::is_common(&request)) else {
-            let Ok(response) = self.router.call(request).await;
+            let is_brief = is_brief(&request);
+            let routed = self.router.call(request);
+            let Ok(response) = match is_brief {
+                true => routed.await,
+                false => Box::pin(offload(routed)).await,
+            };
             return response;
         };
         // These requests are most of the traffic, and the router would add a tenth to their cost.
         let handler = |request| keys::serve_common(&app, request);
         admit(&app, keys::ROUTE, request, handler).await
+    }
+}
+
+/// Returns whether a request takes so little CPU time that its connection's thread may run it.
+fn is_brief(request: &Request) -> bool {
+    match request.uri().path() {
+        "/healthz" | "/v1/increment" | "/v1/touch" => true,
+        // Other methods list keys.
+        "/v1/keys" => request.method() == Method::POST,
+        path => path.starts_with(keys::PREFIX),
     }
 }
 

@@ -33,6 +33,7 @@
 //! | Module | Job |
 //! |---|---|
 //! | `listener` | connections, TLS and their timeouts |
+//! | `workers` | the threads that serve the connections |
 //! | `gate` | the answers while the store starts or stops |
 //! | `access` | tokens, hosts and origins |
 //! | `http` | routes and their formats; the rules behind them are in the core's `store::api` |
@@ -50,6 +51,7 @@ mod error;
 mod server;
 mod database;
 mod listener;
+mod workers;
 mod gate;
 mod access;
 mod http;

@@ -6,6 +6,7 @@ mod pool;
 mod timeouts;
 mod tls;
 
+use std::io;
 use std::net::SocketAddr;
 use std::pin::pin;
 use std::sync::{Arc, Mutex};
@@ -22,6 +23,7 @@ use self::pool::{Activity, Pools};
 use self::timeouts::Timeouts;
 pub use self::tls::Certificate;
 use crate::gate::Gate;
+use crate::workers::Workers;
 use crate::{Config, Error};
 
 /// Maximum number of connections that wait in the kernel to be accepted.
@@ -37,6 +39,7 @@ pub(crate) struct Listener {
     tls: Option<Certificate>,
     gate: Gate,
     connections: JoinSet<()>,
+    workers: Workers,
     /// One permit for each connection that may be accepted, with or without a slot in a pool.
     admissions: Arc<Semaphore>,
     pools: Arc<Pools>,
@@ -70,6 +73,7 @@ impl Listener {
             tls,
             gate,
             connections: JoinSet::new(),
+            workers: Workers::start(config.http_threads).map_err(error)?,
             admissions: Arc::new(Semaphore::new(admissions)),
             pools: Pools::new(connections_max, watching_max.min(config.watches_max)),
             stop: watch::Sender::new(()),
@@ -100,20 +104,26 @@ impl Listener {
                 Some(_) = self.connections.join_next() => continue,
                 accepted = accept => accepted,
             };
-            match accepted {
-                Ok((stream, _)) => self.spawn(stream, admission),
-                Err(error) => {
-                    tracing::warn!(%error, "cannot accept a connection");
-                    tokio::time::sleep(ACCEPT_RETRY).await;
-                }
+            if let Err(error) = accepted.and_then(|(stream, _)| self.spawn(stream, admission)) {
+                tracing::warn!(%error, "cannot accept a connection");
+                tokio::time::sleep(ACCEPT_RETRY).await;
             }
         }
     }
 
-    fn spawn(&mut self, stream: TcpStream, admission: Option<OwnedSemaphorePermit>) {
+    /// Moves a connection to a worker, which serves it from then on.
+    fn spawn(
+        &mut self,
+        stream: TcpStream,
+        admission: Option<OwnedSemaphorePermit>,
+    ) -> io::Result<()> {
+        let worker = self.workers.least_loaded();
+        let _context = worker.enter();
+        let stream = TcpStream::from_std(stream.into_std()?)?;
         let activity = Arc::new(Activity::default());
         let slot = self.pools.ordinary.all.try_enter(&activity);
         let connection = Connection {
+            _worker: worker.clone(),
             gate: self.gate.clone(),
             timeouts: Timeouts::new(self.client_timeout, self.idle_timeout, activity.clone()),
             shared: Arc::new(Shared {
@@ -130,6 +140,7 @@ impl Listener {
         };
         let tls = self.tls.as_ref().map(Certificate::acceptor);
         self.connections.spawn(connection.run(tls));
+        Ok(())
     }
 
     /// Stops listening, and waits for the requests in flight.
@@ -147,7 +158,7 @@ impl Listener {
     }
 }
 
-pub(crate) fn listen(address: SocketAddr) -> std::io::Result<TcpListener> {
+pub(crate) fn listen(address: SocketAddr) -> io::Result<TcpListener> {
     let socket = match address {
         SocketAddr::V4(_) => TcpSocket::new_v4()?,
         SocketAddr::V6(_) => TcpSocket::new_v6()?,

@@ -11,14 +11,13 @@ use ringlab::ring::NodeId;
 use ringlab::store::api::{Write, Written};
 use ringlab::store::model::version::Siblings;
 use ringlab::store::{Outcome, Refusal, Request};
-use tokio::sync::oneshot;
 
 use super::Cluster;
 use super::keys::{acquire, reply_deadline};
 use super::ordering::{Turn, await_replies};
 use crate::api_error::ApiResult;
 use crate::backend::{Backend, largest_value};
-use crate::driver::{Job, Outcomes};
+use crate::driver::{Job, Outcomes, ReplyTo};
 
 /// The writes for one coordinator.
 #[derive(Default)]
@@ -117,7 +116,7 @@ impl Cluster {
     ) -> ApiResult<Outcomes> {
         let _slots = acquire(&self.request_slots, slots).await?;
         let requests = requests.iter().map(|(_, request)| request.clone());
-        let (sender, reply) = oneshot::channel();
+        let (sender, reply) = ReplyTo::channel();
         self.send(coordinator, Job::Requests(requests.collect(), sender))?;
         Ok(await_replies(reply, reply_deadline(deadline), &mut turns).await)
     }

@@ -12,7 +12,7 @@ use ringlab::store::model::settings::Merge;
 use ringlab::store::model::version::Siblings;
 use ringlab::store::protocol::{NodeState, RequestKind};
 use ringlab::store::{Outcome, Refusal, Request};
-use tokio::sync::{Semaphore, SemaphorePermit, oneshot};
+use tokio::sync::{Semaphore, SemaphorePermit};
 use tokio::time::{Instant, timeout};
 
 use super::Cluster;
@@ -22,7 +22,7 @@ use super::status::problem;
 use super::view::no_node;
 use crate::api_error::{ApiError, ApiResult, Code};
 use crate::backend::{Backend, KeySizes, Usage, WriteReport};
-use crate::driver::Job;
+use crate::driver::{Job, ReplyTo};
 
 /// How long a request may wait for a slot, and again in a node's queue.
 pub(super) const QUEUE_TIME_MAX: Duration = Duration::from_secs(5);
@@ -122,7 +122,7 @@ impl Cluster {
             let (coordinator, deadline) = self
                 .pick_coordinator(token, &departed)
                 .ok_or_else(|| self.no_coordinator())?;
-            let (sender, reply) = oneshot::channel();
+            let (sender, reply) = ReplyTo::channel();
             self.send(coordinator, Job::Requests(vec![request.clone()], sender))?;
             let mut outcomes = await_replies(reply, reply_deadline(deadline), &mut turns).await;
             match outcomes.pop().flatten() {

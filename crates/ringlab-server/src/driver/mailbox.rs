@@ -1,16 +1,16 @@
 //! A node's queue of jobs, bounded in bytes.
 
-use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, mpsc};
+use std::collections::VecDeque;
+use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use ringlab::ring::NodeId;
 use ringlab::store::protocol::Command;
 use ringlab::store::{AdminCommand, Input, PeerMessage, Request};
-use tokio::sync::oneshot;
 
 use super::Node;
-use super::requests::{AdminReply, Outcomes};
+use super::relay::ReplyTo;
+use super::requests::AdminReply;
 use crate::api_error::{ApiResult, Code};
 
 /// The backlog at which new requests are refused.
@@ -25,7 +25,7 @@ pub(crate) enum Job {
         from: NodeId,
         messages: Vec<PeerMessage>,
     },
-    Requests(Vec<Request>, oneshot::Sender<Outcomes>),
+    Requests(Vec<Request>, ReplyTo),
     Admin(AdminCommand, AdminReply),
     /// A rare input that needs no reply.
     Input(Input),
@@ -36,31 +36,52 @@ pub(crate) enum Job {
 }
 
 #[derive(Clone)]
-pub(crate) struct Mailbox {
-    sender: mpsc::Sender<Queued>,
-    backlog: Arc<AtomicU64>,
+pub(crate) struct Mailbox(Arc<Shared>);
+
+/// The node's side. Dropping it closes the mailbox.
+pub(super) struct Inbox(Arc<Shared>);
+
+#[derive(Default)]
+struct Shared {
+    queue: Mutex<Queue>,
+    wakeup: Condvar,
 }
 
-pub(super) struct Inbox {
-    receiver: mpsc::Receiver<Queued>,
-    backlog: Arc<AtomicU64>,
+#[derive(Default)]
+struct Queue {
+    /// Each job with the bytes that it counts for.
+    jobs: VecDeque<(Job, u64)>,
+    backlog: u64,
+    receiver: Receiver,
 }
 
-struct Queued {
-    job: Job,
-    bytes: u64,
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+enum Receiver {
+    #[default]
+    Running,
+    Waiting,
+    /// It still waits, but a [relay](super::relay) is about to wake it.
+    WakeScheduled,
+    Stopped,
 }
 
 pub(super) fn channel() -> (Mailbox, Inbox) {
-    let (sender, receiver) = mpsc::channel();
-    let backlog = Arc::<AtomicU64>::default();
-    (
-        Mailbox {
-            sender,
-            backlog: backlog.clone(),
-        },
-        Inbox { receiver, backlog },
-    )
+    let shared = Arc::<Shared>::default();
+    (Mailbox(shared.clone()), Inbox(shared))
+}
+
+impl Shared {
+    fn queue(&self) -> MutexGuard<'_, Queue> {
+        self.queue.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn wake(&self, mut queue: MutexGuard<'_, Queue>) {
+        if matches!(queue.receiver, Receiver::Waiting | Receiver::WakeScheduled) {
+            queue.receiver = Receiver::Running;
+            drop(queue);
+            self.wakeup.notify_one();
+        }
+    }
 }
 
 impl Mailbox {
@@ -79,14 +100,40 @@ impl Mailbox {
             Job::Admin(..) | Job::Inspect(_) => (0, MESSAGE_BACKLOG_MAX),
             Job::Input(_) | Job::Synced | Job::Stop => (0, u64::MAX),
         };
-        if self.backlog.load(Ordering::Relaxed) >= limit {
+        let mut queue = self.0.queue();
+        if queue.receiver == Receiver::Stopped {
+            return Err(Code::Unavailable.error("the node has stopped; see /v1/admin/status"));
+        }
+        if queue.backlog >= limit {
             return Err(Code::Overloaded.error("a node's queue is full; try again later"));
         }
+        let relay = match &job {
+            Job::Requests(_, reply) if queue.receiver != Receiver::Running => {
+                reply.relay().cloned()
+            }
+            _ => None,
+        };
         let bytes = JOB_BYTES + payload;
-        self.backlog.fetch_add(bytes, Ordering::Relaxed);
-        self.sender
-            .send(Queued { job, bytes })
-            .map_err(|_| Code::Unavailable.error("the node has stopped; see /v1/admin/status"))
+        queue.backlog += bytes;
+        queue.jobs.push_back((job, bytes));
+        match relay {
+            None => self.0.wake(queue),
+            Some(relay) if queue.receiver == Receiver::Waiting => {
+                queue.receiver = Receiver::WakeScheduled;
+                drop(queue);
+                relay.wake_later(self);
+            }
+            Some(_) => {}
+        }
+        Ok(())
+    }
+
+    /// Wakes the node if it has left a job waiting.
+    pub(super) fn wake(&self) {
+        let queue = self.0.queue();
+        if !queue.jobs.is_empty() {
+            self.0.wake(queue);
+        }
     }
 }
 
@@ -99,16 +146,31 @@ fn request_bytes(request: &Request) -> u64 {
 }
 
 impl Inbox {
+    /// Waits for a job until `timeout` has passed, or for less.
     pub(super) fn receive(&self, timeout: Duration) -> Option<Job> {
-        Some(self.release(self.receiver.recv_timeout(timeout).ok()?))
+        let mut queue = self.0.queue();
+        if queue.jobs.is_empty() && !timeout.is_zero() {
+            queue.receiver = Receiver::Waiting;
+            let woken = self.0.wakeup.wait_timeout(queue, timeout);
+            (queue, _) = woken.unwrap_or_else(PoisonError::into_inner);
+            queue.receiver = Receiver::Running;
+        }
+        let (job, bytes) = queue.jobs.pop_front()?;
+        queue.backlog -= bytes;
+        Some(job)
     }
 
     pub(super) fn try_receive(&self) -> Option<Job> {
-        Some(self.release(self.receiver.try_recv().ok()?))
+        self.receive(Duration::ZERO)
     }
+}
 
-    fn release(&self, queued: Queued) -> Job {
-        self.backlog.fetch_sub(queued.bytes, Ordering::Relaxed);
-        queued.job
+impl Drop for Inbox {
+    fn drop(&mut self) {
+        let mut queue = self.0.queue();
+        queue.receiver = Receiver::Stopped;
+        // Dropping a job tells its sender, which may then use the mailbox.
+        let _jobs = std::mem::take(&mut queue.jobs);
+        drop(queue);
     }
 }

@@ -5,7 +5,8 @@ use std::sync::mpsc;
 
 use foldhash::HashMap;
 use ringlab::store::{AdminError, Outcome, Request, RequestId};
-use tokio::sync::oneshot;
+
+use super::relay::{Replies, ReplyTo};
 
 pub(crate) type AdminReply = mpsc::SyncSender<Result<(), AdminError>>;
 
@@ -19,22 +20,22 @@ pub(super) struct Requests {
     /// Waiting clients, keyed by the first request number of their batch. A batch has consecutive numbers.
     clients: BTreeMap<u64, Client>,
     operators: HashMap<u64, AdminReply>,
-    answered: Vec<Client>,
+    answered: Replies,
     results: Vec<(u64, Result<(), AdminError>)>,
 }
 
-/// A client that is waiting for a batch of requests. Dropping it sends the outcomes collected so far.
+/// A client that is waiting for a batch of requests.
 struct Client {
     outcomes: Outcomes,
     unanswered: usize,
-    reply: Option<oneshot::Sender<Outcomes>>,
+    reply: ReplyTo,
 }
 
-impl Drop for Client {
+/// Sends the outcomes collected so far.
+impl Drop for Requests {
     fn drop(&mut self) {
-        if let Some(reply) = self.reply.take() {
-            // The client may have gone.
-            let _ = reply.send(std::mem::take(&mut self.outcomes));
+        while let Some((_, client)) = self.clients.pop_first() {
+            self.answered.push(client.reply, client.outcomes);
         }
     }
 }
@@ -46,7 +47,7 @@ impl Requests {
             last_number: random / 2,
             clients: BTreeMap::new(),
             operators: HashMap::default(),
-            answered: Vec::new(),
+            answered: Replies::default(),
             results: Vec::new(),
         }
     }
@@ -55,12 +56,12 @@ impl Requests {
     pub(super) fn add_client(
         &mut self,
         requests: Vec<Request>,
-        reply: oneshot::Sender<Outcomes>,
+        reply: ReplyTo,
     ) -> impl Iterator<Item = (RequestId, Request)> + use<> {
         let client = Client {
             outcomes: vec![None; requests.len()],
             unanswered: requests.len(),
-            reply: Some(reply),
+            reply,
         };
         let first = self.last_number + 1;
         self.last_number += requests.len() as u64;
@@ -83,8 +84,10 @@ impl Requests {
             *slot = Some(outcome);
             client.unanswered -= 1;
         }
-        if client.unanswered == 0 {
-            self.answered.extend(self.clients.remove(&first));
+        if client.unanswered == 0
+            && let Some(client) = self.clients.remove(&first)
+        {
+            self.answered.push(client.reply, client.outcomes);
         }
     }
 
@@ -93,7 +96,7 @@ impl Requests {
     }
 
     pub(super) fn reply_to_clients(&mut self) {
-        self.answered.clear();
+        self.answered.send();
     }
 
     pub(super) fn reply_to_operators(&mut self) {

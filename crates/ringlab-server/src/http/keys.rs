@@ -25,7 +25,7 @@ use super::{App, AppState, Routes, conditions};
 use crate::api_error::{ApiError, ApiResult, Code, ErrorBody, HttpResult, status_code};
 
 pub(super) const ROUTE: &str = "/v1/keys/{*key}";
-const PREFIX: &str = "/v1/keys/";
+pub(super) const PREFIX: &str = "/v1/keys/";
 const CONTEXT: HeaderName = HeaderName::from_static("ringlab-context");
 const EXPIRES_AT: HeaderName = HeaderName::from_static("ringlab-expires-at");
 /// A copy of `ETag`, which proxies change or remove when they compress a response.

@@ -10,6 +10,7 @@ use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper_util::rt::TokioIo;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
+use tokio::runtime::Handle;
 use tokio::time::timeout;
 use tokio_rustls::TlsAcceptor;
 
@@ -18,6 +19,7 @@ use super::pool::lock;
 use super::timeouts::{HeadTimer, Socket, Timeouts};
 use crate::api_error::{ApiError, Code, ErrorBody, status_code};
 use crate::gate::Gate;
+use crate::workers::offload;
 
 /// Maximum size of a request line and its headers. The longest key fits when fully escaped.
 const HEAD_BYTES_MAX: usize = 64 << 10;
@@ -26,6 +28,8 @@ const HEAD_BYTES_MAX: usize = 64 << 10;
 const LINGER: Duration = Duration::from_millis(250);
 
 pub(super) struct Connection {
+    /// Counts the connection towards its worker's load.
+    pub(super) _worker: Arc<Handle>,
     pub(super) gate: Gate,
     pub(super) timeouts: Arc<Timeouts>,
     pub(super) shared: Arc<Shared>,
@@ -47,7 +51,10 @@ impl Connection {
         lock(&self.shared.socket).set_nodelay(true)?;
         let socket = Socket::new(self.shared.socket.clone(), self.timeouts.clone());
         let mut stream: Box<dyn Stream> = match tls {
-            Some(tls) => Box::new(timeout(self.timeouts.client, tls.accept(socket)).await??),
+            Some(tls) => {
+                let handshake = offload(tls.accept(socket));
+                Box::new(timeout(self.timeouts.client, handshake).await??)
+            }
             None => Box::new(socket),
         };
         if self.find_slot().await {

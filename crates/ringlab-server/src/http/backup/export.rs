@@ -19,6 +19,7 @@ use crate::gate::Download;
 use crate::http::encoding::{encode_key, encode_sibling, to_json};
 use crate::http::query::Query;
 use crate::http::{App, AppState};
+use crate::workers::offload;
 
 struct Export {
     app: Arc<App>,
@@ -43,7 +44,7 @@ pub(super) async fn export_keys(State(app): AppState, uri: Uri) -> HttpResult<Re
     // Until the response starts, a failure can still have its own status.
     let (first, rest) = Export { app, scan, keys: 0 }.next_page().await?;
     let rest = stream::unfold(rest, |export| async {
-        let page = export?.next_page().await;
+        let page = offload(export?.next_page()).await;
         Some(page.unwrap_or_else(|error| ((ErrorBody::from(error).to_json() + "\n").into(), None)))
     });
     let chunks = stream::iter([header.into(), first]).chain(rest);
