@@ -9,7 +9,7 @@ use std::num::NonZeroUsize;
 use std::sync::Arc;
 
 use axum::Router;
-use axum::extract::State;
+use axum::extract::{Request, State};
 use axum::http::{HeaderMap, StatusCode, Uri};
 use axum::middleware;
 use axum::response::{IntoResponse, Response};
@@ -51,8 +51,13 @@ impl Dashboard {
             ..Config::default()
         };
         let gate = Gate::new(&config);
-        let revalidate = middleware::from_fn(|request, next: middleware::Next| {
-            conditions::run("/", request, |request| next.run(request))
+        let revalidate = middleware::from_fn(async |request: Request, next: middleware::Next| {
+            let conditions = conditions::of("/", &request);
+            let response = next.run(request).await;
+            match conditions {
+                Some(conditions) => conditions::apply_to_read(&conditions, "/", response),
+                None => response,
+            }
         });
         let router = Router::new().fallback(get(file)).layer(revalidate);
         gate.open(router.with_state(Arc::new(Files::new(files))).into());

@@ -1,7 +1,6 @@
 //! Answers requests while the store starts or stops, and otherwise passes them to the router.
 //! The headers for CORS and caches are added here, so that the refusals have them too.
 
-use std::convert::Infallible;
 use std::sync::Arc;
 
 use axum::body::Body;
@@ -33,9 +32,9 @@ enum Phase {
     Starting,
     /// The process waits for this, which may take any time.
     Waiting(String),
-    Open(Api),
+    Open(Arc<Api>),
     /// Requests are served, but load balancers are told to send no more.
-    Draining(Api),
+    Draining(Arc<Api>),
 }
 
 impl Gate {
@@ -60,7 +59,7 @@ impl Gate {
     }
 
     pub(crate) fn open(&self, api: Api) {
-        self.phase.send_replace(Phase::Open(api));
+        self.phase.send_replace(Phase::Open(api.into()));
     }
 
     pub(crate) fn drain(&self) {
@@ -78,10 +77,10 @@ impl Gate {
 
     /// `admission` is the error of a request that the listener has no room for.
     pub(crate) async fn call(
-        self,
+        &self,
         mut request: Request<Incoming>,
         admission: ApiResult<()>,
-    ) -> Result<Response, Infallible> {
+    ) -> Response {
         redirect_health_check(&mut request);
         let grant = self.access.cors.grant(&request);
         let mut response = match grant.as_ref().and_then(|grant| grant.preflight(&request)) {
@@ -95,7 +94,7 @@ impl Gate {
                 )
             }
             None => match admission {
-                Ok(()) => self.dispatch(request).await?,
+                Ok(()) => self.dispatch(request).await,
                 Err(error) => {
                     ([(header::CONNECTION, "close")], ErrorBody::from(error)).into_response()
                 }
@@ -111,17 +110,15 @@ impl Gate {
         // Some proxies cache any response that does not forbid it.
         let caching = response.headers_mut().entry(header::CACHE_CONTROL);
         caching.or_insert(HeaderValue::from_static("no-store"));
-        Ok(response)
+        response
     }
 
-    async fn dispatch(&self, request: Request<Incoming>) -> Result<Response, Infallible> {
+    async fn dispatch(&self, request: Request<Incoming>) -> Response {
         let path = request.uri().path();
         let is_readiness = matches!(path, "/readyz" | "/readyz/node");
         let mut phase = self.phase.borrow().clone();
         if matches!(phase, Phase::Starting) && path != "/healthz" {
-            let mut phases = self.phase.subscribe();
-            let next = phases.wait_for(|phase| !matches!(phase, Phase::Starting));
-            phase = next.await.map_or(Phase::Starting, |next| next.clone());
+            phase = Box::pin(self.started()).await;
         }
         let is_draining = matches!(phase, Phase::Draining(_));
         let reason = match phase {
@@ -131,7 +128,7 @@ impl Gate {
                     let close = HeaderValue::from_static("close");
                     response.headers_mut().insert(header::CONNECTION, close);
                 }
-                return Ok(response);
+                return response;
             }
             Phase::Draining(_) => STOPPING.to_owned(),
             // The reason names addresses and files, and the readiness routes need no token.
@@ -140,10 +137,16 @@ impl Gate {
         };
         let error = match self.access.check(request.method(), path, request.headers()) {
             Err(error) => error,
-            Ok(_) if path == "/healthz" => return Ok("ok".into_response()),
+            Ok(_) if path == "/healthz" => return "ok".into_response(),
             Ok(_) => Code::Unavailable.error(reason),
         };
-        Ok(ErrorBody::from(error).into_response())
+        ErrorBody::from(error).into_response()
+    }
+
+    async fn started(&self) -> Phase {
+        let mut phases = self.phase.subscribe();
+        let next = phases.wait_for(|phase| !matches!(phase, Phase::Starting));
+        next.await.map_or(Phase::Starting, |next| next.clone())
     }
 }
 

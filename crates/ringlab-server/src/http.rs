@@ -1,5 +1,6 @@
 //! The HTTP API. The router and the OpenAPI document are built from the same list of handlers.
 
+mod admission;
 mod duplicates;
 pub(crate) mod conditions;
 mod keys;
@@ -23,23 +24,24 @@ mod encoding;
 mod query;
 
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use axum::Router;
 use axum::extract::{MatchedPath, Request, State};
-use axum::http::{HeaderValue, Method, Uri, header};
+use axum::http::{Method, Uri};
 use axum::middleware::{self, Next};
 use axum::response::{IntoResponse, Response};
 use tower_service::Service;
 use utoipa_axum::router::OpenApiRouter;
 
+use self::admission::Admission;
 use self::body::Buffers;
 use self::duplicates::RecentRequests;
 use self::limits::Limits;
 use self::metrics::RequestMetrics;
 use self::scheduler::Scheduler;
 use crate::Config;
-use crate::access::{Access, Permission};
+use crate::access::Access;
 use crate::api_error::{Code, ErrorBody};
 use crate::backend::{BULK_SLOTS, Backend, Shared};
 use crate::dashboard::Files;
@@ -74,7 +76,6 @@ type AppState = State<Arc<App>>;
 type Routes = OpenApiRouter<Arc<App>>;
 
 /// Serves a set of routes.
-#[derive(Clone)]
 pub(crate) struct Api {
     /// Present if the routes include those for keys.
     app: Option<Arc<App>>,
@@ -88,19 +89,34 @@ impl From<Router> for Api {
 }
 
 impl Api {
-    pub(crate) async fn call(mut self, request: Request) -> Response {
-        let Some(app) = self.app.filter(|_| keys::is_common(&request)) else {
-            let is_brief = is_brief(&request);
-            let routed = self.router.call(request);
-            let Ok(response) = match is_brief {
-                true => routed.await,
-                false => Box::pin(offload(routed)).await,
-            };
-            return response;
+    pub(crate) async fn call(&self, mut request: Request) -> Response {
+        let Some(app) = self.app.as_ref().filter(|_| keys::is_common(&request)) else {
+            return Box::pin(self.route(request)).await;
         };
         // These requests are most of the traffic, and the router would add a tenth to their cost.
-        let handler = |request| keys::serve_common(&app, request);
-        admit(&app, keys::ROUTE, request, handler).await
+        let (admission, refusal) = Admission::begin(app, keys::ROUTE, &mut request);
+        let response = match refusal {
+            Some(response) => response,
+            None => {
+                let (head, body) = request.into_parts();
+                let result = match head.method {
+                    Method::GET => keys::get(app, head).await,
+                    _ => keys::put(app, head, body).await,
+                };
+                result.unwrap_or_else(IntoResponse::into_response)
+            }
+        };
+        admission.finish(response)
+    }
+
+    async fn route(&self, request: Request) -> Response {
+        let is_brief = is_brief(&request);
+        let routed = self.router.clone().call(request);
+        let Ok(response) = match is_brief {
+            true => routed.await,
+            false => offload(routed).await,
+        };
+        response
     }
 }
 
@@ -156,46 +172,14 @@ pub(crate) fn api(config: &Config, store: Store, watches: Arc<Watches>) -> Api {
     Api { app, router }
 }
 
-async fn admit_routed(State(app): AppState, request: Request, next: Next) -> Response {
+async fn admit_routed(State(app): AppState, mut request: Request, next: Next) -> Response {
     let matched = request.extensions().get::<MatchedPath>().cloned();
     let route = matched.as_ref().map_or(UNKNOWN_ROUTE, MatchedPath::as_str);
-    admit(&app, route, request, |request| next.run(request)).await
-}
-
-/// Applies access control and conditions to every request, and records its outcome.
-async fn admit<F: Future<Output = Response>>(
-    app: &App,
-    route: &str,
-    mut request: Request,
-    handler: impl FnOnce(Request) -> F,
-) -> Response {
-    let started = Instant::now();
-    if route == keys::ROUTE {
-        app.scheduler.note_single_request(started);
-    }
-    let method = request.method().clone();
-    let mut permission = app.access.check(&method, route, request.headers());
-    // Only writers may add ids, which push older ones out.
-    if matches!(permission, Ok(Permission::Full)) && !method.is_safe() {
-        permission = app.recent_requests.check(request.headers()).and(permission);
-    }
-    let mut response = match permission {
-        Ok(permission) => {
-            if !matches!(permission, Permission::Full) {
-                request.extensions_mut().insert(permission);
-            }
-            conditions::run(route, request, handler).await
-        }
-        Err(error) => ErrorBody::from(error).into_response(),
-    };
-    let no_sniffing = HeaderValue::from_static("nosniff");
-    response
-        .headers_mut()
-        .insert(header::X_CONTENT_TYPE_OPTIONS, no_sniffing);
-    let (status, elapsed) = (response.status().as_u16(), started.elapsed());
-    tracing::debug!(%method, route, status, ?elapsed, "request");
-    app.metrics.record(&method, route, status, elapsed);
-    response
+    let (admission, refusal) = Admission::begin(&app, route, &mut request);
+    admission.finish(match refusal {
+        Some(response) => response,
+        None => next.run(request).await,
+    })
 }
 
 async fn unknown_route(uri: Uri) -> Response {

@@ -1,10 +1,10 @@
 //! Counted resources that requests share, and the part of one that a single user may take.
 
-use std::collections::HashMap;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use foldhash::HashMap;
 use ringlab::ring::hash::Token;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::timeout;
@@ -70,10 +70,12 @@ pub(crate) struct KeyLimit {
 
 #[derive(Default)]
 struct Keys {
-    /// A semaphore lives as long as its permits and waiters.
-    free: HashMap<Token, Weak<Semaphore>>,
-    /// The size at which the entries of the others are next removed.
+    /// A semaphore is in use while a permit or a waiter also refers to it.
+    free: HashMap<Token, Arc<Semaphore>>,
+    /// The size at which the unused ones are next removed.
     sweep_at: usize,
+    /// Removed semaphores, for other keys to use.
+    spare: Vec<Arc<Semaphore>>,
 }
 
 impl Rule {
@@ -95,7 +97,7 @@ impl Rule {
         if let Ok(permit) = free.clone().try_acquire_owned() {
             return Ok(permit);
         }
-        match timeout(WAIT_MAX, free.acquire_owned()).await {
+        match Box::pin(timeout(WAIT_MAX, free.acquire_owned())).await {
             Ok(Ok(permit)) => Ok(permit),
             _ => Err(self.refuse()),
         }
@@ -157,23 +159,21 @@ impl KeyLimit {
     /// Returns the usage of the busiest key.
     pub(crate) fn usage(&self) -> Usage {
         let keys = self.keys();
-        let in_use = keys.free.values().filter_map(Weak::upgrade);
-        let least = in_use.map(|free| free.available_permits()).min();
+        let least = keys.free.values().map(|free| free.available_permits()).min();
         self.rule.usage(least.unwrap_or(self.rule.capacity))
     }
 
     fn free(&self, key: Token) -> Arc<Semaphore> {
-        let keys = &mut *self.keys();
-        if keys.free.len() >= keys.sweep_at {
-            keys.free.retain(|_, free| free.strong_count() > 0);
-            keys.sweep_at = SWEEP_KEYS_MIN.max(2 * keys.free.len());
+        let Keys { free, sweep_at, spare } = &mut *self.keys();
+        if free.len() >= *sweep_at {
+            let unused = free.extract_if(|_, free| Arc::get_mut(free).is_some());
+            spare.extend(unused.map(|(_, free)| free));
+            spare.truncate(SWEEP_KEYS_MIN);
+            *sweep_at = SWEEP_KEYS_MIN.max(2 * free.len());
         }
-        let entry = keys.free.entry(key).or_default();
-        entry.upgrade().unwrap_or_else(|| {
-            let free = Arc::new(Semaphore::new(self.rule.capacity));
-            *entry = Arc::downgrade(&free);
-            free
-        })
+        let create = || Arc::new(Semaphore::new(self.rule.capacity));
+        let entry = free.entry(key).or_insert_with(|| spare.pop().unwrap_or_else(create));
+        entry.clone()
     }
 
     fn keys(&self) -> MutexGuard<'_, Keys> {

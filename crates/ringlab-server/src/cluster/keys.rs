@@ -223,7 +223,7 @@ pub(super) async fn acquire(slots: &Semaphore, count: usize) -> ApiResult<Semaph
     if let Ok(slots) = slots.try_acquire_many(count as u32) {
         return Ok(slots);
     }
-    match timeout(QUEUE_TIME_MAX, slots.acquire_many(count as u32)).await {
+    match Box::pin(timeout(QUEUE_TIME_MAX, slots.acquire_many(count as u32))).await {
         Ok(Ok(slot)) => Ok(slot),
         _ => Err(Refusal::Overloaded.into()),
     }

@@ -36,11 +36,14 @@ struct PendingReplies<'a> {
 
 impl WriteOrder {
     pub(super) async fn wait_for_turn(&self, write: &Request) -> ApiResult<Turn> {
+        if let Some(turn) = self.try_turn(write) {
+            return Ok(turn);
+        }
         let (ticket, turn) = oneshot::channel();
         if self.sequencer().admit(write, ticket).is_some() {
             return Ok(self.turn(write.command().key()));
         }
-        match timeout(QUEUE_TIME_MAX, turn).await {
+        match Box::pin(timeout(QUEUE_TIME_MAX, turn)).await {
             Ok(Ok(turn)) => Ok(turn),
             _ => Err(Code::Overloaded
                 .error("earlier writes to this key have not finished; try again later")),

@@ -5,7 +5,7 @@ use std::time::Duration;
 use axum::body::{Body, BodyDataStream, HttpBody};
 use axum::http::request::Parts;
 use bytes::Bytes;
-use futures_util::StreamExt;
+use futures_util::{FutureExt, StreamExt};
 use ringlab::ring::hash::{Token, token};
 use tokio::time::{Instant, timeout_at};
 
@@ -165,7 +165,12 @@ impl Buffers {
         chunks: &mut BodyDataStream,
         started: Instant,
     ) -> ApiResult<Option<Bytes>> {
-        let Ok(chunk) = timeout_at(started + self.timeout, chunks.next()).await else {
+        // A small body arrives with its head, and needs no timer.
+        let chunk = match chunks.next().now_or_never() {
+            Some(chunk) => Ok(chunk),
+            None => Box::pin(timeout_at(started + self.timeout, chunks.next())).await,
+        };
+        let Ok(chunk) = chunk else {
             let message = format!("the body did not arrive within {:?}", self.timeout);
             return Err(Code::RequestTimeout.error(message));
         };

@@ -3,7 +3,7 @@
 
 use axum::Json;
 use axum::extract::{Request, State};
-use axum::http::{StatusCode, Uri, header};
+use axum::http::{HeaderMap, StatusCode, Uri, header};
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
 use ringlab::ring::NodeId;
@@ -174,8 +174,9 @@ async fn read(app: &App, uri: &Uri) -> ApiResult<Option<Response>> {
     let response = value_response(
         app,
         User::default().with_key(&key),
+        HeaderMap::new(),
         content_type,
-        &object.bytes,
+        object.bytes.clone(),
     )?;
     let etag = reply.etag.map(|etag| [(header::ETAG, etag)]);
     Ok(Some((etag, response).into_response()))

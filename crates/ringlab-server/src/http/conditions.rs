@@ -23,26 +23,23 @@ pub(super) fn parse(headers: &HeaderMap) -> Conditions {
     }
 }
 
-/// Runs a request for `route` unless its conditions are false.
-pub(crate) async fn run<F: Future<Output = Response>>(
-    route: &str,
-    request: Request,
-    handler: impl FnOnce(Request) -> F,
-) -> Response {
-    let conditions = parse(request.headers());
-    let method = request.method();
-    let applies = !conditions.is_empty() && route != UNKNOWN_ROUTE && !writes_key(method, route);
-    let is_read = matches!(*method, Method::GET | Method::HEAD);
+/// Returns the conditions of a request for `route`, unless it has none or the store checks them.
+pub(crate) fn of(route: &str, request: &Request) -> Option<Conditions> {
+    if route == UNKNOWN_ROUTE || writes_key(request.method(), route) {
+        return None;
+    }
+    Some(parse(request.headers())).filter(|conditions| !conditions.is_empty())
+}
+
+pub(super) fn is_read(method: &Method) -> bool {
+    matches!(*method, Method::GET | Method::HEAD)
+}
+
+/// Returns the response to a request that is not a read, if its conditions are false.
+pub(super) fn refuse_change(conditions: &Conditions, route: &str) -> Option<Response> {
     // Of the other resources that can be changed, only the settings can also be read.
-    let holds = || conditions.evaluate(route == "/v1/admin/settings", None) == Evaluation::Holds;
-    if applies && !is_read && !holds() {
-        return failed(route);
-    }
-    let response = handler(request).await;
-    if applies && is_read {
-        return apply_to_read(&conditions, route, response);
-    }
-    response
+    let evaluation = conditions.evaluate(route == "/v1/admin/settings", None);
+    (evaluation != Evaluation::Holds).then(|| failed(route))
 }
 
 /// Returns whether the route passes the conditions to the store, which checks them atomically.
@@ -54,7 +51,7 @@ fn writes_key(method: &Method, route: &str) -> bool {
     }
 }
 
-fn apply_to_read(conditions: &Conditions, route: &str, mut response: Response) -> Response {
+pub(crate) fn apply_to_read(conditions: &Conditions, route: &str, mut response: Response) -> Response {
     // Conditions apply only to a request that would otherwise succeed.
     if !response.status().is_success() {
         return response;

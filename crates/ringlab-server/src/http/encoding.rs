@@ -75,6 +75,9 @@ pub(super) fn decode_key(text: &str) -> ApiResult<Vec<u8>> {
 
 /// Decodes percent escapes, and rejects malformed ones.
 pub(super) fn unescape(text: &str) -> ApiResult<Vec<u8>> {
+    if !text.contains('%') {
+        return Ok(text.into());
+    }
     let is_escape = |rest: &str| rest.bytes().take(2).filter(u8::is_ascii_hexdigit).count() == 2;
     if !text.split('%').skip(1).all(is_escape) {
         return Err(ApiError::bad_request(

@@ -1,14 +1,15 @@
 //! `/v1/keys`: reading, writing and deleting one key.
 
-use std::sync::Arc;
+use std::mem::take;
 
 use axum::body::Body;
 use axum::extract::{Request, State};
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode, Uri, header};
-use axum::response::{IntoResponse, IntoResponseParts, Response};
+use axum::response::{IntoResponse, Response};
 use bytes::Bytes;
 use ringlab::store::api::{Arguments, Object, Reply, TTL_SECONDS};
+use ringlab::store::model::envelope::DEFAULT_TYPE;
 use ringlab::store::model::pair::VALUE_BYTES_MAX;
 use ringlab::store::protocol::RequestKind;
 use ringlab_client::Sibling;
@@ -23,11 +24,13 @@ use super::openapi::Binary;
 use super::query::{Query, QuorumParams};
 use super::{App, AppState, Routes, conditions};
 use crate::api_error::{ApiError, ApiResult, Code, ErrorBody, HttpResult, status_code};
+use crate::workers::offload;
 
 pub(super) const ROUTE: &str = "/v1/keys/{*key}";
 pub(super) const PREFIX: &str = "/v1/keys/";
 const CONTEXT: HeaderName = HeaderName::from_static("ringlab-context");
 const EXPIRES_AT: HeaderName = HeaderName::from_static("ringlab-expires-at");
+const RESOURCE_POLICY: HeaderName = HeaderName::from_static("cross-origin-resource-policy");
 /// A copy of `ETag`, which proxies change or remove when they compress a response.
 const ETAG_COPY: HeaderName = HeaderName::from_static("ringlab-etag");
 
@@ -41,16 +44,6 @@ pub(super) fn routes() -> Routes {
 pub(super) fn is_common(request: &Request) -> bool {
     let key = request.uri().path().strip_prefix(PREFIX);
     matches!(*request.method(), Method::GET | Method::PUT) && key.is_some_and(|key| !key.is_empty())
-}
-
-/// Serves a request for which [`is_common`] is true.
-pub(super) async fn serve_common(app: &Arc<App>, request: Request) -> Response {
-    let app = State(app.clone());
-    let result = match *request.method() {
-        Method::GET => get_key(app, request.into_parts().0).await,
-        _ => put_key(app, request).await,
-    };
-    result.into_response()
 }
 
 /// Concurrent values. A write with `context` replaces them all.
@@ -102,29 +95,41 @@ struct WriteHeaders {
     ),
 )]
 async fn get_key(State(app): AppState, request: Parts) -> HttpResult<Response> {
+    get(&app, request).await
+}
+
+pub(super) async fn get(app: &App, request: Parts) -> HttpResult<Response> {
     let (key, query) = target(&request.uri, &["r", "w"])?;
     let user = User::of(&request).with_key(&key);
     let _request = app.limits.admit(&key)?;
     let _slot = wait_if(user.permission, &app.limits.read_token.reads).await?;
-    let reply = Reply::from(app.backend.read(&key, query.quorum()?).await?);
-    let response = match reply.objects.as_slice() {
+    let mut reply = Reply::from(app.backend.read(&key, query.quorum()?).await?);
+    let mut response = match reply.objects.as_mut_slice() {
         [] => ErrorBody::from(Code::NotFound.error("the key has no value")).into_response(),
         [object] => {
-            let response =
-                value_response(&app, user, object.content_type_or_default(), &object.bytes)?;
-            let deadline = object.expires_at.map(HeaderValue::from);
-            (deadline.map(|at| [(EXPIRES_AT, at)]), response).into_response()
+            let (bytes, mut headers) = (take(&mut object.bytes), recycle(request.headers));
+            if let Some(deadline) = object.expires_at {
+                headers.insert(EXPIRES_AT, deadline.into());
+            }
+            value_response(app, user, headers, object.content_type_or_default(), bytes)?
         }
-        objects => {
-            let reservation = app.buffers.reserve_for(user, Object::json_bytes(objects))?;
-            let body = to_json(&Siblings {
-                context: reply.context.as_deref().unwrap_or_default(),
-                siblings: objects.iter().map(encode_sibling).collect(),
-            });
-            json_response(status_code(reply.status), reservation.attach(body))
-        }
+        _ => Box::pin(siblings_response(app, user, reply.clone())).await?,
     };
-    Ok((version_headers(reply), response).into_response())
+    add_version_headers(response.headers_mut(), reply)?;
+    Ok(response)
+}
+
+async fn siblings_response(app: &App, user: User, reply: Reply) -> ApiResult<Response> {
+    let bytes = Object::json_bytes(&reply.objects);
+    let reservation = app.buffers.reserve_for(user, bytes)?;
+    let status = status_code(reply.status);
+    let body = offload(async move {
+        to_json(&Siblings {
+            context: reply.context.as_deref().unwrap_or_default(),
+            siblings: reply.objects.iter().map(encode_sibling).collect(),
+        })
+    });
+    Ok(json_response(status, reservation.attach(body.await)))
 }
 
 /// Read a key's headers without its value
@@ -164,12 +169,15 @@ async fn head_key(app: AppState, request: Parts) -> HttpResult<Response> {
         (status = 412, description = "The condition is false, so nothing was stored", body = ErrorBody),
     ),
 )]
-async fn put_key(State(app): AppState, request: Request) -> HttpResult<Response> {
-    let (request, body) = request.into_parts();
+async fn put_key(State(app): AppState, request: Parts, body: Body) -> HttpResult<Response> {
+    put(&app, request, body).await
+}
+
+pub(super) async fn put(app: &App, request: Parts, body: Body) -> HttpResult<Response> {
     let target = target(&request.uri, &["r", "w", "ttl"]);
-    let value = read_value(&app, target.as_ref().map_or(&[], |(key, _)| key), body).await?;
+    let value = read_value(app, target.as_ref().map_or(&[], |(key, _)| key), body).await?;
     let (key, query) = target?;
-    Ok(write(&app, key, &query, &request.headers, Some(value)).await?)
+    Ok(write(app, key, &query, request.headers, Some(value)).await?)
 }
 
 /// Delete a key
@@ -185,7 +193,7 @@ async fn put_key(State(app): AppState, request: Request) -> HttpResult<Response>
 )]
 async fn delete_key(State(app): AppState, request: Parts) -> HttpResult<Response> {
     let (key, query) = target(&request.uri, &["r", "w"])?;
-    Ok(write(&app, key, &query, &request.headers, None).await?)
+    Ok(write(&app, key, &query, request.headers, None).await?)
 }
 
 /// Write or delete a key, safely through a proxy
@@ -223,7 +231,7 @@ async fn post_key(State(app): AppState, request: Request) -> HttpResult<Response
         Some("delete") => None,
         _ => return Err(ApiError::bad_request("`op` must be put or delete").into()),
     };
-    Ok(write(&app, key, &query, &request.headers, value).await?)
+    Ok(write(&app, key, &query, request.headers, value).await?)
 }
 
 /// Reads the body of a write to `key`. That of an invalid request is read too, so that its connection
@@ -248,7 +256,7 @@ async fn write(
     app: &App,
     key: Vec<u8>,
     query: &Query<'_>,
-    headers: &HeaderMap,
+    headers: HeaderMap,
     value: Option<Bytes>,
 ) -> ApiResult<Response> {
     // Ignoring one of these would store something that the client did not intend.
@@ -263,18 +271,21 @@ async fn write(
         None => RequestKind::Delete,
     };
     let content_type = headers.get(header::CONTENT_TYPE);
-    let headers = WriteHeaders::parse(headers);
+    let given = WriteHeaders::parse(&headers);
     let _request = app.limits.admit(&key)?;
     let mut arguments = Arguments::new(kind, key, query.quorum()?);
     arguments.content_type = content_type.filter(|_| value.is_some()).map(text);
     arguments.value = value;
     arguments.ttl = query.number("ttl", TTL_SECONDS)?.map(u64::from);
     arguments.expires_at_ms = query.millis("expires_at_ms")?;
-    arguments.context = headers.context;
-    arguments.if_match = headers.if_match;
-    arguments.if_none_match = headers.if_none_match;
+    arguments.context = given.context;
+    arguments.if_match = given.if_match;
+    arguments.if_none_match = given.if_none_match;
     let reply = app.backend.execute(&arguments.validate()?).await?;
-    Ok((status_code(reply.status), version_headers(reply), ()).into_response())
+    let mut response = status_code(reply.status).into_response();
+    *response.headers_mut() = recycle(headers);
+    add_version_headers(response.headers_mut(), reply)?;
+    Ok(response)
 }
 
 impl WriteHeaders {
@@ -292,10 +303,28 @@ fn text(value: &HeaderValue) -> String {
     String::from_utf8_lossy(value.as_bytes()).into_owned()
 }
 
-fn version_headers(reply: Reply) -> impl IntoResponseParts {
-    let context = reply.context.map(|context| [(CONTEXT, context)]);
-    let etags = |etag: String| [(header::ETAG, etag.clone()), (ETAG_COPY, etag)];
-    (context, reply.etag.map(etags))
+/// Empties a request's headers for use in its response, which saves allocating and growing a map.
+fn recycle(mut headers: HeaderMap) -> HeaderMap {
+    headers.clear();
+    headers
+}
+
+fn header_value(text: impl TryInto<HeaderValue>) -> ApiResult<HeaderValue> {
+    text.try_into().map_err(|_| {
+        Code::Internal.error("the stored content type or version does not fit in a header; write the key again")
+    })
+}
+
+fn add_version_headers(headers: &mut HeaderMap, reply: Reply) -> ApiResult<()> {
+    if let Some(context) = reply.context {
+        headers.insert(CONTEXT, header_value(context)?);
+    }
+    if let Some(etag) = reply.etag {
+        let etag = header_value(etag)?;
+        headers.insert(header::ETAG, etag.clone());
+        headers.insert(ETAG_COPY, etag);
+    }
+    Ok(())
 }
 
 /// Serves stored bytes so that a browser neither renders them as a page nor lets another site
@@ -303,32 +332,27 @@ fn version_headers(reply: Reply) -> impl IntoResponseParts {
 pub(super) fn value_response(
     app: &App,
     user: User,
+    mut headers: HeaderMap,
     content_type: &str,
-    bytes: &Bytes,
+    bytes: Bytes,
 ) -> ApiResult<Response> {
-    let body = Body::from(
-        app.buffers
-            .reserve_for(user, bytes.len())?
-            .attach(bytes.clone()),
-    );
-    let mut response = ([(header::CONTENT_TYPE, content_type)], body).into_response();
-    let mut set = |name, value| {
-        response
-            .headers_mut()
-            .insert(name, HeaderValue::from_static(value))
+    let reservation = app.buffers.reserve_for(user, bytes.len())?;
+    let value = match content_type {
+        DEFAULT_TYPE => const { HeaderValue::from_static(DEFAULT_TYPE) },
+        other => header_value(other)?,
     };
-    set(
-        header::CONTENT_SECURITY_POLICY,
-        "sandbox; default-src 'none'",
-    );
-    set(
-        HeaderName::from_static("cross-origin-resource-policy"),
-        "same-origin",
-    );
-    let media_type = content_type.trim_end_matches("; charset=utf-8");
-    if !matches!(media_type, "text/plain" | "application/json") {
-        set(header::CONTENT_DISPOSITION, "attachment");
+    headers.insert(header::CONTENT_TYPE, value);
+    let sandbox = const { HeaderValue::from_static("sandbox; default-src 'none'") };
+    headers.insert(header::CONTENT_SECURITY_POLICY, sandbox);
+    headers.insert(RESOURCE_POLICY, const { HeaderValue::from_static("same-origin") });
+    if !matches!(
+        content_type.strip_suffix("; charset=utf-8").unwrap_or(content_type),
+        "text/plain" | "application/json"
+    ) {
+        headers.insert(header::CONTENT_DISPOSITION, const { HeaderValue::from_static("attachment") });
     }
+    let mut response = Response::new(Body::from(reservation.attach(bytes)));
+    *response.headers_mut() = headers;
     Ok(response)
 }
 

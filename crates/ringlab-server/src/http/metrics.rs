@@ -1,6 +1,7 @@
 //! Prometheus metrics. Node metrics are read at each scrape, so a removed node leaves no series.
 
 use std::sync::atomic::AtomicU64;
+use std::sync::OnceLock;
 use std::time::{Duration, Instant};
 
 use axum::extract::State;
@@ -17,7 +18,7 @@ use ringlab_client::{Health, NodeCondition, NodeStatus, OperationKind, Traffic};
 use ringlab_wire::{Counters, Details};
 use utoipa_axum::routes;
 
-use super::{AppState, Routes};
+use super::{AppState, Routes, keys};
 use crate::backend::Usage;
 use crate::cluster::Cluster;
 use crate::listener::ClientConnection;
@@ -26,6 +27,8 @@ use crate::store::Store;
 const CONTENT_TYPE: &str = "application/openmetrics-text; version=1.0.0; charset=utf-8";
 /// Other methods share one label, so that clients cannot create series.
 const METHODS: [&str; 6] = ["GET", "HEAD", "PUT", "POST", "PATCH", "DELETE"];
+/// The statuses and methods of most requests for a key.
+const COMMON_OUTCOMES: [(u16, &str); 3] = [(200, "GET"), (204, "PUT"), (404, "GET")];
 
 /// A metric's name, help text and source.
 type NodeMetric<T, V = u64> = (&'static str, &'static str, fn(&T) -> V);
@@ -123,6 +126,8 @@ struct StatusLabels {
 
 pub(super) struct RequestMetrics {
     durations: Family<RequestLabels, Histogram>,
+    /// The members of `durations` for the [`COMMON_OUTCOMES`], which need no lookup by their labels.
+    common_durations: [OnceLock<Histogram>; COMMON_OUTCOMES.len()],
     operations: Family<OperationLabels, Counter>,
     changes: Family<StatusLabels, Counter>,
     started: Instant,
@@ -137,6 +142,7 @@ impl RequestMetrics {
         let histogram = || Histogram::new(exponential_buckets(0.000_125, 2.0, 18));
         Self {
             durations: Family::new_with_constructor(histogram),
+            common_durations: Default::default(),
             operations: Family::default(),
             changes: Family::default(),
             started: Instant::now(),
@@ -151,14 +157,16 @@ impl RequestMetrics {
             .into_iter()
             .find(|known| method == known)
             .unwrap_or("other");
-        let labels = RequestLabels {
-            method,
-            route: route.replace('*', ""),
-            status,
+        let find = || {
+            let route = route.replace('*', "");
+            let labels = RequestLabels { method, route, status };
+            self.durations.get_or_create(&labels).clone()
         };
-        self.durations
-            .get_or_create(&labels)
-            .observe(elapsed.as_secs_f64());
+        let common = COMMON_OUTCOMES.iter().position(|&common| common == (status, method));
+        match common.filter(|_| route == keys::ROUTE) {
+            Some(index) => self.common_durations[index].get_or_init(find).observe(elapsed.as_secs_f64()),
+            None => find().observe(elapsed.as_secs_f64()),
+        }
         self.count_traffic(method, route, status);
     }
 

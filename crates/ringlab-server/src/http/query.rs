@@ -48,7 +48,8 @@ impl<'a> Query<'a> {
     }
 
     fn pairs(&self) -> impl Iterator<Item = (&'a str, &'a str)> + use<'a> {
-        let pairs = self.0.split('&').filter(|pair| !pair.is_empty());
+        let pairs = (!self.0.is_empty()).then(|| self.0.split('&'));
+        let pairs = pairs.into_iter().flatten().filter(|pair| !pair.is_empty());
         pairs.map(|pair| pair.split_once('=').unwrap_or((pair, "")))
     }
 

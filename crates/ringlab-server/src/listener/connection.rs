@@ -1,10 +1,12 @@
 //! Serves HTTP/1.1 on one connection.
 
+use std::convert::Infallible;
 use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures_util::TryFutureExt;
+use futures_util::stream::FuturesUnordered;
+use futures_util::{FutureExt, StreamExt};
 use hyper::body::Incoming;
 use hyper::server::conn::http1;
 use hyper::service::service_fn;
@@ -84,17 +86,17 @@ impl Connection {
 
     async fn serve(&self, stream: Box<dyn Stream>) -> io::Result<Box<dyn Stream>> {
         let service = service_fn(|mut request: hyper::Request<Incoming>| {
-            self.shared.activity.set_idle(false);
+            self.shared.activity.set_idle_since(None);
             let admission = self.shared.admit(self.gate.has_read_token(&request));
             if matches!(request.uri().path(), "/v1/watch" | "/metrics") {
                 let connection = ClientConnection(self.shared.clone());
                 request.extensions_mut().insert(connection);
             }
-            let timeouts = self.timeouts.clone();
-            self.gate
-                .clone()
-                .call(request, admission)
-                .inspect_ok(move |response| timeouts.on_response(response))
+            let response = self.gate.call(request, admission);
+            response.map(|response| {
+                self.timeouts.on_response(&response);
+                Ok::<_, Infallible>(response)
+            })
         });
         let mut http = http1::Builder::new()
             .timer(HeadTimer(self.timeouts.clone()))
@@ -109,11 +111,13 @@ impl Connection {
                 () = self.shared.activity.evicted.notified() => {}
             }
         };
+        // The set polls its future only when that has been woken, rather than for each request.
+        let mut must_close = FuturesUnordered::from_iter([must_close]);
         let result = tokio::select! {
             // A request that has just arrived is still served.
             biased;
             result = &mut http => result,
-            () = must_close => {
+            _ = must_close.next() => {
                 std::pin::Pin::new(&mut http).graceful_shutdown();
                 (&mut http).await
             }

@@ -133,8 +133,8 @@ impl Pool {
 }
 
 impl Activity {
-    pub(super) fn set_idle(&self, is_idle: bool) {
-        *lock(&self.idle_since) = is_idle.then(Instant::now);
+    pub(super) fn set_idle_since(&self, since: Option<Instant>) {
+        *lock(&self.idle_since) = since;
     }
 }
 

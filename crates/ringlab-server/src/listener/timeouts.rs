@@ -9,18 +9,20 @@ use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, Mutex};
 use std::task::{Context, Poll, ready};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use hyper::rt;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpStream;
-use tokio::time::{Sleep, sleep};
+use tokio::time::{Sleep, sleep, sleep_until};
 
 use super::pool::{Activity, lock};
 use crate::gate::Download;
 
 /// How long the reader of a [`Download`] may pause.
 const DOWNLOAD_PAUSE_MAX: Duration = Duration::from_secs(60 * 60);
+/// Up to this size, copying the parts of a write for `send` costs less than `writev` does.
+const JOINED_BYTES_MAX: usize = 2 << 10;
 
 /// One connection's limits, and what its socket, timer and service know of each other.
 pub(super) struct Timeouts {
@@ -71,26 +73,38 @@ struct HeadTimeout {
 }
 
 impl rt::Timer for HeadTimer {
-    fn sleep(&self, _: Duration) -> Pin<Box<dyn rt::Sleep>> {
-        let timeouts = self.0.clone();
+    fn sleep(&self, duration: Duration) -> Pin<Box<dyn rt::Sleep>> {
+        self.sleep_until(Instant::now() + duration)
+    }
+
+    fn sleep_until(&self, deadline: Instant) -> Pin<Box<dyn rt::Sleep>> {
+        let mut timeout: Pin<Box<dyn rt::Sleep>> = Box::pin(HeadTimeout {
+            timeouts: self.0.clone(),
+            is_idle: false,
+            expiry: Box::pin(sleep_until(deadline.into())),
+        });
+        self.reset(&mut timeout, deadline);
+        timeout
+    }
+
+    /// Begins the wait for a request. Moving a Tokio timer to a later time takes no lock.
+    fn reset(&self, timeout: &mut Pin<Box<dyn rt::Sleep>>, deadline: Instant) {
+        let Some(mut timeout) = timeout.as_mut().downcast_mut_pin::<HeadTimeout>() else {
+            return;
+        };
+        let timeouts = &self.0;
+        // hyper has just read the clock, and added the client timeout.
+        let now = deadline - timeouts.client;
         timeouts.has_input.store(false, Relaxed);
-        let is_idle = timeouts.has_responded.load(Relaxed);
-        timeouts.activity.set_idle(is_idle);
-        let limit = if is_idle {
+        timeout.is_idle = timeouts.has_responded.load(Relaxed);
+        timeouts.activity.set_idle_since(timeout.is_idle.then_some(now));
+        let limit = if timeout.is_idle {
             // The end of a download may still be in the kernel's buffer.
             timeouts.idle.max(timeouts.write_timeout())
         } else {
             timeouts.client
         };
-        Box::pin(HeadTimeout {
-            timeouts,
-            is_idle,
-            expiry: Box::pin(sleep(limit)),
-        })
-    }
-
-    fn sleep_until(&self, _: std::time::Instant) -> Pin<Box<dyn rt::Sleep>> {
-        self.sleep(Duration::ZERO)
+        timeout.expiry.as_mut().reset((now + limit).into());
     }
 }
 
@@ -102,7 +116,7 @@ impl Future for HeadTimeout {
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<()> {
         if self.is_idle && self.timeouts.has_input.load(Relaxed) {
             self.is_idle = false;
-            self.timeouts.activity.set_idle(false);
+            self.timeouts.activity.set_idle_since(None);
             self.expiry = Box::pin(sleep(self.timeouts.client));
         }
         self.expiry.as_mut().poll(cx)
@@ -114,6 +128,8 @@ pub(super) struct Socket {
     stream: Arc<Mutex<TcpStream>>,
     timeouts: Arc<Timeouts>,
     blocked: Option<Pin<Box<Sleep>>>,
+    /// The parts of a small write, joined.
+    joined: Vec<u8>,
 }
 
 impl Socket {
@@ -122,7 +138,24 @@ impl Socket {
             stream,
             timeouts,
             blocked: None,
+            joined: Vec::new(),
         }
+    }
+
+    fn poll_send(&mut self, cx: &mut Context<'_>, slices: &[IoSlice<'_>]) -> Poll<io::Result<usize>> {
+        let mut stream = lock(&self.stream);
+        let stream = Pin::new(&mut *stream);
+        if let [bytes] = slices {
+            return stream.poll_write(cx, bytes);
+        }
+        if slices.iter().map(|slice| slice.len()).sum::<usize>() > JOINED_BYTES_MAX {
+            return stream.poll_write_vectored(cx, slices);
+        }
+        self.joined.clear();
+        for slice in slices {
+            self.joined.extend_from_slice(slice);
+        }
+        stream.poll_write(cx, &self.joined)
     }
 }
 
@@ -152,8 +185,7 @@ impl AsyncWrite for Socket {
         cx: &mut Context<'_>,
         slices: &[IoSlice<'_>],
     ) -> Poll<io::Result<usize>> {
-        let written = Pin::new(&mut *lock(&self.stream)).poll_write_vectored(cx, slices);
-        if let Poll::Ready(result) = written {
+        if let Poll::Ready(result) = self.poll_send(cx, slices) {
             self.blocked = None;
             return Poll::Ready(result);
         }
@@ -167,8 +199,9 @@ impl AsyncWrite for Socket {
         lock(&self.stream).is_write_vectored()
     }
 
-    fn poll_flush(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
-        Pin::new(&mut *lock(&self.stream)).poll_flush(cx)
+    /// A TCP socket has nothing to flush.
+    fn poll_flush(self: Pin<&mut Self>, _: &mut Context<'_>) -> Poll<io::Result<()>> {
+        Poll::Ready(Ok(()))
     }
 
     fn poll_shutdown(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {

@@ -68,5 +68,5 @@ impl From<Written> for Reply {
 }
 
 pub(super) fn quote(etag: String) -> String {
-    format!("\"{etag}\"")
+    ["\"", &etag, "\""].concat()
 }

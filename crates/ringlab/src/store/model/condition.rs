@@ -58,7 +58,7 @@ impl Siblings {
     /// Returns the tag of the values, or `None` if there are none. Tombstones do not affect it.
     #[must_use]
     pub fn etag(&self) -> Option<ETag> {
-        let mut bytes = Vec::new();
+        let mut bytes = Vec::with_capacity(size_of::<Dot>());
         for version in self.versions() {
             if version.value.is_some() {
                 let Dot { actor, counter } = version.dot;
@@ -73,7 +73,10 @@ impl Siblings {
 
 impl fmt::Display for ETag {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{:0HEX_DIGITS$x}", self.0)
+        // Every response has a tag, and padding a number is several times as slow as this.
+        let digit = |index: usize| (self.0 >> (4 * (HEX_DIGITS - 1 - index))) as usize % 16;
+        let text: [u8; HEX_DIGITS] = std::array::from_fn(|index| b"0123456789abcdef"[digit(index)]);
+        f.write_str(str::from_utf8(&text).or(Err(fmt::Error))?)
     }
 }
 

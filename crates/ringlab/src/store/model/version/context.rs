@@ -21,6 +21,8 @@ pub struct ClusterId(pub u64);
 const FORMAT_VERSION: u8 = 1;
 /// Length of the trailing checksum.
 const CHECKSUM_BYTES: usize = 8;
+/// Enough for a context with three actors.
+const TYPICAL_BYTES: usize = 64;
 
 /// An error from decoding a client's causal context.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
@@ -42,7 +44,8 @@ impl VersionVector {
     /// Encodes the vector as an opaque context for a client of `cluster`. O(actors).
     #[must_use]
     pub fn encode(&self, cluster: ClusterId) -> Vec<u8> {
-        let mut out = vec![FORMAT_VERSION];
+        let mut out = Vec::with_capacity(TYPICAL_BYTES);
+        out.push(FORMAT_VERSION);
         write_varint(&mut out, cluster.0);
         super::bytes::write_context(&mut out, self);
         let checksum = token(&out).0;
