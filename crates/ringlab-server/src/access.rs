@@ -128,7 +128,9 @@ impl Access {
         // The usual names need no parsing.
         let (name, port) = host.split_at_checked("localhost".len()).unwrap_or_default();
         let is_port = |digits: &str| digits.parse::<u16>().is_ok();
-        if matches!(name, "localhost" | "127.0.0.1") && (port.is_empty() || port.strip_prefix(':').is_some_and(is_port)) {
+        if matches!(name, "localhost" | "127.0.0.1")
+            && (port.is_empty() || port.strip_prefix(':').is_some_and(is_port))
+        {
             return true;
         }
         let Ok(authority) = host.parse::<Authority>() else {

@@ -73,7 +73,7 @@ impl Listener {
             tls,
             gate,
             connections: JoinSet::new(),
-            workers: Workers::start(config.http_threads).map_err(error)?,
+            workers: Workers::start(config.http_thread_count()).map_err(error)?,
             admissions: Arc::new(Semaphore::new(admissions)),
             pools: Pools::new(connections_max, watching_max.min(config.watches_max)),
             stop: watch::Sender::new(()),
@@ -85,6 +85,10 @@ impl Listener {
 
     pub(crate) fn address(&self) -> SocketAddr {
         self.address
+    }
+
+    pub(crate) fn workers(&self) -> Workers {
+        self.workers.clone()
     }
 
     pub(crate) fn certificate(&self) -> Option<Certificate> {

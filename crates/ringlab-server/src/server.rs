@@ -12,6 +12,7 @@ use crate::gate::Gate;
 use crate::listener::{Certificate, Listener};
 use crate::store::Store;
 use crate::watches::Watches;
+use crate::workers::Workers;
 use crate::{Config, Error, http};
 
 /// The pause before a running server tries again to open its store.
@@ -45,7 +46,8 @@ impl Server {
         if port.is_some() {
             tracing::info!("listening for clients on {}", listener.address());
         }
-        let opening = Store::open(&config, port.as_ref(), &gate);
+        let workers = listener.workers();
+        let opening = workers.host(Store::open(&config, port.as_ref(), &gate));
         let store = listener.serve_while(opening).await?;
         Ok(Self {
             config,
@@ -84,6 +86,8 @@ impl Server {
     /// Dropping the future stops the server without waiting, and loses no acknowledged write.
     pub async fn run(mut self, shutdown: impl Future<Output = ()>) {
         let (config, gate) = (&self.config, &self.gate);
+        // The peer network needs its worker until the nodes have stopped.
+        let workers = self.listener.workers();
         let watches = Arc::new(Watches::new(config.watches_max));
         gate.open(http::api(config, self.store.clone(), watches.clone()));
         let mut store = Some(self.store);
@@ -96,7 +100,7 @@ impl Server {
             };
             tokio::select! {
                 () = shutdown => {}
-                () = supervise(&mut store, config, self.port.as_ref(), gate, &watches) => {}
+                () = supervise(&mut store, config, self.port.as_ref(), gate, &watches, &workers) => {}
             }
         };
         self.listener.serve_while(running).await;
@@ -118,11 +122,12 @@ async fn supervise(
     port: Option<&PeerPort>,
     gate: &Gate,
     watches: &Arc<Watches>,
+    workers: &Workers,
 ) {
     loop {
         if let Some(store) = &store {
             tokio::select! {
-                () = store.supervise() => {}
+                () = workers.host(store.supervise()) => {}
                 () = watches.run(store.backend()) => {}
             }
         }
@@ -130,7 +135,7 @@ async fn supervise(
             if let Some(Store::Ringlab(cluster)) = store.take() {
                 cluster.start_over(gate).await?;
             }
-            Store::open(config, port, gate).await
+            workers.host(Store::open(config, port, gate)).await
         };
         match reopened.await {
             Ok(opened) => {

@@ -5,10 +5,11 @@
 //! to the runtime that started the server, so that it cannot hold up a thread's other connections.
 
 use std::cell::OnceCell;
-use std::future::pending;
+use std::future::{pending, poll_fn};
 use std::io;
 use std::num::NonZeroUsize;
 use std::panic::resume_unwind;
+use std::pin::pin;
 use std::sync::Arc;
 use std::thread;
 
@@ -23,8 +24,9 @@ thread_local! {
     static BACKGROUND: OnceCell<Handle> = const { OnceCell::new() };
 }
 
-/// The threads stop when this is dropped.
-pub(crate) struct Workers(Vec<Worker>);
+/// The threads stop when the last clone is dropped.
+#[derive(Clone)]
+pub(crate) struct Workers(Arc<[Worker]>);
 
 struct Worker {
     /// Each of the worker's connections holds a clone.
@@ -33,14 +35,22 @@ struct Worker {
 }
 
 impl Workers {
-    /// Starts `count` threads, by default one for every two cores. The nodes need the other cores.
-    pub(crate) fn start(count: Option<NonZeroUsize>) -> io::Result<Self> {
-        let cores = || thread::available_parallelism().map_or(1, NonZeroUsize::get);
-        let count = count.map_or_else(|| cores().div_ceil(2), NonZeroUsize::get);
-        (0..count)
+    pub(crate) fn start(count: NonZeroUsize) -> io::Result<Self> {
+        (0..count.get())
             .map(Worker::start)
             .collect::<Result<_, _>>()
             .map(Self)
+    }
+
+    /// Runs `future` here, but gives its tasks and sockets to the first worker. A request to a peer or
+    /// to Valkey from that thread then wakes no other.
+    pub(crate) async fn host<F: Future>(&self, future: F) -> F::Output {
+        let mut future = pin!(future);
+        poll_fn(|cx| {
+            let _context = self.0[0].runtime.enter();
+            future.as_mut().poll(cx)
+        })
+        .await
     }
 
     /// Returns the runtime with the fewest connections. The result counts as one until it is dropped.
@@ -101,7 +111,7 @@ mod tests {
 
     #[tokio::test]
     async fn connections_go_to_the_worker_that_has_fewest() {
-        let workers = Workers::start(NonZeroUsize::new(2)).unwrap();
+        let workers = Workers::start(NonZeroUsize::new(2).unwrap()).unwrap();
         let (first, second) = (workers.least_loaded(), workers.least_loaded());
         assert_ne!(first.id(), second.id());
         let freed = second.id();
@@ -111,7 +121,7 @@ mod tests {
 
     #[tokio::test(flavor = "multi_thread")]
     async fn offloaded_work_does_not_hold_up_its_worker() {
-        let workers = Workers::start(NonZeroUsize::new(1)).unwrap();
+        let workers = Workers::start(NonZeroUsize::MIN).unwrap();
         let (release, released) = mpsc::channel();
         let worker = workers.least_loaded();
         let blocked = worker.spawn(offload(async move { released.recv() }));

@@ -159,12 +159,20 @@ impl KeyLimit {
     /// Returns the usage of the busiest key.
     pub(crate) fn usage(&self) -> Usage {
         let keys = self.keys();
-        let least = keys.free.values().map(|free| free.available_permits()).min();
+        let least = keys
+            .free
+            .values()
+            .map(|free| free.available_permits())
+            .min();
         self.rule.usage(least.unwrap_or(self.rule.capacity))
     }
 
     fn free(&self, key: Token) -> Arc<Semaphore> {
-        let Keys { free, sweep_at, spare } = &mut *self.keys();
+        let Keys {
+            free,
+            sweep_at,
+            spare,
+        } = &mut *self.keys();
         if free.len() >= *sweep_at {
             let unused = free.extract_if(|_, free| Arc::get_mut(free).is_some());
             spare.extend(unused.map(|(_, free)| free));
@@ -172,7 +180,9 @@ impl KeyLimit {
             *sweep_at = SWEEP_KEYS_MIN.max(2 * free.len());
         }
         let create = || Arc::new(Semaphore::new(self.rule.capacity));
-        let entry = free.entry(key).or_insert_with(|| spare.pop().unwrap_or_else(create));
+        let entry = free
+            .entry(key)
+            .or_insert_with(|| spare.pop().unwrap_or_else(create));
         entry.clone()
     }
 

@@ -41,6 +41,18 @@ impl Shared {
         })
     }
 
+    /// Does [`Backend::read`] without boxing the future.
+    pub(crate) async fn read_key(&self, key: &[u8], quorum: Quorum) -> ApiResult<Versions> {
+        let _slot = self.operations.wait(token(key)).await?;
+        self.store.read(key, quorum).await
+    }
+
+    /// Does [`Backend::write`] without boxing the future.
+    pub(crate) async fn write_key(&self, write: &Write) -> ApiResult<Written> {
+        let _slot = self.operations.wait(token(&write.key)).await?;
+        self.store.write(write).await
+    }
+
     /// Adds to a counter, in one write with the other increments that wait for it.
     pub(crate) async fn increment(&self, increment: Increment) -> ApiResult<Counted> {
         let queue = (increment.key().to_vec(), increment.quorum());
@@ -66,17 +78,11 @@ impl Shared {
 
 impl Backend for Shared {
     fn read<'a>(&'a self, key: &'a [u8], quorum: Quorum) -> BoxFuture<'a, ApiResult<Versions>> {
-        Box::pin(async move {
-            let _slot = self.operations.wait(token(key)).await?;
-            self.store.read(key, quorum).await
-        })
+        Box::pin(self.read_key(key, quorum))
     }
 
     fn write<'a>(&'a self, write: &'a Write) -> BoxFuture<'a, ApiResult<Written>> {
-        Box::pin(async move {
-            let _slot = self.operations.wait(token(&write.key)).await?;
-            self.store.write(write).await
-        })
+        Box::pin(self.write_key(write))
     }
 
     fn usage(&self) -> Vec<Usage> {

@@ -14,7 +14,7 @@ use ringlab::store::{Outcome, Refusal, Request};
 
 use super::Cluster;
 use super::keys::{acquire, reply_deadline};
-use super::ordering::{Turn, await_replies};
+use super::ordering::{Turns, await_replies};
 use crate::api_error::ApiResult;
 use crate::backend::{Backend, largest_value};
 use crate::driver::{Job, Outcomes, ReplyTo};
@@ -24,7 +24,7 @@ use crate::driver::{Job, Outcomes, ReplyTo};
 struct Group {
     /// Each write's position among all writes, and its request.
     requests: Vec<(usize, Request)>,
-    turns: Vec<Turn>,
+    turns: Turns,
     /// The coordinator's request deadline.
     deadline: Duration,
 }
@@ -111,7 +111,7 @@ impl Cluster {
         coordinator: NodeId,
         requests: &[(usize, Request)],
         slots: usize,
-        mut turns: Vec<Turn>,
+        mut turns: Turns,
         deadline: Duration,
     ) -> ApiResult<Outcomes> {
         let _slots = acquire(&self.request_slots, slots).await?;

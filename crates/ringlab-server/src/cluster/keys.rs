@@ -16,7 +16,7 @@ use tokio::sync::{Semaphore, SemaphorePermit};
 use tokio::time::{Instant, timeout};
 
 use super::Cluster;
-use super::ordering::await_replies;
+use super::ordering::{Turns, await_replies};
 use super::scan::SCANS_MAX;
 use super::status::problem;
 use super::view::no_node;
@@ -113,8 +113,8 @@ impl Cluster {
         let token = request.command().key().token();
         // The turn comes first, so that the writes waiting for one busy key hold no slots.
         let mut turns = match &self.write_order {
-            Some(order) if is_write(&request) => vec![order.wait_for_turn(&request).await?],
-            _ => Vec::new(),
+            Some(order) if is_write(&request) => [order.wait_for_turn(&request).await?].into(),
+            _ => Turns::new(),
         };
         let _slot = acquire(&self.request_slots, 1).await?;
         let mut departed = Vec::new();
@@ -123,7 +123,7 @@ impl Cluster {
                 .pick_coordinator(token, &departed)
                 .ok_or_else(|| self.no_coordinator())?;
             let (sender, reply) = ReplyTo::channel();
-            self.send(coordinator, Job::Requests(vec![request.clone()], sender))?;
+            self.send(coordinator, Job::Requests([request.clone()].into(), sender))?;
             let mut outcomes = await_replies(reply, reply_deadline(deadline), &mut turns).await;
             match outcomes.pop().flatten() {
                 Some(Outcome::Refused(Refusal::NotInCluster)) => departed.push(coordinator),

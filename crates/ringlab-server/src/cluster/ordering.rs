@@ -4,6 +4,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use ringlab::store::model::pair::Key;
 use ringlab::store::{Request, Sequencer};
+use smallvec::SmallVec;
 use tokio::runtime::Handle;
 use tokio::sync::oneshot;
 use tokio::time::{Instant, timeout, timeout_at};
@@ -25,13 +26,16 @@ pub(crate) struct Turn {
     key: Key,
 }
 
+/// The turns of the writes of one job.
+pub(super) type Turns = SmallVec<[Turn; 1]>;
+
 /// Waits for a coordinator's replies. If the client disconnects meanwhile, its writes keep their
 /// turns until those replies arrive, because they may still be stored.
 struct PendingReplies<'a> {
     /// `None` once the wait is over.
     reply: Option<oneshot::Receiver<Outcomes>>,
     deadline: Instant,
-    turns: &'a mut Vec<Turn>,
+    turns: &'a mut Turns,
 }
 
 impl WriteOrder {
@@ -92,7 +96,7 @@ impl Drop for Turn {
 pub(super) async fn await_replies(
     reply: oneshot::Receiver<Outcomes>,
     deadline: Instant,
-    turns: &mut Vec<Turn>,
+    turns: &mut Turns,
 ) -> Outcomes {
     let mut pending = PendingReplies {
         reply: None,

@@ -1,12 +1,11 @@
 //! The owner's side of a node's thread.
 
 use std::io;
-use std::sync::Arc;
+use std::sync::{Arc, RwLockReadGuard};
 use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 
-use tokio::sync::watch;
-
+use super::report::Published;
 use super::{Driver, Job, Mailbox, Node, Report, Reporter, mailbox};
 use crate::transport::Transport;
 use crate::watches::WriteLog;
@@ -14,7 +13,7 @@ use crate::watches::WriteLog;
 /// A node that runs, or once failed to. Dropping the handle stops it.
 pub(crate) struct NodeHandle {
     mailbox: Mailbox,
-    report: watch::Receiver<Report>,
+    report: Published,
     write_log: WriteLog,
     thread: Option<JoinHandle<()>>,
     created: Instant,
@@ -68,7 +67,7 @@ impl NodeHandle {
     pub(crate) fn failed(reason: String) -> Self {
         Self {
             mailbox: mailbox::channel().0,
-            report: watch::channel(Report::new(Some(reason))).1,
+            report: Published::new(Report::new(Some(reason))),
             write_log: WriteLog::new(),
             thread: None,
             created: Instant::now(),
@@ -84,8 +83,8 @@ impl NodeHandle {
     }
 
     /// Borrows the latest report. The node cannot finish a turn until it is released.
-    pub(crate) fn report(&self) -> watch::Ref<'_, Report> {
-        self.report.borrow()
+    pub(crate) fn report(&self) -> RwLockReadGuard<'_, Report> {
+        self.report.read()
     }
 
     pub(crate) fn age(&self) -> Duration {

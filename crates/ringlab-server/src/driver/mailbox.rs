@@ -9,8 +9,8 @@ use ringlab::store::protocol::Command;
 use ringlab::store::{AdminCommand, Input, PeerMessage, Request};
 
 use super::Node;
-use super::relay::ReplyTo;
-use super::requests::AdminReply;
+use super::relay::{Relay, ReplyTo};
+use super::requests::{AdminReply, Batch};
 use crate::api_error::{ApiResult, Code};
 
 /// The backlog at which new requests are refused.
@@ -25,7 +25,7 @@ pub(crate) enum Job {
         from: NodeId,
         messages: Vec<PeerMessage>,
     },
-    Requests(Vec<Request>, ReplyTo),
+    Requests(Batch, ReplyTo),
     Admin(AdminCommand, AdminReply),
     /// A rare input that needs no reply.
     Input(Input),
@@ -108,9 +108,8 @@ impl Mailbox {
             return Err(Code::Overloaded.error("a node's queue is full; try again later"));
         }
         let relay = match &job {
-            Job::Requests(_, reply) if queue.receiver != Receiver::Running => {
-                reply.relay().cloned()
-            }
+            _ if queue.receiver == Receiver::Running => None,
+            Job::Requests(..) | Job::Messages { .. } => Relay::current(),
             _ => None,
         };
         let bytes = JOB_BYTES + payload;

@@ -1,6 +1,6 @@
 //! Batches the wake-ups between an HTTP thread and the nodes, each of which takes a system call.
 //!
-//! A request is queued for its node at once, but the node is woken only after the thread has polled
+//! A request or a peer's message is queued for its node at once, but the node is woken only after the thread has polled
 //! the other tasks that are ready. A node hands all of a turn's replies for one thread to that thread's
 //! relay task, which passes them on locally. Each request still gets its reply as soon as that is known.
 
@@ -58,6 +58,11 @@ fn deliver(replies: Vec<Reply>) {
 }
 
 impl Relay {
+    /// Returns the calling thread's relay, if it has one.
+    pub(super) fn current() -> Option<Self> {
+        RELAY.with(|relay| relay.get().cloned())
+    }
+
     /// Wakes a node once the tasks that are ready on the relay's thread have run.
     pub(super) fn wake_later(&self, mailbox: &Mailbox) {
         if self.0.send(Message::Wake(mailbox.clone())).is_err() {
@@ -70,12 +75,8 @@ impl ReplyTo {
     /// Creates a channel whose reply passes through the calling thread's relay, if it has one.
     pub(crate) fn channel() -> (Self, oneshot::Receiver<Outcomes>) {
         let (sender, receiver) = oneshot::channel();
-        let relay = RELAY.with(|relay| relay.get().cloned());
+        let relay = Relay::current();
         (Self { sender, relay }, receiver)
-    }
-
-    pub(super) fn relay(&self) -> Option<&Relay> {
-        self.relay.as_ref()
     }
 
     pub(super) fn is_closed(&self) -> bool {

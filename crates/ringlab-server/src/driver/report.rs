@@ -1,5 +1,6 @@
 //! What a node publishes after each turn, so that status and routing never wait for its disk.
 
+use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
 use std::time::{Duration, Instant};
 
 use ringlab::keyspace::Load;
@@ -12,7 +13,6 @@ use ringlab::store::storage::RangeSet;
 use ringlab::store::supervision::{self, NodeReport as _, NodeSummary};
 use ringlab::store::{Outcome, Refusal};
 use ringlab_wire::{Counters, Details, ExtendedDetails, NodeReport, RepairDetails};
-use tokio::sync::watch;
 
 use super::Node;
 
@@ -61,10 +61,28 @@ pub(crate) struct Report {
     stalls_at: Instant,
 }
 
+/// A node's latest report.
+#[derive(Clone)]
+pub(super) struct Published(Arc<RwLock<Report>>);
+
+impl Published {
+    pub(super) fn new(report: Report) -> Self {
+        Self(Arc::new(RwLock::new(report)))
+    }
+
+    pub(super) fn read(&self) -> RwLockReadGuard<'_, Report> {
+        self.0.read().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn write(&self) -> RwLockWriteGuard<'_, Report> {
+        self.0.write().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
 /// Builds a node's report, and logs its notable events.
 pub(super) struct Reporter {
     draft: Report,
-    sender: watch::Sender<Report>,
+    published: Published,
     next_measurement: Instant,
     /// Whether the node has had its first input, with which it begins to verify its data.
     has_started: bool,
@@ -204,21 +222,21 @@ impl From<NodeReport> for Report {
 }
 
 impl Reporter {
-    pub(super) fn new(node: &Node) -> (Self, watch::Receiver<Report>) {
+    pub(super) fn new(node: &Node) -> (Self, Published) {
         let mut draft = Report::new(None);
         draft.settled_keys = node.load().keys;
         draft.details.level = node.level().get();
         draft.extended.release = Some(env!("CARGO_PKG_VERSION").to_owned());
-        let (sender, receiver) = watch::channel(draft.clone());
+        let published = Published::new(draft.clone());
         let mut reporter = Self {
             draft,
-            sender,
+            published: published.clone(),
             next_measurement: Instant::now(),
             has_started: false,
         };
         reporter.publish(node, true);
         reporter.has_started = true;
-        (reporter, receiver)
+        (reporter, published)
     }
 
     pub(super) fn has_failed(&self) -> bool {
@@ -287,7 +305,9 @@ impl Reporter {
             .filter(|&id| node.health(id) != Health::Up)
             .collect();
         draft.published = Instant::now();
-        self.sender.send_replace(draft.clone());
+        // The copy is made, and the old report dropped, without holding the lock.
+        let mut report = draft.clone();
+        std::mem::swap(&mut report, &mut self.published.write());
     }
 
     fn measure_disk(&mut self, node: &Node) {
@@ -341,11 +361,8 @@ impl Reporter {
 /// Reports the node as down however its thread ends.
 impl Drop for Reporter {
     fn drop(&mut self) {
-        self.sender.send_modify(|report| {
-            report
-                .failure
-                .get_or_insert_with(|| "the node has stopped".to_owned());
-        });
+        let failure = &mut self.published.write().failure;
+        failure.get_or_insert_with(|| "the node has stopped".to_owned());
     }
 }
 

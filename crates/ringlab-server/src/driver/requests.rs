@@ -5,6 +5,7 @@ use std::sync::mpsc;
 
 use foldhash::HashMap;
 use ringlab::store::{AdminError, Outcome, Request, RequestId};
+use smallvec::{SmallVec, smallvec};
 
 use super::relay::{Replies, ReplyTo};
 
@@ -12,7 +13,9 @@ pub(crate) type AdminReply = mpsc::SyncSender<Result<(), AdminError>>;
 
 /// The outcome of each request in a batch, in request order. An entry is `None` if the node stopped
 /// before it answered that request.
-pub(crate) type Outcomes = Vec<Option<Outcome>>;
+pub(crate) type Outcomes = SmallVec<[Option<Outcome>; 1]>;
+/// The requests of one job.
+pub(crate) type Batch = SmallVec<[Request; 1]>;
 
 /// The requests in flight, whose number the node limits.
 pub(super) struct Requests {
@@ -55,11 +58,11 @@ impl Requests {
     /// Registers a non-empty batch of requests, and returns them with their new IDs.
     pub(super) fn add_client(
         &mut self,
-        requests: Vec<Request>,
+        requests: Batch,
         reply: ReplyTo,
     ) -> impl Iterator<Item = (RequestId, Request)> + use<> {
         let client = Client {
-            outcomes: vec![None; requests.len()],
+            outcomes: smallvec![None; requests.len()],
             unanswered: requests.len(),
             reply,
         };

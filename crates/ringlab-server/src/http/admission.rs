@@ -23,7 +23,11 @@ pub(super) struct Admission<'a> {
 
 impl<'a> Admission<'a> {
     /// Checks a request for `route`. If it must not run, also returns the response to finish it with.
-    pub(super) fn begin(app: &'a App, route: &'a str, request: &mut Request) -> (Self, Option<Response>) {
+    pub(super) fn begin(
+        app: &'a App,
+        route: &'a str,
+        request: &mut Request,
+    ) -> (Self, Option<Response>) {
         let mut admission = Self {
             app,
             route,
@@ -39,10 +43,17 @@ impl<'a> Admission<'a> {
     }
 
     fn check(&mut self, request: &mut Request) -> Option<Response> {
-        let mut permission = self.app.access.check(&self.method, self.route, request.headers());
+        let mut permission = self
+            .app
+            .access
+            .check(&self.method, self.route, request.headers());
         // Only writers may add ids, which push older ones out.
         if matches!(permission, Ok(Permission::Full)) && !self.method.is_safe() {
-            permission = self.app.recent_requests.check(request.headers()).and(permission);
+            permission = self
+                .app
+                .recent_requests
+                .check(request.headers())
+                .and(permission);
         }
         match permission {
             Ok(Permission::Full) => {}
@@ -63,7 +74,9 @@ impl<'a> Admission<'a> {
             response = conditions::apply_to_read(conditions, route, response);
         }
         let no_sniffing = HeaderValue::from_static("nosniff");
-        response.headers_mut().insert(header::X_CONTENT_TYPE_OPTIONS, no_sniffing);
+        response
+            .headers_mut()
+            .insert(header::X_CONTENT_TYPE_OPTIONS, no_sniffing);
         let (status, elapsed) = (response.status().as_u16(), self.started.elapsed());
         tracing::debug!(%method, route, status, ?elapsed, "request");
         self.app.metrics.record(method, route, status, elapsed);

@@ -51,7 +51,11 @@ fn writes_key(method: &Method, route: &str) -> bool {
     }
 }
 
-pub(crate) fn apply_to_read(conditions: &Conditions, route: &str, mut response: Response) -> Response {
+pub(crate) fn apply_to_read(
+    conditions: &Conditions,
+    route: &str,
+    mut response: Response,
+) -> Response {
     // Conditions apply only to a request that would otherwise succeed.
     if !response.status().is_success() {
         return response;

@@ -8,7 +8,7 @@ use axum::http::request::Parts;
 use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode, Uri, header};
 use axum::response::{IntoResponse, Response};
 use bytes::Bytes;
-use ringlab::store::api::{Arguments, Object, Reply, TTL_SECONDS};
+use ringlab::store::api::{Arguments, Object, Operation, Reply, TTL_SECONDS};
 use ringlab::store::model::envelope::DEFAULT_TYPE;
 use ringlab::store::model::pair::VALUE_BYTES_MAX;
 use ringlab::store::protocol::RequestKind;
@@ -103,7 +103,7 @@ pub(super) async fn get(app: &App, request: Parts) -> HttpResult<Response> {
     let user = User::of(&request).with_key(&key);
     let _request = app.limits.admit(&key)?;
     let _slot = wait_if(user.permission, &app.limits.read_token.reads).await?;
-    let mut reply = Reply::from(app.backend.read(&key, query.quorum()?).await?);
+    let mut reply = Reply::from(app.shared.read_key(&key, query.quorum()?).await?);
     let mut response = match reply.objects.as_mut_slice() {
         [] => ErrorBody::from(Code::NotFound.error("the key has no value")).into_response(),
         [object] => {
@@ -281,7 +281,10 @@ async fn write(
     arguments.context = given.context;
     arguments.if_match = given.if_match;
     arguments.if_none_match = given.if_none_match;
-    let reply = app.backend.execute(&arguments.validate()?).await?;
+    let Operation::Write(write) = &arguments.validate()? else {
+        unreachable!("the arguments are those of a put or a delete");
+    };
+    let reply = Reply::from(app.shared.write_key(write).await?);
     let mut response = status_code(reply.status).into_response();
     *response.headers_mut() = recycle(headers);
     add_version_headers(response.headers_mut(), reply)?;
@@ -311,7 +314,9 @@ fn recycle(mut headers: HeaderMap) -> HeaderMap {
 
 fn header_value(text: impl TryInto<HeaderValue>) -> ApiResult<HeaderValue> {
     text.try_into().map_err(|_| {
-        Code::Internal.error("the stored content type or version does not fit in a header; write the key again")
+        Code::Internal.error(
+            "the stored content type or version does not fit in a header; write the key again",
+        )
     })
 }
 
@@ -344,12 +349,20 @@ pub(super) fn value_response(
     headers.insert(header::CONTENT_TYPE, value);
     let sandbox = const { HeaderValue::from_static("sandbox; default-src 'none'") };
     headers.insert(header::CONTENT_SECURITY_POLICY, sandbox);
-    headers.insert(RESOURCE_POLICY, const { HeaderValue::from_static("same-origin") });
+    headers.insert(
+        RESOURCE_POLICY,
+        const { HeaderValue::from_static("same-origin") },
+    );
     if !matches!(
-        content_type.strip_suffix("; charset=utf-8").unwrap_or(content_type),
+        content_type
+            .strip_suffix("; charset=utf-8")
+            .unwrap_or(content_type),
         "text/plain" | "application/json"
     ) {
-        headers.insert(header::CONTENT_DISPOSITION, const { HeaderValue::from_static("attachment") });
+        headers.insert(
+            header::CONTENT_DISPOSITION,
+            const { HeaderValue::from_static("attachment") },
+        );
     }
     let mut response = Response::new(Body::from(reservation.attach(bytes)));
     *response.headers_mut() = headers;

@@ -1,7 +1,7 @@
 //! Prometheus metrics. Node metrics are read at each scrape, so a removed node leaves no series.
 
-use std::sync::atomic::AtomicU64;
 use std::sync::OnceLock;
+use std::sync::atomic::AtomicU64;
 use std::time::{Duration, Instant};
 
 use axum::extract::State;
@@ -159,12 +159,20 @@ impl RequestMetrics {
             .unwrap_or("other");
         let find = || {
             let route = route.replace('*', "");
-            let labels = RequestLabels { method, route, status };
+            let labels = RequestLabels {
+                method,
+                route,
+                status,
+            };
             self.durations.get_or_create(&labels).clone()
         };
-        let common = COMMON_OUTCOMES.iter().position(|&common| common == (status, method));
+        let common = COMMON_OUTCOMES
+            .iter()
+            .position(|&common| common == (status, method));
         match common.filter(|_| route == keys::ROUTE) {
-            Some(index) => self.common_durations[index].get_or_init(find).observe(elapsed.as_secs_f64()),
+            Some(index) => self.common_durations[index]
+                .get_or_init(find)
+                .observe(elapsed.as_secs_f64()),
             None => find().observe(elapsed.as_secs_f64()),
         }
         self.count_traffic(method, route, status);

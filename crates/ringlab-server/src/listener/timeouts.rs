@@ -97,7 +97,9 @@ impl rt::Timer for HeadTimer {
         let now = deadline - timeouts.client;
         timeouts.has_input.store(false, Relaxed);
         timeout.is_idle = timeouts.has_responded.load(Relaxed);
-        timeouts.activity.set_idle_since(timeout.is_idle.then_some(now));
+        timeouts
+            .activity
+            .set_idle_since(timeout.is_idle.then_some(now));
         let limit = if timeout.is_idle {
             // The end of a download may still be in the kernel's buffer.
             timeouts.idle.max(timeouts.write_timeout())
@@ -142,7 +144,11 @@ impl Socket {
         }
     }
 
-    fn poll_send(&mut self, cx: &mut Context<'_>, slices: &[IoSlice<'_>]) -> Poll<io::Result<usize>> {
+    fn poll_send(
+        &mut self,
+        cx: &mut Context<'_>,
+        slices: &[IoSlice<'_>],
+    ) -> Poll<io::Result<usize>> {
         let mut stream = lock(&self.stream);
         let stream = Pin::new(&mut *stream);
         if let [bytes] = slices {

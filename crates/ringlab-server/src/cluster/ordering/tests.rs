@@ -32,7 +32,7 @@ async fn a_refused_attempt_leaves_nothing_in_the_queue() {
 #[tokio::test]
 async fn a_write_keeps_its_turn_after_its_client_has_gone() {
     let (order, write) = (WriteOrder::default(), conditional());
-    let mut turn = vec![order.wait_for_turn(&write).await.unwrap()];
+    let mut turn = Turns::from([order.wait_for_turn(&write).await.unwrap()]);
     let (coordinator, reply) = oneshot::channel();
     let deadline = Instant::now() + Duration::from_secs(3600);
     assert!(
