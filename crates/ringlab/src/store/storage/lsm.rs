@@ -14,6 +14,7 @@
 mod settings;
 mod error;
 mod bloom;
+mod sharded_map;
 mod memtable;
 mod sstable;
 mod cache;

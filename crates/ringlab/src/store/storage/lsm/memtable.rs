@@ -10,6 +10,7 @@ use crate::store::model::version::Siblings;
 use super::super::key_range::{KeyRange, has_value};
 use super::dead_bytes::Amount;
 use super::key_index::InlineKey;
+use super::sharded_map::{Range, ShardedMap};
 
 /// Estimated memory overhead per entry: the map slot and two allocations. Records are kept decoded,
 /// so one with many versions or context entries takes several times its encoded size.
@@ -18,9 +19,7 @@ const ENTRY_OVERHEAD_BYTES: u64 = 80;
 /// Records by key. An empty record is a deletion marker that hides the key in older tables.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Memtable {
-    /// A table indexed by token would be faster for uniform tokens, but a client could choose keys
-    /// that all land in one slot.
-    entries: BTreeMap<Key, Entry>,
+    entries: ShardedMap<Entry>,
     bytes: u64,
     stored_bytes: u64,
     /// The total of the entries that mark a key as deleted.
@@ -49,7 +48,7 @@ impl Memtable {
         if entry.record.is_empty() {
             self.markers += Amount::one(key_bytes);
         }
-        let existing = self.entries.insert(key.clone(), entry)?;
+        let existing = self.entries.insert(key, entry)?;
         let freed = key_bytes + existing.bytes;
         self.bytes -= freed + ENTRY_OVERHEAD_BYTES;
         self.stored_bytes -= freed;
@@ -99,14 +98,14 @@ impl Memtable {
     }
 
     /// Returns the entries in `keys`, in order.
-    pub(super) fn range(&self, keys: impl RangeBounds<Key>) -> btree_map::Range<'_, Key, Entry> {
-        self.entries.range(keys)
+    pub(super) fn range(&self, keys: impl RangeBounds<Key>) -> Range<'_, Entry> {
+        self.entries.range(keys.start_bound(), keys.end_bound())
     }
 
     /// Returns the entries after `key`, or all entries for `None`.
-    pub(super) fn after(&self, key: Option<&Key>) -> btree_map::Range<'_, Key, Entry> {
+    pub(super) fn after(&self, key: Option<&Key>) -> Range<'_, Entry> {
         let from = key.map_or(Bound::Unbounded, Bound::Excluded);
-        self.entries.range::<Key, _>((from, Bound::Unbounded))
+        self.entries.range(from, Bound::Unbounded)
     }
 
     /// Returns the number of entries.

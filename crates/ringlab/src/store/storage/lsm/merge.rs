@@ -3,7 +3,6 @@
 //! An entry holds its key's complete record, so older entries are skipped rather than combined.
 
 use std::borrow::Cow;
-use std::collections::btree_map;
 use std::iter::Peekable;
 
 use crate::ring::hash::Token;
@@ -13,12 +12,12 @@ use crate::store::storage::disk::Disk;
 
 use super::error::LsmError;
 use super::sstable::cursor::Cursor;
-use super::{decode, encode, memtable};
+use super::{decode, encode, memtable, sharded_map};
 
 /// A stream of entries in ring order.
 #[derive(Clone)]
 pub(super) enum Source<'a> {
-    Memory(Peekable<btree_map::Range<'a, Key, memtable::Entry>>),
+    Memory(Peekable<sharded_map::Range<'a, memtable::Entry>>),
     Table(Cursor),
 }
 

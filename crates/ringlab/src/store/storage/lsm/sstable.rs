@@ -221,9 +221,22 @@ impl Table {
         self.filter.bits() / self.entries
     }
 
-    /// Returns the index of the first block that ends at or after `token`.
+    /// Returns the index of the first block that ends at or after `token`. O(log blocks).
+    ///
+    /// Tokens are uniform, so the search starts from an interpolated guess and doubles its steps. That
+    /// touches far fewer cache lines than bisecting a large index.
     fn block_of(&self, token: Token) -> usize {
-        self.blocks.partition_point(|block| block.last < token)
+        let blocks = &self.blocks[..];
+        let is_before = |block: &Block| block.last < token;
+        let guess = (((token.0 >> 32) * blocks.len() as u64) >> 32) as usize;
+        let (mut start, mut end, mut step) = (guess, guess, 1);
+        while start > 0 && !is_before(&blocks[start - 1]) {
+            (start, end, step) = (start.saturating_sub(step), start - 1, 2 * step);
+        }
+        while blocks.get(end).is_some_and(is_before) {
+            (start, end, step) = (end + 1, blocks.len().min(end + step), 2 * step);
+        }
+        start + blocks[start..end].partition_point(is_before)
     }
 
     pub(super) fn corruption(&self, index: usize) -> Corruption {
@@ -259,7 +272,9 @@ fn find_in(block: &[u8], target: &[u8]) -> Result<Option<Range<usize>>, Malforme
     let mut offset = 0;
     while offset < block.len() {
         let (key, value) = entry_at(block, offset)?;
-        if block[key] == *target {
+        // Keys tend to differ at the end, and comparing that byte first saves a call.
+        let key = &block[key];
+        if key.last() == target.last() && key == target {
             return Ok(Some(value));
         }
         offset = value.end;
