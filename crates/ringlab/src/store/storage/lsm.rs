@@ -65,6 +65,7 @@ use counts::Counts;
 use dead_bytes::DeadBytes;
 use garbage::Garbage;
 use key_index::KeyIndex;
+use leftovers::TableCheck;
 use lookups::{Flushed, RecentLookups};
 use memtable::{Entry, Memtable};
 use merge::{Merge, Source, Stored};
@@ -167,6 +168,9 @@ pub struct Lsm<D> {
     /// The rewrite of a corrupt table, which runs alongside the other jobs.
     salvage_job: Option<Job>,
     garbage: Garbage,
+    /// The unlisted tables that recovery has left to check. Compactions wait for them, because they
+    /// drop the deletion markers that a check relies on.
+    leftovers: Vec<TableCheck>,
     /// If this is not set, the next four fields keep their defaults.
     manages_space: bool,
     counts: Counts,
@@ -218,6 +222,7 @@ impl<D: Disk> Lsm<D> {
             || !self.paused_jobs.is_empty()
             || self.frozen.is_some()
             || !self.garbage.is_empty()
+            || !self.leftovers.is_empty()
             || self.is_full()
     }
 

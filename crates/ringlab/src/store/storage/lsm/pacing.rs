@@ -55,7 +55,9 @@ impl<D: Disk> Lsm<D> {
             .chain(self.task.iter().map(|task| &task.inputs[..]));
         let compacting: u64 = inputs.map(|inputs| self.table_bytes(inputs)).sum();
         let flushing = self.frozen.as_deref().map_or(0, Memtable::bytes);
-        !self.garbage.is_empty() || compacting + flushing > SMALL_JOB_BYTES
+        !self.garbage.is_empty()
+            || !self.leftovers.is_empty()
+            || compacting + flushing > SMALL_JOB_BYTES
     }
 
     /// Returns the total size of the live tables with these numbers.

@@ -17,7 +17,7 @@ use crate::store::storage::disk::{Disk, DiskError, ignore_full};
 use super::compaction::Job;
 use super::error::{Corruption, LsmError, Part};
 use super::garbage::Garbage;
-use super::leftovers::LiveStore;
+use super::leftovers::{LiveStore, SMALL_STORE_BYTES, TableCheck};
 use super::manifest::{MANIFEST, Manifest, corruption};
 use super::memtable::{Entry, Memtable};
 use super::settings::LsmSettings;
@@ -143,7 +143,10 @@ fn open<D: Disk>(
     on_corruption: &mut CorruptionHandler<'_, D>,
 ) -> Result<Lsm<D>, LsmError> {
     settings.check()?;
-    let found = Contents::read(&disk, safeguards)?;
+    let mut found = Contents::read(&disk, safeguards)?;
+    if safeguards.is_some() {
+        found.defer_leftover_tables(&disk, &settings)?;
+    }
     let damaged = &found.recovery.damaged;
     if !damaged.is_empty() {
         on_corruption(damaged, &mut disk)?;
@@ -155,7 +158,7 @@ fn open<D: Disk>(
         found.set_aside_unlisted_data(&mut disk)?;
     }
     if safeguards.is_none() || !found.logs.is_empty() {
-        delete_obsolete_files(&mut disk, &found.manifest)?;
+        found.delete_obsolete_files(&mut disk, &found.manifest)?;
     }
     let log_format = match safeguards {
         Some(safeguards) if safeguards.may_upgrade => WAL,
@@ -172,6 +175,12 @@ fn open<D: Disk>(
     } else {
         found.flush(&mut disk, log_format, &settings)
     };
+    let leftovers = found
+        .deferred
+        .iter()
+        .copied()
+        .map(TableCheck::new)
+        .collect();
     let mut replayed = None;
     let engine = match flushed {
         Ok((manifest, tables)) => {
@@ -180,7 +189,7 @@ fn open<D: Disk>(
                 // A crash must not leave the disk without a segment, which would look like a loss.
                 ignore_full(log.create_file(&mut disk))?;
             }
-            delete_obsolete_files(&mut disk, &manifest)?;
+            found.delete_obsolete_files(&mut disk, &manifest)?;
             replayed = damaged.is_empty().then_some((found.tables, found.memtable));
             Lsm {
                 tables,
@@ -194,6 +203,7 @@ fn open<D: Disk>(
     };
     let mut engine = Lsm {
         manages_space: safeguards.is_some(),
+        leftovers,
         ..engine
     };
     match engine.log.create_file(&mut engine.disk) {
@@ -223,6 +233,8 @@ struct Contents {
     last_log_bytes: u64,
     /// The writes in the log.
     memtable: Memtable,
+    /// The unlisted tables that the running engine will check.
+    deferred: Vec<u64>,
     recovery: Recovery,
 }
 
@@ -240,6 +252,7 @@ impl Contents {
             logs: live_segments(&names, &manifest, &mut recovery),
             last_log_bytes: 0,
             memtable: Memtable::default(),
+            deferred: Vec::new(),
             manifest,
             recovery,
         };
@@ -250,6 +263,56 @@ impl Contents {
         Ok(found)
     }
 
+    /// Leaves the unlisted tables to the running engine, if the store is large and intact and can
+    /// spare their space.
+    fn defer_leftover_tables(
+        &mut self,
+        disk: &impl Disk,
+        settings: &LsmSettings,
+    ) -> Result<(), DiskError> {
+        let bytes = self.tables.iter().map(|table| table.bytes()).sum();
+        if bytes > SMALL_STORE_BYTES
+            && self.recovery.damaged.is_empty()
+            && has_space_for(disk.available_bytes(), bytes, settings)
+        {
+            let names = self.unlisted_files(disk, &self.manifest)?;
+            self.deferred = names
+                .iter()
+                .filter_map(|name| sstable::number_of(name))
+                .collect();
+        }
+        Ok(())
+    }
+
+    /// Deletes the segments and tables that are not live. Leftovers of an interrupted job may occupy
+    /// space that recovery needs.
+    fn delete_obsolete_files(
+        &self,
+        disk: &mut impl Disk,
+        manifest: &Manifest,
+    ) -> Result<(), LsmError> {
+        for name in self.unlisted_files(disk, manifest)? {
+            quarantine::discard(disk, &name)?;
+        }
+        Ok(())
+    }
+
+    /// Returns the segments and tables that `manifest` does not list, except the deferred ones.
+    fn unlisted_files(
+        &self,
+        disk: &impl Disk,
+        manifest: &Manifest,
+    ) -> Result<Vec<String>, DiskError> {
+        let is_kept = |table| manifest.tables.contains(&table) || self.deferred.contains(&table);
+        let mut names = disk.list()?;
+        names.retain(|name| {
+            let number = manifest.log_format.number_of(name);
+            let log = is_segment(name) && number.is_none_or(|log| log < manifest.first_log);
+            log || sstable::number_of(name).is_some_and(|table| !is_kept(table))
+        });
+        Ok(names)
+    }
+
     /// Sets aside the files that the manifest does not list, unless the live ones supersede them.
     fn set_aside_unlisted_data(&self, disk: &mut impl Disk) -> Result<(), LsmError> {
         let live = LiveStore {
@@ -257,7 +320,7 @@ impl Contents {
             memtable: &self.memtable,
             tables: &self.tables,
         };
-        let mut names = unlisted_files(disk, &self.manifest)?;
+        let mut names = self.unlisted_files(disk, &self.manifest)?;
         names.retain(|name| !live.supersedes(name));
         let set_aside = |name: &String| quarantine::set_aside(disk, name);
         Ok(names.iter().try_for_each(set_aside)?)
@@ -345,7 +408,7 @@ impl Contents {
     /// Builds an engine that continues the log, which takes no space. The last segment may be torn,
     /// so a new one follows it and records where its valid part ends.
     fn keep_log<D: Disk>(self, mut disk: D, settings: LsmSettings) -> Result<Lsm<D>, LsmError> {
-        delete_obsolete_files(&mut disk, &self.manifest)?;
+        self.delete_obsolete_files(&mut disk, &self.manifest)?;
         let format = self.manifest.log_format;
         let mut logged = 0;
         for name in self.logs.iter().map(|&log| format.file_name(log)) {
@@ -402,6 +465,7 @@ fn empty<D>(disk: D, settings: LsmSettings, log_format: LogFormat, log: Log) -> 
         paused_jobs: Vec::new(),
         salvage_job: None,
         garbage: Garbage::default(),
+        leftovers: Vec::new(),
         manages_space: false,
         counts: Default::default(),
         keys: RefCell::default(),
@@ -519,24 +583,4 @@ pub(super) fn whole_ring_corruption(file: String, offset: u64, part: Part) -> Co
         part,
         range: TokenRange::whole(Token(0)),
     }
-}
-
-/// Deletes the segments and tables that are not live. Leftovers of an interrupted job may occupy
-/// space that recovery needs.
-fn delete_obsolete_files(disk: &mut impl Disk, manifest: &Manifest) -> Result<(), LsmError> {
-    for name in unlisted_files(disk, manifest)? {
-        quarantine::discard(disk, &name)?;
-    }
-    Ok(())
-}
-
-/// Returns the segments and tables that `manifest` does not list.
-fn unlisted_files(disk: &impl Disk, manifest: &Manifest) -> Result<Vec<String>, DiskError> {
-    let mut names = disk.list()?;
-    names.retain(|name| {
-        let number = manifest.log_format.number_of(name);
-        let log = is_segment(name) && number.is_none_or(|log| log < manifest.first_log);
-        log || sstable::number_of(name).is_some_and(|table| !manifest.tables.contains(&table))
-    });
-    Ok(names)
 }

@@ -168,6 +168,10 @@ impl<D: Disk> Lsm<D> {
             self.garbage.free_some(&mut self.disk, budget)?;
             return Ok(Work::More);
         }
+        let is_flushing = self.job.is_some() || self.frozen.is_some() || self.is_full();
+        if !is_flushing && self.check_leftovers()? {
+            return Ok(Work::More);
+        }
         self.pause_compaction_for_flush();
         self.work_step(budget, may_start_task)
     }

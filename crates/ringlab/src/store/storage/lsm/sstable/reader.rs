@@ -32,6 +32,17 @@ pub(crate) struct BlockReader<'a, D> {
     blocks: Blocks,
 }
 
+/// Where a [`BlockReader`] has stopped, so that the disk can be used for other work meanwhile.
+#[derive(Clone)]
+pub(crate) struct PausedReader {
+    name: String,
+    number: u64,
+    length: u64,
+    offset: u64,
+    blocks: Blocks,
+}
+
+#[derive(Clone)]
 enum Blocks {
     /// The lengths of the remaining blocks.
     Indexed(vec::IntoIter<u32>),
@@ -46,7 +57,7 @@ struct TableFile<'a, D> {
 }
 
 /// The state of a search for blocks.
-#[derive(Default)]
+#[derive(Clone, Default)]
 struct Search {
     /// The file's bytes from `start` on, with zeros in place of unreadable pages.
     window: Vec<u8>,
@@ -76,6 +87,32 @@ impl<'a, D: Disk> BlockReader<'a, D> {
             offset: 0,
             blocks,
         })
+    }
+
+    pub(crate) fn pause(self) -> PausedReader {
+        PausedReader {
+            name: self.file.name,
+            number: self.file.number,
+            length: self.file.length,
+            offset: self.offset,
+            blocks: self.blocks,
+        }
+    }
+}
+
+impl PausedReader {
+    pub(crate) fn resume<D>(self, disk: &D) -> BlockReader<'_, D> {
+        let file = TableFile {
+            disk,
+            name: self.name,
+            number: self.number,
+            length: self.length,
+        };
+        BlockReader {
+            file,
+            offset: self.offset,
+            blocks: self.blocks,
+        }
     }
 }
 
