@@ -128,7 +128,7 @@ impl Cluster {
     /// Opens a node's disk, which is empty if the node is about to join.
     pub(super) fn recover(&mut self, id: NodeId, disk: MemoryDisk) -> ApiResult<store::Node> {
         let options = self.start_options(id);
-        store::Node::recover(&options, DEFAULTS, NodeResources::new(disk))
+        store::Node::recover(&options, DEFAULTS, resources(disk))
             .map_err(|error| Code::Internal.error(error))
     }
 
@@ -137,9 +137,9 @@ impl Cluster {
         let mut options = self.start_options(id);
         let value = |parameter| (parameter, self.config.get(parameter));
         options.settings = Parameter::all().map(value).collect();
-        let resources = NodeResources::new(MemoryDisk::default());
-        let node = store::Node::create(&options, DEFAULTS, layout, resources)
-            .map_err(|error| Code::Internal.error(error))?;
+        let node =
+            store::Node::create(&options, DEFAULTS, layout, resources(MemoryDisk::default()))
+                .map_err(|error| Code::Internal.error(error))?;
         self.recover(id, node.storage().engine().disk().clone())
     }
 
@@ -149,6 +149,14 @@ impl Cluster {
         options.traces_requests = false;
         options
     }
+}
+
+/// The disk is in memory already, so a large cache would only duplicate it. Blocks are small
+/// instead, because a read copies and verifies a whole one.
+fn resources(disk: MemoryDisk) -> NodeResources<MemoryDisk> {
+    let mut resources = NodeResources::new(disk);
+    resources.store.block_bytes = 1 << 10;
+    resources
 }
 
 fn configure(settings: &[(String, String)]) -> Result<Config, ConfigError> {

@@ -11,8 +11,8 @@ use crate::kv::{
 use crate::ring::NodeId;
 use crate::ring::hash::Token;
 use crate::store::api::{
-    self, ApiError, ApiResult, Deployment, Increment, IndexRequest, IndexSlice, Listing, Operation,
-    OrderedPlan, Presentation, Quorum, Reply, Scan, Write,
+    self, ApiError, ApiResult, Content, Deployment, Increment, IndexRequest, IndexSlice, Listing,
+    Operation, OrderedPlan, Presentation, Quorum, Reply, Scan, ScanPlan, Slice, Write,
 };
 use crate::store::client::{ClientAction, ClientInput};
 use crate::store::model::quorum::Fallback;
@@ -36,7 +36,10 @@ pub struct Route {
     pub fallbacks: Vec<String>,
 }
 
-/// # Keys
+/// # Keys/// A listing in byte order looks up each of its keys. Once it has one for this many stored records, it
+/// will probably finish sooner by reading them all in sequence.
+const SCANNED_PER_LISTED: u64 = 64;
+
 impl Cluster {
     /// Returns a key's value, or `None` if it is missing or has expired.
     ///
@@ -118,7 +121,12 @@ impl Cluster {
     /// Fails if some part of the ring has fewer than R running replicas.
     pub fn list(&self, prefix: impl AsRef<[u8]>) -> Result<Vec<Bytes>> {
         let (mut keys, mut cursor) = (Vec::new(), None);
+        let stored = self.driver.nodes().values().map(|node| node.load().keys);
+        let stored = stored.sum::<u64>();
         loop {
+            if keys.len() as u64 * SCANNED_PER_LISTED > stored {
+                return Ok(self.scan_all_keys(prefix.as_ref())?);
+            }
             let page = self.fill(ListOptions::key_listing(prefix.as_ref(), cursor)?)?;
             keys.extend(page.entries.into_iter().map(|entry| entry.key));
             cursor = page.cursor;
@@ -304,11 +312,42 @@ impl Cluster {
         for (id, request) in plan.lookups() {
             plan.add_lookup(id, ask(id, request)?);
         }
-        plan.finish(Presentation {
+        plan.finish(self.presentation())
+    }
+
+    /// Finds the keys with `prefix` by reading every record in the order in which they are stored.
+    fn scan_all_keys(&self, prefix: &[u8]) -> ApiResult<Vec<Bytes>> {
+        let (mut scan, mut keys) = (Scan::new(prefix.to_vec(), Quorum::default()), Vec::new());
+        scan.content = Content::Keys;
+        loop {
+            let (plan, mut slices) = (ScanPlan::new(&scan, &self.placement)?, Vec::new());
+            for (id, tokens) in plan.sources() {
+                if let Some(node) = self.driver.nodes().get(&id) {
+                    slices.extend(Slice::read(
+                        node,
+                        self.version,
+                        &self.placement,
+                        &tokens,
+                        prefix,
+                    )?);
+                }
+            }
+            let page = plan.merge(slices, self.presentation())?;
+            let has_more = scan.advance(&page);
+            keys.extend(page.entries.into_iter().map(|entry| Bytes::from(entry.key)));
+            if !has_more {
+                keys.sort_unstable();
+                return Ok(keys);
+            }
+        }
+    }
+
+    fn presentation(&self) -> Presentation {
+        Presentation {
             deployment: DEPLOYMENT,
             merge: self.config.settings().merge,
             unix_millis: self.unix_millis(),
-        })
+        }
     }
 
     /// Rewrites the message of a lost quorum, to name the nodes among `replicas` that it lacks.

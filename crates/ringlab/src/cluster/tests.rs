@@ -271,3 +271,17 @@ fn a_cluster_can_move_between_threads() {
     cluster.crash("b").unwrap();
     assert!(debug(cluster).contains(r#"crashed: ["b"]"#));
 }
+
+#[test]
+fn a_listing_of_several_pages_has_the_live_keys_of_its_prefix_in_order() {
+    let mut cluster = Cluster::builder().nodes(["a", "b"]).build().unwrap();
+    // Long keys make the pages short.
+    let key = |prefix: &str, number: u32| format!("{prefix}{number:08000}");
+    for number in 0..200 {
+        cluster.put(key("user:", number), "ada").unwrap();
+    }
+    cluster.put("other", "ada").unwrap();
+    cluster.delete(key("user:", 199)).unwrap();
+    let expected = Vec::from_iter((0..199).map(|number| key("user:", number)));
+    assert!(cluster.list("user:").unwrap() == expected);
+}
