@@ -54,7 +54,8 @@ impl Connection {
         let socket = Socket::new(self.shared.socket.clone(), self.timeouts.clone());
         let mut stream: Box<dyn Stream> = match tls {
             Some(tls) => {
-                let handshake = offload(tls.accept(socket));
+                // The state of a handshake is large, and a connection would otherwise keep room for it.
+                let handshake = Box::pin(offload(tls.accept(socket)));
                 Box::new(timeout(self.timeouts.client, handshake).await??)
             }
             None => Box::new(socket),
