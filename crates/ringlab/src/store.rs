@@ -2,7 +2,7 @@
 //!
 //! A request travels from a [`client`] to a [`coordinator`], which uses the [ring](crate::ring) to
 //! pick each [`replica`] and waits for a quorum. A [`node`] hosts a coordinator and a replica, and
-//! runs the background protocols: [`membership`], [`gossip`], anti-entropy and [`tombstone_gc`].
+//! runs the background protocols: [`membership`], [`gossip`], anti-entropy, recovery and [`tombstone_gc`].
 //!
 //! These all build on [`model`] (keys, versions and settings), [`storage`] (the LSM tree) and
 //! [`protocol`] (inputs, effects and messages).
@@ -14,6 +14,7 @@ pub mod coordinator;
 pub mod replica;
 pub mod node;
 pub mod membership;
+mod recovery;
 pub mod gossip;
 pub mod health;
 mod anti_entropy;

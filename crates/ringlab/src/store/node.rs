@@ -4,26 +4,20 @@
 
 mod admin;
 mod anti_entropy;
-mod bad_sectors;
-mod checkpoints;
 mod clock;
 mod commit;
 mod downtime;
 mod expiry;
-mod fetch;
 mod fork;
 mod gossip;
 mod hints;
 mod identity;
 mod options;
-mod possible_loss;
+mod recovery;
 mod rejoin;
 mod repair;
 mod replication;
 mod requests;
-mod resync;
-mod rollback;
-mod scrub;
 mod settings;
 mod space;
 mod startup;
@@ -36,7 +30,6 @@ mod v1;
 use std::collections::BTreeMap;
 
 use crate::ring::NodeId;
-use crate::sorted::SortedSet;
 use crate::store::anti_entropy::{AntiEntropyState, SharedRanges};
 use crate::store::coordinator::{ClusterView, Coordinator, Reply};
 use crate::store::gossip::Gossip;
@@ -44,34 +37,28 @@ use crate::store::membership::settings_broadcast::SettingsBroadcast;
 use crate::store::membership::{Context, MembershipState};
 use crate::store::model::config::{Config, VersionedConfig};
 use crate::store::model::health::Health;
-use crate::store::model::level::Level;
+use crate::store::model::level::{Level, PeerLevels};
 use crate::store::model::settings::Epoch;
 use crate::store::protocol::layout::Layout;
 use crate::store::protocol::outbox::Outbox;
 use crate::store::protocol::{Effect, Input, Message, NodeState, Random, Refusal, TimerId};
+use crate::store::recovery::Recovery;
 use crate::store::replica::Replica;
 use crate::store::storage::disk::{Disk, MemoryDisk};
 use crate::store::tombstone_gc::Collector;
 use crate::time::Instant;
 
 use self::admin::PendingCommand;
-use self::bad_sectors::Probe;
-use self::checkpoints::Checkpoints;
 use self::clock::Reading;
 use self::downtime::Downtime;
 pub use self::identity::Identity;
 pub use self::options::{StartError, StartOptions};
-use self::possible_loss::LossRecord;
-pub use self::possible_loss::PossibleLoss;
-pub(crate) use self::possible_loss::stored_possible_loss;
 use self::repair::Repair;
 pub use self::repair::RepairStatus;
-use self::resync::Resync;
-use self::rollback::{Trust, Verification};
-use self::scrub::Scrub;
 pub use self::space::DiskUsage;
 pub use self::startup::{NodeResources, OpenError, format};
 pub use crate::store::membership::ownership::held_ranges;
+pub use crate::store::recovery::PossibleLoss;
 
 /// One node of a cluster, as a deterministic state machine.
 ///
@@ -114,8 +101,6 @@ pub struct Node<D = MemoryDisk> {
     level: Level,
     /// The levels that the driver has agreed with peers, or `None` for one that it has not reached.
     peer_levels: BTreeMap<NodeId, Option<Level>>,
-    /// The peers that have asked for records which their level could not decode.
-    unserved_peers: SortedSet<NodeId>,
     /// The operator's command that awaits its reply.
     pending_command: Option<PendingCommand>,
     membership: MembershipState,
@@ -126,18 +111,8 @@ pub struct Node<D = MemoryDisk> {
     anti_entropy: AntiEntropyState,
     shared_ranges: SharedRanges,
     tombstone_gc: Collector,
-    resync: Resync,
-    probe: Option<Probe>,
-    loss_record: LossRecord,
+    recovery: Recovery,
     repair: Repair,
-    /// Present while an operator's repair verifies the tables, and restores what is corrupt.
-    scrub: Option<Scrub>,
-    checkpoints: Checkpoints,
-    /// Present while a restarted member waits for its witnesses.
-    verification: Option<Verification>,
-    trust: Trust,
-    /// The layout version at which the resync of an older copy of the disk ended, or may have ended.
-    restored_version: Option<u64>,
     /// Present if the node was started by [`Node::create`] or [`Node::recover`].
     options: Option<StartOptions>,
     /// When [`Input::Start`] was handled.
@@ -148,8 +123,6 @@ pub struct Node<D = MemoryDisk> {
     peer_clocks: BTreeMap<NodeId, Option<Reading>>,
     /// Present while hints from before the restart may remain.
     downtime: Option<Downtime>,
-    /// The first loss of data that recovery found, until it is reported.
-    recovery_loss: Option<String>,
 }
 
 impl<D: Disk> Node<D> {
@@ -169,7 +142,6 @@ impl<D: Disk> Node<D> {
             epoch,
             level: Level::V1,
             peer_levels: BTreeMap::new(),
-            unserved_peers: SortedSet::new(),
             pending_command: None,
             membership,
             replica,
@@ -179,21 +151,13 @@ impl<D: Disk> Node<D> {
             anti_entropy: AntiEntropyState::default(),
             shared_ranges: SharedRanges::default(),
             tombstone_gc: Collector::default(),
-            resync: Resync::default(),
-            probe: None,
-            loss_record: LossRecord::default(),
+            recovery: Recovery::default(),
             repair: Repair::default(),
-            scrub: None,
-            checkpoints: Checkpoints::default(),
-            verification: None,
-            trust: Trust::None,
-            restored_version: None,
             options: None,
             started_at: Instant::ZERO,
             wall_clock: None,
             peer_clocks: BTreeMap::new(),
             downtime: None,
-            recovery_loss: None,
         }
     }
 
@@ -270,7 +234,11 @@ impl<D: Disk> Node<D> {
     }
 
     fn handle_single(&mut self, input: Input, out: &mut Outbox<'_>) {
-        if let Some(input) = self.hold_while_verifying(input, out) {
+        if !self.is_verifying() {
+            self.dispatch(input, out);
+        } else if let Some(input) = self.with_recovery(out, |recovery, cx, out| {
+            recovery.hold_while_verifying(input, cx, out)
+        }) {
             self.dispatch(input, out);
         }
         if !self.is_verifying() {
@@ -281,7 +249,7 @@ impl<D: Disk> Node<D> {
     /// Handles the loopback messages, acknowledgements and storage errors that an input caused.
     fn finish_input(&mut self, out: &mut Outbox<'_>) {
         if self.replica.read_failure().is_some() {
-            self.retry_read(out);
+            self.with_recovery(out, |recovery, cx, out| recovery.retry_read(cx, out));
         }
         loop {
             while let Some(message) = out.next_loopback() {
@@ -298,23 +266,20 @@ impl<D: Disk> Node<D> {
         }
         self.replica.handle_storage_errors(out);
         self.note_missed_writes(out);
-        self.schedule_checkpoint(out);
+        if self.level >= Level::V2 {
+            self.recovery
+                .schedule_checkpoint(self.replica.appends(), out);
+        }
         self.advance_command(out);
         self.replica
             .run_upkeep(self.state() == NodeState::Joining, out);
     }
 
-    /// Returns the highest level that both this node and `peer` are known to use.
-    fn peer_level(&self, peer: NodeId) -> Level {
-        self.peer_levels.get(&peer).map_or(self.level, |level| {
-            level.unwrap_or(Level::V1).min(self.level)
-        })
-    }
-
-    /// Returns whether this node uses `level`, and `peer` is not known to have a lower one.
-    fn may_share_level(&self, peer: NodeId, level: Level) -> bool {
-        let known = self.peer_levels.get(&peer).copied().flatten();
-        self.level >= level && known.is_none_or(|known| known >= level)
+    const fn levels(&self) -> PeerLevels<'_> {
+        PeerLevels {
+            own: self.level,
+            reported: &self.peer_levels,
+        }
     }
 
     /// Lends the other components to the membership state machine for one call.
@@ -346,8 +311,12 @@ impl<D: Disk> Node<D> {
             Input::Admin { id, command } => self.administer(id, command, out),
             Input::PeerLevel { peer, level } => {
                 self.peer_levels.insert(peer, Some(level));
-                self.requery_witness(peer, out);
-                self.share_possible_loss(peer, out);
+                self.with_recovery(out, |recovery, cx, out| {
+                    recovery.requery_witness(peer, cx, out)
+                });
+                self.with_recovery(out, |recovery, cx, out| {
+                    recovery.share_possible_loss(peer, cx, out)
+                });
             }
             Input::PeerUnreached(peer) => drop(self.peer_levels.insert(peer, None)),
             Input::PeerClock { peer, unix_time } => self.set_peer_clock(peer, unix_time, out.now),
@@ -366,7 +335,9 @@ impl<D: Disk> Node<D> {
                 if let Some(layout) = self.membership.layout() {
                     let view = ClusterView {
                         layout,
-                        may_have_missed_commit: self.may_have_missed_commit(layout.stage()),
+                        may_have_missed_commit: self
+                            .recovery
+                            .may_have_missed_commit(layout.stage(), &self.replica),
                         settings: self.config.settings(),
                         unix_millis: self.expiry_clock(out.now),
                         health: &|node| health(&self.gossip, layout, self.id, node),
@@ -390,8 +361,12 @@ impl<D: Disk> Node<D> {
             TimerId::AntiEntropy => self.start_exchange(out),
             TimerId::Exchange => self.handle_exchange_timeout(out),
             TimerId::Repair => self.handle_repair_timeout(out),
-            TimerId::LossLog => self.gossip_loss_log(out),
-            TimerId::Checkpoint => self.handle_checkpoint_timeout(out),
+            TimerId::LossLog => {
+                self.with_recovery(out, |recovery, cx, out| recovery.gossip_loss_log(cx, out))
+            }
+            TimerId::Checkpoint => self.with_recovery(out, |recovery, cx, out| {
+                recovery.handle_checkpoint_timeout(cx, out)
+            }),
             TimerId::TombstoneGc => self.run_tombstone_gc(out),
             TimerId::Settings => self.handle_broadcast_timeout(out),
             TimerId::Poll => {
@@ -400,7 +375,12 @@ impl<D: Disk> Node<D> {
             }
             TimerId::Admin => self.handle_command_timeout(out),
             TimerId::Disk => self.run_background_work(out),
-            TimerId::Resync => self.handle_resync_timeout(out),
+            TimerId::Resync => {
+                self.with_recovery(out, |recovery, cx, out| {
+                    recovery.handle_resync_timeout(cx, out)
+                });
+                self.poll_for_layout(out);
+            }
             // Any input retries a failed read when that is due.
             TimerId::ReadRetry => {}
         }
@@ -410,7 +390,7 @@ impl<D: Disk> Node<D> {
     fn run_background_work(&mut self, out: &mut Outbox<'_>) {
         self.replica.run_background_work(out);
         self.resume_exchanges(out);
-        self.continue_scrub(out);
+        self.with_recovery(out, |recovery, cx, out| recovery.continue_scrub(cx, out));
         for (from, message) in self.membership.take_held_messages() {
             self.receive(from, Message::Membership(message), out);
         }
@@ -481,7 +461,9 @@ impl<D: Disk> Node<D> {
             Message::Membership(message) => {
                 self.rejoin_if_listed(&message, out);
                 self.record_confirmation(from, &message);
-                self.confirm_source(from, &message, out);
+                self.with_recovery(out, |recovery, cx, out| {
+                    recovery.confirm_source(from, &message, cx, out)
+                });
                 if self.replica.has_safeguards() {
                     self.with_membership(|membership, cx| {
                         membership.handle_forgotten_change(from, &message, cx, out)
@@ -493,7 +475,7 @@ impl<D: Disk> Node<D> {
                 if self.replica.has_safeguards() {
                     self.membership.resume_forgotten_lead(out);
                 }
-                self.report_lost_nodes(out);
+                self.with_recovery(out, |recovery, cx, out| recovery.report_lost_nodes(cx, out));
                 self.resume_settings_request(ready, out);
             }
             Message::Gossip {
@@ -509,13 +491,19 @@ impl<D: Disk> Node<D> {
             Message::Settings(message) => self.receive_settings(from, message, out),
             Message::AntiEntropy(message) => self.receive_anti_entropy(from, message, out),
             Message::TombstoneGc(message) => self.receive_tombstone_gc(from, message, out),
-            Message::Checkpoint { run, latest } => self.witness(from, run, latest, out),
+            Message::Checkpoint { run, latest } => self.with_recovery(out, |recovery, cx, out| {
+                recovery.witness(from, run, latest, cx, out)
+            }),
             Message::CheckpointReply { run, remembered } => {
-                self.handle_checkpoint_reply(from, run, remembered, out)
+                self.with_recovery(out, |recovery, cx, out| {
+                    recovery.handle_checkpoint_reply(from, run, remembered, cx, out)
+                })
             }
             Message::MissedWrites { number } => self.handle_missed_writes(from, number, out),
             Message::MissedWritesAck { number } => self.handle_missed_writes_ack(from, number),
-            Message::LossLog { log, is_reply } => self.receive_loss_log(from, &log, is_reply, out),
+            Message::LossLog { log, is_reply } => self.with_recovery(out, |recovery, cx, out| {
+                recovery.receive_loss_log(from, &log, is_reply, cx, out)
+            }),
             // `receive` handles the request messages.
             _ => {}
         }

@@ -51,7 +51,7 @@ pub use self::durability::{
     DISK_FULL_RETRY_INTERVAL, RESYNC_RETRY_INTERVAL, WORK_BYTES, WORK_INTERVAL,
 };
 pub(crate) use self::durability::{SLICE_INTERVAL, lsm_settings, millionths, single_token};
-use self::read_failures::ReadFailure;
+pub(crate) use self::read_failures::ReadFailure;
 pub(crate) use self::read_failures::Retry;
 use self::upkeep::Upkeep;
 pub(crate) use self::watermarks::Watermarks;

@@ -31,6 +31,7 @@ const CRATES: &[(&str, &[&str])] = &[
             "store::anti_entropy",
             "store::tombstone_gc",
             "store::membership",
+            "store::recovery",
             "store::node",
             "store",
             "kv",

@@ -1,5 +1,9 @@
 //! Protocol levels, which let nodes of different releases work together.
 
+use std::collections::BTreeMap;
+
+use crate::ring::NodeId;
+
 use std::fmt;
 
 /// The set of messages and settings that a node understands. Each level includes the lower ones.
@@ -31,5 +35,33 @@ impl Level {
 impl fmt::Display for Level {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.0.fmt(f)
+    }
+}
+
+/// The levels that a node and its peers use.
+#[derive(Clone, Copy)]
+pub(crate) struct PeerLevels<'a> {
+    /// The highest level that the node itself uses.
+    pub(crate) own: Level,
+    /// The levels that the driver has agreed with peers, or `None` for one that it has not reached.
+    pub(crate) reported: &'a BTreeMap<NodeId, Option<Level>>,
+}
+
+impl PeerLevels<'_> {
+    /// Returns the highest level that both the node and `peer` are known to use.
+    pub(crate) fn agreed(self, peer: NodeId) -> Level {
+        let reported = self.reported.get(&peer);
+        reported.map_or(self.own, |level| level.unwrap_or(Level::V1).min(self.own))
+    }
+
+    /// Returns whether the node uses `level`, and `peer` is not known to have a lower one.
+    pub(crate) fn may_share(self, peer: NodeId, level: Level) -> bool {
+        let known = self.reported.get(&peer).copied().flatten();
+        self.own >= level && known.is_none_or(|known| known >= level)
+    }
+
+    /// Iterates over the peers that the driver has mentioned.
+    pub(crate) fn peers(self) -> impl Iterator<Item = NodeId> {
+        self.reported.keys().copied()
     }
 }

@@ -140,7 +140,7 @@ impl<D: Disk> Node<D> {
 
     fn check_supported(&self, parameter: Parameter) -> Result<(), AdminError> {
         let members = self.membership.members();
-        let is_older = |node: &&_| self.peer_level(**node) < parameter.level();
+        let is_older = |node: &&_| self.levels().agreed(**node) < parameter.level();
         match [self.id].iter().chain(&*members).find(is_older) {
             Some(&node) => Err(AdminError::Unsupported { parameter, node }),
             None => Ok(()),
@@ -174,12 +174,15 @@ impl<D: Disk> Node<D> {
             AdminCommand::TakeOver(lost) => self.membership.take_over(&lost, out),
             AdminCommand::Configure(change) => self.request_settings(self.id, change, out),
             AdminCommand::AcceptDataLoss => {
-                self.accept_possible_loss(out);
-                self.accept_loss(out);
+                self.with_recovery(out, |recovery, cx, out| {
+                    recovery.accept_possible_loss(cx, out)
+                });
+                self.with_recovery(out, |recovery, cx, out| recovery.accept_loss(cx, out));
             }
             AdminCommand::Compact => self.replica.request_compaction(out),
             AdminCommand::Repair => {
-                self.start_scrub();
+                let completed = self.repair_status().completed_through;
+                self.with_recovery(out, |recovery, cx, _| recovery.start_scrub(completed, cx));
                 self.request_repair(out);
             }
         }

@@ -4,10 +4,10 @@ use crate::ring::NodeId;
 use crate::store::anti_entropy::{AntiEntropyState, RepairContext};
 use crate::store::protocol::AntiEntropyMessage;
 use crate::store::protocol::outbox::Outbox;
+use crate::store::recovery::KnownPage;
 use crate::store::storage::disk::Disk;
 
 use super::Node;
-use super::fetch::KnownPage;
 
 impl<D: Disk> Node<D> {
     pub(super) fn start_exchange(&mut self, out: &mut Outbox<'_>) {
@@ -34,7 +34,9 @@ impl<D: Disk> Node<D> {
     ) {
         match message {
             AntiEntropyMessage::Fetch { number, tokens } => {
-                return self.handle_fetch(from, number, &tokens, None, out);
+                return self.with_recovery(out, |recovery, cx, out| {
+                    recovery.handle_fetch(from, number, &tokens, None, cx, out)
+                });
             }
             AntiEntropyMessage::FetchIfDifferent {
                 number,
@@ -42,16 +44,21 @@ impl<D: Disk> Node<D> {
                 until,
                 digest,
             } => {
-                return self.handle_fetch(
-                    from,
-                    number,
-                    &tokens,
-                    Some(KnownPage { until, digest }),
-                    out,
-                );
+                return self.with_recovery(out, |recovery, cx, out| {
+                    recovery.handle_fetch(
+                        from,
+                        number,
+                        &tokens,
+                        Some(KnownPage { until, digest }),
+                        cx,
+                        out,
+                    )
+                });
             }
             AntiEntropyMessage::Fetched { .. } => {
-                return self.handle_fetch_reply(from, message, out);
+                return self.with_recovery(out, |recovery, cx, out| {
+                    recovery.handle_fetch_reply(from, message, cx, out)
+                });
             }
             _ => {}
         }
@@ -61,7 +68,7 @@ impl<D: Disk> Node<D> {
     }
 
     pub(super) fn repair_context(&mut self) -> (&mut AntiEntropyState, RepairContext<'_, D>) {
-        let may_exchange = !self.checkpoints.journaled.may_resurrect;
+        let may_exchange = self.recovery.may_exchange();
         let layout = self.membership.stable_layout().filter(|_| may_exchange);
         let context = RepairContext {
             layout,

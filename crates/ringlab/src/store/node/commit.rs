@@ -18,14 +18,16 @@ impl<D: Disk> Node<D> {
             return;
         };
         self.send_synced_replies(replies, out);
-        self.publish_checkpoint(out);
+        self.with_recovery(out, |recovery, cx, out| {
+            recovery.publish_checkpoint(cx, out)
+        });
         if self.replica.take_journal_request() || self.replica.journal_needs_compaction(out.now) {
             let is_versioned = self.epoch > Epoch::default();
             let settings = is_versioned.then(|| Entry::Settings(self.versioned_config()));
             let mut entries = self.replica.journal_entries(out.now);
             entries.extend(self.membership.journal_entries(settings));
             entries.extend(self.heartbeat(out.now));
-            entries.extend(self.checkpoints.journaled.entries());
+            entries.extend(self.recovery.journal_entries());
             self.replica.compact_journal(&entries, out.now);
         }
     }

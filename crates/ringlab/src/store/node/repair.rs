@@ -88,7 +88,7 @@ impl<D: Disk> Node<D> {
         let peers = repair.peers.iter();
         let remaining =
             peers.filter(|&(_, &last)| last < repair.requested_at && !repair.is_complete());
-        let completed_through = match &self.scrub {
+        let completed_through = match self.recovery.scrub() {
             Some(scrub) => scrub.completed_through,
             None => repair.completed_through.and_then(|at| self.unix_time(at)),
         };
@@ -110,7 +110,7 @@ impl<D: Disk> Node<D> {
     /// Notes the replicas that did not acknowledge writes which this node coordinated.
     pub(super) fn note_missed_writes(&mut self, out: &mut Outbox<'_>) {
         while let Some(replica) = out.next_stale_replica() {
-            if self.may_share_level(replica, Level::V2) && self.config.settings().compares {
+            if self.levels().may_share(replica, Level::V2) && self.config.settings().compares {
                 self.repair.missed_writes += 1;
                 let number = self.repair.missed_writes;
                 self.repair.stale_replicas.insert(replica, number);
@@ -140,7 +140,7 @@ impl<D: Disk> Node<D> {
             return;
         }
         self.report_missed_writes(out);
-        self.continue_scrub(out);
+        self.with_recovery(out, |recovery, cx, out| recovery.continue_scrub(cx, out));
         if self.can_repair() {
             self.update_repair_peers();
             let repair = &mut self.repair;
@@ -160,7 +160,7 @@ impl<D: Disk> Node<D> {
         }
         let repair = &mut self.repair;
         let is_running = repair.is_requested || repair.current.is_some() || !repair.due.is_empty();
-        if is_running || self.scrub.is_some() || !repair.stale_replicas.is_empty() {
+        if is_running || self.recovery.scrub().is_some() || !repair.stale_replicas.is_empty() {
             repair.set_timer(RETRY_INTERVAL, out);
         }
     }
@@ -197,7 +197,7 @@ impl<D: Disk> Node<D> {
     fn report_missed_writes(&mut self, out: &mut Outbox<'_>) {
         let mut stale = std::mem::take(&mut self.repair.stale_replicas);
         stale.retain(|&replica, _| {
-            !self.membership.is_non_member(replica) && self.may_share_level(replica, Level::V2)
+            !self.membership.is_non_member(replica) && self.levels().may_share(replica, Level::V2)
         });
         for (&replica, &number) in &stale {
             out.send(replica, Message::MissedWrites { number });

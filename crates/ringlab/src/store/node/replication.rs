@@ -12,6 +12,7 @@ use crate::store::model::version::Siblings;
 use crate::store::protocol::layout::{Layout, Stage, Step};
 use crate::store::protocol::outbox::Outbox;
 use crate::store::protocol::{Message, NodeState};
+use crate::store::recovery::Write;
 use crate::store::replica::handoff::HintKey;
 use crate::store::replica::hint_storage::HintDelivery;
 use crate::store::storage::disk::Disk;
@@ -38,7 +39,7 @@ impl<D: Disk> Node<D> {
                 stage,
                 key,
                 siblings,
-            } if self.accepts_write(&key, None, stage) => {
+            } if self.accepts(Write::Repair, &key, None, stage) => {
                 self.membership
                     .track_unowned(&key, None, stage, &mut self.replica, out);
                 self.replica.repair([(key, siblings)].into(), None, out);
@@ -58,7 +59,9 @@ impl<D: Disk> Node<D> {
                         && self.replica.is_storage_healthy();
                     is_available && self.may_inherit_hint(&(key.clone(), replica), &siblings)
                 }
-                None => self.accepts_write(&key, None, stage) && self.stays_owner(&key, stage),
+                None => {
+                    self.accepts(Write::Repair, &key, None, stage) && self.stays_owner(&key, stage)
+                }
             } =>
             {
                 self.membership
@@ -115,7 +118,7 @@ impl<D: Disk> Node<D> {
                     );
                 } else if !self.replica.register_write(from, request) {
                     // A duplicate write: the reply to the first copy stands.
-                } else if self.accepts_write(&key, intended, stage)
+                } else if self.accepts(Write::New(key.token()), &key, intended, stage)
                     && self.has_complete_data(&key, intended, stage)
                 {
                     self.timestamp_next_dot(write.merge, out.now);
@@ -141,11 +144,7 @@ impl<D: Disk> Node<D> {
                 siblings,
                 intended,
             } => {
-                // During a change, the sender either writes to both rings or is fenced by its peers.
-                let may_skip_new_owners = intended.is_none()
-                    && !matches!(stage.step, Step::Announced | Step::Committed)
-                    && self.may_have_forgotten_change();
-                if self.accepts_write(&key, intended, stage) && !may_skip_new_owners {
+                if self.accepts(Write::Copy(stage), &key, intended, stage) {
                     self.membership
                         .track_unowned(&key, intended, stage, &mut self.replica, out);
                     self.replica
@@ -234,12 +233,18 @@ impl<D: Disk> Node<D> {
             return self.replica.can_read();
         }
         let is_sender_ahead = self.replica.has_safeguards() && stage > layout.stage();
-        self.replica.can_serve(key.token())
+        self.recovery.may_read(key.token(), &self.replica)
             && (!is_sender_ahead || layout.serves(self.id, key.token()))
     }
 
-    /// Returns whether this node is responsible for `key` and has capacity for a write.
-    fn accepts_write(&self, key: &Key, intended: Option<NodeId>, stage: Stage) -> bool {
-        self.is_responsible(key, intended, stage) && self.replica.has_room(intended)
+    /// Returns whether this node is responsible for `key`, and may store `write` or a hint of it.
+    fn accepts(&self, write: Write, key: &Key, intended: Option<NodeId>, stage: Stage) -> bool {
+        self.is_responsible(key, intended, stage)
+            && match intended {
+                Some(_) => self.replica.has_room(intended),
+                None => self
+                    .recovery
+                    .may_write(write, &self.membership, &self.replica),
+            }
     }
 }

@@ -87,7 +87,9 @@ impl<D: Disk> Node<D> {
                 let coordinated = durable.as_ref().unwrap_or(layout);
                 let view = ClusterView {
                     layout: coordinated,
-                    may_have_missed_commit: self.may_have_missed_commit(coordinated.stage()),
+                    may_have_missed_commit: self
+                        .recovery
+                        .may_have_missed_commit(coordinated.stage(), &self.replica),
                     settings: self.config.settings(),
                     unix_millis: self.expiry_clock(out.now),
                     health: &|node| health(&self.gossip, layout, self.id, node),

@@ -14,6 +14,7 @@ use crate::store::model::version::{Actor, Siblings};
 use crate::store::protocol::layout::{ChangeError, Layout};
 use crate::store::protocol::outbox::Outbox;
 use crate::store::protocol::{Effect, Event, Random, TimerId};
+use crate::store::recovery::{LossRecord, Run};
 use crate::store::replica::journal::{Entry, Journal, JournalError, RecoveredState};
 use crate::store::replica::{
     Replica, Watermarks, actor_epoch, lsm_settings, millionths, single_token,
@@ -26,9 +27,7 @@ use crate::store::storage::{
 use crate::store::tombstone_gc::Collector;
 use crate::time::Instant;
 
-use super::checkpoints::Checkpoints;
 use super::identity::{Identity, check_unused, to_open_error};
-use super::possible_loss::LossRecord;
 use super::{Node, StartError, StartOptions};
 
 /// The epoch of stored founding settings. It outranks the settings passed to a later start, and
@@ -282,7 +281,7 @@ impl<D: Disk> Node<D> {
     pub fn start_preloaded(&mut self, now: Instant, rng: &mut dyn Random, out: &mut Vec<Effect>) {
         let out = &mut Outbox::new(self.id, now, rng, out);
         self.started_at = now;
-        self.update_witnesses(out);
+        self.with_recovery(out, |recovery, cx, out| recovery.update_witnesses(cx, out));
         self.start(out);
         self.finish_input(out);
     }
@@ -423,14 +422,13 @@ impl<D: Disk> Node<D> {
         replica.randomize_actors(options.map_or(0, |options| options.entropy));
         replica.hints_mut().restore(recovered.hints);
         let mut node = Self::new(id, settings, membership, replica);
-        node.checkpoints = Checkpoints::recover(recovered.checkpoints);
+        node.recovery.restore_checkpoints(recovered.checkpoints);
         if let Some(options) = options {
             node.replica.start_upkeep();
             node.replica.commit_recovery();
-            node.recovery_loss = loss;
             let disk = node.storage().engine().disk();
-            node.loss_record =
-                LossRecord::read(disk, options.entropy).map_err(JournalError::from)?;
+            let record = LossRecord::read(disk, options.entropy).map_err(JournalError::from)?;
+            node.recovery.restore_losses(record, loss);
             node.measure_downtime(recovered.heartbeat, options.unix_time);
             node.set_options(options);
         }
@@ -439,6 +437,11 @@ impl<D: Disk> Node<D> {
 
     fn set_options(&mut self, options: &StartOptions) {
         self.level = options.level;
+        self.recovery.set_run(Run {
+            id: options.entropy,
+            peers: options.peers.clone(),
+            is_stale: options.stale,
+        });
         self.options = Some(options.clone());
     }
 
@@ -461,7 +464,7 @@ impl<D: Disk> Node<D> {
         self.membership
             .resume_change(self.replica.is_restored(), out);
         self.poll_for_layout(out);
-        self.gossip_loss_log(out);
+        self.with_recovery(out, |recovery, cx, out| recovery.gossip_loss_log(cx, out));
         if let Some(heartbeat) = self.heartbeat(out.now) {
             self.replica.write_journal(&heartbeat, out);
         }
@@ -472,7 +475,7 @@ impl<D: Disk> Node<D> {
         if self.options.is_none() {
             return schedule_resync(out);
         }
-        let what = self.recovery_loss.take();
+        let what = self.recovery.take_startup_loss();
         let what = what.unwrap_or_else(|| "some ranges are corrupt or incomplete".into());
         let millionths = millionths(self.corrupt_ranges());
         out.observe(Event::DataLost {

@@ -94,7 +94,9 @@ impl<D: Disk> Node<D> {
             }
         }
         if !indices.is_empty() {
-            self.checkpoints.gc_checks += u64::from(self.level >= Level::V2);
+            if self.level >= Level::V2 {
+                self.recovery.count_gc_check();
+            }
             let reply = TombstoneGcMessage::Confirm { number, indices };
             let reply = Message::TombstoneGc(reply);
             self.replica.send_after_sync(from, reply, out);

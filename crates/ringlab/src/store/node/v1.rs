@@ -64,7 +64,8 @@ impl<D: Disk> Node<D> {
     ) -> bool {
         self.at_level_1(out, |node, effects| {
             let out = &mut Outbox::new(node.id, now, rng, effects);
-            let is_accepted = node.accept_loss(out);
+            let is_accepted =
+                node.with_recovery(out, |recovery, cx, out| recovery.accept_loss(cx, out));
             node.finish_input(out);
             is_accepted
         })

@@ -81,11 +81,6 @@ impl<D: Disk> Replica<D> {
             && (intended.is_none() || self.hints.has_room())
     }
 
-    /// Returns whether the replica may serve reads and assign dots at `token`.
-    pub(crate) fn can_serve(&self, token: Token) -> bool {
-        self.state != DiskState::Failed && !self.corrupt_ranges.contains(token)
-    }
-
     /// Returns whether storage is readable, even if it is full.
     pub(crate) fn can_read(&self) -> bool {
         self.state != DiskState::Failed

@@ -19,6 +19,7 @@ use std::time::Duration;
 
 use crate::ring::NodeId;
 use crate::sorted::SortedMap;
+use crate::store::membership::MembershipState;
 use crate::store::membership::ownership::{
     held_ranges, hold_preloaded, owned_ranges, retain_ranges,
 };
@@ -28,13 +29,13 @@ use crate::store::protocol::layout::{Layout, Placement, Stage, Step};
 use crate::store::protocol::outbox::Outbox;
 use crate::store::protocol::{AntiEntropyMessage, MembershipMessage, NodeState, TimerId};
 use crate::store::replica::journal::CheckpointEntry;
-use crate::store::replica::{RESYNC_RETRY_INTERVAL, SLICE_INTERVAL};
-use crate::store::storage::disk::{Disk, DiskError};
+use crate::store::replica::{RESYNC_RETRY_INTERVAL, Replica, SLICE_INTERVAL};
+use crate::store::storage::disk::Disk;
 use crate::store::storage::{RangeSet, Work};
 use crate::time::Instant;
 
-use super::Node;
 use super::fetch::{INCOMPLETE, page_tokens};
+use super::{Context, Recovery};
 
 /// How often a resync that has run out of space checks whether it can continue.
 const SPACE_POLL_INTERVAL: Duration = Duration::from_millis(250);
@@ -95,68 +96,49 @@ impl Resync {
     }
 }
 
-impl<D: Disk> Node<D> {
-    /// Returns the ranges in which this node may have lost records. It serves no reads there.
-    #[must_use]
-    pub const fn corrupt_ranges(&self) -> &RangeSet {
-        self.replica.corrupt_ranges()
-    }
-
-    /// Returns the corrupt ranges of which no other replica had an intact copy. They stay
-    /// unavailable, and block membership changes, until an operator
-    /// [accepts the loss](crate::store::AdminCommand::AcceptDataLoss).
-    #[must_use]
-    pub const fn unrecoverable_ranges(&self) -> &RangeSet {
+impl Recovery {
+    /// Returns the corrupt ranges of which no other replica had an intact copy.
+    pub(crate) const fn unrecoverable_ranges(&self) -> &RangeSet {
         &self.resync.unrecoverable
     }
 
-    /// Returns the names of the corrupt files that were set aside. The node never deletes them.
-    ///
-    /// # Errors
-    ///
-    /// Fails if the disk's files cannot be listed.
-    pub fn quarantined_files(&self) -> Result<Vec<String>, DiskError> {
-        self.storage().engine().quarantined_files()
-    }
-
-    /// Returns the names of all files that are kept for an operator: the corrupt ones, and those that
-    /// may hold records which the cluster lacks. The node never deletes them.
-    ///
-    /// # Errors
-    ///
-    /// Fails if the disk's files cannot be listed.
-    pub fn set_aside_files(&self) -> Result<Vec<String>, DiskError> {
-        self.storage().engine().set_aside_files()
-    }
-
     /// Serves the unrecoverable ranges again. Returns `false` if there are none.
-    pub(super) fn accept_loss(&mut self, out: &mut Outbox<'_>) -> bool {
+    pub(crate) fn accept_loss(
+        &mut self,
+        cx: &mut Context<'_, impl Disk>,
+        out: &mut Outbox<'_>,
+    ) -> bool {
         let lost = std::mem::take(&mut self.resync.unrecoverable);
         if lost.is_empty() {
             return false;
         }
         self.resync.accepted = self.resync.accepted.union(&lost);
-        self.fetch_next(out);
+        self.fetch_next(cx, out);
         true
     }
 
     /// Starts a resync, or moves on to the next source after a timeout.
-    pub(super) fn handle_resync_timeout(&mut self, out: &mut Outbox<'_>) {
+    pub(crate) fn handle_resync_timeout(
+        &mut self,
+        cx: &mut Context<'_, impl Disk>,
+        out: &mut Outbox<'_>,
+    ) {
         // A flush may make room at any moment. If none does, a page may still bring deletes.
         let is_recent = |at: Instant| out.now < at + RESYNC_RETRY_INTERVAL;
-        let has_room = self.replica.is_storage_healthy() && !self.is_low_on_space();
+        let has_room =
+            cx.replica.is_storage_healthy() && !cx.replica.storage().engine().is_low_on_space();
         if !has_room && self.resync.refused_at.is_some_and(is_recent) {
             return out.set_timer(TimerId::Resync, out.now + SPACE_POLL_INTERVAL);
         }
-        self.replica.retry_salvage(out);
-        let corrupt = self.replica.corrupt_ranges();
-        let Some(layout) = self.membership.layout() else {
-            return self.poll_for_layout(out);
+        cx.replica.retry_salvage(out);
+        let corrupt = cx.replica.corrupt_ranges();
+        let Some(layout) = cx.membership.layout() else {
+            return;
         };
-        if corrupt.is_empty() || self.membership.state() == NodeState::Removed {
+        if corrupt.is_empty() || cx.membership.state() == NodeState::Removed {
             return;
         }
-        let scope = Some((layout.stage(), self.replica.generation()));
+        let scope = Some((layout.stage(), cx.replica.generation()));
         self.resync.drop_lost_sources(layout);
         self.resync.merge_lanes();
         if self.resync.scope == scope {
@@ -165,15 +147,15 @@ impl<D: Disk> Node<D> {
             self.resync.sources.extend(first);
         } else {
             let mut owners = owners(layout);
-            let missing = owners.remove(&self.id).unwrap_or_default();
+            let missing = owners.remove(&cx.id).unwrap_or_default();
             let missing = missing.intersection(corrupt);
             let mut complete = complete_copies(layout);
-            self.resync.damaged = [(self.id, missing.clone())].into_iter().collect();
+            self.resync.damaged = [(cx.id, missing.clone())].into_iter().collect();
             let shared = owners.into_iter().map(|(node, tokens)| Source {
                 node,
                 tokens: tokens.intersection(&missing),
                 complete: complete.remove(&node).unwrap_or_default(),
-                is_confirmed: !self.replica.is_restored(),
+                is_confirmed: !cx.replica.is_restored(),
                 pending: None,
             });
             let sources = shared.filter(|source| !source.tokens.is_empty());
@@ -191,14 +173,20 @@ impl<D: Disk> Node<D> {
             self.resync.missing = missing;
             self.resync.unrecoverable = RangeSet::default();
         }
-        self.fetch_next(out);
+        self.fetch_next(cx, out);
     }
 
     /// Continues a resync that waits for the other replicas to learn of a possible loss, once they
     /// all have.
-    pub(super) fn resume_waiting_resync(&mut self, out: &mut Outbox<'_>) {
-        if self.resync.awaits_replicas && self.uninformed_peers(&self.resync.replicas).is_empty() {
-            self.handle_resync_timeout(out);
+    pub(super) fn resume_waiting_resync(
+        &mut self,
+        cx: &mut Context<'_, impl Disk>,
+        out: &mut Outbox<'_>,
+    ) {
+        if self.resync.awaits_replicas
+            && self.uninformed_peers(&self.resync.replicas, cx).is_empty()
+        {
+            self.handle_resync_timeout(cx, out);
         }
     }
 
@@ -207,18 +195,23 @@ impl<D: Disk> Node<D> {
     /// It may have streamed its ranges in a change that it has forgotten, and would then fail to fence
     /// a write that goes only to the old owners. One intact replica rules that out, because streaming
     /// starts only after every member has stored the change.
-    pub(super) fn may_have_forgotten_change(&self) -> bool {
-        self.replica.is_restored()
-            && self.replica.has_safeguards()
-            && self.layout().is_some()
-            && self.resync.confirmed_generation != Some(self.replica.generation())
+    pub(super) fn may_have_forgotten_change(
+        &self,
+        membership: &MembershipState,
+        replica: &Replica<impl Disk>,
+    ) -> bool {
+        replica.is_restored()
+            && replica.has_safeguards()
+            && membership.layout().is_some()
+            && self.resync.confirmed_generation != Some(replica.generation())
     }
 
     /// Starts fetching from `from` if `message` shows that it knows no later layout.
-    pub(super) fn confirm_source(
+    pub(crate) fn confirm_source(
         &mut self,
         from: NodeId,
         message: &MembershipMessage,
+        cx: &mut Context<'_, impl Disk>,
         out: &mut Outbox<'_>,
     ) {
         if let MembershipMessage::PollReply {
@@ -233,15 +226,16 @@ impl<D: Disk> Node<D> {
             && (source.node, source.is_confirmed) == (from, false)
         {
             source.is_confirmed = true;
-            self.fetch_next(out);
+            self.fetch_next(cx, out);
         }
     }
 
     /// Stores a page of resynced records and requests the next one.
-    pub(super) fn handle_fetch_reply(
+    pub(crate) fn handle_fetch_reply(
         &mut self,
         from: NodeId,
         reply: AntiEntropyMessage,
+        cx: &mut Context<'_, impl Disk>,
         out: &mut Outbox<'_>,
     ) {
         let AntiEntropyMessage::Fetched {
@@ -252,23 +246,24 @@ impl<D: Disk> Node<D> {
         else {
             return;
         };
-        if self.handle_probe_reply(from, number, until, out) {
+        if self.handle_probe_reply(from, number, until, cx, out) {
             return;
         }
         let (is_intact, number) = (number & INCOMPLETE == 0, number & !INCOMPLETE);
         let has_second_pass = self.checkpoints.journaled.may_resurrect
-            && self
+            && cx
+                .membership
                 .layout()
                 .is_some_and(|layout| layout.last_settled().1.ring.len() > 1);
         let mut sources = self.resync.sources.iter_mut();
         let source = sources.find(|source| (source.node, source.pending) == (from, Some(number)));
-        let Some(source) = source.filter(|_| self.membership.state() != NodeState::Removed) else {
+        let Some(source) = source.filter(|_| cx.membership.state() != NodeState::Removed) else {
             return;
         };
         source.pending = None;
         // The first of two passes only finds out which ranges are intact. The second stores the records.
-        let is_stored = has_second_pass || self.replica.repair(cells, None, out);
-        if !is_stored && self.replica.has_safeguards() {
+        let is_stored = has_second_pass || cx.replica.repair(cells, None, out);
+        if !is_stored && cx.replica.has_safeguards() {
             // The next attempt starts with this page.
             self.resync.refused_at = Some(out.now);
             return out.set_timer(TimerId::Resync, out.now + SPACE_POLL_INTERVAL);
@@ -292,62 +287,72 @@ impl<D: Disk> Node<D> {
             self.resync.scope = None;
             return schedule_resync(out);
         }
-        if self.level < Level::V3 || until.is_none() && !self.resync.is_awaiting(from) {
-            return self.fetch_next(out);
+        if cx.levels.own < Level::V3 || until.is_none() && !self.resync.is_awaiting(from) {
+            return self.fetch_next(cx, out);
         }
-        self.fetch_in_lanes(from, out);
+        self.fetch_in_lanes(from, cx, out);
     }
 
     /// Sends the next fetch request, or completes the resync if no source remains.
-    fn fetch_next(&mut self, out: &mut Outbox<'_>) {
-        let Some(layout) = self.membership.layout() else {
+    fn fetch_next(&mut self, cx: &mut Context<'_, impl Disk>, out: &mut Outbox<'_>) {
+        let Some(layout) = cx.membership.layout() else {
             return;
         };
-        let generation = self.replica.generation();
+        let generation = cx.replica.generation();
         let scope = Some((layout.stage(), generation));
         let Some(source) = self.resync.sources.front_mut() else {
             if self.resync.scope != scope {
                 // More corruption was found in the meantime, or the owners changed.
-                return self.handle_resync_timeout(out);
+                return self.handle_resync_timeout(cx, out);
             }
-            return self.finish_pass(&layout.last_settled().1.clone(), out);
+            return self.finish_pass(&layout.last_settled().1.clone(), cx, out);
         };
         if !source.is_confirmed {
-            self.membership.inquire(source.node, &self.replica, out);
+            cx.membership.inquire(source.node, cx.replica, out);
             return schedule_resync(out);
         }
-        self.request_page(0, out);
+        self.request_page(0, cx, out);
     }
 
     /// Requests the next page of records from the replica at `index` in `resync.sources`. If an earlier
     /// request to it is unanswered, sends that one again.
-    fn request_page(&mut self, index: usize, out: &mut Outbox<'_>) {
+    fn request_page(
+        &mut self,
+        index: usize,
+        cx: &mut Context<'_, impl Disk>,
+        out: &mut Outbox<'_>,
+    ) {
         let source = &mut self.resync.sources[index];
         let number = source.pending.unwrap_or_else(|| {
             // The random generation after a wipe can reach the flag's bit.
-            let first = (self.replica.generation() << 32) & !INCOMPLETE;
+            let first = (cx.replica.generation() << 32) & !INCOMPLETE;
             self.resync.number = (self.resync.number + 1).max(first);
             self.resync.number
         });
         source.pending = Some(number);
         let (node, tokens) = (source.node, source.tokens.clone());
-        self.send_fetch(node, number, tokens, out);
+        self.send_fetch(node, number, tokens, cx, out);
         schedule_resync(out);
     }
 
     /// Takes the next step after all sources have replied. `settled` is the last settled placement.
-    fn finish_pass(&mut self, settled: &Placement, out: &mut Outbox<'_>) {
-        if self.replica.storage().engine().is_salvaging() {
+    fn finish_pass(
+        &mut self,
+        settled: &Placement,
+        cx: &mut Context<'_, impl Disk>,
+        out: &mut Outbox<'_>,
+    ) {
+        if cx.replica.storage().engine().is_salvaging() {
             // The rewrite is about to drop blocks, which is safe only in corrupt ranges.
             return schedule_resync(out);
         }
-        if self.replica.has_safeguards() {
-            let doubtful = self.take_doubtful_ranges();
-            self.note_possible_loss(&doubtful, out);
+        if cx.replica.has_safeguards() {
+            let doubtful = self.take_doubtful_ranges(cx);
+            self.note_possible_loss(&doubtful, cx, out);
         }
         // Other replicas are about to trust this copy, so they must know what it may lack.
         let replicas = self.resync.replicas.clone();
-        self.resync.awaits_replicas = !self.secure_possible_loss(&replicas, out);
+        self.resync.awaits_replicas = !self.secure_possible_loss(&replicas, cx, out);
         if self.resync.awaits_replicas {
             return schedule_resync(out);
         }
@@ -356,38 +361,43 @@ impl<D: Disk> Node<D> {
         if self.checkpoints.journaled.may_resurrect
             && (!may_gain_peers || self.resync.missing.is_empty())
         {
-            return self.discard_replaceable_ranges(out);
+            return self.discard_replaceable_ranges(cx, out);
         }
-        if self.membership.sweep_unowned(&mut self.replica, out) == Some(Work::More) {
+        if cx.membership.sweep_unowned(cx.replica, out) == Some(Work::More) {
             return out.set_timer(TimerId::Resync, out.now + SLICE_INTERVAL);
         }
-        if !hold_preloaded(&mut self.replica, &owned_ranges(self.id, settled)) {
+        if !hold_preloaded(cx.replica, &owned_ranges(cx.id, settled)) {
             // This uncovered more corruption.
             return schedule_resync(out);
         }
         self.resync.unrecoverable = self.resync.missing.difference(&self.resync.accepted);
         if !self.resync.unrecoverable.is_empty() {
             let remaining = self.resync.unrecoverable.clone();
-            return self.replica.narrow_corrupt_ranges(remaining);
+            return cx.replica.narrow_corrupt_ranges(remaining);
         }
         self.resync = Resync {
             number: self.resync.number,
             ..Resync::default()
         };
-        self.membership.delete_unowned(&mut self.replica);
-        if self.replica.is_restored() {
-            self.restored_version = self.layout().map(|layout| layout.stage().version);
+        cx.membership.delete_unowned(cx.replica);
+        if cx.replica.is_restored() {
+            self.restored_version = cx.membership.layout().map(|layout| layout.stage().version);
         }
-        self.replica.finish_resync(out);
-        self.membership.send_batches(&mut self.replica, out);
+        cx.replica.finish_resync(out);
+        cx.membership.send_batches(cx.replica, out);
     }
 
     /// Returns the ranges that this pass restored from a copy which may lack acknowledged writes, or
     /// in which it must keep values that may have been deleted. A second call returns none.
-    fn take_doubtful_ranges(&mut self) -> RangeSet {
+    fn take_doubtful_ranges(&mut self, cx: &mut Context<'_, impl Disk>) -> RangeSet {
         let damaged = std::mem::take(&mut self.resync.damaged);
         let mut doubtful = RangeSet::default();
-        for placement in self.layout().into_iter().flat_map(written_placements) {
+        for placement in cx
+            .membership
+            .layout()
+            .into_iter()
+            .flat_map(written_placements)
+        {
             let replicas = placement.effective_quorum().replication.n;
             let mut too_many = placement.sizes.min_copies().min(replicas).max(1);
             if self.checkpoints.journaled.may_resurrect {
@@ -405,14 +415,18 @@ impl<D: Disk> Node<D> {
     }
 
     /// Deletes a slice of the ranges that the other replicas have intact, then starts the second pass.
-    fn discard_replaceable_ranges(&mut self, out: &mut Outbox<'_>) {
+    fn discard_replaceable_ranges(
+        &mut self,
+        cx: &mut Context<'_, impl Disk>,
+        out: &mut Outbox<'_>,
+    ) {
         let ranges = self.resync.undamaged.difference(&self.resync.missing);
-        match self.replica.sweep(&ranges, out) {
+        match cx.replica.sweep(&ranges, out) {
             Some(Work::More) => out.set_timer(TimerId::Resync, out.now + SLICE_INTERVAL),
-            Some(Work::Idle) if retain_ranges(&mut self.replica, &ranges.complement()) => {
-                self.journal_checkpoint_entry(CheckpointEntry::MayResurrect(false), out);
+            Some(Work::Idle) if retain_ranges(cx.replica, &ranges.complement()) => {
+                self.journal_checkpoint_entry(CheckpointEntry::MayResurrect(false), cx, out);
                 self.resync.scope = None;
-                self.handle_resync_timeout(out);
+                self.handle_resync_timeout(cx, out);
             }
             _ => schedule_resync(out),
         }

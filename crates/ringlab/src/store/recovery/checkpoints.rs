@@ -18,7 +18,7 @@ use crate::store::replica::journal::{CheckpointEntry, CheckpointState, Entry};
 use crate::store::storage::disk::Disk;
 use crate::time::Instant;
 
-use super::Node;
+use super::{Context, Recovery};
 
 const WITNESSES_MAX: usize = 4;
 /// The shortest time between checkpoints. A rollback that loses only the writes of the last such
@@ -65,71 +65,99 @@ impl Checkpoints {
     }
 }
 
-impl<D: Disk> Node<D> {
-    /// Schedules a checkpoint if the replica has stored anything since the last one.
-    pub(super) fn schedule_checkpoint(&mut self, out: &mut Outbox<'_>) {
-        if self.level >= Level::V2 && self.checkpoints.appends != self.replica.appends() {
+impl Recovery {
+    /// Schedules a checkpoint if the replica has made more `appends` since the last one.
+    pub(crate) fn schedule_checkpoint(&mut self, appends: u64, out: &mut Outbox<'_>) {
+        if self.checkpoints.appends != appends {
             let at = self.checkpoints.next_at.max(out.now);
             self.checkpoints.wake_by(at, out);
         }
     }
 
-    pub(super) fn handle_checkpoint_timeout(&mut self, out: &mut Outbox<'_>) {
+    /// Records that this node has agreed to purge tombstones.
+    pub(crate) const fn count_gc_check(&mut self) {
+        self.checkpoints.gc_checks += 1;
+    }
+
+    /// Returns recovery's part of a journal snapshot.
+    pub(crate) fn journal_entries(&self) -> impl IntoIterator<Item = Entry> {
+        self.checkpoints.journaled.entries()
+    }
+
+    pub(crate) fn handle_checkpoint_timeout(
+        &mut self,
+        cx: &mut Context<'_, impl Disk>,
+        out: &mut Outbox<'_>,
+    ) {
         self.checkpoints.timer = None;
         match self.checkpoints.unsaved {
             Some((_, at)) if out.now < at => self.checkpoints.wake_by(at, out),
-            _ => self.save_peer_checkpoints(out),
+            _ => self.save_peer_checkpoints(cx, out),
         }
-        let has_changed = self.checkpoints.appends != self.replica.appends();
+        let has_changed = self.checkpoints.appends != cx.replica.appends();
         if has_changed && self.checkpoints.next_at <= out.now {
             self.checkpoints.next_at = out.now + CHECKPOINT_INTERVAL;
-            if self.can_journal() {
+            if self.can_journal(cx) {
                 // The sync sends it.
-                return self.take_checkpoint(out);
+                return self.take_checkpoint(cx, out);
             }
         }
-        self.update_witnesses(out);
-        self.continue_verification(out);
+        self.update_witnesses(cx, out);
+        self.continue_verification(cx, out);
     }
 
     /// Sends the latest checkpoint if the sync that has just finished made it durable.
-    pub(super) fn publish_checkpoint(&mut self, out: &mut Outbox<'_>) {
+    pub(crate) fn publish_checkpoint(
+        &mut self,
+        cx: &mut Context<'_, impl Disk>,
+        out: &mut Outbox<'_>,
+    ) {
         let latest = self.checkpoints.journaled.own.latest();
         if std::mem::replace(&mut self.checkpoints.durable, latest) != latest {
-            self.update_witnesses(out);
+            self.update_witnesses(cx, out);
         }
     }
 
     /// Sends the latest checkpoint to each witness that lacks it, until all have it.
-    pub(super) fn update_witnesses(&mut self, out: &mut Outbox<'_>) {
-        for witness in self.witnesses() {
+    pub(crate) fn update_witnesses(
+        &mut self,
+        cx: &mut Context<'_, impl Disk>,
+        out: &mut Outbox<'_>,
+    ) {
+        for witness in self.witnesses(cx) {
             self.update_witness(witness, out);
         }
     }
 
     /// Asks a peer that has reconnected what it remembers. This node may have been resumed from a
     /// snapshot of its memory.
-    pub(super) fn requery_witness(&mut self, peer: NodeId, out: &mut Outbox<'_>) {
+    pub(crate) fn requery_witness(
+        &mut self,
+        peer: NodeId,
+        cx: &mut Context<'_, impl Disk>,
+        out: &mut Outbox<'_>,
+    ) {
         self.checkpoints.witnessed.remove(&peer);
-        if self.witnesses().contains(&peer) {
+        if self.witnesses(cx).contains(&peer) {
             self.update_witness(peer, out);
         }
-        self.continue_verification(out);
+        self.continue_verification(cx, out);
     }
 
     /// Remembers a peer's checkpoint, and replies with the latest one known. If this node crashes
     /// within a [`CHECKPOINT_INTERVAL`] it may forget, until the peer reconnects and sends it again.
-    pub(super) fn witness(
+    pub(crate) fn witness(
         &mut self,
         from: NodeId,
         run: u64,
         latest: Option<Checkpoint>,
+        cx: &mut Context<'_, impl Disk>,
         out: &mut Outbox<'_>,
     ) {
         let mut remembered = self.checkpoints.journaled.peers.get(&from).copied();
         if let Some(latest) = latest
             && remembered.is_none_or(|known| known.number < latest.number)
-            && self.can_journal()
+            && self.can_journal(cx)
         {
             // The reply does not wait for the entry, so that can share the sync of later ones.
             let checkpoints = &mut self.checkpoints;
@@ -146,56 +174,58 @@ impl<D: Disk> Node<D> {
         out.send(from, Message::CheckpointReply { run, remembered });
     }
 
-    pub(super) fn handle_checkpoint_reply(
+    pub(crate) fn handle_checkpoint_reply(
         &mut self,
         from: NodeId,
         run: u64,
         remembered: Option<Checkpoint>,
+        cx: &mut Context<'_, impl Disk>,
         out: &mut Outbox<'_>,
     ) {
-        if run != self.run_id() {
+        if run != self.run.id {
             return;
         }
         let number = remembered.map_or(0, |remembered| remembered.number);
         self.checkpoints.witnessed.insert(from, number);
         if let Some(remembered) = remembered {
-            self.check_for_rollback(remembered, out);
+            self.check_for_rollback(remembered, cx, out);
         }
-        self.continue_verification(out);
+        self.continue_verification(cx, out);
     }
 
     /// Returns whether every witness has said what it remembers.
-    pub(super) fn have_witnesses_replied(&self) -> bool {
+    pub(super) fn have_witnesses_replied(&self, cx: &Context<'_, impl Disk>) -> bool {
         let has_replied = |witness| self.checkpoints.witnessed.contains_key(witness);
-        self.witnesses().iter().all(has_replied)
+        self.witnesses(cx).iter().all(has_replied)
     }
 
     pub(super) fn journal_checkpoint_entry(
         &mut self,
         entry: CheckpointEntry,
+        cx: &mut Context<'_, impl Disk>,
         out: &mut Outbox<'_>,
     ) {
         self.checkpoints.journaled.apply(entry);
-        self.replica.write_journal(&Entry::Checkpoint(entry), out);
+        cx.replica.write_journal(&Entry::Checkpoint(entry), out);
     }
 
-    fn save_peer_checkpoints(&mut self, out: &mut Outbox<'_>) {
+    fn save_peer_checkpoints(&mut self, cx: &mut Context<'_, impl Disk>, out: &mut Outbox<'_>) {
         let (unsaved, _) = self.checkpoints.unsaved.take().unwrap_or_default();
         for (peer, latest) in unsaved {
             let entry = Entry::Checkpoint(CheckpointEntry::Peer(peer, latest));
-            self.replica.write_journal(&entry, out);
+            cx.replica.write_journal(&entry, out);
         }
     }
 
-    fn take_checkpoint(&mut self, out: &mut Outbox<'_>) {
-        self.save_peer_checkpoints(out);
-        self.checkpoints.appends = self.replica.appends();
+    fn take_checkpoint(&mut self, cx: &mut Context<'_, impl Disk>, out: &mut Outbox<'_>) {
+        self.save_peer_checkpoints(cx, out);
+        self.checkpoints.appends = cx.replica.appends();
         let checkpoint = Checkpoint {
             number: self.checkpoints.journaled.own.next_number(),
-            run: self.run_id(),
+            run: self.run.id,
             gc_checks: self.checkpoints.gc_checks,
         };
-        self.journal_checkpoint_entry(CheckpointEntry::Own(checkpoint), out);
+        self.journal_checkpoint_entry(CheckpointEntry::Own(checkpoint), cx, out);
     }
 
     fn update_witness(&mut self, witness: NodeId, out: &mut Outbox<'_>) {
@@ -206,47 +236,51 @@ impl<D: Disk> Node<D> {
             (Some(&known), Some(latest)) if known < latest.number => Some(latest),
             (Some(_), _) => return,
         };
-        let run = self.run_id();
+        let run = self.run.id;
         out.send(witness, Message::Checkpoint { run, latest });
         self.checkpoints.wake_by(out.now + RETRY_INTERVAL, out);
     }
 
-    fn witnesses(&self) -> Vec<NodeId> {
-        if self.level < Level::V2 || self.state() == NodeState::Removed {
+    fn witnesses(&self, cx: &Context<'_, impl Disk>) -> Vec<NodeId> {
+        if cx.levels.own < Level::V2 || cx.membership.state() == NodeState::Removed {
             return Vec::new();
         }
-        let mut witnesses = self.choose_witnesses(match (self.layout(), &self.options) {
-            (None, Some(options)) => options.peers.clone(),
-            _ => self.membership.members().to_vec(),
-        });
+        let mut witnesses = self.choose_witnesses(
+            match cx.membership.layout() {
+                None => self.run.peers.clone(),
+                Some(_) => cx.membership.members().to_vec(),
+            },
+            cx,
+        );
         if self.is_verifying() {
-            witnesses.extend(self.unlisted_witnesses());
+            witnesses.extend(self.unlisted_witnesses(cx));
         }
         witnesses
     }
 
     /// Returns the witnesses among the peers that the driver knows but the layout does not list.
-    pub(super) fn unlisted_witnesses(&self) -> Vec<NodeId> {
-        let members = self.membership.members();
-        let configured = self.options.iter().flat_map(|options| &options.peers);
-        let known = configured.chain(self.peer_levels.keys()).copied();
-        let is_unlisted = |peer: &NodeId| self.layout().is_some() && !members.contains(peer);
+    pub(super) fn unlisted_witnesses(&self, cx: &Context<'_, impl Disk>) -> Vec<NodeId> {
+        let members = cx.membership.members();
+        let configured = self.run.peers.iter();
+        let known = configured.copied().chain(cx.levels.peers());
+        let is_unlisted =
+            |peer: &NodeId| cx.membership.layout().is_some() && !members.contains(peer);
         let unlisted: BTreeSet<_> = known.filter(is_unlisted).collect();
-        self.choose_witnesses(unlisted.into_iter().collect())
+        self.choose_witnesses(unlisted.into_iter().collect(), cx)
     }
 
-    pub(super) fn choose_witnesses(&self, mut peers: Vec<NodeId>) -> Vec<NodeId> {
-        peers.retain(|&peer| peer != self.id && self.may_share_level(peer, Level::V2));
-        peers.sort_by_key(|peer| peer.0.wrapping_sub(self.id.0));
+    pub(super) fn choose_witnesses(
+        &self,
+        mut peers: Vec<NodeId>,
+        cx: &Context<'_, impl Disk>,
+    ) -> Vec<NodeId> {
+        peers.retain(|&peer| peer != cx.id && cx.levels.may_share(peer, Level::V2));
+        peers.sort_by_key(|peer| peer.0.wrapping_sub(cx.id.0));
         peers.truncate(WITNESSES_MAX);
         peers
     }
 
-    fn can_journal(&self) -> bool {
-        self.verification.is_none() && self.replica.is_storage_healthy()
-    }
-
-    fn run_id(&self) -> u64 {
-        self.options.as_ref().map_or(0, |options| options.entropy)
+    fn can_journal(&self, cx: &Context<'_, impl Disk>) -> bool {
+        !self.is_verifying() && cx.replica.is_storage_healthy()
     }
 }

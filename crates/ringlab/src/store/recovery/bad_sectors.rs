@@ -8,13 +8,13 @@ use crate::ring::hash::Token;
 use crate::sorted::SortedMap;
 use crate::store::protocol::outbox::Outbox;
 use crate::store::protocol::{AntiEntropyMessage, Message};
-use crate::store::replica::Retry;
+use crate::store::replica::{ReadFailure, Retry};
 use crate::store::storage::RangeSet;
-use crate::store::storage::disk::{Disk, DiskError};
+use crate::store::storage::disk::Disk;
 
-use super::Node;
 use super::fetch::{INCOMPLETE, page_tokens};
 use super::resync::{complete_copies, written_placements};
+use super::{Context, Recovery};
 
 /// Set in the number of a probe's fetch requests. A resync counts up from below it.
 const PROBE: u64 = 1 << 31;
@@ -28,40 +28,34 @@ pub(super) struct Probe {
     unconfirmed: SortedMap<NodeId, RangeSet>,
 }
 
-impl<D: Disk> Node<D> {
-    /// Returns why this node cannot read one of its files, and the ranges for which it may therefore
-    /// decline requests. It keeps the file, and recovers by itself once the cause is gone.
-    #[must_use]
-    pub fn read_failure(&self) -> Option<(&DiskError, &RangeSet)> {
-        let failure = self.replica.read_failure()?;
-        Some((&failure.error, &failure.ranges))
-    }
-
+impl Recovery {
     /// Tries a failed read again, if that is due.
-    pub(super) fn retry_read(&mut self, out: &mut Outbox<'_>) {
-        match self.replica.retry_read(out) {
+    pub(crate) fn retry_read(&mut self, cx: &mut Context<'_, impl Disk>, out: &mut Outbox<'_>) {
+        match cx.replica.retry_read(out) {
             Some(Retry::Readable) => {
                 self.probe = None;
-                self.membership.delete_unowned(&mut self.replica);
-                self.membership.send_batches(&mut self.replica, out);
+                cx.membership.delete_unowned(cx.replica);
+                cx.membership.send_batches(cx.replica, out);
             }
-            Some(Retry::BadSectors) => self.start_probe(out),
+            Some(Retry::BadSectors) => self.start_probe(cx, out),
             Some(Retry::Unreadable) | None => {}
         }
     }
 
-    fn start_probe(&mut self, out: &mut Outbox<'_>) {
-        let Some((layout, (_, ranges))) = self.layout().zip(self.read_failure()) else {
+    fn start_probe(&mut self, cx: &mut Context<'_, impl Disk>, out: &mut Outbox<'_>) {
+        let Some((layout, ReadFailure { ranges, .. })) =
+            cx.membership.layout().zip(cx.replica.read_failure())
+        else {
             return;
         };
         let holders = complete_copies(layout).into_iter();
         let mut unconfirmed: SortedMap<_, _> = holders
             .map(|(node, held)| (node, held.intersection(ranges)))
             .collect();
-        unconfirmed.insert(self.id, ranges.clone());
-        let generation = (self.replica.generation() << 32) & !INCOMPLETE;
+        unconfirmed.insert(cx.id, ranges.clone());
+        let generation = (cx.replica.generation() << 32) & !INCOMPLETE;
         let number = generation | PROBE | out.random_below(PROBE);
-        for (&peer, tokens) in unconfirmed.iter().filter(|(peer, _)| **peer != self.id) {
+        for (&peer, tokens) in unconfirmed.iter().filter(|(peer, _)| **peer != cx.id) {
             request_page(peer, number, tokens, out);
         }
         self.probe = Some(Probe {
@@ -77,6 +71,7 @@ impl<D: Disk> Node<D> {
         from: NodeId,
         number: u64,
         until: Option<Token>,
+        cx: &mut Context<'_, impl Disk>,
         out: &mut Outbox<'_>,
     ) -> bool {
         let probe = self.probe.as_mut();
@@ -91,17 +86,17 @@ impl<D: Disk> Node<D> {
             *tokens = tokens.difference(&received);
             request_page(from, probe.number, tokens, out);
         }
-        if self.is_replaceable() {
+        if self.is_replaceable(cx) {
             self.probe = None;
-            self.replica.give_up_sectors(out);
+            cx.replica.give_up_sectors(out);
         }
         true
     }
 
     /// Returns whether every acknowledged write in the unreadable block is on a confirmed replica.
     /// If quorums do not overlap, some may date from W = 1, and the resync reports a possible loss.
-    fn is_replaceable(&self) -> bool {
-        let (Some(probe), Some(layout)) = (&self.probe, self.layout()) else {
+    fn is_replaceable(&self, cx: &Context<'_, impl Disk>) -> bool {
+        let (Some(probe), Some(layout)) = (&self.probe, cx.membership.layout()) else {
             return false;
         };
         let placements = written_placements(layout);
@@ -110,7 +105,7 @@ impl<D: Disk> Node<D> {
             quorum.min_copies().max(quorum.w.min(2))
         });
         let unconfirmed = probe.unconfirmed.values().cloned();
-        self.read_failure().map(|(_, ranges)| ranges) == Some(&probe.ranges)
+        cx.replica.read_failure().map(|failure| &failure.ranges) == Some(&probe.ranges)
             && RangeSet::in_at_least(copies.min().unwrap_or(0).max(1), unconfirmed).is_empty()
     }
 }

@@ -8,7 +8,8 @@ use std::sync::Arc;
 use crate::ring::NodeId;
 use crate::ring::hash::Token;
 use crate::store::anti_entropy;
-use crate::store::model::level::Level;
+use crate::store::membership::MembershipState;
+use crate::store::model::level::{Level, PeerLevels};
 use crate::store::model::pair::Key;
 use crate::store::model::version::Siblings;
 use crate::store::protocol::merkle::record_digest;
@@ -17,32 +18,33 @@ use crate::store::protocol::{AntiEntropyMessage, Message};
 use crate::store::storage::RangeSet;
 use crate::store::storage::disk::Disk;
 
-use super::Node;
+use super::{Context, Recovery};
 
 /// Set in the number of a fetch reply whose sender has corruption in the same ranges.
 pub(super) const INCOMPLETE: u64 = 1 << 63;
 
 /// What a resyncing node already has of the first page that it asks for.
 #[derive(Clone, Copy)]
-pub(super) struct KnownPage {
+pub(crate) struct KnownPage {
     /// The last token of the page, or `None` if it covers all that was asked for.
-    pub(super) until: Option<Token>,
-    pub(super) digest: u64,
+    pub(crate) until: Option<Token>,
+    pub(crate) digest: u64,
 }
 
-impl<D: Disk> Node<D> {
+impl Recovery {
     /// Asks `source` for the first page of records in `tokens`.
     pub(super) fn send_fetch(
         &self,
         source: NodeId,
         number: u64,
         tokens: RangeSet,
+        cx: &Context<'_, impl Disk>,
         out: &mut Outbox<'_>,
     ) {
         // A record in a table that awaits its salvage may be dropped with its block.
         let may_compare =
-            self.peer_level(source) >= Level::V3 && !self.replica.has_files_to_salvage();
-        let local = may_compare.then(|| anti_entropy::record_page(self.storage(), &tokens));
+            cx.levels.agreed(source) >= Level::V3 && !cx.replica.has_files_to_salvage();
+        let local = may_compare.then(|| anti_entropy::record_page(cx.replica.storage(), &tokens));
         let fetch = match local {
             Some(Ok((records, until))) => AntiEntropyMessage::FetchIfDifferent {
                 number,
@@ -56,32 +58,33 @@ impl<D: Disk> Node<D> {
     }
 
     /// Replies with the first page of records in `tokens`, or with none if they are `known`.
-    pub(super) fn handle_fetch(
+    pub(crate) fn handle_fetch(
         &mut self,
         from: NodeId,
         number: u64,
         tokens: &RangeSet,
         known: Option<KnownPage>,
+        cx: &mut Context<'_, impl Disk>,
         out: &mut Outbox<'_>,
     ) {
         // A node that cannot read stays silent, and the peer retries. One with corruption of its
         // own sends what it has, since the peer also fetches from every other replica.
-        if self.membership.layout().is_none() || !self.replica.can_read() {
+        if cx.membership.layout().is_none() || !cx.replica.can_read() {
             return;
         }
         let limit = known.and_then(|known| known.until);
-        let page = anti_entropy::record_page(self.storage(), &page_tokens(tokens, limit));
-        let Some((mut records, until)) = self.replica.ok_or_queue_error(page) else {
+        let page = anti_entropy::record_page(cx.replica.storage(), &page_tokens(tokens, limit));
+        let Some((mut records, until)) = cx.replica.ok_or_queue_error(page) else {
             return;
         };
         if until.is_none() && known.is_some_and(|known| known.digest == page_digest(&records)) {
             records = Arc::default();
         }
-        if !self.may_share_level(from, Level::V2) && has_deadline(&records) {
+        if !cx.levels.may_share(from, Level::V2) && has_deadline(&records) {
             self.unserved_peers.insert(from);
         }
         let until = until.or(limit);
-        let lost = page_tokens(tokens, until).intersection(self.replica.corrupt_ranges());
+        let lost = page_tokens(tokens, until).intersection(cx.replica.corrupt_ranges());
         let fetched = AntiEntropyMessage::Fetched {
             number: number | if lost.is_empty() { 0 } else { INCOMPLETE },
             records,
@@ -92,15 +95,17 @@ impl<D: Disk> Node<D> {
 
     /// Returns the members that wait for records from this node which their release cannot store,
     /// because the values expire.
-    #[must_use]
-    pub fn outdated_peers(&self) -> Vec<NodeId> {
-        let batches = self.membership.batches_in_flight();
+    pub(crate) fn outdated_peers(
+        &self,
+        membership: &MembershipState,
+        levels: PeerLevels<'_>,
+    ) -> Vec<NodeId> {
+        let batches = membership.batches_in_flight();
         let targets = batches.filter_map(|(to, batch)| has_deadline(&batch.cells).then_some(to));
         let mut peers = self.unserved_peers.clone();
         peers.extend(targets);
-        let is_outdated = |peer: &NodeId| {
-            !self.may_share_level(*peer, Level::V2) && !self.membership.is_non_member(*peer)
-        };
+        let is_outdated =
+            |peer: &NodeId| !levels.may_share(*peer, Level::V2) && !membership.is_non_member(*peer);
         peers.into_iter().filter(is_outdated).collect()
     }
 }

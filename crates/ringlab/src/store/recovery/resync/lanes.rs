@@ -12,7 +12,7 @@ use crate::store::protocol::outbox::Outbox;
 use crate::store::storage::RangeSet;
 use crate::store::storage::disk::Disk;
 
-use super::{Node, Resync, Source};
+use super::{Context, Recovery, Resync, Source};
 
 impl Resync {
     /// Returns whether the current source is `node`, and a request to it is unanswered.
@@ -53,17 +53,22 @@ impl Resync {
     }
 }
 
-impl<D: Disk> Node<D> {
+impl Recovery {
     /// Continues after a page from `source`, by requesting one in each idle lane.
-    pub(super) fn fetch_in_lanes(&mut self, source: NodeId, out: &mut Outbox<'_>) {
+    pub(super) fn fetch_in_lanes(
+        &mut self,
+        source: NodeId,
+        cx: &mut Context<'_, impl Disk>,
+        out: &mut Outbox<'_>,
+    ) {
         match self.resync.lanes(source).count() {
-            0 => return self.fetch_next(out),
+            0 => return self.fetch_next(cx, out),
             1 if !self.resync.is_awaiting(source) => self.resync.split_lane(),
             _ => {}
         }
         for index in 0..self.resync.lanes(source).count() {
             if self.resync.sources[index].pending.is_none() {
-                self.request_page(index, out);
+                self.request_page(index, cx, out);
             }
         }
         schedule_resync(out);

@@ -8,35 +8,44 @@ use crate::store::protocol::outbox::Outbox;
 use crate::store::storage::disk::Disk;
 use crate::store::storage::{ScrubCursor, Work};
 
-use super::Node;
+use super::{Context, Recovery};
 
 #[derive(Clone, Debug)]
-pub(super) struct Scrub {
+pub(crate) struct Scrub {
     cursor: ScrubCursor,
     /// What the repair status reports as completed until the scrub ends.
-    pub(super) completed_through: Option<Duration>,
+    pub(crate) completed_through: Option<Duration>,
 }
 
-impl<D: Disk> Node<D> {
+impl Recovery {
     /// Prepares a scrub, which the repair and disk timers then run.
-    pub(super) fn start_scrub(&mut self) {
+    pub(crate) fn start_scrub(
+        &mut self,
+        completed_through: Option<Duration>,
+        cx: &mut Context<'_, impl Disk>,
+    ) {
         self.scrub = Some(Scrub {
-            cursor: self.storage().engine().scrub_cursor(),
-            completed_through: self.repair_status().completed_through,
+            cursor: cx.replica.storage().engine().scrub_cursor(),
+            completed_through,
         });
+    }
+
+    /// Returns the scrub in progress, if there is one.
+    pub(crate) const fn scrub(&self) -> Option<&Scrub> {
+        self.scrub.as_ref()
     }
 
     /// Verifies the checksums of the next part of the tables. The scrub ends when no files are left to
     /// salvage and the only corrupt ranges are those that no other replica can restore.
-    pub(super) fn continue_scrub(&mut self, out: &mut Outbox<'_>) {
-        let is_usable = self.replica.is_storage_healthy();
+    pub(crate) fn continue_scrub(&mut self, cx: &mut Context<'_, impl Disk>, out: &mut Outbox<'_>) {
+        let is_usable = cx.replica.is_storage_healthy();
         let Some(scrub) = self.scrub.as_mut().filter(|_| is_usable) else {
             return;
         };
-        if self.replica.scrub(&mut scrub.cursor, out) == Work::More {
-            self.replica.schedule_slice(out);
-        } else if !self.replica.has_files_to_salvage()
-            && self.corrupt_ranges() == self.unrecoverable_ranges()
+        if cx.replica.scrub(&mut scrub.cursor, out) == Work::More {
+            cx.replica.schedule_slice(out);
+        } else if !cx.replica.has_files_to_salvage()
+            && cx.replica.corrupt_ranges() == self.unrecoverable_ranges()
         {
             self.scrub = None;
         }

@@ -16,7 +16,7 @@ use crate::store::protocol::{Message, NodeState, TimerId};
 use crate::store::storage::RangeSet;
 use crate::store::storage::disk::{Disk, DiskError, replace_file};
 
-use super::Node;
+use super::{Context, Recovery};
 
 const FILE: &str = "possible-loss";
 /// How often a node with an open report sends its log to a random member.
@@ -33,7 +33,7 @@ pub struct PossibleLoss {
 }
 
 #[derive(Clone, Debug, Default)]
-pub(super) struct LossRecord {
+pub(crate) struct LossRecord {
     log: LossLog,
     /// The sum of the log's open reports.
     loss: Option<PossibleLoss>,
@@ -46,7 +46,7 @@ pub(super) struct LossRecord {
 
 impl LossRecord {
     /// Reads the record. A corrupt one becomes a report on the whole ring, with the ID `random`.
-    pub(super) fn read(disk: &impl Disk, random: u64) -> Result<Self, DiskError> {
+    pub(crate) fn read(disk: &impl Disk, random: u64) -> Result<Self, DiskError> {
         let mut record = Self::default();
         let bytes = match disk.read_all(FILE) {
             Err(DiskError::Missing { .. }) => return Ok(record),
@@ -80,39 +80,41 @@ pub(crate) fn stored_possible_loss(disk: &impl Disk) -> Result<Option<PossibleLo
     Ok(LossRecord::read(disk, 0)?.loss)
 }
 
-impl<D: Disk> Node<D> {
-    /// Returns what recoveries and removals may have lost, until an operator
-    /// [accepts it](crate::store::AdminCommand::AcceptDataLoss). Only a node that was started by
-    /// [`Node::create`] or [`Node::recover`] notices a loss, and only nodes above level 2 tell each other.
-    #[must_use]
-    pub const fn possible_loss(&self) -> Option<&PossibleLoss> {
+impl Recovery {
+    pub(crate) const fn possible_loss(&self) -> Option<&PossibleLoss> {
         self.loss_record.loss.as_ref()
     }
 
     /// Adds `ranges` to the possible loss, and tells the members.
-    pub(super) fn note_possible_loss(&mut self, ranges: &RangeSet, out: &mut Outbox<'_>) {
+    pub(super) fn note_possible_loss(
+        &mut self,
+        ranges: &RangeSet,
+        cx: &mut Context<'_, impl Disk>,
+        out: &mut Outbox<'_>,
+    ) {
         if !ranges.is_empty() {
-            let (id, before) = (
-                out.random_below(u64::MAX),
-                self.expiry_clock(out.now) / 1000 + 1,
-            );
+            let (id, before) = (out.random_below(u64::MAX), cx.expiry_clock / 1000 + 1);
             self.loss_record
                 .update(|log| log.report(id, ranges, Some(before)));
-            self.publish_loss_log(out);
+            self.publish_loss_log(cx, out);
         }
     }
 
     /// Reports the ranges whose writes may exist only on the nodes that a committed change gives up.
     /// Every member does so, under the same ID, because any of them may fail next.
-    pub(super) fn report_lost_nodes(&mut self, out: &mut Outbox<'_>) {
+    pub(crate) fn report_lost_nodes(
+        &mut self,
+        cx: &mut Context<'_, impl Disk>,
+        out: &mut Outbox<'_>,
+    ) {
         let is_committed =
             |layout: &&Layout| matches!(layout.stage().step, Step::Committed | Step::Retired);
-        let layout = self.membership.layout().filter(is_committed);
+        let layout = cx.membership.layout().filter(is_committed);
         let Some(change) = layout.and_then(Layout::change) else {
             return;
         };
         let checked = self.loss_record.checked_version.replace(change.version);
-        if checked == Some(change.version) || !self.replica.has_safeguards() {
+        if checked == Some(change.version) || !cx.replica.has_safeguards() {
             return;
         }
         let PossibleDataLoss {
@@ -122,18 +124,21 @@ impl<D: Disk> Node<D> {
         let ranges = of_all.union(&of_a_quorum);
         let id = token(&change.version.to_le_bytes()).0;
         let mut log = self.loss_record.log.clone();
-        if !ranges.is_empty() && log.report_once(id, ranges, self.expiry_clock(out.now) / 1000 + 1)
-        {
+        if !ranges.is_empty() && log.report_once(id, ranges, cx.expiry_clock / 1000 + 1) {
             self.loss_record.update(|stored| *stored = log);
-            self.publish_loss_log(out);
+            self.publish_loss_log(cx, out);
         }
     }
 
     /// Closes the reports that this node knows, and tells the members.
-    pub(super) fn accept_possible_loss(&mut self, out: &mut Outbox<'_>) {
+    pub(crate) fn accept_possible_loss(
+        &mut self,
+        cx: &mut Context<'_, impl Disk>,
+        out: &mut Outbox<'_>,
+    ) {
         if self.possible_loss().is_some() {
             self.loss_record.update(LossLog::close_all);
-            self.publish_loss_log(out);
+            self.publish_loss_log(cx, out);
         }
     }
 
@@ -142,77 +147,92 @@ impl<D: Disk> Node<D> {
     pub(super) fn secure_possible_loss(
         &mut self,
         replicas: &[NodeId],
+        cx: &mut Context<'_, impl Disk>,
         out: &mut Outbox<'_>,
     ) -> bool {
         if self.possible_loss().is_none() {
             return true;
         }
-        let uninformed = self.uninformed_peers(replicas);
+        let uninformed = self.uninformed_peers(replicas, cx);
         for &peer in &uninformed {
             self.send_loss_log(peer, false, out);
         }
-        self.save_loss_log() && uninformed.is_empty()
+        self.save_loss_log(cx) && uninformed.is_empty()
     }
 
     /// Returns those of `peers` that could keep the open reports, and are not known to have them.
-    pub(super) fn uninformed_peers(&self, peers: &[NodeId]) -> Vec<NodeId> {
-        let mut uninformed = self.loss_peers();
+    pub(super) fn uninformed_peers(
+        &self,
+        peers: &[NodeId],
+        cx: &Context<'_, impl Disk>,
+    ) -> Vec<NodeId> {
+        let mut uninformed = self.loss_peers(cx);
         uninformed.retain(|peer| peers.contains(peer) && !self.loss_record.informed.contains(peer));
         uninformed
     }
 
     /// Sends an open report to a random member, and repeats a save that has failed.
-    pub(super) fn gossip_loss_log(&mut self, out: &mut Outbox<'_>) {
-        self.save_loss_log();
+    pub(crate) fn gossip_loss_log(
+        &mut self,
+        cx: &mut Context<'_, impl Disk>,
+        out: &mut Outbox<'_>,
+    ) {
+        self.save_loss_log(cx);
         if self.possible_loss().is_some()
-            && let peers = self.loss_peers()
+            && let peers = self.loss_peers(cx)
             && !peers.is_empty()
         {
             let peer = peers[out.random_below(peers.len() as u64) as usize];
             self.send_loss_log(peer, false, out);
         }
-        self.schedule_loss_gossip(out);
+        self.schedule_loss_gossip(cx, out);
     }
 
     /// Sends an open report to a peer that has connected. It may be new, or have lost its disk.
-    pub(super) fn share_possible_loss(&self, peer: NodeId, out: &mut Outbox<'_>) {
-        if self.possible_loss().is_some() && self.may_share_level(peer, Level::V3) {
+    pub(crate) fn share_possible_loss(
+        &self,
+        peer: NodeId,
+        cx: &Context<'_, impl Disk>,
+        out: &mut Outbox<'_>,
+    ) {
+        if self.possible_loss().is_some() && cx.levels.may_share(peer, Level::V3) {
             self.send_loss_log(peer, false, out);
         }
     }
 
-    pub(super) fn receive_loss_log(
+    pub(crate) fn receive_loss_log(
         &mut self,
         from: NodeId,
         log: &LossLog,
         is_reply: bool,
+        cx: &mut Context<'_, impl Disk>,
         out: &mut Outbox<'_>,
     ) {
         let mut merged = self.loss_record.log.clone();
         if merged.merge(log) {
             self.loss_record.update(|log| *log = merged);
-            self.save_loss_log();
-            self.schedule_loss_gossip(out);
+            self.save_loss_log(cx);
+            self.schedule_loss_gossip(cx, out);
         }
         if !is_reply {
             self.send_loss_log(from, true, out);
         }
         if log.includes(&self.loss_record.log) && self.loss_record.informed.insert(from) {
-            self.resume_waiting_resync(out);
+            self.resume_waiting_resync(cx, out);
         }
     }
 
-    fn publish_loss_log(&mut self, out: &mut Outbox<'_>) {
-        self.save_loss_log();
-        for peer in self.loss_peers() {
+    fn publish_loss_log(&mut self, cx: &mut Context<'_, impl Disk>, out: &mut Outbox<'_>) {
+        self.save_loss_log(cx);
+        for peer in self.loss_peers(cx) {
             self.send_loss_log(peer, false, out);
         }
-        self.schedule_loss_gossip(out);
+        self.schedule_loss_gossip(cx, out);
     }
 
-    fn schedule_loss_gossip(&self, out: &mut Outbox<'_>) {
+    fn schedule_loss_gossip(&self, cx: &Context<'_, impl Disk>, out: &mut Outbox<'_>) {
         let has_work = self.possible_loss().is_some() || self.loss_record.is_unsaved;
-        if has_work && self.state() != NodeState::Removed {
+        if has_work && cx.membership.state() != NodeState::Removed {
             out.set_timer(TimerId::LossLog, out.now + GOSSIP_INTERVAL);
         }
     }
@@ -223,20 +243,20 @@ impl<D: Disk> Node<D> {
     }
 
     /// Returns the other members that can keep the log.
-    fn loss_peers(&self) -> Vec<NodeId> {
-        let mut peers = self.membership.members().to_vec();
+    fn loss_peers(&self, cx: &Context<'_, impl Disk>) -> Vec<NodeId> {
+        let mut peers = cx.membership.members().to_vec();
         peers.retain(|&peer| {
-            let is_peer = peer != self.id && !self.membership.is_non_member(peer);
-            is_peer && self.may_share_level(peer, Level::V3)
+            let is_peer = peer != cx.id && !cx.membership.is_non_member(peer);
+            is_peer && cx.levels.may_share(peer, Level::V3)
         });
         peers
     }
 
     /// Returns whether the log is now on disk.
-    fn save_loss_log(&mut self) -> bool {
+    fn save_loss_log(&mut self, cx: &mut Context<'_, impl Disk>) -> bool {
         let record = &mut self.loss_record;
         if record.is_unsaved {
-            let disk = self.replica.storage_mut().engine_mut().disk_mut();
+            let disk = cx.replica.storage_mut().engine_mut().disk_mut();
             record.is_unsaved = replace_file(disk, FILE, record.log.encode().as_bytes()).is_err();
         }
         !record.is_unsaved
