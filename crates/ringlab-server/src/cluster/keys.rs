@@ -10,7 +10,8 @@ use ringlab::store::api::{
 };
 use ringlab::store::model::settings::Merge;
 use ringlab::store::model::version::Siblings;
-use ringlab::store::protocol::{NodeState, RequestKind};
+use ringlab::store::protocol::RequestKind;
+use ringlab::store::supervision::NodeReport;
 use ringlab::store::{Outcome, Refusal, Request};
 use tokio::sync::{Semaphore, SemaphorePermit};
 use tokio::time::{Instant, timeout};
@@ -159,13 +160,8 @@ impl Cluster {
         let report = |id| Some(state.nodes.get(&id)?.report());
         let is_serving =
             |id| !excluded.contains(&id) && report(id).is_some_and(|report| report.is_serving());
-        let is_healthy = |id| {
-            report(id).is_some_and(|report| {
-                report.state != NodeState::Joining
-                    && report.incomplete.is_empty()
-                    && !report.is_disk_full
-            })
-        };
+        let is_healthy =
+            |id| report(id).is_some_and(|report| report.summary().is_fit_to_coordinate());
         let (placement, nodes) = (state.layout.placement(), state.nodes.keys().copied());
         let id = api::pick_coordinator(placement, token, nodes, is_serving, is_healthy)?;
         Some((id, report(id)?.settings.config.settings().request_deadline))

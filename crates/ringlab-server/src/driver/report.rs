@@ -158,6 +158,11 @@ impl supervision::NodeReport for Report {
             hints: self.hints,
             incomplete: &self.incomplete,
             unrecoverable: &self.unrecoverable,
+            unreadable: self
+                .extended
+                .read_failure
+                .as_ref()
+                .map(|(_, ranges)| ranges),
             possibly_lost: &self.extended.possibly_lost,
             is_verifying: self.details.is_verifying,
             is_disk_full: self.is_disk_full,
@@ -165,11 +170,6 @@ impl supervision::NodeReport for Report {
             awaited: &self.extended.awaited,
             outdated_peers: &self.extended.outdated_peers,
         }
-    }
-
-    fn unreadable(&self) -> Option<&RangeSet> {
-        let (_, ranges) = self.extended.read_failure.as_ref()?;
-        Some(ranges)
     }
 }
 

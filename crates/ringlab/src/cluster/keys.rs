@@ -18,6 +18,7 @@ use crate::store::client::{ClientAction, ClientInput};
 use crate::store::model::quorum::Fallback;
 use crate::store::model::settings::Merge;
 use crate::store::model::version::Siblings;
+use crate::store::supervision::{LocalReport, NodeReport};
 use crate::store::{Input, Outcome, Request};
 
 /// Requests run one at a time, which orders conditional writes as a sequencer would.
@@ -262,7 +263,12 @@ impl Cluster {
     fn pick_coordinator(&self, token: Token) -> ApiResult<NodeId> {
         let nodes = self.driver.nodes();
         let is_serving = |id| nodes.contains_key(&id);
-        let is_healthy = |id| nodes.get(&id).is_some_and(|node| node.is_storage_healthy());
+        let is_fit = |node| {
+            LocalReport::new(node, true)
+                .summary()
+                .is_fit_to_coordinate()
+        };
+        let is_healthy = |id| nodes.get(&id).is_some_and(is_fit);
         let ids = nodes.keys().copied();
         api::pick_coordinator(&self.placement, token, ids, is_serving, is_healthy)
             .ok_or_else(|| Code::Unavailable.error("every node has crashed; restart them"))

@@ -7,14 +7,13 @@ use super::Cluster;
 use crate::kv::{Code, Result};
 use crate::ring::hash_ring::{HashRing, Node};
 use crate::ring::{NodeId, Replication, RingError};
+use crate::store::AdminCommand;
 use crate::store::api::{ApiError, ApiResult};
 use crate::store::model::health::Health;
 use crate::store::node::held_ranges;
 use crate::store::protocol::layout::{Change, Layout, MembershipChange, Placement};
-use crate::store::storage::RangeSet;
 use crate::store::storage::disk::MemoryDisk;
-use crate::store::supervision::{ClusterState, NodeReport, NodeSummary};
-use crate::store::{self, AdminCommand};
+use crate::store::supervision::{ClusterState, LocalReport};
 
 /// Maximum number of nodes, as in the server.
 const NODES_MAX: usize = 64;
@@ -160,7 +159,11 @@ impl Cluster {
     }
 
     /// Checks that a change can end, and loses nothing, without the nodes that are down.
-    fn check_unblocked(&self, state: &ClusterState<Report<'_>>, lost: &[NodeId]) -> ApiResult<()> {
+    fn check_unblocked(
+        &self,
+        state: &ClusterState<LocalReport<'_, MemoryDisk>>,
+        lost: &[NodeId],
+    ) -> ApiResult<()> {
         let mut blockers = state.down();
         blockers.retain(|id| !lost.contains(id));
         if !blockers.is_empty() {
@@ -212,11 +215,14 @@ impl Cluster {
         true
     }
 
-    fn with_state<T>(&self, decide: impl FnOnce(&ClusterState<Report<'_>>) -> T) -> T {
+    fn with_state<T>(
+        &self,
+        decide: impl FnOnce(&ClusterState<LocalReport<'_, MemoryDisk>>) -> T,
+    ) -> T {
         let Placement { ring, sizes } = self.placement.clone();
         let known = Layout::settled(self.version, ring, sizes);
         let nodes = self.driver.nodes().iter();
-        let reports = nodes.map(|(&id, node)| (id, Report::new(node)));
+        let reports = nodes.map(|(&id, node)| (id, LocalReport::new(node, true)));
         decide(&ClusterState::new(&known, reports.collect()))
     }
 }
@@ -232,44 +238,4 @@ pub(super) fn check_size(ring: &HashRing) -> ApiResult<()> {
         )));
     }
     Ok(())
-}
-
-/// The state of a running node that is idle, and so has synced everything.
-struct Report<'a> {
-    node: &'a store::Node,
-    possibly_lost: RangeSet,
-    awaited: Vec<NodeId>,
-}
-
-impl<'a> Report<'a> {
-    fn new(node: &'a store::Node) -> Self {
-        let loss = node.possible_loss();
-        Self {
-            node,
-            possibly_lost: loss.map(|loss| loss.ranges.clone()).unwrap_or_default(),
-            awaited: node.awaited_nodes(),
-        }
-    }
-}
-
-impl NodeReport for Report<'_> {
-    fn summary(&self) -> NodeSummary<'_> {
-        let node = self.node;
-        NodeSummary {
-            is_running: true,
-            state: node.state(),
-            layout: node.layout(),
-            unsynced_version: node.layout().map_or(0, |layout| layout.stage().version),
-            has_deferred_change: node.deferred_change().is_some(),
-            hints: node.hints(),
-            incomplete: node.corrupt_ranges(),
-            unrecoverable: node.unrecoverable_ranges(),
-            possibly_lost: &self.possibly_lost,
-            is_verifying: node.is_verifying(),
-            is_disk_full: node.is_disk_full(),
-            is_low_on_space: node.is_low_on_space(),
-            awaited: &self.awaited,
-            outdated_peers: &[],
-        }
-    }
 }

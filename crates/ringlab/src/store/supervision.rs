@@ -6,6 +6,7 @@
 
 mod commands;
 mod joining;
+mod local_report;
 mod problems;
 
 use std::collections::BTreeMap;
@@ -21,17 +22,13 @@ use crate::store::storage::RangeSet;
 
 pub use self::commands::{Submission, no_node};
 pub use self::joining::{JoinProgress, REJOIN_DELAY};
+pub use self::local_report::LocalReport;
 pub use self::problems::Problem;
 
 /// What a driver last heard from one node.
 pub trait NodeReport {
     /// Returns the part of the report that decisions depend on.
     fn summary(&self) -> NodeSummary<'_>;
-
-    /// Returns the ranges of [`Node::read_failure`](crate::store::Node::read_failure).
-    fn unreadable(&self) -> Option<&RangeSet> {
-        None
-    }
 }
 
 /// The state of a node. For one that is not running, this is its last known state.
@@ -53,6 +50,8 @@ pub struct NodeSummary<'a> {
     pub incomplete: &'a RangeSet,
     /// See [`Node::unrecoverable_ranges`](crate::store::Node::unrecoverable_ranges).
     pub unrecoverable: &'a RangeSet,
+    /// The ranges of [`Node::read_failure`](crate::store::Node::read_failure).
+    pub unreadable: Option<&'a RangeSet>,
     /// The ranges of [`Node::possible_loss`](crate::store::Node::possible_loss).
     pub possibly_lost: &'a RangeSet,
     /// See [`Node::is_verifying`](crate::store::Node::is_verifying).
@@ -81,6 +80,16 @@ impl NodeSummary<'_> {
     #[must_use]
     pub fn is_serving(&self) -> bool {
         self.is_running && self.layout.is_some() && self.state != NodeState::Removed
+    }
+
+    /// Returns whether the node should be preferred as a coordinator: it has finished joining, and can
+    /// itself read and store all that it is a replica of.
+    #[must_use]
+    pub fn is_fit_to_coordinate(&self) -> bool {
+        let has_all_data =
+            self.incomplete.is_empty() && self.unreadable.is_none() && !self.is_verifying;
+        let has_space = !self.is_disk_full && !self.is_low_on_space;
+        self.is_serving() && self.state != NodeState::Joining && has_all_data && has_space
     }
 }
 
@@ -201,7 +210,7 @@ impl<R: NodeReport> ClusterState<R> {
     }
 
     fn unreadable(&self, id: NodeId) -> Option<&RangeSet> {
-        self.reports.get(&id)?.unreadable()
+        self.reports.get(&id)?.summary().unreadable
     }
 
     fn all_running(&self) -> impl Iterator<Item = (NodeId, NodeSummary<'_>)> {

@@ -5,30 +5,19 @@ use std::time::Duration;
 
 use ringlab::ring::{NodeId, Ring};
 use ringlab::store::protocol::layout::{Layout, MembershipChange};
-use ringlab::store::storage::RangeSet;
 use ringlab::store::supervision::{
-    ClusterState, JoinProgress, NodeReport, NodeSummary, REJOIN_DELAY, Submission,
+    ClusterState, JoinProgress, LocalReport, REJOIN_DELAY, Submission,
 };
 use ringlab::time::Instant;
 
 use super::Run;
 use crate::campaign::checker::Check;
-use crate::world::cluster::Node;
+use crate::world::cluster::NodeDisk;
 
 /// How often a server checks on its cluster.
 const SUPERVISION_INTERVAL: Duration = Duration::from_millis(250);
 /// How long a change may stay at one step without the status saying what it waits for.
 const UNEXPLAINED_WAIT_MAX: Duration = Duration::from_secs(10);
-
-/// What a poll of a node returns. For a node that is down, it is the last such report.
-pub(super) struct Report<'a> {
-    node: &'a Node,
-    is_up: bool,
-    is_paused: bool,
-    possibly_lost: RangeSet,
-    awaited: Vec<NodeId>,
-    outdated_peers: Vec<NodeId>,
-}
 
 /// A process that wants to become a member.
 #[derive(Clone, Copy)]
@@ -39,47 +28,12 @@ pub(super) enum Joiner {
     Running(NodeId, Instant),
 }
 
-impl NodeReport for Report<'_> {
-    fn summary(&self) -> NodeSummary<'_> {
-        let node = self.node;
-        NodeSummary {
-            is_running: self.is_up && !self.is_paused,
-            state: node.state(),
-            // A node that has stopped may not have synced its last step.
-            layout: node.layout().filter(|_| self.is_up && !self.is_paused),
-            unsynced_version: node.layout().map_or(0, |layout| layout.stage().version),
-            has_deferred_change: node.deferred_change().is_some(),
-            hints: node.hints(),
-            incomplete: node.corrupt_ranges(),
-            unrecoverable: node.unrecoverable_ranges(),
-            possibly_lost: &self.possibly_lost,
-            is_verifying: node.is_verifying(),
-            is_disk_full: node.is_disk_full(),
-            is_low_on_space: node.is_low_on_space(),
-            awaited: &self.awaited,
-            outdated_peers: &self.outdated_peers,
-        }
-    }
-
-    fn unreadable(&self) -> Option<&RangeSet> {
-        self.node.read_failure().map(|(_, ranges)| ranges)
-    }
-}
-
 impl Run<'_> {
     /// Returns what a server that reaches every running node knows of the cluster.
-    pub(super) fn cluster_state(&self) -> ClusterState<Report<'_>> {
+    pub(super) fn cluster_state(&self) -> ClusterState<LocalReport<'_, NodeDisk>> {
         let reports = self.cluster.nodes().map(|node| {
-            let loss = node.possible_loss().map(|loss| loss.ranges.clone());
-            let report = Report {
-                node,
-                is_up: self.cluster.is_up(node.id()),
-                is_paused: self.cluster.is_paused(node.id()),
-                possibly_lost: loss.unwrap_or_default(),
-                awaited: node.awaited_nodes(),
-                outdated_peers: node.outdated_peers(),
-            };
-            (node.id(), report)
+            let is_running = self.cluster.is_up(node.id()) && !self.cluster.is_paused(node.id());
+            (node.id(), LocalReport::new(node, is_running))
         });
         let ring = Ring::new(1).expect("one virtual node is within the limits");
         let unknown = Layout::settled(0, ring.into(), self.trial.setup.settings.quorum_config());

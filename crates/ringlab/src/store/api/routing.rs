@@ -20,8 +20,9 @@ pub const fn writes_per_slot(record_bytes: u64) -> usize {
     }
 }
 
-/// Picks the first healthy replica of `token`, or else one of the driver's `nodes`. An unhealthy
-/// node is picked only if no healthy one is serving.
+/// Picks the first healthy replica of `token`, or else one of the driver's `nodes`. A node is healthy
+/// if it [is fit](crate::store::supervision::NodeSummary::is_fit_to_coordinate). Another is picked only if
+/// no healthy one is serving.
 ///
 /// Besides saving a hop, this gives all writes of a key one coordinator that stores it. That is why
 /// racing [replacing](crate::store::Request::replacing) writes leave no siblings.

@@ -3,7 +3,7 @@
 use ringlab::ring::NodeId;
 use ringlab::store::api::pick_coordinator;
 use ringlab::store::model::pair::Key;
-use ringlab::store::protocol::NodeState;
+use ringlab::store::supervision::{LocalReport, NodeReport};
 
 use crate::engine::{COORDINATOR, Engine};
 
@@ -16,13 +16,12 @@ pub(super) fn is_reachable(id: NodeId, engine: &Engine) -> bool {
 /// engine's coordinator stands for it, because it stores no key and faults spare it.
 pub(super) fn coordinator(key: &Key, processes: bool, engine: &Engine) -> NodeId {
     let is_serving = |id| !processes && is_reachable(id, engine);
-    let is_healthy = |id| {
-        engine.cluster().node(id).is_some_and(|node| {
-            matches!(node.state(), NodeState::Live | NodeState::Leaving)
-                && node.corrupt_ranges().is_empty()
-                && !node.is_verifying()
-        })
+    let is_fit = |node| {
+        LocalReport::new(node, true)
+            .summary()
+            .is_fit_to_coordinate()
     };
+    let is_healthy = |id| engine.cluster().node(id).is_some_and(is_fit);
     let (placement, others) = (engine.layout().placement(), [COORDINATOR].into_iter());
     pick_coordinator(placement, key.token(), others, is_serving, is_healthy).unwrap_or(COORDINATOR)
 }
