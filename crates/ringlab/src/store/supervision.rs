@@ -17,7 +17,7 @@ use crate::store::health::{Health, NodeHealth};
 use crate::store::model::config::Config;
 use crate::store::node::held_ranges;
 use crate::store::protocol::NodeState;
-use crate::store::protocol::layout::{Change, Layout, Placement, Step};
+use crate::store::protocol::layout::{Change, Layout, Lead, Placement, Step};
 use crate::store::storage::RangeSet;
 
 pub use self::commands::{Submission, no_node};
@@ -100,7 +100,7 @@ impl<R: NodeReport> ClusterState<R> {
         let reported = reports
             .values()
             .filter_map(|report| report.summary().layout);
-        let progress = |layout: &&Layout| (layout.stage(), layout.lead().map(|lead| lead.term));
+        let progress = |layout: &&Layout| (layout.stage(), layout.lead().map(Lead::rank));
         let latest = [known].into_iter().chain(reported).max_by_key(progress);
         Self {
             layout: latest.unwrap_or(known).clone(),
