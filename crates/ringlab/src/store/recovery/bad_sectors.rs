@@ -94,16 +94,13 @@ impl Recovery {
     }
 
     /// Returns whether every acknowledged write in the unreadable block is on a confirmed replica.
-    /// If quorums do not overlap, some may date from W = 1, and the resync reports a possible loss.
+    /// If quorums do not overlap it never is, because some may date from W = 1.
     fn is_replaceable(&self, cx: &Context<'_, impl Disk>) -> bool {
         let (Some(probe), Some(layout)) = (&self.probe, cx.membership.layout()) else {
             return false;
         };
         let placements = written_placements(layout);
-        let copies = placements.map(|placement| {
-            let quorum = placement.effective_quorum();
-            quorum.min_copies().max(quorum.w.min(2))
-        });
+        let copies = placements.map(|placement| placement.effective_quorum().min_copies());
         let unconfirmed = probe.unconfirmed.values().cloned();
         cx.replica.read_failure().map(|failure| &failure.ranges) == Some(&probe.ranges)
             && RangeSet::in_at_least(copies.min().unwrap_or(0).max(1), unconfirmed).is_empty()

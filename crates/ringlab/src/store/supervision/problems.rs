@@ -45,7 +45,8 @@ impl Problem {
             }
             Self::Unreadable => {
                 "the node keeps the file and retries, so fix the cause; it replaces a bad sector by \
-                 itself if w is at least 2 and the other replicas have that data"
+                 itself if the other replicas must have every write; otherwise refill or replace the \
+                 node, and keep its directory for `ringlab export --salvage`"
             }
             Self::AllEmpty => {
                 "every node has lost its data, so none can refill; restore their directories, or stop \
