@@ -13,6 +13,7 @@ mod dedup;
 mod durability;
 pub(super) mod hint_storage;
 mod read_failures;
+mod unmerged;
 mod upkeep;
 mod watermarks;
 
@@ -53,6 +54,7 @@ pub use self::durability::{
 pub(crate) use self::durability::{SLICE_INTERVAL, lsm_settings, millionths, single_token};
 pub(crate) use self::read_failures::ReadFailure;
 pub(crate) use self::read_failures::Retry;
+use self::unmerged::Unmerged;
 use self::upkeep::Upkeep;
 pub(crate) use self::watermarks::Watermarks;
 
@@ -106,6 +108,7 @@ pub(crate) struct Replica<D> {
     corrupt_ranges: RangeSet,
     /// See [`Self::is_restored`].
     is_restored: bool,
+    unmerged: Unmerged,
     /// Corrupt files to rewrite once the corruption is journaled.
     files_to_salvage: SortedSet<String>,
     /// The number of salvage attempts that failed on a full disk.
@@ -155,6 +158,7 @@ impl<D: Disk> Replica<D> {
             has_recount_failed: false,
             corrupt_ranges,
             is_restored: false,
+            unmerged: Unmerged::default(),
             files_to_salvage: SortedSet::new(),
             salvage_failures: 0,
             salvage_retry_at: None,
@@ -576,6 +580,7 @@ impl<D: Disk> Replica<D> {
         if self.storage.fits_in(SLICE_BYTES) {
             return Some(Work::Idle);
         }
+        self.prepare_to_delete(ranges).then_some(())?;
         self.trees.clear();
         let swept = self.storage.sweep(ranges, SLICE_BYTES);
         self.set_work_timer(out);
@@ -591,6 +596,9 @@ impl<D: Disk> Replica<D> {
         ack: Option<(NodeId, Message)>,
         out: &mut Outbox<'_>,
     ) -> bool {
+        if !self.prepare_to_delete(ranges) {
+            return false;
+        }
         self.trees.clear();
         let released = self.storage.try_release(ranges);
         let Some(load) = self.ok_or_queue_error(released) else {

@@ -160,6 +160,9 @@ pub(crate) fn hold_preloaded(replica: &mut Replica<impl Disk>, ranges: &RangeSet
 
 /// Deletes every record outside `ranges`. Returns `false` on a storage error.
 pub(crate) fn retain_ranges(replica: &mut Replica<impl Disk>, ranges: &RangeSet) -> bool {
+    if !replica.prepare_to_delete(&ranges.complement()) {
+        return false;
+    }
     replica.clear_merkle_trees();
     let result = replica.storage_mut().try_release(&ranges.complement());
     replica.ok_or_queue_error(result).is_some()

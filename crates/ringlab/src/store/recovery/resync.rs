@@ -11,6 +11,7 @@
 //!
 //! Such a copy may also hold values whose tombstones have been purged since. The node then resyncs
 //! twice, and between the passes deletes the ranges that the first found intact on all other replicas.
+//! It sets aside the values there that they lack.
 
 mod lanes;
 
@@ -230,6 +231,13 @@ impl Recovery {
         }
     }
 
+    /// Returns whether this pass only finds out which ranges are intact, and which local values the other
+    /// replicas lack. The second pass stores their records.
+    pub(super) fn is_first_of_two_passes(&self, cx: &Context<'_, impl Disk>) -> bool {
+        let has_peers = |layout: &Layout| layout.last_settled().1.ring.len() > 1;
+        self.checkpoints.journaled.may_resurrect && cx.membership.layout().is_some_and(has_peers)
+    }
+
     /// Stores a page of resynced records and requests the next one.
     pub(crate) fn handle_fetch_reply(
         &mut self,
@@ -250,25 +258,31 @@ impl Recovery {
             return;
         }
         let (is_intact, number) = (number & INCOMPLETE == 0, number & !INCOMPLETE);
-        let has_second_pass = self.checkpoints.journaled.may_resurrect
-            && cx
-                .membership
-                .layout()
-                .is_some_and(|layout| layout.last_settled().1.ring.len() > 1);
+        let has_second_pass = self.is_first_of_two_passes(cx);
         let mut sources = self.resync.sources.iter_mut();
         let source = sources.find(|source| (source.node, source.pending) == (from, Some(number)));
         let Some(source) = source.filter(|_| cx.membership.state() != NodeState::Removed) else {
             return;
         };
         source.pending = None;
-        // The first of two passes only finds out which ranges are intact. The second stores the records.
-        let is_stored = has_second_pass || cx.replica.repair(cells, None, out);
+        let mut received = page_tokens(&source.tokens, until);
+        let is_stored = if !has_second_pass {
+            cx.replica.repair(cells, None, out)
+        } else if cx.replica.has_safeguards() {
+            // A page may cover more local records than one step can examine.
+            let remaining = cx.replica.collect_unmerged(&received, &cells);
+            remaining.is_some_and(|remaining| {
+                received = received.difference(&remaining);
+                true
+            })
+        } else {
+            true
+        };
         if !is_stored && cx.replica.has_safeguards() {
             // The next attempt starts with this page.
             self.resync.refused_at = Some(out.now);
             return out.set_timer(TimerId::Resync, out.now + SPACE_POLL_INTERVAL);
         }
-        let received = page_tokens(&source.tokens, until);
         source.tokens = source.tokens.difference(&received);
         if is_intact {
             self.resync.confirmed_generation = self.resync.scope.map(|(_, generation)| generation);

@@ -27,6 +27,7 @@ use crate::store::storage::{
 };
 use crate::time::{Instant, doubled};
 
+use super::unmerged::Unmerged;
 use super::{APPENDS_WAITING_MAX, Replica};
 
 /// Bytes processed per slice of a flush or compaction. A backlog multiplies it.
@@ -290,6 +291,7 @@ impl<D: Disk> Replica<D> {
     pub(crate) fn finish_resync(&mut self, out: &mut Outbox<'_>) {
         self.corrupt_ranges = RangeSet::default();
         self.is_restored = false;
+        self.unmerged = Unmerged::default();
         self.journal.write(&Entry::Resynced);
         self.append(Record::Cells([].into()), None, out);
         out.observe(Event::Resynced);

@@ -58,7 +58,8 @@ impl Problem {
                 node.0
             ),
             Self::LowOnSpace => {
-                "low on disk space, so it refuses puts; delete keys or enlarge the disk"
+                "low on disk space, so it refuses puts; delete keys, enlarge the disk, or move away \
+                 any files that it has set aside"
             }
             Self::Outdated => {
                 "its release cannot store the values with a ttl that it needs; upgrade it"

@@ -1,7 +1,9 @@
 //! A node that restarts from an older copy of its disk, which only its peers can notice.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
+use ringlab::store::model::pair::Key;
 use ringlab::store::offline::{OfflineScan, Source};
 use ringlab::store::protocol::Options;
 use ringlab::store::storage::disk::MemoryDisk;
@@ -198,6 +200,67 @@ fn a_copy_from_before_the_cluster_grew_does_not_serve_alone() {
     assert_eq!(cluster.node(0).possible_loss(), None);
 }
 
+/// Returns the keys that an offline export finds on the disk of a node.
+fn exported(cluster: &Cluster, id: u32, salvage: bool) -> BTreeSet<Key> {
+    let sources = [Source {
+        disk: cluster.snapshot(id),
+        node: None,
+        is_stale: false,
+    }];
+    let scan = OfflineScan::new(&sources, salvage, 0).unwrap();
+    scan.map(|(key, _)| key).collect()
+}
+
+#[test]
+fn a_copy_sets_aside_the_values_that_the_other_replicas_lack() {
+    let (mut cluster, snapshot) = grown_cluster();
+    cluster.restore(0, &snapshot);
+    cluster.run_for(10 * SECOND);
+    assert_eq!(cluster.node(0).set_aside_files().unwrap().len(), 1);
+    assert_eq!(exported(&cluster, 0, false), [key("kept")].into());
+    assert!(exported(&cluster, 0, true).contains(&key("deleted")));
+}
+
+#[test]
+fn a_copy_sets_nothing_aside_that_the_other_replicas_have() {
+    let mut cluster = Cluster::new(3);
+    cluster.shorten_grace();
+    cluster.write(0, put("same", "old"));
+    cluster.write(0, put("changed", "old"));
+    cluster.run_for(SECOND);
+    let snapshot = cluster.snapshot(0);
+    cluster.write(0, put("changed", "new"));
+    cluster.write(0, put("purged", "new"));
+    cluster.write(0, Request::delete(key("purged")));
+    cluster.run_for(20 * SECOND);
+    cluster.restore(0, &snapshot);
+    cluster.run_for(10 * SECOND);
+    assert!(cluster.node(0).is_storage_healthy());
+    assert_eq!(exported(&cluster, 0, false).len(), 2);
+    assert_eq!(cluster.node(0).set_aside_files(), Ok(Vec::new()));
+}
+
+#[test]
+fn a_copy_sets_aside_the_ranges_that_it_no_longer_owns() {
+    let mut cluster = Cluster::new(3);
+    let names = Vec::from_iter((0..40).map(|index| format!("key-{index}")));
+    for name in &names {
+        cluster.write(0, put(name, "v"));
+    }
+    cluster.run_for(SECOND);
+    let snapshot = cluster.snapshot(0);
+    for _ in 0..2 {
+        let join = cluster.start_joiner(Level::LATEST);
+        cluster.admin(0, join).unwrap();
+        cluster.run_for(5 * SECOND);
+    }
+    cluster.restore(0, &snapshot);
+    cluster.run_for(30 * SECOND);
+    assert!(cluster.node(0).is_storage_healthy());
+    assert!(exported(&cluster, 0, false).len() < names.len());
+    assert_eq!(exported(&cluster, 0, true).len(), names.len());
+}
+
 #[test]
 fn a_copy_that_served_alone_reports_a_possible_loss() {
     let (mut cluster, snapshot) = grown_cluster();
@@ -232,15 +295,6 @@ fn hints_that_could_revive_deleted_values_are_set_aside() {
     cluster.run_for(30 * SECOND);
     assert!((0..4).all(|id| cluster.copies(id, "hinted") == 0));
     assert_eq!(cluster.node(fallback).set_aside_files().unwrap().len(), 1);
-    let sources = [Source {
-        disk: cluster.snapshot(fallback),
-        node: None,
-        is_stale: false,
-    }];
-    let exported = |salvage| {
-        let scan = OfflineScan::new(&sources, salvage, 0).unwrap();
-        Vec::from_iter(scan.map(|(key, _)| key))
-    };
-    assert_eq!(exported(false), []);
-    assert_eq!(exported(true), [key("hinted")]);
+    assert_eq!(exported(&cluster, fallback, false), [].into());
+    assert_eq!(exported(&cluster, fallback, true), [key("hinted")].into());
 }

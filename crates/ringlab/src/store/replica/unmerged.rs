@@ -1,0 +1,95 @@
+//! Sets aside the values that a restored node deletes instead of merging.
+//!
+//! Its disk may be the last copy of what the cluster has lost since. A value that another replica is seen
+//! to have, or to have replaced, is not kept, so that an ordinary restore needs little extra space.
+
+use std::collections::BTreeMap;
+
+use crate::store::model::pair::Key;
+use crate::store::model::version::Siblings;
+use crate::store::storage::disk::Disk;
+use crate::store::storage::{LsmError, RangeSet, SLICE_BYTES};
+
+use super::Replica;
+
+/// The size at which collected records are written to a file.
+const FILE_BYTES: usize = 16 << 20;
+
+/// The progress of setting values aside.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Unmerged {
+    /// The ranges whose values are on another replica, in a file or in `records`.
+    examined: RangeSet,
+    /// Encoded records that have yet to be written.
+    records: BTreeMap<Key, Vec<u8>>,
+    bytes: usize,
+}
+
+impl<D: Disk> Replica<D> {
+    /// Returns the part of `tokens` that [`Self::collect_unmerged`] has yet to examine.
+    pub(crate) fn unexamined(&self, tokens: &RangeSet) -> RangeSet {
+        tokens.difference(&self.unmerged.examined)
+    }
+
+    /// Collects the values in a slice of `tokens` that `remote`, another replica's records there, does not
+    /// supersede. Returns the tokens that remain, or `None` after a storage error.
+    pub(crate) fn collect_unmerged(
+        &mut self,
+        tokens: &RangeSet,
+        remote: &[(Key, Siblings)],
+    ) -> Option<RangeSet> {
+        let remaining = self.examine_slice(tokens, remote);
+        self.ok_or_queue_error(remaining)
+    }
+
+    /// Sets aside what a restored node would lose by deleting `ranges`. Returns `false` after a storage
+    /// error, and they must then be kept. O(records that have not been examined).
+    pub(crate) fn prepare_to_delete(&mut self, ranges: &RangeSet) -> bool {
+        if self.is_restored && self.has_safeguards() {
+            while !self.unexamined(ranges).is_empty() {
+                if self.collect_unmerged(ranges, &[]).is_none() {
+                    return false;
+                }
+            }
+        }
+        let written = self.write_unmerged();
+        self.ok_or_queue_error(written).is_some()
+    }
+
+    fn examine_slice(
+        &mut self,
+        tokens: &RangeSet,
+        remote: &[(Key, Siblings)],
+    ) -> Result<RangeSet, LsmError> {
+        if self.unmerged.bytes >= FILE_BYTES {
+            self.write_unmerged()?;
+        }
+        let remote: BTreeMap<_, _> = remote.iter().map(|(key, record)| (key, record)).collect();
+        let (mut remaining, mut budget) = (self.unexamined(tokens), 4 * SLICE_BYTES);
+        let Unmerged { records, bytes, .. } = &mut self.unmerged;
+        let mut collect = |key: &Key, local: &Siblings| {
+            let is_superseded = remote.get(key).is_some_and(|&remote| {
+                let mut merged = remote.clone();
+                merged.join(local);
+                merged == *remote
+            });
+            if !is_superseded && local.values().next().is_some() {
+                let mut encoded = Vec::new();
+                local.encode(&mut encoded);
+                *bytes += key.bytes().len() + encoded.len();
+                records.insert(key.clone(), encoded);
+            }
+        };
+        self.storage
+            .try_scan(&mut remaining, &mut budget, &mut collect)?;
+        self.unmerged.examined = self.unmerged.examined.union(&tokens.difference(&remaining));
+        Ok(remaining)
+    }
+
+    fn write_unmerged(&mut self) -> Result<(), LsmError> {
+        let Unmerged { records, bytes, .. } = &mut self.unmerged;
+        self.storage.engine_mut().write_aside(records)?;
+        (*records, *bytes) = Default::default();
+        Ok(())
+    }
+}
