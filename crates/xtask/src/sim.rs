@@ -5,6 +5,7 @@
 
 mod options;
 
+use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::io::{self, Write as _};
 use std::ops::{AddAssign, Range};
@@ -24,6 +25,8 @@ use options::{Build, Mode, Until};
 const SEEDS_PER_PROCESS: u64 = 200;
 /// Prefix of the simulator's summary line.
 const SUMMARY_PREFIX: &str = "ran ";
+/// Prefix of a line that gives the number of runs that used an exception, and its description.
+const USES_PREFIX: &str = "used ";
 
 const PROGRAM: Program = Program {
     kind: "--bin",
@@ -62,10 +65,11 @@ fn sweep(program: &Path, seeds: Range<u64>, until: Until) -> Result<bool, Failur
         stop_on_failure: until.failure,
         totals: Totals::default(),
     });
+    let uses = Mutex::new(BTreeMap::new());
     let processes = thread::available_parallelism().map_or(1, usize::from);
     let failures: Vec<Failure> = thread::scope(|scope| {
         let workers: Vec<_> = (0..processes)
-            .map(|_| scope.spawn(|| work(program, &queue)))
+            .map(|_| scope.spawn(|| work(program, &queue, &uses)))
             .collect();
         let results = workers
             .into_iter()
@@ -76,6 +80,9 @@ fn sweep(program: &Path, seeds: Range<u64>, until: Until) -> Result<bool, Failur
         return Err(failure);
     }
     let totals = queue.into_inner().expect("no worker panicked").totals;
+    for (exception, runs) in uses.into_inner().expect("no worker panicked") {
+        println!("{runs:>8} {exception}");
+    }
     let seconds = start.elapsed().as_secs_f64();
     println!(
         "{} seeds in {seconds:.1} s, {:.1} a second; {} events, {} simulated seconds, {} writes dropped by later ones; {} failed",
@@ -90,7 +97,11 @@ fn sweep(program: &Path, seeds: Range<u64>, until: Until) -> Result<bool, Failur
 }
 
 /// Runs batches until the queue is exhausted.
-fn work(program: &Path, queue: &Mutex<SeedQueue>) -> Result<(), Failure> {
+fn work(
+    program: &Path,
+    queue: &Mutex<SeedQueue>,
+    uses: &Mutex<BTreeMap<String, u64>>,
+) -> Result<(), Failure> {
     loop {
         let Some((seeds, stop_on_failure)) = queue.lock().expect("no worker panicked").take()
         else {
@@ -120,12 +131,28 @@ fn work(program: &Path, queue: &Mutex<SeedQueue>) -> Result<(), Failure> {
             });
             continue;
         };
+        let report = take_uses(report, &mut uses.lock().expect("no worker panicked"));
         if !report.is_empty() {
             println!("{report}");
             io::stdout().flush().ok();
         }
         queue.lock().expect("no worker panicked").count(totals);
     }
+}
+
+/// Adds the counts of exceptions in `report` to `uses`, and returns its other lines.
+fn take_uses(report: &str, uses: &mut BTreeMap<String, u64>) -> String {
+    let mut others = Vec::new();
+    for line in report.lines() {
+        let fields = line
+            .strip_prefix(USES_PREFIX)
+            .and_then(|rest| rest.split_once(' '));
+        match fields.and_then(|(runs, exception)| Some((runs.parse::<u64>().ok()?, exception))) {
+            Some((runs, exception)) => *uses.entry(exception.to_owned()).or_default() += runs,
+            None => others.push(line),
+        }
+    }
+    others.join("\n")
 }
 
 /// The remaining seeds and the totals so far, shared by the workers.

@@ -8,6 +8,7 @@ mod bounds;
 mod clean_reads;
 mod anti_entropy;
 mod detector;
+mod exceptions;
 mod expiry;
 mod hints;
 mod layouts;
@@ -24,6 +25,7 @@ mod targets;
 mod v1;
 mod versions;
 
+use std::collections::BTreeSet;
 use std::fmt;
 
 use crate::world::cluster::Node;
@@ -38,6 +40,7 @@ use crate::campaign::settings_bounds::SettingsBounds;
 use crate::campaign::workload::Users;
 use crate::world::cluster::{Cluster, Observed};
 
+pub use self::exceptions::Exception;
 pub(crate) use accepted_losses::AcceptedLosses;
 #[doc(hidden)]
 pub use lost_updates::PAIRS_MAX;
@@ -153,6 +156,7 @@ pub struct Violations {
     /// In a run that may lose data, the signs of a loss so far. They become violations unless the
     /// store warns of that loss.
     losses: Option<Vec<(MissingWrite, Violation)>>,
+    exceptions: BTreeSet<Exception>,
 }
 
 /// The write whose loss would explain a violation.
@@ -263,9 +267,18 @@ impl Violations {
     /// Creates a collection for a run that may lose data.
     pub(crate) fn expecting_losses() -> Self {
         Self {
-            violations: Vec::new(),
             losses: Some(Vec::new()),
+            ..Self::default()
         }
+    }
+
+    /// Records that the run has used `exception`.
+    pub(crate) fn excuse(&mut self, exception: Exception) {
+        self.exceptions.insert(exception);
+    }
+
+    pub(crate) const fn exceptions(&self) -> &BTreeSet<Exception> {
+        &self.exceptions
     }
 
     /// Records a violation that the loss of `write` would explain.
@@ -287,7 +300,10 @@ impl Violations {
     pub(crate) fn reject_silent_losses(&mut self, warned: &AcceptedLosses) {
         for (write, Violation { check, at, what }) in self.losses.take().into_iter().flatten() {
             let reason = match warned.before(write.token) {
-                Some(before) if write.began < before => continue,
+                Some(before) if write.began < before => {
+                    self.excuse(Exception::AcceptedLoss);
+                    continue;
+                }
                 Some(_) => "the reported loss is of earlier writes",
                 None => "no loss was reported",
             };

@@ -30,7 +30,7 @@ use ringlab::time::Instant;
 use self::operator::Operator;
 use self::rows::{preloaded_keyspace, row_value};
 use crate::campaign::checker::{
-    self, AcceptedLosses, Check, CheckContext, Invariant, Violation, Violations,
+    self, AcceptedLosses, Check, CheckContext, Exception, Invariant, Violation, Violations,
 };
 use crate::campaign::fault::{ActiveFault, Fault, NodeIndex};
 use crate::campaign::operation_history::{Guarantees, OperationHistory};
@@ -146,6 +146,13 @@ impl Trial {
     #[must_use]
     pub fn run(&self, keep: &Keep) -> Verdict {
         Run::new(self, None).execute(keep)
+    }
+
+    /// Like [`run`](Self::run), but also returns the exceptions that the run has used.
+    #[must_use]
+    pub fn run_with_exceptions(&self, keep: &Keep) -> (Verdict, BTreeSet<Exception>) {
+        let mut run = Run::new(self, None);
+        (run.execute(keep), run.findings.exceptions().clone())
     }
 
     /// Like [`run`](Self::run), but passes a readable line to `trace` for each step and observation.
@@ -267,7 +274,7 @@ impl<'a> Run<'a> {
         }
     }
 
-    fn execute(mut self, keep: &Keep) -> Verdict {
+    fn execute(&mut self, keep: &Keep) -> Verdict {
         self.run_safety_phase(keep);
         self.run_liveness_phase();
         self.verdict()
@@ -473,6 +480,7 @@ impl<'a> Run<'a> {
         let count = disk.map_or(0, |disk| disk.borrow().fault_counts().broken_promises);
         if count > self.durability_violations {
             (self.data_was_lost, self.ever_lost) = (true, true);
+            self.findings.excuse(Exception::LyingDisk);
         }
         self.durability_violations = self.durability_violations.max(count);
     }
@@ -550,7 +558,7 @@ impl<'a> Run<'a> {
         operations
     }
 
-    fn verdict(mut self) -> Verdict {
+    fn verdict(&mut self) -> Verdict {
         for node in self.refills.keys().copied().collect::<Vec<_>>() {
             self.end_refill(node);
         }

@@ -110,3 +110,14 @@ fn parses_summary_line() {
     );
     assert_eq!(Totals::parse("thread 'main' panicked"), None);
 }
+
+#[test]
+fn sums_the_uses_of_exceptions_over_batches() {
+    let mut uses = BTreeMap::new();
+    let failure = "seed 7: NoLostUpdate";
+    let first = format!("{failure}\nused 2 last resort: a\nused 0 exception: b");
+    assert_eq!(take_uses(&first, &mut uses), failure);
+    assert_eq!(take_uses("used 3 last resort: a", &mut uses), "");
+    let expected = [("exception: b".into(), 0), ("last resort: a".into(), 5)];
+    assert_eq!(uses, expected.into());
+}

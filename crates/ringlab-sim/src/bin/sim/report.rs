@@ -1,10 +1,10 @@
 //! Runs the selected task and prints its results.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Write as _};
 use std::ops::Range;
 
-use ringlab_sim::campaign::checker::Check;
+use ringlab_sim::campaign::checker::{Check, Exception};
 use ringlab_sim::campaign::history_checker::check_history;
 use ringlab_sim::campaign::operation_history::OperationHistory;
 use ringlab_sim::campaign::run::Verdict;
@@ -17,7 +17,8 @@ use crate::arguments::Mode;
 /// Number of failing seeds to shrink and report in full. Further failures get one line each.
 const DETAILED_FAILURES_MAX: u32 = 5;
 
-/// Runs `seeds` and returns whether all passed. `cargo xtask sim` parses the final summary line.
+/// Runs `seeds` and returns whether all passed. `cargo xtask sim` parses the `used` lines and the
+/// final summary line.
 pub(crate) fn seeds(
     seeds: Range<u64>,
     mode: Mode,
@@ -26,9 +27,13 @@ pub(crate) fn seeds(
 ) -> io::Result<bool> {
     let mut out = io::stdout().lock();
     let (mut ran, mut broken, mut dropped, mut events, mut simulated) = (0_u64, 0, 0, 0, 0);
+    let mut uses = BTreeMap::from_iter(Exception::ALL.iter().map(|&exception| (exception, 0_u64)));
     for seed in seeds {
         let trial = mode.trial(seed);
-        let verdict = trial.run(&Keep::All);
+        let (verdict, exceptions) = trial.run_with_exceptions(&Keep::All);
+        for exception in exceptions {
+            *uses.entry(exception).or_default() += 1;
+        }
         ran += 1;
         dropped += verdict.dropped;
         events += verdict.history.0;
@@ -46,6 +51,9 @@ pub(crate) fn seeds(
         if until_failure {
             break;
         }
+    }
+    for (exception, runs) in uses {
+        writeln!(out, "used {runs} {exception}")?;
     }
     writeln!(
         out,

@@ -9,7 +9,7 @@ use ringlab::store::protocol::contents::{MembershipMessage, Message};
 use ringlab::store::protocol::layout::{Change, Layout, Stage, Step};
 use ringlab::store::protocol::{Event, NodeState};
 
-use super::{Check, CheckContext, Invariant, Violations};
+use super::{Check, CheckContext, Exception, Invariant, Violations};
 use crate::world::cluster::{Node, Observed};
 
 #[derive(Default)]
@@ -79,7 +79,7 @@ impl Layouts {
         };
         // A change is effectively over once every node uses the resulting layout (the old one after
         // an abort), even if the leader's final message is still in flight.
-        let is_over = |change: &ActiveChange| {
+        let mut is_over = |change: &ActiveChange| {
             let is_in_change = |layout: &Layout| {
                 let Stage { version, step } = layout.stage();
                 version == change.version && matches!(step, Step::Announced | Step::Committed)
@@ -87,10 +87,15 @@ impl Layouts {
             // A node whose disk lost the outcome is back in the change until a peer corrects it.
             let tolerated = usize::from(context.lost_by.is_some());
             let nodes = context.cluster.nodes();
-            let is_excused = |id| change.lost.contains(&id) || self.lagging.contains(&id);
-            let participants = nodes.filter(|node| !is_excused(node.id()));
-            let layouts = participants.filter_map(Node::layout);
-            layouts.filter(|layout| is_in_change(layout)).count() <= tolerated
+            let behind = nodes.filter(|node| node.layout().is_some_and(is_in_change));
+            let behind =
+                Vec::from_iter(behind.map(Node::id).filter(|id| !change.lost.contains(id)));
+            let unexcused = behind.iter().filter(|id| !self.lagging.contains(id));
+            let is_over = unexcused.count() <= tolerated;
+            if is_over && !behind.is_empty() {
+                violations.excuse(Exception::LaggingNode);
+            }
+            is_over
         };
         let is_active = |change: &&ActiveChange| !leader_was_removed(change) && !is_over(change);
         if let Some(before) = self.active.as_ref().filter(is_active) {
@@ -105,6 +110,7 @@ impl Layouts {
         if self.erased.contains(&version)
             && !peers.any(|node| node.layout().is_some_and(has_reached))
         {
+            violations.excuse(Exception::ReusedVersion);
             self.begun.retain(|&begun| begun < version);
             self.decided.retain(|&(decided, _), _| decided < version);
         }
@@ -137,6 +143,10 @@ impl Layouts {
             change.is_some_and(|change| change.lost.contains(&leader))
         };
         let Some((before, led_by)) = self.stages.insert(node, (stage, leader)) else {
+            let predecessor = self.predecessors.get(&node);
+            if predecessor.is_some_and(|(passed, _)| *passed > stage) {
+                violations.excuse(Exception::ReusedId);
+            }
             return;
         };
         let is_abandoned = before.version == stage.version

@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 
 use ringlab::store::protocol::{Event, Outcome, RequestId};
 
-use super::{Check, CheckContext, Invariant, Violations};
+use super::{Check, CheckContext, Exception, Invariant, Violations};
 use crate::world::cluster::Observed;
 
 #[derive(Default)]
@@ -42,7 +42,7 @@ impl Invariant for RegularReads {
         let is_guaranteed = self.overlapping.remove(id) && !context.chosen.may_drop_writes();
         // A layout change may have copied the faulty node's incomplete data to other nodes.
         let may_lack = |node| context.layout_changes || answer.replicas.contains(&node);
-        if !is_guaranteed || context.lost_by.is_some_and(may_lack) || !answer.fallbacks.is_empty() {
+        if !is_guaranteed || !answer.fallbacks.is_empty() {
             return;
         }
         let Some(request) = context.oracle.request(*id) else {
@@ -57,6 +57,9 @@ impl Invariant for RegularReads {
             return;
         };
         for index in history.unseen(must_see, &answer.siblings) {
+            if context.lost_by.is_some_and(may_lack) {
+                return violations.excuse(Exception::StaleRead);
+            }
             let write = history.writes()[index].request;
             let message = format!(
                 "{:?}: {id:?}, answered by {:?} via {coordinator:?}, does not see the write of \
@@ -77,13 +80,16 @@ fn check_replacing_write(
     violations: &mut Violations,
 ) {
     let (oracle, bounds) = (context.oracle, context.chosen);
-    if bounds.is_sloppy() || bounds.may_drop_writes() || context.lost_by.is_some() {
+    if bounds.is_sloppy() || bounds.may_drop_writes() {
         return;
     }
     if let (Some(get), Some(put)) = (oracle.request(read), oracle.request(write))
         && let Some(history) = oracle.history(&get.key)
     {
         for index in history.missing_from(&get.acknowledged, put.read.clone()) {
+            if context.lost_by.is_some() {
+                return violations.excuse(Exception::StaleRead);
+            }
             let missed = history.writes()[index].request;
             let message = format!(
                 "{:?}: {write:?} does not replace the write of {missed:?}",

@@ -12,7 +12,7 @@ use ringlab::store::protocol::layout::{Layout, Stage};
 use ringlab::time::Instant;
 
 use super::{Run, trace};
-use crate::campaign::checker::Check;
+use crate::campaign::checker::{Check, Exception};
 use crate::campaign::script::Recipients;
 use crate::campaign::workload::{Operation, Size};
 use crate::world::cluster::Node;
@@ -201,6 +201,7 @@ impl Run<'_> {
             let now = self.cluster.now();
             if now.since(from) > SETTLE_TIMEOUT && self.ever_lost && !self.is_victim_abandoned {
                 (self.dead, self.is_victim_abandoned, from) = (self.victim, true, now);
+                self.findings.excuse(Exception::ReplacedNode);
             }
             if now.since(from) > SETTLE_TIMEOUT
                 && std::mem::take(&mut has_last_resort)

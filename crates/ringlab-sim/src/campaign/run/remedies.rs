@@ -7,7 +7,7 @@ use ringlab::store::supervision::{NodeReport, Problem};
 use ringlab::time::Instant;
 
 use super::Run;
-use crate::campaign::checker::Clocks;
+use crate::campaign::checker::{Clocks, Exception};
 use crate::world::fault::Fault;
 
 impl Run<'_> {
@@ -64,7 +64,12 @@ impl Run<'_> {
                 && state.layout.last_settled().1.ring.node(*id).is_none()
         };
         let gone = state.waiting_for().into_iter().find(is_gone);
-        if let Ok(Some(takeover)) = state.takeover(&state.lost_nodes(gone, false), false) {
+        let takeover = state.takeover(&state.lost_nodes(gone, false), false);
+        if has_acted {
+            self.findings.excuse(Exception::RemovedFiles);
+        }
+        if let Ok(Some(takeover)) = takeover {
+            self.findings.excuse(Exception::RemovedJoiner);
             self.submit(takeover);
             return true;
         }

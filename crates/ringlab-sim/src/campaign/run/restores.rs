@@ -6,11 +6,13 @@ use ringlab::ring::NodeId;
 use ringlab::time::Instant;
 
 use super::Run;
+use crate::campaign::checker::Exception;
 use crate::campaign::fault::{ActiveFault, NodeIndex};
 use crate::world::disk::SimulatedDisk;
 use crate::world::fault::Fault;
 
-/// The age of a copy by which peers have heard of the writes that it lacks.
+/// The age of a copy by which peers remember the writes that it lacks: 250 ms for the node to send a
+/// checkpoint, and as long for a witness to store it.
 const UNNOTICED_AGE_MAX: Duration = Duration::from_millis(500);
 
 /// A copy of a node's disk.
@@ -76,7 +78,13 @@ impl Run<'_> {
         let has_witnesses =
             self.ongoing.is_empty() && self.damaged.iter().all(|&other| other == node);
         let is_noticed = is_upgraded && has_later_checkpoint && has_witnesses;
-        let is_flagged = is_flagged || !(is_noticed || is_unsafe);
+        // The manual says to declare every restore. The operator forgets only where it promises that
+        // peers notice.
+        let must_declare = !(is_noticed || is_unsafe);
+        if must_declare {
+            self.findings.excuse(Exception::DeclaredRestore);
+        }
+        let is_flagged = is_flagged || must_declare;
         self.cluster.restore(node, &copy, is_flagged);
         let downtime = if is_flagged || is_unsafe {
             downtime

@@ -289,6 +289,30 @@ fn the_advice_of_last_resort_ends_stuck_runs() {
 }
 
 #[test]
+fn a_run_reports_the_exceptions_that_it_used() {
+    let used = |seed, keep: &Keep| Trial::from_seed(seed).run_with_exceptions(keep).1;
+    assert!(used(1_228_052_369, &Keep::All).contains(&Exception::DeclaredRestore));
+    assert_eq!(used(1_228_052_369, &Keep::Only([].into())), [].into());
+}
+
+/// With R = 1 and W = 2, no number of other replicas is sure to have what an unreadable block holds.
+#[test]
+fn a_bad_sector_is_not_given_up_if_quorums_do_not_overlap() {
+    for (seed, keep) in [(898_508_732, "33-34"), (898_503_380, "90,113")] {
+        let verdict = Trial::from_seed(seed).run(&keep.parse().unwrap());
+        assert_eq!(verdict.violations, [], "seed {seed}");
+    }
+}
+
+/// Two nodes take over in the same term. The one that outranks the other is wiped, and follows it.
+#[test]
+fn a_change_ends_although_its_two_leaders_follow_each_other() {
+    let keep = "33-34,55-60,121-122,161-162,167-170,183-186,197,206,232,236,247";
+    let verdict = Trial::from_seed(898_511_237).run(&keep.parse().unwrap());
+    assert_eq!(verdict.violations, []);
+}
+
+#[test]
 fn lower_seeds_are_deterministic_and_pass() {
     check_seeds(0..SEEDS / 2);
 }
