@@ -117,7 +117,7 @@ struct Access {
 #[derive(Args)]
 #[command(next_help_heading = "Limits")]
 struct Limits {
-    /// Threads that serve connections [default: one for each core; half as many with peers]
+    /// Threads that serve connections [default: one for each core; half as many with several nodes]
     #[arg(long, env = "RINGLAB_HTTP_THREADS", value_name = "COUNT")]
     http_threads: Option<NonZeroUsize>,
     /// Maximum number of open connections

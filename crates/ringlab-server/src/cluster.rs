@@ -82,6 +82,11 @@ struct State {
 }
 
 impl Cluster {
+    /// Returns the number of nodes in this process.
+    pub(crate) fn local_nodes(&self) -> usize {
+        self.state().nodes.len()
+    }
+
     /// Starts the nodes of the data directory. Blocks.
     fn open(config: &Config, mut data_dir: DataDir, peers: Option<Peers>) -> Result<Self, Error> {
         let transport: Arc<dyn Transport> = match &peers {

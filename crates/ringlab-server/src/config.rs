@@ -59,8 +59,8 @@ pub struct Config {
     /// The files of a built dashboard, by relative path, to serve under `/ui`.
     pub dashboard: BTreeMap<String, &'static [u8]>,
     /// The number of threads that serve connections, up to 256. If unset, there is one for each core, or
-    /// with `peering` for every two. Longer work, such as batches, exports and TLS handshakes, runs on the
-    /// caller's runtime instead.
+    /// for every two if the server starts with `peering` or several nodes. Longer work, such as batches,
+    /// exports and TLS handshakes, runs on the caller's runtime instead.
     pub http_threads: Option<NonZeroUsize>,
     /// Maximum number of open connections, capped at half the process's limit on open files.
     pub connections_max: usize,
@@ -214,10 +214,7 @@ impl Config {
 
     pub(crate) fn http_thread_count(&self) -> NonZeroUsize {
         let cores = std::thread::available_parallelism().unwrap_or(NonZeroUsize::MIN);
-        // A node with peers needs more time for a request than its connection does.
-        let cores_per_thread = NonZeroUsize::MIN.saturating_add(self.peering.is_some().into());
-        self.http_threads
-            .unwrap_or(cores.div_ceil(cores_per_thread))
+        self.http_threads.unwrap_or(cores)
     }
 
     pub(crate) fn is_loopback(&self) -> bool {

@@ -87,6 +87,10 @@ impl Listener {
         self.address
     }
 
+    pub(crate) const fn workers_mut(&mut self) -> &mut Workers {
+        &mut self.workers
+    }
+
     pub(crate) fn workers(&self) -> Workers {
         self.workers.clone()
     }

@@ -49,6 +49,14 @@ impl Server {
         let workers = listener.workers();
         let opening = workers.host(Store::open(&config, port.as_ref(), &gate));
         let store = listener.serve_while(opening).await?;
+        // Replication takes more of a request's time than its connection does.
+        let has_replicas = port.is_some()
+            || store
+                .cluster()
+                .is_ok_and(|cluster| cluster.local_nodes() > 1);
+        if has_replicas && config.http_threads.is_none() {
+            listener.workers_mut().use_half();
+        }
         Ok(Self {
             config,
             listener,

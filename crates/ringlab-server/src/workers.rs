@@ -26,7 +26,11 @@ thread_local! {
 
 /// The threads stop when the last clone is dropped.
 #[derive(Clone)]
-pub(crate) struct Workers(Arc<[Worker]>);
+pub(crate) struct Workers {
+    all: Arc<[Worker]>,
+    /// How many of them take new connections.
+    active: usize,
+}
 
 struct Worker {
     /// Each of the worker's connections holds a clone.
@@ -36,10 +40,14 @@ struct Worker {
 
 impl Workers {
     pub(crate) fn start(count: NonZeroUsize) -> io::Result<Self> {
-        (0..count.get())
-            .map(Worker::start)
-            .collect::<Result<_, _>>()
-            .map(Self)
+        let active = count.get();
+        let all = (0..active).map(Worker::start).collect::<Result<_, _>>()?;
+        Ok(Self { all, active })
+    }
+
+    /// Gives new connections to only half of the workers, which leaves cores to other threads.
+    pub(crate) fn use_half(&mut self) {
+        self.active = self.all.len().div_ceil(2);
     }
 
     /// Runs `future` here, but gives its tasks and sockets to the first worker. A request to a peer or
@@ -47,7 +55,7 @@ impl Workers {
     pub(crate) async fn host<F: Future>(&self, future: F) -> F::Output {
         let mut future = pin!(future);
         poll_fn(|cx| {
-            let _context = self.0[0].runtime.enter();
+            let _context = self.all[0].runtime.enter();
             future.as_mut().poll(cx)
         })
         .await
@@ -55,7 +63,7 @@ impl Workers {
 
     /// Returns the runtime with the fewest connections. The result counts as one until it is dropped.
     pub(crate) fn least_loaded(&self) -> Arc<Handle> {
-        let runtimes = self.0.iter().map(|worker| &worker.runtime);
+        let runtimes = self.all[..self.active].iter().map(|worker| &worker.runtime);
         let least = runtimes.min_by_key(|runtime| Arc::strong_count(runtime));
         least.expect("there is at least one worker").clone()
     }
@@ -117,6 +125,14 @@ mod tests {
         let freed = second.id();
         drop(second);
         assert_eq!(workers.least_loaded().id(), freed);
+    }
+
+    #[tokio::test]
+    async fn the_unused_half_gets_no_connections() {
+        let mut workers = Workers::start(NonZeroUsize::new(2).unwrap()).unwrap();
+        workers.use_half();
+        let (first, second) = (workers.least_loaded(), workers.least_loaded());
+        assert_eq!(first.id(), second.id());
     }
 
     #[tokio::test(flavor = "multi_thread")]
