@@ -24,7 +24,7 @@ use crate::store::{Config, Node};
 use crate::time::Instant;
 
 const YEAR: Duration = Duration::from_secs(365 * 24 * 60 * 60);
-/// When the clock starts. At the Unix epoch itself, no deadline could lie in the past.
+/// When the clock starts by default. At the Unix epoch itself, no deadline could lie in the past.
 const START: Duration = Duration::from_secs(946_684_800);
 /// The longest span of one [`Cluster::advance`], which outlasts every time to live.
 const ADVANCE_MAX: Duration = YEAR.saturating_mul(100);
@@ -83,6 +83,8 @@ pub struct Cluster {
     config: Config,
     client: Client,
     last_route: Option<Route>,
+    /// When the clock started, since 1970.
+    start: Duration,
 }
 
 impl Cluster {
@@ -94,7 +96,8 @@ impl Cluster {
 
 /// # Time
 impl Cluster {
-    /// Returns the time on the cluster's virtual clock, which starts on 1 January 2000.
+    /// Returns the time on the cluster's virtual clock, which decides when values expire. It starts on
+    /// 1 January 2000, unless the builder has a [start time](ClusterBuilder::start_time).
     ///
     /// The clock stands still except in [`Self::advance`], and while a call waits for the nodes'
     /// timers. [`Self::restart`], for example, may take a few virtual seconds.
@@ -141,7 +144,7 @@ impl fmt::Debug for Cluster {
         f.debug_struct("Cluster")
             .field("nodes", &Vec::from_iter(self.ring.names()))
             .field("crashed", &Vec::from_iter(crashed))
-            .field("elapsed", &(self.unix_time() - START))
+            .field("elapsed", &(self.unix_time().saturating_sub(self.start)))
             .finish_non_exhaustive()
     }
 }

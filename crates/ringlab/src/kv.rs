@@ -42,10 +42,13 @@
 mod options;
 mod results;
 mod error;
+mod advice;
 
 #[doc(no_inline)]
 pub use bytes::Bytes;
 
+#[doc(hidden)]
+pub use self::advice::suggest_quorum;
 pub use self::error::{Error, Result};
 pub use self::options::{Condition, IncrementOptions, ListOptions, ReadOptions, WriteOptions};
 pub use self::results::{Count, Entry, Page, Value, Versions, Written};

@@ -1,6 +1,23 @@
 //! A Dynamo-style key-value store and its hash ring, as a deterministic library.
 //!
-//! [`Cluster`] runs the store in memory:
+//! A request goes from a **client** to a **coordinator**, which asks the **ring** where its key belongs:
+//!
+//! 1. The [`Client`](store::client::Client) sends a get, put or delete to any [node](store::Node).
+//! 2. That node's [coordinator](store::coordinator) hashes the key, and looks up the N nodes that
+//!    follow the hash on the [`Ring`](ring::Ring).
+//! 3. It passes the request to the [replica](store::replica) on each, and answers the client once R
+//!    of them have read the key, or W have stored it.
+//!
+//! # What most programs need
+//!
+//! | Item | Use |
+//! |---|---|
+//! | [`Cluster`], [`ClusterBuilder`] | store values, and add, remove or crash nodes |
+//! | [`kv::WriteOptions`], [`kv::Versions`], [`kv::Error`] | expiry, conditions, siblings and failures |
+//! | [`HashRing`], [`Node`] | only map keys to named nodes, with weights and zones |
+//! | `Database`, in the crate `ringlab-server` | keep the values on disk |
+//!
+//! [`Cluster`] runs that whole path in memory:
 //!
 //! ```
 //! let mut cluster = ringlab::Cluster::builder().nodes(["a", "b", "c"]).build()?;
@@ -21,11 +38,12 @@
 //! # Ok::<(), ringlab::ring::RingError>(())
 //! ```
 //!
+//! # Everything else
+//!
+//! The other modules are for analysing placements, and for building on the store's parts.
+//!
 //! | To | Start at |
 //! |---|---|
-//! | store values, and add, remove or crash nodes | [`Cluster`], with the options and results in [`kv`] |
-//! | keep those values on disk | `Database`, in the crate `ringlab-server` |
-//! | map keys to named nodes | [`HashRing`] |
 //! | work with tokens, ranges and data movement | [`ring`] |
 //! | measure how millions of keys distribute | [`keyspace`] |
 //! | use another algorithm, or reproduce nginx, Redis or Cassandra | [`placement`] |
@@ -54,6 +72,7 @@ mod compat;
 #[cfg(any(test, feature = "testing"))]
 pub mod property;
 
+#[doc(inline)]
 pub use cluster::{Cluster, ClusterBuilder};
 pub use compat::*;
 pub use ring::hash_ring::{HashRing, HashRingBuilder, NamedMove, NamedMovement, Node};

@@ -2,11 +2,11 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use super::driver::Driver;
 use super::membership::check_size;
-use super::{Cluster, START};
+use super::{CLOCK_MAX, Cluster, START};
 use crate::kv::{Code, Result};
 use crate::ring::NodeId;
 use crate::ring::hash_ring::{HashRingBuilder, Node};
@@ -46,6 +46,7 @@ const DEFAULTS: Settings = Settings {
 pub struct ClusterBuilder {
     ring: HashRingBuilder,
     settings: Vec<(String, String)>,
+    start_time: Option<SystemTime>,
 }
 
 impl ClusterBuilder {
@@ -90,12 +91,33 @@ impl ClusterBuilder {
         self
     }
 
+    /// Starts the [virtual clock](Cluster::now) at `time`, instead of on 1 January 2000. Set it if
+    /// your deadlines come from the system's clock, or they will be decades away.
+    ///
+    /// ```
+    /// use std::time::{Duration, SystemTime};
+    /// use ringlab::{Cluster, kv::WriteOptions};
+    ///
+    /// let (now, minute) = (SystemTime::now(), Duration::from_secs(60));
+    /// let mut cluster = Cluster::builder().node("a").start_time(now).build()?;
+    /// cluster.put_with("session:7", "ada", WriteOptions::new().expires_at(now + minute))?;
+    /// cluster.advance(minute);
+    /// assert_eq!(cluster.get("session:7")?, None);
+    /// # Ok::<(), ringlab::kv::Error>(())
+    /// ```
+    pub const fn start_time(mut self, time: SystemTime) -> Self {
+        self.start_time = Some(time);
+        self
+    }
+
     /// Starts the nodes.
     ///
     /// # Errors
     ///
-    /// Fails if a node or a setting is invalid, a name is repeated, or no node can store keys.
+    /// Fails if a node, a setting or the start time is invalid, a name is repeated, or no node can
+    /// store keys.
     pub fn build(self) -> Result<Cluster> {
+        let start = self.start_time.map_or(Ok(START), since_1970)?;
         let config = configure(&self.settings).map_err(explain)?;
         let ring = self.ring.build().map_err(ApiError::from)?;
         check_size(&ring)?;
@@ -113,8 +135,9 @@ impl ClusterBuilder {
             config,
             client,
             last_route: None,
+            start,
         };
-        cluster.driver.skip(START);
+        cluster.driver.skip(start);
         let found = |id| cluster.found(id, layout.clone());
         let ids = layout.reads().nodes().map(|node| node.id);
         let nodes: Vec<_> = ids.map(found).collect::<ApiResult<_>>()?;
@@ -157,6 +180,14 @@ fn resources(disk: MemoryDisk) -> NodeResources<MemoryDisk> {
     let mut resources = NodeResources::new(disk);
     resources.store.block_bytes = 1 << 10;
     resources
+}
+
+fn since_1970(start_time: SystemTime) -> ApiResult<Duration> {
+    let elapsed = start_time.duration_since(UNIX_EPOCH).ok();
+    let invalid = || ApiError::bad_request("`start_time` must be in the years 1970 to 9963");
+    elapsed
+        .filter(|&elapsed| elapsed <= CLOCK_MAX)
+        .ok_or_else(invalid)
 }
 
 fn configure(settings: &[(String, String)]) -> Result<Config, ConfigError> {

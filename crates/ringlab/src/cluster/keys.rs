@@ -6,7 +6,7 @@ use super::Cluster;
 use super::driver::CLUSTER_ID;
 use crate::kv::{
     Bytes, Code, Count, IncrementOptions, ListOptions, Page, ReadOptions, Result, Versions,
-    WriteOptions, Written,
+    WriteOptions, Written, suggest_quorum,
 };
 use crate::ring::NodeId;
 use crate::ring::hash::Token;
@@ -37,10 +37,11 @@ pub struct Route {
     pub fallbacks: Vec<String>,
 }
 
-/// # Keys/// A listing in byte order looks up each of its keys. Once it has one for this many stored records, it
+/// A listing in byte order looks up each of its keys. Once it has one for this many stored records, it
 /// will probably finish sooner by reading them all in sequence.
 const SCANNED_PER_LISTED: u64 = 64;
 
+/// # Keys
 impl Cluster {
     /// Returns a key's value, or `None` if it is missing or has expired.
     ///
@@ -201,10 +202,16 @@ impl Cluster {
 
     fn execute(&mut self, operation: ApiResult<Operation>) -> ApiResult<Reply> {
         self.last_route = None;
-        Ok(match operation? {
-            Operation::Read(key, quorum) => self.fetch(&key, quorum)?.into(),
-            Operation::Write(write) => DEPLOYMENT.written(&write, &self.store(&write)?).into(),
-        })
+        let operation = operation?;
+        let reply = match &operation {
+            Operation::Read(key, quorum) => self.fetch(key, *quorum).map(Reply::from),
+            Operation::Write(write) => {
+                let record = self.store(write);
+                record.map(|record| DEPLOYMENT.written(write, &record).into())
+            }
+        };
+        let is_running = |id| self.driver.nodes().contains_key(&id);
+        reply.map_err(|error| suggest_quorum(error, &operation, &self.placement, is_running))
     }
 
     fn fetch(&mut self, key: &[u8], quorum: Quorum) -> ApiResult<api::Versions> {

@@ -107,6 +107,83 @@ fn a_lost_quorum_names_the_nodes_to_restart() {
 }
 
 #[test]
+fn a_lost_quorum_names_the_options_that_work_without_it() {
+    let options = WriteOptions::new;
+    for outage in [Duration::ZERO, 60 * SECOND] {
+        let mut cluster = three().build().unwrap();
+        cluster.crash("a").unwrap();
+        cluster.advance(outage);
+        let code = Code::QuorumUnreachable;
+        let absent = options().condition(Condition::Absent);
+        let refused = cluster.put_with("lock", "1", absent.clone().r(3));
+        assert_fails(refused, code, "`put_with` with `.r(2)`");
+        cluster.put_with("lock", "1", absent.clone().r(2)).unwrap();
+
+        cluster.crash("c").unwrap();
+        cluster.advance(outage);
+        assert_fails(cluster.get("key"), code, "`read_with` with `.r(1)`");
+        let seen = cluster.read_with("key", ReadOptions::new().r(1)).unwrap();
+        let context = options().context(seen.context);
+        for (given, advice, advised) in [
+            (options(), "`.r(1).w(1)`", options().r(1).w(1)),
+            (options().w(1), "`.r(1)`", options().r(1).w(1)),
+            (options().r(1), "`.w(1)`", options().r(1).w(1)),
+            (context.clone(), "`.w(1)`", context.w(1)),
+        ] {
+            assert_fails(cluster.put_with("key", "1", given.clone()), code, advice);
+            cluster.put_with("key", "1", advised.clone()).unwrap();
+            assert_fails(cluster.delete_with("key", given), code, advice);
+            cluster.delete_with("key", advised).unwrap();
+        }
+        // One replica cannot check a condition.
+        let error = cluster.put_with("key", "1", absent).unwrap_err();
+        assert!(error.to_string().ends_with("restart them"), "{error}");
+    }
+}
+
+#[test]
+fn errors_name_the_options_as_rust_has_them() {
+    let mut cluster = three().build().unwrap();
+    let (options, far) = (
+        WriteOptions::new,
+        cluster.now() + 400_000_000 * SECOND * 1000,
+    );
+    let matches = |etag: &str| options().condition(Condition::Matches(etag.into()));
+    for (options, text) in [
+        (matches("unquoted"), "`Condition::Matches`"),
+        (matches("\"other\""), "and `etag`"),
+        (matches("\"other\"").context(""), "set either"),
+        (options().ttl(Duration::ZERO), "above zero"),
+        (options().ttl(SECOND).expires_at(far), "`expires_at`,"),
+        (options().expires_at(far), "an earlier time"),
+        (matches("\"other\"").r(1), "the write's options"),
+    ] {
+        let error = cluster.put_with("key", "1", options).unwrap_err();
+        assert!(error.to_string().contains(text), "{error}");
+    }
+}
+
+#[test]
+fn deadlines_follow_the_start_time() {
+    for start in [
+        Duration::ZERO,
+        1_800_000_000 * SECOND,
+        super::CLOCK_MAX - 60 * SECOND,
+    ] {
+        let start = UNIX_EPOCH + start;
+        let mut cluster = three().start_time(start).build().unwrap();
+        assert_eq!(cluster.now(), start);
+        let brief = WriteOptions::new().expires_at(start + SECOND);
+        cluster.put_with("key", "1", brief).unwrap();
+        assert_eq!(cluster.get("key"), Ok(Some("1".into())));
+        cluster.advance(SECOND);
+        assert_eq!(cluster.get("key"), Ok(None));
+    }
+    let late = three().start_time(UNIX_EPOCH + super::CLOCK_MAX + SECOND);
+    assert_fails(late.build(), Code::BadRequest, "`start_time`");
+}
+
+#[test]
 fn a_restarted_node_has_caught_up() {
     for outage in [Duration::ZERO, 60 * SECOND] {
         let mut cluster = three().node("d").build().unwrap();

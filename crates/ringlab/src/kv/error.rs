@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use super::Code;
+use super::{Code, advice};
 use crate::store::api::ApiError;
 
 /// The result of an operation on a store.
@@ -41,13 +41,8 @@ impl Error {
 
 #[doc(hidden)]
 impl From<ApiError> for Error {
-    fn from(mut error: ApiError) -> Self {
-        error.message += match error.code {
-            Code::TooLarge => "; split the value across several keys",
-            Code::KeyTooLong => "; use a shorter key, such as a hash of this one",
-            _ => "",
-        };
-        Self(error)
+    fn from(error: ApiError) -> Self {
+        Self(advice::reword(error))
     }
 }
 

@@ -131,6 +131,10 @@ impl WriteOptions {
 
     /// Makes the value expire at `deadline`, instead of after a [`ttl`](Self::ttl). If that has
     /// passed, the put acts like a delete.
+    ///
+    /// A [`Cluster`](crate::Cluster) compares it with its virtual clock, which by default starts in
+    /// the year 2000. Derive the deadline from [`Cluster::now`](crate::Cluster::now), or set the
+    /// [start time](crate::ClusterBuilder::start_time).
     pub const fn expires_at(mut self, deadline: SystemTime) -> Self {
         self.expires_at = Some(deadline);
         self
@@ -156,7 +160,8 @@ impl WriteOptions {
         self
     }
 
-    /// Waits for this many replicas, from 1 to N, instead of the store's W.
+    /// Waits for this many replicas, from 1 to N, instead of the store's W. A write without a
+    /// context reads the key first, so with fewer than R replicas running, lower [`r`](Self::r) too.
     pub const fn w(mut self, w: u32) -> Self {
         self.w = Some(w);
         self

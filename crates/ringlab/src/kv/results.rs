@@ -29,7 +29,7 @@ pub struct Value {
     pub bytes: Bytes,
     /// `application/octet-stream` if the writer gave none.
     pub content_type: String,
-    /// When the value expires, if it does.
+    /// When the value expires, if it does. A `Cluster` has its [own clock](crate::Cluster::now).
     pub expires_at: Option<SystemTime>,
 }
 
@@ -70,7 +70,7 @@ pub struct Entry {
 pub struct Count {
     /// The counter's new value.
     pub value: i64,
-    /// When the counter expires, if it does.
+    /// When the counter expires, if it does. A `Cluster` has its [own clock](crate::Cluster::now).
     pub expires_at: Option<SystemTime>,
 }
 
