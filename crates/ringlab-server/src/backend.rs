@@ -11,7 +11,7 @@ use ringlab::store::api::{
     Counted, Increment, Operation, Page, Quorum, Reply, Scan, Touch, Versions, Write, Written,
 };
 
-pub(crate) use self::limits::{KeyLimit, Limit, Permit, Usage, share_of};
+pub(crate) use self::limits::{KeyLimit, Limit, Permit, Refusals, Usage, share_of};
 pub(crate) use self::shared::Shared;
 use crate::api_error::{ApiResult, Code};
 use crate::watches::Writes;

@@ -13,6 +13,7 @@ mod view;
 mod keys;
 mod grouped_writes;
 mod ordering;
+mod limits;
 mod scan;
 mod write_logs;
 mod overview;
@@ -36,15 +37,15 @@ use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
 
 use ringlab::ring::{NodeId, Ring};
-use ringlab::store::api::REQUESTS_MAX;
 use ringlab::store::model::version::ClusterId;
 use ringlab::store::protocol::layout::Layout;
 use ringlab_client::{NewNode, Plan, Progress};
-use tokio::sync::{Mutex, Semaphore};
+use tokio::sync::Mutex;
 
 use self::data_dir::DataDir;
 pub(crate) use self::data_dir::StoppedNode;
 pub(crate) use self::health::{bounds, part};
+use self::limits::Limits;
 pub(crate) use self::membership::ChangeOptions;
 pub(crate) use self::ordering::WriteOrder;
 use self::peers::Peers;
@@ -67,8 +68,7 @@ pub(crate) struct Cluster {
     peers: Option<Peers>,
     /// `None` in a cluster of processes, where no process sees all writes.
     write_order: Option<WriteOrder>,
-    request_slots: Semaphore,
-    scan_slots: Semaphore,
+    limits: Limits,
     is_stopping: AtomicBool,
 }
 
@@ -134,8 +134,7 @@ impl Cluster {
             transport,
             write_order: peers.is_none().then(WriteOrder::default),
             peers,
-            request_slots: Semaphore::new(REQUESTS_MAX),
-            scan_slots: Semaphore::new(scan::SCANS_MAX),
+            limits: Limits::default(),
             is_stopping: AtomicBool::new(false),
         })
     }
@@ -155,7 +154,11 @@ impl Cluster {
 
     fn send(&self, id: NodeId, job: Job) -> ApiResult<()> {
         match self.state().nodes.get(&id) {
-            Some(node) => node.mailbox().send(job),
+            Some(node) => node.mailbox().send(job).inspect_err(|error| {
+                if error.code == Code::Overloaded {
+                    self.limits.node_queues.count();
+                }
+            }),
             None => Err(Code::Unavailable.error(format!("node {} is not running", id.0))),
         }
     }

@@ -29,7 +29,7 @@ use ringlab_disk::directory::Directory;
 use self::file_check::FileCheck;
 pub(crate) use self::handle::{AttachedNode, NodeHandle};
 use self::mailbox::Inbox;
-pub(crate) use self::mailbox::{Job, Mailbox};
+pub(crate) use self::mailbox::{Job, Mailbox, REQUEST_BACKLOG_MAX};
 pub(crate) use self::relay::ReplyTo;
 pub(crate) use self::report::Report;
 use self::report::Reporter;

@@ -39,6 +39,7 @@ use self::secret::Credentials;
 pub(crate) use self::secret::Secret;
 use self::strangers::Strangers;
 use crate::api_error::ApiResult;
+use crate::backend::{Refusals, Usage};
 use crate::driver::{Job, Mailbox};
 use crate::transport::Transport;
 
@@ -65,6 +66,7 @@ pub(crate) struct Network {
     mailbox: Mutex<Option<Mailbox>>,
     links: Mutex<BTreeMap<NodeId, (Arc<Link>, Tasks)>>,
     calls: mpsc::Sender<IncomingCall>,
+    refused_calls: Refusals,
     runtime: Handle,
     stopping: watch::Receiver<()>,
 }
@@ -89,11 +91,16 @@ impl Network {
             mailbox: Mutex::default(),
             links: Mutex::default(),
             calls,
+            refused_calls: Refusals::default(),
             runtime: Handle::current(),
             stopping,
         });
         network.spawn(network.clone().accept(socket));
         (network, receiver, Tasks(stop))
+    }
+
+    pub(crate) fn usage(&self) -> Usage {
+        self.refused_calls.usage("peer_calls", None, CALLS_MAX)
     }
 
     /// Takes on a node's identity, and connects to its peers.

@@ -169,7 +169,13 @@ impl Watches {
     }
 
     pub(crate) fn usage(&self) -> [Usage; 4] {
-        let reads = Usage::of("watch_reads", &self.reads, READS_MAX);
+        let reads = Usage {
+            name: "watch_reads",
+            used: Some(READS_MAX - self.reads.available_permits()),
+            capacity: READS_MAX,
+            // A read waits for as long as it takes.
+            refusals: 0,
+        };
         [
             self.capacity.usage(),
             self.key_capacity.usage(),

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use foldhash::HashMap;
 use ringlab::ring::hash::Token;
-use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use tokio::sync::{OwnedSemaphorePermit, Semaphore, SemaphorePermit};
 use tokio::time::timeout;
 
 use crate::api_error::{ApiError, ApiResult, Code};
@@ -30,19 +30,33 @@ pub(crate) const fn share_of(capacity: usize) -> usize {
 /// The state of a limit, for the metrics.
 pub(crate) struct Usage {
     pub(crate) name: &'static str,
-    pub(crate) used: usize,
+    /// `None` if this process does not know it.
+    pub(crate) used: Option<usize>,
     pub(crate) capacity: usize,
-    /// `None` if they are not counted.
-    pub(crate) refusals: Option<u64>,
+    pub(crate) refusals: u64,
 }
 
-impl Usage {
-    pub(crate) fn of(name: &'static str, free: &Semaphore, capacity: usize) -> Self {
-        Self {
+/// Counts the requests that a limit has refused.
+#[derive(Default)]
+pub(crate) struct Refusals(AtomicU64);
+
+impl Refusals {
+    pub(crate) fn count(&self) {
+        self.0.fetch_add(1, Relaxed);
+    }
+
+    /// Counts a refusal, and returns its error. `message` has the cause and the remedy.
+    pub(crate) fn refuse(&self, message: &str) -> ApiError {
+        self.count();
+        Code::Overloaded.error(message)
+    }
+
+    pub(crate) fn usage(&self, name: &'static str, used: Option<usize>, capacity: usize) -> Usage {
+        Usage {
             name,
-            used: capacity - free.available_permits(),
+            used,
             capacity,
-            refusals: None,
+            refusals: self.0.load(Relaxed),
         }
     }
 }
@@ -53,7 +67,7 @@ struct Rule {
     capacity: usize,
     /// The cause and the remedy of a refusal.
     message: &'static str,
-    refusals: AtomicU64,
+    refusals: Refusals,
 }
 
 /// A number of units for all requests together.
@@ -84,7 +98,7 @@ impl Rule {
             name,
             capacity: capacity.min(Semaphore::MAX_PERMITS),
             message,
-            refusals: AtomicU64::new(0),
+            refusals: Refusals::default(),
         }
     }
 
@@ -104,17 +118,12 @@ impl Rule {
     }
 
     fn refuse(&self) -> ApiError {
-        self.refusals.fetch_add(1, Relaxed);
-        Code::Overloaded.error(self.message)
+        self.refusals.refuse(self.message)
     }
 
     fn usage(&self, free: usize) -> Usage {
-        Usage {
-            name: self.name,
-            used: self.capacity - free,
-            capacity: self.capacity,
-            refusals: Some(self.refusals.load(Relaxed)),
-        }
+        let used = Some(self.capacity - free);
+        self.refusals.usage(self.name, used, self.capacity)
     }
 }
 
@@ -132,6 +141,17 @@ impl Limit {
     /// Waits a while for one unit. Requests get theirs in the order in which they asked.
     pub(crate) async fn wait(&self) -> ApiResult<Permit> {
         self.rule.wait(self.free.clone()).await
+    }
+
+    /// Like [`wait`](Self::wait), for any number of units. A borrowed permit is cheaper.
+    pub(crate) async fn borrow(&self, units: usize) -> ApiResult<SemaphorePermit<'_>> {
+        if let Ok(permit) = self.free.try_acquire_many(units as u32) {
+            return Ok(permit);
+        }
+        match Box::pin(timeout(WAIT_MAX, self.free.acquire_many(units as u32))).await {
+            Ok(Ok(permit)) => Ok(permit),
+            _ => Err(self.rule.refuse()),
+        }
     }
 
     pub(crate) fn usage(&self) -> Usage {
@@ -209,8 +229,8 @@ mod tests {
         }
         assert!(limit.keys().free.len() <= SWEEP_KEYS_MIN);
         assert!(limit.try_take(Token(0), 1).is_err());
-        assert_eq!((limit.usage().used, limit.usage().refusals), (2, Some(1)));
+        assert_eq!((limit.usage().used, limit.usage().refusals), (Some(2), 1));
         drop(held);
-        assert_eq!(limit.usage().used, 0);
+        assert_eq!(limit.usage().used, Some(0));
     }
 }

@@ -10,7 +10,7 @@ use ringlab::store::api::{
 };
 
 use super::combiner::Combiner;
-use super::{Backend, Counts, KeyLimit, KeySizes, KeyState, Usage, WriteReport};
+use super::{Backend, Counts, KeyLimit, KeySizes, KeyState, Refusals, Usage, WriteReport};
 use crate::api_error::ApiResult;
 
 /// Maximum number of one key's reads and writes in the store at once.
@@ -28,6 +28,8 @@ pub(crate) struct Shared {
     operations: KeyLimit,
     increments: Arc<Increments>,
     touches: Arc<Touches>,
+    /// The increments and touches that lost every attempt against other writes.
+    contended: Refusals,
 }
 
 impl Shared {
@@ -38,6 +40,7 @@ impl Shared {
             operations: KeyLimit::new("key_operations", KEY_OPERATIONS_MAX, message),
             increments: Combiner::new(),
             touches: Combiner::new(),
+            contended: Refusals::default(),
         })
     }
 
@@ -61,7 +64,8 @@ impl Shared {
             let store = store.clone();
             async move { store.increment_all(&group).await }
         };
-        self.increments.submit(queue, increment, run).await
+        let counted = self.increments.submit(queue, increment, run).await;
+        counted.inspect_err(|error| self.count_if(*error == Increment::contended()))
     }
 
     /// Moves a value's deadline and returns the new one, or `None` if the key is missing.
@@ -72,7 +76,14 @@ impl Shared {
             let store = store.clone();
             async move { Ok(vec![store.renew(&group[0]).await; group.len()]) }
         };
-        self.touches.submit(queue, touch, run).await
+        let deadline = self.touches.submit(queue, touch, run).await;
+        deadline.inspect_err(|error| self.count_if(*error == Touch::contended()))
+    }
+
+    fn count_if(&self, is_contended: bool) {
+        if is_contended {
+            self.contended.count();
+        }
     }
 }
 
@@ -88,6 +99,8 @@ impl Backend for Shared {
     fn usage(&self) -> Vec<Usage> {
         let mut usage = self.store.usage();
         usage.push(self.operations.usage());
+        let attempts = Increment::ATTEMPTS_MAX as usize;
+        usage.push(self.contended.usage("key_attempts", None, attempts));
         usage
     }
 

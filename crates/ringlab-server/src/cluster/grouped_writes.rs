@@ -13,7 +13,7 @@ use ringlab::store::model::version::Siblings;
 use ringlab::store::{Outcome, Refusal, Request};
 
 use super::Cluster;
-use super::keys::{acquire, reply_deadline};
+use super::keys::reply_deadline;
 use super::ordering::{Turns, await_replies};
 use crate::api_error::ApiResult;
 use crate::backend::{Backend, largest_value};
@@ -114,7 +114,7 @@ impl Cluster {
         mut turns: Turns,
         deadline: Duration,
     ) -> ApiResult<Outcomes> {
-        let _slots = acquire(&self.request_slots, slots).await?;
+        let _slots = self.limits.operations.borrow(slots).await?;
         let requests = requests.iter().map(|(_, request)| request.clone());
         let (sender, reply) = ReplyTo::channel();
         self.send(coordinator, Job::Requests(requests.collect(), sender))?;

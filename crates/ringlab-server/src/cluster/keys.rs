@@ -13,19 +13,17 @@ use ringlab::store::model::version::Siblings;
 use ringlab::store::protocol::RequestKind;
 use ringlab::store::supervision::NodeReport;
 use ringlab::store::{Outcome, Refusal, Request};
-use tokio::sync::{Semaphore, SemaphorePermit};
-use tokio::time::{Instant, timeout};
+use tokio::time::Instant;
 
 use super::Cluster;
 use super::ordering::{Turns, await_replies};
-use super::scan::SCANS_MAX;
 use super::status::problem;
 use super::view::no_node;
 use crate::api_error::{ApiError, ApiResult, Code};
 use crate::backend::{Backend, KeySizes, Usage, WriteReport};
 use crate::driver::{Job, ReplyTo};
 
-/// How long a request may wait for a slot, and again in a node's queue.
+/// How long a request may wait for its key's turn, and again in a node's queue.
 pub(super) const QUEUE_TIME_MAX: Duration = Duration::from_secs(5);
 
 impl Backend for Cluster {
@@ -92,10 +90,7 @@ impl Backend for Cluster {
     }
 
     fn usage(&self) -> Vec<Usage> {
-        vec![
-            Usage::of("operations", &self.request_slots, api::REQUESTS_MAX),
-            Usage::of("scans", &self.scan_slots, SCANS_MAX),
-        ]
+        self.limit_usage()
     }
 }
 
@@ -117,7 +112,7 @@ impl Cluster {
             Some(order) if is_write(&request) => [order.wait_for_turn(&request).await?].into(),
             _ => Turns::new(),
         };
-        let _slot = acquire(&self.request_slots, 1).await?;
+        let _slot = self.limits.operations.borrow(1).await?;
         let mut departed = Vec::new();
         loop {
             let (coordinator, deadline) = self
@@ -146,6 +141,10 @@ impl Cluster {
             None => Err(no_answer(coordinator).uncertain_if(is_write(request))),
             Some(outcome @ Outcome::QuorumUnreachable { .. }) => record_of(outcome)
                 .map_err(|error| self.explain(error, command.key().token(), command.kind())),
+            Some(outcome @ Outcome::Refused(Refusal::Overloaded)) => {
+                self.limits.node_requests.count();
+                record_of(outcome)
+            }
             Some(outcome) => record_of(outcome),
         }
     }
@@ -212,17 +211,6 @@ fn is_write(request: &Request) -> bool {
 /// of a request, unless its disk hangs.
 pub(super) fn reply_deadline(deadline: Duration) -> Instant {
     Instant::now() + 2 * deadline + QUEUE_TIME_MAX
-}
-
-/// Waits for `count` slots. The connection limit bounds the number of waiters.
-pub(super) async fn acquire(slots: &Semaphore, count: usize) -> ApiResult<SemaphorePermit<'_>> {
-    if let Ok(slots) = slots.try_acquire_many(count as u32) {
-        return Ok(slots);
-    }
-    match Box::pin(timeout(QUEUE_TIME_MAX, slots.acquire_many(count as u32))).await {
-        Ok(Ok(slot)) => Ok(slot),
-        _ => Err(Refusal::Overloaded.into()),
-    }
 }
 
 fn no_answer(node: NodeId) -> ApiError {

@@ -10,14 +10,21 @@ use tokio::sync::oneshot;
 use tokio::time::{Instant, timeout, timeout_at};
 
 use super::keys::QUEUE_TIME_MAX;
-use crate::api_error::{ApiResult, Code};
+use crate::api_error::ApiResult;
+use crate::backend::{Refusals, Usage};
 use crate::driver::Outcomes;
 
 type Ticket = oneshot::Sender<Turn>;
 
 /// The order of a set of writes, such as all those to a cluster whose nodes share this process.
 #[derive(Clone, Default)]
-pub(crate) struct WriteOrder(Arc<Mutex<Sequencer<Ticket>>>);
+pub(crate) struct WriteOrder(Arc<Shared>);
+
+#[derive(Default)]
+struct Shared {
+    sequencer: Mutex<Sequencer<Ticket>>,
+    refusals: Refusals,
+}
 
 /// The permission to write a key. Dropping it lets the next writes start.
 pub(crate) struct Turn {
@@ -49,8 +56,10 @@ impl WriteOrder {
         }
         match Box::pin(timeout(QUEUE_TIME_MAX, turn)).await {
             Ok(Ok(turn)) => Ok(turn),
-            _ => Err(Code::Overloaded
-                .error("earlier writes to this key have not finished; try again later")),
+            _ => Err(self
+                .0
+                .refusals
+                .refuse("earlier writes to this key have not finished; try again later")),
         }
     }
 
@@ -58,6 +67,12 @@ impl WriteOrder {
     pub(super) fn try_turn(&self, write: &Request) -> Option<Turn> {
         let is_admitted = self.sequencer().try_admit(write);
         is_admitted.then(|| self.turn(write.command().key()))
+    }
+
+    /// Returns the usage of the busiest key, which has one turn.
+    pub(super) fn usage(&self) -> Usage {
+        let used = usize::from(!self.sequencer().is_idle());
+        self.0.refusals.usage("key_turns", Some(used), 1)
     }
 
     fn turn(&self, key: &Key) -> Turn {
@@ -79,7 +94,10 @@ impl WriteOrder {
     }
 
     fn sequencer(&self) -> MutexGuard<'_, Sequencer<Ticket>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0
+            .sequencer
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
     }
 }
 

@@ -12,19 +12,17 @@ use ringlab_wire::{Request, Response, Slice, SliceRequest};
 use tokio::sync::oneshot;
 use tokio::time::timeout;
 
-use super::keys::{QUEUE_TIME_MAX, acquire};
+use super::keys::QUEUE_TIME_MAX;
 use super::{Cluster, View};
 use crate::api_error::{ApiResult, Code};
 use crate::driver::{Job, Node, Report};
 
-/// Maximum number of pages read at once, so that scans cannot crowd out other requests.
-pub(super) const SCANS_MAX: usize = 4;
 /// How many times a page is read if ranges keep changing owners under it.
 const ATTEMPTS_MAX: u32 = 3;
 
 impl Cluster {
     pub(super) async fn scan_page(&self, scan: &Scan) -> ApiResult<Page> {
-        let _slot = acquire(&self.scan_slots, 1).await?;
+        let _slot = self.limits.scans.borrow(1).await?;
         let mut attempts = 0;
         loop {
             let view = self.view();

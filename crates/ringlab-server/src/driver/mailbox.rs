@@ -14,7 +14,7 @@ use super::requests::{AdminReply, Batch};
 use crate::api_error::{ApiResult, Code};
 
 /// The backlog at which new requests are refused.
-const REQUEST_BACKLOG_MAX: u64 = 32 << 20;
+pub(crate) const REQUEST_BACKLOG_MAX: u64 = 32 << 20;
 /// The backlog at which messages are dropped. It is higher, so that accepted requests can finish.
 const MESSAGE_BACKLOG_MAX: u64 = 128 << 20;
 /// What a job counts for besides its keys and values.
@@ -125,6 +125,11 @@ impl Mailbox {
             Some(_) => {}
         }
         Ok(())
+    }
+
+    /// Returns the bytes that the queued jobs count for.
+    pub(crate) fn backlog(&self) -> u64 {
+        self.0.queue().backlog
     }
 
     /// Wakes the node if it has left a job waiting.

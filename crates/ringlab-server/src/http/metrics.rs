@@ -281,11 +281,11 @@ fn register_limits(registry: &mut Registry, limits: &[Usage]) {
     let refusals = Family::<Labels, Counter>::default();
     for limit in limits {
         let labels = [("limit", limit.name)];
-        used.get_or_create(&labels).set(limit.used as i64);
-        capacity.get_or_create(&labels).set(limit.capacity as i64);
-        if let Some(count) = limit.refusals {
-            refusals.get_or_create(&labels).inc_by(count);
+        if let Some(units) = limit.used {
+            used.get_or_create(&labels).set(units as i64);
         }
+        capacity.get_or_create(&labels).set(limit.capacity as i64);
+        refusals.get_or_create(&labels).inc_by(limit.refusals);
     }
     registry.register(
         "limit_used",

@@ -14,8 +14,8 @@ use ringlab::store::api::batch::group_by_key;
 use tokio::sync::{Semaphore, SemaphorePermit};
 use tokio::time::{Instant, timeout_at};
 
-use crate::api_error::{ApiResult, Code};
-use crate::backend::Usage;
+use crate::api_error::ApiResult;
+use crate::backend::{Refusals, Usage};
 
 /// How many full groups fit in the slots. While one waits for a sync, the nodes work on the others.
 const GROUPS_IN_FLIGHT: usize = 4;
@@ -26,6 +26,7 @@ const SINGLE_REQUEST_PRIORITY: Duration = Duration::from_millis(250);
 pub(super) struct Scheduler {
     slots: Semaphore,
     capacity: usize,
+    refusals: Refusals,
     group_slots: usize,
     created: time::Instant,
     /// When operations may share slots again, in milliseconds since `created`.
@@ -37,6 +38,7 @@ impl Scheduler {
         Self {
             slots: Semaphore::new(slots),
             capacity: slots,
+            refusals: Refusals::default(),
             group_slots: slots.div_ceil(GROUPS_IN_FLIGHT),
             created: time::Instant::now(),
             sharing_resumes_ms: AtomicU64::new(0),
@@ -44,7 +46,8 @@ impl Scheduler {
     }
 
     pub(super) fn usage(&self, name: &'static str) -> Usage {
-        Usage::of(name, &self.slots, self.capacity)
+        let used = self.capacity - self.slots.available_permits();
+        self.refusals.usage(name, Some(used), self.capacity)
     }
 
     /// Records that a request for a single key arrived at `now`.
@@ -121,8 +124,8 @@ impl Scheduler {
             Some(deadline) => timeout_at(deadline, acquiring).await.ok(),
         };
         slots.and_then(Result::ok).ok_or_else(|| {
-            Code::Overloaded
-                .error("the batch ran out of time before this operation started; send it again")
+            self.refusals
+                .refuse("the batch ran out of time before this operation started; send it again")
         })
     }
 }

@@ -1,14 +1,13 @@
 //! A limited number of slots for connections. When all are taken, the longest idle one is evicted.
 
 use std::collections::HashMap;
-use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use tokio::sync::Notify;
 use tokio::time::sleep;
 
-use crate::backend::{Usage, share_of};
+use crate::backend::{Refusals, Usage, share_of};
 
 /// A connection that was in use more recently is not evicted. Its client may be sending a write,
 /// and could not tell whether that had been stored.
@@ -34,7 +33,7 @@ pub(super) struct Pools {
 pub(super) struct Pool {
     name: &'static str,
     capacity: usize,
-    refusals: AtomicU64,
+    refusals: Refusals,
     occupants: Mutex<Occupants>,
 }
 
@@ -78,24 +77,22 @@ impl Pool {
         Arc::new(Self {
             name,
             capacity,
-            refusals: AtomicU64::new(0),
+            refusals: Refusals::default(),
             occupants: Mutex::default(),
         })
     }
 
     pub(super) fn usage(&self) -> Usage {
-        Usage {
-            name: self.name,
-            used: lock(&self.occupants).by_number.len(),
-            capacity: self.capacity,
-            refusals: Some(self.refusals.load(Relaxed)),
-        }
+        let used = lock(&self.occupants).by_number.len();
+        self.refusals.usage(self.name, Some(used), self.capacity)
     }
 
     /// Like [`try_enter`](Self::try_enter), for a connection that does not try again.
     pub(super) fn enter_now(self: &Arc<Self>, activity: &Arc<Activity>) -> Option<Slot> {
         let slot = self.try_enter(activity);
-        self.refusals.fetch_add(slot.is_none().into(), Relaxed);
+        if slot.is_none() {
+            self.refusals.count();
+        }
         slot
     }
 
@@ -127,7 +124,7 @@ impl Pool {
                 return Some(slot);
             }
         }
-        self.refusals.fetch_add(1, Relaxed);
+        self.refusals.count();
         None
     }
 }

@@ -28,6 +28,7 @@ const HANDSHAKES_MAX: usize = 128;
 const CONNECTIONS_MAX: usize = 512;
 const DIAL_POLL: Duration = Duration::from_millis(5);
 const ACCEPT_RETRY: Duration = Duration::from_millis(100);
+const BUSY: &str = "a peer is busy; try again later";
 
 impl Network {
     pub(super) async fn accept(self: Arc<Self>, socket: TcpListener) {
@@ -144,7 +145,7 @@ impl Network {
                     Packet::Frame(Frame::Heartbeat) => {}
                     Packet::Frame(Frame::Message(message)) => messages.push(message),
                     Packet::Call(number, _) if calls.len() >= CALLS_MAX => {
-                        respond(queue, number, None);
+                        respond(queue, number, Err(self.refused_calls.refuse(BUSY)));
                     }
                     Packet::Call(number, call) => {
                         // A response shows that the node has all earlier messages.
@@ -184,21 +185,19 @@ impl Network {
         Ok(())
     }
 
-    /// Returns `None` if too many requests are waiting.
-    async fn dispatch(&self, call: Call) -> Option<ApiResult<Reply>> {
+    async fn dispatch(&self, call: Call) -> ApiResult<Reply> {
         let (reply, response) = oneshot::channel();
-        self.calls.try_send((call, reply)).ok()?;
+        let queued = self.calls.try_send((call, reply));
+        queued.map_err(|_| self.refused_calls.refuse(BUSY))?;
         let stopped = |_| Err(Code::Unavailable.error("a peer stopped").uncertain_if(true));
-        Some(response.await.unwrap_or_else(stopped))
+        response.await.unwrap_or_else(stopped)
     }
 }
 
-fn respond(queue: &SendQueue, number: u64, result: Option<ApiResult<Reply>>) {
-    let reply = result
-        .unwrap_or_else(|| Err(Code::Overloaded.error("a peer is busy; try again later")))
-        .unwrap_or_else(|error| {
-            let error = serde_json::json!(ErrorJson::from(error)).to_string();
-            Reply::Response(Response::Failed(error))
-        });
+fn respond(queue: &SendQueue, number: u64, result: ApiResult<Reply>) {
+    let reply = result.unwrap_or_else(|error| {
+        let error = serde_json::json!(ErrorJson::from(error)).to_string();
+        Reply::Response(Response::Failed(error))
+    });
     queue.push([Packet::Reply(number, reply.into())]);
 }

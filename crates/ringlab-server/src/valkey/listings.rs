@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 use ringlab::store::api::{Scan, SortedKeys};
 
 use crate::api_error::ApiResult;
-use crate::backend::Usage;
+use crate::backend::{Refusals, Usage};
 
 const BYTES_MAX: usize = 4 * SortedKeys::BYTES_MAX;
 const LISTINGS_MAX: usize = 1024;
@@ -49,7 +49,11 @@ pub(super) enum Step {
 }
 
 #[derive(Default)]
-pub(super) struct Listings(Mutex<BTreeMap<ListingId, Listing>>);
+pub(super) struct Listings {
+    all: Mutex<BTreeMap<ListingId, Listing>>,
+    /// The listings that had too many keys to sort.
+    refusals: Refusals,
+}
 
 struct Listing {
     keys: SortedKeys,
@@ -132,7 +136,10 @@ impl Listings {
             return Ok(());
         };
         for key in keys {
-            listing.keys.offer(key)?;
+            listing
+                .keys
+                .offer(key)
+                .inspect_err(|_| self.refusals.count())?;
         }
         let now = Instant::now();
         (listing.progress, listing.scanned, listing.used) = (Some(to), now, now);
@@ -151,16 +158,12 @@ impl Listings {
     }
 
     pub(super) fn usage(&self) -> Usage {
-        Usage {
-            name: "sorted_bytes",
-            used: total_bytes(&self.all()),
-            capacity: BYTES_MAX,
-            refusals: None,
-        }
+        let used = Some(total_bytes(&self.all()));
+        self.refusals.usage("sorted_bytes", used, BYTES_MAX)
     }
 
     fn all(&self) -> MutexGuard<'_, BTreeMap<ListingId, Listing>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.all.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

@@ -1,11 +1,68 @@
 //! Oversized and malformed requests, and overload.
 
+use std::collections::BTreeSet;
 use std::io::{Read, Write};
+
+use ringlab_server::Peering;
 
 use crate::client::head;
 use crate::harness::TestServer;
 
 const MIB: usize = 1 << 20;
+const GATEWAY_LIMITS: [&str; 3] = ["key_valkey_waits", "sorted_bytes", "valkey_waits"];
+
+/// Returns the server's limits, after checking that each has its count of refusals.
+fn limits_of(server: &TestServer) -> BTreeSet<String> {
+    let metrics = server.call("GET /metrics").assert(200);
+    let labels = |metric: &str| {
+        let (text, prefix) = (metrics.text(), format!("ringlab_limit_{metric}{{limit=\""));
+        let rests = text.lines().filter_map(|line| line.strip_prefix(&prefix));
+        BTreeSet::from_iter(rests.map(|rest| rest.split('"').next().unwrap().to_owned()))
+    };
+    assert_eq!(labels("capacity"), labels("refusals_total"));
+    assert!(labels("used").is_subset(&labels("capacity")));
+    labels("capacity")
+}
+
+#[test]
+fn the_documented_limits_are_those_that_count_their_refusals() {
+    let manual = include_str!("../../../../docs/server.md");
+    let section = manual
+        .split("\n## ")
+        .find(|text| text.starts_with("Shared limits"));
+    let cells = section
+        .unwrap()
+        .lines()
+        .filter_map(|row| row.rsplit('|').nth(1));
+    let documented = cells.flat_map(|cell| cell.split('`').skip(1).step_by(2));
+
+    let mut peer = TestServer::stopped(1);
+    let mut peering = Peering::new(peer.config.listen);
+    peering.secret = peer.scratch.path().join("secret");
+    peer.config.peering = Some(peering);
+    peer.start();
+    let counted = &limits_of(&TestServer::new(1)) | &limits_of(&peer);
+    let counted = counted.iter().map(String::as_str).chain(GATEWAY_LIMITS);
+    assert_eq!(
+        BTreeSet::from_iter(documented),
+        BTreeSet::from_iter(counted)
+    );
+}
+
+mod real_services {
+    use ringlab_server::valkey::Options;
+    use ringlab_testkit::Node;
+
+    use super::*;
+
+    #[test]
+    fn a_gateway_counts_the_refusals_of_its_own_limits() {
+        let node = Node::start(&[]);
+        let gateway = TestServer::with(1, |config| config.backend = Some(Options::new(node.url())));
+        let own = &limits_of(&gateway) - &limits_of(&TestServer::new(1));
+        assert_eq!(Vec::from_iter(own), GATEWAY_LIMITS);
+    }
+}
 
 #[test]
 fn the_largest_untyped_value_can_be_exported_and_imported() {

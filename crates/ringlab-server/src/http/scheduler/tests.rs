@@ -5,6 +5,7 @@ use std::cell::{Cell, RefCell};
 use tokio::task::yield_now;
 
 use super::*;
+use crate::api_error::Code;
 
 const DISTINCT: [&[u8]; 8] = [b"a", b"b", b"c", b"d", b"e", b"f", b"g", b"h"];
 
@@ -68,9 +69,11 @@ async fn a_small_batch_does_not_wait_for_a_large_one() {
 async fn starts_nothing_after_the_deadline() {
     let started = &Cell::new(0);
     let operation = |_| async move { vec![Ok(started.replace(started.get() + 1))] };
-    let results = Scheduler::new(2)
+    let scheduler = Scheduler::new(2);
+    let results = scheduler
         .run(&DISTINCT, 1, Some(Instant::now()), operation)
         .await;
+    assert_eq!(scheduler.usage("test").refusals, DISTINCT.len() as u64);
     let errors = results.into_iter().filter_map(Result::err);
     let refused = errors.filter(|error| error.code == Code::Overloaded && !error.may_be_stored);
     assert_eq!((refused.count(), started.get()), (DISTINCT.len(), 0));
