@@ -1,6 +1,8 @@
 //! A store inside the calling program, with no listener.
 
 mod lifecycle;
+mod directories;
+mod advice;
 mod keys;
 mod watch;
 
@@ -11,19 +13,14 @@ use std::sync::Arc;
 use ringlab::kv;
 use ringlab_client::StoreStatus;
 
+use self::advice::{reword, reword_opening};
+pub(crate) use self::directories::Users;
 use self::lifecycle::State;
 pub use self::watch::Watcher;
 use crate::api_error::{ApiError, Code};
 use crate::{Config, Error, valkey};
 
-/// The server's advice, and what a program without its routes and flags should do instead.
-const ADVICE: [(&str, &str); 3] = [
-    ("/v1/admin/status", "`Database::status`"),
-    ("`ringlab status`", "`Database::status`"),
-    ("--max-watches", "`Config::watches_max`"),
-];
-
-/// A durable key-value store inside a Tokio program. It does not listen on any socket.
+/// A durable key-value store inside the calling program. It does not listen on any socket.
 ///
 /// It runs the server's nodes on a data directory, or uses Valkey as the server's gateway does, with
 /// the rules and limits of the HTTP API. The methods for keys are those of [`ringlab::Cluster`], with
@@ -51,13 +48,16 @@ const ADVICE: [(&str, &str); 3] = [
 /// # }
 /// ```
 ///
-/// # Durability and cancellation
+/// # Runtimes and cancellation
 ///
-/// A write to a data directory returns once W nodes have synced it. Dropping a future, every handle or
-/// the runtime loses no such write. A write whose future is dropped earlier may or may not be stored.
+/// The store works on threads of its own, so any executor can await these methods, with or without
+/// Tokio. A future that is dropped, or no longer polled, holds up no other call and no `close`.
 ///
-/// Dropping the last handle closes the store in the background. [`close`](Self::close) also waits
-/// until the directory is free, for another `Database` or for `ringlab serve`.
+/// A write to a data directory returns once W nodes have synced it. Dropping a future or every handle
+/// loses no such write. A write whose future is dropped earlier may or may not be stored.
+///
+/// Dropping the last handle closes the store in the background, and this program's next `open` of the
+/// directory waits for that. Before another process uses it, or you delete it, call [`close`](Self::close).
 #[derive(Clone)]
 pub struct Database {
     state: Arc<State>,
@@ -68,11 +68,7 @@ impl Database {
     ///
     /// # Errors
     ///
-    /// Fails if the directory is in use, holds something else, or has a newer format.
-    ///
-    /// # Panics
-    ///
-    /// Panics outside a Tokio runtime that has its timers enabled.
+    /// Fails if the directory is [in use](Error::is_in_use), holds something else, or has a newer format.
     pub async fn open(directory: impl Into<PathBuf>) -> Result<Self, Error> {
         let data = directory.into();
         let config = Config {
@@ -89,10 +85,6 @@ impl Database {
     /// # Errors
     ///
     /// Fails if the URL is invalid, or the server is unreachable or unsuitable.
-    ///
-    /// # Panics
-    ///
-    /// Panics outside a Tokio runtime that has its timers and I/O enabled.
     pub async fn connect(url: impl Into<String>) -> Result<Self, Error> {
         let config = Config {
             backend: Some(valkey::Options::new(url)),
@@ -102,7 +94,8 @@ impl Database {
     }
 
     /// Opens the store that a [`Server`](crate::Server) with this `config` would serve. The options
-    /// that apply are `data`, `nodes`, `settings`, `backend`, `watches_max` and `shutdown_timeout`.
+    /// that apply are `data`, `require_init`, `nodes`, `settings`, `cache_bytes`, `backend`,
+    /// `watches_max` and `shutdown_timeout`.
     ///
     /// ```no_run
     /// # async fn example() -> Result<(), ringlab_server::Error> {
@@ -118,10 +111,6 @@ impl Database {
     ///
     /// Fails like [`open`](Self::open) and [`connect`](Self::connect), if an option is invalid, or if
     /// `peering` is set, which needs a listener.
-    ///
-    /// # Panics
-    ///
-    /// Panics like those methods.
     pub async fn with_config(config: Config) -> Result<Self, Error> {
         if config.peering.is_some() {
             return Err(Error::Config(
@@ -130,8 +119,20 @@ impl Database {
                     .to_owned(),
             ));
         }
+        // The listener's options have no effect, so they cannot be wrong.
+        let config = Config {
+            data: config.data,
+            require_init: config.require_init,
+            nodes: config.nodes,
+            settings: config.settings,
+            cache_bytes: config.cache_bytes,
+            backend: config.backend,
+            watches_max: config.watches_max,
+            shutdown_timeout: config.shutdown_timeout,
+            ..Config::default()
+        };
         config.check()?;
-        let state = Arc::new(State::open(&config).await?);
+        let state = Arc::new(State::open(config).await.map_err(reword_opening)?);
         Ok(Self { state })
     }
 
@@ -147,8 +148,8 @@ impl Database {
     /// Finishes the calls in progress, stops the nodes and frees the data directory. Later calls on
     /// any clone, and watchers, fail with [`Code::Unavailable`].
     ///
-    /// A call whose future is neither polled nor dropped delays this by `Config::shutdown_timeout`,
-    /// and keeps the directory locked until it is dropped.
+    /// Calls get up to `Config::shutdown_timeout` to finish. Once this future has been polled, the
+    /// database closes even if it is dropped.
     pub async fn close(&self) {
         self.state.close().await;
     }
@@ -156,13 +157,6 @@ impl Database {
 
 fn closed() -> ApiError {
     Code::Unavailable.error("the database is closed; open it again")
-}
-
-fn reword(mut error: ApiError) -> kv::Error {
-    for (advice, instead) in ADVICE {
-        error.message = error.message.replace(advice, instead);
-    }
-    error.into()
 }
 
 impl fmt::Debug for Database {

@@ -5,8 +5,14 @@ use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
 use ringlab::store::storage::disk::DiskError;
+use ringlab_disk::directory::Directory;
 
 type Source = Box<dyn std::error::Error + Send + Sync>;
+
+/// The source of an [`Error::Data`] whose directory is locked.
+#[derive(Debug, thiserror::Error)]
+#[error("{0}")]
+struct InUse(String);
 
 /// An error from starting a server or opening a database. Its message includes that of its source.
 #[derive(Debug, thiserror::Error)]
@@ -34,7 +40,7 @@ pub enum Error {
         /// The cause.
         source: Source,
     },
-    /// The data directory, or something in it, is unusable.
+    /// The data directory, or something in it, is unusable or [in use](Self::is_in_use).
     #[error("cannot use {path}: {source}")]
     Data {
         /// The file or directory.
@@ -50,9 +56,23 @@ pub enum Error {
         /// The cause and its remedy.
         problem: String,
     },
+    /// A database's thread or its runtime cannot start.
+    #[error("cannot start the database's thread: {0}; check the limits on threads and open files")]
+    Thread(#[source] io::Error),
 }
 
 impl Error {
+    /// Returns whether the data directory is locked by another process, or by another database or
+    /// server in this one. Opening it can succeed once that has let go of it.
+    #[must_use]
+    pub fn is_in_use(&self) -> bool {
+        matches!(self, Self::Data { source, .. } if source.is::<InUse>())
+    }
+
+    pub(crate) fn in_use(path: &Path, problem: &str) -> Self {
+        Self::data(path, InUse(problem.to_owned()))
+    }
+
     pub(crate) fn data(path: &Path, source: impl Into<Source>) -> Self {
         Self::Data {
             path: path.to_owned(),
@@ -68,6 +88,9 @@ impl Error {
     pub(crate) fn directory(path: &Path, error: DiskError) -> Self {
         match error {
             _ if path.is_file() => Self::data(path, "it is not a directory; move it away"),
+            DiskError::Failed { ref reason, .. } if Directory::is_locked_error(&error) => {
+                Self::in_use(path, reason)
+            }
             DiskError::Failed { reason, .. } => Self::data(path, reason),
             other => Self::data(path, other),
         }

@@ -1,9 +1,13 @@
-//! Ringlab's replicated key-value store on real disks: inside a Tokio program, or as an HTTP server.
+//! Ringlab's replicated key-value store on real disks: inside an async program, or as an HTTP server.
 //!
 //! One process runs several nodes of the [`ringlab`] core, each on its own thread and directory.
-//! The crate is for Unix only, because its durability depends on syncing directories.
+//! A [`Database`] or a [`Server`] is their client: it passes each request to a
+//! [coordinator](ringlab::store::coordinator), which finds the key's replicas on the
+//! [ring](ringlab::ring::Ring). The crate is for Unix only, because its durability depends on
+//! syncing directories.
 //!
-//! [`Database`] gives the calling program the store, without a socket:
+//! [`Database`] gives the calling program the store, without a socket and on any executor. Its options,
+//! results and errors are in [`kv`]:
 //!
 //! ```no_run
 //! # async fn example() -> Result<(), Box<dyn std::error::Error>> {
@@ -15,7 +19,7 @@
 //! # }
 //! ```
 //!
-//! [`Server`] serves the same directory to other programs:
+//! [`Server`] serves the same directory to other programs, from a Tokio runtime:
 //!
 //! ```no_run
 //! # async fn example() -> Result<(), ringlab_server::Error> {

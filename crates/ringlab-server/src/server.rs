@@ -13,7 +13,7 @@ use crate::listener::{Certificate, Listener};
 use crate::store::Store;
 use crate::watches::Watches;
 use crate::workers::Workers;
-use crate::{Config, Error, http};
+use crate::{Config, Error, database, http};
 
 /// The pause before a running server tries again to open its store.
 const REOPEN_INTERVAL: Duration = Duration::from_secs(3);
@@ -40,6 +40,7 @@ impl Server {
     /// if a directory is in use, has a newer format or belongs to another node or cluster.
     pub async fn start(config: Config) -> Result<Self, Error> {
         config.check()?;
+        database::Users::of(&config).await_closing().await;
         let gate = Gate::new(&config);
         let mut listener = Listener::bind(&config, gate.clone())?;
         let port = config.peering.as_ref().map(PeerPort::bind).transpose()?;

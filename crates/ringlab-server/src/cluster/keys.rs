@@ -3,10 +3,11 @@
 use std::time::Duration;
 
 use futures_util::future::BoxFuture;
+use ringlab::kv;
 use ringlab::ring::NodeId;
 use ringlab::ring::hash::Token;
 use ringlab::store::api::{
-    self, Deployment, Page, Quorum, Scan, Versions, Write, Written, record_of,
+    self, Deployment, Operation, Page, Quorum, Scan, Versions, Write, Written, record_of,
 };
 use ringlab::store::model::settings::Merge;
 use ringlab::store::model::version::Siblings;
@@ -21,7 +22,7 @@ use super::status::problem;
 use super::view::no_node;
 use crate::api_error::{ApiError, ApiResult, Code};
 use crate::backend::{Backend, KeySizes, Usage, WriteReport};
-use crate::driver::{Job, ReplyTo};
+use crate::driver::{Job, ReplyTo, Report};
 
 /// How long a request may wait for its key's turn, and again in a node's queue.
 pub(super) const QUEUE_TIME_MAX: Duration = Duration::from_secs(5);
@@ -99,6 +100,21 @@ impl Cluster {
     pub(crate) fn check_node_ready(&self) -> ApiResult<()> {
         let coordinator = self.pick_coordinator(Token::default(), &[]);
         coordinator.map(drop).ok_or_else(|| self.no_coordinator())
+    }
+
+    /// Adds the options with which a Rust program's failed `operation` would find its quorum.
+    pub(crate) fn suggest_quorum(&self, mut error: ApiError, operation: &Operation) -> ApiError {
+        if error.code != Code::QuorumUnreachable {
+            return error;
+        }
+        if !error.message.contains("/v1/admin/status") {
+            error.message += "; see /v1/admin/status";
+        }
+        let view = self.view();
+        let is_ready = |id| {
+            view.reports.get(&id).is_some_and(Report::is_serving) && problem(&view, id).is_none()
+        };
+        kv::suggest_quorum(error, operation, view.layout.placement(), is_ready)
     }
 
     pub(super) fn deployment(&self) -> Deployment {

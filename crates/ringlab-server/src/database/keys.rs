@@ -1,13 +1,16 @@
 //! A database's reads, writes, listings and counters.
 
+use std::sync::Arc;
+
 use ringlab::kv::{
     self, Bytes, IncrementOptions, ListOptions, Page, ReadOptions, Versions, WriteOptions, Written,
 };
 use ringlab::store::api::{Listing, Operation, Reply};
 
+use super::lifecycle::Open;
 use super::{Database, reword};
 use crate::api_error::ApiResult;
-use crate::backend::Backend;
+use crate::store::Store;
 
 /// # Keys
 impl Database {
@@ -149,24 +152,32 @@ impl Database {
         options: IncrementOptions,
     ) -> kv::Result<kv::Count> {
         let increment = options.into_increment(key.as_ref(), by)?;
-        let open = self.state.enter()?;
-        let counted = open.shared.increment(increment).await.map_err(reword)?;
+        let count = |open: Arc<Open>| async move { open.shared.increment(increment).await };
+        let counted = self.state.call(true, count).await.map_err(reword)?;
         Ok(kv::Count::new(counted.value, counted.expires_at))
     }
 
     async fn execute(&self, operation: Operation) -> kv::Result<Reply> {
-        let open = self.state.enter()?;
-        let backend: &dyn Backend = &*open.backend;
-        backend.execute(&operation).await.map_err(reword)
+        let is_write = matches!(operation, Operation::Write(_));
+        let execute = |open: Arc<Open>| async move {
+            let reply = open.backend.execute(&operation).await;
+            reply.map_err(|error| match &open.store {
+                Store::Ringlab(cluster) => cluster.suggest_quorum(error, &operation),
+                Store::Valkey(_) => error,
+            })
+        };
+        self.state.call(is_write, execute).await.map_err(reword)
     }
 
     async fn fill(&self, mut listing: Listing) -> ApiResult<Page> {
-        let open = self.state.enter()?;
-        loop {
-            let page = open.backend.scan(listing.scan()).await?;
-            if !listing.add(page) {
-                return Ok(listing.into());
+        let fill = |open: Arc<Open>| async move {
+            loop {
+                let page = open.backend.scan(listing.scan()).await?;
+                if !listing.add(page) {
+                    return Ok(listing.into());
+                }
             }
-        }
+        };
+        self.state.call(false, fill).await
     }
 }

@@ -2,13 +2,13 @@
 
 use std::fmt;
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use ringlab::kv::{self, Versions};
 use ringlab::store::api::{Reply, Watch};
-use tokio::time::{Instant, sleep_until};
+use tokio::time::sleep;
 
-use super::lifecycle::State;
+use super::lifecycle::{Open, State};
 use super::{Database, closed, reword};
 use crate::api_error::ApiResult;
 use crate::watches::Subscription;
@@ -81,14 +81,20 @@ impl Watcher {
 
     async fn next_change(&mut self) -> ApiResult<Reply> {
         loop {
-            match self.read_at {
-                Some(at) => sleep_until(at).await,
-                None => self.subscription.changed(&self.watch).await,
+            if self.read_at.is_none() {
+                self.subscription.changed(&self.watch).await;
             }
-            self.read_at = Some(Instant::now() + RETRY_INTERVAL);
-            let open = self.state.enter()?;
-            let versions = open.watches.read(&*open.backend, self.watch.key()).await?;
-            self.read_at = None;
+            let at = *self.read_at.get_or_insert_with(Instant::now);
+            let key = self.watch.key().to_vec();
+            let read = |open: Arc<Open>| async move {
+                if let Some(pause) = at.checked_duration_since(Instant::now()) {
+                    sleep(pause).await;
+                }
+                open.watches.read(&*open.backend, &key).await
+            };
+            let versions = self.state.call(false, read).await;
+            self.read_at = versions.is_err().then(|| Instant::now() + RETRY_INTERVAL);
+            let versions = versions?;
             if !self.watch.has_seen(versions.state()) {
                 self.watch = Watch::new(self.watch.key().to_vec(), Some(versions.state()))?;
                 return Ok(versions.into());

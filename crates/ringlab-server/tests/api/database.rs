@@ -1,5 +1,6 @@
 //! `Database`: the store without a listener.
 
+mod abandonment;
 mod differential;
 
 use std::time::Duration;
@@ -9,25 +10,15 @@ use futures_util::future::join_all;
 use ringlab_server::kv::{Code, WriteOptions};
 use ringlab_server::{Config, Database};
 use tokio::runtime::Runtime;
-use tokio::time::{sleep, timeout};
+use tokio::time::timeout;
 
 use crate::harness::TestServer;
 
 /// Only a broken test waits this long.
 const TIMEOUT: Duration = Duration::from_secs(90);
 
-/// Opens the directory as soon as its last user has let go of it.
 async fn reopen(config: &Config) -> Database {
-    let opened = async {
-        loop {
-            match Database::with_config(config.clone()).await {
-                Ok(db) => return db,
-                Err(error) => assert!(error.to_string().contains("in use"), "{error}"),
-            }
-            sleep(Duration::from_millis(20)).await;
-        }
-    };
-    timeout(TIMEOUT, opened).await.unwrap()
+    Database::with_config(config.clone()).await.unwrap()
 }
 
 #[test]
@@ -38,7 +29,11 @@ fn a_directory_passes_between_a_database_and_a_server_but_is_never_shared() {
     let db = open().unwrap();
     let options = WriteOptions::new().content_type("text/plain");
     runtime.block_on(db.put_with("a", "1", options)).unwrap();
-    assert!(open().unwrap_err().to_string().contains("in use"));
+    let error = open().unwrap_err();
+    assert!(
+        error.is_in_use() && error.to_string().contains("another `Database`"),
+        "{error}"
+    );
     server.assert_cannot_start("in use");
 
     let (clone, mut watcher) = (db.clone(), db.watch("a").unwrap());
@@ -47,7 +42,7 @@ fn a_directory_passes_between_a_database_and_a_server_but_is_never_shared() {
     let response = server.get("a").assert(200);
     assert_eq!(response.header("content-type"), Some("text/plain"));
     server.put("b", "2").assert(204);
-    assert!(open().unwrap_err().to_string().contains("in use"));
+    assert!(open().unwrap_err().is_in_use());
     server.stop();
 
     let db = open().unwrap();
@@ -80,18 +75,56 @@ fn dropping_futures_handles_or_the_runtime_loses_no_acknowledged_write() {
             assert!(db.increment("abandoned", 1).await.unwrap() > round as i64);
             db
         });
-        if round % 2 == 0 {
-            drop(db);
-            runtime.block_on(async { reopen(&server.config).await.close().await });
-        } else {
-            // The handle outlives its runtime, and must not keep the directory locked.
-            drop(runtime);
-            Runtime::new().unwrap().block_on(async {
-                reopen(&server.config).await.close().await;
-                assert_eq!(db.get("a").await.unwrap_err().code(), Code::Unavailable);
-            });
-        }
+        drop(runtime);
+        let kept = Runtime::new().unwrap().block_on(db.list("kept"));
+        assert_eq!(kept.unwrap().len(), round + 1);
     }
+    Runtime::new()
+        .unwrap()
+        .block_on(async { reopen(&server.config).await.close().await });
+}
+
+#[test]
+fn a_dropped_database_hands_its_directory_to_the_next_user_under_any_name() {
+    let (runtime, mut server) = (Runtime::new().unwrap(), TestServer::stopped(1));
+    let db = runtime.block_on(reopen(&server.config));
+    runtime.block_on(db.put("a", "1")).unwrap();
+    let link = server.scratch.path().join("link");
+    std::os::unix::fs::symlink(&server.config.data, &link).unwrap();
+    drop(db);
+    drop(runtime.block_on(Database::open(link)).unwrap());
+    server.start();
+    server.get("a").assert(200);
+}
+
+#[test]
+fn errors_advise_what_a_program_can_do() {
+    let (runtime, mut server) = (Runtime::new().unwrap(), TestServer::new(3));
+    server.restart_without(&[1, 2]);
+    server.stop();
+    runtime.block_on(async {
+        let db = reopen(&server.config).await;
+        let alone = WriteOptions::new().w(1);
+        let error = db.put_with("a", "1", alone.clone()).await.unwrap_err();
+        let message = error.to_string();
+        assert!(
+            message.contains("`.r(1)`") && !message.contains("/v1/"),
+            "{message}"
+        );
+        db.put_with("a", "1", alone.r(1)).await.unwrap();
+        db.close().await;
+
+        let mut config = server.config.clone();
+        (config.data, config.require_init) = (server.scratch.path().join("new"), true);
+        let error = Database::with_config(config.clone()).await.unwrap_err();
+        assert!(!error.is_in_use());
+        assert!(
+            error.to_string().contains("`Config::allow_founding`"),
+            "{error}"
+        );
+        Config::allow_founding(&config.data).unwrap();
+        reopen(&config).await.close().await;
+    });
 }
 
 #[test]
