@@ -93,12 +93,18 @@ impl Output {
         let error = json!({ "code": code, "message": message, "may_be_stored": may_be_stored });
         self.write(io::stderr(), &json!({ "error": error }), &lines)
             .ok();
-        ExitCode::from(match code {
-            KEY_NOT_FOUND => 3,
-            SIBLINGS => 4,
-            ApiError::PRECONDITION_FAILED => 5,
-            _ => 1,
-        })
+        ExitCode::from(cause.map_or(1, exit_status))
+    }
+}
+
+fn exit_status(error: &ApiError) -> u8 {
+    match error.code.as_str() {
+        KEY_NOT_FOUND => 3,
+        SIBLINGS | "too_many_siblings" => 4,
+        // The API has no code of its own for the siblings that stop an increment or a touch.
+        "conflict" if error.message.contains("concurrent values (siblings)") => 4,
+        ApiError::PRECONDITION_FAILED => 5,
+        _ => 1,
     }
 }
 

@@ -7,6 +7,7 @@
 
 mod support;
 mod commands;
+mod statuses;
 mod local;
 mod keys;
 mod backup;

@@ -1,0 +1,147 @@
+//! Every command exits with the documented status for the same error.
+
+use std::collections::BTreeSet;
+use std::io::{self, BufRead, BufReader, Write};
+use std::net::{Shutdown, TcpListener};
+use std::{fs, thread};
+
+use ringlab::kv::Code;
+use serde_json::json;
+
+use crate::support::{Server, binary};
+
+/// One use of each command that calls a server.
+const CLIENTS: [&str; 16] = [
+    "get k",
+    "put k 1",
+    "delete k",
+    "delete --prefix k",
+    "increment k",
+    "touch k --ttl=60",
+    "list",
+    "watch k --count=1",
+    "batch",
+    "status",
+    "node add",
+    "settings",
+    "repair",
+    "compact",
+    "export",
+    "import backup",
+];
+/// One use of each other command that prints a result.
+const PRINTERS: [&str; 7] = [
+    "locate --nodes=a,b,c k",
+    "plan --nodes=a,b,c --keys=keys --add=d",
+    "balance --nodes=a,b,c --keys=keys",
+    "failures --nodes=a,b,c --keys=keys",
+    "compare --nodes=a,b,c --keys=keys --algorithms=jump",
+    "algorithms",
+    "completions bash",
+];
+const OTHERS: [&str; 4] = ["serve", "dashboard", "init", "man"];
+
+const OPERATION: &str = r#"{"op":"get","key":"k"}"#;
+const RECORD: &str = r#"{"key":"k","siblings":[{"content_type":"text/plain","value":"MQ=="}]}"#;
+
+fn words(line: &str) -> Vec<&str> {
+    line.split(' ').collect()
+}
+
+fn status(server: &Server, line: &str) -> Option<i32> {
+    fs::write(server.path("backup"), RECORD).unwrap();
+    server.run(&words(line), OPERATION.as_bytes()).status.code()
+}
+
+/// Returns the URL of a server that answers every request with this error.
+fn failing_with(code: Code) -> String {
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let url = format!("http://{}", listener.local_addr().unwrap());
+    let body = json!({"error": {"code": code.name(), "message": "refused"}}).to_string();
+    let response = format!(
+        "HTTP/1.1 {} Error\r\ncontent-type: application/json\r\ncontent-length: {}\r\n\
+         connection: close\r\n\r\n{body}",
+        code.status(),
+        body.len()
+    );
+    thread::spawn(move || {
+        for mut stream in listener.incoming().flatten() {
+            let head = BufReader::new(&stream).lines().map_while(Result::ok);
+            head.take_while(|line| !line.is_empty()).for_each(drop);
+            stream.write_all(response.as_bytes()).ok();
+            // Closing with an unread body would reset the connection.
+            stream.shutdown(Shutdown::Write).ok();
+            io::copy(&mut stream, &mut io::sink()).ok();
+        }
+    });
+    url
+}
+
+#[test]
+fn the_lists_have_every_command_and_invalid_usage_exits_with_2() {
+    let workspace = Server::new(&[]);
+    let help = workspace.ok(&["--help"]);
+    let rows = help.lines().skip_while(|&line| line != "Commands:").skip(1);
+    let commands = rows.map_while(|row| row.split_whitespace().next());
+    let commands = BTreeSet::from_iter(commands.filter(|&name| name != "help"));
+    let listed = CLIENTS.iter().chain(&PRINTERS).chain(&OTHERS);
+    assert_eq!(commands, listed.map(|line| words(line)[0]).collect());
+    for command in commands {
+        workspace.fails(&[command, "--no-such-flag"], 2, "--no-such-flag");
+    }
+}
+
+#[test]
+fn each_error_of_the_server_has_one_status() {
+    let mut workspace = Server::new(&[]);
+    for &code in Code::ALL {
+        workspace.url = failing_with(code);
+        let expected = match code {
+            Code::TooManySiblings => 4,
+            Code::PreconditionFailed => 5,
+            _ => 1,
+        };
+        let is_retried =
+            code.is_transient() || matches!(code, Code::Timeout | Code::RequestTimeout);
+        for line in CLIENTS {
+            if !(is_retried && line.starts_with("watch")) {
+                assert_eq!(status(&workspace, line), Some(expected), "{line}: {code:?}");
+            }
+        }
+    }
+}
+
+#[test]
+fn a_missing_key_exits_with_3_and_siblings_with_4() {
+    let server = Server::start(&["--nodes=1", "--set=siblings-max=2"]);
+    for line in ["get k", "touch k --ttl=60"] {
+        assert_eq!(status(&server, line), Some(3), "{line}");
+    }
+    let written = server.json(&["put", "k", "1"]);
+    let context = written["context"].as_str().unwrap();
+    let put = |value: u32| format!("put k {value} --context={context}");
+    server.ok(&words(&put(2)));
+    server.ok(&words(&put(3)));
+    for line in ["get k", "touch k --ttl=60", "increment k", &put(4)] {
+        assert_eq!(status(&server, line), Some(4), "{line}");
+    }
+}
+
+#[test]
+fn a_closed_pipe_exits_with_141() {
+    let server = Server::start(&["--nodes=1"]);
+    fs::write(server.path("backup"), RECORD).unwrap();
+    fs::write(server.path("operations"), OPERATION).unwrap();
+    fs::write(server.path("keys"), "k\nl\n").unwrap();
+    for line in CLIENTS.iter().chain(&PRINTERS) {
+        server.ok(&["put", "k", "1"]);
+        let (reader, writer) = io::pipe().unwrap();
+        drop(reader);
+        let mut command = server.command(binary());
+        // With --json, every command prints something.
+        command.args(words(line)).env("RINGLAB_JSON", "true");
+        command.stdin(fs::File::open(server.path("operations")).unwrap());
+        let output = command.stdout(writer).output().unwrap();
+        assert_eq!(output.status.code(), Some(141), "{line}: {output:?}");
+    }
+}
