@@ -71,6 +71,15 @@ impl Gateway {
 }
 
 impl Certificates {
+    /// Returns each flag, and whether it is set.
+    pub(crate) const fn flags(&self) -> [(&'static str, bool); 3] {
+        [
+            ("--backend-ca-cert", self.backend_ca_cert.is_some()),
+            ("--backend-cert", self.backend_cert.is_some()),
+            ("--backend-key", self.backend_key.is_some()),
+        ]
+    }
+
     pub(crate) fn options(&self, url: &str) -> Options {
         let identity = self.backend_cert.as_ref().zip(self.backend_key.as_ref());
         let mut options = Options::new(url);

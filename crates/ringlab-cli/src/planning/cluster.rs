@@ -121,16 +121,23 @@ impl ClusterArgs {
         let flag = self.partitioner.map_or("algorithm", |_| "partitioner");
         let topology = text.parse(before, flag)?;
         let mut keys = Keys::new(keys, &topology, live);
-        if self.rate.is_some() && self.from.is_none() {
-            keys.notes
-                .push("Ignored --rate, because there is no --from.".to_owned());
-        }
+        keys.notes.extend(self.unused());
         Ok(Cluster {
             keys,
             target: target.map(|target| target.parse(after, flag)).transpose()?,
             topology,
             inputs,
         })
+    }
+
+    /// Returns a note on the flags that describe a live cluster, if there is none.
+    fn unused(&self) -> Option<String> {
+        let rate = [("--rate", self.rate.is_some())];
+        let flags = rate.into_iter().chain(self.certificates.flags());
+        let given = flags.filter(|&(_, is_given)| is_given);
+        let given: Vec<_> = given.map(|(flag, _)| flag).collect();
+        (self.from.is_none() && !given.is_empty())
+            .then(|| format!("Ignored {}, because there is no --from.", given.join(", ")))
     }
 
     /// Refuses a `--system` that applies to no file, and that `--nodes` or `--partitions` contradicts.
