@@ -143,16 +143,7 @@ impl Question for Plan {
         let change = self.change.resolve(&mut cluster)?;
         let analysis = plan::plan(&cluster.topology, &change, &options)?;
         let files = self.artifacts.prepare(&mut cluster)?;
-        // Moves of Redis slots are planned exactly, even without keys.
-        let uses_slots = match &change {
-            plan::Change::To(after) => cluster.topology.slots().and(after.slots()).is_some(),
-            edits => edits.needs_slot_moves(&cluster.topology),
-        };
-        let mut plan = if uses_slots {
-            cluster.keys.analyze_given(analysis)?
-        } else {
-            cluster.keys.analyze(analysis)?
-        };
+        let mut plan = cluster.keys.analyze(analysis)?;
         plan.notes
             .extend(files.write(&mut cluster, &change, &plan.slot_moves)?);
         common.presentation.print(&plan, &cluster)

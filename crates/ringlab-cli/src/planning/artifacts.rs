@@ -79,9 +79,9 @@ impl Files {
             }
         }
         if let Some(mut file) = self.commands {
-            file.temporary.write_all(
-                reshard::script(before, &change.apply(before, slots)?, slots).as_bytes(),
-            )?;
+            let after = change.apply(before, slots)?;
+            let script = reshard::script(before, &after, slots, cluster.keys.are_given);
+            file.temporary.write_all(script.as_bytes())?;
             notes.push(format!(
                 "Wrote the commands to {}. Read them, then run the file with sh.",
                 file.save()?.display()

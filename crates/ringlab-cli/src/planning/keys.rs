@@ -108,6 +108,8 @@ pub(super) struct Keys {
     path: Option<PathBuf>,
     options: Options,
     live: Option<Live>,
+    /// Whether a file or a live cluster supplies keys.
+    pub(super) are_given: bool,
     /// How the file was read.
     pub(super) report: Option<Report>,
     /// Caveats of reading a live cluster, and flags that have no effect.
@@ -122,6 +124,7 @@ impl Keys {
             path: args.keys.clone(),
             options: args.options(topology),
             notes: Vec::from_iter(args.unused()),
+            are_given: args.keys.is_some() || live.is_some(),
             live,
             report: None,
             spool: None,
@@ -130,14 +133,14 @@ impl Keys {
 
     /// Runs the analysis on the keys, or on the hash space if there are none.
     pub(super) fn analyze<R>(&mut self, analysis: Analysis<R>) -> Result<R> {
-        if self.path.is_some() || self.live.is_some() {
+        if self.are_given {
             return self.analyze_given(analysis);
         }
         ensure!(self.spool.is_none(), PlanError::NoKeys);
         self.analyze_given(analysis.with_hash_space())
     }
 
-    pub(super) fn analyze_given<R>(&mut self, mut analysis: Analysis<R>) -> Result<R> {
+    fn analyze_given<R>(&mut self, mut analysis: Analysis<R>) -> Result<R> {
         let mut spool = self.spool.take();
         self.read_merged(&mut |key, requests, bytes| {
             analysis.push(key, requests, bytes)?;

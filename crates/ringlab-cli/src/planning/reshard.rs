@@ -10,7 +10,13 @@ use ringlab::plan::format::plural;
 const FUNCTIONS: &str = include_str!("reshard.sh");
 const DEFAULT_PORT: u16 = 6379;
 
-pub(super) fn script(before: &Topology, after: &Topology, moves: &[SlotMove]) -> String {
+/// Unless `has_keys`, the loads of `moves` stand for the hash space, and are left out.
+pub(super) fn script(
+    before: &Topology,
+    after: &Topology,
+    moves: &[SlotMove],
+    has_keys: bool,
+) -> String {
     let is_in = |topology: &Topology, node: &Node| {
         topology.nodes().iter().any(|other| other.name == node.name)
     };
@@ -36,11 +42,11 @@ pub(super) fn script(before: &Topology, after: &Topology, moves: &[SlotMove]) ->
     }
     for slots in moves {
         let nodes = format!("{} {}", address(&slots.from), address(&slots.to));
-        lines.push(format!(
-            "# {}, {}",
-            plural(slots.slots.into(), "slot"),
-            plural(slots.load.keys, "key")
-        ));
+        let mut comment = format!("# {}", plural(slots.slots.into(), "slot"));
+        if has_keys {
+            comment += &format!(", {}", plural(slots.load.keys, "key"));
+        }
+        lines.push(comment);
         lines.push(format!("introduce {nodes}"));
         lines.extend(
             slots

@@ -122,6 +122,11 @@ pub(super) trait Task<R>: Send {
     /// Whether [`Context::sample`] must be filled.
     fn needs_sample(&self) -> bool;
 
+    /// Returns the topology after the change, if the task places keys there too.
+    fn target(&self) -> Option<&Topology> {
+        None
+    }
+
     /// Counts a row. `load.keys` is 0 if the key came before.
     fn count(&mut self, topology: &Topology, key: &[u8], load: Load);
 
@@ -199,10 +204,8 @@ impl<R> Analysis<R> {
     pub fn with_hash_space(mut self) -> Self {
         let Context { input, options, .. } = &mut self.context;
         input.is_hash_space = true;
-        if options.by == Some(Measure::Requests) {
-            options.by = Some(Measure::Keys);
-        }
-        let topology = self.context.topology.clone();
+        options.by = Some(Measure::Keys);
+        let topology = self.key_source().clone();
         let mut room = topology
             .slots()
             .map(|slots| vec![KEYS_PER_SLOT; slots.len()]);
@@ -221,6 +224,24 @@ impl<R> Analysis<R> {
                 .expect("the keys are within every limit");
         }
         self
+    }
+
+    /// Returns the topology whose kind of key suits both sides of a change, or else today's.
+    fn key_source(&self) -> &Topology {
+        let today = &self.context.topology;
+        let suits = |keys: &Topology, other: &Topology| {
+            let key = keys.random_key(token(b"").0);
+            other.unhashed(key.as_bytes()).is_none()
+        };
+        match self.task.target() {
+            // Redis needs enough different keys to fill every slot.
+            Some(target)
+                if today.slots().is_none() && !suits(today, target) && suits(target, today) =>
+            {
+                target
+            }
+            _ => today,
+        }
     }
 
     /// Adds a row. A repeated key counts once, and its requests and bytes are summed.

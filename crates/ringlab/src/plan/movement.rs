@@ -64,6 +64,10 @@ impl Task<Plan> for Planning {
         false
     }
 
+    fn target(&self) -> Option<&Topology> {
+        Some(&self.target)
+    }
+
     fn count(&mut self, _: &Topology, key: &[u8], load: Load) {
         match &mut self.counts {
             Counts::ByKey(tally) => tally.add(key, load),
@@ -103,16 +107,24 @@ impl Planning {
         let most =
             |bytes: fn(&NodeLoad) -> u64| nodes.iter().map(bytes).max().filter(|_| has_sizes);
         let mut notes = context.notes(&[&context.topology, &tally.diff.after]);
+        let amount = |keys: u64| {
+            if context.input.is_hash_space {
+                let share = keys as f64 / context.input.total.keys as f64;
+                format!("{} of the hash space", format::percent(share))
+            } else {
+                format::plural(keys, "key")
+            }
+        };
         if tally.unserved > 0 {
-            let keys = format::plural(tally.unserved, "key");
+            let keys = amount(tally.unserved);
             let node = context.topology.profile().node;
             notes.push(format!(
-                "No {node} serves {keys} today, so no transfer includes them."
+                "No {node} serves {keys} today, so no transfer includes those keys."
             ));
         }
         if tally.unhashed > 0 {
             let (keys, hashed) = (
-                format::plural(tally.unhashed, "key"),
+                amount(tally.unhashed),
                 tally.diff.after.hashed().description,
             );
             let owner = tally.diff.after.profile().owner;

@@ -204,8 +204,8 @@ fn flags_without_their_input_are_refused_or_noted() {
     cli.ok(&words(
         "locate --system nginx --nodes 6 --algorithm nginx a",
     ));
-    let flags =
-        "--by requests --hot-keys 1 --default-bytes 1 --encoding utf-8 --decimal . --keep-totals";
+    let flags = "--by requests --hot-keys 1 --default-bytes 1 --encoding utf-8 --decimal . --keep-totals \
+         --rate 5 --backend-ca-cert ca.pem --backend-cert cert.pem --backend-key key.pem";
     let (_, notes) = run(&cli, &format!("plan --nodes 2 {flags}")).unwrap();
     for name in words(flags)
         .iter()
@@ -216,4 +216,38 @@ fn flags_without_their_input_are_refused_or_noted() {
             "{name}: {notes}"
         );
     }
+}
+
+#[test]
+fn without_keys_every_system_gives_shares_of_the_hash_space() {
+    let cli = workspace(&[]);
+    for System(text, needed, old, _) in SYSTEMS {
+        fs::write(cli.path("system"), text).unwrap();
+        let command = format!("plan --topology system --remove {old} --by bytes{needed}");
+        let report = cli.ok(&words(&command));
+        assert!(report.contains("% of the hash space") || report.contains("No key changes"));
+        let mut table = report
+            .lines()
+            .skip_while(|line| !line.contains("Keys before"));
+        assert!(table.nth(1).unwrap().ends_with('%'), "{report}");
+        assert!(!report.contains("Copies to make"), "{report}");
+    }
+}
+
+#[test]
+fn without_keys_a_redis_plan_counts_only_slots() {
+    let cli = workspace(&[("system", SYSTEMS[6].0)]);
+    let command = "plan --topology system --add 192.0.2.9:81 --commands script";
+    let report = cli.ok(&words(command));
+    assert!(
+        report.contains("moves 25.0% of the hash space, in 4,096 slots."),
+        "{report}"
+    );
+    let script = fs::read_to_string(cli.path("script")).unwrap();
+    assert!(script.contains("\n# 1,365 slots\n"), "{script}");
+    cli.fails(
+        &words(&format!("{command} --moves moves")),
+        1,
+        "give --keys",
+    );
 }

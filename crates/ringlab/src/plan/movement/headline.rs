@@ -24,21 +24,29 @@ pub(super) fn summary(
     headline.extend_led(Rank::Finding, Rank::Context, today(plan, tally, sides[0]));
     let is_empty = |node: &NodeLoad| node.before.keys + node.after.keys == 0;
     if total.keys == 0 && recorded.is_none() {
-        let slots = plan.slot_moves.iter().map(|slots| u64::from(slots.slots));
         headline.extend(Rank::Answer, stoppage(plan, sides[1]));
         headline.push(
             Rank::Answer,
-            match slots.sum() {
+            match moved_slots(plan) {
                 0 => "There are no keys to place.".to_owned(),
                 slots => format!("The change moves {}.", plural(slots, "slot")),
             },
         );
+        let note = "The input is empty, so fair shares are listed instead of loads.";
+        headline.push(Rank::Detail, note);
     } else if plan.input.unhashed == total {
         // The caveats in front of the summary say why.
     } else if plan.nodes.iter().all(is_empty) && recorded.is_none() {
         let sentence = format!(
             "None of these keys has any {}; check that they are what this placement hashes.",
             plan.input.terms.owner
+        );
+        headline.push(Rank::Answer, sentence);
+    } else if plan.lacks_new_owners() {
+        let sentence = format!(
+            "What the change moves is unknown, because the new system hashes {}, which these keys \
+             do not give.",
+            sides[1].hashed().description
         );
         headline.push(Rank::Answer, sentence);
     } else {
@@ -221,6 +229,9 @@ fn movement(plan: &Plan) -> Headline {
         "moves"
     };
     let mut sentence = format!("The change {verb_phrase} {}", amount(plan, plan.moved));
+    if plan.input.is_hash_space && !plan.slot_moves.is_empty() {
+        sentence += &format!(", in {}", plural(moved_slots(plan), "slot"));
+    }
     if plan.has_requests() {
         let share = percent(Measure::Requests.share(plan.moved, plan.input.total));
         sentence += &format!(", which get {share} of the requests");
@@ -242,6 +253,11 @@ fn movement(plan: &Plan) -> Headline {
         headline.push(Rank::Finding, sentence);
     }
     headline
+}
+
+fn moved_slots(plan: &Plan) -> u64 {
+    let moves = plan.slot_moves.iter();
+    moves.map(|slots| u64::from(slots.slots)).sum()
 }
 
 /// Describes the keys that suffer a loss, unless there are none. A dump may have only records.

@@ -88,6 +88,45 @@ impl Plan {
         self.by == Measure::Keys && self.has_requests()
     }
 
+    /// Returns whether the new system hashes none of the keys, so that their owners are unknown.
+    pub(super) fn lacks_new_owners(&self) -> bool {
+        let nodes = || self.nodes.iter();
+        nodes().any(|node| node.before.keys > 0)
+            && nodes().all(|node| node.after.keys == 0)
+            && self.stranded.keys == 0
+    }
+
+    /// Returns whether the input tells the nodes' loads, both before and after the change.
+    fn has_loads(&self) -> bool {
+        self.input.unhashed != self.input.total && !self.lacks_new_owners()
+    }
+
+    /// Lists the nodes with their loads or, if those are unknown, with their fair shares.
+    fn nodes_table(&self) -> Table {
+        let table = named_nodes(&self.nodes, &self.input);
+        if self.has_change && self.has_loads() {
+            return node_table(&self.nodes, &self.input);
+        } else if self.has_change {
+            return with_leaders(table)
+                .column("Fair share before", |row| Cell::Share(row.share_before))
+                .column("Fair share after", |row| Cell::Share(row.share_after))
+                .build();
+        }
+        let weight = |row: &NodeLoad| match self.records_stay {
+            true => Cell::Empty,
+            false => Cell::Number(row.weight_before),
+        };
+        let table = table
+            .column("Leader", |row| Cell::list(row.leader_before.as_slice()))
+            .column("Weight", weight);
+        if self.has_loads() {
+            table.loads(&self.input, |row| row.before).build()
+        } else {
+            let share = |row: &NodeLoad| Cell::Share(row.share_before);
+            table.column("Fair share", share).build()
+        }
+    }
+
     /// Describes a peak before the change and, if there is one, after it.
     fn peak_line(&self, label: &str, by: Measure, [before, after]: [f64; 2]) -> String {
         let today = format!("{label}: {} a fair share of the {by}", factor(before));
@@ -132,6 +171,9 @@ impl Plan {
             "Placement: {}, which hashes {}",
             self.placement, self.input.hashed
         )];
+        if !self.has_loads() {
+            return details;
+        }
         details.extend(self.peaks());
         if self.records_stay || !self.has_change {
             return details;
@@ -174,20 +216,13 @@ impl Report for Plan {
             .column("From", |row| Cell::text(&row.from))
             .column("To", |row| Cell::text(&row.to))
             .loads(input, |row| row.load);
-        let (title, nodes) = if self.has_change {
-            ("Migration plan", node_table(&self.nodes, input))
+        let title = if self.has_change {
+            "Migration plan"
         } else {
-            let weight = |row: &NodeLoad| match self.records_stay {
-                true => Cell::Empty,
-                false => Cell::Number(row.weight_before),
-            };
-            let nodes = named_nodes(&self.nodes, input)
-                .column("Leader", |row| Cell::list(row.leader_before.as_slice()))
-                .column("Weight", weight)
-                .loads(input, |row| row.before);
-            ("Current balance", nodes.build())
+            "Current balance"
         };
-        let brokers = Table::of("brokers", "Load by leader", &self.brokers)
+        let leaders: &[_] = if self.has_loads() { &self.brokers } else { &[] };
+        let brokers = Table::of("brokers", "Load by leader", leaders)
             .column("Broker", |row| Cell::text(&row.name));
         let brokers = if self.has_change {
             before_and_after(brokers, input, |row| [row.before, row.after])
@@ -195,7 +230,7 @@ impl Report for Plan {
             brokers.loads(input, |row| row.before)
         };
         let mut tables = vec![
-            nodes,
+            self.nodes_table(),
             transfers.build(),
             slot_table(&self.slot_moves, input),
             hot_key_table(&self.hot_keys, input),
@@ -213,14 +248,18 @@ impl Report for Plan {
 }
 
 pub(crate) fn node_table(nodes: &[NodeLoad], input: &Input) -> Table {
-    let table = named_nodes(nodes, input)
+    let table = with_leaders(named_nodes(nodes, input));
+    before_and_after(table, input, |row| [row.before, row.after]).build()
+}
+
+fn with_leaders(table: Builder<'_, NodeLoad>) -> Builder<'_, NodeLoad> {
+    table
         .column("Leader before", |row| {
             Cell::list(row.leader_before.as_slice())
         })
         .column("Leader after", |row| {
             Cell::list(row.leader_after.as_slice())
-        });
-    before_and_after(table, input, |row| [row.before, row.after]).build()
+        })
 }
 
 fn named_nodes<'a>(nodes: &'a [NodeLoad], input: &Input) -> Builder<'a, NodeLoad> {
