@@ -44,15 +44,23 @@ pub(super) fn partitions(topology: &Topology) -> Vec<String> {
         TOO_FEW_REPLICAS,
     );
     sentences.extend(topology.partitions().find_map(excessive_minimum));
-    let lagging = having(|Partition { brokers, .. }| {
-        (1..brokers.replicas.len()).contains(&brokers.in_sync.len())
-    });
+    let lagging =
+        having(|Partition { brokers, .. }| (1..brokers.factor()).contains(&brokers.in_sync.len()));
     if let lagging @ 1.. = lagging.len() as u64 {
         sentences.push(format!(
             "{} of {} {} already under-replicated.",
             count(lagging),
             plural(topology.partitions().count() as u64, "partition"),
             verb(lagging, "is", "are")
+        ));
+    }
+    let moving = having(|partition| partition.brokers.is_reassigning());
+    if !moving.is_empty() {
+        sentences.push(format!(
+            "{} {} being reassigned, so new replicas count as copies once they are in sync, and \
+             old ones until they are removed.",
+            capitalized(&name(topology, &moving)),
+            verb(moving.len() as u64, "is", "are")
         ));
     }
     sentences.extend(sole_leader(topology).map(|id| format!("Broker {id} leads every partition.")));

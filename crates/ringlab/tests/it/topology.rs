@@ -1,5 +1,6 @@
 //! `Topology` on configuration files and command output.
 
+mod changing;
 mod formats;
 mod headlines;
 mod keys;

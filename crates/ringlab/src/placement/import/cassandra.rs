@@ -138,23 +138,26 @@ impl<'a> RingParser<'a> {
         };
         self.bare_heading = None;
         self.awaited.take_if(|awaited| awaited.text == token.text);
+        let consequence = match state.text {
+            "Normal" => None,
+            "Joining" => Some("is still joining and owns no keys yet, so it is left out"),
+            "Leaving" => {
+                Some("is leaving, and owns its keys until it has left; remove it to plan that")
+            }
+            "Moving" => Some("is moving, and owns the keys of its old token until it has moved"),
+            _ => Some("is not in the state Normal, but is counted as such"),
+        };
+        let health = match status.text {
+            _ if state.text == "Joining" => None,
+            "Down" => Some("has failed; it keeps its keys, but does not count as a live copy"),
+            "?" => Some("is not known to be up, but is counted as such"),
+            _ => None,
+        };
+        let warnings = consequence.into_iter().chain(health);
+        self.warnings
+            .extend(warnings.map(|warning| format!("{} {warning}", address.text)));
         if state.text == "Joining" {
-            self.warnings.insert(format!(
-                "{:?} is still joining, and is left out",
-                address.text
-            ));
             return Ok(());
-        }
-        if status.text == "Down" {
-            self.warnings.insert(format!(
-                "{} has failed; it keeps its keys, but does not count as a live copy",
-                address.text
-            ));
-        } else if (status.text, state.text) != ("Up", "Normal") {
-            self.warnings.insert(format!(
-                "{:?} is not Up and Normal, but is counted as such",
-                address.text
-            ));
         }
         let token = self.collector.token(token)?;
         let node = self.collector.node(address, datacenter, rack)?;

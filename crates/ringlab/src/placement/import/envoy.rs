@@ -25,6 +25,14 @@ const UNSUPPORTED: [&str; 3] = [
     "hash_balance_factor",
 ];
 
+/// The parts of a dump with the clusters and listeners that take no new connections.
+const NOT_IN_USE: [&str; 4] = [
+    "dynamic_warming_clusters",
+    "warming_state",
+    "draining_state",
+    "error_state",
+];
+
 pub(super) fn read(text: &str) -> Result<Vec<NamedConfig>, ImportError> {
     let root = Yaml::parse(text, "an Envoy configuration")?;
     let mut resources = Resources::default();
@@ -86,12 +94,14 @@ impl<'a> Resources<'a> {
                 .or_else(nested);
             self.panic_threshold = threshold.or(self.panic_threshold);
         } else if !self.routes.visit(value) {
-            // A warming cluster is not in use yet.
-            let warming = field("dynamic_warming_clusters");
-            for child in value
-                .children()
-                .filter(|&child| !warming.is_some_and(|warming| std::ptr::eq(warming, child)))
-            {
+            let unused = NOT_IN_USE.map(field);
+            let is_used = |child| {
+                !unused
+                    .iter()
+                    .flatten()
+                    .any(|&part| std::ptr::eq(part, child))
+            };
+            for child in value.children().filter(|&child| is_used(child)) {
                 self.collect(child);
             }
         }

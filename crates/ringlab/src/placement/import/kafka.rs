@@ -129,6 +129,8 @@ fn brokers(
         eligible: Vec::new(),
         min_in_sync: 1,
         configured_min_in_sync: 1,
+        adding: Vec::new(),
+        removing: Vec::new(),
     };
     if matches!(leader.text, "none" | "-1") {
         // A partition without a leader still lists its last in-sync replica, which is down.

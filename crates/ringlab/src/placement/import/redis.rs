@@ -2,6 +2,7 @@
 
 mod check;
 mod nodes;
+mod open_slots;
 mod shards;
 mod slots;
 mod values;
@@ -44,6 +45,8 @@ struct Entry<'a> {
     /// Whether the node that was asked cannot reach it, which the others have not confirmed.
     is_suspected: bool,
     no_failover: bool,
+    /// Whether `CLUSTER SHARDS` says that it has replicated nothing yet.
+    is_loading: bool,
     /// Valkey's `availability-zone`, or empty.
     zone: &'a str,
 }
@@ -59,6 +62,7 @@ impl<'a> Entry<'a> {
             has_failed: false,
             is_suspected: false,
             no_failover: false,
+            is_loading: false,
             zone: "",
         }
     }
@@ -79,6 +83,8 @@ impl<'a> Entry<'a> {
             "is flagged \"fail?\", but counts as up until the other masters agree"
         } else if self.no_failover {
             "is flagged \"nofailover\", so it keeps a copy but does not take over from its master"
+        } else if self.is_loading {
+            "is loading or has replicated nothing yet, but counts as a copy"
         } else {
             return None;
         };
@@ -126,21 +132,29 @@ pub(super) fn read(text: &str) -> Result<SlotMap, ImportError> {
         }
         map.unassigned = Some(error);
     }
-    if ["->-", "-<-", "slots are open"]
-        .iter()
-        .any(|mark| text.contains(mark))
-    {
-        map.warnings
-            .push("slots that are migrating count for their current owners".to_owned());
-    }
+    map.warnings.extend(open_slots::warning(text));
     Ok(map)
 }
 
 /// Groups the nodes into shards. Masters without slots come last.
 fn assemble(entries: &[Entry<'_>]) -> Result<SlotMap, ImportError> {
     let mut by_master: BTreeMap<_, Vec<_>> = BTreeMap::new();
+    let mut warnings = Vec::new();
+    let by_id: BTreeMap<_, _> = entries.iter().map(|entry| (entry.id, entry)).collect();
+    let live = entries.iter().filter(|entry| !entry.has_failed);
+    let live: BTreeSet<_> = live.map(|entry| &entry.name).collect();
     for entry in entries {
-        by_master.entry(entry.master).or_default().push(entry);
+        // A replaced node stays listed until it is forgotten, and its address may be reused.
+        let is_replaced = entry.master.is_none() || live.contains(&entry.name);
+        if entry.has_failed && entry.slots.is_empty() && is_replaced {
+            let warning = format!("ignored the failed node {}, which has no slots", entry.name);
+            warnings.push(entry.source.warning(&warning));
+            continue;
+        }
+        // Just after a failover, a replica may still name the old master, now itself a replica.
+        let successor = entry.master.and_then(|id| by_id.get(id)?.master);
+        let master = successor.or(entry.master);
+        by_master.entry(master).or_default().push(entry);
     }
     let mut masters = by_master.remove(&None).unwrap_or_default();
     masters.sort_by_key(|master| master.slots.is_empty());
@@ -150,11 +164,11 @@ fn assemble(entries: &[Entry<'_>]) -> Result<SlotMap, ImportError> {
             "the input contains no master with slots",
         ));
     }
-    let (mut names, mut shards, mut warnings) = (Names::default(), Vec::new(), Vec::new());
+    let (mut names, mut shards) = (Names::default(), Vec::new());
     for master in masters {
         let node = names.admit(master.node(), master.source);
-        // A replaced master stays listed until it is forgotten, and its address may be reused.
-        if master.slots.is_empty() && (master.has_failed || node.is_err()) {
+        // An empty master may have the address of a node that is still listed.
+        if master.slots.is_empty() && node.is_err() {
             continue;
         }
         let mut nodes = vec![node?];

@@ -22,6 +22,18 @@ pub struct Brokers {
     pub min_in_sync: usize,
     /// The topic's `min.insync.replicas`, which may exceed the number of replicas.
     pub configured_min_in_sync: usize,
+    /// The `replicas` that a running reassignment adds.
+    #[cfg_attr(
+        feature = "serde",
+        serde(default, skip_serializing_if = "Vec::is_empty")
+    )]
+    pub adding: Vec<String>,
+    /// The `replicas` that it removes once the new ones are in sync.
+    #[cfg_attr(
+        feature = "serde",
+        serde(default, skip_serializing_if = "Vec::is_empty")
+    )]
+    pub removing: Vec<String>,
 }
 
 impl Brokers {
@@ -29,6 +41,22 @@ impl Brokers {
     #[must_use]
     pub fn leader(&self) -> Option<&str> {
         self.in_sync.first().map(String::as_str)
+    }
+
+    /// Returns the replication factor, in which Kafka's tools do not count the replicas being added.
+    pub(crate) const fn factor(&self) -> usize {
+        self.replicas.len().saturating_sub(self.adding.len())
+    }
+
+    pub(crate) const fn is_reassigning(&self) -> bool {
+        !self.adding.is_empty() || !self.removing.is_empty()
+    }
+
+    /// Returns whether in-sync replicas were lost since `old`, other than by ending its reassignment.
+    pub(crate) fn is_thinner_than(&self, old: &Self) -> bool {
+        let is_removed = |id: &&String| old.removing.contains(id) && !self.replicas.contains(id);
+        self.in_sync.len() + old.in_sync.iter().filter(is_removed).count() < old.in_sync.len()
+            || self.leader().is_none() && old.leader().is_some()
     }
 
     pub(crate) const fn is_writable(&self) -> bool {

@@ -58,7 +58,7 @@ pub(super) fn adapt(plan: &mut Plan, sides: [&Topology; 2]) {
         }
         (partition.leader_before, partition.leader_after) = (old, new);
         if let [Some(old), Some(new)] = brokers
-            && new.in_sync.len() < old.in_sync.len()
+            && new.is_thinner_than(old)
         {
             if new.leader().is_none() {
                 plan.stranded += partition.after;

@@ -14,6 +14,11 @@ pub(super) fn read(text: &str, cluster: &mut Description) -> Result<(), ImportEr
         let topic = cluster.topic(name);
         if let Some(count) = field(line, "PartitionCount:") {
             topic.count = Some(count.number("a number of partitions")?);
+            if let Some(mark) = field(line, "MarkedForDeletion:").filter(|mark| mark.text == "true")
+            {
+                let warning = format!("topic {} is being deleted, but still counts", name.text);
+                topic.warnings.push(mark.warning(&warning));
+            }
             configure(topic, field(line, "Configs:").unwrap_or(line.with_text("")))?;
         } else {
             let (number, brokers) = partition(line)?;
@@ -47,7 +52,7 @@ fn configure(topic: &mut Topic, settings: Word<'_>) -> Result<(), ImportError> {
 fn field<'a>(line: Word<'a>, label: &str) -> Option<Word<'a>> {
     let (before, rest) = line.text.split_once(label)?;
     // After an empty list comes the next label, which a tab precedes unless the text was pasted.
-    let is_label = |word: &&str| word.ends_with(':') || *word == "Adding";
+    let is_label = |word: &&str| word.ends_with(':') || matches!(*word, "Adding" | "Removing");
     let value = rest
         .split_whitespace()
         .next()
@@ -77,5 +82,16 @@ fn partition(line: Word<'_>) -> Result<(usize, Brokers), ImportError> {
             .eligible
             .extend(ids(eligible)?.iter().map(u32::to_string));
     }
+    // The reassignment is fetched apart from the replicas, and may have ended in between.
+    let changing = |label| -> Result<Vec<_>, ImportError> {
+        let listed = field(line, label).map(ids).transpose()?.unwrap_or_default();
+        let replicas = brokers.replicas.iter();
+        let is_listed = |id: &&String| id.parse().is_ok_and(|id| listed.contains(&id));
+        Ok(replicas.filter(is_listed).cloned().collect())
+    };
+    (brokers.adding, brokers.removing) = (
+        changing("Adding Replicas:")?,
+        changing("Removing Replicas:")?,
+    );
     Ok((number, brokers))
 }

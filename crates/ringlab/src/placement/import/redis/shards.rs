@@ -108,7 +108,7 @@ impl<'a> Values<'a> {
             let (role, named) = node.finish()?;
             match role.text {
                 "master" if master.is_some() => {
-                    return Err(role.error("this shard has more than one master"));
+                    return Err(role.error("this shard has more than one master: ask again after the failover, or give CLUSTER NODES"));
                 }
                 "master" => master = Some(named),
                 "replica" | "slave" => replicas.push(named),
@@ -175,6 +175,7 @@ impl<'a> NodeFields<'a> {
             role,
             Entry {
                 has_failed: self.has_failed(),
+                is_loading: self.health.is_some_and(|health| health.text == "loading"),
                 zone: self.zone,
                 ..entry
             },

@@ -161,7 +161,7 @@ fn rejects_malformed_shards() {
     );
     assert_eq!(
         error_message(file("0\n1", "id\ncd\nport\n7002\nip\n::1\nrole\nmaster\n")),
-        "line 20, column 1: this shard has more than one master"
+        "line 20, column 1: this shard has more than one master: ask again after the failover, or give CLUSTER NODES"
     );
     assert_eq!(
         error_message(file(

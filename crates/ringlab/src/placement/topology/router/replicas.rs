@@ -33,7 +33,7 @@ pub(crate) fn by_broker(topic: &Topology) -> (Vec<Node>, Arc<dyn Router>) {
         topic: topic.router.clone(),
         in_sync: topic.nodes.iter().map(in_sync).collect(),
         factor: known()
-            .map(|brokers| brokers.replicas.len().max(brokers.in_sync.len()))
+            .flat_map(|brokers| [brokers.factor(), brokers.in_sync.len(), brokers.min_in_sync])
             .fold(1, usize::max),
     };
     let address = |id: &str| topic.kafka.addresses.get(&id.parse().ok()?).cloned();

@@ -52,7 +52,11 @@ pub(super) fn changes(plan: &Plan, [before, after]: [&Topology; 2]) -> Headline 
     headline.extend(Rank::Context, std::mem::take(&mut sentences));
     let restored = changes.named(|old, new| old.leader().is_none() && new.leader().is_some());
     sentences.extend(restored.map(|names| format!("The change brings {names} back online.")));
-    let copied = changes.named(|old, new| new.replicas.iter().any(|id| !old.replicas.contains(id)));
+    let copied = changes.named(|old, new| {
+        let is_filling = |id| old.adding.contains(id) && !old.in_sync.contains(id);
+        new.replicas.iter().any(|id| !old.replicas.contains(id))
+            || new.in_sync.iter().any(is_filling)
+    });
     sentences.extend(copied.map(|names| format!("Brokers have to copy {names} to new replicas.")));
     sentences.extend(idle_brokers(before, after));
     headline.extend(Rank::Finding, sentences);
@@ -92,9 +96,7 @@ impl<'a> Changes<'a> {
             )
         });
         let mut sentences: Vec<_> = offline.into_iter().chain(unwritable).collect();
-        let thinner = self
-            .having(|old, new| new.in_sync.len() < old.in_sync.len())
-            .len();
+        let thinner = self.having(|old, new| new.is_thinner_than(old)).len();
         if sentences.is_empty() && thinner > 0 {
             sentences.push(format!(
                 "The change leaves {} with fewer in-sync replicas, but takes none offline and stops \
