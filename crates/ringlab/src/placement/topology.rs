@@ -9,7 +9,9 @@ mod hashed;
 mod key_type;
 mod layout;
 mod node;
+mod overweight;
 mod parse;
+mod processes;
 mod profile;
 pub(super) mod router;
 #[cfg(feature = "serde")]
@@ -31,6 +33,7 @@ pub use self::layout::{Layout, LayoutKind, OwnedRange};
 pub(crate) use self::node::list;
 pub use self::node::{Node, Role, WeightRange};
 pub use self::parse::{Contents, ParseOptions, TopologyError};
+pub(crate) use self::processes::Process;
 pub use self::profile::Profile;
 pub(crate) use self::profile::software;
 pub(crate) use self::router::{Altered, Kafka};
@@ -204,7 +207,9 @@ impl Topology {
 
     /// Returns the warnings, and any surprises in the current state.
     pub(crate) fn notes(&self) -> Vec<String> {
-        [self.warnings.clone(), self.router.notes()].concat()
+        let mut notes = [self.warnings.clone(), self.router.notes()].concat();
+        notes.extend(self.about_shared_processes());
+        notes
     }
 
     /// Returns the system's terms and abilities.
@@ -528,15 +533,15 @@ impl Placement for Topology {
 
     fn add(&mut self, node: WeightedNode) -> Result<(), PlacementError> {
         self.router.check_automatic()?;
-        self.edit_members(vec![Edit::Add(Node::from(&node))])
+        self.edit_member(Edit::Add(Node::from(&node)))
     }
 
     fn remove(&mut self, name: &str) -> Result<(), PlacementError> {
-        self.edit_members(vec![Edit::Remove(self.changeable(name)?)])
+        self.edit_member(Edit::Remove(self.changeable(name)?))
     }
 
     fn reweight(&mut self, name: &str, weight: u32) -> Result<(), PlacementError> {
-        self.edit_members(vec![Edit::Reweight(self.changeable(name)?, weight.into())])
+        self.edit_member(Edit::Reweight(self.changeable(name)?, weight.into()))
     }
 
     fn boxed(&self) -> Box<dyn Placement> {

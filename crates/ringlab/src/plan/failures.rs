@@ -1,4 +1,4 @@
-//! Counts the keys that an outage of each node, pair, host and zone would affect.
+//! Counts the keys that an outage of each process, pair, host and zone would affect.
 
 mod domains;
 mod groups;
@@ -19,7 +19,7 @@ use super::analysis::{Context, Task};
 use super::majority::{Masters, Stoppage};
 use super::{Analysis, Input, Measure, Options, PlanError, Step};
 use crate::keyspace::Load;
-use crate::placement::topology::{Failover, Topology};
+use crate::placement::topology::{Failover, Process, Topology};
 
 /// Whether an outage stops the cluster, and its losses. Worse outages compare greater.
 type Severity = (bool, Losses);
@@ -28,6 +28,7 @@ type Severity = (bool, Losses);
 const HEIRS_MAX: usize = 10;
 
 /// Evaluates every node, pair of nodes, host and zone. Nodes that are down or have failed stay down.
+/// Nodes that share an address are one process, and count as one node.
 /// For Kafka, the nodes are the brokers, and the copies the in-sync replicas. If the topology covers
 /// several topics, their partitions are counted instead of keys.
 ///
@@ -54,10 +55,15 @@ fn outages(
         .collect();
     let topology = &topology.with_down(&down)?;
     let quorums = Quorums::new(topology, options)?;
-    let live: Vec<_> = (0..topology.nodes().len())
-        .filter(|&node| !topology.nodes()[node].is_down)
-        .collect();
+    let live = topology.processes(|node| !node.is_down);
+    let mut process_of = vec![None; topology.nodes().len()];
+    for (position, process) in live.iter().enumerate() {
+        for &node in &process.nodes {
+            process_of[node] = Some(position);
+        }
+    }
     let mut groups = quorums.groups(topology);
+    groups.iter_mut().for_each(|groups| groups.merge(&live));
     if let Some(topics) = topics.as_ref().filter(|topics| topics.are_several()) {
         topics.add_partitions(&mut groups[0], std::iter::repeat(ONE_PARTITION));
     }
@@ -71,6 +77,7 @@ fn outages(
         zones: domains::zones(topology, &live),
         total: 0,
         live,
+        process_of,
         worst_pairs: BinaryHeap::new(),
         report: Failures {
             copies: quorums.copies,
@@ -103,13 +110,15 @@ struct Outages {
     reroutes: bool,
     /// Indices into the sample.
     rows_by_owner: Vec<Vec<usize>>,
-    live: Vec<usize>,
+    live: Vec<Process>,
+    /// For each live node, an index into `live`.
+    process_of: Vec<Option<usize>>,
     /// The hosts and zones still to evaluate.
     hosts: Vec<Domain>,
     zones: Vec<Domain>,
     /// The number of keys, partitions or records that losses are shares of.
     total: u64,
-    /// The mildest is on top.
+    /// Indices into `live`. The mildest is on top.
     worst_pairs: BinaryHeap<(Reverse<Severity>, [usize; 2])>,
     report: Failures,
 }
@@ -137,23 +146,24 @@ impl Task<Failures> for Outages {
         if done == 0 {
             self.index(context);
         }
-        if let Some(&node) = self.live.get(done) {
-            self.report.nodes.push(self.outage(context, &[node])?);
+        if done < self.live.len() {
+            self.report.nodes.push(self.outage(context, &[done])?);
             self.rank_pairs(done, context.options.pairs);
         } else if let Some((_, pair)) = self.worst_pairs.pop() {
             self.report.pairs.push(self.outage(context, &pair)?);
-        } else if let Some((name, nodes)) = self.hosts.pop() {
-            let outage = match nodes[..] {
-                [only] => self.report.nodes[self.live.partition_point(|&node| node < only)].clone(),
-                _ => self.outage(context, &nodes)?,
+        } else if let Some((name, processes)) = self.hosts.pop() {
+            let outage = match processes[..] {
+                [only] => self.report.nodes[only].clone(),
+                _ => self.outage(context, &processes)?,
             };
             self.report.hosts.push(Outage { name, ..outage });
-        } else if let Some((name, nodes)) = self.zones.pop() {
+        } else if let Some((name, processes)) = self.zones.pop() {
+            let mut nodes = self.live[processes[0]].nodes.iter();
             self.report.zones.push(Outage {
-                is_datacenter: context.topology.nodes()[nodes[0]].datacenter.as_ref()
-                    == Some(&name),
+                is_datacenter: nodes
+                    .any(|&node| context.topology.nodes()[node].datacenter.as_ref() == Some(&name)),
                 name,
-                ..self.outage(context, &nodes)?
+                ..self.outage(context, &processes)?
             });
         } else {
             return self.finish(context).map(Step::Done);
@@ -227,15 +237,16 @@ impl Outages {
         }
     }
 
-    /// Evaluates the pairs of the live node at `position` with each later one.
+    /// Evaluates the pairs of the process at `position` with each later one.
     fn rank_pairs(&mut self, position: usize, limit: usize) {
-        let first = self.live[position];
+        let first = self.live[position].nodes[0];
         let losses: Vec<_> = self
             .groups
             .iter()
             .map(|groups| groups.pair_losses(first))
             .collect();
-        for &second in &self.live[position + 1..] {
+        for (other, process) in self.live.iter().enumerate().skip(position + 1) {
+            let second = process.nodes[0];
             let lost = worst(losses.iter().map(|losses| losses[second]));
             let severity = match self.masters.stoppage(&[first, second]) {
                 Some(_) => (true, [lost[0], i64::MAX, i64::MAX]),
@@ -243,17 +254,24 @@ impl Outages {
             };
             self.report.pairs_evaluated += 1;
             self.report.pairs_with_losses += u64::from(severity != Default::default());
-            self.worst_pairs.push((Reverse(severity), [first, second]));
+            self.worst_pairs
+                .push((Reverse(severity), [position, other]));
             if self.worst_pairs.len() > limit {
                 self.worst_pairs.pop();
             }
         }
     }
 
-    /// `down` is in ascending order.
-    fn outage(&self, context: &Context, down: &[usize]) -> Result<Outage, PlanError> {
-        let name = |node: usize| context.topology.nodes()[node].name.clone();
-        let nodes: Vec<_> = down.iter().copied().map(name).collect();
+    /// `processes` are indices into `live`.
+    fn outage(&self, context: &Context, processes: &[usize]) -> Result<Outage, PlanError> {
+        let processes = processes.iter().map(|&process| &self.live[process]);
+        let names: Vec<_> = processes.clone().map(|process| &*process.name).collect();
+        let mut down: Vec<_> = processes
+            .flat_map(|process| process.nodes.clone())
+            .collect();
+        down.sort_unstable();
+        let down = &down[..];
+        let name = |&node: &usize| context.topology.nodes()[node].name.clone();
         let stoppage = self.masters.stoppage(down);
         let stops_cluster = stoppage.is_some();
         let inherited = if stops_cluster {
@@ -270,8 +288,8 @@ impl Outages {
             worst(self.groups.iter().map(|groups| groups.losses(down)))
                 .map(|keys| keys as f64 / total);
         Ok(Outage {
-            name: nodes.join(" + "),
-            nodes,
+            name: names.join(" + "),
+            nodes: down.iter().map(name).collect(),
             no_read_quorum: if stops_cluster { 1.0 } else { no_read_quorum },
             no_write_quorum: if stops_cluster { 1.0 } else { no_write_quorum },
             no_copy,
@@ -286,14 +304,20 @@ impl Outages {
             heirs: heirs
                 .into_iter()
                 .take(HEIRS_MAX)
-                .map(|(node, load)| Heir {
-                    name: name(node),
-                    load,
+                .filter_map(|(node, load)| {
+                    let name = self.process(node)?.name.clone();
+                    Some(Heir { name, load })
                 })
                 .collect(),
         })
     }
 
+    /// Returns the process of a node, unless the node is already down.
+    fn process(&self, node: usize) -> Option<&Process> {
+        Some(&self.live[self.process_of[node]?])
+    }
+
+    /// Returns the load that each process takes over, by its first node.
     fn rerouted(
         &self,
         context: &Context,
@@ -306,8 +330,9 @@ impl Outages {
             if let Some(heir) = outage
                 .owner(&row.key)
                 .filter(|&heir| !outage.nodes()[heir].is_down)
+                .and_then(|heir| self.process(heir))
             {
-                *heirs.entry(heir).or_default() += row.load;
+                *heirs.entry(heir.nodes[0]).or_default() += row.load;
             }
         }
         Ok(heirs)

@@ -6,6 +6,7 @@ mod headlines;
 mod keys;
 mod limits;
 mod outages;
+mod processes;
 mod recorded;
 #[cfg(feature = "serde")]
 mod saved;

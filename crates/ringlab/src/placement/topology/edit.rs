@@ -4,12 +4,14 @@ use std::ops::RangeInclusive;
 use std::sync::Arc;
 
 use super::node::find;
+use super::overweight::name_heaviest;
 use super::{Node, Role, Topology, invalid, unused};
 use crate::placement::PlacementError;
 use crate::ring::NODES_MAX;
 
 /// One change. Nodes are named as for [`Topology::find`]. If a Kafka topic names its
-/// [brokers](Topology::brokers), it is those that are added, removed, disabled and enabled.
+/// [brokers](Topology::brokers), it is those that are added, removed, disabled and enabled. The
+/// address of a process that has several names removes, disables or enables all of them.
 #[derive(Clone, Debug, PartialEq)]
 #[non_exhaustive]
 pub enum Edit {
@@ -61,26 +63,39 @@ impl Topology {
     ///
     /// Fails if a node is unknown or already exists, or the system cannot make the change.
     pub fn apply(&mut self, edits: &[Edit]) -> Result<(), PlacementError> {
-        let mut edits = edits.to_vec();
+        let mut edits = self.expand_addresses(edits);
         if self.kafka.is_empty() {
-            return self.edit_members(edits);
+            return self.edit_members(edits, name_heaviest);
         }
         let mut changed = self.clone();
         let warnings = Arc::make_mut(&mut changed.kafka).apply(&mut changed.nodes, &mut edits)?;
         changed.warnings.extend(warnings);
-        changed.edit_members(edits)?;
+        changed.edit_members(edits, name_heaviest)?;
         *self = changed;
         Ok(())
     }
 
-    /// Applies edits that name the topology's own nodes.
-    pub(super) fn edit_members(&mut self, mut edits: Vec<Edit>) -> Result<(), PlacementError> {
+    /// Applies an edit with the errors that [`Placement`](crate::placement::Placement) documents.
+    pub(super) fn edit_member(&mut self, edit: Edit) -> Result<(), PlacementError> {
+        self.edit_members(vec![edit], |error, _| error)
+    }
+
+    /// Applies edits that name the topology's own nodes. `explain` gets an error of the router, and
+    /// the nodes that caused it.
+    fn edit_members(
+        &mut self,
+        mut edits: Vec<Edit>,
+        explain: fn(PlacementError, &[Node]) -> PlacementError,
+    ) -> Result<(), PlacementError> {
         let mut nodes = self.nodes.clone();
         self.replace_in_place(&mut nodes, &mut edits)?;
         for edit in &mut edits {
             self.edit_nodes(&mut nodes, edit)?;
         }
-        let mut changed = Self::build(nodes, |nodes| self.router.rebuilt(nodes, &edits))?;
+        let mut changed = Self::build(nodes, |nodes| {
+            let router = self.router.rebuilt(nodes, &edits);
+            router.map_err(|error| explain(error, nodes))
+        })?;
         changed.replicas = self.replicas;
         changed.pool = self.pool.take();
         changed.lacks_topic = self.lacks_topic;

@@ -76,6 +76,12 @@ pub struct Node {
         serde(default, skip_serializing_if = "Option::is_none")
     )]
     pub brokers: Option<Box<Brokers>>,
+    /// Whether the address is a DNS name of which the node gets a record of its own.
+    #[cfg_attr(
+        feature = "serde",
+        serde(default, skip_serializing_if = "std::ops::Not::not")
+    )]
+    pub(crate) is_discovered: bool,
 }
 
 /// When a [`Node`] serves keys.
@@ -137,6 +143,7 @@ impl Node {
             id: None,
             tokens: Vec::new(),
             brokers: None,
+            is_discovered: false,
         }
     }
 
@@ -179,27 +186,42 @@ impl Node {
 
     /// Returns the machine that the node runs on: its address without any port or instance.
     pub(crate) fn host(&self) -> &str {
+        if self.is_discovered {
+            &self.name
+        } else {
+            self.host_and_port().0
+        }
+    }
+
+    pub(super) fn host_and_port(&self) -> (&str, Option<u16>) {
         let endpoint = self.endpoint();
         let is_ipv6 = |text: &str| text.parse::<Ipv6Addr>().is_ok();
-        if let Some((host, _)) = endpoint
+        // An instance, a weight or a database may follow.
+        let port_of = |rest: &str| rest.split([':', '=', '/']).next()?.parse::<u16>().ok();
+        if let Some((host, rest)) = endpoint
             .strip_prefix('[')
             .and_then(|rest| rest.split_once(']'))
         {
-            return host;
+            return (host, rest.strip_prefix(':').and_then(port_of));
         }
         // Redis and HAProxy write an IPv6 address and its port without brackets.
         if let Some((host, port)) = endpoint.rsplit_once(':').filter(|(host, _)| is_ipv6(host)) {
-            let has_port = !is_ipv6(endpoint) || port.parse::<u16>().is_ok_and(|port| port > 1_023);
-            return if has_port { host } else { endpoint };
+            let port = port_of(port);
+            let has_port = !is_ipv6(endpoint) || port.is_some_and(|port| port > 1_023);
+            return if has_port {
+                (host, port)
+            } else {
+                (endpoint, None)
+            };
         }
         let parts = endpoint.split_once(':').filter(|_| !is_ipv6(endpoint));
-        let host = parts.and_then(|(host, rest)| {
-            let port: u16 = rest.split([':', '=']).next()?.parse().ok()?;
+        let parts = parts.and_then(|(host, rest)| {
+            let port = port_of(rest)?;
             // `shard:1` is a name.
             let is_address = self.address.is_some() || host.contains('.') || port >= 80;
-            (is_address && !host.is_empty()).then_some(host)
+            (is_address && !host.is_empty()).then_some((host, Some(port)))
         });
-        host.unwrap_or(endpoint)
+        parts.unwrap_or((endpoint, None))
     }
 
     /// Validates the node and converts it, rounding the weight up.

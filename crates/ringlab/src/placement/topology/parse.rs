@@ -5,6 +5,7 @@ use std::fmt::Display;
 use std::sync::Arc;
 
 use super::node::list;
+use super::overweight::name_heaviest;
 use super::router::{Kafka, SlotRouter, TokenRouter};
 use super::settings::Settings;
 use super::{KafkaCluster, KeyType, Node, Source, Topology, unused};
@@ -220,7 +221,10 @@ impl Topology {
             pool: Some(name),
             hashed: config.hashed,
             warnings: config.warnings,
-            ..Self::build(config.nodes, |nodes| config.settings.build(nodes))?
+            ..Self::build(config.nodes, |nodes| {
+                let router = config.settings.build(nodes);
+                router.map_err(|error| name_heaviest(error, nodes))
+            })?
         })
     }
 
@@ -312,11 +316,12 @@ impl Topology {
             .chosen()
             .or(list.placement)
             .unwrap_or(Algorithm::Ring.into());
+        let nodes = list.nodes.clone();
         let topology = match (
             placement.algorithm(),
             options.virtual_nodes.or(list.virtual_nodes),
         ) {
-            (Some(Algorithm::Ring), Some(count)) => Self::with_virtual_nodes(count, list.nodes)?,
+            (Some(Algorithm::Ring), Some(count)) => Self::with_virtual_nodes(count, nodes),
             _ if options.virtual_nodes.is_some() => {
                 return Err(inapplicable(
                     "virtual_nodes",
@@ -325,10 +330,11 @@ impl Topology {
             }
             _ if placement.family() == Family::Kafka => {
                 let kafka = options.producer(Some(placement))?;
-                Self::build(list.nodes, |nodes| kafka.build(nodes))?
+                Self::build(nodes, |nodes| kafka.build(nodes))
             }
-            _ => Self::with_placement(placement, list.nodes)?,
+            _ => Self::with_placement(placement, nodes),
         };
+        let topology = topology.map_err(|error| name_heaviest(error, &list.nodes))?;
         if options.key_type.is_some() && placement.family() != Family::Kafka {
             return Err(inapplicable("key_type", "a node list has no key types"));
         }

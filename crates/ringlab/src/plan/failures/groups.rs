@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use hashbrown::HashTable;
 
 use crate::keyspace::Load;
-use crate::placement::topology::{Node, Topology};
+use crate::placement::topology::{Node, Process, Topology};
 use crate::plan::Measure;
 
 /// The keys with no copy, no write quorum and no read quorum. Worse outages compare greater.
@@ -18,6 +18,8 @@ pub(super) struct Groups {
     needed: [usize; 3],
     /// Whether each node's copies count.
     is_counted: Vec<bool>,
+    /// For each node, the one that stands for its process. Empty if no process has several.
+    stand_ins: Vec<usize>,
     groups: Vec<Group>,
     /// Indices into `groups`.
     by_owners: HashTable<usize>,
@@ -29,6 +31,7 @@ pub(super) struct Groups {
 }
 
 struct Group {
+    /// A process appears once for each of its copies, in adjacent places.
     owners: Box<[usize]>,
     needed: [usize; 3],
     load: Load,
@@ -49,12 +52,24 @@ impl Groups {
                 .iter()
                 .map(|node| !node.is_down && counts(node))
                 .collect(),
+            stand_ins: Vec::new(),
             groups: Vec::new(),
             by_owners: HashTable::new(),
             by_node: vec![Vec::new(); nodes],
             base: Losses::default(),
             added_by: vec![Losses::default(); nodes],
             buffer: Vec::new(),
+        }
+    }
+
+    /// Lets the first node of each process stand for the others. Call it before the first key.
+    pub(super) fn merge(&mut self, processes: &[Process]) {
+        for Process { nodes, .. } in processes.iter().filter(|process| process.nodes.len() > 1) {
+            self.stand_ins
+                .extend(self.stand_ins.len()..self.by_node.len());
+            for &node in nodes {
+                self.stand_ins[node] = nodes[0];
+            }
         }
     }
 
@@ -71,6 +86,17 @@ impl Groups {
         let found = topology.owners(key, &mut owners);
         owners.truncate(found);
         owners.retain(|&node| self.is_counted[node]);
+        if !self.stand_ins.is_empty() {
+            for index in 0..owners.len() {
+                owners[index] = self.stand_ins[owners[index]];
+                if let Some(earlier) = owners[..index]
+                    .iter()
+                    .position(|&node| node == owners[index])
+                {
+                    owners[earlier..=index].rotate_right(1);
+                }
+            }
+        }
         self.add_owned(&owners, self.needed, load);
         self.buffer = owners;
     }
@@ -97,9 +123,10 @@ impl Groups {
     /// Prepares for queries. Call it once, after the last key.
     pub(super) fn index(&mut self) {
         for (index, group) in self.groups.iter().enumerate() {
-            let [none, one] = [0, 1].map(|down| group.lost(self.by, down));
+            let none = group.lost(self.by, 0);
             self.base = plus(self.base, none);
-            for &node in &group.owners {
+            for (node, copies) in group.holders() {
+                let one = group.lost(self.by, copies);
                 self.by_node[node].push(index);
                 self.added_by[node] = plus(self.added_by[node], minus(one, none));
             }
@@ -136,9 +163,14 @@ impl Groups {
             .map(|&added| plus(alone, added))
             .collect();
         for group in self.of(first) {
-            let [none, one, two] = [0, 1, 2].map(|down| group.lost(self.by, down));
-            for &second in &group.owners {
-                losses[second] = plus(losses[second], minus(minus(two, one), minus(one, none)));
+            let own = group.owners.iter().filter(|&&node| node == first).count();
+            for (second, copies) in group.holders() {
+                let [neither, one, other, both] =
+                    [0, own, copies, own + copies].map(|down| group.lost(self.by, down));
+                losses[second] = plus(
+                    losses[second],
+                    minus(minus(both, one), minus(other, neither)),
+                );
             }
         }
         losses
@@ -165,6 +197,12 @@ impl Groups {
 }
 
 impl Group {
+    /// Iterates over the distinct owners, each with its number of copies.
+    fn holders(&self) -> impl Iterator<Item = (usize, usize)> {
+        let runs = self.owners.chunk_by(|a, b| a == b);
+        runs.map(|run| (run[0], run.len()))
+    }
+
     fn lost(&self, by: Measure, down: usize) -> Losses {
         self.needed.map(|needed| {
             if self.owners.len() < needed.saturating_add(down) {

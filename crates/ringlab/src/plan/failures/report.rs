@@ -37,7 +37,7 @@ pub struct Failures {
     /// The Kafka topics, if there are several. Shares and loads are then of partitions, not of keys.
     #[cfg_attr(feature = "serde", serde(default))]
     pub topics: Vec<String>,
-    /// Every other node.
+    /// Every other node. Those that share an address are one process, and have one entry.
     pub nodes: Vec<Outage>,
     /// The worst pairs.
     pub pairs: Vec<Outage>,
@@ -58,7 +58,7 @@ pub struct Failures {
 #[cfg_attr(feature = "serde", serde(rename_all = "camelCase"))]
 #[non_exhaustive]
 pub struct Outage {
-    /// The host or zone, or the nodes' names.
+    /// The host or zone, or the nodes' names. A process with several has its address before them.
     pub name: String,
     /// The nodes.
     pub nodes: Vec<String>,

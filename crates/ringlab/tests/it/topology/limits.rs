@@ -1,6 +1,7 @@
 //! The planner on inputs beyond its limits, and on no keys at all.
 
-use ringlab::plan::{self, Change, Options, Step};
+use ringlab::placement::registry;
+use ringlab::plan::{self, Change, Options, Report, Step};
 
 use super::*;
 
@@ -69,4 +70,81 @@ fn the_hash_space_suits_every_kind_of_key() {
         let share = plan.nodes[0].before.keys as f64 / plan.input.total.keys as f64;
         assert!((share - 0.75).abs() < 0.005, "{}", plan.summary);
     }
+}
+
+#[test]
+fn a_change_to_another_kind_of_key_is_estimated_or_unknown() {
+    let backend = |balance| {
+        parse(&format!(
+            "backend a\n balance {balance}\n server a h:1\n server b h:2\n"
+        ))
+    };
+    let change = Change::To(backend("source").unwrap().into());
+    let analysis =
+        || plan::plan(&backend("hdr(key)").unwrap(), &change, &Options::default()).unwrap();
+    let estimate = analysis().with_hash_space().finish().unwrap();
+    let after = estimate.nodes.iter().map(|node| node.after.keys);
+    assert_eq!(after.sum::<u64>(), estimate.input.total.keys);
+
+    let text = headlines::run(analysis()).document().text(10);
+    assert!(
+        text.starts_with("What the change moves is unknown"),
+        "{text}"
+    );
+    assert!(!text.contains("Copies to make") && !text.contains("Keys after"));
+}
+
+#[test]
+fn a_plan_for_an_empty_input_has_fair_shares_and_no_counts() {
+    for text in ["a\nb\nc\n".to_owned(), fixture("redis-slots.txt")] {
+        let topology = parse(&text).unwrap();
+        let change = Change::Edits(vec![Edit::Add(topology.new_node("d:81").unwrap())]);
+        let analysis = plan::plan(&topology, &change, &Options::default()).unwrap();
+        let text = analysis.finish().unwrap().document().text(10);
+        assert!(text.contains("Fair share after") && text.contains("25.0%"));
+        assert!(!text.contains("Copies to make") && !text.contains("Peak load"));
+    }
+}
+
+#[test]
+fn too_many_points_name_the_heaviest_node() {
+    let check = |error: String| {
+        let culprit = "b:81 has the highest weight, 20000000;";
+        assert!(
+            error.contains("holds at most") && error.contains(culprit),
+            "{error}"
+        );
+    };
+    for text in [
+        "upstream p { hash $x consistent; server a:81; server b:81 weight=20000000; }",
+        "upstream p { hash $x; server a:81; server b:81 weight=20000000; }",
+        "p:\n distribution: modula\n servers:\n - a:81:1\n - b:81:20000000\n",
+    ] {
+        check(parse(text).unwrap_err().to_string());
+        let mut light = parse(&text.replace("20000000", "1")).unwrap();
+        let edit = Edit::Reweight("b:81".into(), 2e7);
+        check(light.apply(&[edit]).unwrap_err().to_string());
+    }
+    assert!(
+        parse("a\nb 500\n")
+            .unwrap_err()
+            .to_string()
+            .contains("b=500")
+    );
+    let mut refusals = 0;
+    for placement in registry::all() {
+        let mut options = ParseOptions::default();
+        options.placement = Some(placement);
+        options.virtual_nodes = (placement.name() == "ring").then_some(4_096);
+        for weight in ["50", "20000000"] {
+            let list = format!("b:81 {weight}\nc:81 {weight}\n");
+            let error = Topology::parse(list.as_bytes(), &options).err();
+            let error = error.map(|error| error.to_string());
+            if let Some(error) = error.filter(|error| error.contains("holds at most")) {
+                check(error.replace(", 50;", ", 20000000;"));
+                refusals += 1;
+            }
+        }
+    }
+    assert!(refusals >= 4, "{refusals}");
 }

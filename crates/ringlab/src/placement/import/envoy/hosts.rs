@@ -89,8 +89,7 @@ pub(super) fn read(
                 .to_owned(),
         );
     }
-    let is_unresolved =
-        |node: &Node| node.address.is_none() && node.name.parse::<SocketAddr>().is_err();
+    let is_unresolved = |node: &Node| node.endpoint().parse::<SocketAddr>().is_err();
     if uses_dns && nodes.iter().any(is_unresolved) {
         warnings.push("each host name is assumed to resolve to one address".to_owned());
     }
@@ -159,7 +158,8 @@ fn host(entry: Message<'_>, by_hostname: bool, uses_dns: bool) -> Result<Node, I
             .get()
             .into(),
     );
-    node.address = resolved.filter(|address| *address != node.name);
+    let address = resolved.unwrap_or_else(|| format!("{}:{port}", host.text));
+    node.address = Some(address).filter(|address| *address != node.name);
     if let Some(status) = entry.word("health_status")? {
         node.is_down = match status.text {
             "HEALTHY" | "UNKNOWN" => false,

@@ -20,7 +20,7 @@ const PLACEMENT_OPTIONS: [&str; 7] = [
 /// Other options without a hyphen that take no value.
 const FLAGS: [&str; 5] = ["check", "renegotiate", "ssl", "stick", "tfo"];
 /// Other options that take a value: those without a hyphen, and those whose value is free text.
-const VALUED: [&str; 39] = [
+const VALUED: [&str; 38] = [
     "addr",
     "agent-send",
     "alpn",
@@ -48,7 +48,6 @@ const VALUED: [&str; 39] = [
     "port",
     "proto",
     "redir",
-    "resolvers",
     "rise",
     "shard",
     "sigalgs",
@@ -69,6 +68,7 @@ pub(super) struct Options<'a> {
     id: Option<Word<'a>>,
     is_backup: bool,
     is_disabled: bool,
+    has_resolvers: bool,
     /// The server whose state this one follows.
     track: Option<Word<'a>>,
     agent_check: Option<Word<'a>>,
@@ -90,6 +90,10 @@ impl<'a> Options<'a> {
                 "backup" | "no-backup" => self.is_backup = option.text == "backup",
                 "disabled" | "enabled" => self.is_disabled = option.text == "disabled",
                 "track" => self.track = Some(value("a server")?),
+                "resolvers" => {
+                    value("a value")?;
+                    self.has_resolvers = true;
+                }
                 "agent-check" => self.agent_check = Some(option),
                 "no-agent-check" => self.agent_check = None,
                 "init-addr" => {
@@ -187,7 +191,11 @@ impl<'a> Servers<'a> {
         if is_numeric && address.text.parse::<std::net::Ipv4Addr>().is_err() {
             return Err(address.expected("a complete address"));
         }
+        let host = address.text.split(':').next().unwrap_or_default();
+        let is_host_name = host.contains(char::is_alphabetic);
         let node = Node {
+            // By default, HAProxy gives no two servers of a backend the same record.
+            is_discovered: is_host_name && options.has_resolvers,
             address: Some(address.text.to_owned()),
             weight: options.weight.unwrap_or(1).into(),
             role: if options.is_backup {
@@ -202,8 +210,7 @@ impl<'a> Servers<'a> {
         self.tracked
             .extend(options.track.map(|target| (self.nodes.len(), target.text)));
         self.agent_check = self.agent_check.or(options.agent_check);
-        let host = address.text.split(':').next().unwrap_or_default();
-        if host.contains(char::is_alphabetic) {
+        if is_host_name {
             self.optional_address = self.optional_address.or(options.optional_address);
         }
         self.nodes.push(self.names.admit(node, name)?);
