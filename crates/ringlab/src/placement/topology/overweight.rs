@@ -1,14 +1,18 @@
 //! Names the node whose weight makes a lookup table too large.
 
+use std::collections::BTreeSet;
+use std::sync::Mutex;
+
 use super::Node;
 use crate::placement::PlacementError;
 use crate::ring::RingError;
 
 /// How the errors about limits that weights can exceed name them.
 const WEIGHTED_LIMITS: [&str; 2] = ["points", "virtual nodes"];
+/// Bounds the memory that [`intern`] never frees.
+const INTERNED_MAX: usize = 1_024;
 
-/// Adds the heaviest of `nodes` to an error about a limit that their weights exceed. The result is
-/// a [`RingError`], because [`PlacementError::Full`] can hold only a fixed text.
+/// Adds the heaviest of `nodes` to an error about a limit that their weights exceed.
 pub(super) fn name_heaviest(error: PlacementError, nodes: &[Node]) -> PlacementError {
     // The first of equals is named.
     let weighted = nodes.iter().rev().filter(|node| node.weight > 1.0);
@@ -28,5 +32,20 @@ pub(super) fn name_heaviest(error: PlacementError, nodes: &[Node]) -> PlacementE
         return error;
     }
     let what = format!("{what} ({name} has the highest weight, {weight}; scale the weights down)");
-    RingError::Full { what, limit }.into()
+    match error {
+        PlacementError::Full { .. } => {
+            intern(what).map_or(error, |what| PlacementError::Full { what, limit })
+        }
+        _ => RingError::Full { what, limit }.into(),
+    }
+}
+
+/// Gives `text` the lifetime that the public field of [`PlacementError::Full`] requires.
+fn intern(text: String) -> Option<&'static str> {
+    static INTERNED: Mutex<BTreeSet<&str>> = Mutex::new(BTreeSet::new());
+    let mut interned = INTERNED.lock().ok()?;
+    if !interned.contains(text.as_str()) && interned.len() < INTERNED_MAX {
+        interned.insert(text.clone().leak());
+    }
+    interned.get(text.as_str()).copied()
 }

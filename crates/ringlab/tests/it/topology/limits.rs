@@ -1,5 +1,6 @@
 //! The planner on inputs beyond its limits, and on no keys at all.
 
+use ringlab::placement::PlacementError;
 use ringlab::placement::registry;
 use ringlab::plan::{self, Change, Options, Report, Step};
 
@@ -110,10 +111,7 @@ fn a_plan_for_an_empty_input_has_fair_shares_and_no_counts() {
 fn too_many_points_name_the_heaviest_node() {
     let check = |error: String| {
         let culprit = "b:81 has the highest weight, 20000000;";
-        assert!(
-            error.contains("holds at most") && error.contains(culprit),
-            "{error}"
-        );
+        assert!(error.contains(culprit), "{error}");
     };
     for text in [
         "upstream p { hash $x consistent; server a:81; server b:81 weight=20000000; }",
@@ -123,7 +121,9 @@ fn too_many_points_name_the_heaviest_node() {
         check(parse(text).unwrap_err().to_string());
         let mut light = parse(&text.replace("20000000", "1")).unwrap();
         let edit = Edit::Reweight("b:81".into(), 2e7);
-        check(light.apply(&[edit]).unwrap_err().to_string());
+        let error = light.apply(&[edit]).unwrap_err();
+        assert!(matches!(error, PlacementError::Full { .. }), "{error:?}");
+        check(error.to_string());
     }
     assert!(
         parse("a\nb 500\n")
