@@ -181,6 +181,9 @@ impl Serve {
         let tls = access.tls_cert.zip(access.tls_key);
         let mut config = Config::default();
         config.backend = self.gateway.options();
+        for flag in self.gateway.unused_flags() {
+            tracing::warn!("ignored {flag}, because there is no --backend");
+        }
         // The image sets RINGLAB_DATA, and clap would count that as a conflict too.
         let implicit = env::var_os("RINGLAB_DATA").map_or(config.data, PathBuf::from);
         if config.backend.is_some() && self.data != implicit {

@@ -62,6 +62,12 @@ pub(crate) struct Certificates {
 }
 
 impl Gateway {
+    /// Returns the certificate flags that are set although there is no backend.
+    pub(crate) fn unused_flags(&self) -> impl Iterator<Item = &'static str> {
+        let flags = self.certificates.flags().into_iter();
+        flags.filter_map(|(flag, is_set)| (is_set && self.backend.is_none()).then_some(flag))
+    }
+
     pub(crate) fn options(&self) -> Option<Options> {
         let mut options = self.certificates.options(self.backend.as_ref()?);
         options.w = self.backend_w;
