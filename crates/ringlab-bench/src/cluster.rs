@@ -13,6 +13,8 @@ const OPERATIONS: [&str; 4] = ["put", "get", "list", "add"];
 const VALUE: [u8; 100] = [b'v'; 100];
 /// Limits the rounds, because each takes about a minute.
 const ROUNDS_MAX: usize = 3;
+/// How many times as long the larger size may take.
+const TIME_RATIO_TARGET: f64 = 13.0;
 
 /// Prints the results and writes them to `cluster.json`.
 pub(crate) fn run(options: &Options) -> Result<(), String> {
@@ -23,7 +25,7 @@ pub(crate) fn run(options: &Options) -> Result<(), String> {
         rounds.push([measure(SIZES[0])?, measure(SIZES[1])?]);
     }
     let [small, large] = SIZES;
-    println!("\nkeys/s {small:>12} {large:>12}  time ratio");
+    println!("\nkeys/s {small:>12} {large:>12}  time ratio (target: at most {TIME_RATIO_TARGET})");
     let mut rows = Vec::new();
     for (index, name) in OPERATIONS.into_iter().enumerate() {
         let times = [0, 1].map(|size| Vec::from_iter(rounds.iter().map(|all| all[size][index])));
@@ -35,7 +37,7 @@ pub(crate) fn run(options: &Options) -> Result<(), String> {
         );
         rows.push(json!({"name": name, "keys_a_second": rates, "time_ratio": ratio}));
     }
-    let results = json!({"keys": SIZES, "operations": rows});
+    let results = json!({"keys": SIZES, "operations": rows, "time_ratio_target": TIME_RATIO_TARGET});
     crate::write_json(&options.json.join("cluster.json"), &results)
 }
 
