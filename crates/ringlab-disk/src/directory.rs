@@ -1,11 +1,16 @@
 //! A [`Disk`] backed by a file system directory.
 
+mod file_id;
+#[cfg(unix)]
+mod stranded;
 mod sync_thread;
 mod task_thread;
 #[cfg(unix)]
 mod tampering;
+#[cfg(unix)]
+mod write_back;
 
-use std::cell::{OnceCell, RefCell};
+use std::cell::{Cell, OnceCell, RefCell};
 use std::collections::BTreeMap;
 use std::fs::{self, File, OpenOptions, TryLockError};
 use std::io::{self, ErrorKind};
@@ -15,7 +20,10 @@ use std::sync::Arc;
 use ringlab::store::storage::Task;
 use ringlab::store::storage::disk::{Disk, DiskError, Operation};
 
-use self::sync_thread::SyncThread;
+use self::file_id::FileId;
+#[cfg(unix)]
+pub use self::stranded::StrandedFiles;
+use self::sync_thread::{SyncJob, SyncThread};
 #[cfg(unix)]
 pub use self::tampering::Tampering;
 use self::task_thread::TaskThread;
@@ -25,13 +33,19 @@ const LOCK_FILE: &str = ".lock";
 /// The reason given when the lock is taken.
 const LOCKED: &str =
     "the directory is in use by another process; stop it, or use another directory";
+/// How much of the end of each open file is kept in memory, to notice that it was overwritten.
+const TAIL_BYTES: usize = 1024;
 
 /// A [`Disk`] that stores its files in one directory, which it locks until it is dropped.
 ///
 /// On Unix, the directories and files that it creates are private to their owner, and it reports
 /// the free space of its file system.
 ///
-/// Running out of file descriptors is reported as [`DiskError::Full`], so a node retries.
+/// On Unix, a sync succeeds only if the file's path leads to what was synced. A file that another
+/// program has deleted or replaced is written back first. If the directory itself is
+/// [displaced](Self::check_in_place), syncs fail, and so does all that would touch its successor.
+///
+/// By default, running out of file descriptors is reported as [`DiskError::Full`], so a node retries.
 ///
 /// Only Unix can sync a directory. Elsewhere a power failure may undo a create, rename or delete,
 /// and with it acknowledged writes.
@@ -42,6 +56,12 @@ pub struct Directory {
     files: RefCell<BTreeMap<String, OpenFile>>,
     /// The directory itself, kept open so that syncing it needs no free descriptor.
     handle: Option<File>,
+    /// The identity of `handle`.
+    id: Option<FileId>,
+    retries_without_descriptors: Cell<bool>,
+    /// The files that a sync has written back since the last [`Self::restore_files`].
+    #[cfg(unix)]
+    restored: RefCell<std::collections::BTreeSet<String>>,
     sync_thread: OnceCell<SyncThread>,
     /// The name of the file that the thread is syncing.
     syncing: Option<String>,
@@ -51,22 +71,43 @@ pub struct Directory {
     lock: RefCell<Option<File>>,
 }
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 struct OpenFile {
     file: Arc<File>,
+    id: FileId,
     /// The size of the file's data, without preallocated zeros.
     length: u64,
     /// The offset up to which the file has been filled with zeros.
     preallocated: u64,
+    /// The last bytes before `length`, or none if they could not be read.
+    tail: Vec<u8>,
 }
 
 impl OpenFile {
-    fn new(file: File, length: u64) -> Self {
-        Self {
+    fn new(file: File) -> io::Result<Self> {
+        let metadata = file.metadata()?;
+        let length = metadata.len();
+        let mut tail = vec![0; length.min(TAIL_BYTES as u64) as usize];
+        if read_at(&file, length - tail.len() as u64, &mut tail).is_err() {
+            tail.clear();
+        }
+        Ok(Self {
             file: Arc::new(file),
+            id: metadata.into(),
             length,
             preallocated: 0,
-        }
+            tail,
+        })
+    }
+
+    fn append(&mut self, bytes: &[u8]) -> io::Result<()> {
+        self.write(self.length, bytes)?;
+        self.length += bytes.len() as u64;
+        let kept = &bytes[bytes.len().saturating_sub(TAIL_BYTES)..];
+        let excess = (self.tail.len() + kept.len()).saturating_sub(TAIL_BYTES);
+        self.tail.drain(..excess);
+        self.tail.extend_from_slice(kept);
+        Ok(())
     }
 
     /// Writes `bytes` at `offset`, which must be at least `length`. If the disk is full, truncates the
@@ -123,10 +164,24 @@ impl Directory {
         })?;
         let mut directory = Self::unlocked(path.clone());
         directory.handle = open_directory(&path).map_err(lock_error)?;
+        let id = directory.handle.as_ref().map(FileId::of).transpose();
+        directory.id = id.map_err(lock_error)?;
         directory.lock.replace(Some(lock));
         // A killed process may have left a rename unsynced, and recovery deletes files based on it.
         directory.sync_names(LOCK_FILE, Ok(()))?;
         Ok(directory)
+    }
+
+    /// Releases the lock, and opens the directory that is now at the same path. That may have the same
+    /// lock file, if it was copied with hard links.
+    ///
+    /// # Errors
+    ///
+    /// The same as for [`Directory::open`]. Nothing has changed then, except that the lock is released.
+    pub fn reopen(&mut self) -> Result<(), DiskError> {
+        self.lock.take();
+        *self = Self::open(&self.path)?;
+        Ok(())
     }
 
     fn unlocked(path: PathBuf) -> Self {
@@ -134,6 +189,10 @@ impl Directory {
             path,
             files: RefCell::default(),
             handle: None,
+            id: None,
+            retries_without_descriptors: Cell::new(true),
+            #[cfg(unix)]
+            restored: RefCell::default(),
             sync_thread: OnceCell::new(),
             syncing: None,
             task_thread: OnceCell::new(),
@@ -145,6 +204,32 @@ impl Directory {
     #[must_use]
     pub fn is_locked_error(error: &DiskError) -> bool {
         matches!(error, DiskError::Failed { reason, .. } if reason == LOCKED)
+    }
+
+    /// Chooses whether running out of file descriptors is [`DiskError::Full`], which a running node
+    /// retries, or a [`DiskError::Failed`] that names the cause, which suits a start.
+    pub fn retry_without_descriptors(&self, retries: bool) {
+        self.retries_without_descriptors.set(retries);
+    }
+
+    /// Checks that the path still leads to the directory that was opened.
+    ///
+    /// # Errors
+    ///
+    /// Fails, with the remedy, if the directory was moved, deleted, replaced or mounted over.
+    pub fn check_in_place(&self) -> io::Result<()> {
+        if self.id.is_none_or(|id| id.is_at(&self.path)) {
+            return Ok(());
+        }
+        if let Err(error) = self.path.metadata()
+            && error.kind() != ErrorKind::NotFound
+        {
+            return Err(io::Error::other(error));
+        }
+        Err(io::Error::other(format!(
+            "{} was moved, deleted or replaced while in use; put it or a copy of it there",
+            self.path.display()
+        )))
     }
 
     /// Starts a thread for [`Disk::start_sync`], which otherwise waits for the disk. The thread calls
@@ -171,6 +256,7 @@ impl Directory {
         if self.task_thread.get().is_none() {
             let mut directory = Self::unlocked(self.path.clone());
             directory.handle = self.handle.as_ref().map(File::try_clone).transpose()?;
+            directory.id = self.id;
             let thread = TaskThread::spawn(directory)?;
             self.task_thread.get_or_init(|| thread);
         }
@@ -186,19 +272,45 @@ impl Directory {
     ) -> Result<T, DiskError> {
         let mut files = self.files.borrow_mut();
         if !files.contains_key(name) {
-            let opened = OpenOptions::new()
-                .read(true)
-                .write(true)
-                .open(self.path.join(name));
-            let opened = opened.and_then(|file| {
-                let length = file.metadata()?.len();
-                Ok(OpenFile::new(file, length))
-            });
-            let opened = opened.map_err(|error| to_disk_error(operation, name, &error))?;
+            let opened = self.locate(name).and_then(|path| open_existing(&path));
+            let opened = opened.map_err(|error| self.open_error(operation, name, &error))?;
             files.insert(name.to_owned(), opened);
         }
         let open = files.get_mut(name).expect("the handle was inserted above");
         action(open).map_err(|error| to_disk_error(operation, name, &error))
+    }
+
+    /// Returns the path of a file, unless that would be in another directory.
+    fn locate(&self, name: &str) -> io::Result<PathBuf> {
+        self.check_in_place().map(|()| self.path.join(name))
+    }
+
+    /// Converts the error of an operation that needs a file descriptor.
+    fn open_error(&self, operation: Operation, name: &str, error: &io::Error) -> DiskError {
+        if is_out_of_descriptors(error) && !self.retries_without_descriptors.get() {
+            return indeterminate(operation, name, error);
+        }
+        to_disk_error(operation, name, error)
+    }
+
+    fn sync_job(&self, name: &str) -> Result<SyncJob, DiskError> {
+        self.with_file(name, Operation::Sync, |open| {
+            Ok(SyncJob {
+                file: open.file.clone(),
+                id: open.id,
+                path: self.path.join(name),
+            })
+        })
+    }
+
+    /// Takes the result of a [`SyncJob`], and writes the file back if its path leads elsewhere.
+    fn complete_sync(&self, name: &str, synced: io::Result<bool>) -> Result<(), DiskError> {
+        let completed = match synced {
+            #[cfg(unix)]
+            Ok(false) => self.restore_synced_file(name),
+            synced => synced.map(drop),
+        };
+        completed.map_err(|error| indeterminate(Operation::Sync, name, &error))
     }
 
     /// Makes a create, rename or delete durable. If the change succeeded but the sync fails, it is
@@ -214,19 +326,15 @@ impl Disk for Directory {
     fn create(&mut self, name: &str) -> Result<(), DiskError> {
         let mut options = private_file();
         options.create_new(true).read(true);
-        let created = options.open(self.path.join(name));
-        let file = created.map_err(|error| to_disk_error(Operation::Name, name, &error))?;
-        let open = OpenFile::new(file, 0);
+        let created = self.locate(name).and_then(|path| options.open(path));
+        let open = created.and_then(OpenFile::new);
+        let open = open.map_err(|error| self.open_error(Operation::Name, name, &error))?;
         self.files.get_mut().insert(name.to_owned(), open);
         self.sync_names(name, Ok(()))
     }
 
     fn append(&mut self, name: &str, bytes: &[u8]) -> Result<(), DiskError> {
-        self.with_file(name, Operation::Append, |open| {
-            open.write(open.length, bytes)?;
-            open.length += bytes.len() as u64;
-            Ok(())
-        })
+        self.with_file(name, Operation::Append, |open| open.append(bytes))
     }
 
     fn preallocate(&mut self, name: &str, end: u64) -> Result<(), DiskError> {
@@ -240,15 +348,14 @@ impl Disk for Directory {
     }
 
     fn sync(&mut self, name: &str) -> Result<(), DiskError> {
-        let synced = self.with_file(name, Operation::Sync, |open| Ok(open.file.sync_data()))?;
-        synced.map_err(|error| indeterminate(Operation::Sync, name, &error))
+        self.complete_sync(name, self.sync_job(name)?.run())
     }
 
     fn start_sync(&mut self, name: &str) -> Result<(), DiskError> {
         let Some(thread) = self.sync_thread.get() else {
             return self.sync(name);
         };
-        thread.start(self.with_file(name, Operation::Sync, |open| Ok(open.file.clone()))?);
+        thread.start(self.sync_job(name)?);
         self.syncing = Some(name.to_owned());
         Ok(())
     }
@@ -257,8 +364,7 @@ impl Disk for Directory {
         let (Some(thread), Some(name)) = (self.sync_thread.get(), self.syncing.take()) else {
             return Ok(());
         };
-        let synced = thread.finish();
-        synced.map_err(|error| indeterminate(Operation::Sync, &name, &error))
+        self.complete_sync(&name, thread.finish())
     }
 
     fn start_task(&mut self, task: Box<Task>) -> Result<(), Box<Task>> {
@@ -304,12 +410,17 @@ impl Disk for Directory {
         if let Some(open) = self.files.borrow().get(name) {
             return Ok(open.length);
         }
-        let length = fs::metadata(self.path.join(name)).map(|metadata| metadata.len());
+        let length = self
+            .locate(name)
+            .and_then(fs::metadata)
+            .map(|metadata| metadata.len());
         length.map_err(|error| to_disk_error(Operation::Read, name, &error))
     }
 
     fn rename(&mut self, from: &str, to: &str) -> Result<(), DiskError> {
-        let renamed = fs::rename(self.path.join(from), self.path.join(to));
+        let renamed = self
+            .locate(from)
+            .and_then(|from| fs::rename(from, self.path.join(to)));
         let files = self.files.get_mut();
         if renamed.is_ok() {
             files.remove(to);
@@ -322,12 +433,13 @@ impl Disk for Directory {
 
     fn delete(&mut self, name: &str) -> Result<(), DiskError> {
         self.files.get_mut().remove(name);
-        let deleted = fs::remove_file(self.path.join(name));
+        let deleted = self.locate(name).and_then(fs::remove_file);
         self.sync_names(name, deleted)
     }
 
     fn list(&self) -> Result<Vec<String>, DiskError> {
         let list = || -> io::Result<Vec<String>> {
+            self.check_in_place()?;
             let entries = fs::read_dir(&self.path)?;
             let name = |entry: io::Result<fs::DirEntry>| Ok(entry?.file_name());
             let names = entries.map(name).collect::<io::Result<Vec<_>>>()?;
@@ -335,7 +447,8 @@ impl Disk for Directory {
             let names = names.into_iter().filter_map(|name| name.into_string().ok());
             Ok(names.filter(|name| name != LOCK_FILE).collect())
         };
-        let mut names = list().map_err(|error| to_disk_error(Operation::Name, "", &error))?;
+        let mut names =
+            list().map_err(|error| self.open_error(Operation::Name, "the directory", &error))?;
         names.sort();
         Ok(names)
     }
@@ -355,6 +468,10 @@ fn private_file() -> OpenOptions {
     #[cfg(unix)]
     std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
     options
+}
+
+fn open_existing(path: &Path) -> io::Result<OpenFile> {
+    OpenFile::new(OpenOptions::new().read(true).write(true).open(path)?)
 }
 
 /// Durably creates `path` and any missing ancestors, private to their owner.

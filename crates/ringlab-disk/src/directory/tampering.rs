@@ -1,22 +1,17 @@
-//! Finds the open files that another program has deleted or truncated. A deleted file lives on
-//! until it is closed, so it can be written back.
+//! Finds the open files that another program has deleted, replaced, truncated or overwritten. A file
+//! that has lost its name lives on until it is closed, so it can be written back.
 
-use std::fs::{self, File};
-use std::io::{self, ErrorKind};
-use std::os::unix::fs::MetadataExt;
-use std::path::Path;
-use std::sync::Arc;
+use std::io;
 use std::thread;
 use std::time::Duration;
 
-use super::{Directory, LOCK_FILE, OpenFile, private_file, read_at, write_at};
+use super::file_id::FileId;
+use super::write_back::{holds_records, is_log};
+use super::{Directory, LOCK_FILE, OpenFile, private_file, read_at};
 
-const LOG_SUFFIXES: [&str; 3] = [".wal", ".log", ".journal"];
-/// The other files that a node cannot do without. An operator may delete the rest.
-const ESSENTIAL_SUFFIXES: [&str; 4] = [".table", "manifest", "node", "identity"];
-const TEMPORARY_FILE: &str = "restored.new";
-const COPY_BYTES: u64 = 1 << 20;
-/// How long to wait before recreating a deleted lock file. An `rm -r` of the directory may be running,
+/// The files without records that a node cannot do without. An operator may delete the rest.
+const METADATA_FILES: [&str; 3] = ["manifest", "node", "identity"];
+/// How long to wait before recreating a deleted file. An `rm -r` of the directory may be running,
 /// and would fail with "Directory not empty" if files reappeared.
 const RECURSIVE_DELETE_TIME: Duration = Duration::from_millis(100);
 
@@ -24,33 +19,36 @@ const RECURSIVE_DELETE_TIME: Duration = Duration::from_millis(100);
 #[derive(Debug)]
 #[non_exhaustive]
 pub enum Tampering {
-    /// It was deleted, and is now back.
+    /// It was deleted, replaced or overwritten, and is now back.
     Restored,
-    /// It was deleted, and cannot be written back for this reason.
+    /// It was deleted, replaced or overwritten, and cannot be written back for this reason.
     Deleted(io::Error),
-    /// It is a log, and has lost bytes.
+    /// It is a log, or other metadata that the node has in memory, and has lost bytes.
     Truncated,
 }
 
+pub(super) fn is_essential(name: &str) -> bool {
+    holds_records(name) || METADATA_FILES.contains(&name)
+}
+
 impl Directory {
-    /// Durably writes back the open files that were deleted, and returns them and the truncated logs,
-    /// by name. Does nothing if the whole directory was deleted, moved or replaced. O(open files).
+    /// Durably writes back the open files that were deleted or replaced, and returns them and the
+    /// truncated logs, by name. Does nothing if the whole directory was deleted, moved or replaced.
+    /// O(open files).
     pub fn restore_files(&self) -> Vec<(String, Tampering)> {
-        if !self.keep_locked() {
+        if self.keep_locked().is_err() {
             return Vec::new();
         }
-        let mut found = Vec::new();
-        for (name, open) in self.files.borrow_mut().iter_mut() {
-            let has_suffix = |suffix: &&str| name.ends_with(suffix);
-            let is_log = LOG_SUFFIXES.iter().any(has_suffix);
-            if !is_log && !ESSENTIAL_SUFFIXES.iter().any(has_suffix) {
-                continue;
-            }
-            let is_missing = |error: io::Error| error.kind() == ErrorKind::NotFound;
-            if is_log && is_truncated(open) {
+        let restored = self.restored.take().into_iter();
+        let mut found: Vec<_> = restored.map(|name| (name, Tampering::Restored)).collect();
+        let mut files = self.files.borrow_mut();
+        for (name, open) in files.iter_mut().filter(|(name, _)| is_essential(name)) {
+            let has_changed = !name.ends_with(".table") && has_lost_bytes(name, open);
+            if has_changed && (is_log(name) || !open.is_in_memory()) {
                 found.push((name.clone(), Tampering::Truncated));
-            } else if self.path.join(name).metadata().is_err_and(is_missing) {
-                let result = self.write_back(name, open);
+            } else if has_changed || !open.id.is_at(&self.path.join(name)) {
+                // A sync of the old file may be running, but the copy already has all that it covers.
+                let result = self.write_back(name, open).map(|written| *open = written);
                 let tampering = result.map_or_else(Tampering::Deleted, |()| Tampering::Restored);
                 found.push((name.clone(), tampering));
             }
@@ -58,62 +56,59 @@ impl Directory {
         found
     }
 
-    /// Returns whether the path still leads to the directory that was locked. Locks it again if only
-    /// the lock file is gone, which a cleanup job takes for the oldest file of all.
-    fn keep_locked(&self) -> bool {
-        let path = self.path.join(LOCK_FILE);
-        if is_at(self.lock.borrow().as_ref(), &path) {
-            return true;
+    /// Writes back a file that was not at its path when it was synced.
+    pub(super) fn restore_synced_file(&self, name: &str) -> io::Result<()> {
+        let path = self.locate(name)?;
+        let mut files = self.files.borrow_mut();
+        let Some(open) = files.get_mut(name).filter(|open| !open.id.is_at(&path)) else {
+            return Ok(());
+        };
+        if !path.exists() {
+            thread::sleep(RECURSIVE_DELETE_TIME);
         }
-        let is_unlocked = || is_at(self.handle.as_ref(), &self.path) && !path.exists();
-        if !is_unlocked() {
-            return false;
-        }
-        thread::sleep(RECURSIVE_DELETE_TIME);
-        if is_unlocked()
-            && let Ok(lock) = private_file().create_new(true).open(&path)
-            && lock.try_lock().is_ok()
-        {
-            self.lock.replace(Some(lock));
-            return true;
-        }
-        false
+        self.keep_locked()?;
+        *open = self.write_back(name, open).map_err(|error| {
+            io::Error::other(format!(
+                "it was deleted or replaced, and cannot be written back: {error}"
+            ))
+        })?;
+        self.restored.borrow_mut().insert(name.to_owned());
+        Ok(())
     }
 
-    fn write_back(&self, name: &str, open: &mut OpenFile) -> io::Result<()> {
-        let temporary = self.path.join(TEMPORARY_FILE);
-        let mut options = private_file();
-        let file = options.create(true).truncate(true).read(true);
-        let file = file.open(&temporary)?;
-        copy(&open.file, &file, open.length)
-            .and_then(|()| fs::rename(&temporary, self.path.join(name)))
-            .inspect_err(|_| drop(fs::remove_file(&temporary)))?;
-        // A sync of the old file may be running, but the copy already has all that it covers.
-        (open.file, open.preallocated) = (Arc::new(file), 0);
-        self.handle.iter().try_for_each(File::sync_all)
+    /// Fails unless the path leads to the directory that was locked. Locks it again if only the lock
+    /// file was replaced or is gone, which a cleanup job takes for the oldest file of all.
+    fn keep_locked(&self) -> io::Result<()> {
+        let path = self.locate(LOCK_FILE)?;
+        let Some(held) = self.lock.borrow().as_ref().map(FileId::of) else {
+            // This is the task thread's copy, and the node's own holds the lock.
+            return Ok(());
+        };
+        if held?.is_at(&path) {
+            return Ok(());
+        }
+        if !path.exists() {
+            thread::sleep(RECURSIVE_DELETE_TIME);
+            self.check_in_place()?;
+        }
+        let lock = private_file().create(true).truncate(false).open(&path)?;
+        lock.try_lock()?;
+        self.lock.replace(Some(lock));
+        Ok(())
     }
 }
 
-/// Returns whether `path` leads to the open `file`.
-fn is_at(file: Option<&File>, path: &Path) -> bool {
-    let held = file.and_then(|file| file.metadata().ok());
-    held.zip(path.metadata().ok())
-        .is_some_and(|(held, found)| (held.dev(), held.ino()) == (found.dev(), found.ino()))
-}
-
-/// An append after a truncation restores the length, but leaves zeros where a checksum began the log.
-fn is_truncated(open: &OpenFile) -> bool {
-    let mut start = [0; 8];
-    let is_short = |file: fs::Metadata| file.len() < open.length;
-    open.file.metadata().is_ok_and(is_short)
-        || (open.length >= 8 && read_at(&open.file, 0, &mut start).is_ok() && start == [0; 8])
-}
-
-fn copy(from: &File, to: &File, length: u64) -> io::Result<()> {
-    for offset in (0..length).step_by(COPY_BYTES as usize) {
-        let mut bytes = vec![0; COPY_BYTES.min(length - offset) as usize];
-        read_at(from, offset, &mut bytes)?;
-        write_at(to, offset, &bytes)?;
-    }
-    to.sync_all()
+/// An append after a truncation restores the length, but leaves zeros where a checksum began a log.
+fn has_lost_bytes(name: &str, open: &OpenFile) -> bool {
+    let read = |offset, length| {
+        let mut bytes = vec![0; length];
+        read_at(&open.file, offset, &mut bytes).ok().map(|()| bytes)
+    };
+    let has_other_length = |length| length < open.length || (length > open.length && !is_log(name));
+    let tail = read(open.length - open.tail.len() as u64, open.tail.len());
+    open.file
+        .metadata()
+        .is_ok_and(|file| has_other_length(file.len()))
+        || tail.is_some_and(|tail| tail != open.tail)
+        || (is_log(name) && open.length >= 8 && read(0, 8).is_some_and(|start| start == [0; 8]))
 }

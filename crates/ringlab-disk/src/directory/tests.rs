@@ -169,3 +169,84 @@ fn reports_the_end_of_each_background_sync() {
     drop(disk);
     assert_eq!(notices.iter().count(), 0);
 }
+
+/// Opens a directory whose log has the synced bytes `left`.
+#[cfg(unix)]
+fn with_log(path: &Path, syncs_in_background: bool) -> Directory {
+    let mut disk = Directory::open(path).unwrap();
+    if syncs_in_background {
+        disk.sync_in_background(|| ()).unwrap();
+    }
+    disk.create("1.wal").unwrap();
+    append_and_sync(&mut disk, b"left").unwrap();
+    disk
+}
+
+#[cfg(unix)]
+fn append_and_sync(disk: &mut Directory, bytes: &[u8]) -> Result<(), DiskError> {
+    disk.append("1.wal", bytes)?;
+    disk.start_sync("1.wal")?;
+    disk.finish_sync()
+}
+
+#[cfg(unix)]
+#[test]
+fn a_sync_writes_back_a_log_that_was_deleted_or_replaced() {
+    let replacements = [
+        None,
+        Some("left"),
+        Some("le\0\0\0\0\0\0\0\0"),
+        Some("other"),
+    ];
+    for syncs_in_background in [false, true] {
+        for replacement in replacements {
+            let folder = TempDir::new().unwrap();
+            let mut disk = with_log(folder.path(), syncs_in_background);
+            let log = folder.path().join("1.wal");
+            fs::remove_file(&log).unwrap();
+            if let Some(text) = replacement {
+                fs::write(&log, text).unwrap();
+            }
+            append_and_sync(&mut disk, b"-pad").unwrap();
+            assert_eq!(fs::read(&log).unwrap(), b"left-pad");
+            let aside = fs::read_to_string(folder.path().join("1.wal.aside")).ok();
+            assert_eq!(
+                aside.as_deref(),
+                replacement.filter(|&text| text == "other")
+            );
+            let found = disk.restore_files();
+            assert!(matches!(found[..], [(_, Tampering::Restored)]), "{found:?}");
+        }
+    }
+}
+
+#[cfg(unix)]
+#[test]
+fn a_swapped_directory_fails_syncs_and_leaves_its_successor_alone() {
+    for syncs_in_background in [false, true] {
+        let folder = TempDir::new().unwrap();
+        let path = folder.path().join("node");
+        let mut disk = with_log(&path, syncs_in_background);
+        assert!(disk.stranded_files().is_none());
+        fs::remove_dir_all(&path).unwrap();
+        fs::create_dir(&path).unwrap();
+        fs::write(path.join("1.wal"), "le").unwrap();
+
+        let error = append_and_sync(&mut disk, b"-pad").unwrap_err();
+        assert!(error.to_string().contains("node was moved"), "{error}");
+        assert!(disk.create("2.wal").is_err() && disk.rename("1.wal", "2.wal").is_err());
+        assert!(disk.restore_files().is_empty());
+        let (stranded, copy) = (
+            disk.stranded_files().unwrap(),
+            Directory::open(&path).unwrap(),
+        );
+        assert!(disk.delete("1.wal").is_err());
+        assert_eq!(copy.list().unwrap(), ["1.wal"]);
+
+        stranded.set_aside_in(&copy).unwrap();
+        assert_eq!(fs::read(path.join("1.wal")).unwrap(), b"le");
+        assert_eq!(fs::read(path.join("1.wal.aside")).unwrap(), b"left-pad");
+        stranded.write_to(&copy).unwrap();
+        assert_eq!(fs::read(path.join("1.wal")).unwrap(), b"left-pad");
+    }
+}
