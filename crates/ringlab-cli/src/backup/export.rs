@@ -8,6 +8,7 @@ use std::path::{self, Path, PathBuf};
 use anyhow::{Result, ensure};
 use clap::Args;
 use indicatif::ProgressBar;
+use ringlab_client::Health;
 use ringlab_client::http::{Client, Method, Response, encode};
 use ringlab_server::offline::{self, ExportError};
 use serde_json::json;
@@ -37,7 +38,6 @@ pub(crate) struct Export {
 
 impl ClientCommand for Export {
     fn run(self, client: &Client, output: Output) -> Result<()> {
-        let has_prefix = self.prefix.is_some();
         let response = client
             .request(Method::GET, "/v1/admin/export")
             .query("prefix", self.prefix.map(encode))
@@ -45,11 +45,14 @@ impl ClientCommand for Export {
             .send()?;
         deliver(&self.file.unwrap_or("-".into()), output, |to, bar| {
             let keys = copy(response, to, bar)?;
+            // Gateways and earlier releases lack this route.
+            let health = client.request(Method::GET, "/v1/admin/health").fetch();
+            let is_complete = !health.is_ok_and(|health: Health| health.possibly_lost > 0.0);
             Ok(Exported {
                 document: json!({ "keys": keys }),
                 headline: format!("exported {}", key_count(keys)),
                 warnings: Vec::new(),
-                supersedes: keys > 0 || has_prefix,
+                supersedes: is_complete && keys > 0,
             })
         })
     }

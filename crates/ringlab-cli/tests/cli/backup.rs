@@ -143,3 +143,18 @@ fn a_killed_export_leaves_no_file() {
     export.wait().unwrap();
     assert_eq!(files(&server.path("")).len(), 0);
 }
+
+#[test]
+fn an_export_that_finds_nothing_sets_the_previous_backup_aside() {
+    let server = Server::start(&["--nodes=1"]);
+    server.ok(&["put", "users/ada", "36"]);
+    server.ok(&["export", "backup", "--prefix=users/"]);
+    let previous = std::fs::read(server.path("backup")).unwrap();
+    server.fails(&["export", "backup", "--prefix=user/"], 0, "backup.aside");
+    server.ok(&["export", "backup", "--prefix=user/"]);
+    assert_eq!(
+        std::fs::read(server.path("backup.aside")).unwrap(),
+        previous
+    );
+    assert!(!server.path("backup.aside.2").exists());
+}
