@@ -3,6 +3,7 @@
 
 mod serve;
 mod init;
+mod restored;
 mod keys;
 mod status;
 mod node;
@@ -77,6 +78,8 @@ enum Command {
     Export(Remote<backup::Export>),
     /// Restore a backup, replacing keys that already exist
     Import(Remote<backup::Import>),
+    /// Mark a stopped node's directory as restored from a snapshot, before it starts
+    Restored(restored::Restored),
     #[command(flatten)]
     Planning(planning::Command),
     /// Print a shell completion script
@@ -135,6 +138,7 @@ fn main() -> ExitCode {
         }) if command.is_offline() => output.finish(command.run_offline(output)),
         Command::Export(command) => command.run(),
         Command::Import(command) => command.run(),
+        Command::Restored(command) => command.output.finish(command.run()),
         Command::Planning(command) => command.run(),
         Command::Completions(command) => Output::default().finish(command.run()),
         Command::Man(command) => Output::default().finish(command.run()),

@@ -7,8 +7,11 @@
 mod startup;
 mod data_dir;
 mod node_dir;
+mod stamp;
+mod checksum;
 pub(crate) mod permit;
 mod supervisor;
+mod rescue;
 mod view;
 mod keys;
 mod grouped_writes;
@@ -51,6 +54,7 @@ pub(crate) use self::ordering::WriteOrder;
 use self::peers::Peers;
 pub(crate) use self::plan::Edit;
 pub(crate) use self::settings::{explain_setting, parse_setting};
+pub(crate) use self::stamp::mark_restored;
 pub(crate) use self::startup::PeerPort;
 use self::view::View;
 use crate::api_error::{ApiResult, Code};
@@ -104,21 +108,7 @@ impl Cluster {
             Some(layout) => layout,
             None if has_peers && failure.is_none() => unknown_layout(),
             None => {
-                let cause = failure.as_deref().unwrap_or("their directories are empty");
-                let remedy = if has_peers {
-                    "move the node's directory away, and it refills from its peers"
-                } else {
-                    "restore them, or import a backup into a new directory; `ringlab export --data` \
-                     makes one from what is left"
-                };
-                let first_remedy = match failure {
-                    Some(_) => {
-                        "after an I/O or permission error, fix its cause, for example with `chown -R`, \
-                         and start again; only if the files are damaged, "
-                    }
-                    None => "",
-                };
-                let problem = format!("no node can start ({cause}); {first_remedy}{remedy}");
+                let problem = explain_failed_start(failure.as_deref(), has_peers);
                 return Err(Error::data(&config.data, problem));
             }
         };
@@ -169,6 +159,30 @@ impl Cluster {
 
     fn state_mut(&self) -> RwLockWriteGuard<'_, State> {
         self.state.write().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// Describes the `failure` of a process none of whose nodes has a layout, with the remedy.
+fn explain_failed_start(failure: Option<&str>, has_peers: bool) -> String {
+    let last_resort = if has_peers {
+        "move the node's directory away, and it refills from its peers"
+    } else {
+        "restore them, or import a backup into a new directory; `ringlab export --data DIR --salvage` \
+         makes one from what is left"
+    };
+    match failure {
+        None => format!("no node can start (their directories are empty); {last_resort}"),
+        // These are ENFILE and EMFILE. A node's failure is only text, because peers report it too.
+        Some(cause) if cause.contains("(os error 23)") || cause.contains("(os error 24)") => {
+            format!(
+                "no node can start ({cause}); raise the limit on file descriptors, with `ulimit -n` or \
+             systemd's LimitNOFILE, and start again"
+            )
+        }
+        Some(cause) => format!(
+            "no node can start ({cause}); after an I/O or permission error, fix its cause, for example \
+             with `chown -R`, and start again; only if the files are damaged, {last_resort}"
+        ),
     }
 }
 

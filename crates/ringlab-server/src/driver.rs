@@ -22,9 +22,9 @@ use ringlab::ring::NodeId;
 use ringlab::ring::hash::Token;
 use ringlab::store::api::Watch;
 use ringlab::store::model::pair::Key;
-use ringlab::store::{AdminCommand, Effect, Input, PeerMessage, Request, RequestId};
+use ringlab::store::{AdminCommand, Effect, Event, Input, PeerMessage, Request, RequestId};
 use ringlab::time;
-use ringlab_disk::directory::Directory;
+use ringlab_disk::directory::{Directory, StrandedFiles};
 
 use self::file_check::FileCheck;
 pub(crate) use self::handle::{AttachedNode, NodeHandle};
@@ -73,6 +73,7 @@ struct Driver {
     /// When the sync that runs in the background began. The next one waits for it.
     syncing_since: Option<Instant>,
     file_check: FileCheck,
+    after_verification: Option<Box<dyn FnOnce() + Send>>,
     is_stopping: bool,
 }
 
@@ -95,12 +96,13 @@ impl Driver {
             needs_sync: false,
             syncing_since: None,
             file_check: FileCheck::new(),
+            after_verification: None,
             is_stopping: false,
         }
     }
 
-    /// Runs until the node is stopped or its disk fails.
-    fn run(mut self, inbox: &Inbox) {
+    /// Runs until the node is stopped or its disk fails. Returns the files that a restart would miss.
+    fn run(mut self, inbox: &Inbox) -> Option<StrandedFiles> {
         let _span = tracing::error_span!("node", id = self.node.id().0).entered();
         self.read_wall_clock();
         self.handle(Input::Start);
@@ -113,10 +115,14 @@ impl Driver {
             }
             self.commit();
         }
+        self.node.storage().engine().disk().stranded_files()
     }
 
     fn check_files(&mut self) {
-        if self.file_check.run(&self.node) {
+        if let Err(error) = self.node.storage().engine().disk().check_in_place() {
+            let reason = error.to_string();
+            self.reporter.observe(Event::DiskFailed { reason });
+        } else if self.file_check.run(&self.node) {
             // This flushes the memtable and rewrites the journal, so that neither log is needed.
             let command = AdminCommand::Compact;
             self.handle(Input::Admin { id: None, command });
@@ -225,6 +231,13 @@ impl Driver {
         if !self.needs_sync {
             // An operator reads the report next, so it must show the effect.
             self.requests.reply_to_operators();
+            let is_verified = |_: &mut _| {
+                let is_durable = !self.reporter.has_failed() && !self.node.is_disk_full();
+                is_durable && !self.node.is_verifying()
+            };
+            if let Some(action) = self.after_verification.take_if(is_verified) {
+                action();
+            }
         }
         self.flush();
     }

@@ -1,5 +1,6 @@
 //! Writes a backup from the directories of stopped nodes, or from snapshots of them. It needs no
-//! secret, peers or network, reads every released format, and changes nothing.
+//! secret, peers or network, reads every released format, and changes nothing. A directory that is
+//! put back into service needs [`mark_restored`] instead.
 //!
 //! ```no_run
 //! use ringlab_server::offline::{Options, export};
@@ -22,11 +23,12 @@ use serde::Serialize;
 
 use self::files::ReadOnlyFiles;
 use crate::Error;
-use crate::cluster::{StoppedNode, bounds, part};
+use crate::cluster::{self, StoppedNode, bounds, part};
 use crate::http::backup::export::{header, record, trailer};
 
 /// How many of the keys that a backup cannot hold are named.
 const SKIPPED_KEYS_NAMED_MAX: u64 = 10;
+const NO_NODE: &str = "it holds no current node; name a data directory, or a node-ID directory";
 
 /// What to export.
 #[derive(Clone, Debug)]
@@ -84,6 +86,28 @@ impl Options {
             salvage: false,
         }
     }
+}
+
+/// Marks the nodes in a data directory, or one `node-ID` directory, as restored from an older copy, and
+/// returns their directories. At its next start, each resyncs from the other replicas before it serves.
+/// If they are all the nodes of their cluster, it continues from the copy instead.
+///
+/// # Errors
+///
+/// Fails if the directory holds no node or a running one, or cannot be written.
+pub fn mark_restored(directory: &Path) -> Result<Vec<PathBuf>, Error> {
+    let nodes = StoppedNode::find(directory)?.into_iter();
+    let current = nodes.filter(|node| !node.is_removed && node.path.is_dir());
+    let paths: Vec<_> = current.map(|node| node.path).collect();
+    if paths.is_empty() {
+        return Err(Error::data(directory, NO_NODE));
+    }
+    let lock = |path: &PathBuf| ReadOnlyFiles::open(path, "stop it first");
+    let _locks = paths.iter().map(lock).collect::<Result<Vec<_>, _>>()?;
+    paths
+        .iter()
+        .try_for_each(|path| cluster::mark_restored(path))?;
+    Ok(paths)
 }
 
 /// Merges the replicas and streams a backup to `out`. Calls `progress` with the number of keys so far.
@@ -159,21 +183,27 @@ fn find_nodes(options: &Options, warnings: &mut Vec<String>) -> Result<Vec<Stopp
             } else if let Some(other) = nodes.iter().find(|other| other.conflicts_with(&node)) {
                 return Err(mismatch(&node, other));
             } else {
+                warnings.extend(
+                    node.damaged_founding()
+                        .map(|path| format!("{} is corrupt; it holds no data", path.display())),
+                );
                 nodes.push(node);
             }
         }
     }
     if nodes.is_empty() {
         let path = options.directories.first();
-        let problem = "it holds no current node; name a data directory, or a node-ID directory";
-        return Err(Error::data(path.map_or(Path::new("."), |p| p), problem));
+        return Err(Error::data(path.map_or(Path::new("."), |p| p), NO_NODE));
     }
     Ok(nodes)
 }
 
 fn open(node: &StoppedNode) -> Result<Source<ReadOnlyFiles>, Error> {
     Ok(Source {
-        disk: ReadOnlyFiles::open(&node.path)?,
+        disk: ReadOnlyFiles::open(
+            &node.path,
+            "stop it, use a snapshot, or export without --data",
+        )?,
         node: node.id,
         is_stale: node.is_stale,
     })

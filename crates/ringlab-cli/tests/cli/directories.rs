@@ -101,11 +101,8 @@ fn a_copy_of_a_running_node_is_refilled_before_it_serves() {
     let expected = server.fill(0..90, "second");
     // The manifest is written after the stamps, so only a second renewal proves it up to date.
     let read = || {
-        fs::read_to_string(&stamp)
-            .unwrap()
-            .trim()
-            .parse::<u64>()
-            .unwrap()
+        let text = fs::read_to_string(&stamp).unwrap();
+        text.split(' ').next().unwrap().parse::<u64>().unwrap()
     };
     let before = read();
     wait_until("the stamp is renewed", || read() >= before + 2);

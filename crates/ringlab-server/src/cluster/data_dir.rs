@@ -12,7 +12,9 @@ mod founding;
 mod manifest;
 mod site;
 mod stopped;
+mod swap;
 
+use std::collections::BTreeMap;
 use std::fs::{self, DirBuilder, File};
 use std::io::{self, Write};
 use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
@@ -27,8 +29,10 @@ use ringlab_wire::Contact;
 use self::manifest::Manifest;
 use self::site::Site;
 pub(crate) use self::stopped::StoppedNode;
-use super::node_dir::{NodeDir, random};
+use self::swap::Run;
+use super::node_dir::{NodeDir, random, set_aside_files};
 use super::permit;
+use super::stamp::{self, Stamp};
 use crate::peer::{Founding, Network};
 use crate::{Config, Error, Peering};
 
@@ -44,7 +48,9 @@ pub(super) struct DataDir {
     has_lost_contacts: bool,
     /// The size of each node's block cache.
     pub(super) cache_bytes: u64,
-    _lock: Directory,
+    /// The latest start of each node.
+    runs: BTreeMap<NodeId, Run>,
+    lock: Directory,
 }
 
 impl DataDir {
@@ -79,14 +85,16 @@ impl DataDir {
         check_mode(config, &manifest).map_err(|problem| Error::data(path, problem))?;
         founding::finish(path).map_err(|error| Error::data(path, error))?;
         let node = |&id| NodeDir::new(path, manifest.cluster, NodeId(id));
+        let founding = manifest.stamps.keys().find_map(|id| node(id).founding());
         Ok(Self {
             path: path.clone(),
-            founding: manifest.stamps.keys().find_map(|id| node(id).founding()),
+            founding: founding.or(manifest.founding.map(Founding)),
             manifest,
             stamped: Instant::now(),
             has_lost_contacts,
             cache_bytes: config.cache_bytes,
-            _lock: lock,
+            runs: BTreeMap::new(),
+            lock,
         })
     }
 
@@ -101,9 +109,13 @@ impl DataDir {
         Ok(NodeId(1))
     }
 
-    /// Returns whether the path has come to hold another store, as when a volume is mounted late. The
-    /// directory must then be left alone, and opened again.
+    /// Returns whether the path has come to hold another store or another history of this one, as when
+    /// a volume is mounted late. The directory must then be opened again.
     pub(super) fn is_replaced(&self) -> bool {
+        self.holds_other_store() || self.holds_other_history()
+    }
+
+    fn holds_other_store(&self) -> bool {
         let found = Manifest::read(&self.path).ok().flatten();
         let is_foreign = |own| {
             let foundings = self.nodes().into_iter().map(|id| self.node(id).founding());
@@ -165,9 +177,9 @@ impl DataDir {
     /// Records what `network` has learned.
     pub(super) fn record_network(&mut self, network: &Network) -> Result<(), Error> {
         self.founding = network.founding();
-        for node in self.nodes().into_iter().map(|id| self.node(id)) {
-            if let Some(founding) = self.founding.filter(|_| node.founding().is_none())
-                && let Err(error) = node.set_founding(founding)
+        for id in self.nodes() {
+            if let Some(founding) = self.founding.filter(|_| self.is_in_place(id))
+                && let Err(error) = self.node(id).set_founding(founding)
             {
                 // The node reports what is wrong with its disk, and the peers have the number.
                 tracing::debug!(%error, "cannot record the founding");
@@ -178,6 +190,7 @@ impl DataDir {
             manifest.withheld = network.withheld();
             manifest.set_peers(network.contacts());
             manifest.other_founding = network.other_founding();
+            manifest.founding = network.founding().map(|founding| founding.0);
         })
     }
 
@@ -216,7 +229,7 @@ impl DataDir {
             (manifest.site, manifest.withheld) = (Some(site.clone()), withheld.clone());
             if !manifest.stamps.contains_key(&id.0) {
                 manifest.joining = true;
-                // An empty directory has stamp 0, so this makes it stale.
+                // An empty directory has no stamp, so this makes it stale.
                 manifest.stamps.insert(id.0, is_listed.into());
             }
             manifest.register(id);
@@ -254,12 +267,16 @@ impl DataDir {
         self.update(|manifest| manifest.register(id))
     }
 
-    /// Returns whether a node's directory was wiped, or replaced by a copy from before its stamp was
-    /// last renewed.
+    /// Returns whether a node's directory was wiped, marked as restored, or replaced by a copy from
+    /// before its stamp was last renewed.
     pub(super) fn is_stale(&self, id: NodeId) -> bool {
-        self.node(id)
-            .stamp()
-            .is_some_and(|found| found < self.stamp(id))
+        stamp::is_stale(self.node(id).path(), self.stamp(id)).unwrap_or(false)
+    }
+
+    /// Returns whether a node's stamp is no longer the one that was written.
+    pub(super) fn has_lost_stamp(&self, id: NodeId) -> bool {
+        let found = self.node(id).stamp();
+        found.is_none_or(|found| found.count < self.stamp(id))
     }
 
     /// Returns the time since stamps were last renewed.
@@ -272,14 +289,15 @@ impl DataDir {
     pub(super) fn renew_stamps(&mut self, nodes: &[NodeId]) {
         let warn = |error| tracing::warn!(%error, "cannot mark a node's directory as current");
         self.stamped = Instant::now();
-        if self.is_replaced() {
+        if self.check_not_replaced().is_err() {
             return;
         }
         let mut stamps = Vec::new();
         for &id in nodes {
-            let stamp = self.stamp(id).saturating_add(1);
-            match self.node(id).set_stamp(stamp) {
-                Ok(()) => stamps.push((id.0, stamp)),
+            let (node, count) = (self.node(id), self.stamp(id).saturating_add(1));
+            let run = self.runs.get(&id).map_or_else(random, |run| run.number);
+            match Stamp::write(node.path(), count, run) {
+                Ok(()) => stamps.push((id.0, count)),
                 Err(error) => warn(error),
             }
         }
@@ -287,10 +305,18 @@ impl DataDir {
             .unwrap_or_else(warn);
     }
 
+    /// Returns whether the whole cluster is here, and every node is an older copy.
+    pub(super) fn is_rolled_back(&self) -> bool {
+        let is_copy = |&id| self.is_stale(id) && stamp::is_whole_copy(self.node(id).path());
+        self.known_nodes() == self.nodes() && self.nodes().iter().all(is_copy)
+    }
+
     /// Treats the nodes' directories as current, whatever their age.
     pub(super) fn accept_rollback(&mut self) -> Result<(), Error> {
         self.renew_stamps(&self.nodes());
-        self.update(|manifest| manifest.layout = 0)
+        self.update(|manifest| manifest.layout = 0)?;
+        let unmark = |id| stamp::unmark_restored(self.node(id).path());
+        self.nodes().into_iter().try_for_each(unmark)
     }
 
     /// Moves the directory of a stopped former member aside.
@@ -316,28 +342,21 @@ impl DataDir {
         }
         self.update(|manifest| {
             manifest.stamps.remove(&id.0);
+            manifest.founding = None;
         })
     }
 
     /// Returns the directories of former nodes in which files had been set aside.
     pub(super) fn retired_with_set_aside_files(&self) -> Vec<PathBuf> {
-        let list = |path: &Path| fs::read_dir(path).into_iter().flatten().flatten();
-        let is_set_aside = |file: fs::DirEntry| {
-            let has_suffix = file
-                .path()
-                .extension()
-                .is_some_and(|suffix| suffix == "corrupt" || suffix == "aside");
-            has_suffix && file.metadata().is_ok_and(|file| file.len() > 0)
-        };
-        let retired = list(&self.path.join(REMOVED)).map(|node| node.path());
-        let mut found: Vec<_> = retired
-            .filter(|node| list(node).any(is_set_aside))
-            .collect();
+        let retired = fs::read_dir(self.path.join(REMOVED)).into_iter().flatten();
+        let mut found: Vec<_> = retired.flatten().map(|node| node.path()).collect();
+        found.retain(|node| !set_aside_files(node).is_empty());
         found.sort();
         found
     }
 
-    fn stamp(&self, id: NodeId) -> u64 {
+    /// Returns the count that was last written to a node's directory.
+    pub(super) fn stamp(&self, id: NodeId) -> u64 {
         self.manifest.stamps.get(&id.0).copied().unwrap_or(0)
     }
 
@@ -345,7 +364,9 @@ impl DataDir {
         if self.is_replaced() {
             return Err(Error::data(&self.path, "it now holds another store"));
         }
-        Ok(())
+        self.lock
+            .check_in_place()
+            .map_err(|error| Error::data(&self.path, error))
     }
 
     fn update(&mut self, edit: impl FnOnce(&mut Manifest)) -> Result<(), Error> {
@@ -405,6 +426,6 @@ pub(super) fn replace_file(directory: &Path, name: &str, text: &str) -> Result<(
         .map_err(|error| Error::data(&path, error))
 }
 
-fn sync_directory(path: &Path) -> io::Result<()> {
+pub(super) fn sync_directory(path: &Path) -> io::Result<()> {
     File::open(path)?.sync_all()
 }

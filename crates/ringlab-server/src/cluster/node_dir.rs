@@ -1,9 +1,8 @@
 //! Creates, checks and recovers one node's directory.
 
-use std::fs;
-use std::io::ErrorKind::{NotADirectory, NotFound};
 use std::path::{Path, PathBuf};
 use std::time::UNIX_EPOCH;
+use std::{fs, io};
 
 use ringlab::ring::NodeId;
 use ringlab::store::model::version::ClusterId;
@@ -13,16 +12,16 @@ use ringlab::store::storage::LsmSettings;
 use ringlab::store::{Config, Parameter};
 use ringlab_disk::directory::Directory;
 
+use super::checksum::{self, Stored};
 use super::data_dir::replace_file;
 use super::settings;
+use super::stamp::{self, Stamp};
 use crate::Error;
 use crate::driver::Node;
 use crate::peer::Founding;
 
-/// Holds a counter that the manifest repeats, which exposes an older copy of the directory.
-const STAMP_FILE: &str = "stamp";
 /// Holds the [`Founding`], in hexadecimal.
-const FOUNDING_FILE: &str = "founding";
+pub(super) const FOUNDING_FILE: &str = "founding";
 
 pub(super) struct NodeDir {
     path: PathBuf,
@@ -65,50 +64,101 @@ impl NodeDir {
                 Err(Error::directory(&self.path, error))
             }
             Err(_) | Ok(Err(StartError::Open(_) | StartError::InvalidIdentity)) => Ok(()),
-            Ok(checked) => checked.map_err(|error| Error::data(&self.path, error)),
+            // The file has no checksum, so one changed digit names another owner or format.
+            Ok(checked) => checked.map_err(|error| {
+                let problem = format!(
+                    "{error}; if you are sure that this node and release wrote the directory, its \
+                     file `identity` is corrupt, so remove that"
+                );
+                Error::data(&self.path, problem)
+            }),
         }
     }
 
+    /// `stamp` is the count that was last written to the directory.
     pub(super) fn recover(
         &self,
         peers: Vec<NodeId>,
-        is_stale: bool,
+        stamp: u64,
         cache_bytes: u64,
     ) -> Result<Node, Error> {
         let mut options = self.options();
         options.peers = peers;
-        options.stale = is_stale || self.has_lost_store();
-        Node::recover(&options, settings::DEFAULT, self.resources(cache_bytes)?)
-            .map_err(|error| Error::data(&self.path, error))
+        options.stale = self.needs_refill(stamp).map_err(|error| {
+            let problem = format!("{error}; fix that or, if the file is damaged, delete it");
+            Error::data(&self.path.join(stamp::FILE), problem)
+        })?;
+        let node = Node::recover(&options, settings::DEFAULT, self.resources(cache_bytes)?)
+            .map_err(|error| Error::data(&self.path, error))?;
+        let files = set_aside_files(&self.path);
+        if !files.is_empty() {
+            tracing::warn!(
+                path = ?self.path,
+                ?files,
+                "these files were set aside as corrupt, or as not listed in `manifest`"
+            );
+        }
+        node.storage()
+            .engine()
+            .disk()
+            .retry_without_descriptors(true);
+        Ok(node)
     }
 
-    pub(super) fn recorded_cluster(&self) -> Option<ClusterId> {
-        Identity::read(&Directory::open(&self.path).ok()?)
-            .ok()??
-            .cluster
+    pub(super) fn recorded_owner(&self) -> Option<(ClusterId, NodeId)> {
+        let identity = Identity::read(&Directory::open(&self.path).ok()?).ok()??;
+        Some((identity.cluster?, identity.node))
     }
 
-    pub(super) fn stamp(&self) -> Option<u64> {
-        read_stamp(&self.path)
+    pub(super) fn stamp(&self) -> Option<Stamp> {
+        Stamp::find(&self.path)
     }
 
     pub(super) fn founding(&self) -> Option<Founding> {
-        read_founding(&self.path)
+        read_founding(&self.path).ok()?.intact()
     }
 
+    /// Records `founding` with a checksum, unless that is done or the directory has another.
     pub(super) fn set_founding(&self, founding: Founding) -> Result<(), Error> {
-        replace_file(&self.path, FOUNDING_FILE, &format!("{:016x}\n", founding.0))
+        let path = self.path.join(FOUNDING_FILE);
+        let line = checksum::seal(&format!("{:016x}", founding.0));
+        let found = checksum::read_bytes(&path).ok().flatten();
+        if found.is_some_and(|found| found == line.as_bytes())
+            || self.founding().is_some_and(|found| found != founding)
+        {
+            return Ok(());
+        }
+        replace_file(&self.path, FOUNDING_FILE, &line)
     }
 
-    pub(super) fn set_stamp(&self, stamp: u64) -> Result<(), Error> {
-        replace_file(&self.path, STAMP_FILE, &format!("{stamp}\n"))
+    /// Logs the files that are damaged, and that will be written again.
+    pub(super) fn report_damage(&self) {
+        let files = [
+            (
+                stamp::FILE,
+                matches!(Stamp::read(&self.path), Ok(Stored::Damaged)),
+            ),
+            (FOUNDING_FILE, is_founding_damaged(&self.path)),
+        ];
+        for (name, _) in files.iter().filter(|(_, is_damaged)| *is_damaged) {
+            let path = self.path.join(name);
+            tracing::warn!(
+                ?path,
+                "a file is corrupt; it holds no data, and will be written again"
+            );
+        }
     }
 
-    /// Returns whether a node has run here, but the files that mark an existing store are gone. It
-    /// would otherwise start as a new store, and answer that no key exists.
-    fn has_lost_store(&self) -> bool {
-        let is_missing = |name| matches!(self.path.join(name).try_exists(), Ok(false));
-        self.stamp() > Some(0) && ["identity", "manifest"].into_iter().all(is_missing)
+    /// Creates the directory if necessary, and locks it.
+    pub(super) fn lock(&self) -> Result<Directory, Error> {
+        Directory::open(&self.path).map_err(|error| Error::directory(&self.path, error))
+    }
+
+    /// A node that has run here and lost its store would otherwise start as a new one, and answer that
+    /// no key exists.
+    fn needs_refill(&self, expected: u64) -> io::Result<bool> {
+        let has_run = Stamp::read(&self.path)? != Stored::Absent;
+        Ok(stamp::is_stale(&self.path, expected)? || (has_run && stamp::lacks_store(&self.path)))
     }
 
     fn options(&self) -> StartOptions {
@@ -119,9 +169,10 @@ impl NodeDir {
     }
 
     fn resources(&self, cache_bytes: u64) -> Result<NodeResources<Directory>, Error> {
+        let disk = self.lock()?;
+        disk.retry_without_descriptors(false);
         Ok(NodeResources {
-            disk: Directory::open(&self.path)
-                .map_err(|error| Error::directory(&self.path, error))?,
+            disk,
             store: LsmSettings {
                 cache_bytes,
                 ..LsmSettings::DEFAULT
@@ -131,16 +182,23 @@ impl NodeDir {
     }
 }
 
-/// Returns 0 if there is no stamp, and `None` if it cannot be read.
-pub(super) fn read_stamp(directory: &Path) -> Option<u64> {
-    match fs::read_to_string(directory.join(STAMP_FILE)) {
-        Err(error) if matches!(error.kind(), NotFound | NotADirectory) => Some(0),
-        text => text.ok()?.trim().parse().ok(),
-    }
+/// Returns the names of the files that may hold records, but are no part of the store.
+pub(super) fn set_aside_files(directory: &Path) -> Vec<String> {
+    let files = fs::read_dir(directory).into_iter().flatten().flatten();
+    let files = files.filter(|file| file.metadata().is_ok_and(|file| file.len() > 0));
+    let names = files.filter_map(|file| file.file_name().into_string().ok());
+    names
+        .filter(|name| name.ends_with(".corrupt") || name.ends_with(".aside"))
+        .collect()
 }
 
-pub(super) fn read_founding(directory: &Path) -> Option<Founding> {
-    Founding::parse(&fs::read_to_string(directory.join(FOUNDING_FILE)).ok()?)
+pub(super) fn read_founding(directory: &Path) -> io::Result<Stored<Founding>> {
+    let parse = |text: &str| Founding::parse(text).filter(|_| text.len() == 16);
+    checksum::read(&directory.join(FOUNDING_FILE), parse)
+}
+
+pub(super) fn is_founding_damaged(directory: &Path) -> bool {
+    matches!(read_founding(directory), Ok(Stored::Damaged))
 }
 
 pub(super) fn random() -> u64 {

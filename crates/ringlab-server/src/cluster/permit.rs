@@ -12,6 +12,7 @@ use std::path::{Path, PathBuf};
 use ringlab::store::model::version::ClusterId;
 use ringlab_disk::directory::Directory;
 
+use super::checksum;
 use super::data_dir::{check_unused, replace_file};
 use crate::{Config, Error, Peering};
 
@@ -44,12 +45,19 @@ pub(super) fn check_shared(
     cluster: ClusterId,
     address: Option<&str>,
 ) -> Result<(), String> {
-    let was_member = |options| has_record(options, cluster, address);
-    if has_permit(config) || !config.peering.as_ref().is_some_and(was_member) {
+    let Some(options) = config.peering.as_ref().filter(|_| !has_permit(config)) else {
         return check(config);
-    }
+    };
+    let cause = match has_record(options, cluster, address) {
+        Ok(false) => return check(config),
+        Ok(true) => "this process has been a member of the cluster".to_owned(),
+        Err(error) => format!(
+            "cannot use {} ({error}), so this process may have been a member of the cluster",
+            record_path(options).display()
+        ),
+    };
     Err(format!(
-        "this process has been a member of the cluster, but its data directory is empty and no \
+        "{cause}, but its data directory is empty and no \
          peer knows the members; if the data volumes are not mounted, mount them; to start again \
          without the data, run `ringlab init --data {}` for every process, and import a backup",
         config.data.display()
@@ -67,7 +75,6 @@ pub(super) fn close(config: &Config, cluster: ClusterId, address: Option<&str>) 
     let options = config.peering.iter().find(|peers| peers.expect.is_some());
     if let Some((options, address)) = options.zip(address)
         && !is_within(&options.secret, &config.data)
-        && !has_record(options, cluster, Some(address))
         && let Err(error) = add_record(options, cluster, address)
         && !config.require_init
     {
@@ -89,20 +96,62 @@ fn record_path(options: &Peering) -> PathBuf {
     options.secret.with_added_extension("members")
 }
 
-fn has_record(options: &Peering, cluster: ClusterId, address: Option<&str>) -> bool {
-    let (text, cluster) = (
-        fs::read_to_string(record_path(options)).unwrap_or_default(),
-        format!("{:016x}", cluster.0),
-    );
-    let mut records = text.lines().filter_map(|line| line.split_once(' '));
-    records.any(|record| record.0 == cluster && address.is_none_or(|own| own == record.1))
+/// Fails if no intact line says so, but a damaged one may have.
+fn has_record(options: &Peering, cluster: ClusterId, address: Option<&str>) -> io::Result<bool> {
+    let Some(bytes) = checksum::read_bytes(&record_path(options))? else {
+        return Ok(false);
+    };
+    let is_own = |(id, found)| id == cluster && address.is_none_or(|own| own == found);
+    if records(&bytes).flatten().any(is_own) {
+        Ok(true)
+    } else if is_damaged(&bytes) {
+        Err(io::Error::other("it is corrupt"))
+    } else {
+        Ok(false)
+    }
 }
 
-/// Appends in one write, because the processes of one machine may share the secret.
+/// Parses each line, or yields `None` for a damaged one.
+fn records(bytes: &[u8]) -> impl Iterator<Item = Option<(ClusterId, &str)>> {
+    bytes.split_inclusive(|&byte| byte == b'\n').map(|line| {
+        let (cluster, address) = checksum::unseal(line)?.split_once(' ')?;
+        address.rsplit_once(':')?.1.parse::<u16>().ok()?;
+        let id = u64::from_str_radix(cluster, 16).ok()?;
+        let is_plain = address
+            .chars()
+            .all(|char| char != '=' && !char.is_control());
+        (cluster.len() == 16 && is_plain).then_some((ClusterId(id), address))
+    })
+}
+
+fn is_damaged(bytes: &[u8]) -> bool {
+    bytes.is_empty() || records(bytes).any(|record| record.is_none())
+}
+
+/// Appends a line unless it is there. That takes one write, because the processes of one machine may
+/// share the secret.
 fn add_record(options: &Peering, cluster: ClusterId, address: &str) -> io::Result<()> {
     let path = std::path::absolute(record_path(options))?;
+    let mut line = checksum::seal(&format!("{:016x} {address}", cluster.0));
+    if let Some(bytes) = checksum::read_bytes(&path)?.filter(|bytes| !bytes.is_empty()) {
+        if is_damaged(&bytes) {
+            tracing::warn!(
+                ?path,
+                "a file is corrupt; delete it, and restart each process that uses the secret beside it"
+            );
+        }
+        if bytes
+            .split_inclusive(|&byte| byte == b'\n')
+            .any(|found| found == line.as_bytes())
+        {
+            return Ok(());
+        }
+        if !bytes.ends_with(b"\n") {
+            line.insert(0, '\n');
+        }
+    }
     let mut file = File::options().append(true).create(true).open(&path)?;
-    file.write_all(format!("{:016x} {address}\n", cluster.0).as_bytes())?;
+    file.write_all(line.as_bytes())?;
     file.sync_all()?;
     File::open(path.with_file_name(""))?.sync_all()
 }
@@ -110,4 +159,24 @@ fn add_record(options: &Peering, cluster: ClusterId, address: &str) -> io::Resul
 fn is_within(file: &Path, directory: &Path) -> bool {
     let paths = file.canonicalize().ok().zip(directory.canonicalize().ok());
     paths.is_some_and(|(file, directory)| file.starts_with(directory))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn no_change_of_one_byte_turns_a_record_into_another() {
+        let text = "00000000000004d2 db1:7100";
+        let record = Some((ClusterId(1234), "db1:7100"));
+        for line in [checksum::seal(text), format!("{text}\n")] {
+            assert_eq!(Vec::from_iter(records(line.as_bytes())), [record]);
+        }
+        let line = checksum::seal(text).into_bytes();
+        for (index, byte) in (0..line.len()).flat_map(|index| (0..=255).map(move |b| (index, b))) {
+            let mut changed = line.clone();
+            changed[index] = byte;
+            assert_eq!(is_damaged(&changed), changed != line, "{index} {byte}");
+        }
+    }
 }

@@ -273,7 +273,8 @@ fn open_files(config: &Config, options: &Peering) -> Result<(DataDir, Secret), E
     let data_dir = DataDir::open(config, Some(secret.cluster))?;
     let problem = if data_dir.cluster() != secret.cluster {
         format!(
-            "it holds cluster {:016x}, but {} is the secret of cluster {:016x}; check both paths",
+            "it holds cluster {:016x}, but {} is the secret of cluster {:016x}; check both paths, \
+             and copy the secret again if it is corrupt",
             data_dir.cluster().0,
             path.display(),
             secret.cluster.0

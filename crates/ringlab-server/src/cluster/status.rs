@@ -122,13 +122,24 @@ fn condition(report: &Report) -> NodeCondition {
 pub(super) fn problem(view: &View, id: NodeId) -> Option<String> {
     let report = view.reports.get(&id)?;
     if let Some(outage) = report.outage() {
-        return Some(outage.to_owned());
+        let remedy = match outage.contains("is corrupt") {
+            true => {
+                "; if the other replicas are intact, move the node's directory away, and it refills"
+            }
+            false => "",
+        };
+        return Some(format!("{outage}{remedy}"));
     }
     let problem = view.problem(id)?;
     Some(match &report.extended.read_failure {
         Some((cause, _)) if problem == Problem::Unreadable => {
             format!("{cause}; {}", problem.describe(id))
         }
+        _ if problem == Problem::Unrecoverable => format!(
+            "{}; before that, stop the nodes and run `ringlab export --data DIR --salvage`, which \
+             may save every key for an import afterwards",
+            problem.describe(id)
+        ),
         _ => problem.describe(id),
     })
 }

@@ -12,8 +12,8 @@ use ringlab::store::Input;
 use ringlab::store::supervision::{JoinProgress, Submission};
 
 use super::admin::wait_until;
-use super::node_dir::random;
-use super::{Cluster, DataDir, Peers, View};
+use super::node_dir::{NodeDir, random};
+use super::{Cluster, DataDir, Peers, View, stamp};
 use crate::Error;
 use crate::driver::{AttachedNode, Job, NodeHandle, Report};
 use crate::transport::Transport;
@@ -23,6 +23,8 @@ const INTERVAL: Duration = Duration::from_millis(250);
 const RESTART_PAUSE: Duration = Duration::from_secs(3);
 /// How old a copy of a running node's directory can be without being recognized as one.
 const STAMP_INTERVAL: Duration = Duration::from_secs(5);
+/// The shortest time between two attempts to replace a running node's stamp that was lost.
+const LOST_STAMP_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Starts the nodes in the manifest, after checking all their directories.
 pub(super) fn start_all(
@@ -31,11 +33,7 @@ pub(super) fn start_all(
 ) -> Result<BTreeMap<NodeId, NodeHandle>, Error> {
     let ids = data_dir.nodes();
     ids.iter().try_for_each(|&id| data_dir.node(id).check())?;
-    if data_dir.known_nodes() == ids
-        && ids
-            .iter()
-            .all(|&id| data_dir.is_stale(id) && data_dir.node(id).stamp() != Some(0))
-    {
+    if data_dir.is_rolled_back() {
         tracing::warn!("every node was restored from an older copy; continuing from there");
         data_dir.accept_rollback()?;
     }
@@ -57,13 +55,12 @@ fn start(
     let recovered: Vec<_> = thread::scope(|scope| {
         let spawn = |&id| {
             let (directory, peers) = (data_dir.node(id), data_dir.known_nodes());
-            let (is_stale, cache_bytes) = (data_dir.is_stale(id), data_dir.cache_bytes);
+            let (stamp, cache_bytes) = (data_dir.stamp(id), data_dir.cache_bytes);
             scope.spawn(move || {
-                let node = directory.recover(peers, is_stale, cache_bytes);
-                (
-                    id,
-                    node.map(|node| AttachedNode::new(node, random(), transport.clone())),
-                )
+                directory.report_damage();
+                let node = directory.recover(peers, stamp, cache_bytes);
+                let node = node.map(|node| AttachedNode::new(node, random(), transport.clone()));
+                (id, node.map(|node| use_up_mark(node, directory)))
             })
         };
         let threads: Vec<_> = ids.iter().map(spawn).collect();
@@ -79,7 +76,7 @@ fn start(
     let opened = recovered
         .iter()
         .filter_map(|(id, node)| node.is_ok().then_some(*id));
-    data_dir.renew_stamps(&opened.collect::<Vec<_>>());
+    data_dir.begin_runs(&opened.collect::<Vec<_>>());
     let handles = recovered.into_iter().map(|(id, node)| {
         let handle = match node.map(AttachedNode::spawn) {
             Ok(Ok(handle)) => handle,
@@ -91,6 +88,19 @@ fn start(
     handles.collect()
 }
 
+/// Has a directory's mark as restored removed once the node has recorded what follows from it. After an
+/// earlier crash, the next start needs the mark again.
+fn use_up_mark(mut node: AttachedNode, directory: NodeDir) -> AttachedNode {
+    if stamp::is_marked_restored(directory.path()) {
+        node.after_verification(move || {
+            if let Err(error) = stamp::unmark_restored(directory.path()) {
+                tracing::warn!(%error, "delete this file, or the node refills at every start");
+            }
+        });
+    }
+    node
+}
+
 impl Cluster {
     /// Supervises the nodes. Returns only if this process's join is rolled back, or its data directory
     /// is replaced.
@@ -99,6 +109,13 @@ impl Cluster {
             let round = self.exclusively(|cluster, data_dir| {
                 if data_dir.is_replaced() {
                     return Ok(ControlFlow::Break(()));
+                }
+                if data_dir.has_successor() {
+                    data_dir.follow_copy()?;
+                }
+                if !data_dir.is_locked() {
+                    // The nodes have stopped, and their reports say why.
+                    return Ok(ControlFlow::Continue(()));
                 }
                 cluster.reconcile(data_dir)?;
                 Ok(cluster.follow_join(data_dir)?)
@@ -146,11 +163,13 @@ impl Cluster {
     pub(crate) async fn stop(self: &Arc<Self>) {
         self.announce_stop().await;
         let stopped = self.exclusively(|cluster, data_dir| {
-            let running = cluster.current_nodes(data_dir);
+            let mut running = cluster.current_nodes(data_dir);
             cluster.state().nodes.values().for_each(NodeHandle::stop);
             wait_until("the nodes to stop", || {
                 cluster.state().nodes.values().all(NodeHandle::has_exited)
             })?;
+            cluster.rescue_all_files(data_dir);
+            running.retain(|&id| data_dir.is_in_place(id));
             data_dir.renew_stamps(&running);
             Ok(())
         });
@@ -161,10 +180,10 @@ impl Cluster {
         self.refresh().await;
     }
 
-    /// Returns the local nodes that are serving from an up-to-date directory.
+    /// Returns the local nodes that are serving from the directory at their path.
     fn current_nodes(&self, data_dir: &DataDir) -> Vec<NodeId> {
         let mut nodes: Vec<_> = self.view().serving().map(|(id, _)| id).collect();
-        nodes.retain(|&id| data_dir.nodes().contains(&id) && !data_dir.is_stale(id));
+        nodes.retain(|&id| data_dir.nodes().contains(&id) && data_dir.is_in_place(id));
         nodes
     }
 
@@ -188,15 +207,21 @@ impl Cluster {
                 .filter(|&id| view.layout.has(id))
                 .collect();
         }
+        // One node's trouble must not keep the others down.
+        let mut rescued = Ok(());
         for id in wanted {
-            self.stop_if_wiped(id, data_dir);
             let is_due = |node: &NodeHandle| node.has_exited() && node.age() >= RESTART_PAUSE;
-            if self.state().nodes.get(&id).is_none_or(is_due) {
-                self.start_node(id, data_dir)?;
+            let is_due = self.state().nodes.get(&id).is_none_or(is_due);
+            match is_due.then(|| self.rescue_files(id, data_dir)) {
+                Some(Ok(true)) => self.start_node(id, data_dir)?,
+                Some(Err(error)) => rescued = Err(error),
+                Some(Ok(false)) | None => {}
             }
         }
-        if data_dir.stamp_age() >= STAMP_INTERVAL {
-            data_dir.renew_stamps(&self.current_nodes(data_dir));
+        let (current, age) = (self.current_nodes(data_dir), data_dir.stamp_age());
+        let has_lost_stamp = || current.iter().any(|&id| data_dir.has_lost_stamp(id));
+        if age >= STAMP_INTERVAL || (age >= LOST_STAMP_INTERVAL && has_lost_stamp()) {
+            data_dir.renew_stamps(&current);
         }
         self.rescue_change(&view);
         data_dir.record_layout_version(version)?;
@@ -213,19 +238,7 @@ impl Cluster {
         }
         let retired = data_dir.retired_with_set_aside_files();
         self.state_mut().retired_with_set_aside_files = retired;
-        Ok(())
-    }
-
-    /// Stops a node whose directory was deleted or replaced under it. It would keep acknowledging
-    /// writes to open files that no restart can find.
-    fn stop_if_wiped(&self, id: NodeId, data_dir: &DataDir) {
-        if data_dir.is_stale(id)
-            && let Some(node) = self.state().nodes.get(&id)
-            && node.report().is_running()
-        {
-            tracing::error!(node = id.0, "the directory is gone; restarting the node");
-            node.stop();
-        }
+        rescued
     }
 
     /// Has the current change taken over if it cannot end otherwise.

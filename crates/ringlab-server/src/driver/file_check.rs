@@ -1,4 +1,4 @@
-//! Notices that another program has deleted or truncated a running node's files. In one process it
+//! Notices that another program has deleted, replaced or truncated a running node's files. In one process it
 //! has probably done so to every replica, and the node's open files and memory are the last copy.
 
 use std::collections::BTreeSet;
@@ -39,17 +39,20 @@ impl FileCheck {
         for (file, tampering) in node.storage().engine().disk().restore_files() {
             match tampering {
                 Tampering::Restored => {
-                    tracing::warn!(file, "restored a file that was deleted; {ADVICE}");
+                    tracing::warn!(
+                        file,
+                        "restored a file that was deleted or changed; {ADVICE}"
+                    );
                 }
                 Tampering::Deleted(error) => {
-                    tracing::error!(file, %error, "cannot restore a file that was deleted; {ADVICE}");
+                    tracing::error!(file, %error, "cannot restore a file that was deleted or changed; {ADVICE}");
                     pause = RETRY_INTERVAL;
                 }
                 Tampering::Truncated => {
                     if !known.contains(&file) {
                         tracing::warn!(
                             file,
-                            "a log was truncated; saving it from memory; {ADVICE}"
+                            "a file was truncated or overwritten; saving it from memory; {ADVICE}"
                         );
                     }
                     self.truncated.insert(file);

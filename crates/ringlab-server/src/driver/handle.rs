@@ -1,9 +1,11 @@
 //! The owner's side of a node's thread.
 
 use std::io;
-use std::sync::{Arc, RwLockReadGuard};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, RwLockReadGuard};
 use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
+
+use ringlab_disk::directory::StrandedFiles;
 
 use super::report::Published;
 use super::{Driver, Job, Mailbox, Node, Report, Reporter, mailbox};
@@ -17,6 +19,13 @@ pub(crate) struct NodeHandle {
     write_log: WriteLog,
     thread: Option<JoinHandle<()>>,
     created: Instant,
+    stranded: Arc<Mutex<Option<Arc<Stranded>>>>,
+}
+
+/// The open files of a node that has exited, which its next start would not find.
+pub(crate) struct Stranded {
+    pub(crate) files: StrandedFiles,
+    pub(crate) since: Instant,
 }
 
 /// A node that already receives messages, but does not handle them yet.
@@ -39,10 +48,16 @@ impl AttachedNode {
                 write_log: driver.write_log.clone(),
                 thread: None,
                 created: Instant::now(),
+                stranded: Arc::default(),
             },
             driver,
             inbox,
         }
+    }
+
+    /// Runs `action` once the node has verified its disk, and has synced the result.
+    pub(crate) fn after_verification(&mut self, action: impl FnOnce() + Send + 'static) {
+        self.driver.after_verification = Some(Box::new(action));
     }
 
     pub(crate) fn spawn(self) -> io::Result<NodeHandle> {
@@ -57,7 +72,13 @@ impl AttachedNode {
         disk.sync_in_background(move || drop(mailbox.send(Job::Synced)))?;
         disk.compact_in_background()?;
         let thread = thread::Builder::new().name(format!("node-{}", driver.node.id().0));
-        handle.thread = Some(thread.spawn(move || driver.run(&inbox))?);
+        let stranded = handle.stranded.clone();
+        handle.thread = Some(thread.spawn(move || {
+            *lock(&stranded) = driver.run(&inbox).map(|files| {
+                let since = Instant::now();
+                Arc::new(Stranded { files, since })
+            });
+        })?);
         Ok(handle)
     }
 }
@@ -71,6 +92,7 @@ impl NodeHandle {
             write_log: WriteLog::new(),
             thread: None,
             created: Instant::now(),
+            stranded: Arc::default(),
         }
     }
 
@@ -101,6 +123,19 @@ impl NodeHandle {
     pub(crate) fn has_exited(&self) -> bool {
         self.thread.as_ref().is_none_or(JoinHandle::is_finished)
     }
+
+    pub(crate) fn stranded(&self) -> Option<Arc<Stranded>> {
+        lock(&self.stranded).clone()
+    }
+
+    /// Closes the stranded files, which may be their end.
+    pub(crate) fn release_stranded(&self) {
+        lock(&self.stranded).take();
+    }
+}
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 impl Drop for NodeHandle {

@@ -20,11 +20,11 @@ pub(super) struct ReadOnlyFiles {
 }
 
 impl ReadOnlyFiles {
-    /// Fails if a node is running in the directory.
-    pub(super) fn open(path: &Path) -> Result<Self, Error> {
+    /// Fails, with `remedy`, if a node is running in the directory.
+    pub(super) fn open(path: &Path, remedy: &str) -> Result<Self, Error> {
         let lock = File::open(path.join(LOCK_FILE)).ok();
         if let Some(Err(TryLockError::WouldBlock)) = lock.as_ref().map(File::try_lock_shared) {
-            let problem = "its node is running; stop it, use a snapshot, or export without --data";
+            let problem = format!("its node is running; {remedy}");
             return Err(Error::data(path, problem));
         }
         Ok(Self {

@@ -76,7 +76,8 @@ impl Secret {
                 "every user can read the cluster secret; run chmod 600 on it"
             );
         }
-        let problem = "it is not a cluster secret; copy the file that `ringlab init` or the first node created";
+        let problem = "it is not a cluster secret; copy the file that `ringlab init` or the first node \
+                       created or, if every copy is lost, move it away";
         let secret = Self::parse(&String::from_utf8_lossy(&bytes));
         secret.map(Some).ok_or_else(|| Error::data(path, problem))
     }

@@ -80,7 +80,7 @@ pub(super) fn has_peers(path: &Path, manifest: &Manifest) -> Result<bool, Error>
     let [&id] = Vec::from_iter(manifest.stamps.keys())[..] else {
         return Ok(false);
     };
-    let node = NodeDir::new(path, manifest.cluster, NodeId(id)).recover(Vec::new(), false, 0)?;
+    let node = NodeDir::new(path, manifest.cluster, NodeId(id)).recover(Vec::new(), 0, 0)?;
     Ok(node.layout().is_none_or(|layout| {
         layout.change().is_some() || layout.reads().nodes().any(|member| member.id.0 != id)
     }))
@@ -112,8 +112,8 @@ pub(super) fn adopt(path: &Path) -> Result<Manifest, Error> {
     let nodes = existing_nodes(path)?;
     let recorded = nodes
         .iter()
-        .find_map(|&id| NodeDir::new(path, ClusterId::default(), id).recorded_cluster());
-    let mut manifest = Manifest::new(recorded.unwrap_or_else(|| ClusterId(random())));
+        .find_map(|&id| NodeDir::new(path, ClusterId::default(), id).recorded_owner());
+    let mut manifest = Manifest::new(recorded.map_or_else(|| ClusterId(random()), |owner| owner.0));
     for id in nodes {
         NodeDir::new(path, manifest.cluster, id).check()?;
         manifest.register(id);

@@ -13,11 +13,14 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 use super::replace_file;
 use super::site::Site;
 use crate::Error;
+use crate::cluster::checksum;
 
 const FILE: &str = "cluster.json";
 const EMBEDDED_FORMAT: u32 = 1;
 /// Adds `peers`. A release that ignored them would start every member in its own process.
 const FORMAT: u32 = 2;
+/// How the file starts. The checksum covers the lines after its own, and earlier releases ignore it.
+const CHECKSUM_PREFIX: &str = "{\n  \"checksum\": \"";
 
 #[derive(Clone, PartialEq, Serialize, Deserialize)]
 pub(super) struct Manifest {
@@ -43,6 +46,9 @@ pub(super) struct Manifest {
     /// The address at which a node of another founding was met, until an operator accepts that.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) other_founding: Option<String>,
+    /// The local node's founding, in case its own file is lost.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) founding: Option<u64>,
 }
 
 /// The part of the manifest that every format has.
@@ -64,6 +70,7 @@ impl Manifest {
             site: None,
             withheld: Vec::new(),
             other_founding: None,
+            founding: None,
         }
     }
 
@@ -90,10 +97,13 @@ impl Manifest {
             Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
             read => read.map_err(|error| Error::data(&path, error))?,
         };
-        let corrupt = |error| {
+        let corrupt = |error: serde_json::Error| {
             let problem = format!("it is corrupt ({error}); move it away to have it rebuilt");
             Error::data(&path, problem)
         };
+        if !has_valid_checksum(&bytes) {
+            return Err(corrupt(de::Error::custom("wrong checksum")));
+        }
         let Version { format } = serde_json::from_slice(&bytes).map_err(corrupt)?;
         if format > FORMAT {
             let problem = format!(
@@ -105,8 +115,26 @@ impl Manifest {
     }
 
     pub(super) fn write(&self, directory: &Path) -> Result<(), Error> {
-        replace_file(directory, FILE, &format!("{:#}\n", serde_json::json!(self)))
+        let text = format!("{:#}\n", serde_json::json!(self));
+        let fields = text.trim_start_matches("{\n");
+        let checksum = checksum::of(fields.as_bytes());
+        replace_file(
+            directory,
+            FILE,
+            &format!("{CHECKSUM_PREFIX}{checksum}\",\n{fields}"),
+        )
     }
+}
+
+/// Also accepts a file that has none, as those of releases up to 0.3.0.
+fn has_valid_checksum(bytes: &[u8]) -> bool {
+    let Some(rest) = bytes.strip_prefix(CHECKSUM_PREFIX.as_bytes()) else {
+        return true;
+    };
+    let parts = str::from_utf8(rest)
+        .ok()
+        .and_then(|rest| rest.split_once("\",\n"));
+    parts.is_some_and(|(found, fields)| found == checksum::of(fields.as_bytes()))
 }
 
 fn to_hex<S: Serializer>(cluster: &ClusterId, serializer: S) -> Result<S::Ok, S::Error> {
@@ -118,4 +146,36 @@ fn from_hex<'de, D: Deserializer<'de>>(deserializer: D) -> Result<ClusterId, D::
     u64::from_str_radix(&text, 16)
         .map(ClusterId)
         .map_err(de::Error::custom)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const RECORDED: &str = r#"{
+  "checksum": "a4196be6cd6ab582",
+  "cluster": "2cee3e5d7bf28cd8",
+  "format": 1,
+  "layout": 1,
+  "next_id": 2,
+  "stamps": {
+    "1": 2
+  }
+}
+"#;
+
+    #[test]
+    fn no_flipped_bit_changes_what_is_read() {
+        let directory = tempfile::tempdir().unwrap();
+        let read = |bytes: &[u8]| {
+            fs::write(directory.path().join(FILE), bytes).unwrap();
+            Manifest::read(directory.path()).ok()
+        };
+        let intact = read(RECORDED.as_bytes()).unwrap();
+        for bit in 0..RECORDED.len() * 8 {
+            let mut changed = RECORDED.as_bytes().to_vec();
+            changed[bit / 8] ^= 1 << (bit % 8);
+            assert!(read(&changed).is_none_or(|found| found == intact), "{bit}");
+        }
+    }
 }

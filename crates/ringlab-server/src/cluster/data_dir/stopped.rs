@@ -8,7 +8,9 @@ use ringlab_wire::Contact;
 use super::founding::names;
 use super::{Manifest, REMOVED};
 use crate::Error;
-use crate::cluster::node_dir::{NodeDir, read_founding, read_stamp};
+use crate::cluster::checksum::Stored;
+use crate::cluster::node_dir::{FOUNDING_FILE, NodeDir, is_founding_damaged, read_founding};
+use crate::cluster::stamp;
 use crate::peer::Founding;
 
 /// The directory of a node that is not running.
@@ -16,7 +18,7 @@ pub(crate) struct StoppedNode {
     pub(crate) path: PathBuf,
     /// The id in the directory's name.
     pub(crate) id: Option<NodeId>,
-    /// Whether the manifest beside it shows that it is an older copy.
+    /// Whether an operator, or the manifest beside it, says that it is an older copy.
     pub(crate) is_stale: bool,
     /// Whether the server has moved it aside.
     pub(crate) is_removed: bool,
@@ -47,12 +49,17 @@ impl StoppedNode {
         // Restoring every node rolls the cluster back, as it does at a start.
         let mut members = nodes.iter().filter(|node| !node.is_removed);
         if members.all(|node| node.is_stale && node.contacts.len() < 2) {
-            let restored = |node: &&mut Self| read_stamp(&node.path) != Some(0);
+            let restored = |node: &&mut Self| stamp::is_whole_copy(&node.path);
             for node in nodes.iter_mut().filter(restored) {
                 node.is_stale = false;
             }
         }
         Ok(nodes)
+    }
+
+    /// Returns the file that tells foundings apart, if it is corrupt.
+    pub(crate) fn damaged_founding(&self) -> Option<PathBuf> {
+        is_founding_damaged(&self.path).then(|| self.path.join(FOUNDING_FILE))
     }
 
     /// Returns whether the two are known to come from different foundings.
@@ -70,12 +77,11 @@ impl StoppedNode {
 
     fn new(path: PathBuf, id: Option<NodeId>, manifest: Option<&Manifest>) -> Self {
         let expected = manifest.zip(id).and_then(|(all, id)| all.stamps.get(&id.0));
-        let stamps = read_stamp(&path).zip(expected);
         Self {
             id,
-            is_stale: stamps.is_some_and(|(found, &expected)| found < expected),
+            is_stale: stamp::is_stale(&path, expected.copied().unwrap_or(0)).unwrap_or(false),
             is_removed: false,
-            founding: read_founding(&path),
+            founding: read_founding(&path).ok().and_then(Stored::intact),
             contacts: manifest.map(|all| all.peers.clone()).unwrap_or_default(),
             path,
         }
