@@ -34,11 +34,13 @@ const SLOW_TESTS: &[&str] = &[
     // These take more than about ten seconds each.
     "accepts_simulated_histories",
     "changes_all_settings_under_load",
+    "damage_to_any_file",
     "every_bug_is_caught",
     "incremental_changes_match_rebuild",
     "model_checker::",
     "seeds_are_deterministic",
     "stops_at_run_limit",
+    "swaps::",
     "toggling_any_setting",
 ];
 

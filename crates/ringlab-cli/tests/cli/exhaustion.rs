@@ -4,7 +4,7 @@ use std::net::TcpStream;
 
 use rustix::process::{Resource, Rlimit, getrlimit, prlimit};
 
-use crate::support::{Http, Server, wait_until};
+use crate::support::{Http, KillOnDrop, Server, wait_until};
 
 /// Sets the server's soft limit while `action` runs.
 pub(crate) fn with_limit<T>(
@@ -94,4 +94,38 @@ fn running_out_of_descriptors_is_temporary() {
         write_until_refused(&http)
     });
     assert_recovers(server, stored);
+}
+
+#[test]
+fn a_start_without_enough_descriptors_says_so() {
+    let mut server = Server::start(&["--nodes=1"]);
+    let expected = server.fill(0..10, "value");
+    server.stop();
+    let mut node_failures = 0;
+    for limit in 8..40 {
+        let script = format!("ulimit -n {limit} && exec ringlab serve --http-threads=1");
+        let mut command = server.command("sh");
+        command
+            .args(["-c", &script])
+            .stdout(std::process::Stdio::null());
+        command.stderr(std::fs::File::create(server.path("errors")).unwrap());
+        let mut process = KillOnDrop(command.spawn().unwrap());
+        let errors = || std::fs::read_to_string(server.path("errors")).unwrap_or_default();
+        wait_until("the process exits or serves", || {
+            process.0.try_wait().unwrap().is_some() || errors().contains("opened the cluster")
+        });
+        drop(process);
+        let errors = errors();
+        assert!(
+            !errors.contains("full") && !errors.contains("chown"),
+            "{errors}"
+        );
+        node_failures += u32::from(errors.contains("raise the limit on file descriptors"));
+        if errors.contains("opened the cluster") {
+            break;
+        }
+    }
+    assert!(node_failures > 0);
+    server.restart();
+    assert_eq!(server.contents(), expected);
 }

@@ -10,6 +10,7 @@ mod formation;
 mod formats;
 mod health;
 mod restarts;
+mod restores;
 mod remedies;
 mod repair;
 mod upgrade;

@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 use std::{env, fs, thread};
 
 use base64::prelude::{BASE64_STANDARD, Engine};
-use rustix::process::{Pid, Signal, kill_process};
+use rustix::process::{Pid, Signal, WaitOptions, kill_process, waitpid};
 use serde_json::{Value, json};
 use tempfile::TempDir;
 use ureq::Agent;
@@ -118,6 +118,18 @@ impl Server {
         let child = self.child.as_mut().unwrap();
         wait_until("the server exits", || child.try_wait().unwrap().is_some());
         assert!(child.wait().unwrap().success());
+    }
+
+    pub(crate) fn has_exited(&mut self) -> bool {
+        self.child.as_mut().unwrap().try_wait().unwrap().is_some()
+    }
+
+    /// Runs a shell script while the process is paused, so that it sees files that do not change.
+    pub(crate) fn shell_while_paused(&self, script: &str) {
+        kill_process(self.pid(), Signal::STOP).unwrap();
+        waitpid(Some(self.pid()), WaitOptions::UNTRACED).unwrap();
+        self.shell(script);
+        kill_process(self.pid(), Signal::CONT).unwrap();
     }
 
     pub(crate) fn pid(&self) -> Pid {
@@ -231,7 +243,18 @@ impl Server {
     /// Exports every key.
     #[track_caller]
     pub(crate) fn contents(&self) -> Contents {
-        let backup = self.ok(&["export"]);
+        self.exported(&["export"])
+    }
+
+    /// Exports whatever can be read in the stopped server's directory.
+    #[track_caller]
+    pub(crate) fn salvage(&self) -> Contents {
+        self.exported(&["export", "--data=ringlab-data", "--salvage"])
+    }
+
+    #[track_caller]
+    fn exported(&self, args: &[&str]) -> Contents {
+        let backup = self.ok(args);
         let lines = backup.lines().map(|line| line.parse::<Value>().unwrap());
         lines
             .filter_map(|line| Some((line["key"].as_str()?.to_owned(), siblings(&line))))

@@ -114,6 +114,47 @@ fn former_members_do_not_found_the_cluster_again() {
 }
 
 #[test]
+fn a_damaged_record_of_members_is_not_taken_for_none() {
+    let addresses = Addresses::new();
+    let join = format!("--join={}", addresses.of(1));
+    let mut server = addresses.spawn_peer("empty", 1, &[&join, "--expect=1"]);
+    for damage in [&[0; 34][..], b""] {
+        server.kill();
+        fs::write(server.path("test.secret.members"), damage).unwrap();
+        server.spawn();
+        await_log(&server, "test.secret.members (it is corrupt)");
+    }
+    server.ok(&["init", "--data=empty"]);
+    server.read_url();
+    assert_eq!(server.settle().len(), 1);
+}
+
+#[test]
+fn a_released_founding_gains_a_checksum_and_a_second_copy() {
+    let mut server = Addresses::new().spawn_peer("a2", 2, &[]);
+    let read = |path| fs::read_to_string(path).unwrap();
+    let (file, manifest) = (
+        server.path("a2/node-2/founding"),
+        server.path("a2/cluster.json"),
+    );
+    wait_until("both are written", || {
+        read(&file).contains("checksum") && read(&manifest).contains("\"founding\"")
+    });
+    server.kill();
+    let intact = read(&file);
+    let released = fs::read_to_string(format!("{FIXTURE}/a2/node-2/founding")).unwrap();
+    assert!(intact.starts_with(released.trim()));
+    let digit = if intact.starts_with('0') { '1' } else { '0' };
+    fs::write(&file, format!("{digit}{}", &intact[1..])).unwrap();
+    let export = ["export", "--data", "a2"];
+    server.url = "unused.invalid".into();
+    server.fails(&export, 0, "founding is corrupt");
+    server.spawn();
+    await_log(&server, "node-2/founding");
+    wait_until("the file is repaired", || read(&file) == intact);
+}
+
+#[test]
 fn a_permit_allows_a_new_store() {
     let mut server = Addresses::new().spawn(&["--data=permitted", "--require-init"]);
     server.read_url();

@@ -1,0 +1,60 @@
+//! Processes whose directories are restored from snapshots, and marked with `ringlab restored`.
+
+use super::processes::Processes;
+use crate::support::{Contents, wait_until};
+
+const RESTORE: &str =
+    "rm -r ringlab-data && mv snapshot ringlab-data && ringlab restored --data ringlab-data";
+
+/// Returns a stopped cluster, what its snapshots hold, and what it holds now.
+fn with_snapshots() -> (Processes, Contents, Contents) {
+    let mut cluster = Processes::start(3);
+    let old = cluster[1].fill(0..20, "old");
+    super::await_keys_per_node(&cluster[1], 20);
+    for id in cluster.ids() {
+        cluster[id].shell_while_paused("cp -a ringlab-data snapshot");
+    }
+    let new = cluster[1].fill(0..30, "new");
+    super::await_keys_per_node(&cluster[1], 30);
+    (1..=3).for_each(|id| cluster.stop(id));
+    (cluster, old, new)
+}
+
+#[test]
+fn a_marked_process_serves_nothing_until_its_peers_are_back() {
+    let (mut cluster, _, new) = with_snapshots();
+    cluster[3].shell(RESTORE);
+    // The first start uses up the mark, and is killed.
+    for _ in 0..2 {
+        cluster.restart(3, &[]);
+        cluster[3].fails(&["get", "key-0", "-r1"], 1, "error");
+        let mark = cluster[3].node_directory(3).join("restored");
+        wait_until("the mark is used up", || !mark.exists());
+        cluster.take_down(3).kill();
+    }
+    (1..=3).for_each(|id| cluster.restart(id, &[]));
+    super::await_keys_per_node(&cluster[3], 30);
+    assert_eq!(cluster[3].contents(), new);
+    assert!(!cluster[3].ok(&["status"]).contains("accept-loss"));
+}
+
+#[test]
+fn processes_that_are_all_marked_keep_their_data_once_the_loss_is_accepted() {
+    let (mut cluster, old, _) = with_snapshots();
+    for id in cluster.ids() {
+        cluster[id].shell(RESTORE);
+        cluster.restart(id, &[]);
+    }
+    let mut accepted = 0;
+    wait_until("the cluster is healthy", || {
+        let status = String::from_utf8(cluster[1].run(&["status"], b"").stdout).unwrap();
+        let advice = status.split_once("ringlab node accept-loss ");
+        if let Some((_, rest)) = advice {
+            let output = cluster[1].run(&["node", "accept-loss", &rest[..1]], b"");
+            accepted += u32::from(output.status.success());
+        }
+        advice.is_none() && accepted > 0 && !status.contains("recovering")
+    });
+    cluster.settle();
+    assert_eq!(cluster[1].contents(), old);
+}
