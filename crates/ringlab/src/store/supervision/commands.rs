@@ -142,7 +142,7 @@ impl<R: NodeReport> ClusterState<R> {
             .find(|(_, report)| report.summary().is_disk_full)
         {
             Some((NodeId(id), _)) => Err(Code::ChangeBlocked.error(format!(
-                "waiting for node {id}, whose disk is full; free some space"
+                "waiting for node {id}, which is out of disk space or file descriptors; free some"
             ))),
             None => Ok(()),
         }
