@@ -9,7 +9,7 @@ use crate::tally::Tally;
 use crate::{apt, files, services};
 
 /// The releases that have a server.
-const RELEASES: [&str; 3] = ["b63fe00", "83ff498e", "f2e16b7a"];
+const RELEASES: [&str; 4] = ["b63fe00", "83ff498e", "f2e16b7a", "fe354259"];
 const RELEASES_FOLDER: &str = "target/releases";
 
 pub(crate) fn upgrades(checkout: &Checkout) -> Result<Tally, Failure> {

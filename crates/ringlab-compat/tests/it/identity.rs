@@ -43,7 +43,7 @@ fn other_node_or_cluster_is_refused() {
 fn newer_format_or_corrupt_identity_is_refused() {
     let mut dirs = Directories::create(1, &[]);
     for (text, expected) in [
-        ("ringlab-format 4\nunknown", StartError::NewerFormat(4)),
+        ("ringlab-format 5\nunknown", StartError::NewerFormat(5)),
         ("ringlab-format 2\nnode 1\nclu", StartError::InvalidIdentity),
         ("", StartError::InvalidIdentity),
     ] {
@@ -100,8 +100,8 @@ fn directories_of_each_format_keep_data_and_founding_settings() {
     dirs.put(1, "cart", "tea");
     dirs.restart(1);
     dirs.put(1, "cart", "coffee");
-    let [v2, v3] = ["directory-v2/node-1", "directory-v3/node-1"].map(fixture);
-    for copy in [files(dirs.path(1)), v2, v3] {
+    let [v2, v3, v4] = [2, 3, 4].map(|format| fixture(&format!("directory-v{format}/node-1")));
+    for copy in [files(dirs.path(1)), v2, v3, v4] {
         dirs.restore(1, &copy);
         dirs.restart(1);
         assert_eq!(dirs.node(1).settings().siblings_max, 17);

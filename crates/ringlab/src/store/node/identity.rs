@@ -4,7 +4,7 @@
 //! not own and treats unknown formats as corruption. It is text, so that an operator can read it:
 //!
 //! ```text
-//! ringlab-format 3
+//! ringlab-format 4
 //! node 1
 //! cluster 00000000000004d2
 //! ```
@@ -21,8 +21,9 @@ use crate::store::storage::{Lsm, LsmError, RangeSet, StorageEngine, is_engine_fi
 use super::{OpenError, StartError};
 
 /// The version of all files on a disk. Raise it whenever one of them gains content that earlier
-/// releases cannot read. Version 1 had no identity file, and version 3 renamed the write-ahead log.
-pub(super) const FORMAT_VERSION: u32 = 3;
+/// releases cannot read. Version 1 had no identity file, version 3 renamed the write-ahead log, and
+/// version 4 made the manifest identify its files.
+pub(super) const FORMAT_VERSION: u32 = 4;
 /// The version of a disk that was never started with [`StartOptions`](super::StartOptions).
 const FORMAT_WITHOUT_CLUSTER: u32 = 2;
 const FILE: &str = "identity";

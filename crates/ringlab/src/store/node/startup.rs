@@ -159,7 +159,13 @@ impl<D: Disk> Node<D> {
         let mut settings = options.configure(settings.into())?;
         settings.epoch = settings.epoch.max(FOUNDING_EPOCH);
         format_with(&mut resources.disk, &layout, Some(settings))?;
-        let mut node = Self::found(options.identity(), settings, layout, resources)?;
+        let mut node = Self::found(
+            options.identity(),
+            options.entropy,
+            settings,
+            layout,
+            resources,
+        )?;
         node.replica.randomize_actors(options.entropy);
         node.replica.start_upkeep();
         node.set_options(options);
@@ -218,6 +224,7 @@ impl<D: Disk> Node<D> {
         check_unused(&resources.disk).map_err(to_open_error)?;
         Self::found(
             Identity::without_cluster(id),
+            0,
             settings.into(),
             layout,
             resources,
@@ -227,6 +234,7 @@ impl<D: Disk> Node<D> {
     /// Creates a founding member on a freshly formatted disk.
     fn found(
         identity: Identity,
+        entropy: u64,
         settings: VersionedConfig,
         layout: Layout,
         resources: NodeResources<D>,
@@ -238,6 +246,7 @@ impl<D: Disk> Node<D> {
         let safeguards = identity.cluster.map(|_| Safeguards {
             watermark: None,
             may_upgrade: true,
+            entropy,
         });
         let engine = Lsm::recover(disk, store, safeguards, |_, _| Ok(()))?;
         let version = layout.stage().version;
@@ -347,6 +356,7 @@ impl<D: Disk> Node<D> {
                 safeguards = Some(Safeguards {
                     watermark: watermarks.map(|marks| marks.wal),
                     may_upgrade: may_upgrade.map_err(JournalError::from)?,
+                    entropy: options.entropy,
                 });
                 ballast::release_if_needed(&mut disk, &resources.store);
                 Journal::recover(&mut disk, watermarks.map(|marks| marks.journal))?

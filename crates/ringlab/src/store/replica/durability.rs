@@ -540,7 +540,9 @@ impl<D: Disk> Replica<D> {
         match self.storage.engine().scrub_step(cursor, SLICE_BYTES) {
             Ok(work) => return work,
             // The table's index and filter are also in memory, so rewriting it loses nothing.
-            Err(LsmError::Damaged(corruption)) if corruption.part != Part::Block => {
+            Err(LsmError::Damaged(corruption))
+                if corruption.part != Part::Block && !corruption.is_foreign_file() =>
+            {
                 self.files_to_salvage.insert(corruption.file);
                 self.request_sync(out);
             }

@@ -48,6 +48,7 @@ const LOGS: LogFormat = LogFormat {
     checksum_tag: 1 << 62,
     // Write every entry twice, because no peer can restore this node's membership progress.
     duplicate_records: true,
+    id: None,
 };
 
 /// An open journal. Each operation that needs the disk borrows it.

@@ -92,6 +92,7 @@ const WAL: log::LogFormat = log::LogFormat {
     checksum_tag: 0,
     // Lost records can be restored from other replicas.
     duplicate_records: false,
+    id: None,
 };
 /// The log of manifest format 1, whose suffix invites log cleaners to delete it.
 const WAL_V1: log::LogFormat = log::LogFormat {
@@ -306,6 +307,11 @@ impl<D: Disk> Lsm<D> {
     /// Returns how far the log must reach to hold every synced write.
     pub(crate) const fn watermark(&self) -> LogPosition {
         self.synced_end
+    }
+
+    /// Returns whether the manifest has the format that identifies its tables and its log.
+    const fn identifies_files(&self) -> bool {
+        self.log_format.id.is_some()
     }
 
     fn find(&self, key: &Key) -> Result<Option<Cow<'_, Siblings>>, LsmError> {

@@ -36,6 +36,9 @@ pub(crate) struct LogFormat {
     pub(crate) checksum_tag: u64,
     /// Whether each record is followed by a copy, which is used if the original is unreadable.
     pub(crate) duplicate_records: bool,
+    /// Follows the length in each segment's first record. It tells the log's segments from those that
+    /// another copy of the disk wrote under the same names.
+    pub(crate) id: Option<u64>,
 }
 
 /// A byte offset in one of a log's segments.
@@ -94,6 +97,7 @@ impl Log {
         log.append(|out| {
             out.push(KIND_BEGIN);
             out.extend_from_slice(&previous.to_le_bytes());
+            out.extend(format.id.into_iter().flat_map(u64::to_le_bytes));
         });
         log
     }

@@ -114,6 +114,12 @@ impl Job {
         Self { keys, ..self }
     }
 
+    /// Chooses whether the table gets a digest, which earlier formats do not allow.
+    pub(super) fn with_digest(mut self, has_digest: bool) -> Self {
+        self.writer.set_digest(has_digest);
+        self
+    }
+
     /// Returns the length of the files that the job has written.
     pub(super) fn file_bytes(&self) -> u64 {
         let keys = match &self.keys {

@@ -6,6 +6,7 @@ use crate::ring::TokenRange;
 use crate::ring::hash::Token;
 use crate::store::storage::disk::DiskError;
 
+use super::manifest::MANIFEST;
 use super::settings::OutOfBounds;
 
 /// The location and extent of corrupt data on disk.
@@ -26,7 +27,8 @@ pub struct Corruption {
 pub enum Part {
     /// A synced record in the write-ahead log.
     Record,
-    /// The manifest, which lists the live tables.
+    /// The manifest, which lists the live tables. With the name of another file, it means that this
+    /// file is not the one that the manifest lists.
     Manifest,
     /// A table's footer, which locates its index and filter.
     Footer,
@@ -38,8 +40,32 @@ pub enum Part {
     Block,
 }
 
+impl Corruption {
+    /// Reports that `file` has the name of a live table or log segment, but is another one.
+    pub(super) const fn foreign_file(file: String) -> Self {
+        Self {
+            file,
+            offset: 0,
+            part: Part::Manifest,
+            range: TokenRange::whole(Token(0)),
+        }
+    }
+
+    pub(crate) fn is_foreign_file(&self) -> bool {
+        self.part == Part::Manifest && self.file != MANIFEST
+    }
+}
+
 impl fmt::Display for Corruption {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if self.is_foreign_file() {
+            return write!(
+                f,
+                "{} is not the file that the manifest lists, but comes from another copy of the \
+                 directory (restore all files from one backup)",
+                self.file
+            );
+        }
         let part = match self.part {
             Part::Record => "record",
             Part::Manifest => "manifest",

@@ -1,5 +1,10 @@
 //! The manifest, which lists the live tables and log segments. It is replaced atomically by writing
 //! a temporary file and renaming it.
+//!
+//! A restored directory uses file numbers again. So from format 3 on, the manifest also has each
+//! table's [`TableId`], and the random ID that the log's segments begin with.
+
+use std::sync::Arc;
 
 use crate::codec::{Malformed, Reader, write_varint};
 use crate::ring::TokenRange;
@@ -9,12 +14,11 @@ use crate::store::storage::disk::{Disk, replace_file};
 
 use super::checksum::{Address, seal, unseal};
 use super::error::{Corruption, LsmError, Part};
+use super::sstable::{Table, TableId};
 use super::{WAL, WAL_V1};
 
 /// Name of the manifest file.
 pub(super) const MANIFEST: &str = "manifest";
-/// The format versions, which differ only in how log segments are named.
-const FORMATS: [(u64, LogFormat); 2] = [(1, WAL_V1), (2, WAL)];
 /// The checksum address, with a file number that no segment or table uses.
 const ADDRESS: Address = Address {
     file: u64::MAX,
@@ -30,10 +34,32 @@ pub(super) struct Manifest {
     /// A number higher than that of any table ever committed.
     pub(super) next_table: u64,
     /// The live tables, oldest first.
-    pub(super) tables: Vec<u64>,
+    pub(super) tables: Vec<Listed>,
+}
+
+/// The manifest's entry for a table.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Listed {
+    pub(super) number: u64,
+    /// `None` if it was read from a manifest before format 3.
+    pub(super) id: Option<TableId>,
+}
+
+impl Listed {
+    pub(super) fn all(tables: &[Arc<Table>]) -> Vec<Self> {
+        let listed = |table: &Arc<Table>| Self {
+            number: table.number(),
+            id: Some(table.id()),
+        };
+        tables.iter().map(listed).collect()
+    }
 }
 
 impl Manifest {
+    pub(super) fn has_table(&self, number: u64) -> bool {
+        self.tables.iter().any(|table| table.number == number)
+    }
+
     /// Reads the manifest. Fails if it is missing or corrupt.
     pub(super) fn read(disk: &impl Disk) -> Result<Self, LsmError> {
         let bytes = disk.read_all(MANIFEST)?;
@@ -50,28 +76,46 @@ impl Manifest {
     }
 
     fn encode(&self, out: &mut Vec<u8>) {
-        let format = FORMATS.iter().find(|(_, log)| *log == self.log_format);
-        let head = [
-            format.expect("the engine uses no other log format").0,
-            self.first_log,
-            self.next_table,
-            self.tables.len() as u64,
-        ];
-        for &number in head.iter().chain(&self.tables) {
+        let version = match self.log_format {
+            WAL_V1 => 1,
+            WAL => 2,
+            _ => 3,
+        };
+        write_varint(out, version);
+        let log_id = self.log_format.id;
+        out.extend(log_id.into_iter().flat_map(u64::to_le_bytes));
+        for number in [self.first_log, self.next_table, self.tables.len() as u64] {
             write_varint(out, number);
+        }
+        for table in &self.tables {
+            write_varint(out, table.number);
+            if let Some(id) = table.id.filter(|_| log_id.is_some()) {
+                id.encode(out);
+            }
         }
     }
 
     fn decode(bytes: &[u8]) -> Result<Self, Malformed> {
         let mut reader = Reader::new(bytes);
-        let version = reader.varint()?;
-        let format = FORMATS.iter().find(|(known, _)| *known == version);
-        let log_format = format.ok_or(Malformed)?.1;
+        let log_format = match reader.varint()? {
+            1 => WAL_V1,
+            2 => WAL,
+            3 => LogFormat {
+                id: Some(reader.fixed_u64()?),
+                ..WAL
+            },
+            _ => return Err(Malformed),
+        };
         let (first_log, next_table) = (reader.varint()?, reader.varint()?);
-        let count = reader.varint()?;
-        let tables = (0..count)
-            .map(|_| reader.varint())
-            .collect::<Result<_, _>>()?;
+        let mut tables = Vec::new();
+        for _ in 0..reader.varint()? {
+            let number = reader.varint()?;
+            let id = log_format.id.map(|_| TableId::decode(&mut reader));
+            tables.push(Listed {
+                number,
+                id: id.transpose()?,
+            });
+        }
         reader.end()?;
         Ok(Self {
             log_format,

@@ -13,8 +13,10 @@ use crate::store::storage::disk::Disk;
 use crate::store::storage::disk::log::segment::Segment;
 use crate::store::storage::disk::log::{LogFormat, LogPosition};
 
-use super::manifest::Manifest;
+use super::error::Corruption;
+use super::manifest::{Listed, Manifest};
 use super::recovery::{decode_write, synced_length};
+use super::sstable::Table;
 use super::sstable::reader::BlockReader;
 use super::{WAL, WAL_V1, sstable};
 
@@ -27,6 +29,8 @@ pub(crate) struct OfflineStore<'a, D> {
     live: Vec<Run<'a, D>>,
     /// Files that the manifest does not list. Their age is unknown, so all their entries count.
     salvaged: Vec<Run<'a, D>>,
+    /// Files that have the name of a live one, and count as unlisted.
+    foreign: Vec<String>,
     /// The tokens at which live records may have been missed. It is final up to the next key.
     pub(crate) damaged: RangeSet,
     /// What is wrong with the files, once for each.
@@ -64,6 +68,7 @@ impl<'a, D: Disk> OfflineStore<'a, D> {
         let mut store = Self {
             live: Vec::new(),
             salvaged: Vec::new(),
+            foreign: Vec::new(),
             damaged: RangeSet::default(),
             problems: Vec::new(),
             unlisted_files: 0,
@@ -75,7 +80,7 @@ impl<'a, D: Disk> OfflineStore<'a, D> {
         match Manifest::read(disk) {
             Ok(manifest) => {
                 store.open_live(disk, &manifest, &names, watermark);
-                names.retain(|name| !is_live(&manifest, name));
+                names.retain(|name| !is_live(&manifest, name) || store.foreign.contains(name));
             }
             Err(error) => store.lose_all(error),
         }
@@ -127,7 +132,12 @@ impl<'a, D: Disk> OfflineStore<'a, D> {
     ) {
         let writes = self.replay(disk, manifest, names, watermark);
         self.live.push(Run::in_memory(writes));
-        for &number in manifest.tables.iter().rev() {
+        for &Listed { number, id } in manifest.tables.iter().rev() {
+            let table = id.and_then(|_| Table::open(disk, number).ok());
+            if let Some(Err(foreign)) = table.map(|table| table.identify(disk, id)) {
+                self.reject(foreign);
+                continue;
+            }
             match BlockReader::open(disk, &sstable::file_name(number), number) {
                 Ok(blocks) => self.live.push(Run::of_table(blocks)),
                 Err(problem) => self.lose_all(problem),
@@ -153,6 +163,9 @@ impl<'a, D: Disk> OfflineStore<'a, D> {
         let mut segments = Vec::new();
         for number in manifest.first_log..last.map_or(0, |last| last.saturating_add(1)) {
             match Segment::read(disk, format, number) {
+                Ok(segment) if segment.is_foreign() => {
+                    self.reject(Corruption::foreign_file(segment.file()));
+                }
                 Ok(segment) => segments.push((number, segment)),
                 Err(error) => self.lose_all(error),
             }
@@ -195,6 +208,11 @@ impl<'a, D: Disk> OfflineStore<'a, D> {
             }
         }
         self.salvaged.push(Run::in_memory(writes));
+    }
+
+    fn reject(&mut self, foreign: Corruption) {
+        self.lose_all(&foreign);
+        self.foreign.push(foreign.file);
     }
 
     fn lose_all(&mut self, problem: impl ToString) {
@@ -274,7 +292,7 @@ fn is_live(manifest: &Manifest, name: &str) -> bool {
         sstable::number_of(name),
         manifest.log_format.number_of(name),
     );
-    table.is_some_and(|table| manifest.tables.contains(&table))
+    table.is_some_and(|table| manifest.has_table(table))
         || log.is_some_and(|log| log >= manifest.first_log)
 }
 

@@ -18,7 +18,7 @@ use super::compaction::Job;
 use super::error::{Corruption, LsmError, Part};
 use super::garbage::Garbage;
 use super::leftovers::{LiveStore, SMALL_STORE_BYTES, TableCheck};
-use super::manifest::{MANIFEST, Manifest, corruption};
+use super::manifest::{Listed, MANIFEST, Manifest, corruption};
 use super::memtable::{Entry, Memtable};
 use super::settings::LsmSettings;
 use super::space::{flush_bytes, has_space_for};
@@ -54,6 +54,8 @@ pub(crate) struct Safeguards {
     pub(crate) watermark: Option<LogPosition>,
     /// Whether earlier releases refuse the disk, so that the engine may use its latest format.
     pub(crate) may_upgrade: bool,
+    /// A random number that differs between starts, which becomes the ID of the log.
+    pub(crate) entropy: u64,
 }
 
 impl<D: Disk> Lsm<D> {
@@ -161,7 +163,10 @@ fn open<D: Disk>(
         found.delete_obsolete_files(&mut disk, &found.manifest)?;
     }
     let log_format = match safeguards {
-        Some(safeguards) if safeguards.may_upgrade => WAL,
+        Some(safeguards) if safeguards.may_upgrade => LogFormat {
+            id: Some(safeguards.entropy),
+            ..WAL
+        },
         _ => found.manifest.log_format,
     };
     let may_keep_log = safeguards.is_some() && damaged.is_empty() && !found.is_new;
@@ -303,7 +308,7 @@ impl Contents {
         disk: &impl Disk,
         manifest: &Manifest,
     ) -> Result<Vec<String>, DiskError> {
-        let is_kept = |table| manifest.tables.contains(&table) || self.deferred.contains(&table);
+        let is_kept = |table| manifest.has_table(table) || self.deferred.contains(&table);
         let mut names = disk.list()?;
         names.retain(|name| {
             let number = manifest.log_format.number_of(name);
@@ -350,13 +355,18 @@ impl Contents {
     fn replay(&mut self, disk: &impl Disk, safeguards: Option<Safeguards>) -> Result<(), LsmError> {
         let format = self.manifest.log_format;
         let watermark = safeguards.and_then(|safeguards| safeguards.watermark);
-        let may_follow_torn = safeguards.is_some() || format == WAL;
+        let may_follow_torn = safeguards.is_some() || format != WAL_V1;
         let read = |log: Option<&u64>| log.map(|&log| Segment::read(disk, format, log)).transpose();
         let recovery = &mut self.recovery;
         let mut next = read(self.logs.first())?;
         for (index, &number) in self.logs.iter().enumerate() {
             let Some(segment) = next else { break };
             next = read(self.logs.get(index + 1))?;
+            if segment.is_foreign() {
+                let foreign = Corruption::foreign_file(segment.file());
+                recovery.damaged.push(foreign);
+                continue;
+            }
             let synced = synced_length(&segment, next.as_ref(), may_follow_torn);
             let watermark = watermark.filter(|watermark| watermark.segment == number);
             let scan = segment.scan(synced.max(watermark.unwrap_or_default().offset));
@@ -390,7 +400,8 @@ impl Contents {
     ) -> Result<(Manifest, Vec<Arc<Table>>), LsmError> {
         let (mut tables, mut next_table) = (self.tables.clone(), self.next_table);
         if self.memtable.len() > 0 {
-            let mut job = Job::flush(disk, next_table, &self.memtable, settings)?;
+            let job = Job::flush(disk, next_table, &self.memtable, settings)?;
+            let mut job = job.with_digest(log_format.id.is_some());
             job.step(disk, Some(&self.memtable), None, u64::MAX)?;
             tables.push(job.finish(disk)?.table);
             next_table += 1;
@@ -399,7 +410,7 @@ impl Contents {
             log_format,
             first_log: self.next_log(),
             next_table,
-            tables: tables.iter().map(|table| table.number()).collect(),
+            tables: Listed::all(&tables),
         };
         manifest.write(disk)?;
         Ok((manifest, tables))
@@ -513,12 +524,19 @@ fn open_tables(
     recovery: &mut Recovery,
 ) -> Result<Vec<Arc<Table>>, LsmError> {
     let mut tables = Vec::new();
-    for &number in &manifest.tables {
+    let may_upgrade = safeguards.is_some_and(|safeguards| safeguards.may_upgrade);
+    for &Listed { number, id } in &manifest.tables {
         let opened = match safeguards {
             Some(_) => Table::open_strictly(disk, number),
             None => Table::open(disk, number),
         };
-        match opened {
+        let identified = match opened {
+            Ok(table) if id.is_some() || may_upgrade => {
+                table.identify(disk, id).map_err(Into::into)
+            }
+            opened => opened,
+        };
+        match identified {
             Ok(table) => tables.push(Arc::new(table)),
             Err(LsmError::Damaged(corruption)) => recovery.damaged.push(corruption),
             Err(LsmError::Disk(DiskError::Missing { name })) => {
@@ -553,7 +571,10 @@ pub(super) fn synced_length(
     next: Option<&Segment>,
     may_follow_torn: bool,
 ) -> u64 {
-    match next.map(Segment::previous) {
+    match next
+        .filter(|next| !next.is_foreign())
+        .map(Segment::previous)
+    {
         Some(Some(length)) => length,
         // A segment with a successor was fully synced, even if its recorded length is lost.
         Some(None) if !may_follow_torn => segment.len(),

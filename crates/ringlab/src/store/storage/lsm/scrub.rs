@@ -52,11 +52,20 @@ impl<D: Disk> Lsm<D> {
             };
             let bytes = match block {
                 Some(block) => table.read_block(&self.disk, block)?.len() as u64,
-                None => Table::open(&self.disk, table.number()).map(|_| budget)?,
+                None => self.reopen(table).map(|()| budget)?,
             };
             budget = budget.saturating_sub(bytes);
         }
         Ok(Work::More)
+    }
+
+    /// Verifies a table's footer, index and filter, and that its file has not been replaced.
+    fn reopen(&self, table: &Table) -> Result<(), LsmError> {
+        let reopened = Table::open(&self.disk, table.number())?;
+        if self.identifies_files() {
+            reopened.identify(&self.disk, Some(table.id()))?;
+        }
+        Ok(())
     }
 
     /// Reads a block that was reported as corrupt again, and returns whether it passes its checks. It
@@ -100,7 +109,7 @@ impl<D: Disk> Lsm<D> {
             );
         }
         for table in &self.tables {
-            collect_corruption(&mut found, Table::open(&self.disk, table.number()))?;
+            collect_corruption(&mut found, self.reopen(table))?;
             for index in 0..table.blocks() {
                 collect_corruption(&mut found, table.read_block(&self.disk, index))?;
             }

@@ -137,7 +137,7 @@ impl<D: Disk> Lsm<D> {
     /// space from a disk that is nearly full.
     pub(super) fn may_preallocate(&self) -> bool {
         self.manages_space
-            && self.log_format == WAL
+            && self.log_format.suffix == WAL.suffix
             && !self.reclaim.is_bulk_loading
             && self.space.headroom >= 4 * PREALLOCATION_BYTES_MAX
     }

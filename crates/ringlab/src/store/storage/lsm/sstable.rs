@@ -4,9 +4,11 @@
 //! that locates the index and filter. Each part ends with a checksum.
 
 pub(super) mod cursor;
+mod id;
 pub(super) mod reader;
 pub(super) mod writer;
 
+use std::num::NonZeroU64;
 use std::ops::Range;
 use std::sync::Arc;
 
@@ -19,6 +21,8 @@ use super::bloom::Bloom;
 use super::checksum::{Address, CHECKSUM_BYTES, unseal};
 use super::error::{Corruption, LsmError, Part};
 
+pub(super) use id::TableId;
+
 /// Length of the footer: the five fields of [`Footer`], the magic number and a checksum.
 const FOOTER_BYTES: usize = 6 * 8 + CHECKSUM_BYTES;
 /// Identifies version 1 of the table format.
@@ -29,6 +33,10 @@ const MAGIC: u64 = u64::from_le_bytes(*b"ringlab1");
 pub(crate) struct Table {
     number: u64,
     fingerprint: u64,
+    /// Whether the index ends with a digest of the blocks.
+    has_digest: bool,
+    /// See [`TableId`].
+    sample: Option<NonZeroU64>,
     name: String,
     /// Length of the file.
     bytes: u64,
@@ -108,13 +116,16 @@ impl Table {
         };
         let index = read_part(disk, &name, number, index_at..filter_at)?;
         let index = index.ok_or_else(|| part(Part::Index, index_at))?;
-        let blocks = decode_index(&index, index_at).map_err(|_| part(Part::Index, index_at))?;
+        let (blocks, has_digest) =
+            decode_index(&index, index_at).map_err(|_| part(Part::Index, index_at))?;
         let filter = read_part(disk, &name, number, filter_at..footer_at)?;
         let filter = filter.and_then(|bytes| Bloom::decode(&bytes).ok());
         let filter = filter.ok_or_else(|| part(Part::Filter, filter_at))?;
         Ok(Self {
             number,
             fingerprint: fingerprint(number, &index, &footer),
+            has_digest,
+            sample: None,
             name,
             bytes: length,
             entries: footer.entries,
@@ -181,7 +192,7 @@ impl Table {
         self.number
     }
 
-    /// Returns a hash that tells this table from another with the same number.
+    /// Returns a hash of the number, the index and the footer.
     pub(super) const fn fingerprint(&self) -> u64 {
         self.fingerprint
     }
@@ -402,8 +413,9 @@ fn encode_index(blocks: &[Block], out: &mut Vec<u8>) {
     }
 }
 
-/// Decodes the block index. The blocks must exactly cover the file up to offset `end`.
-fn decode_index(bytes: &[u8], end: u64) -> Result<Vec<Block>, Malformed> {
+/// Decodes the block index. The blocks must exactly cover the file up to offset `end`. Also
+/// returns whether a digest follows them.
+fn decode_index(bytes: &[u8], end: u64) -> Result<(Vec<Block>, bool), Malformed> {
     let mut reader = Reader::new(bytes);
     let count = reader.varint()?;
     let (mut blocks, mut offset) = (Vec::new(), 0);
@@ -418,8 +430,14 @@ fn decode_index(bytes: &[u8], end: u64) -> Result<Vec<Block>, Malformed> {
         });
         offset += u64::from(bytes);
     }
+    let has_digest = !reader.rest().is_empty();
+    if has_digest {
+        reader.fixed_u64()?;
+    }
     reader.end()?;
-    (offset == end).then_some(blocks).ok_or(Malformed)
+    (offset == end)
+        .then_some((blocks, has_digest))
+        .ok_or(Malformed)
 }
 
 /// Returns the file name of table `number`.

@@ -12,6 +12,7 @@ use crate::store::storage::conformance::{TINY, key};
 use crate::store::storage::disk::MemoryDisk;
 
 mod corruption;
+mod foreign_files;
 mod leftovers;
 mod space;
 mod torn_writes;

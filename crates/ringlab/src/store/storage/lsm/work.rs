@@ -18,7 +18,7 @@ use super::counts::Counts;
 use super::dead_bytes::Amount;
 use super::error::{LsmError, Part};
 use super::key_index::key_file_name;
-use super::manifest::Manifest;
+use super::manifest::{Listed, Manifest};
 use super::merge::Stored;
 use super::neighbours::Neighbours;
 use super::pacing::SMALL_JOB_BYTES;
@@ -103,7 +103,7 @@ impl<D: Disk> Lsm<D> {
             Amount::default(),
             &self.settings,
         )
-        .map(|job| job.with_key_file(self.key_file_options(false)))
+        .map(|job| self.with_format(job, false))
     }
 
     /// Aborts all unfinished flushes and compactions and frees their disk space. They restart on
@@ -238,8 +238,8 @@ impl<D: Disk> Lsm<D> {
             let frozen = self.frozen.as_ref();
             let job =
                 frozen.map(|memtable| Job::flush(&mut self.disk, number, memtable, &self.settings));
-            let options = self.key_file_options(self.tables.is_empty());
-            return Ok(job.transpose()?.map(|job| job.with_key_file(options)));
+            let is_oldest = self.tables.is_empty();
+            return Ok(job.transpose()?.map(|job| self.with_format(job, is_oldest)));
         }
         let chosen = self.choose_tier();
         if chosen.is_none()
@@ -267,8 +267,13 @@ impl<D: Disk> Lsm<D> {
             &self.settings,
         );
         let job = job.map_err(|error| self.fail_job(error))?;
-        let options = self.key_file_options(includes_oldest);
-        Ok(Some(job.with_key_file(options)))
+        Ok(Some(self.with_format(job, includes_oldest)))
+    }
+
+    /// Makes a new job write the digest and the key file, if this engine's tables have them.
+    fn with_format(&self, job: Job, is_oldest: bool) -> Job {
+        job.with_digest(self.identifies_files())
+            .with_key_file(self.key_file_options(is_oldest))
     }
 
     /// Selects a run of similar-sized tables. If there is no space to merge it, a shorter one is
@@ -342,7 +347,7 @@ impl<D: Disk> Lsm<D> {
             log_format: self.log_format,
             first_log,
             next_table: self.next_table,
-            tables: tables.iter().map(|table| table.number()).collect(),
+            tables: Listed::all(&tables),
         };
         let written = manifest.write(&mut self.disk);
         if matches!(written, Err(LsmError::Disk(DiskError::Full))) {

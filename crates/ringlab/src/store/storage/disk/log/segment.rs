@@ -82,11 +82,21 @@ impl Segment {
 
     /// Returns the length of the preceding segment, or `None` if the first record is unreadable.
     pub(crate) fn previous(&self) -> Option<u64> {
+        self.header().map(|(previous, _)| previous)
+    }
+
+    /// Returns whether the segment is known to belong to another log. See [`LogFormat::id`].
+    pub(crate) fn is_foreign(&self) -> bool {
+        self.header().is_some_and(|(_, id)| id != self.format.id)
+    }
+
+    /// Returns the length of the preceding segment and the log's ID, from the first record.
+    fn header(&self) -> Option<(u64, Option<u64>)> {
         let first = self.records.first().filter(|record| record.offset == 0)?;
-        match &self.bytes[first.payload.clone()] {
-            [KIND_BEGIN, length @ ..] => Some(u64::from_le_bytes(length.try_into().ok()?)),
-            _ => None,
-        }
+        let fields = self.bytes[first.payload.clone()].strip_prefix(&[KIND_BEGIN])?;
+        let (previous, id) = fields.split_first_chunk()?;
+        let id = id.try_into().ok().map(u64::from_le_bytes);
+        Some((u64::from_le_bytes(*previous), id))
     }
 
     /// Returns the highest synced length in any record. For the last segment of a log, this is the

@@ -78,6 +78,7 @@ fn open(disk: MemoryDisk, settings: LsmSettings) -> Engine {
     let safeguards = Safeguards {
         watermark: None,
         may_upgrade: true,
+        entropy: 0,
     };
     let mut engine = Lsm::recover(disk, settings, Some(safeguards), |_, _| Ok(())).unwrap();
     engine.write_missing_key_files();

@@ -159,7 +159,7 @@ impl<D: Disk> TableFile<'_, D> {
         let filter_at = footer_at.checked_sub(footer.filter_bytes)?;
         let index_at = filter_at.checked_sub(footer.index_bytes)?;
         let index = self.read_part(index_at, footer.index_bytes).ok()?;
-        let blocks = decode_index(&index, index_at).ok()?;
+        let (blocks, _) = decode_index(&index, index_at).ok()?;
         Some(blocks.iter().map(|block| block.bytes).collect())
     }
 

@@ -9,6 +9,7 @@ use super::super::checksum::{Address, seal};
 use super::super::dead_bytes::Amount;
 use super::super::error::LsmError;
 use super::super::settings::LsmSettings;
+use super::id::chain;
 use super::{Block, Footer, Table, encode_index, file_name, file_number, fingerprint};
 
 /// Buffer size at which finished blocks are appended to the file.
@@ -24,6 +25,8 @@ pub(crate) struct TableWriter {
     block_bytes: usize,
     filter: Bloom,
     blocks: Vec<Block>,
+    /// The digest of the finished blocks, if the table is to have one.
+    digest: Option<u64>,
     entries: u64,
     markers: Amount,
     stored_bytes: u64,
@@ -53,6 +56,7 @@ impl TableWriter {
             block_bytes: usize::try_from(settings.block_bytes).unwrap_or(usize::MAX),
             filter: Bloom::new(entries_max, settings.filter_one_in),
             blocks: Vec::new(),
+            digest: None,
             entries: 0,
             markers: Amount::default(),
             stored_bytes: 0,
@@ -61,6 +65,11 @@ impl TableWriter {
             block_start: 0,
             tokens: None,
         })
+    }
+
+    /// Makes the index end with a digest of the blocks. Call this before adding any entry.
+    pub(crate) const fn set_digest(&mut self, has_digest: bool) {
+        self.digest = if has_digest { Some(0) } else { None };
     }
 
     /// Appends an entry. The caller must add entries in ring order.
@@ -99,6 +108,7 @@ impl TableWriter {
         self.end_block();
         let mut index = Vec::new();
         encode_index(&self.blocks, &mut index);
+        index.extend(self.digest.into_iter().flat_map(u64::to_le_bytes));
         let footer = Footer {
             index_bytes: self.add_part(|_, out| out.extend_from_slice(&index)),
             filter_bytes: self.add_part(|writer, out| writer.filter.encode(out)),
@@ -113,6 +123,8 @@ impl TableWriter {
         Ok(Table {
             number: self.number,
             fingerprint: fingerprint(self.number, &index, &footer),
+            has_digest: self.digest.is_some(),
+            sample: None,
             name: self.name.clone(),
             bytes: self.written,
             entries: self.entries,
@@ -143,6 +155,9 @@ impl TableWriter {
             return;
         };
         let bytes = self.seal_from(self.block_start);
+        if let (Some(digest), Some(checksum)) = (&mut self.digest, self.out.last_chunk()) {
+            *digest = chain(*digest, u64::from_le_bytes(*checksum));
+        }
         self.blocks.push(Block {
             first,
             last,

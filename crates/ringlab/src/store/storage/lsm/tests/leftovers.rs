@@ -10,6 +10,7 @@ fn open(disk: MemoryDisk) -> Lsm<MemoryDisk> {
     let safeguards = Safeguards {
         watermark: None,
         may_upgrade: true,
+        entropy: 0,
     };
     Lsm::recover(disk, LsmSettings::DEFAULT, Some(safeguards), |_, _| Ok(())).unwrap()
 }

@@ -90,6 +90,7 @@ fn open(disk: LimitedDisk, watermark: Option<LogPosition>, settings: LsmSettings
     let safeguards = Safeguards {
         watermark,
         may_upgrade: true,
+        entropy: 0,
     };
     let mut lsm = Lsm::recover(disk, settings, Some(safeguards), |_, _| Ok(())).unwrap();
     lsm.count_records(drop).unwrap();
