@@ -11,6 +11,7 @@ mod sample;
 mod settings;
 mod test_run;
 mod timeline;
+mod touches;
 
 use ringlab::keyspace::KeyspaceBuilder;
 use ringlab::ring::NodeId;

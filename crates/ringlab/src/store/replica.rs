@@ -289,10 +289,14 @@ impl<D: Disk> Replica<D> {
             out.send(from, Message::Declined { request });
             return None;
         };
-        let unread: SmallVec<[Dot; 2]> = siblings.unread(&write.context).collect();
-        let (versions, limit) = (unread.len() as u32 + 1, write.siblings_max);
         let mut context = write.context.clone();
-        if write.merge == Merge::LastWriterWins {
+        siblings.extend_to_renewals(&mut context);
+        let mut unread: SmallVec<[Dot; 2]> = siblings.unread(&context).collect();
+        let (versions, limit) = (unread.len() as u32 + 1, write.siblings_max);
+        if write.merge == Merge::LastWriterWins && context.has_origins() {
+            // A renewal is no later write than its origin, so it wins over nothing.
+            unread.clear();
+        } else if write.merge == Merge::LastWriterWins {
             context.join(&siblings.context());
         } else if versions > limit {
             let refused = Message::TooManySiblings {
@@ -520,7 +524,7 @@ impl<D: Disk> Replica<D> {
         let scan = self.tombstone_scan.take();
         let mut scan = scan.unwrap_or_else(|| TombstoneScan::new(from, limit));
         let advanced = scan.advance(&self.storage, SLICE_BYTES, &mut |key, record| {
-            let is_expired = record.next_expiry().is_some_and(|at| at <= unix_millis);
+            let is_expired = record.has_expired_values(unix_millis);
             if is_expired && !self.corrupt_ranges.contains(key.token()) {
                 expired.push((key.clone(), record.clone()));
             }

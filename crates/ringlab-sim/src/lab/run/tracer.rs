@@ -118,7 +118,7 @@ pub(crate) fn versions(record: &Siblings) -> Vec<KeyVersion> {
             value: value.map(|value| value[..value.len().min(VALUE_BYTES_SHOWN)].to_vec()),
             value_bytes: value.map_or(0, |value| value.len() as u64),
             dot: entry(version.dot),
-            context: version.context.dots().map(entry).collect(),
+            context: version.superseded().dots().map(entry).collect(),
         }
     };
     record.versions().iter().map(convert).collect()

@@ -67,9 +67,10 @@ impl Deployment {
     pub fn write_request(self, write: &Write) -> ApiResult<Request> {
         let key = Key::new(&write.key).map_err(ApiError::bad_request)?;
         let mut request = match &write.object {
-            Some(object) => Request::put(key, object.encode_as(write.is_renewal)?),
+            Some(object) => Request::put(key, object.encode()?),
             None => Request::delete(key),
         };
+        request.is_renewal = write.is_renewal;
         if let Some(ttl) = write.ttl {
             request = request.with_ttl(ttl);
         }
@@ -159,8 +160,8 @@ impl Deployment {
 fn newest(record: &Siblings) -> ApiResult<Option<Object>> {
     let versions = || record.versions().iter().filter(|v| v.value.is_some());
     let mut seen = VersionVector::default();
-    versions().for_each(|version| seen.join(&version.context));
-    let newest = versions().filter(|version| version.context == seen);
+    versions().for_each(|version| seen.join(&version.superseded()));
+    let newest = versions().filter(|version| version.superseded() == seen);
     let mut objects = Object::decode_all(newest.filter_map(|version| version.value.as_ref()))?;
     Ok(objects.pop().filter(|_| objects.is_empty()))
 }

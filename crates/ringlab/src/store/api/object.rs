@@ -93,15 +93,8 @@ impl Object {
     ///
     /// Fails if the content type, or the value together with it, is too long.
     pub fn encode(&self) -> ApiResult<Value> {
-        self.encode_as(false)
-    }
-
-    pub(super) fn encode_as(&self, is_renewal: bool) -> ApiResult<Value> {
-        let mut stored = envelope::encode(&self.content_type, &self.bytes)
+        let stored = envelope::encode(&self.content_type, &self.bytes)
             .ok_or_else(|| ApiError::bad_request("the content type exceeds 255 bytes"))?;
-        if is_renewal {
-            stored = envelope::to_renewal(&stored).into();
-        }
         let value = Value::new(&stored).map_err(|error| Refusal::ValueTooLarge {
             bytes: error.bytes,
             limit: VALUE_BYTES_MAX as u64,

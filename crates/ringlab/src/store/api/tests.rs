@@ -139,53 +139,12 @@ fn combined_increments_each_get_their_sum_and_the_first_sets_the_lifetime() {
 }
 
 #[test]
-fn a_renewal_ends_with_the_value_that_it_renews() {
-    let put = |text| object("", text, None).encode().ok();
-    let renewal = |deadline| object("", "ada", Some(deadline)).encode_as(true).ok();
-    let after = |record: &Siblings, node, value| {
-        let mut next = record.clone();
-        next.write(dot(node, 1), record.context(), value);
-        next
-    };
-    let session = after(&Siblings::default(), 1, put("ada"));
-    let (failed, renewed) = (
-        after(&session, 2, renewal(50)),
-        after(&session, 3, renewal(60)),
-    );
-    let deleted = after(&session, 4, None);
-    let replaced = after(&session, 4, put("ben"));
-    for (one, other, expected) in [
-        (&failed, &deleted, None),
-        (&failed, &after(&renewed, 4, None), None),
-        (&failed, &replaced, Some(object("", "ben", None))),
-        (&failed, &renewed, Some(object("", "ada", Some(60)))),
-        // A failed delete does not end a session that has been renewed twice since.
-        (
-            &deleted,
-            &after(&renewed, 5, renewal(70)),
-            Some(object("", "ada", Some(70))),
-        ),
-    ] {
-        let mut record = one.clone();
-        record.join(other);
-        record.expire(0);
-        let found = Object::decode_all(record.values()).unwrap();
-        assert_eq!(found, Vec::from_iter(expected));
-    }
-
-    let mut record = after(&session, 9, renewal(50));
-    record.join(&deleted);
-    assert_eq!(record.last_writer_wins().values().count(), 0);
-}
-
-#[test]
-fn reads_renewals_as_they_are_stored() {
+fn reads_the_renewals_of_0_3_0() {
     for (stored, content_type) in [
         (&b"\xF5RL\x03\x00ada"[..], ""),
         (b"\xF5RL\x03\x03a/bada", "a/b"),
     ] {
         let expected = object(content_type, "ada", None);
-        assert_eq!(expected.encode_as(true).unwrap().bytes(), stored);
         assert_eq!(Object::decode(stored.into(), None), Ok(expected));
     }
 }

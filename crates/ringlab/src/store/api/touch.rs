@@ -1,8 +1,9 @@
 //! Moving a value's deadline. Like an increment, it is a read and a conditional write, which the
 //! driver repeats until the condition holds.
 //!
-//! A write that fails can surface later, beside a delete that never saw it. So a touch stores its
-//! value as a [renewal](crate::store::model::envelope), which such a delete also ends.
+//! A put or a delete may never see a touch: its context is older, or the touch fails and surfaces
+//! later. So a touch is stored as a renewal, which [ends](crate::store::model::version::Siblings::expire)
+//! with the value that it renews.
 
 use std::time::Duration;
 

@@ -6,7 +6,7 @@
 //!
 //! A value without the first three bytes has no content type, like those written by the library.
 //! No UTF-8 text contains F5. Version 2 is taken by the server's Valkey gateway. Version 3 has the
-//! layout of version 1, and marks a *renewal*: a value that was written again only to move its deadline.
+//! layout of version 1, and marks a value that release 0.3.0 wrote again only to move its deadline.
 
 use std::borrow::Cow;
 
@@ -36,7 +36,7 @@ pub fn encode<'a>(content_type: &str, bytes: &'a [u8]) -> Option<Cow<'a, [u8]>> 
     })
 }
 
-/// Marks a stored form as a renewal. See [`Siblings::expire`](super::version::Siblings::expire).
+/// Marks a stored form as a renewal, as release 0.3.0 did. See [`Siblings::expire`](super::version::Siblings::expire).
 #[must_use]
 pub fn to_renewal(stored: &[u8]) -> Vec<u8> {
     match stored.strip_prefix(MAGIC) {

@@ -17,6 +17,7 @@
 mod bytes;
 mod context;
 mod expiry;
+mod renewal;
 mod vector;
 
 use std::sync::Arc;
@@ -134,13 +135,12 @@ impl Siblings {
         let mut versions: Vec<Version> = self.versions.iter().filter(survives).cloned().collect();
         let index = find_dot(&versions, dot).expect_err("the caller never reuses a dot");
         let has_version = |actor| {
-            self.versions
-                .iter()
-                .any(|version| version.dot.actor == actor)
+            let mut dots = self.versions.iter().flat_map(Version::dots);
+            dots.any(|dot| dot.actor == actor)
         };
         let version = Version {
             dot,
-            context: context.truncated(max_actors, dot.actor, has_version),
+            context: context.truncated_except_origins(max_actors, dot.actor, has_version),
             value,
         };
         self.versions = if versions.is_empty() {
@@ -173,18 +173,16 @@ impl Siblings {
     /// Nodes that know the wall-clock time use it as the counter of such writes.
     #[must_use]
     pub fn last_writer_wins(&self) -> Self {
-        let versions = self.versions.iter();
-        // A renewal must not undo a concurrent write or delete.
-        let winner = versions.max_by_key(|version| {
-            let Dot { actor, counter } = version.dot;
-            (!version.is_renewal(), counter, actor)
-        });
+        let winner = self
+            .versions
+            .iter()
+            .max_by_key(|version| self.rank(version));
         let Some(winner) = winner else {
             return Self::default();
         };
         let mut context = winner.context.clone();
         for other in self.versions.iter().filter(|other| other.dot != winner.dot) {
-            context.join(&other.context);
+            context.join_superseded(&other.context);
             context.include(other.dot);
         }
         let version = Version {
@@ -201,7 +199,7 @@ impl Siblings {
     pub fn context(&self) -> VersionVector {
         let mut context = VersionVector::default();
         for version in &*self.versions {
-            context.join(&version.context);
+            context.join_superseded(&version.context);
             context.include(version.dot);
         }
         context

@@ -38,7 +38,10 @@ impl<D: Disk> Node<D> {
             mut request,
             mut found,
         } = ready;
-        let mut context = found.context();
+        let mut context = match request.is_renewal {
+            true => found.renewal_context(),
+            false => found.context(),
+        };
         if request.condition.is_none()
             && let Some(local) = self.replica.get(request.command.key())
         {

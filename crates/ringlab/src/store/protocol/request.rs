@@ -29,6 +29,8 @@ pub struct Request {
     pub(crate) is_replacing: bool,
     pub(crate) condition: Option<Condition>,
     pub(crate) ttl: Option<Duration>,
+    /// Whether this is a conditional put that repeats the key's value, to move its deadline.
+    pub(crate) is_renewal: bool,
 }
 
 impl Request {
@@ -139,6 +141,7 @@ impl From<Command> for Request {
             is_replacing: false,
             condition: None,
             ttl: None,
+            is_renewal: false,
         }
     }
 }

@@ -6,7 +6,6 @@
 
 use std::sync::Arc;
 
-use crate::store::model::envelope;
 use crate::store::model::pair::Value;
 
 use super::{Siblings, Version};
@@ -14,18 +13,6 @@ use super::{Siblings, Version};
 impl Version {
     fn expires_at(&self) -> Option<u64> {
         self.value.as_ref().and_then(Value::expires_at)
-    }
-
-    pub(super) fn is_renewal(&self) -> bool {
-        let expiring = self.value.as_ref().filter(|_| self.expires_at().is_some());
-        expiring.is_some_and(|value| envelope::is_renewal(value.bytes()))
-    }
-
-    /// Returns whether this is a renewal of a value that its sibling `other` has replaced or deleted.
-    /// Two renewals of the same value leave each other alone.
-    fn is_renewal_overtaken_by(&self, other: &Self) -> bool {
-        let is_peer = other.is_renewal() && other.context == self.context;
-        self.is_renewal() && !is_peer && other.context.covers(&self.context)
     }
 }
 
@@ -39,20 +26,25 @@ impl Siblings {
     /// Replaces the values whose deadline is at or before `unix_millis` with tombstones. Returns
     /// whether there were any.
     ///
-    /// A [renewal](envelope) also ends with the value that it renews. Otherwise one that failed, and
-    /// surfaced after a delete, would bring that value back.
+    /// A value that was only written again by a touch also expires once a sibling has replaced or
+    /// deleted the original.
     pub fn expire(&mut self, unix_millis: u64) -> bool {
-        let has_expired =
-            self.expire_where(|version| version.expires_at().is_some_and(|at| at <= unix_millis));
-        if self.versions.len() < 2 || !self.versions.iter().any(Version::is_renewal) {
-            return has_expired;
+        if !self.has_expired_values(unix_millis) {
+            return false;
         }
-        let all = self.versions.clone();
-        let has_ended = self.expire_where(|version| {
-            all.iter()
-                .any(|other| version.is_renewal_overtaken_by(other))
-        });
-        has_expired || has_ended
+        let before = self.clone();
+        self.expire_where(|version| before.has_expired(version, unix_millis))
+    }
+
+    /// Returns whether [`expire`](Self::expire) would change the record.
+    pub(crate) fn has_expired_values(&self, unix_millis: u64) -> bool {
+        let mut versions = self.versions.iter();
+        versions.any(|version| self.has_expired(version, unix_millis))
+    }
+
+    fn has_expired(&self, version: &Version, unix_millis: u64) -> bool {
+        let deadline = version.expires_at();
+        deadline.is_some_and(|at| at <= unix_millis || self.has_ended(version))
     }
 
     /// Expires the values that have already become tombstones in `other`.

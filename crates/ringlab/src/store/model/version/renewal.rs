@@ -1,0 +1,176 @@
+//! Renewals: versions that repeat a value only to move its deadline.
+//!
+//! A renewal stands in for its *origin*, the version that first wrote the value, however often it
+//! has been renewed since. It ends when another version replaces the origin, even one whose writer
+//! never saw the renewal. The merge does not know about this, and so remains a join: an ended renewal
+//! [expires](Siblings::expire) like any other value.
+//!
+//! The origin is a marked entry of the renewal's context, where it outlives the value. Otherwise a
+//! renewal that has expired would look like a delete of the origin. There are several origins if the
+//! value was written more than once, concurrently.
+//!
+//! Release 0.3.0 marked a renewal in its [`envelope`] instead, and recorded no origin. Its whole
+//! context counts as such.
+
+use crate::store::model::envelope;
+use crate::store::model::pair::Value;
+
+use super::{Actor, Dot, Siblings, Version, VersionVector};
+
+/// The bit of [`Actor::since`] that marks an origin. No generation is high enough to set it.
+const ORIGIN_MARK: u64 = 1 << 62;
+
+const fn marked(mut dot: Dot) -> Dot {
+    dot.actor.since |= ORIGIN_MARK;
+    dot
+}
+
+const fn unmarked(mut dot: Dot) -> Dot {
+    dot.actor.since &= !ORIGIN_MARK;
+    dot
+}
+
+impl VersionVector {
+    /// Returns whether this is the context of a renewal.
+    pub(crate) fn has_origins(&self) -> bool {
+        self.origins().next().is_some()
+    }
+
+    fn origins(&self) -> impl Iterator<Item = Dot> {
+        self.dots().filter(|&dot| dot == marked(dot)).map(unmarked)
+    }
+
+    /// Returns whether a version with this context replaces `origin`, rather than renewing it.
+    fn replaces(&self, origin: Dot) -> bool {
+        self.includes(origin) && self.origins().all(|own| own != origin)
+    }
+
+    /// Adds the dots that a version with `context` supersedes, without marks.
+    pub(super) fn join_superseded(&mut self, context: &Self) {
+        context.dots().for_each(|dot| self.include(unmarked(dot)));
+    }
+
+    /// Truncates like [`truncated`](Self::truncated), but neither counts nor drops the origins.
+    pub(super) fn truncated_except_origins(
+        self,
+        max_actors: usize,
+        own: Actor,
+        replaced: impl Fn(Actor) -> bool,
+    ) -> Self {
+        if !self.has_origins() {
+            return self.truncated(max_actors, own, replaced);
+        }
+        let mut context = Self::default();
+        context.join_superseded(&self);
+        let mut context = context.truncated(max_actors, own, replaced);
+        self.origins().for_each(|dot| context.include(marked(dot)));
+        context
+    }
+}
+
+impl Version {
+    /// Returns the versions that this one supersedes. That is its context, without the entry in which
+    /// a renewal (the write of a touch) names the version that it renews.
+    #[must_use]
+    pub fn superseded(&self) -> VersionVector {
+        let mut superseded = VersionVector::default();
+        superseded.join_superseded(&self.context);
+        superseded
+    }
+
+    /// Returns the version's own dot and those of its origins.
+    pub(super) fn dots(&self) -> impl Iterator<Item = Dot> {
+        self.origins().chain([self.dot])
+    }
+
+    fn is_renewal(&self) -> bool {
+        self.origins().next().is_some()
+    }
+
+    fn has_renewal_envelope(&self) -> bool {
+        let is_marked =
+            |value: &Value| value.expires_at().is_some() && envelope::is_renewal(value.bytes());
+        self.value.as_ref().is_some_and(is_marked)
+    }
+
+    fn origins(&self) -> impl Iterator<Item = Dot> {
+        let are_all = self.has_renewal_envelope();
+        let dots = self.context.dots();
+        dots.filter(move |&dot| are_all || dot == marked(dot))
+            .map(unmarked)
+    }
+}
+
+impl Siblings {
+    /// Returns the context of a write that renews the values.
+    pub(crate) fn renewal_context(&self) -> VersionVector {
+        let mut context = self.context();
+        for version in self.versions.iter().filter(|v| v.value.is_some()) {
+            let own = (!version.is_renewal()).then_some(version.dot);
+            let origins = version.origins().chain(own);
+            for origin in origins.filter(|&origin| !self.has_replaced(origin)) {
+                context.include(marked(origin));
+            }
+        }
+        context
+    }
+
+    /// Extends the context of a new write to the renewals of what it replaces, so that they do not
+    /// become its siblings. If that would also cover an unread version, they are left to expire.
+    pub(crate) fn extend_to_renewals(&self, context: &mut VersionVector) {
+        let is_replaced = |version: &&Version| {
+            version.is_renewal() && version.origins().all(|dot| context.replaces(dot))
+        };
+        let mut replaced = self.versions.iter().filter(is_replaced).peekable();
+        if replaced.peek().is_none() {
+            return;
+        }
+        let mut extended = context.clone();
+        for version in replaced {
+            extended.join_superseded(&version.context);
+            extended.include(version.dot);
+        }
+        let others = self.versions.iter().filter(|version| !is_replaced(version));
+        let is_unaffected = |dot| extended.includes(dot) == context.includes(dot);
+        if others.flat_map(Version::dots).all(is_unaffected) {
+            *context = extended;
+        }
+    }
+
+    /// Returns whether `version` is a renewal of a value that its siblings have replaced or deleted.
+    pub(super) fn has_ended(&self, version: &Version) -> bool {
+        if self.versions.len() < 2 || !version.is_renewal() {
+            return false;
+        }
+        if !version.has_renewal_envelope() {
+            return version.origins().all(|origin| self.has_replaced(origin));
+        }
+        self.versions.iter().any(|other| {
+            let is_peer =
+                other.is_renewal() && other.origins().all(|dot| version.context.includes(dot));
+            !is_peer && other.context.covers(&version.context)
+        })
+    }
+
+    /// Returns what last-writer-wins orders `version` by. A renewal has the rank of its origin, and
+    /// the later deadline wins among those of one value.
+    pub(super) fn rank(&self, version: &Version) -> impl Ord + use<> {
+        let order = |dot: Dot| (dot.counter, dot.actor);
+        let origin = version.context.origins().map(order).max();
+        (
+            !self.has_ended(version) && !version.has_renewal_envelope(),
+            origin.unwrap_or(order(version.dot)),
+            version.value.as_ref().and_then(Value::expires_at),
+            order(version.dot),
+        )
+    }
+
+    fn has_replaced(&self, origin: Dot) -> bool {
+        let replaces =
+            |other: &Version| !other.has_renewal_envelope() && other.context.replaces(origin);
+        self.versions.iter().any(replaces)
+    }
+}
+
+#[cfg(test)]
+mod tests;
