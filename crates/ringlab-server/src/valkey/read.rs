@@ -146,7 +146,7 @@ pub(super) fn versions(found: Option<Found>) -> ApiResult<Versions> {
     })
 }
 
-pub(super) fn too_large() -> ApiError {
+fn too_large() -> ApiError {
     Code::Conflict.error(format!(
         "the stored value exceeds {VALUE_BYTES_MAX} bytes; use a Valkey client for it"
     ))

@@ -79,18 +79,21 @@ impl<'a> Session<'a> {
     /// Fails if the primary would refuse a write outside a script, but not inside one. This sends a
     /// write with an invalid option, which changes nothing. The server counts its replicas before it
     /// parses options.
-    pub(super) async fn check_min_replicas(&mut self, is_delete: bool) -> Result<(), Failure> {
+    pub(super) async fn check_min_replicas(
+        &mut self,
+        works_when_full: bool,
+    ) -> Result<(), Failure> {
         if !self.gateway.topology().scripts_ignore_min_replicas() {
             return Ok(());
         }
         let key = self.request.key;
         let set = || pipe().set(key, "").arg("PROBE").clone();
         let mut result = self.request.execute(set, Access::Read).await;
-        // A full server refuses `SET` before it counts replicas, but it takes deletes.
+        // A full server refuses `SET` before it counts replicas, but it takes deletes and touches.
         let is_full = result
             .as_ref()
             .is_err_and(|failure| failure.has_code("OOM"));
-        if is_full && is_delete {
+        if is_full && works_when_full {
             let getex = || pipe().cmd("GETEX").arg((key, "PROBE")).clone();
             result = self.request.execute(getex, Access::Read).await;
         }

@@ -6,7 +6,7 @@ use std::sync::LazyLock;
 use redis::{FromRedisValue, Pipeline};
 use ringlab::store::api::{Increment, Touch};
 
-use super::read::{Found, MISSING, too_large, versions};
+use super::read::{Found, MISSING, versions};
 use super::script::{Script, Session, needs_scripts};
 use super::stamp::{self, Stored};
 use super::{Gateway, api_error, parse};
@@ -27,7 +27,7 @@ impl Gateway {
             }
         };
         let session = Session::for_write(self, first.key(), first.quorum().w).await?;
-        let (reply, confirmation) = update(session, &INCREMENT, arguments).await?;
+        let (reply, confirmation) = update(session, &INCREMENT, false, arguments).await?;
         let (has_written, old, millis): (bool, Option<Vec<u8>>, i64) = reply;
         // The script has applied the core's rules, which give each increment's sum or error.
         let old = old.map(|bytes| Found::new(Stored::parse(bytes.into()), None));
@@ -44,15 +44,14 @@ impl Gateway {
     }
 
     pub(super) async fn move_deadline(&self, touch: &Touch) -> ApiResult<Option<u64>> {
-        let (expiry, stamp) = (self.expiry_command(), stamp::generate());
+        let expiry = self.expiry_command();
         let arguments = |command: &mut Pipeline| {
-            command.arg((&stamp, expiry.name(), touch.ttl().as_millis() as u64));
+            command.arg((expiry.name(), touch.ttl().as_millis() as u64));
         };
         let session = Session::for_write(self, touch.key(), touch.quorum().w).await?;
-        match update(session, &TOUCH, arguments).await? {
-            (None, _) => Err(too_large()),
-            (Some(MISSING), _) => Ok(None),
-            (Some(millis), confirmation) => confirmation.map(|()| expiry.deadline(millis)),
+        match update(session, &TOUCH, true, arguments).await? {
+            (MISSING, _) => Ok(None),
+            (millis, confirmation) => confirmation.map(|()| expiry.deadline(millis)),
         }
     }
 }
@@ -61,10 +60,14 @@ impl Gateway {
 async fn update<T: FromRedisValue>(
     mut session: Session<'_>,
     script: &Script,
+    works_when_full: bool,
     arguments: impl FnMut(&mut Pipeline),
 ) -> ApiResult<(T, ApiResult<()>)> {
     session.request.may_resend = false;
-    session.check_min_replicas(false).await.map_err(api_error)?;
+    session
+        .check_min_replicas(works_when_full)
+        .await
+        .map_err(api_error)?;
     let replies = match session.evaluate(script, arguments).await {
         Ok(replies) => replies,
         Err(failure) if failure.lacks_scripts() => return Err(needs_scripts(&failure)),
