@@ -17,17 +17,24 @@ use crate::store::model::pair::Value;
 
 use super::{Actor, Dot, Siblings, Version, VersionVector};
 
-/// The bit of [`Actor::since`] that marks an origin. No generation is high enough to set it.
-const ORIGIN_MARK: u64 = 1 << 62;
+/// Marks the entry of an origin. No actor's counter is this high.
+const COUNTER_MARK: u64 = 1 << 63;
+/// Is flipped in that entry's [`Actor::since`], to keep it apart from the actor's ordinary entry.
+const SINCE_FLIP: u64 = 1 << 62;
+
+const fn is_marked(dot: Dot) -> bool {
+    dot.counter >> 62 == COUNTER_MARK >> 62
+}
 
 const fn marked(mut dot: Dot) -> Dot {
-    dot.actor.since |= ORIGIN_MARK;
+    dot.actor.since ^= SINCE_FLIP;
+    dot.counter ^= COUNTER_MARK;
     dot
 }
 
-const fn unmarked(mut dot: Dot) -> Dot {
-    dot.actor.since &= !ORIGIN_MARK;
-    dot
+const fn unmarked(dot: Dot) -> Dot {
+    // Marking twice restores the dot.
+    if is_marked(dot) { marked(dot) } else { dot }
 }
 
 impl VersionVector {
@@ -37,7 +44,7 @@ impl VersionVector {
     }
 
     fn origins(&self) -> impl Iterator<Item = Dot> {
-        self.dots().filter(|&dot| dot == marked(dot)).map(unmarked)
+        self.dots().filter(|&dot| is_marked(dot)).map(unmarked)
     }
 
     /// Returns whether a version with this context replaces `origin`, rather than renewing it.
@@ -88,15 +95,15 @@ impl Version {
     }
 
     fn has_renewal_envelope(&self) -> bool {
-        let is_marked =
+        let is_old_renewal =
             |value: &Value| value.expires_at().is_some() && envelope::is_renewal(value.bytes());
-        self.value.as_ref().is_some_and(is_marked)
+        self.value.as_ref().is_some_and(is_old_renewal)
     }
 
     fn origins(&self) -> impl Iterator<Item = Dot> {
         let are_all = self.has_renewal_envelope();
         let dots = self.context.dots();
-        dots.filter(move |&dot| are_all || dot == marked(dot))
+        dots.filter(move |&dot| are_all || is_marked(dot))
             .map(unmarked)
     }
 }

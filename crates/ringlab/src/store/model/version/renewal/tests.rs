@@ -10,7 +10,9 @@ const NONE: [&str; 0] = [];
 
 fn dot(node: u32, counter: u64) -> Dot {
     let node = NodeId(node);
-    let actor = Actor { node, since: 0 };
+    // Generations can be random, so an actor may have any bit set.
+    let since = if counter == 9 { SINCE_FLIP } else { 0 };
+    let actor = Actor { node, since };
     Dot { actor, counter }
 }
 
@@ -134,7 +136,8 @@ fn renewals_of_0_3_0_end_with_their_value_and_can_be_renewed() {
 fn a_renewal_has_a_fixed_encoding() {
     let (record, mut bytes) = (touch(&session(), dot(1, 2), 50), Vec::new());
     record.encode(&mut bytes);
-    let origin = b"\x01\x80\x80\x80\x80\x80\x80\x80\x80\x40\x01";
+    let origin =
+        b"\x01\x80\x80\x80\x80\x80\x80\x80\x80\x40\x81\x80\x80\x80\x80\x80\x80\x80\x80\x01";
     let parts: [&[u8]; 3] = [
         b"\x01\x01\x00\x02\x02\x01\x00\x01",
         origin,
