@@ -304,6 +304,13 @@ fn a_bad_sector_is_not_given_up_if_quorums_do_not_overlap() {
     }
 }
 
+/// The restored node must give up all its data in a change, and has no room for a copy.
+#[test]
+fn a_restored_node_leaves_although_its_disk_is_nearly_full() {
+    let keep = "5,8,19,49".parse().unwrap();
+    assert_eq!(Trial::from_seed(1_229_106_947).run(&keep).violations, []);
+}
+
 /// Two nodes take over in the same term. The one that outranks the other is wiped, and follows it.
 #[test]
 fn a_change_ends_although_its_two_leaders_follow_each_other() {

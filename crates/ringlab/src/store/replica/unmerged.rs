@@ -45,15 +45,26 @@ impl<D: Disk> Replica<D> {
     /// Sets aside what a restored node would lose by deleting `ranges`. Returns `false` after a storage
     /// error, and they must then be kept. O(records that have not been examined).
     pub(crate) fn prepare_to_delete(&mut self, ranges: &RangeSet) -> bool {
-        if self.is_restored && self.has_safeguards() {
-            while !self.unexamined(ranges).is_empty() {
-                if self.collect_unmerged(ranges, &[]).is_none() {
-                    return false;
-                }
-            }
+        let is_needed = self.is_restored && self.has_safeguards();
+        let result = match is_needed && !self.unexamined(ranges).is_empty() {
+            true => self.keep_all(ranges),
+            false => Ok(()),
+        };
+        let result = result.and_then(|()| self.write_unmerged());
+        self.ok_or_queue_error(result).is_some()
+    }
+
+    /// Keeps every value in `ranges`. If no record lies outside them, it renames the files, which takes no space.
+    fn keep_all(&mut self, ranges: &RangeSet) -> Result<(), LsmError> {
+        let (mut others, mut budget, mut has_others) = (ranges.complement(), SLICE_BYTES, false);
+        let mut note = |_: &Key, _: &Siblings| has_others = true;
+        self.storage.try_scan(&mut others, &mut budget, &mut note)?;
+        if others.is_empty() && !has_others {
+            self.trees.clear();
+            self.storage.set_records_aside()?;
         }
-        let written = self.write_unmerged();
-        self.ok_or_queue_error(written).is_some()
+        while !self.examine_slice(ranges, &[])?.is_empty() {}
+        Ok(())
     }
 
     fn examine_slice(
