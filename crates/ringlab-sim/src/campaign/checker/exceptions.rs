@@ -22,6 +22,8 @@ pub enum Exception {
     DeclaredRestore,
     /// As a last resort, the operator replaced a node whose disk had lost synced data.
     ReplacedNode,
+    /// As a last resort, the operator refilled a node that had to keep a bad sector.
+    RefilledNode,
     /// As a last resort, the operator removed files that were set aside on a full disk.
     RemovedFiles,
     /// As a last resort, the operator removed a joiner that was gone.
@@ -39,6 +41,7 @@ impl Exception {
         Self::AcceptedLoss,
         Self::DeclaredRestore,
         Self::ReplacedNode,
+        Self::RefilledNode,
         Self::RemovedFiles,
         Self::RemovedJoiner,
     ];
@@ -55,6 +58,7 @@ impl fmt::Display for Exception {
             Self::AcceptedLoss => "exception: a write was lost in an accepted loss",
             Self::DeclaredRestore => "operator: declared a restore that peers might not notice",
             Self::ReplacedNode => "last resort: replaced a node whose disk lost synced data",
+            Self::RefilledNode => "last resort: refilled a node that had to keep a bad sector",
             Self::RemovedFiles => "last resort: removed files that were set aside",
             Self::RemovedJoiner => "last resort: removed a joiner that was gone",
         })

@@ -6,6 +6,7 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 use std::rc::Rc;
 
 use ringlab::store::model::settings::Settings;
+use ringlab::store::protocol::contents::AntiEntropyMessage;
 use ringlab::store::protocol::message::{MembershipMessage, Message};
 use ringlab::store::storage::disk::Disk;
 
@@ -228,4 +229,38 @@ fn catches_nodes_that_discard_the_tables_they_could_not_read() {
         run.run_liveness_phase();
         mentions(&run.verdict(), "although no byte was lost")
     }));
+}
+
+/// A node never asks its peers for the range of a block that it cannot read.
+#[derive(Debug)]
+struct SectorNeverReplaced;
+
+impl Interceptor for SectorNeverReplaced {
+    fn on_message(&self, _: &Cluster, _: NodeId, _: NodeId, message: Message) -> Tampered {
+        let is_probe = matches!(
+            message,
+            Message::AntiEntropy(AntiEntropyMessage::Fetch { .. })
+        );
+        Tampered {
+            delivered: (!is_probe).then_some(message),
+            ..Tampered::default()
+        }
+    }
+}
+
+/// In this run a sector stays bad, and R equals N. The operator must not step in once R is lower.
+#[test]
+fn catches_a_node_that_keeps_a_bad_sector_which_it_could_replace() {
+    let mut trial = Trial::from_seed(1_229_108_754);
+    let keep = "67-68,81-84,87-88,109-110,112,114-116,123-124,141,143-146,150";
+    let keep: Keep = keep.parse().unwrap();
+    let (verdict, exceptions) = trial.run_with_exceptions(&keep);
+    assert_eq!(verdict.violations, []);
+    assert!(exceptions.contains(&Exception::RefilledNode));
+
+    let settings = &mut trial.setup.settings;
+    (settings.replication.n, settings.r) = (3, 2);
+    let mut run = Run::new(&trial, None);
+    run.cluster.set_interceptor(Rc::new(SectorNeverReplaced));
+    assert!(mentions(&run.execute(&keep), "Unreadable"));
 }

@@ -82,7 +82,7 @@ impl Run<'_> {
         }
     }
 
-    fn may_have_bad_sectors(&self) -> bool {
+    pub(super) fn may_have_bad_sectors(&self) -> bool {
         let disk = self.victim.and_then(|victim| self.cluster.disk(victim));
         self.cluster.is_server()
             && disk.is_some_and(|disk| disk.borrow().fault_counts().flipped_bits > 0)

@@ -40,9 +40,15 @@ impl Run<'_> {
         }
     }
 
-    /// Follows the advice for two states that never end by themselves. Returns whether the cluster is in
+    /// Follows the advice for three states that never end by themselves. Returns whether the cluster is in
     /// one. This comes late, so that it does not hide a cluster that should have needed no help.
     pub(super) fn follow_last_resort_advice(&mut self) -> bool {
+        if let Some(node) = self.node_that_keeps_bad_sector() {
+            self.findings.excuse(Exception::RefilledNode);
+            self.cluster.inject(Fault::Wipe(node));
+            self.cluster.inject(Fault::Restart(node));
+            return true;
+        }
         let (state, mut has_acted) = (self.cluster_state(), false);
         for (node, problem) in state.problems() {
             // The status warns of the files that were set aside, which only an operator removes.
@@ -74,6 +80,17 @@ impl Run<'_> {
             return true;
         }
         has_acted
+    }
+
+    /// Returns a node that cannot read a file, if the quorums allow a write to have only one copy.
+    fn node_that_keeps_bad_sector(&self) -> Option<NodeId> {
+        let state = self.cluster_state();
+        let quorum = state.layout.placement().effective_quorum();
+        let may_be_only_copy = !quorum.intersect() || quorum.r == quorum.replication.n;
+        let mut problems = state.problems();
+        let unreadable = problems.find(|&(_, problem)| problem == Problem::Unreadable);
+        let (node, _) = unreadable.filter(|_| may_be_only_copy && self.may_have_bad_sectors())?;
+        (self.victim == Some(node)).then_some(node)
     }
 
     fn upgrade(&mut self, node: NodeId) {
