@@ -39,7 +39,7 @@ const PRINTERS: [&str; 7] = [
     "algorithms",
     "completions bash",
 ];
-const OTHERS: [&str; 4] = ["serve", "dashboard", "init", "man"];
+const OTHERS: [&str; 5] = ["serve", "dashboard", "init", "restored", "man"];
 
 const OPERATION: &str = r#"{"op":"get","key":"k"}"#;
 const RECORD: &str = r#"{"key":"k","siblings":[{"content_type":"text/plain","value":"MQ=="}]}"#;
