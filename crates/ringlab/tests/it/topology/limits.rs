@@ -131,6 +131,7 @@ fn too_many_points_name_the_heaviest_node() {
             .to_string()
             .contains("b=500")
     );
+    let is_full = |error: &String| error.contains("holds at most") || error.contains("too many");
     let mut refusals = 0;
     for placement in registry::all() {
         let mut options = ParseOptions::default();
@@ -140,7 +141,7 @@ fn too_many_points_name_the_heaviest_node() {
             let list = format!("b:81 {weight}\nc:81 {weight}\n");
             let error = Topology::parse(list.as_bytes(), &options).err();
             let error = error.map(|error| error.to_string());
-            if let Some(error) = error.filter(|error| error.contains("holds at most")) {
+            if let Some(error) = error.filter(is_full) {
                 check(error.replace(", 50;", ", 20000000;"));
                 refusals += 1;
             }
