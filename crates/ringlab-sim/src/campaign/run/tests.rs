@@ -311,6 +311,13 @@ fn a_restored_node_leaves_although_its_disk_is_nearly_full() {
     assert_eq!(Trial::from_seed(1_229_106_947).run(&keep).violations, []);
 }
 
+/// With N = 1, a restored node gives a wiped one the layout from before a committed change.
+#[test]
+fn a_node_without_replicas_does_not_serve_a_layout_that_peers_have_left() {
+    let keep = "108,185-186,204,206-208".parse().unwrap();
+    assert_eq!(Trial::from_seed(1_229_203_753).run(&keep).violations, []);
+}
+
 /// Two nodes take over in the same term. The one that outranks the other is wiped, and follows it.
 #[test]
 fn a_change_ends_although_its_two_leaders_follow_each_other() {

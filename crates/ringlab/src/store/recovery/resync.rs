@@ -56,6 +56,8 @@ pub(super) struct Resync {
     awaits_replicas: bool,
     /// The latest generation in which an intact replica has sent a page.
     confirmed_generation: Option<u64>,
+    /// The layout version that each peer last reported to this node, if it is restored.
+    peer_versions: SortedMap<NodeId, u64>,
     /// When a page last could not be stored.
     refused_at: Option<Instant>,
     /// The number of the latest request, unique across generations.
@@ -215,6 +217,13 @@ impl Recovery {
         cx: &mut Context<'_, impl Disk>,
         out: &mut Outbox<'_>,
     ) {
+        if let MembershipMessage::PollReply { stage, .. } = message
+            && cx.replica.is_restored()
+            && cx.replica.has_safeguards()
+        {
+            let version = stage.map_or(0, |stage| stage.version);
+            self.resync.peer_versions.insert(from, version);
+        }
         if let MembershipMessage::PollReply {
             generation,
             stage: Some(stage),
@@ -360,6 +369,10 @@ impl Recovery {
             // The rewrite is about to drop blocks, which is safe only in corrupt ranges.
             return schedule_resync(out);
         }
+        if let Some(peer) = self.take_peer_ahead(cx) {
+            cx.membership.inquire(peer, cx.replica, out);
+            return schedule_resync(out);
+        }
         if cx.replica.has_safeguards() {
             let doubtful = self.take_doubtful_ranges(cx);
             self.note_possible_loss(&doubtful, cx, out);
@@ -399,6 +412,17 @@ impl Recovery {
         }
         cx.replica.finish_resync(out);
         cx.membership.send_batches(cx.replica, out);
+    }
+
+    /// Returns a peer that has reported a later layout, if no replica could confirm the local one. The
+    /// report is forgotten, so that a peer which has since gone cannot hold the resync up.
+    fn take_peer_ahead(&mut self, cx: &Context<'_, impl Disk>) -> Option<NodeId> {
+        let local = cx.membership.layout()?.stage().version;
+        let mut versions = self.resync.peer_versions.iter();
+        let ahead = versions.find_map(|(&peer, &version)| (version > local).then_some(peer));
+        let peer = ahead.filter(|_| self.resync.replicas.is_empty())?;
+        self.resync.peer_versions.remove(&peer);
+        Some(peer)
     }
 
     /// Returns the ranges that this pass restored from a copy which may lack acknowledged writes, or
