@@ -304,11 +304,16 @@ fn a_bad_sector_is_not_given_up_if_quorums_do_not_overlap() {
     }
 }
 
-/// The restored node must give up all its data in a change, and has no room for a copy.
+/// The restored node must give up all its data, or a part, and has no room for a copy.
 #[test]
-fn a_restored_node_leaves_although_its_disk_is_nearly_full() {
-    let keep = "5,8,19,49".parse().unwrap();
-    assert_eq!(Trial::from_seed(1_229_106_947).run(&keep).violations, []);
+fn a_restored_node_releases_ranges_although_its_disk_is_nearly_full() {
+    for (seed, keep) in [
+        (1_229_106_947, "5,8,19,49"),
+        (1_229_209_731, "33,137,204,258"),
+    ] {
+        let verdict = Trial::from_seed(seed).run(&keep.parse().unwrap());
+        assert_eq!(verdict.violations, [], "seed {seed}");
+    }
 }
 
 /// With N = 1, a restored node gives a wiped one the layout from before a committed change.

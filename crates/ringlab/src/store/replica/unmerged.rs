@@ -18,7 +18,7 @@ const FILE_BYTES: usize = 16 << 20;
 /// The progress of setting values aside.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Unmerged {
-    /// The ranges whose values are on another replica, in a file or in `records`.
+    /// The ranges whose values may be deleted once `records` are written.
     examined: RangeSet,
     /// Encoded records that have yet to be written.
     records: BTreeMap<Key, Vec<u8>>,
@@ -54,7 +54,9 @@ impl<D: Disk> Replica<D> {
         self.ok_or_queue_error(result).is_some()
     }
 
-    /// Keeps every value in `ranges`. If no record lies outside them, it renames the files, which takes no space.
+    /// Keeps every value in `ranges`, which the node no longer owns. If no record lies outside them, it
+    /// renames the files. Otherwise it needs room for a copy, and keeps nothing without that: their owners
+    /// have acknowledged them, and they could revive deleted values if they stayed.
     fn keep_all(&mut self, ranges: &RangeSet) -> Result<(), LsmError> {
         let (mut others, mut budget, mut has_others) = (ranges.complement(), SLICE_BYTES, false);
         let mut note = |_: &Key, _: &Siblings| has_others = true;
@@ -62,6 +64,10 @@ impl<D: Disk> Replica<D> {
         if others.is_empty() && !has_others {
             self.trees.clear();
             self.storage.set_records_aside()?;
+        }
+        let bytes = self.storage.load_within(&self.unexamined(ranges))?.bytes;
+        if bytes > SLICE_BYTES && !self.storage.engine_mut().has_room_for_file(bytes) {
+            self.unmerged.examined = self.unmerged.examined.union(ranges);
         }
         while !self.examine_slice(ranges, &[])?.is_empty() {}
         Ok(())

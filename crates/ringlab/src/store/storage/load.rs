@@ -161,7 +161,7 @@ impl<C: StorageEngine> Storage<C> {
         Ok(None)
     }
 
-    pub(super) fn load_within(&self, ranges: &RangeSet) -> Result<Load, C::Error> {
+    pub(crate) fn load_within(&self, ranges: &RangeSet) -> Result<Load, C::Error> {
         let loads = ranges.ranges().map(|range| self.try_load_in(range));
         loads.sum()
     }

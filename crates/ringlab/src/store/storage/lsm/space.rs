@@ -66,6 +66,12 @@ impl<D: Disk> Lsm<D> {
         self.space.is_low
     }
 
+    /// Returns whether a file of `bytes` would leave the reserve untouched.
+    pub(crate) fn has_room_for_file(&mut self, bytes: u64) -> bool {
+        self.measure_space();
+        self.space.available.is_none() || bytes <= self.space.headroom
+    }
+
     /// Returns whether the caller may write `bytes` of new values. The engine itself accepts any
     /// write, because it cannot tell a put from a delete.
     pub(crate) fn admit(&mut self, bytes: u64) -> bool {
