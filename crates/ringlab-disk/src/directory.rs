@@ -164,6 +164,10 @@ impl Directory {
         })?;
         let mut directory = Self::unlocked(path.clone());
         directory.handle = open_directory(&path).map_err(lock_error)?;
+        // The lock file can be replaced, so the directory is locked too, if its file system allows that.
+        if let Some(Err(TryLockError::WouldBlock)) = directory.handle.as_ref().map(File::try_lock) {
+            return Err(lock_error(io::Error::other(LOCKED)));
+        }
         let id = directory.handle.as_ref().map(FileId::of).transpose();
         directory.id = id.map_err(lock_error)?;
         directory.lock.replace(Some(lock));
@@ -180,6 +184,8 @@ impl Directory {
     /// The same as for [`Directory::open`]. Nothing has changed then, except that the lock is released.
     pub fn reopen(&mut self) -> Result<(), DiskError> {
         self.lock.take();
+        // This fails only where the directory could not be locked.
+        let _ = self.handle.iter().try_for_each(File::unlock);
         *self = Self::open(&self.path)?;
         Ok(())
     }

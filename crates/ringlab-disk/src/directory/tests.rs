@@ -250,3 +250,15 @@ fn a_swapped_directory_fails_syncs_and_leaves_its_successor_alone() {
         assert_eq!(fs::read(path.join("1.wal")).unwrap(), b"left-pad");
     }
 }
+
+#[test]
+#[cfg(unix)]
+fn stays_locked_without_its_lock_file() {
+    let root = tempfile::tempdir().unwrap();
+    let directory = Directory::open(root.path()).unwrap();
+    std::fs::remove_file(root.path().join(LOCK_FILE)).unwrap();
+    let error = Directory::open(root.path()).unwrap_err();
+    assert!(Directory::is_locked_error(&error), "{error}");
+    drop(directory);
+    assert!(Directory::open(root.path()).is_ok());
+}
