@@ -6,8 +6,7 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 use std::rc::Rc;
 
 use ringlab::store::model::settings::Settings;
-use ringlab::store::protocol::contents::AntiEntropyMessage;
-use ringlab::store::protocol::message::{MembershipMessage, Message};
+use ringlab::store::protocol::message::{AntiEntropyMessage, MembershipMessage, Message};
 use ringlab::store::storage::disk::Disk;
 
 use super::*;
