@@ -259,7 +259,10 @@ fn catches_a_node_that_keeps_a_bad_sector_which_it_could_replace() {
 
     let settings = &mut trial.setup.settings;
     (settings.replication.n, settings.r) = (3, 2);
-    let mut run = Run::new(&trial, None);
-    run.cluster.set_interceptor(Rc::new(SectorNeverReplaced));
-    assert!(mentions(&run.execute(&keep), "Unreadable"));
+    // Few flipped bits end up in a table and make it unreadable.
+    let is_caught = |seed| {
+        trial.seed = seed;
+        mentions(&run_with(&trial, SectorNeverReplaced), "Unreadable")
+    };
+    assert!((0..300).any(is_caught));
 }
