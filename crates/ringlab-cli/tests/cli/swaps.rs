@@ -40,6 +40,10 @@ fn a_copy_of_the_running_directory_gets_every_later_write() {
                 server.ok(&["put", "after", "the swap"]);
                 expected.insert("after".into(), vec!["the swap".into()]);
                 server.fails(&["serve"], 1, "another process");
+                if swap.contains("-exec mv") {
+                    // A sync checks only the log. This brings the periodic check of the manifest forward.
+                    server.ok(&["repair"]);
+                }
             }
             server.restart();
             assert_eq!(server.contents(), expected, "{swap}");
