@@ -110,7 +110,10 @@ impl Api {
     }
 
     async fn route(&self, request: Request) -> Response {
-        let is_brief = is_brief(&request);
+        // A gateway's listing mostly waits for Valkey, whose connections are on an HTTP thread.
+        let is_gateway = |app: &Arc<App>| matches!(app.store, Store::Valkey(_));
+        let is_brief = is_brief(&request)
+            || self.app.as_ref().is_some_and(is_gateway) && is_plain_listing(&request);
         let routed = self.router.clone().call(request);
         let Ok(response) = match is_brief {
             true => routed.await,
@@ -118,6 +121,14 @@ impl Api {
         };
         response
     }
+}
+
+/// Returns whether a request lists keys without reading their values or sorting them.
+fn is_plain_listing(request: &Request) -> bool {
+    let parameters = request.uri().query().unwrap_or_default().split('&');
+    let mut names = parameters.filter_map(|parameter| Some(parameter.split_once('=')?.0));
+    (request.method(), request.uri().path()) == (&Method::GET, "/v1/keys")
+        && names.all(|name| matches!(name, "prefix" | "cursor" | "limit"))
 }
 
 /// Returns whether a request takes so little CPU time that its connection's thread may run it.
