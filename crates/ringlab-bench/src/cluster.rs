@@ -37,7 +37,8 @@ pub(crate) fn run(options: &Options) -> Result<(), String> {
         );
         rows.push(json!({"name": name, "keys_a_second": rates, "time_ratio": ratio}));
     }
-    let results = json!({"keys": SIZES, "operations": rows, "time_ratio_target": TIME_RATIO_TARGET});
+    let results =
+        json!({"keys": SIZES, "operations": rows, "time_ratio_target": TIME_RATIO_TARGET});
     crate::write_json(&options.json.join("cluster.json"), &results)
 }
 
