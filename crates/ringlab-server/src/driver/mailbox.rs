@@ -127,7 +127,7 @@ impl Mailbox {
         Ok(())
     }
 
-    /// Returns the bytes that the queued jobs count for.
+    /// Returns the size of the queued jobs, as counted against the limit.
     pub(crate) fn backlog(&self) -> u64 {
         self.0.queue().backlog
     }

@@ -32,7 +32,7 @@ pub(crate) struct ReplyTo {
     relay: Option<Relay>,
 }
 
-/// The replies that a node has yet to send, by relay. Dropping this sends them.
+/// The unsent replies of a node, grouped by receiving thread. Dropping this sends them.
 #[derive(Default)]
 pub(super) struct Replies(Vec<(Option<Relay>, Vec<Reply>)>);
 

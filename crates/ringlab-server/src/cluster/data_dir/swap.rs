@@ -33,7 +33,7 @@ pub(super) struct Run {
 }
 
 impl DataDir {
-    /// Records that these nodes have opened their directories, and stamps those.
+    /// Records that these nodes have opened their directories, and writes a stamp file in each.
     pub(in crate::cluster) fn begin_runs(&mut self, nodes: &[NodeId]) {
         for &id in nodes {
             let run = Run {

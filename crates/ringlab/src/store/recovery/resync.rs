@@ -56,7 +56,7 @@ pub(super) struct Resync {
     awaits_replicas: bool,
     /// The latest generation in which an intact replica has sent a page.
     confirmed_generation: Option<u64>,
-    /// The layout version that each peer last reported to this node, if it is restored.
+    /// The layout version that each peer last reported. Recorded only after a restore or a wipe.
     peer_versions: SortedMap<NodeId, u64>,
     /// When a page last could not be stored.
     refused_at: Option<Instant>,
