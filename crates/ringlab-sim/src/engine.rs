@@ -61,6 +61,7 @@ use self::progress::Progress;
 pub use self::requests::ClientId;
 use self::settings::{LaterSettings, SettingsTracker};
 use self::takeover::Takeover;
+pub(crate) use self::trace::answer_to;
 use self::undo::{Direction, Undo};
 use crate::engine::protocol::{
     ChangeReport, ClusterSpec, Command, CommandError, Flight, Inspect, PollRequest, Refusal,

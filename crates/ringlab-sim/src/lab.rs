@@ -53,6 +53,7 @@ use self::timeline::Timeline;
 use self::view::View;
 use crate::engine::Engine;
 use crate::engine::protocol::{ClusterSpec, Command, KeySource, Refusal, Subject, UndoAction};
+use crate::world::cluster::HOLD_STEP;
 
 /// A simulated cluster driven by [`Control`]s and observed through [`Frame`]s.
 #[derive(Debug)]
@@ -104,7 +105,7 @@ impl Lab {
             self.pursue_goals(&mut has_time);
         } else {
             let until = self.timeline.now() + poll.advance;
-            self.timeline.advance(until, &mut has_time, |_| false);
+            self.timeline.play(until, &mut has_time);
         }
         self.timeline.run.engine.continue_report();
 
@@ -152,11 +153,11 @@ impl Lab {
         self.apply_queued();
     }
 
-    /// Finishes any seek, then runs for `duration` of simulated time.
+    /// Finishes any seek, then runs for `duration` of simulated time, or until a message is held.
     pub fn advance(&mut self, duration: Duration) {
         self.pursue_goals(&mut || true);
         self.timeline
-            .advance(self.timeline.now() + duration, &mut || true, |_| false);
+            .play(self.timeline.now() + duration, &mut || true);
     }
 
     /// Finishes any seek and returns a frame with every section.
@@ -263,10 +264,17 @@ impl Lab {
                     self.other = Some((back, self.replace_timeline(other)));
                 }
             }
-            action => match self.timeline.act(action) {
-                Ok(()) => drop(self.other.take_if(|(command, _)| *command == Command::Redo)),
-                Err(rejection) => self.rejections.push(rejection),
-            },
+            action => {
+                let is_about_messages = action.is_about_messages();
+                if let Err(rejection) = self.timeline.act(action) {
+                    return self.rejections.push(rejection);
+                }
+                self.other.take_if(|(command, _)| *command == Command::Redo);
+                if is_about_messages || self.timeline.run.has_held_messages() {
+                    let until = self.timeline.now() + HOLD_STEP;
+                    self.goal = Some(Goal::React { until });
+                }
+            }
         }
     }
 

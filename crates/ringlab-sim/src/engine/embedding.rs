@@ -1,6 +1,7 @@
 //! The access that a lab needs to drive, inspect and rewind an engine.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use ringlab::keyspace::Load;
 use ringlab::ring::{NodeId, Ring, TokenRange};
@@ -9,8 +10,8 @@ use ringlab::store::model::pair::{Key, Value};
 use ringlab::store::model::version::Siblings;
 
 use super::{COORDINATOR_NAME, Engine, inspect, modulo};
-use crate::engine::protocol::{Command, KeyLoad, Revisions, UndoAction};
-use crate::world::cluster::Cluster;
+use crate::engine::protocol::{Command, Condition, KeyLoad, Revisions, UndoAction};
+use crate::world::cluster::{Cluster, Node};
 
 impl Engine {
     pub(crate) const fn cluster(&self) -> &Cluster {
@@ -19,6 +20,32 @@ impl Engine {
 
     pub(crate) const fn cluster_mut(&mut self) -> &mut Cluster {
         &mut self.cluster
+    }
+
+    /// Returns a node unless its disk has been wiped, which leaves its last state meaningless.
+    pub(crate) fn intact_node(&self, id: NodeId) -> Option<&Node> {
+        (self.cluster.node(id)).filter(|_| self.condition(id) != Condition::Wiped)
+    }
+
+    /// Iterates over the nodes that hold hints.
+    pub(crate) fn hint_holders(&self) -> impl Iterator<Item = &Node> {
+        let holders = self.cluster.nodes().filter(|node| node.hints() > 0);
+        holders.filter_map(|node| self.intact_node(node.id()))
+    }
+
+    /// Returns whether a membership change is in progress.
+    pub(crate) const fn is_changing(&self) -> bool {
+        self.progress.is_some()
+    }
+
+    /// Sends a held message on after `delay`, or drops it. Returns whether it was held.
+    pub(crate) fn release_message(&mut self, id: u32, delay: Option<Duration>) -> bool {
+        let was_held = self.cluster.release_message(id, delay);
+        if was_held {
+            // It may have been the last copy of a write.
+            self.check_for_loss(&[]);
+        }
+        was_held
     }
 
     /// Returns how many times the cluster has been replaced by a new one.
@@ -44,6 +71,17 @@ impl Engine {
     /// Returns the most primaries of any node, relative to its fair share.
     pub(crate) fn peak(&self) -> f64 {
         self.primaries.keys(&self.ring).max_over_mean
+    }
+
+    /// Returns each node's fraction of the keys as primary, in id order.
+    pub(crate) fn shares(&self) -> Vec<(NodeId, f64)> {
+        let total = self.contents.total().keys.max(1) as f64;
+        let share = |id| self.primaries.load_of(id).keys as f64 / total;
+        self.spec
+            .nodes
+            .iter()
+            .map(|node| (node.id, share(node.id)))
+            .collect()
     }
 
     /// Assesses the cluster by the nodes' actual conditions, whatever gossip has detected.

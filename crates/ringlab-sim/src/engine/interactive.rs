@@ -1,8 +1,10 @@
 //! Rules for the commands that a user gives a lab. They are applied before a command is recorded,
 //! so the commands in a link replay as they are.
 
-use super::Engine;
-use crate::engine::protocol::{Command, Condition, NewNode};
+use ringlab::ring::NodeSpec;
+
+use super::{Engine, membership};
+use crate::engine::protocol::{ClusterSpec, Command, Condition, NewNode};
 
 /// What a rebuild would hide.
 pub(crate) enum Hidden {
@@ -45,7 +47,26 @@ impl Engine {
 
     /// Names new nodes like the existing ones, if those are all one prefix and a number.
     pub(crate) fn continue_names(&self, nodes: &mut [NewNode]) {
-        let mut prefixes = self.spec.nodes.iter().map(|node| {
+        let queued = self.waiting.iter().flat_map(|command| match command {
+            Command::Add(nodes) => nodes.as_slice(),
+            _ => &[],
+        });
+        self.spec.continue_names(queued, nodes);
+    }
+}
+
+impl ClusterSpec {
+    /// Returns the node that a lab adds when it is given no name, weight or zone, unless it is full.
+    #[must_use]
+    pub fn next_node(&self) -> Option<NodeSpec> {
+        let mut nodes = vec![NewNode::default()];
+        self.continue_names([].iter(), &mut nodes);
+        let mut plan = membership::plan(self, &Command::Add(nodes))?.ok()?;
+        plan.next.nodes.pop()
+    }
+
+    fn continue_names<'a>(&self, queued: impl Iterator<Item = &'a NewNode>, nodes: &mut [NewNode]) {
+        let mut prefixes = self.nodes.iter().map(|node| {
             let name = node.name.as_str();
             let prefix = name.trim_end_matches(|character: char| character.is_ascii_digit());
             (prefix != name).then_some(prefix)
@@ -58,14 +79,11 @@ impl Engine {
         if !prefixes.all(|other| other == first) {
             return;
         }
-        let queued = self.waiting.iter().flat_map(|command| match command {
-            Command::Add(nodes) => nodes.as_slice(),
-            _ => &[],
-        });
-        let chosen = queued.chain(&*nodes).filter_map(|node| node.name.clone());
-        let existing = self.spec.nodes.iter().map(|node| node.name.clone());
+        let queued = queued.filter_map(|node| node.name.clone());
+        let chosen = queued.chain(nodes.iter().filter_map(|node| node.name.clone()));
+        let existing = self.nodes.iter().map(|node| node.name.clone());
         let taken: Vec<_> = existing.chain(chosen).collect();
-        let mut free = (self.spec.next_id..)
+        let mut free = (self.next_id..)
             .map_while(|number| format!("{prefix}{number}").parse().ok())
             .filter(|name| !taken.contains(name));
         for node in nodes.iter_mut().filter(|node| node.name.is_none()) {

@@ -24,6 +24,7 @@ pub use self::snapshot::{
     ARCS_MAX, NodeRow, NodeTable, Owners, RingPicture, Snapshot, UNDO_MAX, UndoAction,
 };
 pub use self::trace::{Answer, Step, StepKind, Trace};
+pub use super::COORDINATOR;
 pub use ringlab::store::model::health::Health;
 pub use ringlab::store::model::quorum::Fallback;
 pub use ringlab::store::model::settings::{Setting, SettingError, TABLE, Unit};

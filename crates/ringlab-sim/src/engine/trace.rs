@@ -72,8 +72,13 @@ pub(super) fn record_answer(trace: &mut Trace, at: Instant, outcome: &Outcome) {
     if let Outcome::Stored(answer) | Outcome::Values(answer) = outcome {
         trace.fallbacks.clone_from(&answer.fallbacks);
     }
-    let own_values = u32::from(matches!(trace.request, Request::Put { .. }));
-    trace.answer = Some(match outcome {
+    trace.answer = Some(answer_to(&trace.request, outcome));
+}
+
+/// Describes an outcome as the sender of `request` sees it.
+pub(crate) fn answer_to(request: &Request, outcome: &Outcome) -> Answer {
+    let own_values = u32::from(matches!(request, Request::Put { .. }));
+    match outcome {
         Outcome::Stored(answer) => Answer::Stored {
             beside: (answer.siblings.values().count() as u32).saturating_sub(own_values),
         },
@@ -92,5 +97,5 @@ pub(super) fn record_answer(trace: &mut Trace, at: Instant, outcome: &Outcome) {
         },
         Outcome::Refused(refusal) => Answer::Refused(*refusal),
         Outcome::NoAnswer => Answer::NoAnswer,
-    });
+    }
 }

@@ -16,8 +16,17 @@ const SETTLE_TIMEOUT: Duration = Duration::from_secs(120);
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Goal {
     Step,
-    Seek { from: Instant, target: Instant },
-    Settle { deadline: Instant },
+    /// The end of the time that an action takes while messages are held.
+    React {
+        until: Instant,
+    },
+    Seek {
+        from: Instant,
+        target: Instant,
+    },
+    Settle {
+        deadline: Instant,
+    },
 }
 
 impl Goal {
@@ -42,6 +51,7 @@ impl Goal {
                 let start = timeline.now();
                 timeline.advance(Instant(u64::MAX), &mut || true, |run| run.now() > start)
             }
+            Self::React { until } => timeline.advance(until, &mut || true, |_| false),
             Self::Seek { target, .. } => {
                 let is_reached = timeline.advance(target, has_time, |_| false);
                 timeline.run.discard_output();
@@ -73,6 +83,9 @@ impl Goal {
 
 fn is_settled_or_blocked(run: &Run) -> bool {
     let engine = &run.engine;
+    if run.has_held_messages() {
+        return true;
+    }
     if engine.is_settled() {
         return !engine.is_refilling();
     }

@@ -15,6 +15,7 @@ mod round;
 mod sample;
 mod summary;
 mod test_report;
+mod user;
 mod wrong_read;
 
 pub use self::action::{
@@ -44,4 +45,5 @@ pub use self::round::{Contact, ContactPurpose, ContactResult, Round, RoundEnd};
 pub use self::sample::{KeySample, KeyState, SampledKey};
 pub use self::summary::RunSummary;
 pub use self::test_report::{LostUpdate, OperationSummary, TestReport, TestedKey, WriteCondition};
+pub use self::user::{Fate, HELD_DELAY_SECONDS, HeldMessage, USER_REQUESTS_MAX, UserRequest};
 pub use self::wrong_read::{MissedWrite, WrongRead, WrongReadCause};

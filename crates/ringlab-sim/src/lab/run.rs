@@ -3,6 +3,7 @@
 mod activity;
 mod application;
 mod content;
+mod copies;
 mod histogram;
 mod key_chooser;
 mod labels;
@@ -15,12 +16,16 @@ mod traffic;
 mod users;
 
 use std::rc::Rc;
+use std::time::Duration;
 
+use ringlab::ring::NodeId;
+use ringlab::store::model::pair::Key;
 use ringlab::store::{Event, Outcome, Parameter, RequestId};
 use ringlab::time::Instant;
 
 use self::activity::Activity;
 use self::application::Application;
+use self::copies::Copies;
 pub(super) use self::labels::{command_label, count, describe, shorten};
 use self::metrics::Metrics;
 pub(super) use self::metrics::Recording;
@@ -28,12 +33,15 @@ pub(super) use self::node_log::Append;
 use self::node_log::NodeLogs;
 use self::read_checker::ReadChecker;
 use self::tracer::Tracer;
-pub(super) use self::tracer::versions;
+pub(super) use self::tracer::to_message;
 use self::traffic::Traffic;
 use self::users::Users;
-use super::protocol::{Action, ActionKind, FailedRequest, LabError, Marker, Workload, WrongRead};
-use crate::engine::Engine;
-use crate::engine::protocol::{Command, CommandError, Fault, Refusal, Subject};
+use super::protocol::{
+    Action, ActionKind, FailedRequest, Fate, HELD_DELAY_SECONDS, LabError, Marker, Workload,
+    WrongRead,
+};
+use crate::engine::protocol::{Command, CommandError, Fault, Refusal, Request, Subject};
+use crate::engine::{COORDINATOR, Engine};
 use crate::world::cluster::tap::{Payload, Tapped};
 use crate::world::fault::Fault as WorldFault;
 use crate::world::network::{Degradation, Endpoint};
@@ -57,6 +65,12 @@ pub(super) struct Run {
     /// The latest background read that was stale or missing.
     pub(super) wrong_read: Option<Rc<WrongRead>>,
     pub(super) users: Users,
+    pub(super) copies: Copies,
+    /// The number of actions that were accepted.
+    pub(super) actions: u32,
+    /// The latest crash, and how long the coordinator took to detect it.
+    crash: Option<(NodeId, Instant)>,
+    pub(super) detection: Option<(NodeId, Duration)>,
     pub(super) last_action: Option<ActionKind>,
     /// The latest background request that failed, and how many have.
     pub(super) last_failure: Option<FailedRequest>,
@@ -88,6 +102,10 @@ impl Run {
             reads: ReadChecker::default(),
             wrong_read: None,
             users: Users::default(),
+            copies: Copies::default(),
+            actions: 0,
+            crash: None,
+            detection: None,
             last_action: None,
             last_failure: None,
             failures: 0,
@@ -105,6 +123,10 @@ impl Run {
 
     pub(super) const fn workload(&self) -> Workload {
         self.traffic.workload()
+    }
+
+    pub(super) const fn has_held_messages(&self) -> bool {
+        self.engine.cluster().has_held_messages()
     }
 
     /// Estimates the memory that dropping this copy would free.
@@ -163,6 +185,7 @@ impl Run {
         let result = self.dispatch(action);
         if result.is_ok() {
             (self.last_action, self.recent_writes) = (Some(action.kind()), 0);
+            self.actions += 1;
         }
         if let (Ok(()), Some(kind)) = (&result, kind) {
             self.metrics.mark(Marker {
@@ -173,6 +196,7 @@ impl Run {
         }
         let degrade = WorldFault::Degrade(self.degradation.clone());
         self.engine.cluster_mut().inject(degrade);
+        self.engine.cluster_mut().drop_undeliverable();
         self.observe();
         self.finish_instant();
         result
@@ -186,7 +210,22 @@ impl Run {
 
     fn dispatch(&mut self, action: &Action) -> Result<(), Rejection> {
         match *action {
+            Action::Command(ref command @ Command::Request(..)) => self.request(command, false)?,
             Action::Command(ref command) => self.command(command)?,
+            Action::Hold(user, ref request) => {
+                self.request(&Command::Request(user, request.clone()), true)?
+            }
+            Action::Decide(id, fate) => {
+                let delay = match fate {
+                    Fate::Deliver => Some(Duration::ZERO),
+                    Fate::Delay => Some(Duration::from_secs(HELD_DELAY_SECONDS)),
+                    Fate::Drop => None,
+                };
+                if !self.engine.release_message(id, delay) {
+                    return Err(LabError::NotHeld.into());
+                }
+            }
+            Action::Release => self.engine.cluster_mut().release_all(),
             Action::Set(ref name, value) => {
                 let parameter = Parameter::from_name(name).map_err(LabError::from)?;
                 match parameter.setting() {
@@ -222,11 +261,29 @@ impl Run {
         Ok(())
     }
 
+    /// Sends a user's request, and follows it.
+    fn request(&mut self, command: &Command, is_held: bool) -> Result<(), Refusal> {
+        self.engine.execute(command.clone())?;
+        self.tracer = Tracer::new(self.engine.trace());
+        if let Some(trace) = self.engine.trace()
+            && let Ok(key) = Key::new(trace.request.key())
+        {
+            let (id, is_write) = (trace.id, !matches!(trace.request, Request::Get { .. }));
+            self.copies.follow(key.clone(), &self.engine);
+            (self.users).record_request((trace, key), self.actions, is_held, &self.engine);
+            if is_held {
+                self.engine.cluster_mut().hold_request(id, is_write);
+            }
+        }
+        Ok(())
+    }
+
     fn command(&mut self, command: &Command) -> Result<(), Refusal> {
         let rebuilds = self.engine.rebuilds();
         self.engine.execute(command.clone())?;
         if self.engine.rebuilds() != rebuilds {
             self.traffic.abandon_requests();
+            self.users.abandon_requests();
             self.application.abandon_requests(&mut self.engine);
             // The rebuild gave every replica all that remained, so no earlier write can be missed.
             (self.logs, self.tracer, self.reads) = Default::default();
@@ -241,9 +298,8 @@ impl Run {
                 self.degradation = Degradation::default()
             }
             Command::Fault(Fault::Wipe(node)) => self.logs.retain(|other| other != *node),
-            Command::Request(..) => {
-                self.tracer = Tracer::new(self.engine.trace());
-                self.users.record_request(&self.engine);
+            Command::Fault(Fault::Crash(node)) => {
+                (self.crash, self.detection) = (Some((*node, self.now())), None)
             }
             _ => {}
         }
@@ -255,6 +311,11 @@ impl Run {
         let now = self.now();
         self.engine.cluster_mut().take_tapped(&mut self.tapped);
         self.tracer.observe(&self.tapped, &self.engine);
+        for entry in &self.tapped {
+            if let Tapped::Event(_, Event::DotAssigned { dot, .. }) = entry {
+                self.copies.record_write(*dot, &self.tapped);
+            }
+        }
         let has_finished = self.application.observe(&self.tapped, &mut self.engine);
         let mut buffer = std::mem::take(&mut self.tapped);
         for tapped in buffer.drain(..) {
@@ -266,10 +327,13 @@ impl Run {
                         self.metrics.count_message(message);
                         self.activity.record_message(from, to, message);
                     }
-                    self.users.record_packet(&packet);
                     self.reads.record_packet(now, packet);
                 }
                 Tapped::Completed(id, outcome) => self.handle_reply(id, outcome),
+                Tapped::Answered(number, outcome) => {
+                    self.users.record_answer(number, &outcome, self.actions)
+                }
+                Tapped::Released(_) => {}
                 Tapped::Appended(node, record) => self.logs.record_append(node, now, record),
                 Tapped::Event(_, Event::BatchConfirmed { load, .. }) => {
                     self.metrics.count_moved(load.bytes)
@@ -278,7 +342,15 @@ impl Run {
                     self.logs
                         .retain(|node| self.engine.cluster().node(node).is_some());
                 }
-                Tapped::Event(node, event) => self.logs.record_event(node, now, event),
+                Tapped::Event(node, event) => {
+                    if let (COORDINATOR, Event::Down { node, .. }) = (node, &event)
+                        && let Some((node, at)) = self.crash.take_if(|crash| crash.0 == *node)
+                    {
+                        self.detection = Some((node, now.since(at)));
+                    }
+                    self.users.record_event(&event);
+                    self.logs.record_event(node, now, event);
+                }
             }
         }
         self.tapped = buffer;

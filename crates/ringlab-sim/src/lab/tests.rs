@@ -3,6 +3,7 @@
 mod determinism;
 mod faults;
 mod health;
+mod held;
 mod inspection;
 mod links;
 mod loss;

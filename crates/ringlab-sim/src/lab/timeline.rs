@@ -132,6 +132,13 @@ impl Timeline {
         }
     }
 
+    /// Runs until `until`, but no further than the branch has been while a message is held.
+    pub(super) fn play(&mut self, until: Instant, has_time: &mut dyn FnMut() -> bool) {
+        if self.advance(until.min(self.branch.info.end), has_time, |_| false) {
+            self.advance(until, has_time, Run::has_held_messages);
+        }
+    }
+
     /// Runs until `until` or until `is_done` holds, replaying the recorded actions on the way.
     /// Returns `false` if `has_time` stopped it first. Every call makes some progress.
     pub(super) fn advance(

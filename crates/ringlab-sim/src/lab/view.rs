@@ -1,29 +1,30 @@
 //! Builds frames. Nothing here affects the history.
 
 mod health;
-mod key;
 mod merkle;
 mod node;
 mod sample;
 
 use ringlab::ring::movement::primary_moves;
 use ringlab::ring::{NodeId, TokenRange};
+use ringlab::store::model::pair::Key;
 use ringlab::store::model::version::Siblings;
 
 use self::health::HealthCache;
 use self::merkle::MerkleCache;
 use self::sample::SampleCache;
 use super::protocol::{
-    BranchId, Frame, Impairments, KeyReplicas, KeyWindow, Ownership, RunSummary, Series,
-    SettingState, Watch,
+    BranchId, Frame, HeldMessage, Impairments, KeyReplicas, KeyWindow, Ownership, RunSummary,
+    Series, SettingState, UserRequest, Watch,
 };
-use super::run::{Recording, Run, command_label};
+use super::run::{Recording, Run, command_label, to_message};
 use super::timeline::{Branch, Timeline};
-use crate::engine::protocol::{Condition, Revisions};
+use crate::engine::protocol::Revisions;
 use crate::engine::{COORDINATOR, Engine};
 use crate::world::cluster::Node;
 
 const WINDOW_KEYS_MAX: usize = 64;
+const FRAME_REQUESTS_MAX: usize = 8;
 
 /// What earlier frames contained, and results that are too slow to compute for every frame.
 #[derive(Debug, Default)]
@@ -67,9 +68,14 @@ impl View {
         if let Some(details) = node.as_mut().filter(|_| watch.merkle) {
             details.merkle = self.merkle.differences(engine, details.node);
         }
+        let followed = watch.sample.then(|| run.copies.followed(engine)).flatten();
         let (sample, key_states) = if watch.sample {
-            self.sample
-                .update(engine, &snapshot, self.health.assess(engine))
+            self.sample.update(
+                engine,
+                &snapshot,
+                self.health.assess(engine),
+                followed.as_ref(),
+            )
         } else {
             self.sample = SampleCache::default();
             (None, Vec::new())
@@ -101,14 +107,15 @@ impl View {
             key: watch
                 .key
                 .as_ref()
-                .and_then(|key| key::replicas(engine, key)),
+                .and_then(|key| Some(run.copies.of(&Key::new(key).ok()?, engine))),
             window: watch.window.map(|range| self.window(engine, range)),
             errors: Vec::new(),
             wrong_read: run.wrong_read.as_deref().cloned(),
             sample,
             key_states,
             settings: settings(engine),
-            hints: hint_holders(engine)
+            hints: engine
+                .hint_holders()
                 .map(|node| (node.id(), node.hints() as u64))
                 .collect(),
             test: run.application.report(watch, engine),
@@ -120,6 +127,17 @@ impl View {
                 .collect(),
             merged: engine.merged().to_vec(),
             loaded_keys: engine.keyspace().len().into(),
+            actions: run.actions,
+            user_requests: requests_since(
+                run.users.requests.len().saturating_sub(FRAME_REQUESTS_MAX),
+                run,
+            ),
+            held: held_messages(engine),
+            followed,
+            followed_before: run.copies.before.clone(),
+            detection: run.detection,
+            failed_requests: run.failures,
+            recent_writes: run.recent_writes,
             snapshot,
         }
     }
@@ -162,7 +180,33 @@ pub(super) fn summary(run: &Run) -> RunSummary {
         successors: values(read.and_then(|(key, _)| run.engine.acknowledged(key))),
         peak: run.engine.peak(),
         health: HealthCache::default().summarize(run),
+        actions: run.actions,
+        requests: requests_since(0, run),
+        followed: run.copies.followed(&run.engine),
+        shares: run.engine.shares(),
     }
+}
+
+fn requests_since(first: usize, run: &Run) -> Vec<UserRequest> {
+    run.users.requests.range(first..).cloned().collect()
+}
+
+fn held_messages(engine: &Engine) -> Vec<HeldMessage> {
+    let messages = engine
+        .cluster()
+        .held_messages()
+        .map(|(id, request, packet)| {
+            let message = to_message(&packet, engine);
+            HeldMessage {
+                id,
+                request: request.number,
+                from: message.from,
+                to: message.to,
+                is_reply: message.is_reply,
+                label: message.label,
+            }
+        });
+    messages.collect()
 }
 
 fn user_keys(run: &Run) -> Vec<KeyReplicas> {
@@ -171,7 +215,7 @@ fn user_keys(run: &Run) -> Vec<KeyReplicas> {
         versions.any(|version| version.value.is_some())
     };
     let keys = run.users.keys.iter();
-    keys.filter_map(|key| key::replicas(&run.engine, key.bytes()))
+    keys.map(|key| run.copies.of(key, &run.engine))
         .filter(has_value)
         .collect()
 }
@@ -217,18 +261,4 @@ fn members(engine: &Engine) -> impl Iterator<Item = NodeId> {
         .nodes()
         .map(Node::id)
         .filter(|&id| id != COORDINATOR)
-}
-
-/// Returns a node unless its disk has been wiped, which leaves its last state meaningless.
-fn intact(engine: &Engine, id: NodeId) -> Option<&Node> {
-    engine
-        .cluster()
-        .node(id)
-        .filter(|_| engine.condition(id) != Condition::Wiped)
-}
-
-/// Iterates over the nodes that hold hints.
-fn hint_holders(engine: &Engine) -> impl Iterator<Item = &Node> {
-    let holders = engine.cluster().nodes().filter(|node| node.hints() > 0);
-    holders.filter_map(|node| intact(engine, node.id()))
 }

@@ -4,6 +4,7 @@
 mod batches;
 mod clients;
 mod copies;
+mod held;
 mod hosts;
 mod faults;
 mod founding;
@@ -48,6 +49,8 @@ use crate::world::random::SimRng;
 use crate::world::schedule::{Schedule, Slot};
 
 use self::batches::{Batches, messages_in};
+pub(crate) use self::held::HOLD_STEP;
+use self::held::Holding;
 use self::hosts::Host;
 pub(crate) use self::interceptor::Interceptor;
 pub use self::interceptor::Tampered;
@@ -133,6 +136,7 @@ pub struct Cluster {
     clients: Vec<Client>,
     /// Pending requests that bypass the client library.
     direct: BTreeSet<RequestId>,
+    holding: Holding,
     schedule: Schedule<ScheduledEvent>,
     timers: Timers,
     rng: SimRng,
@@ -345,6 +349,7 @@ impl Cluster {
             // Nothing leaves a node that has lost power, but its events are still recorded.
             effects.retain(|effect| matches!(effect, Effect::Observe(_)));
         }
+        self.holding.inspect(&effects);
         for effect in effects.drain(..) {
             self.apply_effect(id, effect);
         }
@@ -371,9 +376,25 @@ impl Cluster {
         }
     }
 
-    /// Schedules `event` once for each copy that the network delivers.
+    /// Hands `event` to the network, unless it is to be held.
     fn transmit(&mut self, link: (Endpoint, Endpoint), bytes: u64, event: ScheduledEvent) {
-        let arrivals = self.network.arrivals(link, bytes, self.now, &mut self.rng);
+        match self.holder_of(link.1, &event) {
+            Some(request) => self.hold(request, link, bytes, event),
+            None => self.transmit_after(Duration::ZERO, link, bytes, event),
+        }
+    }
+
+    /// Schedules `event` once for each copy that the network delivers.
+    fn transmit_after(
+        &mut self,
+        delay: Duration,
+        link: (Endpoint, Endpoint),
+        bytes: u64,
+        event: ScheduledEvent,
+    ) {
+        let arrivals = self
+            .network
+            .arrivals(link, bytes, self.now + delay, &mut self.rng);
         self.tap_packet(link, arrivals[0], &event);
         match arrivals {
             [None, None] => {}

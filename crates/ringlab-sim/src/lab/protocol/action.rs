@@ -5,8 +5,8 @@ use ringlab::store::{ConfigError, Parameter};
 use ringlab::time::Instant;
 use serde::{Deserialize, Serialize};
 
-use super::{Call, TestFailure};
-use crate::engine::protocol::{Command, Fault};
+use super::{Call, Fate, TestFailure};
+use crate::engine::protocol::{Command, Fault, Request, User};
 use crate::spec::EXPONENT_MAX;
 
 /// Maximum background requests per simulated second.
@@ -42,13 +42,22 @@ pub enum Action {
     /// Changes the setting with this name to a value in its unit. Unlike [`Command::Set`], it can
     /// name every setting. See [`Action::set`].
     Set(String, u64),
+    /// Sends a request like [`Command::Request`], and holds each message that the coordinator and the
+    /// replicas then send for it. The read that fetches a write's causal context is not held.
+    ///
+    /// While a message is held, time stands still but for 15 ms after each action.
+    Hold(User, Request),
+    /// Delivers, delays or drops the [held message](super::HeldMessage) with this id.
+    Decide(u32, Fate),
+    /// Delivers every held message, and lets the held requests finish by themselves.
+    Release,
 }
 
 /// The category of an action.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum ActionKind {
-    /// A user's get, put or delete.
+    /// A user's get, put or delete, or a decision about its messages.
     Request,
     /// A change of the nodes, or of N, R, W or the spread.
     Layout,
@@ -133,6 +142,9 @@ pub enum LabError {
         "this would leave some keys only on wiped disks, such as that of {0}: restart or replace the wiped nodes first"
     )]
     RebuildOntoWipedDisk(String),
+    /// The message is not held.
+    #[error("that message is no longer held: pick another")]
+    NotHeld,
 }
 
 impl Workload {
@@ -187,7 +199,10 @@ impl Action {
     #[must_use]
     pub fn kind(&self) -> ActionKind {
         match self {
-            Self::Command(Command::Request(..)) => ActionKind::Request,
+            Self::Command(Command::Request(..))
+            | Self::Hold(..)
+            | Self::Decide(..)
+            | Self::Release => ActionKind::Request,
             Self::Command(
                 Command::Add(_)
                 | Command::Remove(_)
@@ -211,10 +226,19 @@ impl Action {
         }
     }
 
+    /// Returns whether the action holds a request, or decides about its messages.
+    pub(crate) const fn is_about_messages(&self) -> bool {
+        matches!(self, Self::Hold(..) | Self::Decide(..) | Self::Release)
+    }
+
     /// Checks the limits that do not depend on the state of the cluster.
     pub(crate) fn check(&self) -> Result<(), LabError> {
         match *self {
-            Self::Command(_) | Self::AcceptLoss => Ok(()),
+            Self::Command(_)
+            | Self::AcceptLoss
+            | Self::Hold(..)
+            | Self::Decide(..)
+            | Self::Release => Ok(()),
             Self::Set(ref name, _) => Ok(Parameter::from_name(name).map(drop)?),
             Self::Call(ref call) => call.check(),
             Self::Fail(ref failure) => failure.check(),

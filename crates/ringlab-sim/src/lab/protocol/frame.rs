@@ -1,13 +1,15 @@
 //! What a lab reports after each poll.
 
+use std::time::Duration;
+
 use ringlab::ring::hash::Token;
 use ringlab::ring::{NodeId, TokenRange};
 use ringlab::time::Instant;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    Action, ActionKind, KeyReplicas, KeySample, KeyState, LabError, NodeDetails, Sequence, Series,
-    TestReport, Workload, WrongRead,
+    Action, ActionKind, HeldMessage, KeyReplicas, KeySample, KeyState, LabError, NodeDetails,
+    ReplicaVersions, Sequence, Series, TestReport, UserRequest, Workload, WrongRead,
 };
 use crate::engine::protocol::{Condition, KeyLoad, Snapshot, UndoAction};
 
@@ -94,6 +96,30 @@ pub struct Frame {
     /// The number of keys in the dataset, whatever has been written or lost since.
     #[serde(default)]
     pub loaded_keys: u64,
+    /// The number of actions so far.
+    #[serde(default)]
+    pub actions: u32,
+    /// The users' last eight requests, oldest first.
+    #[serde(default)]
+    pub user_requests: Vec<UserRequest>,
+    /// The held messages, oldest first.
+    #[serde(default)]
+    pub held: Vec<HeldMessage>,
+    /// The key of the users' latest request. `None` unless the sample is watched.
+    #[serde(default)]
+    pub followed: Option<KeyReplicas>,
+    /// The copies of that key just before that request.
+    #[serde(default)]
+    pub followed_before: Vec<ReplicaVersions>,
+    /// The node that crashed last, and how long the coordinator took to mark it down, once it has.
+    #[serde(default)]
+    pub detection: Option<(NodeId, Duration)>,
+    /// Background requests that have failed since time zero.
+    #[serde(default)]
+    pub failed_requests: u64,
+    /// Background writes that have succeeded since the latest action.
+    #[serde(default)]
+    pub recent_writes: u64,
 }
 
 /// The value of one setting, in its unit.

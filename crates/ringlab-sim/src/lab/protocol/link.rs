@@ -1,6 +1,6 @@
 //! Shareable links. Version 3 is `v3.` followed by zlib-compressed JSON in base64url.
 //! Version 4 adds the actions of an application's test, version 5 the settings that a spec cannot hold,
-//! version 6 counters, watches and the options of an ordered listing, and version 7 touches.
+//! version 6 counters, watches and the options of an ordered listing, version 7 touches, and version 8 held messages.
 //! A link has the lowest version that can hold its run.
 //!
 //! The JSON names the fields and variants of [`Link`] and its parts, so renaming one breaks links.
@@ -36,6 +36,7 @@ const TEST_PREFIX: &str = "v4.";
 const SETTINGS_PREFIX: &str = "v5.";
 const COUNTERS_PREFIX: &str = "v6.";
 const TOUCH_PREFIX: &str = "v7.";
+const HOLD_PREFIX: &str = "v8.";
 const COMPRESSION_LEVEL: u8 = 6;
 
 /// Settings under which hints, repairs and flushes all happen within minutes of light traffic.
@@ -77,7 +78,7 @@ pub enum LinkError {
     #[error("the link exceeds the limit of {FRAGMENT_BYTES_MAX} bytes ({} MiB uncompressed): share a run with fewer actions or smaller values", JSON_BYTES_MAX >> 20)]
     TooLong,
     /// The format version is unsupported.
-    #[error("unsupported link version {0:?}; expected v1 to v7")]
+    #[error("unsupported link version {0:?}; expected v1 to v8")]
     Version(String),
     /// The link is truncated or corrupt.
     #[error("part of the link is missing or changed: copy the whole link again")]
@@ -244,7 +245,9 @@ impl Link {
 
     fn prefix(&self) -> &'static str {
         let has = |is_kind: fn(&Action) -> bool| self.actions.iter().any(|at| is_kind(&at.action));
-        if has(has_touch) {
+        if has(Action::is_about_messages) {
+            HOLD_PREFIX
+        } else if has(has_touch) {
             TOUCH_PREFIX
         } else if has(needs_version_6) {
             COUNTERS_PREFIX
@@ -268,6 +271,7 @@ impl Link {
             SETTINGS_PREFIX,
             COUNTERS_PREFIX,
             TOUCH_PREFIX,
+            HOLD_PREFIX,
         ]
         .into_iter();
         let Some(packed) = prefixes.find_map(|prefix| text.strip_prefix(prefix)) else {

@@ -74,6 +74,10 @@ pub struct KeyVersion {
     pub dot: VectorEntry,
     /// The version vector of the writes that this one supersedes.
     pub context: Vec<VectorEntry>,
+    /// Its place among the writes to the key, from 1. Known only in a [`KeyReplicas`], for the latest
+    /// writes to the keys that users have last asked for.
+    #[serde(default)]
+    pub number: Option<u32>,
 }
 
 /// An entry of a version vector. A node gets a new entry after a restart, so it can appear twice.
@@ -92,7 +96,8 @@ pub struct VectorEntry {
 pub struct KeyReplicas {
     /// The key.
     pub key: Vec<u8>,
-    /// Its replicas in preference order, then the nodes that hold hints for it.
+    /// Its replicas in preference order, then the nodes that hold hints for it, then those that hold it
+    /// because of the change in progress.
     pub replicas: Vec<ReplicaVersions>,
 }
 
@@ -110,4 +115,10 @@ pub struct ReplicaVersions {
     pub is_stale: bool,
     /// Its versions. Empty if it does not have the key.
     pub versions: Vec<KeyVersion>,
+    /// The replicas that the hint is for.
+    #[serde(default)]
+    pub hint_for: Vec<NodeId>,
+    /// Whether it is not a replica now, but becomes one or was one in the change in progress.
+    #[serde(default)]
+    pub is_moving: bool,
 }

@@ -1,6 +1,8 @@
 //! What a run has come to, for judging it against a goal.
 
-use super::ClusterHealth;
+use ringlab::ring::NodeId;
+
+use super::{ClusterHealth, KeyReplicas, UserRequest};
 
 /// Totals since time zero, and the state that they led to.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -20,4 +22,12 @@ pub struct RunSummary {
     pub peak: f64,
     /// The cluster's availability.
     pub health: ClusterHealth,
+    /// The number of actions that the cluster accepted.
+    pub actions: u32,
+    /// The users' last [`USER_REQUESTS_MAX`](super::USER_REQUESTS_MAX) requests, oldest first.
+    pub requests: Vec<UserRequest>,
+    /// The key of the last of them.
+    pub followed: Option<KeyReplicas>,
+    /// Each node's fraction of the keys as primary, in id order.
+    pub shares: Vec<(NodeId, f64)>,
 }

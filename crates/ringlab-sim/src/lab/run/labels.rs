@@ -5,7 +5,7 @@ use ringlab::store::Parameter;
 
 use crate::engine::Engine;
 use crate::engine::protocol::{Command, Fault, NewNode, Request};
-use crate::lab::protocol::{Action, MarkerKind, Skew, Workload};
+use crate::lab::protocol::{Action, Fate, MarkerKind, Skew, Workload};
 
 /// Maximum number of characters of a key or value in a label.
 const CHARS_MAX: usize = 32;
@@ -17,6 +17,14 @@ pub(crate) fn describe(action: &Action, engine: &Engine) -> (String, Option<Mark
         Action::Command(command @ Command::Request(..)) => {
             return (command_label(command, engine), None);
         }
+        Action::Hold(user, request) => {
+            let label = command_label(&Command::Request(*user, request.clone()), engine);
+            return (format!("{label}, held"), None);
+        }
+        Action::Decide(_, Fate::Deliver) => return ("Deliver a message".to_owned(), None),
+        Action::Decide(_, Fate::Delay) => ("Delay a message".to_owned(), Fault),
+        Action::Decide(_, Fate::Drop) => ("Drop a message".to_owned(), Fault),
+        Action::Release => return ("Deliver all messages".to_owned(), None),
         Action::Call(call) => return (format!("Request by {}", call.client), None),
         Action::Fail(_) => ("The test fails".to_owned(), Fault),
         Action::Command(Command::Fault(fault)) => describe_fault(fault, engine),

@@ -12,10 +12,10 @@ use super::rounds::RoundRecorder;
 use crate::engine::Engine;
 use crate::engine::protocol::Trace;
 use crate::lab::protocol::{Delivery, KeyVersion, Party, Sequence, SequenceMessage, VectorEntry};
-use crate::world::cluster::tap::{Packet, Payload, Tapped};
+use crate::world::cluster::tap::{Packet, Payload, Tapped, request_of};
 use crate::world::network::Endpoint;
 
-const VALUE_BYTES_SHOWN: usize = 256;
+pub(super) const VALUE_BYTES_SHOWN: usize = 256;
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Tracer {
@@ -62,7 +62,7 @@ impl Tracer {
                     .record_event(&mut sequence.rounds, sequence.id, (*node, event), engine);
             }
         }
-        for entry in tapped {
+        for (index, entry) in tapped.iter().enumerate() {
             if let Tapped::Event(
                 from,
                 Event::Asked {
@@ -82,7 +82,7 @@ impl Tracer {
                 }));
             }
             if let Tapped::Sent(packet) = entry
-                && let Some(id) = request_of(&packet.payload, tapped)
+                && let Some(id) = request_at(index, &packet.payload, tapped)
                 && id.number == sequence.id
             {
                 self.rounds.record_packet(&mut sequence.rounds, id, packet);
@@ -117,6 +117,7 @@ pub(crate) fn versions(record: &Siblings) -> Vec<KeyVersion> {
         KeyVersion {
             value: value.map(|value| value[..value.len().min(VALUE_BYTES_SHOWN)].to_vec()),
             value_bytes: value.map_or(0, |value| value.len() as u64),
+            number: None,
             dot: entry(version.dot),
             context: version.superseded().dots().map(entry).collect(),
         }
@@ -133,32 +134,21 @@ pub(super) fn delivery(to: Party, arrives: Instant, engine: &Engine) -> Delivery
     }
 }
 
-fn request_of(payload: &Payload, tapped: &[Tapped]) -> Option<RequestId> {
+/// Returns the request of the packet at `index`.
+fn request_at(index: usize, payload: &Payload, tapped: &[Tapped]) -> Option<RequestId> {
     match payload {
-        Payload::Request(request, _)
-        | Payload::Reply(request, _)
-        | Payload::Message(
-            Message::Read { request, .. }
-            | Message::ReadReply { request, .. }
-            | Message::Write { request, .. }
-            | Message::Written { request, .. }
-            | Message::Replicate { request, .. }
-            | Message::Replicated { request }
-            | Message::Declined { request }
-            | Message::WrongGeneration { request, .. }
-            | Message::TooManySiblings { request, .. }
-            | Message::SiblingsTooLarge { request, .. },
-        ) => Some(*request),
+        _ if let Some(Tapped::Released(request)) = tapped[..index].last() => Some(*request),
+        Payload::Request(request, _) | Payload::Reply(request, _) => Some(*request),
         // A repair does not name its request, but the event that accompanies it does.
         Payload::Message(Message::Repair { .. }) => tapped.iter().find_map(|entry| match entry {
             Tapped::Event(_, Event::Repaired { request, .. }) => Some(*request),
             _ => None,
         }),
-        Payload::Message(_) => None,
+        Payload::Message(message) => request_of(message),
     }
 }
 
-pub(super) fn to_message(packet: &Packet, engine: &Engine) -> SequenceMessage {
+pub(crate) fn to_message(packet: &Packet, engine: &Engine) -> SequenceMessage {
     let party = |endpoint| match endpoint {
         Endpoint::Node(node) => Party::Node(node),
         Endpoint::Clients => Party::Client,

@@ -72,8 +72,8 @@ fn invalid_contents_are_explained() {
         assert!(error.contains(message), "{invalid}: {error}");
     }
     assert_eq!(
-        Link::from_fragment("v8.AA"),
-        Err(LinkError::Version("v8".into()))
+        Link::from_fragment("v9.AA"),
+        Err(LinkError::Version("v9".into()))
     );
 }
 
@@ -96,6 +96,9 @@ fn new_nodes_are_named_like_the_others_even_while_queued() {
     for (node, name) in link.spec.nodes.iter_mut().zip(["db1", "db10"]) {
         node.name = name.parse().unwrap();
     }
+    let mut once = open(link.clone());
+    once.control(add_node());
+    assert_eq!(once.spec().nodes.last(), link.spec.next_node().as_ref());
     let mut lab = open(link);
     (0..3).for_each(|_| lab.control(add_node()));
     lab.wait(5);

@@ -8,7 +8,7 @@ use ringlab::store::model::settings::Strictness;
 use ringlab::store::protocol::layout::Stage;
 use ringlab::store::storage::RangeSet;
 
-use super::{hint_holders, members};
+use super::members;
 use crate::engine::Engine;
 use crate::engine::protocol::{Condition, Fault, TransferProgress};
 use crate::lab::protocol::{Action, Blocker, ClusterHealth};
@@ -58,7 +58,7 @@ impl HealthCache {
                 .collect(),
             starting: conditions().filter(is_starting).map(|(id, _)| id).collect(),
             dead: dead_replicas(engine),
-            hints: hint_holders(engine).map(|node| node.hints() as u64).sum(),
+            hints: engine.hint_holders().map(|node| node.hints() as u64).sum(),
             recent_requests: recent().map(|sample| sample.ok + sample.errors).sum(),
             recent_errors: recent().map(|sample| sample.errors).sum(),
             last_failure: run.last_failure.clone(),

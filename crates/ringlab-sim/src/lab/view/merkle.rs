@@ -7,7 +7,6 @@ use ringlab::sorted::SortedMap;
 use ringlab::store::protocol::merkle::Tree;
 use ringlab::time::Instant;
 
-use super::intact;
 use crate::engine::Engine;
 use crate::engine::protocol::Condition;
 use crate::lab::protocol::MerkleDifference;
@@ -70,7 +69,7 @@ fn closest_peers(engine: &Engine, node: NodeId) -> Vec<NodeId> {
 
 /// Returns `None` if the nodes disagree on the layout or the tree size.
 fn compare(engine: &Engine, node: NodeId, peer: NodeId) -> Option<MerkleDifference> {
-    let tree = |of, with| intact(engine, of)?.merkle_tree(with);
+    let tree = |of, with| engine.intact_node(of)?.merkle_tree(with);
     let (one, other) = match (tree(node, peer), tree(peer, node)) {
         (Some(one), Some(other)) => (one, other),
         // A wiped node differs wherever the other has a record.

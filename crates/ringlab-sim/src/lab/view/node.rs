@@ -4,7 +4,7 @@ use ringlab::ring::NodeId;
 use ringlab::sorted::SortedMap;
 use ringlab::store::protocol::{Event, NodeState};
 
-use super::{hint_holders, intact, members};
+use super::members;
 use crate::engine::Engine;
 use crate::lab::protocol::{HintBacklog, LogLine, NodeDetails, StorageDetails, TableDetails};
 use crate::lab::run::{Append, Run, count, shorten};
@@ -20,14 +20,14 @@ pub(super) fn details(run: &Run, id: NodeId) -> Option<NodeDetails> {
     let running = peers()
         .filter(|&peer| cluster.is_up(peer))
         .filter_map(|peer| cluster.node(peer));
-    let all_hints = hint_holders(engine).flat_map(Node::hinted_keys);
+    let all_hints = engine.hint_holders().flat_map(Node::hinted_keys);
     let mut details = NodeDetails {
         node: id,
         hints_waiting: all_hints.filter(|&(_, target)| target == id).count() as u64,
         seen_by: running.map(|peer| (peer.id(), peer.health(id))).collect(),
         ..NodeDetails::default()
     };
-    if let Some(node) = intact(engine, id) {
+    if let Some(node) = engine.intact_node(id) {
         details.hints = hints(node);
         details.storage = storage(engine, node);
         details.peers = peers().map(|peer| (peer, node.health(peer))).collect();

@@ -5,10 +5,9 @@ use ringlab::ring::{NodeId, Ring, TokenRange};
 use ringlab::store::health::Health;
 use ringlab::store::model::pair::Key;
 
-use super::intact;
 use crate::engine::protocol::Snapshot;
 use crate::engine::{COORDINATOR, Engine};
-use crate::lab::protocol::{KeySample, KeyState, SampledKey};
+use crate::lab::protocol::{KeyReplicas, KeySample, KeyState, SampledKey};
 use crate::lab::sampling::{select, stride};
 
 /// The sample that the caller already has, and the state of its keys.
@@ -27,6 +26,7 @@ impl SampleCache {
         engine: &Engine,
         snapshot: &Snapshot,
         health: &Health,
+        followed: Option<&KeyReplicas>,
     ) -> (Option<KeySample>, Vec<KeyState>) {
         let (lost_keys, _) = engine.unaccepted_loss();
         let has_loss_changed = std::mem::replace(&mut self.lost_keys, lost_keys) != lost_keys;
@@ -39,6 +39,9 @@ impl SampleCache {
             self.states = sample.keys.iter().map(|key| state(engine, key)).collect();
         }
         for (state, key) in self.states.iter_mut().zip(&sample.keys) {
+            if followed.is_some_and(|followed| followed.key == key.key) {
+                *state = self::state(engine, key);
+            }
             state.lacks_quorum = health.no_read_quorum.contains(key.token)
                 || health.no_write_quorum.contains(key.token);
         }
@@ -111,15 +114,26 @@ fn modulo_owners(before: &Ring, after: &Ring) -> Option<[Vec<NodeId>; 2]> {
 /// Returns where a key's copies are, apart from its quorum.
 fn state(engine: &Engine, sampled: &SampledKey) -> KeyState {
     let serving = engine.layout().placement().replicas(sampled.token);
+    let key = Key::new(&sampled.key).ok();
     let has_received = |node| {
-        let key = Key::new(&sampled.key).ok();
-        let record = key.and_then(|key| intact(engine, node)?.cell(&key));
-        record.is_some_and(|record| !record.is_empty())
+        let record = key
+            .as_ref()
+            .and_then(|key| engine.intact_node(node)?.cell(key));
+        record.is_some_and(|record| record.values().next().is_some())
     };
+    // Every replica starts with the loaded keys, but may have missed one that was stored later.
+    let was_written = key
+        .as_ref()
+        .is_some_and(|key| engine.acknowledged(key).is_some())
+        || engine.is_loss_accepted(sampled.token).is_some();
     let (mut missing, mut gaining, mut received) = (0, 0, 0);
     for (rank, &node) in sampled.replicas.iter().enumerate() {
         let holds = if serving.contains(&node) {
-            engine.has_data(node)
+            if was_written {
+                has_received(node)
+            } else {
+                engine.has_data(node)
+            }
         } else {
             let holds = has_received(node);
             (gaining, received) = (gaining + 1, received + u32::from(holds));

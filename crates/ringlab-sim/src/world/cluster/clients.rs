@@ -134,6 +134,7 @@ impl Cluster {
                         .push(self.now + span, ScheduledEvent::ClientRetry(number));
                 }
                 ClientEffect::Answer { number, outcome } => {
+                    self.tap(|| Tapped::Answered(number, outcome.clone()));
                     self.replies.push(CompletedRequest {
                         at: self.now,
                         number,

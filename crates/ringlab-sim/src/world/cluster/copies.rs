@@ -26,10 +26,13 @@ impl Cluster {
 
     /// Iterates over the records that are on their way to a running or paused node.
     pub(crate) fn records_in_flight(&self) -> impl Iterator<Item = (Key, Siblings)> {
-        let sent = self.schedule.events().filter_map(|(_, event)| match event {
-            ScheduledEvent::Input(to, input) if self.is_up(*to) => Some(input),
-            _ => None,
-        });
+        let scheduled = self.schedule.events().map(|(_, event)| event);
+        let sent = scheduled
+            .chain(self.holding.events())
+            .filter_map(|event| match event {
+                ScheduledEvent::Input(to, input) if self.is_up(*to) => Some(input),
+                _ => None,
+            });
         let queued = self.paused.values().flat_map(|(_, inputs)| inputs);
         let packets = sent.chain(queued).filter_map(messages_in);
         packets

@@ -168,6 +168,7 @@ impl Cluster {
             observations: None,
             tapped: None,
             interceptor: None,
+            holding: Default::default(),
         };
         for client in &mut cluster.clients {
             client.set_coordinators(origin.coordinators.iter().copied());

@@ -4,7 +4,7 @@
 
 use ringlab::ring::NodeId;
 use ringlab::store::protocol::contents::Message;
-use ringlab::store::protocol::{Record, RequestKind};
+use ringlab::store::protocol::{Record, RequestKind, message};
 use ringlab::store::{Event, Outcome, RequestId};
 use ringlab::time::Instant;
 
@@ -17,6 +17,10 @@ pub(crate) enum Tapped {
     Sent(Packet),
     /// The reply to a direct request reached its client.
     Completed(RequestId, Outcome),
+    /// A user's client has finished the request with this number.
+    Answered(u64, message::Outcome),
+    /// The packet that follows had been held for this request.
+    Released(RequestId),
     Appended(NodeId, Record),
     Event(NodeId, Event),
 }
@@ -36,6 +40,38 @@ pub(crate) enum Payload {
     Request(RequestId, RequestKind),
     Reply(RequestId, Outcome),
     Message(Message),
+}
+
+impl Payload {
+    pub(super) fn of(event: &ScheduledEvent) -> Option<Self> {
+        Some(match event {
+            ScheduledEvent::Input(_, Input::Message { message, .. }) => {
+                Self::Message(message.contents().clone())
+            }
+            ScheduledEvent::Input(_, Input::Request { id, request }) => {
+                Self::Request(*id, request.command().kind())
+            }
+            ScheduledEvent::Reply { id, outcome } => Self::Reply(*id, outcome.clone()),
+            _ => return None,
+        })
+    }
+}
+
+/// Returns the request that a message names.
+pub(crate) const fn request_of(message: &Message) -> Option<RequestId> {
+    match message {
+        Message::Read { request, .. }
+        | Message::ReadReply { request, .. }
+        | Message::Write { request, .. }
+        | Message::Written { request, .. }
+        | Message::Replicate { request, .. }
+        | Message::Replicated { request }
+        | Message::Declined { request }
+        | Message::WrongGeneration { request, .. }
+        | Message::TooManySiblings { request, .. }
+        | Message::SiblingsTooLarge { request, .. } => Some(*request),
+        _ => None,
+    }
 }
 
 impl Cluster {
@@ -61,15 +97,8 @@ impl Cluster {
         let Some(tapped) = &mut self.tapped else {
             return;
         };
-        let payload = match event {
-            ScheduledEvent::Input(_, Input::Message { message, .. }) => {
-                Payload::Message(message.contents().clone())
-            }
-            ScheduledEvent::Input(_, Input::Request { id, request }) => {
-                Payload::Request(*id, request.command().kind())
-            }
-            ScheduledEvent::Reply { id, outcome } => Payload::Reply(*id, outcome.clone()),
-            _ => return,
+        let Some(payload) = Payload::of(event) else {
+            return;
         };
         tapped.push(Tapped::Sent(Packet {
             from,
