@@ -135,6 +135,7 @@ test('giving up a copy of every key needs an explicit confirmation', async ({ se
   const dialog = ui.role('dialog', 'Remove node-3');
   await ui.click('Remove node-3');
   await expect(dialog).toContainText('Afterwards, each key has 2 copies.');
+  await expect(dialog).toContainText('It makes no new copies');
   await page.keyboard.press('Escape');
   await expect(dialog).toBeHidden();
   await ui.click('Remove node-3');
@@ -153,6 +154,7 @@ test('shows a standby, and replaces a dead node with it', async ({ servers, ui, 
   kill();
   await expect(health(ui)).toHaveText('node-3 is down. Every key still has a quorum.');
   await expect(ringOf(ui).locator('[data-node=node-3]')).toHaveAttribute('data-status', 'down');
+  await expect(ui.role('table', 'Live nodes').getByRole('row', { name: 'node-3' })).toContainText(/when last seen|unknown/);
   await ui.click('Remove node-1');
   await expect(ui.role('dialog', 'Remove node-1')).toContainText('cannot finish until node-3');
   await page.keyboard.press('Escape');

@@ -123,11 +123,20 @@ pub(super) fn Confirm(props: &Props) -> Html {
             .blockers(preview)
             .map(|node| node.name.clone()),
     );
+    // Fewer copies mean fewer nodes than N, each of which has every key already.
+    let transfer = if after < before && preview.added.is_empty() {
+        ". It makes no new copies: the remaining nodes only exchange any writes that one has missed.".to_owned()
+    } else {
+        format!(
+            ", and transfers about {} of keys.",
+            plural(preview.keys_estimated, "copy", "copies")
+        )
+    };
     let is_blocked = after < before && !*is_accepted;
     html! {
         <dialog ref={dialog} class="card live-dialog" aria-label={edit.title.clone()} onclose={on_close.reform(drop)}>
             <h3>{ format!("{}?", edit.title) }</h3>
-            <p>{ format!("This changes the real cluster, and transfers about {} of keys.", plural(preview.keys_estimated, "copy", "copies")) }</p>
+            <p>{ format!("This changes the real cluster{transfer}") }</p>
             if blockers.is_empty() {
                 <p>{ format!("Afterwards, each key has {}.", copies(after)) }</p>
             } else {
@@ -139,7 +148,7 @@ pub(super) fn Confirm(props: &Props) -> Html {
                     { format!("Keep {} of each key instead of {before}", copies(after)) }
                 </label>
             }
-            if !preview.lost.is_empty() {
+            if !preview.lost.is_empty() && after >= before {
                 <p>{ "The node is down, so its keys will be copied from their other replicas." }</p>
             }
             if preview.share_at_risk > 0.0 {

@@ -67,14 +67,13 @@ fn row(node: &Node, on_edit: Option<&OnEdit>) -> Html {
         let onclick = on_edit.map(|on_edit| on_edit.reform(move |_| Ok(edit.clone())));
         html! { <button class="button small" aria-label={format!("{label} {}", node.name)} {onclick}>{ label }</button> }
     };
-    // A node that does not answer reports no counts, which the server gives as 0.
-    let is_unknown = node.state == "down" && node.keys == 0;
-    let figure = |text: String| {
-        if is_unknown {
-            "unknown".to_owned()
-        } else {
-            text
+    // A node that does not answer has the counts of its last report, or 0 without one.
+    let figure = |text: String| match (node.state.as_str(), node.keys) {
+        ("down", 0) => html! { "unknown" },
+        ("down" | "unknown", _) => {
+            html! { <span class="muted">{ text }{ " when last seen" }</span> }
         }
+        _ => html! { { text } },
     };
     html! {
         <tr key={node.id}>
