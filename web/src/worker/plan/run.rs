@@ -165,8 +165,19 @@ impl Run {
             }
             Question::Comparison => {
                 self.options.traced_keys = TRACED_KEYS;
-                let analysis = plan::compare(before, change, &self.options)?;
+                // A node's name decides what moves, so this must be the node that Add node would add.
+                let is_example = change.is_empty() && self.inputs.config.is_simulated();
+                let next = is_example.then(|| self.spec.next_node()).flatten();
+                let example = next.as_ref().map(|node| topology::joining(before, node));
+                let analysis =
+                    plan::compare(before, example.as_ref().unwrap_or(change), &self.options)?;
                 let mut comparison = self.analyze(analysis).await?;
+                comparison.notes.extend(next.map(|node| {
+                    format!(
+                        "No change was given, so the comparison adds {}, as Add node would.",
+                        node.name
+                    )
+                }));
                 comparison.notes.extend(topic_note);
                 let pictures = comparison.contenders.iter().filter_map(|row| {
                     Some((row.label(), row.moved_share?, picture::of_trace(&row.trace)))

@@ -158,6 +158,16 @@ pub(super) fn change(topology: &Topology, changes: &[Staged]) -> Result<Change, 
     Ok(Change::Edits(edits.collect::<Result<_, _>>()?))
 }
 
+/// Returns the change that adds `node` to the simulated cluster's topology.
+pub(super) fn joining(topology: &Topology, node: &NodeSpec) -> Change {
+    let edits = topology.nodes().first().cloned().map(|mut new| {
+        (new.name, new.weight, new.id) = (node.name.to_string(), 1.0, None);
+        new.zone = Some(node.zone.to_string()).filter(|zone| !zone.is_empty());
+        Edit::Add(new)
+    });
+    Change::Edits(edits.into_iter().collect())
+}
+
 /// Returns R and W.
 pub(super) fn quorums(spec: &ClusterSpec) -> [usize; 2] {
     [Setting::R, Setting::W].map(|setting| spec.settings.get(setting) as usize)
