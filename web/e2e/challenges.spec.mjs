@@ -1,55 +1,66 @@
-// Challenges are played on the first screen, and their links are judged again.
+// Challenges are played on the first screen, and their links are judged again, alone or as a class.
 
-import { deflateSync } from 'node:zlib';
+import { readFileSync } from 'node:fs';
 
-import { expect, test } from './support/cluster.mjs';
-import { linkText } from './support/run-link.mjs';
+import { expect, test } from './support/course.mjs';
 import { expectAccessible } from './support/test.mjs';
 
-test('a solved challenge does not offer the dismissal that would fail it', { tag: '@long' }, async ({ cluster, page }) => {
-  const act = async (node, fault) => {
-    await page.locator(`#app [data-marker=${node}]`).click({ force: true });
-    await cluster.click(fault, cluster.selected);
-  };
+const RELEASED = readFileSync(new URL('../../crates/ringlab-compat/fixtures/link-challenges/links.txt', import.meta.url), 'utf8').trim().split('\n');
+
+test('a student loses a write in their own variant, and a teacher marks the link', async ({ cluster, course, page }) => {
+  const name = '=Zoë <i>Li</i>';
   await cluster.open('#challenge/lost-write');
-  await act('node3', 'Crash');
-  await cluster.click('Put');
-  await expect(page.locator('.key-result')).toContainText('Stored');
-  await act('node1', 'Wipe disk');
-  await act('node2', 'Wipe disk');
-  await expect(cluster.role('region', 'Challenge')).toContainText('Solved · 3 of 3 actions');
+  const field = course.challenge.getByRole('textbox');
+  await field.fill(name);
+  await field.press('Enter');
+  await expect(cluster.role('textbox', 'Key')).not.toHaveValue('city');
+  await expect(course.challenge).toContainText('Not solved yet · 0 of 3 actions');
+  const [, spared] = /without touching (node\d)/.exec(await course.challenge.textContent());
+  await cluster.role('switch', 'Hold messages').check();
+  await course.send('Put');
+  await course.decide((text) => (text.includes(`→ ${spared}`) ? 'Drop' : 'Deliver'));
+  for (const node of ['node1', 'node2', 'node3'].filter((other) => other !== spared)) await course.act(node, 'Wipe disk');
+  await expect(course.challenge).toContainText('Solved · 3 of 3 actions');
   await expect(cluster.summary).toContainText('1 key was lost.');
   await expect(cluster.role('button', 'Dismiss the loss')).toHaveCount(0);
-});
-
-test('a solution is judged again when its link is opened, and an edited one fails', async ({ cluster, page }) => {
-  const card = cluster.role('region', 'Challenge');
-  const send = async (user, operation, value) => {
-    await cluster.click(user);
-    if (value) await cluster.role('textbox', 'Value').fill(value);
-    await cluster.click(operation);
-    await expect(page.locator('.key-result')).toContainText(new RegExp(`^${operation} city → (?!waiting)`));
-  };
-  await cluster.open({ view: 'learn/challenges' });
-  await expectAccessible(page);
-  await cluster.role('link', 'Start: Create siblings and merge them').click();
-  await expect(card).toContainText('Not solved yet · 0 of 6 actions');
-  await send('Ben', 'Get');
-  await send('Ada', 'Put', 'Lisbon');
-  await send('Ben', 'Put', 'Porto');
-  await send('Ada', 'Get');
-  await expect(card).toContainText('Now merge them.');
-  await send('Ada', 'Put', 'Lisbon and Porto');
-  await expect(card).toContainText('Solved · 5 of 6 actions');
   await expectAccessible(page);
 
   const link = await cluster.copyLink();
-  await cluster.open(link);
-  await expect(card).toContainText('Solved · 5 of 6 actions');
-  const edited = JSON.parse(linkText(link));
-  edited.spec.seed += 1;
-  await cluster.open(`#v3.${deflateSync(JSON.stringify(edited)).toString('base64url')}`);
-  await expect(card).toContainText('did not begin with the challenge’s cluster');
+  await cluster.paste(link.slice(0, -20));
+  await expect(course.challenge.getByRole('status')).toHaveText('Not judged: the link could not be opened');
+
+  await cluster.role('link', 'Learn').click();
+  await expect(page.locator('.chapters .badge')).toHaveCount(1);
+  const lines = [`Zoë\t${page.url().split('#')[0]}${link}`, `Ben, ${link}`, link.slice(0, -20), ...RELEASED];
+  await cluster.role('textbox', 'Links to mark').fill(lines.join('\r\n'));
+  await cluster.click('Mark links');
+  const table = cluster.role('table', 'Verdicts');
+  await expect(table.locator('.badge')).toHaveText(['Solved', 'Solved', 'Not judged', ...RELEASED.map(() => 'Solved')]);
+  await expect(table.getByRole('row').nth(2)).toContainText(`Ben${name}`);
+  await expect(table.getByRole('row').nth(2)).toContainText('are those of line 1');
+  await expectAccessible(page);
+  const download = page.waitForEvent('download');
+  await cluster.click('Download CSV');
+  expect(readFileSync(await (await download).path(), 'utf8')).toContain(`\r\n1,Zoë,'${name},Lose an acknowledged write,Solved,3 of 3,`);
+});
+
+test('shortcuts and arrow keys obey the rules and cost what the pointer does', { tag: '@long' }, async ({ cluster, course, page }) => {
+  await cluster.open('#challenge/balance');
+  await page.keyboard.press('a');
+  await expect(course.challenge.getByRole('alert')).toContainText('do not allow that');
+  for (let stop = 0; stop < 7; stop += 1) await cluster.slide('Virtual nodes per node', 'ArrowRight');
+  await expect(course.challenge).toContainText('0 of 2 actions');
+  await page.locator('#app [data-node=node2] circle').last().click({ force: true });
+  const weight = cluster.role('textbox', 'Weight');
+  await weight.fill('4');
+  await weight.press('Enter');
+  await expect(course.challenge).toContainText('Solved · 1 of 2 actions');
+});
+
+test('a released solution is judged by its own rules', { tag: '@long' }, async ({ cluster, course }) => {
+  await cluster.open(`#${RELEASED[0]}`);
+  await expect(course.challenge).toContainText('rules of Ringlab 0.3.0');
+  await expect(course.challenge).toContainText('Solved');
   await cluster.click('Start over');
-  await expect(card).toContainText('Not solved yet · 0 of 6 actions');
+  await expect(course.challenge).toContainText('Not solved yet · 0 of');
 });

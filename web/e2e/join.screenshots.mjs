@@ -49,7 +49,7 @@ test('the animation of a put and a join', async ({ cluster, page }, testInfo) =>
   await cluster.click('Put');
   await expect(async () => {
     await page.evaluate((ms) => (globalThis.clockMs += ms), FRAME_MS);
-    expect(await page.locator('.key-result').textContent()).toContain('Stored');
+    expect(await page.locator('.key-result').textContent()).toContain('of W');
   }).toPass({ intervals: [250] });
   const next = cluster.role('button', 'Next step of the request');
   for (let hasNext = true; hasNext; ) {
@@ -60,10 +60,10 @@ test('the animation of a put and a join', async ({ cluster, page }, testInfo) =>
     hasNext = await next.isVisible();
     if (hasNext) await cluster.click('Next step of the request');
   }
-  await cluster.click('Add a node');
+  for (const button of ['Next', 'Under a third', 'Add a node']) await cluster.click(button);
   await capture(800);
-  const compare = cluster.role('button', 'Compare with hash mod n');
-  const isOver = async () => (await compare.isVisible()) && !(await picture.locator('[data-moving=true]').count());
+  const onward = cluster.role('button', 'Next');
+  const isOver = async () => (await onward.isVisible()) && !(await picture.locator('[data-moving=true]').count());
   for (let frame = 0; frame < FRAMES_MAX && !(await isOver()); frame += 1) {
     await page.evaluate((ms) => (globalThis.clockMs += ms), FRAME_MS);
     // The worker answers, and then the page draws.

@@ -69,6 +69,7 @@ const USES = [
     await expectRunKept(plan);
   }],
   [/-5k\.csv$/, async (plan, name) => {
+    await plan.page.emulateMedia({ reducedMotion: 'reduce' });
     await failInTurn(plan, name, () => plan.page.goto('./'), async () => {
       await plan.click('Put');
       await expect(plan.page.locator('.key-result')).toContainText('Stored');
@@ -164,6 +165,7 @@ test('the download shows its progress, and early input takes effect once', async
   let release;
   const held = new Promise((resolve) => (release = resolve));
   await page.route('**/worker_bg.wasm', (route) => held.then(() => route.continue()));
+  await page.emulateMedia({ reducedMotion: 'reduce' });
   await page.goto('./');
   const bar = plan.role('progressbar', 'Download');
   await expect.poll(() => bar.evaluate((element) => element.position)).toBeGreaterThan(0.2);

@@ -4,11 +4,13 @@ import { cpSync, mkdirSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
+import { mergeTests } from '@playwright/test';
 import { By } from 'selenium-webdriver';
 
 import { ADDRESS } from './support/address.mjs';
+import { test as courses } from './support/course.mjs';
 import { BUILD, serve } from './support/host.mjs';
-import { expect, test as base } from './support/plan.mjs';
+import { expect, test as plans } from './support/plan.mjs';
 import { BROWSERS, withBrowser } from './support/webdriver.mjs';
 
 const SCREENSHOTS = fileURLToPath(new URL('../../target/e2e/screenshots/', import.meta.url));
@@ -48,7 +50,7 @@ class Tab {
 }
 
 for (const name of Object.keys(BROWSERS)) {
-  const test = base.extend({
+  const test = mergeTests(plans, courses).extend({
     // eslint-disable-next-line no-empty-pattern -- Playwright reads a fixture's dependencies from this pattern.
     tab: ({}, use) =>
       withBrowser(name, async (driver) => {
@@ -58,7 +60,7 @@ for (const name of Object.keys(BROWSERS)) {
       }),
   });
 
-  test(`${name} follows the guide`, async ({ tab }) => {
+  test(`${name} follows the course`, async ({ tab }) => {
     const follow = async (button, result) => {
       await tab.press(button, '//*[@id="app"]//*[@aria-label="Next step"]');
       await tab.shows('#app .guide', result);
@@ -67,7 +69,7 @@ for (const name of Object.keys(BROWSERS)) {
     await tab.press('Put');
     await tab.shows('#app .narration', '3/8');
     await tab.picture('put');
-    await tab.shows('#app .guide', 'wrote it to node4');
+    await tab.shows('#app .guide', 'stored it on node4');
 
     // From the total to below the columns, across their labels.
     const total = await tab.driver.executeScript(() => document.querySelector('#app [data-layer=centre]').getBoundingClientRect().toJSON());
@@ -76,35 +78,34 @@ for (const name of Object.keys(BROWSERS)) {
     expect(await tab.driver.executeScript(() => String(getSelection())), 'what a drag on the ring selects').toBe('');
     await tab.driver.actions().move({ x: 5, y: 5 }).perform();
 
-    await follow('Add a node', 'All other keys stayed where they were.');
+    await follow('Next', 'get a new primary?');
+    await follow('Under a third', 'watch which dots move');
+    await follow('Add a node', 'As you predicted.');
     await tab.picture('join');
-    await follow('Compare with hash mod n', 'the remainder picks its node');
-    await expect.poll(() => tab.driver.findElements(By.css('#app [data-moving=true]'))).toHaveLength(0);
-    await tab.picture('modulo');
-    await follow('Use 64 virtual nodes', 'cancel out');
-    await follow('Back to 1 point per node', '“city” is on node5.');
-    await follow('Crash node5, then get “city”', 'The get failed');
-    await tab.picture('outage');
-    await follow('Restart node5', 'spares its disk');
-    await follow('Keep 3 copies', '“city” is on node5, node4 and node1.');
-    await follow('Crash node5, then get “city”', 'The get succeeded: “city” is “Lisbon”.');
-    await tab.picture('copies');
-    await follow('Restart node5', 'That is the tour.');
+
+    await tab.open(`${ADDRESS}#learn/siblings`);
+    await follow('Two', 'Send both puts');
+    await follow('Send both, and hold them', 'Send both puts');
+    await tab.shows('#app .held', '1/2');
+    await tab.picture('held');
+    await tab.press('Deliver all');
+    await tab.shows('#app .cards', '2 siblings');
+    await tab.picture('siblings');
   });
 
-  test(`${name} judges a solution that Chromium made, with the same history`, async ({ cluster, tab }) => {
+  test(`${name} judges a solution that Chromium made, with the same history`, async ({ cluster, course, tab }) => {
     await cluster.open('#challenge/zone');
+    await cluster.role('switch', 'Spread copies over zones').check();
+    await course.act('node4', 'Zone c');
+    await expect(cluster.summary).toContainText('Changing the zone of node4 transferred');
+    for (const node of ['node1', 'node2', 'node3']) await course.act(node, 'Crash');
+    await expect(course.challenge).toContainText('Solved');
+    await cluster.role('switch', 'Details').check();
     await cluster.click('Pause', cluster.timeline);
-    await cluster.tab('Settings');
-    await cluster.choose('spread', 'zones');
-    await cluster.finish();
-    await cluster.tab('Nodes');
-    for (const node of ['a1', 'a4']) await cluster.click(`Crash ${node}`);
-    await cluster.playUntil(cluster.role('region', 'Challenge'), 'Solved');
     const [digest, link] = [await cluster.digest(), await cluster.copyLink()];
 
     await tab.open(ADDRESS + link);
-    await tab.shows('#app .verdict', 'Solved · 3 of 3 actions');
+    await tab.shows('#app .verdict', 'Solved · 5 of 5 actions');
     await tab.press('Settings');
     await tab.shows('.digest', digest);
     await tab.picture('challenge');

@@ -47,24 +47,12 @@ test('a reload keeps the plan', { tag: '@long' }, async ({ plan, page }) => {
   expect(await plan.json()).toEqual(before);
 });
 
-test('a reload keeps the progress of a lesson', { tag: '@long' }, async ({ cluster, page }) => {
-  const guide = cluster.role('region', 'Guide');
-  await cluster.open({ view: 'learn/quorums' });
-  await guide.getByRole('button').first().click();
-  await expect(guide).toContainText('Step 2');
-  await page.reload();
-  await expect(guide).toContainText('Step 2');
-});
-
-test('a link carries the step of a lesson', { tag: '@long' }, async ({ cluster, page }) => {
-  const guide = cluster.role('region', 'Guide');
-  await cluster.open({ view: 'learn/quorums' });
-  await cluster.click('Crash node-b', guide);
-  await expect(guide).toContainText('Step 2');
-  const link = await cluster.copyLink();
-  await page.evaluate(() => sessionStorage.clear());
-  await cluster.open(link);
-  await expect(guide).toContainText('node-b is down');
+test('a link carries the step of a chapter, and the prediction', { tag: '@long' }, async ({ cluster }) => {
+  await cluster.open('#learn/quorums/3');
+  await cluster.click('Porto');
+  await cluster.click('Get');
+  await cluster.open(await cluster.copyLink());
+  await expect(cluster.role('region', 'Next step')).toContainText('Not what you predicted. The get heard from');
 });
 
 test('a reload keeps the time', { tag: '@long' }, async ({ cluster, page }) => {
@@ -147,6 +135,7 @@ test('the planner and the large sample are downloaded on demand', async ({ plan,
   await page.goto('./');
   await plan.idle();
   await plan.click('Put');
+  await plan.click('Skip to the result');
   await expect(page.locator('.key-result')).toContainText('Stored');
   expect(urls.join(' ')).toContain('npm-downloads-5k.csv');
   expect(urls.join(' ')).not.toMatch(/planner|50k/);

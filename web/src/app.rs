@@ -17,7 +17,7 @@ use yew::prelude::*;
 use self::file_drop::FileDrop;
 use self::header::Header;
 use self::keyboard::use_shortcuts;
-use self::link::AddressBar;
+use self::link::{AddressBar, CopyLink};
 use self::navigation::ViewSlot;
 use self::shortcuts::Shortcuts;
 use self::stopped::Stopped;
@@ -29,6 +29,7 @@ use crate::hooks::{
 };
 use crate::ui::dom::focus;
 use crate::ui::download_notice::DownloadNotice;
+use crate::ui::linked::{Course, Position};
 use crate::ui::route::{Route, View};
 use crate::ui::state::ViewState;
 use crate::ui::swatch::Tags;
@@ -37,6 +38,7 @@ use crate::views::compare::CompareView;
 use crate::views::learn::LearnView;
 use crate::views::live::LiveView;
 use crate::views::plan::{PlanView, PlannerProvider};
+use crate::wire::course::Address;
 
 /// Starts the worker and renders the dashboard, or the reason that the worker stopped.
 #[component]
@@ -75,12 +77,18 @@ fn Dashboard(Props { engine, state }: &Props) -> Html {
     let view = use_reducer(|| ViewState {
         route: initial_route(),
         // A link says so itself once it is decoded, and most have details.
-        has_details: prefers_details() || is_link(),
+        has_details: Address::parse(&history::fragment()).is_none()
+            && (prefers_details() || is_link()),
+        course: (!is_link()).then(|| Course::Step(Position::default())),
         ..ViewState::default()
     });
     use_preferences(&view);
     use_focus_recovery();
     use_shortcuts(engine, &view);
+    use_effect_with(
+        (engine.clone(), view.attempt().cloned()),
+        |(engine, attempt)| engine.set_rules(attempt.clone()),
+    );
     let tags = use_memo(state.spec.clone(), |spec| {
         let nodes = spec.get().into_iter().flat_map(|spec| &spec.nodes);
         Tags::new(nodes.map(|node| node.name.as_str()))
@@ -114,6 +122,11 @@ fn Dashboard(Props { engine, state }: &Props) -> Html {
 fn Page(props: &FrameProps) -> Html {
     let FrameProps { state, view } = props;
     let engine = use_engine();
+    // A chapter in another site's frame is a figure of that site.
+    let opened_in_frame = *use_memo((), |()| is_framed() && is_link());
+    let is_embedded = opened_in_frame && view.course.is_some();
+    let is_opening =
+        view.course.is_some() && !view.is_showing(state) && state.download_error().is_none();
     let uses_keys = !matches!(view.route.view, View::Learn | View::Live);
     let skip = use_callback(view.panel, |event: MouseEvent, &panel| {
         // Following the link would overwrite the run in the URL.
@@ -125,16 +138,20 @@ fn Page(props: &FrameProps) -> Html {
             if view.route.view == View::Cluster && view.has_details {
                 <a class="skip" href={format!("#{PANEL_ID}")} onclick={skip}>{ "Skip to the controls" }</a>
             }
-            <Header ..props.throttled() />
-            <main data-ready={state.nodes.get().is_some().to_string()} data-busy={state.is_busy().to_string()}>
+            if !is_embedded { <Header ..props.throttled() /> }
+            <main data-ready={state.nodes.get().is_some().to_string()} data-busy={(state.is_busy() || is_opening).to_string()}>
                 <AddressBar ..link::Props::new(props.throttled()) />
                 if let Some(error) = state.download_error().filter(|_| uses_keys) {
                     <DownloadNotice subject="The sample keys are missing." error={error.clone()} on_retry={move |()| engine.retry_download()} />
                 }
-                <ViewSlot view={View::Cluster}><ClusterView ..props.clone() /></ViewSlot>
+                <ViewSlot view={View::Cluster}>
+                    <ClusterView frame={props.clone()}>
+                        if is_embedded { <CopyLink ..link::Props::new(props.throttled()) /> }
+                    </ClusterView>
+                </ViewSlot>
                 <ViewSlot view={View::Plan}><PlanView /></ViewSlot>
                 <ViewSlot view={View::Compare}><CompareView /></ViewSlot>
-                <ViewSlot view={View::Learn}><LearnView chosen={view.lesson.clone()} /></ViewSlot>
+                <ViewSlot view={View::Learn}><LearnView /></ViewSlot>
                 <ViewSlot view={View::Live}><LiveView /></ViewSlot>
             </main>
         </>
@@ -146,13 +163,22 @@ fn Page(props: &FrameProps) -> Html {
 fn initial_route() -> Route {
     match history::fragment().as_str() {
         "" => Route::new(View::available()[0], ""),
-        fragment => Route::parse(fragment).unwrap_or_default(),
+        fragment => history::route_of(fragment).unwrap_or_default(),
     }
 }
 
 fn is_link() -> bool {
     let fragment = history::fragment();
-    !fragment.is_empty() && Route::parse(&fragment).is_none()
+    !fragment.is_empty() && history::route_of(&fragment).is_none()
+}
+
+fn is_framed() -> bool {
+    let window = gloo::utils::window();
+    window
+        .parent()
+        .ok()
+        .flatten()
+        .is_some_and(|parent| parent != window)
 }
 
 fn shared(state: &EngineState, view: &ViewState, tags: Rc<Tags>) -> Rc<Shared> {

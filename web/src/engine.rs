@@ -14,8 +14,8 @@ use std::sync::Arc;
 use gloo::events::EventListener;
 use gloo::render::{AnimationFrame, request_animation_frame};
 use js_sys::{Array, Promise, Uint8Array};
-use ringlab_sim::engine::protocol::{ClusterSpec, KeySource, Subject};
-use ringlab_sim::lab::protocol::{BranchId, Control, Watch};
+use ringlab_sim::engine::protocol::{ClusterSpec, Command, KeySource, Subject};
+use ringlab_sim::lab::protocol::{Action, BranchId, Control, Watch};
 use wasm_bindgen::prelude::wasm_bindgen;
 use wasm_bindgen::{JsCast, JsValue};
 use wasm_bindgen_futures::{JsFuture, spawn_local};
@@ -26,6 +26,7 @@ use self::pace::Playback;
 use self::poller::{Poller, is_inspection};
 use self::state::EngineUpdate;
 use crate::ui::click::on_single_click;
+use crate::wire::challenge::Attempt;
 use crate::wire::{Envelope, FromWorker, ToWorker, decode, encode};
 
 #[wasm_bindgen]
@@ -52,6 +53,8 @@ struct Connection {
     // The generation of the open cluster, if any.
     generation: Option<u32>,
     poller: Poller,
+    /// The challenge whose rules apply.
+    attempt: Option<Attempt>,
     frame: Option<AnimationFrame>,
     listeners: Vec<EventListener>,
 }
@@ -68,6 +71,7 @@ impl EngineHandle {
             unsent: Vec::new(),
             generation: None,
             poller: Poller::default(),
+            attempt: None,
             frame: None,
             listeners: Vec::new(),
         })));
@@ -101,9 +105,22 @@ impl EngineHandle {
         }
     }
 
+    /// Makes [`Self::send`] refuse what the rules of a challenge forbid.
+    pub(crate) fn set_rules(&self, attempt: Option<Attempt>) {
+        self.0.borrow_mut().attempt = attempt;
+    }
+
     /// Queues a command, fault or timeline control for the next poll.
     pub fn send(&self, control: impl Into<Control>) {
         let control = control.into();
+        let is_allowed = (self.0.borrow().attempt.as_ref()).is_none_or(|attempt| match &control {
+            Control::Act(Action::Command(Command::Inspect(_) | Command::Settle)) => true,
+            Control::Act(action) => attempt.allows(action),
+            other => *other != Control::ClearHistory,
+        });
+        if !is_allowed {
+            return self.emit(EngineUpdate::Forbidden);
+        }
         let number = self.0.borrow_mut().poller.push(control.clone());
         if !is_inspection(&control) {
             self.emit(EngineUpdate::Sent(control, number));

@@ -18,6 +18,7 @@ pub use channel::{Sender, use_channel};
 pub use file_drop::{first_file, has_files, use_dropped_file};
 pub use focus::{NODE_TABLE_ID, use_focus_recovery};
 pub use preferences::{prefers_details, remember_details, use_preferences};
+pub(crate) use preferences::{store, stored};
 pub use shared::{Shared, use_shared};
 pub use size::use_size;
 pub use validation::{InvalidFields, use_invalid_fields};

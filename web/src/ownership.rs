@@ -1,13 +1,15 @@
 //! The Cluster view's drawings: who owns what, metrics over time, and the path of a request.
 //!
 //! Ownership is an SVG picture of the ring with a sample of the keys on it, around a column of the
-//! same keys for each node. Traffic moves on a canvas behind it, so a frame touches the DOM only
+//! same keys for each node, or with few keys a card of what it holds. Traffic moves on a canvas behind it, so a frame touches the DOM only
 //! while keys are moving.
 
 mod actors;
+mod cards;
 mod columns;
 mod details;
 mod dots;
+mod envelopes;
 mod flights;
 mod gestures;
 mod hints;
@@ -31,6 +33,7 @@ mod tests;
 mod thumbnail;
 mod traffic;
 mod window;
+mod zones;
 
 use std::rc::Rc;
 
@@ -42,18 +45,19 @@ use ringlab_sim::engine::protocol::Inspection;
 use ringlab_sim::lab::protocol::{self, KeySample, KeyState, KeyWindow};
 use yew::prelude::*;
 
+pub(crate) use self::actors::Tally;
+pub(crate) use self::cards::{Card, CardState, NodeCards};
 use self::dots::Dots;
+pub(crate) use self::envelopes::Envelope;
 pub(crate) use self::metrics::TimeCharts;
 pub(crate) use self::player::{Player, use_player};
 pub(crate) use self::request::RequestDiagram;
 use self::scene::{Change, KeysInView, Ranges, Scene, drawn_nodes};
-pub(crate) use self::scene::{Node, Pin, Presence, UserKey, spans_of};
+pub(crate) use self::scene::{Node, Pin, Presence, UserKey};
 use self::side_by_side::SideBySide;
 use self::sidebar::{Finder, Found, ZoomButtons};
 use self::stage::Stage;
-pub(crate) use self::standalone::{
-    ClusterDrawing, ClusterFigure, Gallery, LessonFigure, PlacementFigure,
-};
+pub(crate) use self::standalone::{ClusterDrawing, ClusterFigure, Gallery, PlacementFigure};
 pub(crate) use self::traffic::Animator;
 use self::window::{Move, Window};
 use crate::charts::position;
@@ -88,8 +92,14 @@ pub(crate) struct Props {
     pub typed: Option<Vec<u8>>,
     /// The request to animate.
     pub player: Option<Player>,
-    /// Whether to offer the comparison here.
-    pub offers_comparison: bool,
+    /// The answers that the coordinator has counted for the request in view.
+    pub tally: Option<Tally>,
+    pub envelopes: Vec<Envelope>,
+    /// The key that `cards` are about.
+    pub followed: Option<String>,
+    pub cards: Rc<Vec<NodeCards>>,
+    /// Whether the cards take the place of the columns.
+    pub has_few_keys: bool,
     /// The fraction of the keys that the last change moved, and that `hash mod n` would have. `None`
     /// if there is nothing to compare.
     pub moved: Option<[f64; 2]>,
@@ -109,8 +119,10 @@ pub(crate) struct Props {
     /// Called with the range in view, or `None` for the whole ring.
     pub on_window: Callback<Option<TokenRange>>,
     pub on_compare: Callback<bool>,
-    /// Controls that float over the picture.
-    pub overlay: Html,
+    /// Called with the id of an envelope.
+    pub on_pick: Callback<u32>,
+    /// Controls that take the place of the line below the picture.
+    pub strip: Option<Html>,
     /// The controls that change the cluster.
     pub children: Html,
 }
@@ -163,7 +175,7 @@ pub(crate) fn Ownership(props: &Props) -> Html {
                 if props.has_details && props.change_began.is_some() && compared.is_none() {
                     <Switch label="Show the last change" is_on={change == Change::Shown} on_change={on_show} />
                 }
-                if props.moved.is_some() && props.offers_comparison {
+                if props.moved.is_some() {
                     <Switch label="Compare with hash mod n" is_on={props.is_comparing} on_change={&props.on_compare} />
                 }
             </div>
@@ -175,9 +187,12 @@ pub(crate) fn Ownership(props: &Props) -> Html {
                 animator={props.animator.clone()}
                 on_focus={&props.on_focus}
                 on_move={props.has_details.then(|| on_move.clone())}
-            >
-                { props.overlay.clone() }
-            </Stage>
+                cards={&props.cards}
+                envelopes={props.envelopes.clone()}
+                tally={props.tally}
+                on_pick={&props.on_pick}
+                strip={props.strip.clone()}
+            />
             if let Some(moved) = compared {
                 <SideBySide ranges={scene.ranges.clone()} nodes={props.nodes.clone()} sample={props.sample.clone()} {moved} reduced_motion={props.reduced_motion} />
             }
@@ -271,7 +286,9 @@ fn use_scene(props: &Props, window: Window, change: Change, found: Option<&[u8]>
         reduced_motion: props.reduced_motion,
         has_tokens: true,
         shows_copies: true,
-        has_actors: !props.has_details || props.player.is_some(),
+        has_actors: !props.has_details || props.player.is_some() || props.strip.is_some(),
+        has_few_keys: props.has_few_keys,
+        followed: props.followed.clone(),
         user_keys: props.user_keys.clone(),
         capacity: 0,
     }

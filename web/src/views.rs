@@ -6,6 +6,7 @@
 
 pub mod cluster;
 pub mod compare;
+pub(crate) mod course;
 pub mod keys;
 pub mod learn;
 pub mod live;

@@ -13,8 +13,8 @@ use serde::{Deserialize, Serialize};
 
 pub(crate) mod challenge;
 mod channel;
-pub(crate) mod experiment;
-pub(crate) mod learn;
+pub(crate) mod course;
+pub(crate) mod marking;
 pub(crate) mod link;
 pub(crate) mod live;
 pub(crate) mod keys;

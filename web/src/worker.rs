@@ -6,7 +6,8 @@ mod downloads;
 mod job;
 mod state;
 mod loading;
-mod learn;
+mod course;
+mod marking;
 mod link;
 mod live;
 mod plan;
@@ -36,8 +37,7 @@ pub fn start() {
     let services = Services::default()
         .with::<link::Links>()
         .with::<challenge::Challenges>()
-        .with::<learn::Lessons>()
-        .with::<learn::Experiments>()
+        .with::<marking::Marker>()
         .with::<live::Rehearsals>()
         .with::<loading::KeyFiles>()
         .with::<planner::DroppedFiles>()

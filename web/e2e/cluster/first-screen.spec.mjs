@@ -1,6 +1,6 @@
-// The Cluster view without its details: what a first visit shows, and its suggested steps.
+// The Cluster view without its details: what a first visit shows, and the first chapter.
 
-import { expect, test } from '../support/cluster.mjs';
+import { expect, test } from '../support/course.mjs';
 import { DOTS, dots, inColumn, landed } from '../support/dots.mjs';
 import { seahash, splitMix } from '../support/oracle.mjs';
 import { expectAccessible } from '../support/test.mjs';
@@ -21,7 +21,6 @@ function clockwiseFrom(key) {
   return NODES.toSorted((one, other) => (distance(one) < distance(other) ? -1 : 1));
 }
 
-const hops = (page, kind) => page.locator(`[data-layer=request] [data-hop=${kind}]`);
 const holders = (page) => page.locator('[data-holder]').evaluateAll((all) => all.map((one) => one.dataset.holder));
 
 test('a first visit shows one large picture and few controls, and a put travels to its node step by step', async ({ cluster, page }) => {
@@ -52,71 +51,47 @@ test('a first visit shows one large picture and few controls, and a put travels 
   await expectAccessible(page);
 });
 
-for (const [colorScheme, width, height] of [['light', 1440, 900], ['dark', 390, 844]]) {
-  test(`the guide stores a value, loses it and keeps it with copies, ${colorScheme} at ${width} px`, { tag: '@long' }, async ({ cluster, page }) => {
-    test.slow();
-    const [picture, guide] = [pictureOf(page), guideOf(cluster)];
-    const follow = async (name) => {
-      await expect(cluster.role('button', name, guide)).toBeInViewport({ ratio: 1 });
-      expect(await page.evaluate(() => document.documentElement.scrollWidth)).toBe(width);
-      await cluster.click(name, guide);
-    };
-    await page.setViewportSize({ width, height });
-    await page.emulateMedia({ colorScheme });
-    await cluster.open('');
-    await expect(picture.getByRole('img')).toBeInViewport({ ratio: 1 });
-    await cluster.click('Put');
-    await expect(page.locator('.narration')).toContainText('2/8');
-    await follow('Skip to the result');
-    await expect(cluster.role('button', 'Add node')).toBeHidden();
-    await follow('Add a node');
-    await expect(guide).toContainText('All other keys stayed where they were.');
-    expect(await holders(page)).toEqual(['node5']);
-    const [share] = /[\d.]+%/.exec(await guide.textContent());
-    await expect(picture.locator('[data-layer=highlight] path')).toHaveCount(0);
+test('the first chapter’s figures agree with its pictures and with Compare', { tag: '@long' }, async ({ cluster, course, page }) => {
+  const [picture, guide] = [pictureOf(page), guideOf(cluster)];
+  await page.setViewportSize({ width: 390, height: 844 });
+  await cluster.open('');
+  await expect(picture.getByRole('img')).toBeInViewport({ ratio: 1 });
+  await cluster.role('link', 'Compare').click();
+  const compared = cluster.role('region', 'The change under each algorithm').locator('figcaption strong').first();
+  const promised = await compared.textContent();
+  await cluster.role('link', 'Cluster').click();
 
-    await follow('Compare with hash mod n');
-    await expect(cluster.role('figure', 'Consistent hashing')).toContainText(`${share} of the keys move`);
-    const sizes = [];
-    for (const name of ['Consistent hashing', 'hash mod n']) {
-      const figure = cluster.role('figure', name);
-      await landed(figure);
-      const heading = await figure.locator('strong').textContent();
-      await expect(guide).toContainText(heading);
-      expect((await dots(figure, 'column', 'moved')).length / DOTS).toBeCloseTo(Number.parseFloat(heading) / 100, 1);
-      sizes.push(await figure.locator('.o-fair').getAttribute('d'));
-    }
-    expect(sizes[0], 'both sides have one scale').toBe(sizes[1]);
-    await expect(cluster.role('figure', 'hash mod n').locator('[data-layer=ranges]')).toHaveCount(0);
-    await expectAccessible(page);
-    await page.reload();
-    await expect(cluster.role('figure', 'hash mod n')).toBeVisible();
+  await course.doStep();
+  await course.next();
+  await course.doStep();
+  expect(await holders(page)).toEqual(['node5']);
+  const [share] = /[\d.]+%/.exec(await guide.textContent());
+  expect(Number.parseFloat(share)).toBeCloseTo(Number.parseFloat(promised), 0);
+  await expect(cluster.summary).toContainText(share);
 
-    await follow('Use 64 virtual nodes');
-    await expect.poll(() => inColumn(picture, 'node1')).toBeLessThan(DOTS / 4);
-    await follow('Back to 1 point per node');
-    await follow('Crash node5, then get “city”');
-    await follow('Skip to the result');
-    await expect(guide).toContainText('The get failed: the key has only one replica, and node5 is down.');
-    await expect(hops(page, 'lost')).toHaveCount(1);
-    await follow('Restart node5');
-    await follow('Keep 3 copies');
-    await expect(guide).toContainText('“city” is on node5, node4 and node1.');
-    await landed(picture);
-    expect(await dots(picture, 'copy')).toHaveLength(2 * DOTS);
-    await follow('Crash node5, then get “city”');
-    await follow('Skip to the result');
-    await expect(guide).toContainText('The get succeeded: “city” is “Lisbon”.');
-    await expectAccessible(page);
-    await follow('Restart node5');
-    await follow('Try a challenge');
-    await expect(cluster.role('heading', 'Challenges')).toBeVisible();
-    await cluster.role('link', 'Cluster').click();
-    await follow('Start over');
-    await expect(guide).toContainText('press Put');
-    await expect(cluster.summary).toContainText('All 4 nodes are up.');
-  });
-}
+  await course.next();
+  await course.doStep();
+  await expect(cluster.role('figure', 'Consistent hashing')).toContainText(`${share} of the keys move`);
+  const sizes = [];
+  for (const name of ['Consistent hashing', 'hash mod n']) {
+    const figure = cluster.role('figure', name);
+    await landed(figure);
+    const heading = await figure.locator('strong').textContent();
+    await expect(guide).toContainText(heading);
+    expect((await dots(figure, 'column', 'moved')).length / DOTS).toBeCloseTo(Number.parseFloat(heading) / 100, 1);
+    sizes.push(await figure.locator('.o-fair').getAttribute('d'));
+  }
+  expect(sizes[0], 'both sides have one scale').toBe(sizes[1]);
+  await expect(cluster.role('figure', 'hash mod n').locator('[data-layer=ranges]')).toHaveCount(0);
+  await expect(page).toHaveURL(/#v3\./);
+  await cluster.open(await cluster.copyLink());
+  await expect(cluster.role('figure', 'hash mod n')).toBeVisible();
+
+  await cluster.role('slider', 'Copies of each key').fill('2');
+  await expect.poll(() => holders(page)).toEqual(['node1', 'node4', 'node5']);
+  await landed(picture);
+  expect(await dots(picture, 'copy')).toHaveLength(2 * DOTS);
+});
 
 test('a phone held sideways shows the ring and a control', { tag: '@long' }, async ({ cluster, page }) => {
   await page.setViewportSize({ width: 844, height: 390 });

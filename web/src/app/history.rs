@@ -7,6 +7,7 @@ use gloo::utils::{history, window};
 use wasm_bindgen::JsValue;
 
 use crate::ui::route::Route;
+use crate::wire::course::Address;
 
 /// The simulation run and the view that one browser history entry refers to.
 #[derive(Clone, PartialEq)]
@@ -59,6 +60,11 @@ pub(super) fn set_fragment(fragment: &str) {
 pub(super) fn url_for(fragment: &str) -> String {
     let href = window().location().href().unwrap_or_default();
     format!("{}#{fragment}", href.split('#').next().unwrap_or_default())
+}
+
+/// Returns the view that a fragment names, unless it opens a run.
+pub(super) fn route_of(fragment: &str) -> Option<Route> {
+    Route::parse(fragment).filter(|_| Address::parse(fragment).is_none())
 }
 
 pub(super) fn fragment() -> String {

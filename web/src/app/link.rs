@@ -8,16 +8,17 @@ use ringlab_sim::engine::protocol::KeySource;
 use wasm_bindgen_futures::{JsFuture, spawn_local};
 use yew::prelude::*;
 
-use super::history::{Entry, fragment, set_fragment, url_for};
+use super::history::{Entry, fragment, route_of, set_fragment, url_for};
 use crate::engine::state::Throttled;
-use crate::hooks::{Dispatch, Sender, use_channel, use_dispatch};
-use crate::ui::linked::LinkedView;
+use crate::hooks::{Dispatch, Sender, prefers_details, use_channel, use_dispatch};
+use crate::ui::linked::{LinkedView, Position};
 use crate::ui::route::{Route, View};
 use crate::ui::session;
 use crate::ui::state::Action;
 use crate::ui::text::{plural, reason as sentence};
 use crate::ui::widgets::{Notice, Tone};
 use crate::views::cluster::PanelProps;
+use crate::views::course::progress;
 use crate::views::plan::{Draft, DraftAction, use_draft};
 use crate::wire::link::{LinkChannel, LinkReply, LinkRequest, SharedPlan};
 
@@ -84,8 +85,9 @@ pub(super) fn AddressBar(props: &Props) -> Html {
     let (dispatch, draft) = (use_dispatch(), use_draft().dispatcher());
     let problem = use_state_eq(|| None);
     let links = use_channel::<LinkChannel>({
-        let problem = problem.clone();
-        move |reply| on_reply(reply, &problem, &dispatch, &draft)
+        let (problem, dispatch, generation) =
+            (problem.clone(), dispatch.clone(), props.state.generation);
+        move |reply| on_reply(reply, generation, &problem, &dispatch, &draft)
     });
     let navigations = use_navigation(&links, &props.view.route);
     let state = &props.state;
@@ -105,7 +107,10 @@ pub(super) fn AddressBar(props: &Props) -> Html {
     });
     let on_close = Callback::from({
         let problem = problem.clone();
-        move |()| problem.set(None)
+        move |()| {
+            problem.set(None);
+            dispatch.dispatch(Action::LinkRejected(false));
+        }
     });
     let has_sample = state
         .spec
@@ -122,6 +127,7 @@ pub(super) fn AddressBar(props: &Props) -> Html {
 
 fn on_reply(
     reply: LinkReply,
+    generation: u32,
     problem: &UseStateHandle<Option<Problem>>,
     dispatch: &Dispatch,
     draft: &UseReducerDispatcher<Draft>,
@@ -137,7 +143,7 @@ fn on_reply(
                 }
                 .replace();
             }
-            dispatch.dispatch(Action::Adopt(view));
+            dispatch.dispatch(Action::Adopt(view, generation));
             dispatch.dispatch(Action::Pause(paused));
             if let Some(plan) = plan {
                 draft.dispatch(DraftAction::Adopt(Box::new(plan.inputs), plan.tab));
@@ -147,6 +153,11 @@ fn on_reply(
             problem.set(Some(Problem::KeysMissing { label, keys }))
         }
         LinkReply::Rejected { reason, kept } => {
+            if kept {
+                dispatch.dispatch(Action::LinkRejected(true));
+            } else {
+                dispatch.dispatch(Action::Step(Position::default()));
+            }
             problem.set(Some(Problem::Rejected { reason, kept }))
         }
         LinkReply::Encoded(Err(reason)) => problem.set(Some(Problem::TooLarge(reason))),
@@ -171,9 +182,16 @@ fn use_navigation(links: &Sender<LinkChannel>, route: &Route) -> u32 {
     use_effect_with((), move |()| {
         let is_return = Entry::current().is_some();
         let mut current = Entry::current().unwrap_or_else(|| Entry::start(first_route.clone()));
-        current.route = first_route;
+        current.route = first_route.clone();
         current.replace();
-        let link = Some(fragment()).filter(|fragment| Route::parse(fragment).is_none());
+        let link = Some(fragment()).filter(|fragment| route_of(fragment).is_none());
+        // A student who closed the tab goes on where they left off.
+        let resumes =
+            fragment().is_empty() && first_route.view == View::Cluster && !prefers_details();
+        let link = progress::place()
+            .filter(|_| resumes)
+            .map(|place| place.to_string())
+            .or(link);
         let left = session::load::<(String, Instant)>(TIME_KEY).filter(|_| is_return);
         let at = left
             .filter(|(saved, _)| Some(saved) == link.as_ref())
@@ -188,7 +206,7 @@ fn use_navigation(links: &Sender<LinkChannel>, route: &Route) -> u32 {
             let within_run = entry.clone().filter(|entry| entry.run == current.run);
             if let Some(route) = within_run
                 .map(|entry| entry.route)
-                .or_else(|| Route::parse(&fragment))
+                .or_else(|| route_of(&fragment))
             {
                 current.route = route.clone();
                 current.replace();

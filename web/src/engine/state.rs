@@ -58,6 +58,8 @@ pub struct EngineState {
     pub waiting: u32,
     /// The number of commands sent. Forms clear their errors when it changes.
     pub sent: CommandCount,
+    /// Whether the user has acted on this run since it was opened.
+    pub has_acted: bool,
     /// Edits that the engine has not applied yet.
     pub pending: PendingEdits,
     /// The commands that the engine most recently refused.
@@ -132,6 +134,8 @@ pub enum EngineUpdate {
     Overlay(Option<BranchId>),
     /// A command was queued for the poll with this number. Clears earlier refusals.
     Sent(Control, u64),
+    /// The rules of the challenge kept a command from being sent.
+    Forbidden,
     /// The user edited a subject. Clears its refusal.
     Edited(Subject),
     /// A key load made progress.
@@ -182,6 +186,7 @@ impl EngineState {
         }
         self.awaited = number;
         self.sent.0 += 1;
+        self.has_acted |= matches!(control, Control::Act(_));
         self.refusals = Refusals::default();
         self.error = None;
         self.clear_failure();
@@ -274,6 +279,9 @@ impl Reducible for EngineState {
             }
             EngineUpdate::SpeedReached(speed) => state.speed_reached = speed,
             EngineUpdate::Sent(control, number) => state.record_sent(&control, number),
+            EngineUpdate::Forbidden => {
+                state.error = Some("The rules of this challenge do not allow that.".into())
+            }
             EngineUpdate::Edited(subject) => state.refusals = state.refusals.without(&subject),
             EngineUpdate::Loading(loading) => {
                 state.loading = Some(loading);

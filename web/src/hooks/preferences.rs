@@ -84,7 +84,7 @@ fn storage() -> Option<Storage> {
     window()?.local_storage().ok()?
 }
 
-fn stored(name: &str) -> Option<String> {
+pub(crate) fn stored(name: &str) -> Option<String> {
     storage()?.get_item(name).ok()?
 }
 
@@ -97,7 +97,7 @@ fn stored_theme() -> Option<Theme> {
 }
 
 /// Stores or removes a preference. If the browser blocks storage, it is simply not saved.
-fn store(name: &str, value: Option<&str>) {
+pub(crate) fn store(name: &str, value: Option<&str>) {
     let Some(storage) = storage() else {
         return;
     };

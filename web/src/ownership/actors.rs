@@ -5,13 +5,28 @@ use yew::{Html, html};
 use super::layout::{Layout, distance};
 use super::player::Player;
 use super::scene::Scene;
-use super::story::{Hop, HopKind, Stop, YOU};
+use super::story::{Hop, HopKind, Stop, Story, YOU};
 use crate::charts::geometry::{Path, Point, along, circle, px};
 use crate::charts::labels::{label, shorten, width_of};
 use crate::charts::position;
 
 /// The part of its way that an unanswered message gets.
 const LOST_AT: f64 = 0.78;
+
+/// The answers that a coordinator has counted towards a quorum.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Tally {
+    pub counted: u32,
+    pub needed: u32,
+    /// `R` or `W`.
+    pub letter: char,
+}
+
+impl std::fmt::Display for Tally {
+    fn fmt(&self, out: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(out, "{} of {} = {}", self.counted, self.letter, self.needed)
+    }
+}
 
 /// A rounded box with a name.
 struct Chip {
@@ -36,7 +51,12 @@ fn chip(layout: &Layout, stop: Stop, user: &str) -> Option<Chip> {
     Some(Chip { at, half, text })
 }
 
-pub(super) fn draw(scene: &Scene, layout: &Layout, player: Option<&Player>) -> Html {
+pub(super) fn draw(
+    scene: &Scene,
+    layout: &Layout,
+    player: Option<&Player>,
+    tally: Option<Tally>,
+) -> Html {
     let user = player.map_or(YOU, |player| &player.story.user);
     let current = player.map_or(&[][..], |player| &player.story.steps[player.step].hops);
     let chips = [Stop::User, Stop::Client, Stop::Coordinator].map(|stop| {
@@ -64,8 +84,25 @@ pub(super) fn draw(scene: &Scene, layout: &Layout, player: Option<&Player>) -> H
             <g>{ idle.draw("o-replica") }</g>
             <g>{ player.map(|player| arrows(scene, layout, player)) }</g>
             <g>{ for chips.into_iter().flatten() }</g>
+            <g>{ tally.and_then(|tally| counter(layout, tally)) }</g>
         </g>
     }
+}
+
+/// Draws a circle below the coordinator for each answer that it needs, filled once it has come.
+fn counter(layout: &Layout, tally: Tally) -> Option<Html> {
+    let Chip { at, half, .. } = chip(layout, Stop::Coordinator, YOU)?;
+    let (pitch, text) = (half.1 * 1.2, tally.to_string());
+    let (circles, y) = (pitch * f64::from(tally.needed), at.1 + half.1 + pitch * 0.9);
+    // The client's messages pass on the left.
+    let left = at.0 - pitch;
+    let marks = (0..tally.needed).map(|index| {
+        let class = if index < tally.counted { "o-vote o-counted" } else { "o-vote" };
+        html! { <g style={format!("--turn: {index}")}>{ circle(class, (left + pitch * (f64::from(index) + 0.5), y), pitch * 0.38) }</g> }
+    });
+    Some(
+        html! { <g data-layer="tally"><g>{ for marks }</g>{ label("o-callout c-halo", (left + circles + 3.0, y), &text) }</g> },
+    )
 }
 
 /// Draws the steps so far. With reduced motion it draws them all, and numbers them.
@@ -77,7 +114,7 @@ fn arrows(scene: &Scene, layout: &Layout, player: &Player) -> Html {
         let hops = step.hops.iter();
         let hops = hops.filter(|hop| is_current || hop.kind != HopKind::Aside);
         let drawn = hops.filter_map(|&hop| {
-            let curve = route(scene, layout, player, hop)?;
+            let curve = route(scene, layout, Some(&player.story), (hop.from, hop.to))?;
             Some(arrow(hop, curve, scene.reduced_motion.then_some(index + 1)))
         });
         // The key restarts the animation.
@@ -98,10 +135,15 @@ fn edge(Chip { at, half, .. }: &Chip, target: Point) -> Point {
 }
 
 /// Returns a curve that keeps to its right, so that a reply does not cover its request.
-fn route(scene: &Scene, layout: &Layout, player: &Player, hop: Hop) -> Option<[Point; 3]> {
-    let chip = |stop| chip(layout, stop, &player.story.user);
+pub(super) fn route(
+    scene: &Scene,
+    layout: &Layout,
+    story: Option<&Story>,
+    stops: (Stop, Stop),
+) -> Option<[Point; 3]> {
+    let chip = |stop| chip(layout, stop, story.map_or(YOU, |story| &story.user));
     let place = |stop| match stop {
-        Stop::Key => Some(layout.on_band(scene.window.offset_of(position(player.story.token))?)),
+        Stop::Key => Some(layout.on_band(scene.window.offset_of(position(story?.token))?)),
         Stop::Node(id) => {
             let index = scene.index_of(id)?;
             let (x, y) = layout.columns.as_ref()?.anchor(index);
@@ -110,7 +152,7 @@ fn route(scene: &Scene, layout: &Layout, player: &Player, hop: Hop) -> Option<[P
         }
         _ => Some(chip(stop)?.at),
     };
-    let (from, to) = (place(hop.from)?, place(hop.to)?);
+    let (from, to) = (place(stops.0)?, place(stops.1)?);
     let length = distance(from, to).max(1.0);
     let bend = (length * 0.12).clamp(10.0, 26.0) / length;
     let control = (
@@ -118,7 +160,20 @@ fn route(scene: &Scene, layout: &Layout, player: &Player, hop: Hop) -> Option<[P
         from.1.midpoint(to.1) + (to.0 - from.0) * bend,
     );
     let end = |stop, at| chip(stop).map_or(at, |chip| edge(&chip, control));
-    Some([end(hop.from, from), control, end(hop.to, to)])
+    Some([end(stops.0, from), control, end(stops.1, to)])
+}
+
+pub(super) fn arrowhead([_, control, (x, y)]: [Point; 3]) -> Path {
+    let mut head = Path::default();
+    let heading = (y - control.1).atan2(x - control.0);
+    let barb = |turn: f64| {
+        (
+            x - 8.0 * (heading + turn).cos(),
+            y - 8.0 * (heading + turn).sin(),
+        )
+    };
+    head.line([barb(0.5), (x, y), barb(-0.5)]);
+    head
 }
 
 fn arrow(hop: Hop, mut curve: [Point; 3], number: Option<usize>) -> Html {
@@ -128,21 +183,14 @@ fn arrow(hop: Hop, mut curve: [Point; 3], number: Option<usize>) -> Html {
         let control = (part(from.0, control.0), part(from.1, control.1));
         curve = [from, control, along(curve, LOST_AT)];
     }
-    let [_, control, (x, y)] = curve;
+    let (x, y) = curve[2];
     let (mut line, mut head) = (Path::default(), Path::default());
     line.curve(curve);
     if hop.kind == HopKind::Lost {
         head.line([(x - 5.0, y - 5.0), (x + 5.0, y + 5.0)]);
         head.line([(x - 5.0, y + 5.0), (x + 5.0, y - 5.0)]);
     } else {
-        let heading = (y - control.1).atan2(x - control.0);
-        let barb = |turn: f64| {
-            (
-                x - 8.0 * (heading + turn).cos(),
-                y - 8.0 * (heading + turn).sin(),
-            )
-        };
-        head.line([barb(0.5), (x, y), barb(-0.5)]);
+        head = arrowhead(curve);
     }
     let kind = match hop.kind {
         HopKind::Request => "request",

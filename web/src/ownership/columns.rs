@@ -1,9 +1,10 @@
-//! Draws the nodes inside the ring: their wells or bars, fair shares, badges and any partition.
+//! Draws the nodes inside the ring: their wells or bars, fair shares, badges, zones and any partition.
 
 use yew::{Html, html};
 
 use super::layout::Columns;
 use super::scene::{Change, Node, Presence, Scene};
+use super::zones;
 use crate::charts::Colour;
 use crate::charts::geometry::{Path, Point, circle, polyline, rect};
 use crate::charts::labels::{label, shorten, width_of};
@@ -20,8 +21,11 @@ const TAG_SPACING: f64 = 30.0;
 pub(super) fn draw(scene: &Scene, columns: &Columns) -> Html {
     html! {
         <g>
-            if scene.is_crowded() { { bars(scene, columns) } } else { { wells(scene, columns) } }
-            { fair_shares(scene, columns) }
+            { zones::draw(scene, columns) }
+            if !scene.has_few_keys {
+                if scene.is_crowded() { { bars(scene, columns) } } else { { wells(scene, columns) } }
+                { fair_shares(scene, columns) }
+            }
             { columns.cut.map(|x| cut(columns, x)) }
             { names(scene, columns) }
         </g>

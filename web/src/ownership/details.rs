@@ -132,7 +132,7 @@ fn overview(scene: &Scene) -> Html {
     html! {
         <>
             <ul class="chart-legend">{ for legend::entries(scene).iter().map(Entry::draw) }</ul>
-            <p class="muted">{ "Select a node to break it. Point at a dot to see its key." }</p>
+            <p class="muted">{ "Select a node to break it." }{ (!scene.has_few_keys).then_some(" Point at a dot to see its key.") }</p>
         </>
     }
 }

@@ -35,11 +35,11 @@ pub(super) struct Dots {
 /// How a dot is painted. Dots are drawn in this order, so that later ones are on top.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Look {
-    /// The place that a key will take in its new column.
+    /// The place for a copy that is not there.
     Reserved,
     /// The place that a key has left.
     Vacated,
-    /// A key whose primary has lost its disk.
+    /// A key that is not on its primary's disk.
     Missing,
     Faded,
     Plain,
@@ -51,6 +51,11 @@ pub(super) enum Look {
 impl Dot {
     pub(super) fn moves(&self) -> bool {
         self.from != self.to
+    }
+
+    /// Returns whether its primary has no copy of it.
+    pub(super) const fn is_missing(&self) -> bool {
+        !self.state.is_pending && self.state.is_missing_at(0)
     }
 
     pub(super) const fn primary(&self) -> NodeId {
@@ -126,8 +131,9 @@ impl Dots {
 /// Returns how to paint a dot at rest that belongs to `node`.
 pub(super) fn look(scene: &Scene, dot: &Dot, node: NodeId, has_subject: bool) -> (Look, Colour) {
     let look = match scene.selected {
+        _ if dot.state.lacks_quorum && dot.is_missing() => return (Look::Missing, Colour::Bad),
         _ if dot.state.lacks_quorum => return (Look::NoQuorum, Colour::Bad),
-        _ if !dot.state.is_pending && dot.state.is_missing_at(0) => Look::Missing,
+        _ if dot.is_missing() => Look::Missing,
         Some(selected) if selected != dot.primary() => Look::Faded,
         _ if dot.moves() => Look::Moved,
         None if has_subject => Look::Faded,

@@ -231,7 +231,7 @@ impl Batches {
     fn add(&mut self, paint: (Look, Colour), (x, y): Point) {
         let (radius, path) = (self.radius * 0.85, self.path(paint));
         match paint.0 {
-            Look::Vacated | Look::Missing => path.circle((x, y), radius),
+            Look::Reserved | Look::Vacated | Look::Missing => path.circle((x, y), radius),
             _ => path.dot((x, y)),
         }
     }
@@ -240,7 +240,7 @@ impl Batches {
     fn draw(self, emphasis: f64) -> Html {
         let groups = self.paths.into_iter().map(|((look, colour), path)| {
             let (class, name, width) = match look {
-                Look::Reserved => ("o-dot o-faded", "reserved", self.radius),
+                Look::Reserved => ("o-dot o-faded", "reserved", 1.0),
                 Look::Vacated => ("o-dot o-faded", "vacated", 1.0),
                 Look::Missing => ("o-dot", "missing", 1.0),
                 Look::Faded => ("o-dot o-faded", "still", self.radius * 2.0),

@@ -113,19 +113,23 @@ impl Columns {
     fn new(scene: &Scene, centre: Point, radius: f64, tallest: usize, copies: usize) -> Self {
         let (nodes, far) = (scene.nodes.len(), scene.count(Presence::Partitioned));
         let gap = if far > 0 { CUT_WIDTH } else { 0.0 };
-        let pitch = ((radius * 1.6 - gap) / nodes as f64).min(radius * 0.42);
+        let widest = if scene.has_few_keys { 0.58 } else { 0.42 };
+        let pitch = ((radius * 1.6 - gap) / nodes as f64).min(radius * widest);
         let left = centre.0 - (pitch * nodes as f64 + gap) / 2.0;
         let cut = left + pitch * (nodes as f64 - far as f64);
-        let mut edges = [left, cut + gap];
-        let xs = scene.nodes.iter().map(|node| {
-            let edge = &mut edges[usize::from(node.presence == Presence::Partitioned)];
-            *edge += pitch;
-            *edge - pitch / 2.0
-        });
-
+        let is_far = |index: usize| scene.nodes[index].presence == Presence::Partitioned;
+        let (mut order, mut xs) = (Vec::from_iter(0..nodes), vec![0.0; nodes]);
+        order.sort_by_key(|&index| (is_far(index), &scene.nodes[index].zone));
+        for (place, index) in order.into_iter().enumerate() {
+            xs[index] = left + pitch * (place as f64 + 0.5) + if is_far(index) { gap } else { 0.0 };
+        }
         // The coordinator and its messages need room below the columns.
-        let drop = if scene.has_actors { 0.27 } else { 0.41 };
-        let (height, baseline) = (radius * (drop + 0.55), centre.1 + radius * drop);
+        let (rise, drop) = match (scene.has_few_keys, scene.has_actors) {
+            (true, _) => (0.5, 0.14),
+            (false, true) => (0.55, 0.27),
+            (false, false) => (0.55, 0.41),
+        };
+        let (height, baseline) = (radius * (drop + rise), centre.1 + radius * drop);
         let room = height - if copies > 0 { TIER_GAP } else { 0.0 };
         let dots = scene.dots.all.len().max(1) as f64;
         let fairest = scene.nodes.iter().map(|node| node.fair).fold(0.0, f64::max);
@@ -153,7 +157,7 @@ impl Columns {
             dots / across as f64 * spacing.1
         };
         Self {
-            xs: xs.collect(),
+            xs,
             pitch,
             baseline,
             copy_floor: (copies > 0).then(|| {
@@ -344,7 +348,9 @@ impl Layout {
             Vec::new()
         };
         // Beside a ring, modulo keeps the ring's scale.
-        let radius = if scene.has_ring() || scene.change == Change::Modulo {
+        let radius = if scene.has_few_keys {
+            self.levels.1
+        } else if scene.has_ring() || scene.change == Change::Modulo {
             self.levels.0 * DOTS_INNER - self.dot_radius
         } else {
             self.levels.0 * 1.15
@@ -368,7 +374,7 @@ impl Layout {
         let places = scene.dots.all.iter().zip(slots).map(|(dot, slots)| Places {
             ring: (self.on_ring(scene, dot.token, dot.id as u8)).filter(|_| scene.has_ring()),
             column: slots
-                .filter(|_| dot.moves() || !scene.is_crowded())
+                .filter(|_| !scene.has_few_keys && (dot.moves() || !scene.is_crowded()))
                 .map(|[before, after]| (point(before), point(after))),
         });
         self.places = places.collect();

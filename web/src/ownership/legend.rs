@@ -13,7 +13,7 @@ pub(super) fn entries(scene: &Scene) -> Vec<Entry> {
     let has_moved = has(|dot| dot.moves() && !dot.state.is_pending);
     let entries = [
         (
-            true,
+            !scene.has_few_keys,
             "―",
             Colour::Muted,
             if scene.has_copies() {
@@ -29,10 +29,11 @@ pub(super) fn entries(scene: &Scene) -> Vec<Entry> {
             "A copy has its primary’s colour",
         ),
         (
-            has(|dot| !dot.state.is_pending && dot.state.is_missing_at(0)),
+            !scene.has_few_keys
+                && has(|dot| dot.is_missing() || dot.copies().any(|(_, is_held)| !is_held)),
             "○",
             Colour::Muted,
-            "Not on its primary’s disk",
+            "Not on that disk",
         ),
         (has_moved, "○", Colour::Muted, "Where a key’s primary was"),
         (
@@ -69,16 +70,15 @@ pub(super) fn entries(scene: &Scene) -> Vec<Entry> {
 
 /// Returns the line below the picture: what a dot stands for, and how many have moved.
 pub(super) fn caption(scene: &Scene) -> String {
-    if scene.named_keys().is_some() && scene.window.is_whole() {
-        let circled = if scene.dots.has_subject() {
-            " The circled ones have moved."
-        } else {
-            ""
-        };
-        return format!("Each key belongs to the next node clockwise.{circled}");
-    }
     if scene.named_keys().is_some() {
         return "Every key in view, and the range that it hashes into.".to_owned();
+    }
+    if scene.has_few_keys {
+        return match &scene.followed {
+            Some(key) => format!("Each card shows what that node’s disk holds for “{key}”."),
+            None => "Put or get a key, and each card will show what that node’s disk holds for it."
+                .to_owned(),
+        };
     }
     let (dots, Some(keys)) = (scene.dots.all.len() as u64, scene.dots.total_keys) else {
         return "The keys have not been sampled yet.".to_owned();
@@ -111,7 +111,9 @@ pub(super) fn caption(scene: &Scene) -> String {
 pub(super) fn summary(scene: &Scene) -> String {
     let fullest = scene
         .fullest()
-        .filter(|node| scene.change != Change::Modulo && node.share > node.fair)
+        .filter(|node| {
+            !scene.has_few_keys && scene.change != Change::Modulo && node.share > node.fair
+        })
         .map(|node| {
             format!(
                 " {} is furthest over its fair share, as primary for {}.",

@@ -1,4 +1,4 @@
-//! Draws the user's own keys by name: on the ring, and in the column of each node that holds one.
+//! Draws the user's own keys by name on the ring.
 
 use yew::{Html, html};
 
@@ -11,11 +11,13 @@ use crate::charts::position;
 const HALF_HEIGHT: f64 = 9.0;
 
 pub(super) fn draw(scene: &Scene, layout: &Layout) -> Option<Html> {
-    let columns = layout.columns.as_ref()?;
+    layout.columns.as_ref()?;
     let pinned = scene.pin.as_ref();
     let pinned = pinned.and_then(|pin| Some((pin.token, pin.key.as_deref()?)));
     let stored = scene.user_keys.iter().map(|key| (key.token, &*key.name));
     let others = stored.filter(|&(token, _)| pinned.is_none_or(|pin| pin.0 != token));
+    // On a small ring, a name would cover the cards. Their title has it.
+    let has_room = layout.is_large() || !scene.has_few_keys;
     let mut taken: Vec<(Point, f64)> = Vec::new();
     let on_ring = pinned
         .into_iter()
@@ -34,28 +36,11 @@ pub(super) fn draw(scene: &Scene, layout: &Layout) -> Option<Html> {
             Some(html! {
                 <g data-user-key={name.to_owned()}>
                     { circle("o-key", layout.on_band(offset), 6.0) }
-                    if is_free { { pill(at, &text) } }
+                    if is_free && has_room { { pill(at, &text) } }
                 </g>
             })
         });
-    let on_ring: Html = on_ring.collect();
-    let in_columns = scene.user_keys.first().map(|key| {
-        let text = shorten(&key.name, columns.pitch - 14.0);
-        let copies = key.holders.iter().filter_map(|&(node, is_primary)| {
-            let index = scene.index_of(node)?;
-            let floor = columns.copy_floor.filter(|_| !is_primary);
-            let at = (columns.xs[index], floor.unwrap_or(columns.baseline) - 12.0);
-            let name = scene.nodes[index].name.clone();
-            // The primary keeps its element, and so glides to another column.
-            Some(html! {
-                <g key={if is_primary { 0 } else { node.0 }} class="o-held" data-holder={name} style={format!("translate: {}px {}px", px(at.0), px(at.1))}>
-                    if columns.pitch >= 36.0 { { pill((0.0, 0.0), &text) } } else { { circle("o-key", (0.0, 0.0), 5.0) } }
-                </g>
-            })
-        });
-        copies.collect::<Html>()
-    });
-    Some(html! { <g data-layer="user-keys"><g>{ on_ring }</g><g>{ in_columns }</g></g> })
+    Some(html! { <g data-layer="user-keys">{ for on_ring }</g> })
 }
 
 fn half_width(text: &str) -> f64 {

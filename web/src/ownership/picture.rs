@@ -6,6 +6,7 @@ use ringlab::ring::NodeId;
 use ringlab_sim::engine::protocol::KeyLoad;
 use yew::{Html, Properties, component, html};
 
+use super::actors::Tally;
 use super::flights::DotLayer;
 use super::layout::Layout;
 use super::pin::{pin, trace};
@@ -35,6 +36,8 @@ pub(super) struct Props {
     /// The request to draw.
     #[prop_or_default]
     pub player: Option<Player>,
+    #[prop_or_default]
+    pub tally: Option<Tally>,
 }
 
 /// The layers are components, so that hovering and flying do not redraw the ranges.
@@ -46,6 +49,7 @@ pub(super) fn Picture(props: &Props) -> Html {
         traced,
         hints,
         player,
+        tally,
     } = props;
     // The ranges can number a million, and do not change as the dots do.
     let without_dots = Scene {
@@ -64,10 +68,10 @@ pub(super) fn Picture(props: &Props) -> Html {
             <Interior scene={scene.clone()} {layout} />
             <DotLayer scene={scene.clone()} {layout} />
             // Yew pairs children from the end, so an optional sibling would remount the layers above.
-            <g>{ hints::draw(scene, layout, hints) }</g>
+            <g>{ hints::draw(scene, layout, hints).filter(|_| !scene.has_few_keys) }</g>
             <g>{ pin(scene, layout, player.is_none()) }</g>
             <g>{ scene.has_markers().then(|| markers::draw(scene, layout)) }</g>
-            <g>{ actors::draw(scene, layout, player.as_ref()) }</g>
+            <g>{ actors::draw(scene, layout, player.as_ref(), *tally) }</g>
             <g>{ named::draw(scene, layout) }</g>
             <g>{ traced.and_then(|index| trace(scene, layout, index)) }</g>
         </svg>
@@ -118,7 +122,6 @@ fn Interior(Props { scene, layout, .. }: &Props) -> Html {
 fn total(scene: &Scene, layout: &Layout) -> Option<Html> {
     let nodes = plural(scene.members(), "node", "nodes");
     let (keys, suffix) = match &scene.keys {
-        Some(all) if scene.window.is_whole() => (all.total_keys, format!(" on {nodes}")),
         Some(window) => (window.total_keys, " in view".to_owned()),
         None => (scene.dots.total_keys?, format!(" on {nodes}")),
     };
@@ -129,6 +132,23 @@ fn total(scene: &Scene, layout: &Layout) -> Option<Html> {
         Some(_) => layout.levels.0 * 0.82,
     };
     let noun = if keys == 1 { "key" } else { "keys" };
+    if let Some(key) = scene
+        .followed
+        .as_ref()
+        .filter(|_| scene.has_few_keys && layout.columns.is_some())
+    {
+        let (class, size) = if layout.is_large() {
+            ("o-total o-title c-middle", 16.0)
+        } else {
+            ("o-total c-middle", 7.0)
+        };
+        return Some(html! {
+            <g data-layer="centre">
+                { label("c-middle c-halo", (x, y - rise - size - 6.0), &format!("{keys} {noun}{suffix}")) }
+                { label(class, (x, y - rise + size), &format!("“{key}”")) }
+            </g>
+        });
+    }
     Some(html! {
         <g data-layer="centre">
             { label("o-total c-middle c-halo", (x, y - rise - 7.0), &count(keys)) }
@@ -194,13 +214,12 @@ fn named_keys(scene: &Scene, layout: &Layout, keys: &[KeyLoad]) -> Html {
         .collect();
     let point = |offset, depth| projection.point(offset, layout.beyond(depth));
     let dots = keys.iter().map(|&(offset, key)| {
-        let colour = scene.owner_at(key.token).map_or(Colour::Muted, |node| Colour::Node(node.id));
-        let is_whole = scene.window.is_whole();
-        let has_moved = is_whole && scene.dots.all.iter().any(|dot| dot.token == key.token && dot.moves());
+        let colour = scene
+            .owner_at(key.token)
+            .map_or(Colour::Muted, |node| Colour::Node(node.id));
         html! {
-            <g style={colour.style()} data-key={String::from_utf8_lossy(&key.key).into_owned()} data-moved={has_moved.to_string()}>
+            <g style={colour.style()} data-key={String::from_utf8_lossy(&key.key).into_owned()}>
                 { circle("c-fill", point(offset, 7.0), 3.5) }
-                if has_moved { { circle("c-cursor", point(offset, 7.0), 6.0) } }
             </g>
         }
     });

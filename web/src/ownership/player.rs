@@ -3,12 +3,15 @@
 use std::rc::Rc;
 
 use gloo::timers::callback::Timeout;
+use ringlab::ring::NodeId;
 use yew::prelude::*;
 
 use super::story::{HASH_STEP, Story};
 
 /// How long a step is shown: a fixed part, and a part for each character of its sentence.
 const STEP_MS: (u32, u32) = (1_100, 24);
+/// How long a step is shown that every request has.
+const FAMILIAR_MS: u32 = 800;
 
 /// A story, and the step that is shown.
 #[derive(Clone, Debug, PartialEq)]
@@ -19,6 +22,32 @@ pub(crate) struct Player {
     pub is_playing: bool,
     /// Shows a step, and says whether to play on from it.
     pub go: Callback<(usize, bool)>,
+    /// Whether all steps are drawn at once, for a user who prefers reduced motion.
+    pub shows_all: bool,
+}
+
+impl Player {
+    /// Returns whether the picture has caught up with the run.
+    pub(crate) fn is_at_end(&self) -> bool {
+        self.has_reached(Some(self.story.steps.len() - 1))
+    }
+
+    pub(crate) fn has_counted(&self) -> bool {
+        self.has_reached(self.story.counting)
+    }
+
+    pub(crate) fn has_replied(&self) -> bool {
+        self.has_reached(self.story.reply)
+    }
+
+    pub(crate) fn has_written_to(&self, node: NodeId) -> bool {
+        let steps = &self.story.steps[..=self.step];
+        steps.iter().any(|step| step.written.contains(&node))
+    }
+
+    fn has_reached(&self, step: Option<usize>) -> bool {
+        step.is_some_and(|step| self.shows_all || self.step >= step)
+    }
 }
 
 /// Starts to play whenever the story's id or `run` changes. With reduced motion, the user steps.
@@ -42,13 +71,18 @@ pub(crate) fn use_player(
         is_playing: plays && !reduced_motion && step + 1 < story.steps.len(),
         story,
         go: go.clone(),
+        shows_all: reduced_motion,
     });
     let playing = player.as_ref().filter(|player| player.is_playing);
     let wait = playing.map(|Player { story, step, .. }| {
         // Every request opens like the first.
         let is_familiar = story.id > 1 && *step <= HASH_STEP;
         let reading = STEP_MS.1 * story.steps[*step].text.chars().count() as u32;
-        STEP_MS.0 + if is_familiar { 0 } else { reading }
+        if is_familiar {
+            FAMILIAR_MS
+        } else {
+            STEP_MS.0 + reading
+        }
     });
     use_effect_with((go, step, wait), |(go, step, wait)| {
         let (go, next) = (go.clone(), step + 1);
@@ -66,6 +100,8 @@ pub(super) fn narration(player: &Player) -> Html {
     } else {
         ("Replay the request", "↺", (0, true))
     };
+    // The story may yet grow, and the player stops at its end.
+    let skip = player.go.reform(|_| (usize::MAX - 1, false));
     let back = "Previous step of the request";
     html! {
         <div class="narration" role="group" aria-label="The request, step by step">
@@ -76,6 +112,7 @@ pub(super) fn narration(player: &Player) -> Html {
                 { " " }{ &player.story.steps[step].text }
             </p>
             <button type="button" class="button square" aria-label={label} title={label} onclick={player.go.reform(move |_| next)}>{ symbol }</button>
+            <button type="button" class="button small skip-story" aria-label="Skip to the result" aria-disabled={(step + 1 == steps).to_string()} onclick={skip}>{ "Skip" }</button>
         </div>
     }
 }

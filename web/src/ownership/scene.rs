@@ -31,6 +31,8 @@ pub(crate) struct Node {
     pub share: f64,
     /// The fraction that its weight calls for.
     pub fair: f64,
+    /// Its zone, if zones are to be drawn.
+    pub zone: Option<String>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -79,8 +81,6 @@ pub(crate) struct Pin {
 pub(crate) struct UserKey {
     pub name: String,
     pub token: Token,
-    /// The replicas that have its value, and whether each is its primary.
-    pub holders: Vec<(NodeId, bool)>,
 }
 
 /// The number of keys in view, and the most requested of them.
@@ -146,12 +146,6 @@ impl Ranges {
     }
 }
 
-/// Returns the ring's ranges, and those that the last change moved.
-pub(crate) fn spans_of(ring: &Ownership) -> (Vec<Span>, Vec<Span>) {
-    let Ranges { all, changed, .. } = Ranges::new(ring);
-    (all, changed)
-}
-
 /// Compares by identity, since there can be a million spans.
 impl PartialEq for Ranges {
     fn eq(&self, other: &Self) -> bool {
@@ -189,6 +183,10 @@ pub(super) struct Scene {
     pub shows_copies: bool,
     /// Whether to draw the user, the client and the coordinator.
     pub has_actors: bool,
+    /// Whether cards take the place of the columns.
+    pub has_few_keys: bool,
+    /// The key that the cards are about.
+    pub followed: Option<String>,
     /// The latest first.
     pub user_keys: Rc<Vec<UserKey>>,
     /// The fewest dots that a column has room for. Pictures that agree on it have one scale.
@@ -204,7 +202,10 @@ impl Scene {
     /// Returns whether the columns have an upper tier for the copies.
     pub(super) fn has_copies(&self) -> bool {
         let is_replicated = |dot: &super::dots::Dot| dot.replicas.len().max(dot.former.len()) > 1;
-        self.shows_copies && !self.is_crowded() && self.dots.all.iter().any(is_replicated)
+        self.shows_copies
+            && !self.is_crowded()
+            && !self.has_few_keys
+            && self.dots.all.iter().any(is_replicated)
     }
 
     pub(super) fn index_of(&self, id: NodeId) -> Option<usize> {

@@ -6,7 +6,10 @@ use ringlab::ring::NodeId;
 use web_sys::Element;
 use yew::prelude::*;
 
+use super::actors::Tally;
+use super::cards::{self, NodeCards};
 use super::dots::Dot;
+use super::envelopes::{self, Envelope};
 use super::gestures::{Gesture, use_wheel};
 use super::layout::{Layout, Target};
 use super::legend::caption;
@@ -47,9 +50,17 @@ pub(super) struct Props {
     /// The request to animate.
     #[prop_or_default]
     pub player: Option<Player>,
-    /// Controls that float over the picture.
     #[prop_or_default]
-    pub children: Html,
+    pub tally: Option<Tally>,
+    #[prop_or_default]
+    pub cards: Rc<Vec<NodeCards>>,
+    #[prop_or_default]
+    pub envelopes: Vec<Envelope>,
+    #[prop_or_default]
+    pub on_pick: Callback<u32>,
+    /// Controls that take the place of the line below the picture.
+    #[prop_or_default]
+    pub strip: Option<Html>,
 }
 
 impl Props {
@@ -93,10 +104,6 @@ pub(super) fn Stage(props: &Props) -> Html {
             },
             key: Some(story.key.clone()),
         });
-        // The key is not on its nodes until the story gets there.
-        if !has_reached(story.steps.len().saturating_sub(2)) && story.is_write {
-            Rc::make_mut(&mut scene.user_keys).clear();
-        }
     }
     let mut traced = None;
     match *hover {
@@ -133,12 +140,17 @@ pub(super) fn Stage(props: &Props) -> Html {
             >
                 <canvas ref={canvas} aria-hidden="true" />
                 if size.0 > 0.0 && !scene.nodes.is_empty() {
-                    <Picture scene={scene.clone()} layout={layout.clone()} {traced} hints={props.hints.clone()} player={props.player.clone()} />
+                    <Picture scene={scene.clone()} layout={layout.clone()} {traced} hints={props.hints.clone()} player={props.player.clone()} tally={props.tally} />
                 }
                 <div aria-live="polite">{ hover.and_then(|(target, at)| tooltip(&scene, target, at, size.0, props.on_move.is_some())) }</div>
             </div>
-            <div class="ownership-overlay">{ props.children.clone() }</div>
-            if let Some(player) = &props.player {
+            <div class="ownership-overlay">
+                <div>{ cards::draw(&scene, &layout, &props.cards).filter(|_| size.0 > 0.0) }</div>
+                if !props.envelopes.is_empty() { { envelopes::draw(&scene, &layout, &props.envelopes, &props.on_pick) } }
+            </div>
+            if let Some(strip) = &props.strip {
+                { strip.clone() }
+            } else if let Some(player) = &props.player {
                 { narration(player) }
             } else {
                 <p class="ownership-caption">{ caption(&scene) }</p>

@@ -1,19 +1,16 @@
-//! The picture outside the Cluster view: for a plan, a lesson, a comparison or a live cluster.
+//! The picture outside the Cluster view: for a plan, a comparison or a live cluster.
 
 use std::rc::Rc;
 
 use ringlab::ring::NodeId;
-use ringlab_sim::engine::protocol::KeyLoad;
 use ringlab_sim::lab::protocol::{KeySample, KeyState};
 use yew::prelude::*;
 
 use super::dots::Dots;
 use super::layout::share_scale;
 use super::legend;
-use super::player::{Player, use_player};
-use super::scene::{Change, KeysInView, Node, Presence, Ranges, Scene};
+use super::scene::{Change, Node, Presence, Ranges, Scene};
 use super::stage::Stage;
-use super::story::Story;
 use super::thumbnail::{Thumbnail, use_replay};
 use crate::charts::figure::Entry;
 use crate::charts::{Colour, ExportButtons, Span};
@@ -24,8 +21,6 @@ use crate::wire::placement::Placement;
 
 /// The most nodes that the legend names.
 const LISTED_MAX: usize = 12;
-/// The most keys that a lesson names.
-const NAMED_MAX: usize = 24;
 
 #[derive(PartialEq, Properties)]
 pub(crate) struct PlacementProps {
@@ -40,58 +35,6 @@ pub(crate) struct PlacementProps {
 pub(crate) fn PlacementFigure(props: &PlacementProps) -> Html {
     let scene = use_memo(props.placement.clone(), |placement| scene_of(placement));
     html! { <Figure title={&props.title} {scene} export={props.export} /> }
-}
-
-#[derive(PartialEq, Properties)]
-pub(crate) struct LessonProps {
-    pub title: AttrValue,
-    pub placement: Rc<Placement>,
-    /// The nodes that have crashed.
-    #[prop_or_default]
-    pub down: Vec<NodeId>,
-    /// The request to animate.
-    #[prop_or_default]
-    pub story: Option<Rc<Story>>,
-}
-
-/// Shows a lesson's cluster with a request, or else with its keys, by name if they are few.
-#[component]
-pub(crate) fn LessonFigure(props: &LessonProps) -> Html {
-    let shared = use_shared();
-    let player = use_player(props.story.clone(), 0, shared.reduced_motion);
-    let inputs = (
-        props.placement.clone(),
-        props.down.clone(),
-        player.is_some(),
-    );
-    let scene = use_memo(inputs, |&(ref placement, ref down, has_request)| {
-        let mut scene = scene_of(placement);
-        for node in Rc::make_mut(&mut scene.nodes) {
-            if down.contains(&node.id) {
-                (node.status, node.presence) = (Some("crashed"), Presence::Down);
-            }
-        }
-        let KeySample {
-            total_keys, keys, ..
-        } = &placement.sample;
-        let named = keys.iter().map(|key| KeyLoad {
-            key: key.key.clone(),
-            token: key.token,
-            requests: 0,
-            bytes: 0,
-        });
-        Scene {
-            keys: (!has_request && keys.len() <= NAMED_MAX).then(|| KeysInView {
-                total_keys: *total_keys,
-                keys: named.collect(),
-            }),
-            has_tokens: true,
-            shows_copies: true,
-            has_actors: has_request,
-            ..scene
-        }
-    });
-    html! { <Figure title={&props.title} {scene} export=false {player} /> }
 }
 
 /// The state of a running cluster.
@@ -170,8 +113,6 @@ struct FigureProps {
     title: AttrValue,
     scene: Rc<Scene>,
     export: bool,
-    #[prop_or_default]
-    player: Option<Player>,
 }
 
 #[component]
@@ -196,25 +137,21 @@ fn Figure(props: &FigureProps) -> Html {
         .filter(|_| scene.nodes.len() <= LISTED_MAX);
     let entries = listed
         .map(|node| Entry::new("●", Colour::Node(node.id), node.name.clone()))
-        .chain(
-            legend::entries(&scene)
-                .into_iter()
-                .filter(|_| scene.named_keys().is_none()),
-        );
+        .chain(legend::entries(&scene));
     html! {
         <figure class="chart placement" ref={&figure} aria-label={&props.title}>
             <figcaption>
                 <span class="chart-title">{ &props.title }</span>
-                if scene.change == Change::Shown && scene.named_keys().is_none() { { replay } }
+                if scene.change == Change::Shown { { replay } }
                 if props.export { <ExportButtons figure={&figure} title={&props.title} /> }
             </figcaption>
-            <Stage scene={scene.clone()} {on_focus} player={props.player.clone()} />
+            <Stage scene={scene.clone()} {on_focus} />
             <ul class="chart-legend">{ for entries.map(|entry| entry.draw()) }</ul>
         </figure>
     }
 }
 
-/// Drops the prefix that the lessons' nodes share, which would be their whole tag, and abbreviates
+/// Drops the prefix of default names, which would be their whole tag, and abbreviates
 /// the node that a comparison adds by itself.
 fn distinctive(name: &str) -> &str {
     if name.starts_with("new-node:") {
@@ -240,6 +177,7 @@ fn scene_of(placement: &Placement) -> Scene {
             },
             share: node.share,
             fair: node.fair,
+            zone: None,
         })
     });
     let has_change = dots.has_subject() || !placement.changed.is_empty();

@@ -6,7 +6,6 @@ use ringlab_sim::engine::protocol::{Condition, Request};
 use ringlab_sim::lab::protocol::{
     Contact, ContactPurpose, ContactResult, Round, RoundEnd, Sequence,
 };
-use serde::{Deserialize, Serialize};
 
 use crate::ui::text::{brief, list};
 
@@ -26,35 +25,40 @@ pub(crate) struct Order {
     pub value: Option<String>,
 }
 
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Story {
     /// Tells the requests of a run apart.
     pub id: u64,
     pub user: String,
     pub key: String,
-    pub is_write: bool,
     pub token: Token,
     pub replicas: Vec<NodeId>,
     pub steps: Vec<Step>,
     /// The result and its reason, once the request has ended.
     pub outcome: Option<String>,
+    /// The index of the step in which the answers reach the coordinator, and of the one in which its
+    /// reply reaches the user.
+    pub counting: Option<usize>,
+    pub reply: Option<usize>,
 }
 
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Step {
     pub text: String,
     pub hops: Vec<Hop>,
+    /// The nodes to which it brings a version to store.
+    pub written: Vec<NodeId>,
 }
 
 /// One arrow.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Hop {
     pub from: Stop,
     pub to: Stop,
     pub kind: HopKind,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Stop {
     User,
     Client,
@@ -64,7 +68,7 @@ pub(crate) enum Stop {
     Node(NodeId),
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum HopKind {
     Request,
     Reply,
@@ -112,9 +116,10 @@ impl Story {
                 nodes.map(|node| hop(Stop::Coordinator, Stop::Node(node), HopKind::Aside)),
             ));
         }
-        let mut outcome = None;
+        let (mut outcome, mut counting, mut reply) = (None, None, None);
         if !has_read {
             steps.extend(messages(round, is_reading_first, name));
+            counting = Some(steps.len());
             steps.extend(answers(round, name));
             if let Some(end) = &round.end {
                 let (text, kind) = conclusion(order, sequence, round, end, name);
@@ -122,6 +127,7 @@ impl Story {
                     (Stop::Coordinator, Stop::Client),
                     (Stop::Client, Stop::User),
                 ];
+                reply = Some(steps.len());
                 steps.push(step(&text, back.map(|(from, to)| hop(from, to, kind))));
                 outcome = Some(text);
             }
@@ -131,11 +137,12 @@ impl Story {
             id: sequence.id,
             user: order.user.clone(),
             key: order.key.clone(),
-            is_write: order.is_write,
             token: round.token,
             replicas: round.replicas.clone(),
             steps,
             outcome,
+            counting,
+            reply,
         })
     }
 }
@@ -148,6 +155,7 @@ fn step(text: &str, hops: impl IntoIterator<Item = Hop>) -> Step {
     Step {
         text: text.to_owned(),
         hops: hops.into_iter().collect(),
+        written: Vec::new(),
     }
 }
 
@@ -215,7 +223,14 @@ fn messages(round: &Round, is_reading_first: bool, name: Names<'_>) -> Vec<Step>
             };
             hop(Stop::Coordinator, Stop::Node(contact.node), kind)
         });
-        Some(step(&text, hops))
+        let written = wave
+            .iter()
+            .filter(|_| round.is_write)
+            .map(|contact| contact.node);
+        Some(Step {
+            written: written.collect(),
+            ..step(&text, hops)
+        })
     };
     let waves = round.contacts.chunk_by(is_same_wave);
     waves.filter_map(describe).collect()

@@ -38,6 +38,7 @@ fn scene(count: u32) -> Scene {
         presence: Presence::Up,
         share: f64::from(count).recip(),
         fair: f64::from(count).recip(),
+        zone: None,
     };
     Scene {
         ranges: Rc::new(Ranges::new(&ring)),

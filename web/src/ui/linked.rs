@@ -1,16 +1,16 @@
-//! The part of the view's state that a link carries, as in `cluster?simple&compare&guide=3`.
+//! The part of the view's state that a link carries, as in `cluster?simple&step=ring/2&since=1`.
 //!
-//! Links are a released format: add options, but do not rename or reuse one.
+//! Links are a released format: add options, but do not rename or reuse one. `guide` and `steps` are
+//! no longer read.
 
 use std::fmt;
 
 use super::route::Route;
-use crate::wire::challenge::Challenge;
+use crate::wire::challenge::Attempt;
+use crate::wire::course::{Chapter, Place, clean_name};
 
-/// The fragment that opens the cluster of a first visit.
-pub(crate) const START: &str = "start";
-/// More choices than any lesson has.
-const STEPS_MAX: usize = 16;
+/// The last option. It takes the rest of the text, so a name needs no escapes.
+const NAME: &str = "&name=";
 
 /// What a link says about the page.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -18,55 +18,98 @@ pub struct LinkedView {
     pub(crate) route: Route,
     pub(crate) has_details: bool,
     pub(crate) is_comparing: bool,
-    /// A bit for each topic of the guide that the user has seen.
-    pub(crate) guide: u8,
-    /// The challenge to judge the run by.
-    pub(crate) challenge: Option<Challenge>,
-    /// The choices made in the lesson that the route names.
-    pub(crate) steps: Vec<usize>,
+    pub(crate) course: Option<Course>,
+}
+
+/// The part of the course that a run belongs to.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Course {
+    Step(Position),
+    Challenge(Attempt),
+}
+
+/// How far a student has got in a step.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Position {
+    pub(crate) place: Place,
+    /// The number of actions before the step.
+    pub(crate) since: u32,
+    /// The index of the answer that the student has predicted.
+    pub(crate) prediction: Option<usize>,
+}
+
+impl Course {
+    pub(crate) const fn chapter(&self) -> Chapter {
+        match self {
+            Self::Step(position) => position.place.chapter,
+            Self::Challenge(attempt) => attempt.chapter,
+        }
+    }
 }
 
 impl LinkedView {
     /// Reverses `Display`. An unknown route becomes the default one, and unknown options are ignored.
     pub(crate) fn parse(text: &str) -> Self {
+        let (text, name) = text.split_once(NAME).unwrap_or((text, ""));
         let (route, options) = text.split_once('?').unwrap_or((text, ""));
-        let mut view = Self {
-            route: Route::parse(route).unwrap_or_default(),
-            has_details: true,
-            ..Self::default()
+        let option = |wanted: &str| {
+            let mut options = options
+                .split('&')
+                .map(|it| it.split_once('=').unwrap_or((it, "")));
+            options.find_map(|(option, value)| (option == wanted).then_some(value))
         };
-        for option in options.split('&') {
-            match option.split_once('=').unwrap_or((option, "")) {
-                ("simple", _) => view.has_details = false,
-                ("compare", _) => view.is_comparing = true,
-                ("guide", seen) => view.guide = seen.parse().unwrap_or_default(),
-                ("challenge", slug) => view.challenge = Challenge::from_slug(slug),
-                ("steps", steps) => {
-                    let steps = steps.split('.').map_while(|step| step.parse::<u8>().ok());
-                    view.steps = steps.take(STEPS_MAX).map(usize::from).collect();
-                }
-                _ => {}
-            }
+        let number = |wanted| option(wanted)?.parse::<u32>().ok();
+        let step = option("step").and_then(Place::parse).map(|place| Position {
+            place,
+            since: number("since").unwrap_or(0),
+            prediction: number("guess").map(|index| index as usize),
+        });
+        let current = option("task").and_then(Chapter::of_challenge);
+        let current =
+            current.map(|chapter| Attempt::new(chapter, clean_name(name).unwrap_or_default()));
+        let released = option("challenge").and_then(Chapter::of_challenge);
+        let released =
+            released.filter(|chapter| !matches!(chapter, Chapter::Ring | Chapter::Repair));
+        let released = released.map(|chapter| Attempt {
+            is_released: true,
+            ..Attempt::new(chapter, String::new())
+        });
+        Self {
+            route: Route::parse(route).unwrap_or_default(),
+            has_details: option("simple").is_none(),
+            is_comparing: option("compare").is_some(),
+            course: (current.or(released).map(Course::Challenge)).or(step.map(Course::Step)),
         }
-        view
     }
 }
 
 impl fmt::Display for LinkedView {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let steps: Vec<_> = self.steps.iter().map(usize::to_string).collect();
-        let options = [
-            (!self.has_details).then(|| "simple".to_owned()),
-            self.is_comparing.then(|| "compare".to_owned()),
-            (self.guide > 0).then(|| format!("guide={}", self.guide)),
-            (self.challenge).map(|it| format!("challenge={}", it.brief().slug)),
-            (!steps.is_empty()).then(|| format!("steps={}", steps.join("."))),
-        ];
-        write!(out, "{}", self.route)?;
-        for (index, option) in options.into_iter().flatten().enumerate() {
-            write!(out, "{}{option}", if index == 0 { '?' } else { '&' })?;
+        let mut options = Vec::new();
+        options.extend((!self.has_details).then(|| "simple".to_owned()));
+        options.extend(self.is_comparing.then(|| "compare".to_owned()));
+        match &self.course {
+            Some(Course::Step(position)) => {
+                options.push(format!("step={}", position.place));
+                options.extend((position.since > 0).then(|| format!("since={}", position.since)));
+                options.extend(position.prediction.map(|index| format!("guess={index}")));
+            }
+            Some(Course::Challenge(Attempt {
+                chapter,
+                name,
+                is_released,
+            })) => {
+                let option = if *is_released { "challenge" } else { "task" };
+                let separator = if name.is_empty() { "" } else { NAME };
+                options.push(format!(
+                    "{option}={}{separator}{name}",
+                    chapter.challenge_slug()
+                ));
+            }
+            None => {}
         }
-        Ok(())
+        let mark = if options.is_empty() { "" } else { "?" };
+        write!(out, "{}{mark}{}", self.route, options.join("&"))
     }
 }
 
@@ -82,13 +125,13 @@ mod tests {
         for text in [
             "cluster",
             "learn/quorums?simple",
-            "cluster?simple&compare&guide=3",
             "cluster?challenge=zone",
-            "learn/quorums?steps=2.0.1",
+            "cluster?simple&compare&step=ring/3&since=2&guess=1",
+            "cluster?task=zone&name=Zoë &simple&name=?",
         ] {
             assert_eq!(LinkedView::parse(text).to_string(), text);
         }
-        let odd = LinkedView::parse("nowhere?solved&guide=x&challenge=none&steps=1.x.2");
-        assert_eq!(odd.to_string(), "cluster?steps=1");
+        let odd = LinkedView::parse("nowhere?solved&guide=3&challenge=hint&steps=1.2&step=x");
+        assert_eq!(odd.to_string(), "cluster");
     }
 }

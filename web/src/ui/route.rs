@@ -17,7 +17,7 @@ pub enum View {
     Plan,
     /// Placement algorithms side by side.
     Compare,
-    /// Guided lessons.
+    /// The course's contents, and the marking of homework.
     Learn,
     /// The real cluster behind the server that serves the page.
     Live,
@@ -66,11 +66,14 @@ pub(crate) fn server_url() -> Option<String> {
     if !cfg!(target_arch = "wasm32") {
         return None;
     }
-    let meta = gloo::utils::document().query_selector("meta[name=ringlab-live]");
+    // Nor has the worker, which reads the views of the links that it marks.
+    let meta = web_sys::window()?
+        .document()?
+        .query_selector("meta[name=ringlab-live]");
     meta.ok()??.get_attribute("content")
 }
 
-/// A view and a place within it, written as `plan` or `learn/quorums`.
+/// A view and a place within it, written as `plan` or `learn/challenges`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Route {
     /// The visible view.

@@ -5,14 +5,16 @@ use std::rc::Rc;
 
 use ringlab::ring::NodeId;
 use ringlab::ring::hash::{Token, token};
-use ringlab_sim::lab::protocol::WrongRead;
+use ringlab_sim::lab::protocol::{Action as LabAction, WrongRead};
 use yew::Reducible;
 
-use super::linked::LinkedView;
+use super::linked::{Course, LinkedView, Position};
 use super::palette::ColourScheme;
 use super::route::Route;
 use crate::engine::pace::Playback;
-use crate::wire::challenge::Challenge;
+use crate::engine::state::EngineState;
+use crate::wire::challenge::Attempt;
+use crate::wire::course::Chapter;
 
 #[cfg(test)]
 mod tests;
@@ -81,7 +83,7 @@ impl Panel {
     }
 }
 
-/// The state of the user interface. Only the theme, the Details switch and `letters_off` persist between visits.
+/// The state of the user interface. Of this, only the theme, the Details switch and `letters_off` persist between visits.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct ViewState {
     /// The selected theme.
@@ -108,14 +110,18 @@ pub struct ViewState {
     pub reduced_motion: bool,
     /// The wrong read that the Request tab explains, in place of the user's own request.
     pub explained: Option<Rc<WrongRead>>,
-    /// A bit for each topic of the guide that the user has seen.
-    pub guide: u8,
     /// The key that the user has typed beside the picture.
     pub typed: Option<Vec<u8>>,
-    /// A lesson's route, and the choices made in it.
-    pub lesson: (Route, Vec<usize>),
-    /// The challenge that the run is an attempt at.
-    pub(crate) challenge: Option<Challenge>,
+    /// The part of the course that the run belongs to.
+    pub(crate) course: Option<Course>,
+    /// The run that was on screen when the last link's view arrived. Its own run follows.
+    pub(crate) replaced_run: Option<u32>,
+    /// Whether the last link could not be opened, so that the run on screen is an earlier one.
+    pub is_link_rejected: bool,
+    /// Whether the user's requests hold their messages.
+    pub holds: bool,
+    /// The held message that the user has picked.
+    pub message: Option<u32>,
 }
 
 /// An update to [`ViewState`].
@@ -147,14 +153,20 @@ pub enum Action {
     ToggleShortcuts,
     /// Enables or disables single-character shortcuts.
     ToggleLetters,
-    /// Adds to the topics of the guide that the user has seen.
-    Seen(u8),
+    /// Moves within a chapter of the course.
+    Step(Position),
+    /// Ends the course, because another cluster takes the place of its run.
+    LeaveCourse,
+    /// Sets whether the user's requests hold their messages.
+    Hold(bool),
+    /// Picks a held message.
+    Pick(u32),
     /// Shows where a key goes while it is typed, or stops showing that.
     Type(Option<Vec<u8>>),
-    /// Sets the choices made in a lesson.
-    Choose(Route, Vec<usize>),
-    /// Shows what a link says.
-    Adopt(LinkedView),
+    /// Shows what a link says, while the run of this generation is still on screen.
+    Adopt(LinkedView, u32),
+    /// Records whether the last link could not be opened.
+    LinkRejected(bool),
     /// Shows a view.
     Navigate(Route),
     /// Closes the dialog, or else ends the comparison, or else clears the selection.
@@ -196,19 +208,46 @@ impl ViewState {
 
     /// Returns what a link should say about this state.
     pub(crate) fn linked(&self) -> LinkedView {
-        let (lesson, steps) = &self.lesson;
         LinkedView {
             route: self.route.clone(),
             has_details: self.has_details,
             is_comparing: self.is_comparing,
-            guide: self.guide,
-            challenge: self.challenge,
-            steps: if *lesson == self.route {
-                steps.clone()
-            } else {
-                Vec::new()
-            },
+            course: self.course.clone(),
         }
+    }
+
+    /// Returns whether `state` is of the run that this view is about.
+    pub(crate) fn is_showing(&self, state: &EngineState) -> bool {
+        self.replaced_run != Some(state.generation)
+    }
+
+    pub(crate) const fn position(&self) -> Option<Position> {
+        match self.course {
+            Some(Course::Step(position)) => Some(position),
+            _ => None,
+        }
+    }
+
+    pub(crate) const fn attempt(&self) -> Option<&Attempt> {
+        match &self.course {
+            Some(Course::Challenge(attempt)) => Some(attempt),
+            _ => None,
+        }
+    }
+
+    pub(crate) fn is_in(&self, chapter: Chapter) -> bool {
+        self.course.as_ref().map(Course::chapter) == Some(chapter)
+    }
+
+    /// Returns whether requests come from Ada and Ben, and not just from the reader.
+    pub(crate) fn names_users(&self) -> bool {
+        self.has_details || self.is_in(Chapter::Siblings)
+    }
+
+    /// Returns `false` if the run is an attempt at a challenge whose rules forbid `action`.
+    pub(crate) fn allows(&self, action: impl Into<LabAction>) -> bool {
+        self.attempt()
+            .is_none_or(|attempt| attempt.allows(&action.into()))
     }
 
     fn apply(&mut self, action: Action) {
@@ -237,7 +276,11 @@ impl ViewState {
             Action::Compare(false) => self.is_comparing = false,
             Action::ToggleShortcuts => self.shortcuts_open = !self.shortcuts_open,
             Action::ToggleLetters => self.letters_off = !self.letters_off,
-            Action::Seen(topics) => self.guide |= topics,
+            Action::Step(position) => self.course = Some(Course::Step(position)),
+            Action::LeaveCourse => self.course = None,
+            Action::Hold(is_on) => self.holds = is_on,
+            Action::Pick(message) => (self.message, self.focus) = (Some(message), Focus::Ring),
+            Action::LinkRejected(is_rejected) => self.is_link_rejected = is_rejected,
             Action::Type(key) => {
                 self.focus = key
                     .as_deref()
@@ -245,14 +288,11 @@ impl ViewState {
                 self.is_comparing = false;
                 self.typed = key;
             }
-            Action::Choose(route, steps) => self.lesson = (route, steps),
-            Action::Adopt(view) => {
-                if !view.steps.is_empty() {
-                    self.lesson = (view.route.clone(), view.steps);
-                }
+            Action::Adopt(view, generation) => {
                 (self.route, self.has_details) = (view.route, view.has_details);
                 (self.is_comparing, self.focus) = (view.is_comparing, Focus::Ring);
-                (self.guide, self.challenge) = (view.guide, view.challenge);
+                (self.course, self.replaced_run) = (view.course, Some(generation));
+                (self.holds, self.message, self.is_link_rejected) = (false, None, false);
             }
             Action::Navigate(route) => self.route = route,
             Action::Escape if self.shortcuts_open => self.shortcuts_open = false,

@@ -1,14 +1,16 @@
-//! The Cluster view: the headline and the ring, with either a guide to what to try next or the
+//! The Cluster view: the headline and the ring, with either a step of the course or the
 //! details: a tabbed side panel and the timeline.
 //!
 //! Only the ring and the playback bar render on every frame. The other panels take the state as
 //! [`Throttled`], and follow it a few times a second.
 
+pub(crate) mod cards;
 mod challenge;
 pub(crate) mod faults;
 mod figures;
-pub(crate) mod guide;
+mod guide;
 mod headline;
+mod held;
 mod key_form;
 mod node;
 mod node_actions;
@@ -76,8 +78,20 @@ impl PartialEq for FrameProps {
     }
 }
 
+#[derive(PartialEq, Properties)]
+pub(crate) struct Props {
+    pub frame: FrameProps,
+    /// Further buttons for a challenge's card.
+    pub children: Html,
+}
+
 #[component]
-pub(crate) fn ClusterView(props: &FrameProps) -> Html {
+pub(crate) fn ClusterView(
+    Props {
+        frame: props,
+        children,
+    }: &Props,
+) -> Html {
     let view = &props.view;
     let story = use_memo(props.throttled(), |panel| {
         story::current(&panel.state, &panel.view).map(Rc::new)
@@ -89,13 +103,13 @@ pub(crate) fn ClusterView(props: &FrameProps) -> Html {
     );
     html! {
         <div class={classes!("cluster", (!view.has_details).then_some("simple"))}>
-            { introduction(view.has_details || view.challenge.is_some()) }
-            if let Some(challenge) = view.challenge {
-                <ChallengeCard {challenge} state={props.throttled().state} has_details={view.has_details} />
+            { introduction(view) }
+            if let Some(attempt) = view.attempt() {
+                <ChallengeCard attempt={attempt.clone()} panel={props.throttled()}>{ children.clone() }</ChallengeCard>
             } else {
                 <Guide panel={props.throttled()} player={player.clone()} />
             }
-            if !view.has_details { <KeyForm ..props.throttled() /> }
+            if !view.has_details { <KeyForm panel={props.throttled()} player={player.clone()} /> }
             <Headline ..props.throttled() />
             <div class="cluster-stage">
                 <div class="card cluster-ring"><ring::Ring frame={props.clone()} {player} /></div>

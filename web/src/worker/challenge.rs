@@ -1,32 +1,29 @@
-//! Builds each challenge's cluster, and judges the current run against its goal.
+//! Judges a run as an attempt at a challenge.
 //!
 //! A verdict depends only on the run: its start, its actions and what the engine made of them. A link
 //! therefore cannot claim one.
 
+mod budget;
+mod membership;
+mod released;
+mod replication;
 #[cfg(test)]
 mod tests;
 
-use std::collections::BTreeSet;
 use std::rc::Rc;
 
-use ringlab_sim::engine::protocol::{
-    ClusterSpec, Command, DatasetSpec, Fault, KeySource, Setting, Shape,
-};
+use ringlab::ring::hash::token;
+use ringlab::ring::{NodeId, Replication, Ring};
+use ringlab_sim::engine::protocol::ClusterSpec;
 use ringlab_sim::lab::Lab;
-use ringlab_sim::lab::protocol::{Action, Link, RunSummary, Skew, TimedAction, Workload};
+use ringlab_sim::lab::protocol::{Link, RunSummary, TimedAction, USER_REQUESTS_MAX};
 use web_sys::File;
 
 use super::service::Service;
-use super::start::{ONE_COPY, cluster};
+use super::start::Setup;
 use super::state::WorkerState;
-use crate::ui::numbers::count;
-use crate::ui::text::plural;
-use crate::wire::challenge::{Challenge, ChallengeChannel, Status, Verdict};
-
-const PEAK_MAX: f64 = 1.1;
-const POINTS_MAX: u64 = 1_000;
-const WIPES_MAX: usize = 2;
-const WRITES_MIN: u64 = 100;
+use crate::wire::challenge::{Attempt, Brief, ChallengeChannel, Status, Verdict};
+use crate::wire::course::Chapter;
 
 #[derive(Default)]
 pub(super) struct Challenges;
@@ -34,222 +31,187 @@ pub(super) struct Challenges;
 impl Service for Challenges {
     type Channel = ChallengeChannel;
 
-    fn handle(self: Rc<Self>, worker: &Rc<WorkerState>, challenge: Challenge, _: Option<File>) {
-        if let Some(verdict) = worker.with_lab(|lab| judge(challenge, lab)) {
-            Self::reply(&verdict);
+    fn handle(
+        self: Rc<Self>,
+        worker: &Rc<WorkerState>,
+        (run, attempt): (u32, Attempt),
+        _: Option<File>,
+    ) {
+        if let Some(verdict) = worker.with_lab(|lab| judge(&attempt, lab)) {
+            Self::reply(&(run, verdict));
         }
     }
 }
 
-/// Returns the run with which a challenge starts. Changing it voids the solutions that users hold.
-pub(super) fn start(challenge: Challenge) -> Link {
-    const THREE: &[&str] = &["node1", "node2", "node3"];
-    const FIVE: &[&str] = &["node1", "node2", "node3", "node4", "node5"];
-    const ZONED: &[&str] = &["a1", "b2", "c3", "a4", "b5", "c6"];
-    // Without gossip, the result does not depend on how long the user takes to think.
-    const BY_HAND: (Setting, u64) = (Setting::Gossip, 0);
-    let (names, virtual_nodes, settings, keys, rate): (_, _, &[_], _, _) = match challenge {
-        Challenge::Balance => (FIVE, 1, ONE_COPY, 5_000, 0),
-        Challenge::StaleRead => (THREE, 1, &[BY_HAND, (Setting::R, 1)], 0, 0),
-        Challenge::LostWrite | Challenge::Siblings => (THREE, 1, &[BY_HAND], 0, 0),
-        Challenge::Zone => (ZONED, 4, &[], 600, 50),
-        Challenge::Replacement => (THREE, 1, &[], 600, 50),
-    };
-    let mut spec = cluster(names, virtual_nodes, settings);
-    spec.keys = match keys {
-        0 => KeySource::none(),
-        keys => KeySource::Generated(DatasetSpec {
-            shape: Shape::Sequential,
-            keys,
-            seed: 1,
-        }),
-    };
-    let mut link = Link::new(spec);
-    link.workload = Workload::new(rate, 50, Skew::Uniform);
-    link
+/// One student's variant of a challenge. Changing one voids the solutions that users hold.
+struct Task {
+    start: Link,
+    brief: Brief,
+    standing: Box<dyn Fn(&Facts<'_>) -> Standing>,
 }
 
-fn judge(challenge: Challenge, lab: &Lab) -> Verdict {
-    let (mut run, start) = (lab.link(), start(challenge));
-    let actions = std::mem::take(&mut run.actions);
-    run.at = start.at;
-    let costs: Option<Vec<u32>> = actions
-        .iter()
-        .map(|it| challenge.cost(&it.action))
-        .collect();
-    let used = costs.iter().flatten().sum();
-    let failed = |reason: &str| (Status::Failed, reason.to_owned());
-    let (status, reason) = if run != start {
-        failed("This run did not begin with the challenge’s cluster.")
-    } else if costs.is_none() {
-        failed("The run has an action that the rules do not allow.")
-    } else if used > challenge.brief().budget {
-        failed("The run is over its budget of actions.")
-    } else {
-        let (summary, spec) = (lab.summary(), lab.spec());
-        let is_settled = lab.engine().is_settled();
-        match challenge {
-            Challenge::Balance => balance(&summary, &spec),
-            Challenge::StaleRead => stale_read(&summary),
-            Challenge::LostWrite => lost_write(&summary, &actions),
-            Challenge::Siblings => siblings(&summary),
-            Challenge::Zone => zone(&summary, &spec),
-            Challenge::Replacement => replacement(&summary, &spec, &start.spec, is_settled),
-        }
-    };
-    Verdict {
-        challenge,
-        status,
-        used,
-        reason,
-    }
+/// What a run has come to.
+struct Facts<'a> {
+    summary: RunSummary,
+    spec: &'a ClusterSpec,
+    start: &'a ClusterSpec,
+    /// The student's own actions, without those that set the challenge up.
+    actions: &'a [TimedAction],
+    is_settled: bool,
 }
 
+/// A status, and the reason for it.
 type Standing = (Status, String);
+
+impl Task {
+    fn of(attempt: &Attempt) -> Self {
+        let chapter = attempt.chapter;
+        if attempt.is_released {
+            return Self {
+                start: released::start(chapter),
+                brief: released::brief(chapter),
+                standing: Box::new(move |facts| released::standing(chapter, facts)),
+            };
+        }
+        let mut task = match chapter {
+            Chapter::Ring => membership::next_node(attempt),
+            Chapter::VirtualNodes => membership::balance(attempt),
+            Chapter::Quorums => replication::stale_read(attempt),
+            Chapter::LostWrites => replication::lost_write(attempt),
+            Chapter::Siblings => replication::siblings(attempt),
+            Chapter::Repair => replication::hint(attempt),
+            Chapter::Zones => membership::zone(attempt),
+            Chapter::Replacement => membership::replacement(attempt),
+        };
+        task.start.spec.seed = attempt.seed();
+        task
+    }
+
+    fn new(
+        setup: Setup,
+        brief: Brief,
+        standing: impl Fn(&Facts<'_>) -> Standing + 'static,
+    ) -> Self {
+        Self {
+            start: setup.0,
+            brief,
+            standing: Box::new(standing),
+        }
+    }
+
+    fn verdict(&self, attempt: &Attempt, used: u32, (status, reason): Standing) -> Verdict {
+        Verdict {
+            attempt: attempt.clone(),
+            brief: self.brief.clone(),
+            status,
+            used,
+            reason,
+        }
+    }
+
+    /// Returns the part of the budget that `run` has spent, or the verdict if it broke the rules.
+    fn check(&self, attempt: &Attempt, run: &Link) -> Result<u32, Box<Verdict>> {
+        let fail = |used, reason| Err(Box::new(self.verdict(attempt, used, failed(reason))));
+        let (prepared, own) = run
+            .actions
+            .split_at(self.start.actions.len().min(run.actions.len()));
+        let mut start = run.clone();
+        (start.view, start.paused) = Default::default();
+        (start.actions, start.at) = (prepared.to_vec(), self.start.at);
+        if start != self.start || own.iter().any(|action| action.at < self.start.at) {
+            return fail(
+                0,
+                "This run did not begin with the cluster that is set for this name.",
+            );
+        }
+        match budget::spent(attempt, prepared, own) {
+            None => fail(0, "The run has an action that the rules do not allow."),
+            Some(used) if used > self.brief.budget => {
+                fail(used, "The run is over its budget of actions.")
+            }
+            Some(used) => Ok(used),
+        }
+    }
+}
+
+/// Returns the run with which an attempt starts.
+pub(super) fn start(attempt: &Attempt) -> Link {
+    Task::of(attempt).start
+}
+
+/// Returns the verdict on a run that fails whatever a replay would show.
+pub(super) fn disqualify(attempt: &Attempt, run: &Link) -> Option<Verdict> {
+    Task::of(attempt)
+        .check(attempt, run)
+        .err()
+        .map(|verdict| *verdict)
+}
+
+pub(super) fn judge(attempt: &Attempt, lab: &Lab) -> Verdict {
+    let (task, run) = (Task::of(attempt), lab.link());
+    let used = match task.check(attempt, &run) {
+        Ok(used) => used,
+        Err(verdict) => return *verdict,
+    };
+    let facts = Facts {
+        summary: lab.summary(),
+        spec: &lab.spec(),
+        start: &task.start.spec,
+        actions: &run.actions[task.start.actions.len()..],
+        is_settled: lab.engine().is_settled(),
+    };
+    let requests = facts.summary.requests.last().map_or(0, |last| last.id);
+    let standing = if attempt.is_released {
+        (task.standing)(&facts)
+    } else if facts.summary.actions as usize != run.actions.len() {
+        failed("The run has an action that the cluster refused.")
+    } else if requests > USER_REQUESTS_MAX as u64 {
+        failed(format!(
+            "The run has more than {USER_REQUESTS_MAX} requests."
+        ))
+    } else {
+        (task.standing)(&facts)
+    };
+    task.verdict(attempt, used, standing)
+}
+
+fn brief(goal: String, rules: &str, hint: &str, budget: u32) -> Brief {
+    Brief {
+        goal,
+        rules: rules.to_owned(),
+        hint: hint.to_owned(),
+        budget,
+    }
+}
+
+/// Returns the first `n` nodes clockwise from `key`.
+fn clockwise(spec: &ClusterSpec, key: &str, n: u32) -> Vec<NodeId> {
+    let ring = Ring::with_nodes(spec.settings.virtual_nodes, spec.nodes.iter().cloned());
+    let replication = Replication {
+        n,
+        ..spec.settings.replication()
+    };
+    let ring = ring.expect("a cluster's nodes form a ring");
+    ring.preference_list(token(key.as_bytes()), replication)
+        .to_vec()
+}
+
+fn open(reason: impl Into<String>) -> Standing {
+    (Status::Open, reason.into())
+}
+
+fn solved(reason: impl Into<String>) -> Standing {
+    (Status::Solved, reason.into())
+}
+
+fn failed(reason: impl Into<String>) -> Standing {
+    (Status::Failed, reason.into())
+}
 
 const fn solved_if(is_solved: bool) -> Status {
     if is_solved {
         Status::Solved
     } else {
         Status::Open
-    }
-}
-
-fn balance(summary: &RunSummary, spec: &ClusterSpec) -> Standing {
-    let points = spec.nodes.len() as u64 * u64::from(spec.settings.virtual_nodes);
-    (
-        solved_if(summary.peak < PEAK_MAX && points <= POINTS_MAX),
-        format!(
-            "The fullest node has {:.3}× its fair share, with {} points.",
-            summary.peak,
-            count(points)
-        ),
-    )
-}
-
-fn stale_read(summary: &RunSummary) -> Standing {
-    match summary.stale_reads {
-        0 => (Status::Open, "No get has missed a put yet.".to_owned()),
-        _ => (
-            Status::Solved,
-            "A get missed a put. With R + W ≤ N, they need not share a replica.".to_owned(),
-        ),
-    }
-}
-
-fn lost_write(summary: &RunSummary, actions: &[TimedAction]) -> Standing {
-    let is_wipe =
-        |it: &&TimedAction| matches!(it.action, Action::Command(Command::Fault(Fault::Wipe(_))));
-    let (status, reason) = if actions.iter().filter(is_wipe).count() > WIPES_MAX {
-        (Status::Failed, "More than two disks were wiped.")
-    } else if summary.health.lost_keys + summary.health.lost_writes > 0 {
-        (
-            Status::Solved,
-            "The write is gone. A put promises W copies, not N.",
-        )
-    } else {
-        (
-            Status::Open,
-            "No acknowledged write has lost its last copy.",
-        )
-    };
-    (status, reason.to_owned())
-}
-
-fn siblings(summary: &RunSummary) -> Standing {
-    let words = |values: &[Vec<u8>]| -> BTreeSet<String> {
-        let text = String::from_utf8_lossy(&values.join(&b' ')).into_owned();
-        let words = text.split(|character: char| !character.is_alphanumeric());
-        words
-            .filter(|word| !word.is_empty())
-            .map(str::to_owned)
-            .collect()
-    };
-    let (status, reason) = if BTreeSet::from_iter(&summary.siblings).len() < 2 {
-        (
-            Status::Open,
-            "No get has returned two different values yet.",
-        )
-    } else if summary.successors.len() > 1 {
-        (Status::Open, "The key has siblings. Now merge them.")
-    } else if summary.successors.len() == 1
-        && words(&summary.siblings).is_subset(&words(&summary.successors))
-    {
-        (
-            Status::Solved,
-            "The siblings are merged, and neither edit was lost.",
-        )
-    } else {
-        (
-            Status::Open,
-            "The siblings are gone, but so is part of what they held.",
-        )
-    };
-    (status, reason.to_owned())
-}
-
-fn zone(summary: &RunSummary, spec: &ClusterSpec) -> Standing {
-    let health = &summary.health;
-    let is_down = |id| health.down.iter().any(|&(node, _)| node == id);
-    let mut zones = spec.nodes.iter().map(|node| &node.zone);
-    let lost = zones.find(|&zone| {
-        spec.nodes
-            .iter()
-            .all(|node| node.zone != *zone || is_down(node.id))
-    });
-    let [n, r, w] = [Setting::N, Setting::R, Setting::W].map(|setting| spec.settings.get(setting));
-    let Some(zone) = lost else {
-        return (
-            Status::Open,
-            "Every zone still has a running node.".to_owned(),
-        );
-    };
-    if health.unavailable > 0 {
-        let keys = plural(health.unavailable, "key has", "keys have");
-        (
-            Status::Open,
-            format!("Zone {zone} is down, and {keys} no quorum."),
-        )
-    } else if r + w <= n {
-        (
-            Status::Open,
-            "R + W does not exceed N, so reads can be stale.".to_owned(),
-        )
-    } else {
-        let writes = summary.recent_writes.min(WRITES_MIN);
-        (
-            solved_if(writes == WRITES_MIN),
-            format!("Zone {zone} is down, and {writes} of the {WRITES_MIN} writes are done."),
-        )
-    }
-}
-
-fn replacement(
-    summary: &RunSummary,
-    spec: &ClusterSpec,
-    start: &ClusterSpec,
-    is_settled: bool,
-) -> Standing {
-    let originals = spec.nodes.iter().filter(|node| node.id.0 < start.next_id);
-    let originals = originals.count() as u64;
-    let health = &summary.health;
-    if summary.failed_requests > 0 {
-        let requests = plural(summary.failed_requests, "request has", "requests have");
-        (Status::Failed, format!("{requests} failed."))
-    } else if health.lost_keys + health.lost_writes > 0 {
-        (Status::Failed, "Data was lost.".to_owned())
-    } else if !is_settled || !health.down.is_empty() {
-        (
-            Status::Open,
-            "No request has failed, but the cluster has yet to settle.".to_owned(),
-        )
-    } else {
-        let nodes = plural(spec.nodes.len() as u64, "node", "nodes");
-        (
-            solved_if(originals == 0 && spec.nodes.len() >= start.nodes.len()),
-            format!(
-                "The cluster has {nodes}, {originals} of them original. No request has failed."
-            ),
-        )
     }
 }

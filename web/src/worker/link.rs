@@ -14,6 +14,7 @@ use super::planner::ToPlanner;
 use super::service::Service;
 use super::start::{first_visit, named};
 use super::state::WorkerState;
+use crate::wire::course::Address;
 use crate::wire::link::{LinkChannel, LinkReply, LinkRequest, SharedPlan};
 
 #[derive(Default)]
@@ -30,7 +31,7 @@ impl Service for Links {
         };
         match request {
             LinkRequest::Open { fragment, .. } if fragment.is_empty() => {
-                worker.load_and_open(first_visit(), None);
+                worker.load_and_open(first_visit().0, None);
             }
             LinkRequest::Open { fragment, at } => match decode(&fragment) {
                 Ok((mut link, plan)) => {
@@ -89,9 +90,9 @@ pub(super) fn open_file(worker: &Rc<WorkerState>, file: File) {
     });
 }
 
-fn decode(fragment: &str) -> Result<(Link, Option<SharedPlan>), LinkError> {
-    if let Some(link) = named(fragment) {
-        return Ok((link, None));
+pub(super) fn decode(fragment: &str) -> Result<(Link, Option<SharedPlan>), LinkError> {
+    if let Some(address) = Address::parse(fragment) {
+        return Ok((named(address), None));
     }
     let (plan, run) = plan::link::decode(fragment)?;
     Ok((Link::from_fragment(run)?, plan))
@@ -119,7 +120,7 @@ pub(super) fn reject(worker: &Rc<WorkerState>, reason: String) {
     let kept = worker.keys().is_some();
     Links::reply(&LinkReply::Rejected { reason, kept });
     if !kept {
-        worker.load_and_open(first_visit(), None);
+        worker.load_and_open(first_visit().0, None);
     }
 }
 

@@ -1,69 +1,122 @@
-//! The runs that open by name: the first visit, and each challenge.
+//! Builds the runs that open by name: the first visit, and the steps and challenges of the course.
 
-use ringlab_sim::engine::protocol::{ClusterSpec, KeySource, Setting};
-use ringlab_sim::lab::protocol::Link;
+use std::time::Duration;
 
-use super::challenge;
-use crate::ui::linked::{LinkedView, START};
-use crate::wire::challenge::Challenge;
+use ringlab::ring::NodeId;
+use ringlab_sim::engine::protocol::{
+    ClusterSpec, Command, DatasetSpec, KeySource, Request, Setting, Shape, User,
+};
+use ringlab_sim::lab::protocol::{Action, Link, Skew, TimedAction, Workload};
+
+use super::{challenge, course};
+use crate::ui::linked::{Course, LinkedView, Position};
+use crate::wire::challenge::Attempt;
+use crate::wire::course::Address;
 
 const SEED: u64 = 42;
-/// The nodes of a first visit. A name determines a node's place on the ring, and these, like the
-/// `node5` that follows them, are well apart. `node-1` and `node-3` would overlap.
-const FIRST_NODES: &[&str] = &["node1", "node2", "node3", "node4"];
+/// Long enough for a request and its reply.
+const ACTION_MS: u64 = 100;
+
 pub(super) const ONE_COPY: &[(Setting, u64)] = &[(Setting::N, 1), (Setting::R, 1), (Setting::W, 1)];
+/// Without gossip, a result does not depend on how long the user takes to think.
+pub(super) const BY_HAND: (Setting, u64) = (Setting::Gossip, 0);
 
-/// Returns a cluster of up to eight nodes, in zones `a`, `b` and `c` by turns.
-pub(super) fn cluster(
-    names: &[&str],
-    virtual_nodes: u32,
-    settings: &[(Setting, u64)],
-) -> ClusterSpec {
-    let mut spec = ClusterSpec::fresh(SEED);
-    spec.nodes.truncate(names.len());
-    spec.next_id = names.len() as u32 + 1;
-    for (node, name) in spec.nodes.iter_mut().zip(names) {
-        node.name = name.parse().expect("the names are valid");
+/// A cluster, and the actions that prepare it for the user.
+pub(super) struct Setup(pub Link);
+
+impl Setup {
+    /// Starts with up to eight nodes, in zones `a`, `b` and `c` by turns, and no keys.
+    pub(super) fn new(nodes: u32, virtual_nodes: u32, settings: &[(Setting, u64)]) -> Self {
+        let mut spec = ClusterSpec::fresh(SEED);
+        spec.nodes.truncate(nodes as usize);
+        spec.next_id = nodes + 1;
+        for node in &mut spec.nodes {
+            node.name = node_name(node.id).parse().expect("the names are valid");
+        }
+        spec.keys = KeySource::none();
+        spec.settings.virtual_nodes = virtual_nodes;
+        spec.settings = spec
+            .settings
+            .with(settings)
+            .expect("the settings are valid");
+        Self(Link::new(spec))
     }
-    spec.settings.virtual_nodes = virtual_nodes;
-    spec.settings = spec
-        .settings
-        .with(settings)
-        .expect("the settings are valid");
-    spec
+
+    /// Adds generated keys, and `rate` requests a second of which half are writes.
+    pub(super) fn with_keys(mut self, keys: u32, rate: u32) -> Self {
+        self.0.spec.keys = KeySource::Generated(DatasetSpec {
+            shape: Shape::Sequential,
+            keys,
+            seed: 1,
+        });
+        self.0.workload = Workload::new(rate, 50, Skew::Uniform);
+        self
+    }
+
+    pub(super) fn then(mut self, action: impl Into<Action>) -> Self {
+        self.0.actions.push(TimedAction::new(self.0.at, action));
+        self.wait(ACTION_MS)
+    }
+
+    pub(super) fn wait(mut self, millis: u64) -> Self {
+        self.0.at = self.0.at + Duration::from_millis(millis);
+        self
+    }
 }
 
-/// Returns the guide's cluster. It keeps one copy of each key, and its quorums are strict: a fallback
-/// would answer a get for a crashed node with "not found".
-pub(super) fn first_visit() -> Link {
-    let mut link = Link::fresh(SEED);
-    let fresh = link
-        .spec
-        .settings
-        .chosen
-        .iter()
-        .map(|(&setting, &value)| (setting, value));
-    let strict = fresh.filter(|&(setting, _)| setting != Setting::Strictness);
-    let settings: Vec<_> = strict.chain(ONE_COPY.iter().copied()).collect();
-    link.spec = cluster(FIRST_NODES, 1, &settings);
-    link.spec.keys = KeySource::small_sample();
-    link
+/// A name determines a node's place on the ring, and the first five of these are well apart.
+/// `node-1` and `node-3` would overlap.
+pub(super) fn node_name(id: NodeId) -> String {
+    format!("node{}", id.0)
 }
 
-/// Returns the run that `fragment` names, if it names one.
-pub(super) fn named(fragment: &str) -> Option<Link> {
-    let challenge = match fragment {
-        START => None,
-        _ => Some(Challenge::from_slug(
-            fragment.strip_prefix(Challenge::PREFIX)?,
-        )?),
+pub(super) fn put(user: User, key: &str, value: &str) -> Command {
+    let (key, value) = (key.into(), value.into());
+    Command::Request(user, Request::Put { key, value })
+}
+
+/// Returns the cluster of a first visit. It keeps one copy of each key, and its quorums are strict: a
+/// fallback would answer a get for a crashed node with "not found".
+pub(super) fn first_visit() -> Setup {
+    let fresh = Link::fresh(SEED);
+    let settings = fresh.spec.settings.chosen.iter();
+    let settings = settings.map(|(&setting, &value)| (setting, value));
+    let strict = settings.filter(|&(setting, _)| setting != Setting::Strictness);
+    let mut setup = Setup::new(
+        4,
+        1,
+        &Vec::from_iter(strict.chain(ONE_COPY.iter().copied())),
+    );
+    (setup.0.spec.keys, setup.0.workload) = (KeySource::small_sample(), fresh.workload);
+    setup
+}
+
+/// Returns the run that `address` names. A step that does not exist gives the chapter's first.
+pub(super) fn named(address: Address) -> Link {
+    let (mut link, course) = match address {
+        Address::Step(place) => {
+            let Some(Setup(link)) = course::start(place) else {
+                return named(Address::Step(place.chapter.start()));
+            };
+            let since = link.actions.len() as u32;
+            (
+                link,
+                Course::Step(Position {
+                    place,
+                    since,
+                    prediction: None,
+                }),
+            )
+        }
+        Address::Challenge(chapter, name) => {
+            let attempt = Attempt::new(chapter, name);
+            (challenge::start(&attempt), Course::Challenge(attempt))
+        }
     };
-    let mut link = challenge.map_or_else(first_visit, challenge::start);
     let view = LinkedView {
-        challenge,
-        has_details: challenge == Some(Challenge::Zone),
+        course: Some(course),
         ..LinkedView::default()
     };
     link.view = view.to_string();
-    Some(link)
+    link
 }

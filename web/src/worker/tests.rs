@@ -1,60 +1,66 @@
 //! Drives a lab as the page does, and checks what the page would say against the nodes' disks.
 
 use std::rc::Rc;
-use std::sync::Arc;
 use std::time::Duration;
 
-use ringlab::keyspace::KeyspaceBuilder;
 use ringlab::ring::NodeId;
-use ringlab_sim::dataset::loading::Loader;
 use ringlab_sim::engine::protocol::{
     Answer, Command, Condition, DatasetSpec, Fault, KeySource, NewNode, NodeRow, Request, Shape,
     User,
 };
 use ringlab_sim::lab::Lab;
-use ringlab_sim::lab::protocol::{KeyState, Link, SampledKey, Watch};
-use yew::Reducible;
+use ringlab_sim::lab::protocol::{Control, KeyState, Link, SampledKey, Watch};
+use yew::{Callback, Reducible};
 
-use super::start::first_visit;
+use super::marking::keys_of;
+use super::start::{self, Setup, first_visit};
 use crate::engine::state::{EngineState, EngineUpdate};
 use crate::ownership::story::{HopKind, Stop, Story};
+use crate::ownership::{Card, CardState, Player};
 use crate::ui::numbers::count;
 use crate::ui::state::{Action, ViewState};
-use crate::views::cluster::guide::recap::recap;
-use crate::views::cluster::guide::steps::{self, Deed, keep_copies};
 use crate::views::cluster::nodes::model::{name_of, present};
-use crate::views::cluster::story;
 use crate::views::cluster::summary::{balance, change};
+use crate::views::cluster::{cards, story};
+use crate::views::course::keep_copies;
 
 pub(super) fn open(link: Link) -> Lab {
-    let keyspace = match link.spec.keys {
-        KeySource::Generated(dataset) => {
-            Loader::generate(dataset)
-                .expect("a valid dataset")
-                .finish()
-                .keyspace
-        }
-        _ => Arc::new(KeyspaceBuilder::new(0).finish()),
-    };
-    Lab::open(link, keyspace).expect("a valid link")
+    let keys = keys_of(&link);
+    Lab::open(link, keys).expect("a valid link")
 }
 
-/// The first visit, with few enough keys for the sample to hold them all.
-struct Page {
-    lab: Lab,
-    state: Rc<EngineState>,
-    view: Rc<ViewState>,
+/// Returns a generator of numbers below a bound.
+pub(super) fn random(seed: u64) -> impl FnMut(usize) -> usize {
+    let mut state = seed * 7_919 + 1;
+    move |bound| {
+        state = state * 48_271 % 2_147_483_647;
+        (state >> 4) as usize % bound
+    }
+}
+
+pub(super) struct Page {
+    pub lab: Lab,
+    pub state: Rc<EngineState>,
+    pub view: Rc<ViewState>,
 }
 
 impl Page {
+    /// Opens the first visit.
     fn new() -> Self {
-        let mut link = first_visit();
-        link.spec.keys = KeySource::Generated(DatasetSpec {
-            shape: Shape::Sequential,
-            keys: 300,
-            seed: 1,
-        });
+        let mut link = first_visit().0;
         link.workload.rate = 5;
+        Self::open(link)
+    }
+
+    /// Opens a run. In place of the sample, it gets few enough keys for the picture to draw them all.
+    pub(super) fn open(mut link: Link) -> Self {
+        if link.spec.keys == KeySource::small_sample() {
+            link.spec.keys = KeySource::Generated(DatasetSpec {
+                shape: Shape::Sequential,
+                keys: 300,
+                seed: 1,
+            });
+        }
         let mut page = Self {
             lab: open(link),
             state: Rc::default(),
@@ -64,7 +70,7 @@ impl Page {
         page
     }
 
-    fn wait(&mut self, millis: u64) {
+    pub(super) fn wait(&mut self, millis: u64) {
         self.lab.advance(Duration::from_millis(millis));
         let mut watch = Watch::default();
         watch.sample = true;
@@ -74,17 +80,36 @@ impl Page {
             frame,
             refresh: true,
         });
-        self.show(Action::Seen(steps::seen(&self.state, &self.view)));
     }
 
-    fn show(&mut self, action: Action) {
+    pub(super) fn show(&mut self, action: Action) {
         self.view = self.view.clone().reduce(action);
     }
 
-    fn send(&mut self, command: Command, millis: u64) {
-        self.show(Action::Compare(false));
-        self.lab.control(command);
+    pub(super) fn send(&mut self, control: impl Into<Control>, millis: u64) {
+        self.lab.control(control);
         self.wait(millis);
+    }
+
+    /// Describes each card as the page writes it.
+    pub(super) fn cards(&self, player: Option<&Player>) -> Vec<String> {
+        let describe = |card: &Card| {
+            let versions = card.versions.iter().map(|(number, value)| {
+                format!(
+                    "{} v{} ",
+                    value.as_deref().unwrap_or("deleted"),
+                    number.unwrap_or(0)
+                )
+            });
+            (versions.collect::<String>() + &card.note)
+                .trim()
+                .to_owned()
+        };
+        let nodes = cards::of(&self.state, player);
+        nodes
+            .iter()
+            .map(|node| node.cards.iter().map(describe).collect())
+            .collect()
     }
 
     fn story(&self) -> Option<Story> {
@@ -112,43 +137,36 @@ const fn crash(node: u32) -> Command {
 }
 
 #[test]
-fn the_guide_stores_a_value_loses_it_and_keeps_it_with_copies() {
-    let mut page = Page::new();
+fn cards_and_the_result_follow_the_story_of_a_put() {
+    let mut page = Page::open(
+        Setup::new(3, 1, &[])
+            .then(start::put(User::Ada, "city", "Porto"))
+            .0,
+    );
     page.send(put("city"), 100);
-    for (said, button) in [
-        ("wrote it to node4", "Add a node"),
+    let story = Rc::new(page.story().expect("a request was sent"));
+    let at = |step| Player {
+        story: story.clone(),
+        step,
+        is_playing: true,
+        go: Callback::noop(),
+        shows_all: false,
+    };
+    let told = |step| {
         (
-            "All other keys stayed where they were. The primary of “city” was node4, and is now node5.",
-            "Compare with hash mod n",
-        ),
-        ("the remainder picks its node", "Use 64 virtual nodes"),
-        ("cancel out", "Back to 1 point per node"),
-        ("“city” is on node5.", "Crash node5, then get “city”"),
-        (
-            "The get failed: the key has only one replica, and node5 is down.",
-            "Restart node5",
-        ),
-        ("spares its disk", "Keep 3 copies"),
-        (
-            "“city” is on node5, node4 and node1.",
-            "Crash node5, then get “city”",
-        ),
-        ("“city” is “Lisbon”. It did without node5", "Restart node5"),
-        ("Every node is running", "Try a challenge"),
-    ] {
-        let recap = recap(&page.state, &page.view);
-        assert!(recap.contains(said), "no {said:?} in {recap:?}");
-        let step = steps::next(&page.state, &page.view).and_then(|step| step.button);
-        let (label, deeds) = step.expect("the guide has a button");
-        assert_eq!(label, button);
-        for deed in deeds {
-            match deed {
-                Deed::Command(command) | Deed::Request(command) => page.send(command, 0),
-                Deed::Show(action) => page.show(action),
-            }
-        }
-        page.wait(10_000);
-    }
+            page.cards(Some(&at(step))),
+            at(step).has_counted(),
+            at(step).has_replied(),
+        )
+    };
+    let [old, stale, new] = ["Porto v1", "Porto v1 stale", "Lisbon v2"].map(str::to_owned);
+    assert_eq!(told(3), (vec![old; 3], false, false));
+    assert_eq!(
+        told(4),
+        (vec![new.clone(), stale.clone(), stale], false, false)
+    );
+    assert_eq!(told(6), (vec![new.clone(); 3], true, false));
+    assert_eq!(told(7), (vec![new; 3], true, true));
 }
 
 #[test]
@@ -201,13 +219,9 @@ fn a_takeover_reports_the_join_that_it_includes() {
 }
 
 #[test]
-fn sentences_and_dots_agree_with_the_disks_under_random_actions() {
+fn sentences_dots_and_cards_agree_with_the_disks_under_random_actions() {
     for seed in 1..=12_u64 {
-        let (mut page, mut state) = (Page::new(), seed);
-        let mut random = |bound: usize| {
-            state = state * 48_271 % 2_147_483_647;
-            (state >> 4) as usize % bound
-        };
+        let (mut page, mut random) = (Page::new(), random(seed));
         for step in 0..40 {
             let rows = page.rows();
             let node = rows[random(rows.len())].id;
@@ -228,6 +242,48 @@ fn sentences_and_dots_agree_with_the_disks_under_random_actions() {
             let context = format!("seed {seed}, step {step}, {command:?}");
             page.send(command, [0, 2, 200, 3_000][random(4)]);
             check(&page, &context);
+            check_cards(&mut page, &context);
+        }
+    }
+}
+
+/// Compares the cards with the copies of the followed key, and with the dots that stand for them.
+fn check_cards(page: &mut Page, context: &str) {
+    let Some(key) = page.state.frame.followed.as_ref().map(|it| it.key.clone()) else {
+        return;
+    };
+    let mut watch = Watch::default();
+    watch.key = Some(key.clone());
+    let copies = page.lab.frame(&watch).key.expect("a valid key").replicas;
+    let (state, nodes) = (&page.state, cards::of(&page.state, None));
+    let on = |node| {
+        nodes
+            .iter()
+            .filter(move |it| it.node == node)
+            .flat_map(|it| &it.cards)
+    };
+    for row in page.rows() {
+        let stored = copies.iter().filter(|copy| copy.node == row.id);
+        let stored = stored.map(|copy| (copy.versions.len(), copy.is_stale && !copy.is_hint));
+        let is_behind = |card: &Card| matches!(card.state, CardState::Stale | CardState::Missing);
+        assert!(
+            on(row.id)
+                .map(|card| (card.versions.len(), is_behind(card)))
+                .eq(stored),
+            "{context}"
+        );
+    }
+    let sample = state.sample.get().expect("the sample is watched");
+    for (sampled, dot) in sample
+        .keys
+        .iter()
+        .zip(&state.frame.key_states)
+        .filter(|it| it.0.key == key)
+    {
+        for (rank, &node) in sampled.replicas.iter().enumerate() {
+            let has_value =
+                on(node).any(|card| card.state != CardState::Hint && !card.versions.is_empty());
+            assert_eq!(!dot.is_missing_at(rank), has_value, "{context}");
         }
     }
 }
@@ -238,8 +294,11 @@ fn check(page: &Page, context: &str) {
     let sample = state.sample.get().expect("the sample is watched");
     let keys = || sample.keys.iter().zip(&state.frame.key_states);
     let text = format!(
-        "{} {:?}",
-        recap(state, &page.view),
+        "{:?} {:?}",
+        state
+            .change
+            .get()
+            .map(|report| change::cost(report, &state.frame.merged)),
         balance::most_copies(table)
     );
     let context = format!("{context}: {text}");
@@ -279,17 +338,6 @@ fn check(page: &Page, context: &str) {
                 "{moved}: {context}"
             );
         }
-    }
-    if text.contains("All other keys stayed") {
-        assert!(
-            sample.keys.iter().all(|key| key.replicas.len() == 1),
-            "{context}"
-        );
-    }
-    if text.contains("Every node is running") {
-        let is_stopped =
-            |row: &NodeRow| matches!(row.condition, Condition::Crashed | Condition::Wiped);
-        assert!(!rows.iter().any(is_stopped), "{context}");
     }
     let answer = state.trace.get().and_then(|trace| trace.answer.as_ref());
     if let Some((story, answer)) = page.story().zip(answer) {

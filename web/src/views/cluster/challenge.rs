@@ -2,75 +2,111 @@
 
 use yew::prelude::*;
 
+use super::PanelProps;
+use super::guide::{CHALLENGE_TEXT, move_on, open};
 use super::headline::activity;
-use crate::engine::state::Throttled;
 use crate::hooks::{action, use_channel, use_dispatch, use_engine};
 use crate::ui::dom::open_fragment;
-use crate::ui::linked::START;
+use crate::ui::field::Field;
+use crate::ui::route::{Route, View};
 use crate::ui::state::Action;
 use crate::ui::widgets::Tone;
-use crate::views::learn::challenges;
-use crate::wire::challenge::{Challenge, ChallengeChannel, Status, Verdict};
+use crate::views::course::progress;
+use crate::wire::challenge::{Attempt, ChallengeChannel, Status, Verdict};
+use crate::wire::course::{Address, START, clean_name};
 
 #[derive(PartialEq, Properties)]
 pub(super) struct Props {
-    pub challenge: Challenge,
-    pub state: Throttled,
-    pub has_details: bool,
+    pub attempt: Attempt,
+    pub panel: PanelProps,
+    /// Further buttons.
+    pub children: Html,
 }
 
 #[component]
 pub(super) fn ChallengeCard(
-    &Props {
-        challenge,
-        ref state,
-        has_details,
+    Props {
+        attempt,
+        panel,
+        children,
     }: &Props,
 ) -> Html {
+    let PanelProps { state, view } = panel;
     let (engine, dispatch) = (use_engine(), use_dispatch());
-    let verdict = use_state_eq(|| None::<Verdict>);
-    let setter = verdict.setter();
+    let latest = use_state_eq(|| None::<(u32, Verdict)>);
+    let setter = latest.setter();
     let judge = use_channel::<ChallengeChannel>(move |reply| setter.set(Some(reply)));
-    use_effect_with((challenge, state.clone()), move |(challenge, _)| {
-        judge.send(challenge)
-    });
-    // While a link is replayed, the verdict is about a part of its run.
-    let is_ready = state.nodes.get().is_some() && state.frame.seeking.is_none();
-    let verdict = verdict
+    // While a link is replayed, a verdict would be about a part of its run.
+    let is_ready =
+        view.is_showing(state) && state.nodes.get().is_some() && state.frame.seeking.is_none();
+    use_effect_with(
+        (attempt.clone(), state.clone(), is_ready),
+        move |(attempt, state, is_ready)| {
+            if *is_ready {
+                judge.send(&(state.generation, attempt.clone()));
+            }
+        },
+    );
+
+    let latest = latest
         .as_ref()
-        .filter(|it| is_ready && it.challenge == challenge);
+        .filter(|(_, verdict)| verdict.attempt == *attempt);
+    let brief = latest.map(|(_, verdict)| &verdict.brief);
+    let verdict =
+        latest.filter(|(run, _)| is_ready && *run == state.generation && !view.is_link_rejected);
+    let verdict = verdict.map(|(_, verdict)| verdict);
     let (word, tone) = match verdict.map(|verdict| verdict.status) {
+        None if view.is_link_rejected => ("Not judged: the link could not be opened", Tone::Warn),
         None => ("Judging…", Tone::Neutral),
         Some(Status::Open) => ("Not solved yet", Tone::Neutral),
         Some(Status::Solved) => ("Solved", Tone::Good),
         Some(Status::Failed) => ("Failed", Tone::Bad),
     };
-    let brief = challenge.brief();
-    let used = verdict.map_or(0, |verdict| verdict.used);
+    let chapter = attempt.chapter;
+    // Opening someone else's solution is no progress.
+    use_effect_with(tone == Tone::Good && state.has_acted, move |&is_solved| {
+        if is_solved {
+            progress::save_solved(chapter);
+        }
+    });
+
+    let rename = Callback::from(move |text: String| {
+        let name = clean_name(&text)?;
+        progress::save_name(&name);
+        progress::open(&Address::Challenge(chapter, name));
+        Ok(())
+    });
+    let (onward, onclick) = match chapter.next() {
+        Some(next) => ("Next chapter", move_on(Address::Step(next.start()))),
+        None => (
+            "All chapters",
+            action(&dispatch, Action::Navigate(Route::new(View::Learn, ""))),
+        ),
+    };
+    let activity = activity(state, &engine).filter(|_| !view.has_details);
     html! {
         <section class={classes!("guide", "challenge", tone.class())} aria-label="Challenge">
-            <div>
-                <h2>{ brief.title }</h2>
-                <p>{ brief.goal }</p>
-                <p class="muted small">{ brief.rules }</p>
+            <div id={CHALLENGE_TEXT} class="guide-text" tabindex="0">
+                <p><strong>{ attempt.title() }{ ". " }</strong>{ brief.map(|it| &it.goal) }</p>
+                <p class="muted small">{ brief.map(|it| &it.rules) }</p>
+                <details hidden={brief.is_none_or(|it| it.hint.is_empty())}><summary>{ "Hint" }</summary><p>{ brief.map(|it| &it.hint) }</p></details>
             </div>
-            <div>
-                <p class="verdict" role="status">
-                    <strong>{ word }</strong>
-                    { format!(" · {used} of {} actions", brief.budget) }
-                </p>
-                <p>{ verdict.map(|verdict| verdict.reason.clone()) }</p>
-                if tone == Tone::Good {
-                    <p class="muted small">{ "Use Copy link to hand in this solution." }</p>
-                } else {
-                    <details><summary>{ "Hint" }</summary><p>{ brief.hint }</p></details>
+            <div hidden={activity.is_none()}>{ activity }</div>
+            <p class="verdict" role="status">
+                <strong>{ word }</strong>
+                if let Some(Verdict { used, brief, reason, .. }) = verdict {
+                    { format!(" · {used} of {} actions. {reason}", brief.budget) }
+                    if tone == Tone::Good { { " Copy the link to hand it in." } }
                 }
-            </div>
-            if !has_details { { activity(state, &engine) } }
-            <div class="row">
-                <button class="button" onclick={move |_| open_fragment(&challenge.fragment())}>{ "Start over" }</button>
-                <button class="button quiet" onclick={action(&dispatch, Action::Navigate(challenges::route()))}>{ "All challenges" }</button>
-                <button class="button quiet" onclick={|_| open_fragment(START)}>{ "Leave" }</button>
+            </p>
+            <div class="challenge-actions">
+                <Field id="student" class="inline grow" label="Your name or number" note="starts your variant" value={attempt.name.clone()} on_commit={rename} />
+                <div class="row">
+                    <button class={classes!("button", "guide-action", (tone == Tone::Good).then_some("primary"))} {onclick}>{ onward }</button>
+                    { children.clone() }
+                    <button class="button quiet" onclick={open(Address::Challenge(chapter, attempt.name.clone()))}>{ "Start over" }</button>
+                    <button class="button quiet" onclick={|_| open_fragment(START)}>{ "Leave" }</button>
+                </div>
             </div>
         </section>
     }

@@ -7,6 +7,7 @@ use ringlab_sim::lab::protocol::{Action as LabAction, Skew};
 use yew::prelude::*;
 
 use super::PanelProps;
+use super::cards::has_few_keys;
 use super::faults::can_heal;
 use super::nodes::model::name_of;
 use super::playback::{Replay, replay};
@@ -56,6 +57,13 @@ fn sentences(
         _ if tone != Tone::Good => health::impact(&frame.health),
         Some(change) => change::cost(change, &frame.merged),
         None if has_failed_test => "The application's test failed: see the Test tab.".to_owned(),
+        None if has_few_keys(state) && (table.total.keys > 0 || view.course.is_some()) => {
+            let (n, r, w) = table.effective;
+            format!(
+                "Each key has {}, with R\u{a0}=\u{a0}{r} and W\u{a0}=\u{a0}{w}.",
+                plural(n.into(), "replica", "replicas")
+            )
+        }
         None => balance::fullest(table),
     };
     let mut details = health::details(&frame.health);
@@ -64,11 +72,13 @@ fn sentences(
         Some(change) if change.moved.keys > 0 && table.effective.0 > 1 => {
             details.push(change::copies(change))
         }
-        None if tone == Tone::Good => details.extend(balance::most_copies(table)),
+        None if tone == Tone::Good && !has_few_keys(state) => {
+            details.extend(balance::most_copies(table))
+        }
         _ => {}
     }
     details.extend(change.and_then(change::data_loss));
-    if view.has_details && frame.health.down.is_empty() {
+    if view.has_details && frame.health.down.is_empty() && !has_few_keys(state) {
         details.extend(match frame.workload.skew {
             Skew::Dataset => {
                 balance::busiest(table, change.and_then(|change| change.hottest.as_ref()))
@@ -77,7 +87,7 @@ fn sentences(
         });
     }
     // Every challenge forbids this action.
-    let can_dismiss = health::has_loss(&frame.health) && view.challenge.is_none();
+    let can_dismiss = health::has_loss(&frame.health) && view.attempt().is_none();
     let wrong_read = frame.wrong_read.clone().map(Rc::new);
     html! {
         <HealthHeadline {tone} status={health::status(table, &frame.health, &frame.impairments)} effect={second}>

@@ -1,43 +1,82 @@
 //! The form beside the picture that puts and gets a key.
 
 use ringlab_sim::engine::protocol::{Command, Request, Subject, User};
-use ringlab_sim::lab::protocol::ActionKind;
+use ringlab_sim::lab::protocol::{Action as LabAction, ActionKind};
 use yew::prelude::*;
 
 use super::PanelProps;
+use super::held::{self, HoldSwitch};
 use super::request::{text, users};
 use crate::engine::EngineHandle;
+use crate::engine::state::EngineState;
 use crate::hooks::{Dispatch, use_dispatch, use_engine};
+use crate::ownership::{Player, Tally};
 use crate::ui::field::event_value;
-use crate::ui::state::Action;
+use crate::ui::state::{Action, ViewState};
 use crate::ui::text::brief;
 use crate::ui::text_field::{TextField, input_value};
 use crate::ui::widgets::Segments;
-use crate::wire::challenge::Challenge;
+use crate::wire::challenge::Attempt;
+use crate::wire::course::{Chapter, Place};
 
-/// A key that moves to the first node that joins, and its value.
-const EXAMPLE: [&str; 2] = ["city", "Lisbon"];
-
-/// Sends a request, and clears whatever would hide it. Stopped time runs until the reply.
-pub(super) fn send(engine: &EngineHandle, dispatch: &Dispatch, request: Command, is_paused: bool) {
+/// Sends an action, and clears whatever would hide it. Stopped time runs until the reply.
+pub(super) fn send(engine: &EngineHandle, dispatch: &Dispatch, action: LabAction, is_paused: bool) {
     dispatch.dispatch(Action::Type(None));
-    engine.send(request);
+    engine.send(action);
     if is_paused {
         engine.send(Command::Settle);
     }
 }
 
+/// Returns the action that sends a request.
+pub(super) const fn sending(user: User, request: Request, holds: bool) -> LabAction {
+    if holds {
+        LabAction::Hold(user, request)
+    } else {
+        LabAction::Command(Command::Request(user, request))
+    }
+}
+
+/// Returns the key and the value that the form starts with. `city` moves to the first node that joins.
+fn example(view: &ViewState) -> [&'static str; 2] {
+    match view.attempt() {
+        _ if view.is_in(Chapter::Siblings) => ["cart", "bread, milk"],
+        attempt => [attempt.map_or("city", Attempt::key), "Lisbon"],
+    }
+}
+
+#[derive(PartialEq, Properties)]
+pub(super) struct Props {
+    pub panel: PanelProps,
+    pub player: Option<Player>,
+}
+
 #[component]
-pub(super) fn KeyForm(PanelProps { state, view }: &PanelProps) -> Html {
+pub(super) fn KeyForm(Props { panel, player }: &Props) -> Html {
+    let PanelProps { state, view } = panel;
     let (engine, dispatch) = (use_engine(), use_dispatch());
+    let example = example(view);
     let (key, value) = (
-        use_state_eq(|| AttrValue::from(EXAMPLE[0])),
-        use_state_eq(|| AttrValue::from(EXAMPLE[1])),
+        use_state_eq(|| AttrValue::from(example[0])),
+        use_state_eq(|| AttrValue::from(example[1])),
     );
+    let (setters, shown) = (
+        [key.setter(), value.setter()],
+        use_mut_ref(|| (view.replaced_run, example)),
+    );
+    // Each run of the course starts with its example. Text that was typed while the page loaded stays.
+    use_effect_with((view.replaced_run, example), move |&current| {
+        if shown.replace(current) != current {
+            for (setter, text) in setters.iter().zip(example) {
+                setter.set(text.into());
+            }
+        }
+    });
     let (key_input, value_input, user) =
         (use_node_ref(), use_node_ref(), use_state_eq(User::default));
-    let has_users = view.challenge == Some(Challenge::Siblings);
+    let has_users = view.names_users();
     let sender = if has_users { *user } else { User::default() };
+    let holds = view.holds;
     let submit = Callback::from({
         let (engine, dispatch, is_paused) =
             (engine.clone(), dispatch.clone(), view.playback.paused);
@@ -55,7 +94,7 @@ pub(super) fn KeyForm(PanelProps { state, view }: &PanelProps) -> Html {
             send(
                 &engine,
                 &dispatch,
-                Command::Request(sender, request),
+                sending(sender, request, holds),
                 is_paused,
             );
         }
@@ -79,30 +118,68 @@ pub(super) fn KeyForm(PanelProps { state, view }: &PanelProps) -> Html {
         .reform(move |event: InputEvent| {
             value_setter.set(event_value(&event).unwrap_or_default().into());
         });
-    let is_latest = state.frame.last_action == Some(ActionKind::Request);
-    let result = state.trace.get().filter(|_| is_latest).map(|trace| {
-        let answer = trace
-            .answer
-            .as_ref()
-            .map(|answer| text::answer(&trace.request, answer));
-        html! {
-            <>
-                { format!("{} {} → ", text::verb(&trace.request), brief(trace.request.key())) }
-                <strong>{ answer.unwrap_or_else(|| "waiting…".to_owned()) }</strong>
-            </>
-        }
-    });
-    let is_suggested = state.frame.user_keys.is_empty() && view.challenge.is_none();
+    let is_suggested = view
+        .position()
+        .is_some_and(|it| it.place == Place::default())
+        && state.frame.user_keys.is_empty();
     html! {
         <form class="key-form" aria-label="Request" {onsubmit}>
-            if has_users {
-                <Segments<User> label="User" options={users()} value={sender} on_change={move |next| user.set(next)} />
-            }
             <TextField id="own-key" label="Key" value={(*key).clone()} error={state.refusals.reason(&Subject::Key)} oninput={on_key} input={key_input} />
             <TextField id="own-value" label="Value" value={(*value).clone()} error={state.refusals.reason(&Subject::Value)} oninput={on_value} input={value_input} />
             <button class={classes!("button", is_suggested.then_some("primary"))} type="submit">{ "Put" }</button>
             <button class="button" type="button" onclick={submit.reform(|_| false)}>{ "Get" }</button>
-            <p class="key-result clipped" role="status">{ result }</p>
+            <div class="row key-options">
+                if has_users {
+                    <Segments<User> label="User" options={users()} value={sender} on_change={move |next| user.set(next)} />
+                }
+                <HoldSwitch ..panel.clone() />
+                <p class="key-result clipped" role="status">{ result(state, view, player.as_ref()) }</p>
+            </div>
         </form>
     }
+}
+
+/// Returns the answers that the coordinator has counted for the request in view, as far as it is told.
+pub(super) fn tally(
+    state: &EngineState,
+    view: &ViewState,
+    player: Option<&Player>,
+) -> Option<Tally> {
+    let request = held::request_in_view(&state.frame, view).filter(|it| it.needed > 0)?;
+    let is_told = player.is_none_or(Player::has_counted);
+    Some(Tally {
+        counted: if is_told {
+            request.needed.min(request.counted.len() as u32)
+        } else {
+            0
+        },
+        needed: request.needed,
+        letter: if matches!(request.request, Request::Get { .. }) {
+            'R'
+        } else {
+            'W'
+        },
+    })
+}
+
+/// Renders the result of the request in view, once the reply has reached the user in the picture.
+fn result(state: &EngineState, view: &ViewState, player: Option<&Player>) -> Option<Html> {
+    let frame = &state.frame;
+    let is_latest = frame.last_action == Some(ActionKind::Request) || held::is_shown(frame);
+    let sent = held::request_in_view(frame, view).filter(|_| is_latest)?;
+    let answer = sent
+        .answer
+        .as_ref()
+        .filter(|_| player.is_none_or(Player::has_replied));
+    let text = match (answer, tally(state, view, player)) {
+        (Some(answer), _) => text::answer(&sent.request, answer),
+        (None, Some(tally)) => format!("waiting, {tally}"),
+        (None, None) => "waiting…".to_owned(),
+    };
+    Some(html! {
+        <>
+            { format!("{} {} → ", text::verb(&sent.request), brief(sent.request.key())) }
+            <strong>{ text }</strong>
+        </>
+    })
 }

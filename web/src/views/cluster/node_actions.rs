@@ -1,43 +1,105 @@
-//! The buttons that float over the picture while a node is selected.
+//! The buttons below the picture while a node is selected. Each keeps its place whatever the node's state.
 
-use ringlab_sim::engine::protocol::Command;
+use ringlab::ring::Weight;
+use ringlab_sim::engine::protocol::{Command, Fault, NodeRow, Subject};
 use yew::prelude::*;
 
 use super::PanelProps;
-use super::faults::{crash_or_restart, is_leaving, partition_or_reconnect, wipe};
+use super::faults::{
+    crash_or_restart, is_leaving, is_stopped, partition_or_reconnect, replaced_with, wipe,
+};
 use super::nodes::model::row_of;
 use crate::hooks::use_engine;
+use crate::ui::field::Field;
+use crate::ui::text::reason;
+use crate::ui::widgets::Segments;
+
+/// The zones of the course's clusters.
+const ZONES: [&str; 3] = ["a", "b", "c"];
 
 #[component]
-pub(super) fn NodeActions(PanelProps { state, view }: &PanelProps) -> Html {
+pub(super) fn NodeActions(props: &PanelProps) -> Html {
+    let PanelProps { state, view } = props;
     let engine = use_engine();
     let selected = state.nodes.get().zip(view.selected());
     let Some((table, row)) = selected.and_then(|(table, id)| Some((table, row_of(table, id)?)))
     else {
         return Html::default();
     };
-    let faults = [
-        Some(crash_or_restart(row)),
-        wipe(row),
-        Some(partition_or_reconnect(table, row)),
+    let fault = |(label, fault)| (label, Command::Fault(fault), true);
+    let buttons = [
+        fault(crash_or_restart(row)),
+        (
+            "Wipe disk",
+            Command::Fault(Fault::Wipe(row.id)),
+            wipe(row).is_some(),
+        ),
+        fault(partition_or_reconnect(table, row)),
+        (
+            "Replace",
+            Command::Replace(replaced_with(table, row.id)),
+            is_stopped(row),
+        ),
+        ("Remove", Command::Remove(vec![row.id]), !is_leaving(row)),
     ];
-    let allows = |command: Command| {
-        view.challenge
-            .is_none_or(|it| it.cost(&command.into()).is_some())
-    };
-    let faults = faults
+    let buttons = buttons
         .into_iter()
-        .flatten()
-        .filter(|(_, fault)| allows(Command::Fault(fault.clone())));
+        .filter(|(_, command, _)| view.allows(command.clone()));
     html! {
-        <section class="node-actions-bar" aria-label="Selected node">
-            <strong class="clipped">{ row.name.as_str() }</strong>
-            for (label, fault) in faults {
-                <button class="button" onclick={engine.on_click(fault)}>{ label }</button>
-            }
-            if !is_leaving(row) && allows(Command::Remove(vec![row.id])) {
-                <button class="button danger" onclick={engine.on_click(Command::Remove(vec![row.id]))}>{ "Remove" }</button>
-            }
+        <section class="strip" aria-label="Selected node">
+            <div class="row">
+                <strong class="clipped">{ row.name.as_str() }</strong>
+                if view.attempt().is_some() { <Editor key={row.id.0} row={row.clone()} panel={props.clone()} /> }
+            </div>
+            <div class="strip-buttons">
+                for (label, command, is_enabled) in buttons {
+                    <button class={classes!("button", (label == "Remove").then_some("danger"))} aria-disabled={(!is_enabled).to_string()}
+                        onclick={is_enabled.then(|| engine.on_click(command))}>{ label }</button>
+                }
+            </div>
         </section>
+    }
+}
+
+#[derive(PartialEq, Properties)]
+struct EditorProps {
+    row: NodeRow,
+    panel: PanelProps,
+}
+
+/// Edits the node's weight or zone, in a challenge that is about them.
+#[component]
+fn Editor(EditorProps { row, panel }: &EditorProps) -> Html {
+    let (engine, node) = (use_engine(), row.id);
+    let subject = Subject::Weight(node);
+    let reweight = engine.callback(move |weight| Command::Reweight(node, weight));
+    let on_commit = Callback::from(move |text: String| {
+        reweight.emit(
+            text.trim()
+                .parse::<Weight>()
+                .map_err(|error| reason(&error))?,
+        );
+        Ok(())
+    });
+    let zone = ZONES
+        .into_iter()
+        .find(|&zone| zone == row.zone.as_str())
+        .unwrap_or_default();
+    let rezone = engine.callback(move |zone| Command::Rezone(node, zone));
+    let on_change = move |chosen: &str| {
+        if let (Ok(chosen), true) = (chosen.parse(), chosen != zone) {
+            rezone.emit(chosen);
+        }
+    };
+    html! {
+        <>
+            if panel.view.allows(Command::Reweight(node, row.weight)) {
+                <Field id="selected-weight" class="inline short" label="Weight" value={row.weight.to_string()} {on_commit}
+                    refusal={panel.state.refusals.reason(&subject)} on_edit={engine.on_edit(subject)} />
+            }
+            if panel.view.allows(Command::Rezone(node, row.zone.clone())) {
+                <Segments<&'static str> label="Zone" options={ZONES.map(|zone| (zone, format!("Zone {zone}").into())).to_vec()} value={zone} {on_change} />
+            }
+        </>
     }
 }

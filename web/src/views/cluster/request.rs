@@ -7,12 +7,14 @@ mod trace;
 mod wrong_read;
 
 use ringlab::ring::hash::token;
-use ringlab_sim::engine::protocol::{Command, Request as ClientRequest, Subject, User};
+use ringlab_sim::engine::protocol::{Request as ClientRequest, Subject, User};
 use yew::prelude::*;
 
 use self::trace::TraceView;
 use self::wrong_read::Explanation;
 use super::PanelProps;
+use super::held::HoldSwitch;
+use super::key_form::sending;
 use crate::hooks::{use_dispatch, use_engine};
 use crate::ui::field::event_value;
 use crate::ui::state::Action;
@@ -52,7 +54,7 @@ pub(super) fn Request(props: &PanelProps) -> Html {
     let (operation, user) = (use_state_eq(|| Operation::Get), use_state_eq(User::default));
     let key = use_state_eq(|| AttrValue::from(EXAMPLE_KEY));
     let value = use_state_eq(AttrValue::default);
-    let (chosen, sender) = (*operation, *user);
+    let (chosen, sender, holds) = (*operation, *user, props.view.holds);
     let (key_input, value_input) = (use_node_ref(), use_node_ref());
     let inputs = (key_input.clone(), value_input.clone());
     let onsubmit = engine.callback(move |event: SubmitEvent| {
@@ -60,7 +62,7 @@ pub(super) fn Request(props: &PanelProps) -> Html {
         // On a busy page, the last render may predate the last keystroke.
         let request = chosen.request(&input_value(&inputs.0), &input_value(&inputs.1));
         dispatch.dispatch(Action::Request(token(request.key())));
-        Command::Request(sender, request)
+        sending(sender, request, holds)
     });
     let field = |id: &'static str,
                  label: &'static str,
@@ -100,6 +102,7 @@ pub(super) fn Request(props: &PanelProps) -> Html {
                 }
                 <button class="button primary" type="submit">{ "Send" }</button>
             </form>
+            <HoldSwitch ..props.clone() />
             <TraceView ..props.clone() />
         </>
     }

@@ -2,23 +2,25 @@
 
 use ringlab::ring::NodeId;
 use ringlab::ring::hash::token;
-use ringlab_sim::engine::protocol::{Command, Condition, Inspect, Inspection, NodeState};
+use ringlab_sim::engine::protocol::{Command, Condition, Inspect, Inspection, NodeState, Setting};
 use yew::prelude::*;
 
-use super::FrameProps;
 use super::faults::{is_dead, status};
-use super::guide::steps::{self, Deed};
+use super::held::{self, HeldMessages};
+use super::key_form::tally;
 use super::node_actions::NodeActions;
 use super::nodes::current::{is_planned, keys_now};
 use super::ring_controls::Controls;
+use super::{FrameProps, cards};
 use crate::engine::state::{EngineState, Throttled};
 use crate::hooks::{use_dispatch, use_engine, use_shared};
 use crate::ownership::{Animator, Node, Ownership, Pin, Player, Presence, UserKey};
 use crate::ui::numbers::ratio;
-use crate::ui::state::{Action, Focus, ViewState};
+use crate::ui::state::{Action, Focus, Panel, ViewState};
 use crate::ui::swatch::Tags;
 use crate::ui::text::brief;
 use crate::ui::widgets::Tone;
+use crate::wire::course::Chapter;
 
 #[derive(PartialEq, Properties)]
 pub(super) struct Props {
@@ -40,8 +42,13 @@ pub(super) fn Ring(
     });
     let shared = use_shared();
     let nodes = use_memo(
-        (Throttled(state.clone()), state.sample.clone(), shared),
-        |(state, _, shared)| nodes(state, &shared.tags),
+        (
+            Throttled(state.clone()),
+            state.sample.clone(),
+            shared,
+            view.is_in(Chapter::Zones),
+        ),
+        |(state, _, shared, is_about_zones)| nodes(state, &shared.tags, *is_about_zones),
     );
     let animator = (*use_memo((), |()| Animator::default())).clone();
     {
@@ -67,13 +74,23 @@ pub(super) fn Ring(
         move || on_compare.emit(false)
     });
     let user_keys = use_memo(Throttled(state.clone()), |state| user_keys(state));
-    let step = use_memo(props.throttled(), |panel| {
-        let is_guided = !panel.view.has_details && panel.view.challenge.is_none();
-        is_guided
-            .then(|| steps::next(&panel.state, &panel.view))
-            .flatten()
-            .unwrap_or_default()
+    let cards = use_memo(
+        (Throttled(state.clone()), player.clone()),
+        |(state, player)| {
+            // The Test tab tells an application's request, which is not for the followed key.
+            cards::of(state, player.as_ref().filter(|_| !view.shows(Panel::Test)))
+        },
+    );
+    let on_pick = use_callback(dispatch.clone(), |id, dispatch| {
+        dispatch.dispatch(Action::Pick(id))
     });
+    let is_holding = held::is_shown(&state.frame);
+    let is_told = is_holding || player.is_some() && !view.shows(Panel::Test);
+    let strip = if !view.has_details && view.selected().is_some() {
+        Some(html! { <NodeActions ..props.throttled() /> })
+    } else {
+        is_holding.then(|| html! { <HeldMessages ..props.throttled() /> })
+    };
     let moving = state.change.get().filter(|change| change.share_moved > 0.0);
     let on_focus = use_callback(view.focus, move |focus, current| {
         // The action would toggle a selection that is already there.
@@ -98,7 +115,10 @@ pub(super) fn Ring(
             change_began={moving.map(|change| change.began)}
             typed={view.typed.clone()}
             player={player.clone()}
-            offers_comparison={!step.offers(|deed| matches!(deed, Deed::Show(Action::Compare(_))))}
+            has_few_keys={cards::has_few_keys(state)}
+            followed={state.frame.followed.as_ref().map(|key| brief(&key.key))}
+            envelopes={held::envelopes(&state.frame, view)}
+            tally={tally(state, view, player.as_ref()).filter(|_| is_told)}
             moved={compared_shares(state)}
             is_comparing={view.is_comparing}
             has_details={view.has_details}
@@ -108,10 +128,9 @@ pub(super) fn Ring(
             focus={view.focus}
             scheme={view.scheme()}
             reduced_motion={view.reduced_motion}
-            {nodes} {user_keys} {animator} {on_focus} {on_window} {on_compare}
-            overlay={html! { if !view.has_details { <NodeActions ..props.throttled() /> } }}
+            {nodes} {user_keys} {animator} {on_focus} {on_window} {on_compare} {on_pick} {cards} {strip}
         >
-            <Controls panel={props.throttled()} offers_add={!step.offers(|deed| matches!(deed, Deed::Command(Command::Add(_))))} />
+            <Controls ..props.throttled() />
         </Ownership>
     }
 }
@@ -127,10 +146,15 @@ pub(crate) fn compared_shares(state: &EngineState) -> Option<[f64; 2]> {
     Some([change.moved, modulo].map(|load| ratio(load.keys, change.total.keys)))
 }
 
-fn nodes(state: &EngineState, tags: &Tags) -> Vec<Node> {
+fn nodes(state: &EngineState, tags: &Tags, is_about_zones: bool) -> Vec<Node> {
     let Some(table) = state.nodes.get() else {
         return Vec::new();
     };
+    let has_zones = is_about_zones
+        || state
+            .spec
+            .get()
+            .is_some_and(|spec| spec.settings.get(Setting::Spread) == 1);
     let nodes = table.rows.iter().map(|row| {
         let (word, tone) = status(row, &state.frame);
         Node {
@@ -147,6 +171,7 @@ fn nodes(state: &EngineState, tags: &Tags) -> Vec<Node> {
             },
             share: ratio(keys_now(row, is_planned(state)), table.total.keys),
             fair: row.fair,
+            zone: has_zones.then(|| row.zone.to_string()),
         }
     });
     let mut nodes: Vec<Node> = nodes.collect();
@@ -178,18 +203,14 @@ fn replaced_node(id: NodeId, is_dead: bool) -> Node {
         presence,
         share: 0.0,
         fair: 0.0,
+        zone: None,
     }
 }
 
 fn user_keys(state: &EngineState) -> Vec<UserKey> {
-    let keys = state.frame.user_keys.iter().map(|key| {
-        let copies = key.replicas.iter().enumerate();
-        let held = copies.filter(|(_, copy)| !copy.is_hint && !copy.versions.is_empty());
-        UserKey {
-            name: brief(&key.key),
-            token: token(&key.key),
-            holders: held.map(|(rank, copy)| (copy.node, rank == 0)).collect(),
-        }
+    let keys = state.frame.user_keys.iter().map(|key| UserKey {
+        name: brief(&key.key),
+        token: token(&key.key),
     });
     keys.collect()
 }

@@ -6,7 +6,6 @@ use yew::prelude::*;
 
 use super::PanelProps;
 use super::faults::is_leaving;
-use super::guide::steps::keep_copies;
 use super::nodes::model::present;
 use super::playback::{history_button, play_button};
 use crate::hooks::{use_dispatch, use_engine};
@@ -15,23 +14,17 @@ use crate::ui::field::Field;
 use crate::ui::numbers::{count, parse_integer};
 use crate::ui::state::Panel;
 use crate::ui::text_field::inline_error;
-use crate::ui::widgets::Slider;
+use crate::ui::widgets::{Slider, Switch};
+use crate::views::course::keep_copies;
+use crate::wire::course::Chapter;
 
 /// The most nodes whose ring is rebuilt quickly enough to follow the slider while it is dragged.
 const LIVE_NODES_MAX: usize = 64;
 
 const COPIES: &[u32] = &[1, 2, 3, 4, 5];
 
-#[derive(PartialEq, Properties)]
-pub(super) struct Props {
-    pub panel: PanelProps,
-    /// `false` while the guide has a button that adds a node.
-    pub offers_add: bool,
-}
-
 #[component]
-pub(super) fn Controls(Props { panel, offers_add }: &Props) -> Html {
-    let PanelProps { state, view } = panel;
+pub(super) fn Controls(PanelProps { state, view }: &PanelProps) -> Html {
     let (engine, dispatch) = (use_engine(), use_dispatch());
     let (Some(table), Some(spec)) = (state.nodes.get(), state.spec.get()) else {
         return Html::default();
@@ -63,41 +56,38 @@ pub(super) fn Controls(Props { panel, offers_add }: &Props) -> Html {
             Ok(())
         }
     });
-    let allows = |command: Command| {
-        view.challenge
-            .is_none_or(|it| it.cost(&command.into()).is_some())
-    };
-    let has_membership = allows(Command::Add(Vec::new()));
+    let add = Command::Add(vec![NewNode::default()]);
+    let can_remove = !is_full && leaver.is_some();
+    let spread = |is_on: bool| Command::Set(vec![(Setting::Spread, is_on.into())]);
+    // Released challenges charge for each stop of the slider.
+    let is_live =
+        staying.len() <= LIVE_NODES_MAX && view.attempt().is_none_or(|it| !it.is_released);
     html! {
         <>
-            if has_membership {
-                <button class={classes!("button", view.has_details.then_some("primary"))} hidden={!offers_add} disabled={is_full} onclick={engine.callback(|_| Command::Add(vec![NewNode::default()]))}>
+            if view.allows(add.clone()) {
+                <button class={classes!("button", view.has_details.then_some("primary"))} aria-disabled={is_full.to_string()} onclick={(!is_full).then(|| engine.callback(move |_| add.clone()))}>
                     { "Add node" }
                 </button>
-                <button class="button" disabled={is_full || leaver.is_none()} title={leaver.map(|row| format!("Remove {}", row.name))} onclick={engine.on_click(remove)}>
+                <button class="button" aria-disabled={(!can_remove).to_string()} title={leaver.map(|row| format!("Remove {}", row.name))} onclick={can_remove.then(|| engine.on_click(remove))}>
                     { "Remove node" }
                 </button>
             }
-            if !view.has_details && allows(Command::Undo) {
+            if !view.has_details && view.allows(Command::Undo) {
                 { history_button("Undo", state.undo.as_ref(), Command::Undo, &engine) }
             }
-            if !view.has_details && view.playback.paused { { play_button(true, &dispatch) } }
-            <div class="virtual-nodes form-line" hidden={!allows(Command::VirtualNodes(1))}>
-                <Slider
-                    label="Virtual nodes per node"
-                    stops={VIRTUAL_NODE_STOPS}
-                    value={virtual_nodes}
-                    format={|value: u32| count(value.into())}
-                    is_live={staying.len() <= LIVE_NODES_MAX && view.challenge.is_none()}
-                    {on_change}
-                />
+            <div class="virtual-nodes form-line" hidden={!view.allows(Command::VirtualNodes(1))}>
+                <Slider label="Virtual nodes per node" stops={VIRTUAL_NODE_STOPS} value={virtual_nodes} format={|value: u32| count(value.into())} {is_live} {on_change} />
                 if view.has_details {
                     <Field id="virtual-nodes" label="Virtual nodes per node" hide_label=true is_number=true value={virtual_nodes.to_string()} {on_commit} />
                 }
             </div>
-            if !view.has_details && view.challenge.is_none() {
+            if !view.has_details && view.attempt().is_none() {
                 <Slider label="Copies of each key" stops={COPIES} value={spec.settings.get(Setting::N) as u32} format={|value: u32| value.to_string()} on_change={engine.callback(keep_copies)} />
             }
+            if !view.has_details && view.is_in(Chapter::Zones) {
+                <Switch label="Spread copies over zones" is_on={spec.settings.get(Setting::Spread) == 1} on_change={engine.callback(spread)} />
+            }
+            if !view.has_details && view.playback.paused { { play_button(true, &dispatch) } }
             { inline_error("ring-error", error.as_ref()) }
         </>
     }

@@ -8,7 +8,6 @@ use crate::engine::state::EngineState;
 use crate::ownership::story::{Order, Story, YOU};
 use crate::ui::state::{Focus, Panel, ViewState};
 use crate::ui::text::brief;
-use crate::wire::challenge::Challenge;
 
 /// Returns the selected request of a test, or the user's own until something else happens.
 pub(crate) fn current(state: &EngineState, view: &ViewState) -> Option<Story> {
@@ -42,14 +41,16 @@ pub(crate) fn current(state: &EngineState, view: &ViewState) -> Option<Story> {
     }
     let trace = state.trace.get()?;
     let is_in_view = !view.has_details || view.shows(Panel::Request) && view.explained.is_none();
+    // The user plays a held request, and the course sets its steps up with others.
+    let is_told = !super::held::is_shown(frame) && (state.has_acted || view.course.is_none());
     if frame.last_action != Some(ActionKind::Request)
+        || !is_told
         || !is_in_view
         || !view.focus.shows(trace.token)
     {
         return None;
     }
-    let is_named = view.has_details || view.challenge == Some(Challenge::Siblings);
-    let user = if is_named {
+    let user = if view.names_users() {
         text::user(trace.user)
     } else {
         YOU

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use ringlab::placement::redis_slot;
 use ringlab::ring::hash::{Token, token};
-use ringlab::ring::{NodeId, Ring};
+use ringlab::ring::{NodeId, Ring, Spread};
 use ringlab_client::Placement;
 use ringlab_sim::engine::protocol::Condition;
 use ringlab_sim::lab::protocol::{KeySample, KeyState, SampledKey};
@@ -69,7 +69,11 @@ fn draw(cluster: &Cluster, ring: Option<&Ring>, keys: Option<&Keys>) -> ClusterD
         }
     }
     ClusterDrawing {
-        nodes: nodes(cluster, &shares),
+        nodes: nodes(
+            cluster,
+            &shares,
+            keys.is_some_and(|keys| keys.replication.spread == Spread::Zones),
+        ),
         states: sample.keys.iter().map(|key| state(cluster, key)).collect(),
         has_tokens: ring.is_some(),
         ranges,
@@ -154,7 +158,7 @@ fn state(cluster: &Cluster, key: &SampledKey) -> KeyState {
     state
 }
 
-fn nodes(cluster: &Cluster, shares: &Shares) -> Vec<ownership::Node> {
+fn nodes(cluster: &Cluster, shares: &Shares, has_zones: bool) -> Vec<ownership::Node> {
     let is_drawn = |node: &&Node| cluster.is_ringlab() || !node.slots.is_empty();
     let drawn = || cluster.nodes.iter().filter(is_drawn);
     let tags = Tags::new(drawn().map(|node| node.name.as_str()));
@@ -179,6 +183,7 @@ fn nodes(cluster: &Cluster, shares: &Shares) -> Vec<ownership::Node> {
             },
             share: shares.get(&NodeId(node.id)).copied().unwrap_or_default(),
             fair: node.weight / total_weight.max(f64::MIN_POSITIVE),
+            zone: has_zones.then(|| node.zone.clone()),
         }
     });
     let mut nodes: Vec<_> = nodes.collect();

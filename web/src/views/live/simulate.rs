@@ -25,8 +25,9 @@ pub(super) fn Simulate(props: &ClusterProps) -> Html {
     let (task, draft, dispatch) = (use_task(), use_draft(), use_dispatch());
     let worker = use_channel::<LiveChannel>(|()| {});
     let onclick = {
-        let (props, task) = (props.clone(), task.clone());
+        let (props, task, dispatch) = (props.clone(), task.clone(), dispatch.clone());
         move |_| {
+            dispatch.dispatch(Action::LeaveCourse);
             let (ClusterProps { api, cluster }, worker, draft) =
                 (props.clone(), worker.clone(), draft.clone());
             task.run(async move {

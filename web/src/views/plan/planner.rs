@@ -162,6 +162,8 @@ fn use_tasks(
                     download("keys-to-migrate.jsonl", "application/jsonl", file)
                 }
                 Reply::Cluster(spec) => {
+                    engine.set_rules(None);
+                    dispatch.dispatch(Action::LeaveCourse);
                     engine.send(Command::Open(Arc::new(spec.clone())));
                     dispatch.dispatch(Action::Navigate(Route::new(View::Cluster, "")));
                 }

@@ -45,7 +45,7 @@ pub(super) fn TraceView(PanelProps { state, view }: &PanelProps) -> Html {
                 </p>
                 <p class="muted small">{ notes(trace, table, state).join(" ") }</p>
             </div>
-            if answer.is_none() && view.playback.paused {
+            if answer.is_none() && view.playback.paused && state.frame.held.is_empty() {
                 <p class="row">
                     { "Time is paused. Step through the messages, or" }
                     <button class="button" onclick={engine.on_click(Command::Settle)}>{ "Run to the reply" }</button>

@@ -1,0 +1,153 @@
+// The course: its steps, the cards on its picture, and held messages.
+
+import { BASE } from './support/address.mjs';
+import { CHAPTERS, expect, test } from './support/course.mjs';
+import { runLink } from './support/run-link.mjs';
+import { expectAccessible } from './support/test.mjs';
+
+const boxes = (locator) => locator.evaluateAll((all) => all.map((one) => {
+  const { x, y, width } = one.getBoundingClientRect();
+  return [x + scrollX, y + scrollY, width].map(Math.round);
+}));
+
+for (const [colorScheme, width, height] of [['light', 1440, 900], ['dark', 390, 844]]) {
+  test(`the whole course can be followed, ${colorScheme} at ${width} px`, { tag: '@long' }, async ({ cluster, course, page }) => {
+    test.slow();
+    const fixed = page.locator('#app :is(.guide-action, .key-form .button, .ownership-tools > .button)');
+    const explained = [];
+    await page.setViewportSize({ width, height });
+    await page.emulateMedia({ colorScheme });
+    await cluster.open('');
+    for (const chapter of CHAPTERS) {
+      while (await course.guide.isVisible()) {
+        const before = await boxes(fixed);
+        await course.doStep();
+        expect(await boxes(fixed), `the controls stay put in ${chapter}`).toEqual(before);
+        expect(await page.evaluate(() => document.documentElement.scrollWidth)).toBe(width);
+        const text = await course.guide.locator('.guide-text').innerText();
+        const headline = await cluster.summary.innerText();
+        expect(text.split(/(?<=\.)\s+/).filter((sentence) => headline.includes(sentence))).toEqual([]);
+        explained.push(text);
+        if ((await course.action.textContent()) !== 'Next') await expectAccessible(page);
+        await course.next();
+      }
+      await expect(course.challenge).toContainText('Not solved yet · 0 of');
+      if (chapter !== CHAPTERS.at(-1)) await course.next();
+    }
+    for (const fact of ['That was a stale read.', 'That was a lost write', '“bread, milk” and “bread, tea”']) {
+      expect(explained.join('\n')).toContain(fact);
+    }
+    await cluster.click('All chapters');
+    await expect(cluster.role('link', 'Continue: Replacing nodes')).toBeVisible();
+  });
+}
+
+test('a put shows its result, its count and its copies only as its messages arrive', async ({ cluster, course, page }) => {
+  const step = () => cluster.click('Next step of the request');
+  await cluster.open('#learn/quorums/2');
+  await course.act('node2', 'Crash');
+  await course.send('Put');
+  await cluster.click('Previous step of the request');
+  while (!(await page.locator('.narration').textContent()).includes('sends the write')) {
+    await expect(course.cards).toHaveText(Array(3).fill('Porto v1'));
+    await step();
+  }
+  await expect(course.cards).toHaveText(['Lisbon v2', 'Porto v1 stale', 'Porto v1 stale']);
+  await step();
+  await expect(course.result).toHaveText('Put city → waiting, 0 of W = 2');
+  await step();
+  await expect(page.locator('.o-counted')).toHaveCount(2);
+  await expect(course.result).toContainText('waiting');
+  await step();
+  await expect(course.result).toHaveText('Put city → Stored');
+  await expect(course.cards).toHaveText(['Lisbon v2', 'Porto v1 stale', 'Lisbon v2']);
+  await expect(cluster.summary).not.toContainText('fair share');
+});
+
+test('the keyboard makes a put fail and still take effect, and its link repeats that', async ({ cluster, course }) => {
+  const press = async (name) => {
+    const button = cluster.role('button', name, course.held);
+    await button.press('Enter');
+    await cluster.idle();
+    await expect(button).toBeFocused();
+  };
+  await cluster.open('#learn/lost-writes');
+  await cluster.role('switch', 'Hold messages').press('Space');
+  await cluster.role('textbox', 'Value').press('Enter');
+  await expect(course.held).toContainText('1/1 Coordinator → node1: write');
+  await press('Deliver');
+  await press('Deliver');
+  await expect(course.result).toContainText('1 of W = 2');
+  await press('Next message');
+  await expect(course.held).toContainText('2/2 Coordinator → node2: replicate');
+  await press('Crash receiver');
+  await press('Delay');
+  await expect(course.held).toContainText('Coordinator → Client: failed');
+  await press('Deliver');
+  const outcome = async () => {
+    await expect(course.result).toContainText('Failed: 1 of 2');
+    await expect(course.cards).toHaveText(['Lisbon v2', 'Porto v1 stale', 'Lisbon v2']);
+  };
+  await outcome();
+  await expectAccessible(cluster.page);
+  await cluster.open(await cluster.copyLink());
+  await outcome();
+});
+
+test.describe('on a phone', () => {
+  test.use({ viewport: { width: 390, height: 844 }, hasTouch: true });
+
+  test('a tap picks a message, and the controls below the ring are whole', { tag: '@long' }, async ({ cluster, course, page }) => {
+    const expectWhole = async (strip) => {
+      const coordinator = await page.locator('[data-actor=Coordinator]').boundingBox();
+      expect((await strip.boundingBox()).y).toBeGreaterThan(coordinator.y + coordinator.height);
+      const cut = await strip.locator('.button').evaluateAll((all) =>
+        all.filter((one) => one.scrollWidth > one.clientWidth || one.getBoundingClientRect().right > innerWidth).map((one) => one.textContent));
+      expect(cut).toEqual([]);
+    };
+    await cluster.open('#learn/siblings');
+    await cluster.role('button', 'Two').tap();
+    await course.action.tap();
+    await page.locator('.envelope', { hasText: '2' }).tap();
+    await expect(course.held).toContainText('2/2');
+    await expect(course.held).toContainText('Ben’s put');
+    await expectWhole(course.held);
+    await cluster.role('button', 'Deliver all').tap();
+    await expect(course.guide).toContainText('As you predicted.');
+    await expect(course.cards).toHaveText(Array(3).fill(/bread, \w+ v2 bread, \w+ v3 2 siblings/));
+    await course.act('node1', 'Partition');
+    await expectWhole(cluster.selected);
+  });
+});
+
+test('progress survives closing the tab', { tag: '@long' }, async ({ cluster, course }) => {
+  await cluster.open('#learn/quorums');
+  await course.doStep();
+  await course.next();
+  await cluster.page.evaluate(() => sessionStorage.clear());
+  await cluster.open('');
+  await expect(course.heading).toHaveText('Chapter 3 of 8, step 2 of 4');
+});
+
+test('released addresses lead to their subject', { tag: '@long' }, async ({ cluster, course, page }) => {
+  await cluster.open('#learn/merkle-repair');
+  await expect(course.guide).toContainText('Merkle trees');
+  for (const [address, subject] of [['learn/hot-key', 'half of all requests'], ['learn/gossip', 'gossip'], ['challenge/zone', 'Outlive a zone']]) {
+    await cluster.paste(address);
+    await expect(page.locator('.guide')).toContainText(subject);
+  }
+  await expect(page.locator('[data-zone]')).toHaveText(['zone a', 'zone b']);
+  await cluster.open(runLink({ view: 'learn/hinted-handoff?steps=1' }));
+  await expect(cluster.role('link', 'Continue: Catching up')).toHaveAttribute('href', '#learn/repair/2');
+});
+
+test('a chapter in a frame has no header', { tag: '@long' }, async ({ page }) => {
+  const frames = ['#challenge/siblings', '#plan'].map((address) => `<iframe src="${BASE}${address}" width="1000" height="700"></iframe>`);
+  await page.route('**/course-site.html', (route) => route.fulfill({ contentType: 'text/html', body: frames.join('') }));
+  await page.goto('./course-site.html');
+  const [chapter, plan] = [0, 1].map((index) => page.locator('iframe').nth(index).contentFrame());
+  await expect(chapter.getByRole('status').filter({ hasText: 'Not solved yet' })).toBeVisible();
+  await expect(chapter.getByRole('button', { name: 'Copy link' })).toBeVisible();
+  await expect(chapter.getByRole('banner')).toHaveCount(0);
+  await expect(plan.locator('#app').getByRole('banner')).toBeVisible();
+});

@@ -1,0 +1,74 @@
+// Drives the course and its challenges, which run in the Cluster view.
+
+import { expect, test as base } from './cluster.mjs';
+
+export { expect };
+
+export const CHAPTERS = ['ring', 'virtual-nodes', 'quorums', 'lost-writes', 'siblings', 'repair', 'zones', 'replacement'];
+
+export const test = base.extend({ course: ({ cluster }, use) => use(new Course(cluster)) });
+
+class Course {
+  constructor(cluster) {
+    this.cluster = cluster;
+    this.page = cluster.page;
+    this.guide = cluster.role('region', 'Next step');
+    this.challenge = cluster.role('region', 'Challenge');
+    this.held = cluster.role('region', 'Held messages');
+    this.action = this.page.locator('#app .guide-action');
+    this.result = this.page.locator('#app .key-result');
+    this.heading = this.page.locator('#app .chapter-number');
+    this.cards = this.page.locator('#app [data-card] .card-body');
+  }
+
+  /** Selects a node by its marker on the ring, and presses one of its buttons. */
+  async act(node, button) {
+    if (!(await this.cluster.selected.getByText(node).isVisible())) {
+      await this.page.locator(`#app [data-node=${node}] circle`).last().click({ force: true });
+    }
+    await this.cluster.click(button, this.cluster.selected);
+  }
+
+  async send(operation, value) {
+    if (value) await this.cluster.role('textbox', 'Value').fill(value);
+    await this.cluster.click(operation);
+  }
+
+  /** Presses the button that `choose` names for each held message, until the request has its result. */
+  async decide(choose = () => 'Deliver') {
+    const message = this.held.locator('p');
+    await expect(message).toContainText('→');
+    for (;;) {
+      await expect(message).toHaveText(/→|^No message is held\.$/);
+      const text = await message.textContent();
+      if (!text.includes('→')) return;
+      await this.cluster.click(choose(text), this.held);
+    }
+  }
+
+  /** Predicts the first answer and presses the step's button. `onHeld` runs while messages wait. */
+  async doStep(onHeld = async () => {}) {
+    const choice = this.guide.locator('.choices .button').first();
+    if (await choice.isVisible()) await choice.click();
+    const holds = (await this.action.textContent()).includes('hold');
+    await ((await this.action.isVisible()) ? this.action : this.cluster.role('button', 'Put')).click();
+    await this.cluster.idle();
+    if (holds) {
+      await onHeld();
+      const losesAnswer = (await this.guide.textContent()).includes('drop the answer');
+      await this.decide((text) => (losesAnswer && text.includes('stored') ? 'Drop' : 'Deliver'));
+    }
+    await expect(async () => {
+      await this.cluster.role('button', 'Skip to the result').evaluateAll((all) => all[0]?.click());
+      expect(await this.action.textContent()).toMatch(/^(Next|Take the challenge)$/);
+    }).toPass({ intervals: [200], timeout: 60_000 });
+  }
+
+  /** Goes on to the next step, challenge or chapter. */
+  async next() {
+    const before = await this.heading.textContent();
+    await this.action.click();
+    await expect(this.heading).not.toHaveText(before);
+    await this.cluster.idle();
+  }
+}

@@ -1,0 +1,116 @@
+//! Says what each node's disk holds for the followed key, as far as the request's story has got.
+
+use ringlab::ring::NodeId;
+use ringlab_sim::engine::protocol::{Health, NodeRow, NodeTable};
+use ringlab_sim::lab::protocol::ReplicaVersions;
+
+use super::nodes::model::{name_of, present};
+use crate::engine::state::EngineState;
+use crate::ownership::{Card, CardState, NodeCards, Player};
+use crate::ui::text::{brief, list, plural};
+
+/// With up to this many keys and nodes, the cards take the place of the columns.
+const FEW_KEYS: u64 = 12;
+const FEW_NODES: usize = 8;
+
+pub(crate) fn has_few_keys(state: &EngineState) -> bool {
+    state.nodes.get().is_some_and(|table| {
+        table.total.keys.max(state.frame.loaded_keys) <= FEW_KEYS
+            && present(table).count() <= FEW_NODES
+    })
+}
+
+/// Returns the cards of each node that has any. With few keys, that is every node.
+pub(crate) fn of(state: &EngineState, player: Option<&Player>) -> Vec<NodeCards> {
+    let Some(table) = state.nodes.get() else {
+        return Vec::new();
+    };
+    let copies = shown_copies(state, player);
+    let is_stored = copies.iter().any(|copy| !copy.versions.is_empty());
+    let has_few_keys = has_few_keys(state);
+    let nodes = present(table).filter_map(|row| {
+        let own = copies.iter().filter(|copy| copy.node == row.id);
+        let mut cards: Vec<_> = own.map(|copy| card(copy, is_stored, table)).collect();
+        if has_few_keys && state.frame.followed.is_none() {
+            cards.push(Card {
+                state: CardState::Empty,
+                versions: Vec::new(),
+                note: plural(row.held.keys, "key", "keys"),
+            });
+        }
+        (has_few_keys || !cards.is_empty()).then(|| NodeCards {
+            node: row.id,
+            cards,
+            footer: footer(row, state, table),
+        })
+    });
+    nodes.collect()
+}
+
+/// Returns the copies as they were before the request, on the nodes that its story has yet to reach.
+fn shown_copies(state: &EngineState, player: Option<&Player>) -> Vec<ReplicaVersions> {
+    let (before, now) = (
+        &state.frame.followed_before,
+        state.frame.followed.iter().flat_map(|key| &key.replicas),
+    );
+    let Some(player) = player.filter(|player| !player.is_at_end()) else {
+        return now.cloned().collect();
+    };
+    let is_reached = |copy: &&ReplicaVersions| player.has_written_to(copy.node);
+    let mut copies: Vec<_> = now.filter(is_reached).cloned().collect();
+    let is_new = |copy: &ReplicaVersions| before.iter().all(|old| old.versions != copy.versions);
+    let has_new_write = copies.iter().any(is_new);
+    for old in before.iter().filter(|copy| !is_reached(copy)) {
+        let mut old = old.clone();
+        old.is_stale |= has_new_write;
+        copies.push(old);
+    }
+    copies
+}
+
+fn card(copy: &ReplicaVersions, is_stored: bool, table: &NodeTable) -> Card {
+    let name = |&node: &NodeId| name_of(table, node);
+    let (state, note) = match copy.versions.len() {
+        0 if is_stored => (CardState::Missing, "missing".to_owned()),
+        0 => (CardState::Empty, "empty".to_owned()),
+        _ if copy.is_hint => (
+            CardState::Hint,
+            format!("hint for {}", list(copy.hint_for.iter().map(name))),
+        ),
+        _ if copy.is_stale => (CardState::Stale, "stale".to_owned()),
+        _ if copy.is_moving => (CardState::Current, "moving".to_owned()),
+        1 => (CardState::Current, String::new()),
+        siblings => (CardState::Current, format!("{siblings} siblings")),
+    };
+    let versions = copy.versions.iter();
+    let mut versions: Vec<_> = versions
+        .map(|it| (it.number, it.value.as_deref().map(brief)))
+        .collect();
+    versions.sort();
+    Card {
+        state,
+        versions,
+        note,
+    }
+}
+
+/// Gives the failure detector's opinion of a node, or else counts the keys that its cards leave out.
+fn footer(row: &NodeRow, state: &EngineState, table: &NodeTable) -> String {
+    let followed = state.frame.followed.as_ref();
+    let mut own = followed
+        .iter()
+        .flat_map(|key| &key.replicas)
+        .filter(|it| it.node == row.id && !it.is_hint);
+    let has_value = own.any(|copy| copy.versions.iter().any(|it| it.value.is_some()));
+    let others = row
+        .held
+        .keys
+        .min(table.total.keys)
+        .saturating_sub(has_value.into());
+    match (row.health, followed) {
+        (Health::Suspect, _) => "suspected".to_owned(),
+        (Health::Down, _) => "marked down".to_owned(),
+        (_, Some(_)) if others > 0 => plural(others, "other key", "other keys"),
+        _ => String::new(),
+    }
+}

@@ -1,0 +1,213 @@
+//! Takes a list of links, and shows the worker's verdict on each as a table and as a CSV file.
+
+use std::rc::Rc;
+
+use ringlab::plan::format::csv_field;
+use web_sys::HtmlTextAreaElement;
+use yew::prelude::*;
+
+use crate::hooks::use_channel;
+use crate::ui::download::download;
+use crate::ui::numbers::ratio;
+use crate::ui::widgets::{Card, Notice, Table, Tone};
+use crate::wire::challenge::Status;
+use crate::wire::marking::{LINKS_MAX, Mark, Marking as Reply, MarkingChannel};
+
+const HEADINGS: [&str; 7] = [
+    "Line",
+    "Pasted with",
+    "Name in the link",
+    "Challenge",
+    "Verdict",
+    "Actions",
+    "Reason",
+];
+
+#[derive(Clone, Default)]
+struct Sheet {
+    /// The number of the request that the rows answer.
+    id: u32,
+    is_running: bool,
+    expected: usize,
+    rows: Vec<Mark>,
+    refusal: Option<String>,
+}
+
+enum Update {
+    Start(u32),
+    Stop,
+    Reply(u32, Reply),
+}
+
+impl Reducible for Sheet {
+    type Action = Update;
+
+    fn reduce(mut self: Rc<Self>, update: Update) -> Rc<Self> {
+        let sheet = Rc::make_mut(&mut self);
+        match update {
+            Update::Start(id) => {
+                *sheet = Self {
+                    id,
+                    is_running: true,
+                    ..Self::default()
+                }
+            }
+            Update::Stop => sheet.is_running = false,
+            Update::Reply(id, _) if id != sheet.id || !sheet.is_running => {}
+            Update::Reply(_, Reply::Refused(reason)) => {
+                (sheet.refusal, sheet.is_running) = (Some(reason), false)
+            }
+            Update::Reply(_, Reply::Started(rows)) => sheet.expected = rows,
+            Update::Reply(_, Reply::Row(mark)) => {
+                sheet.rows.push(mark);
+                sheet.is_running = sheet.rows.len() < sheet.expected;
+            }
+        }
+        self
+    }
+}
+
+#[component]
+pub(super) fn Marking() -> Html {
+    let (sheet, links) = (use_reducer(Sheet::default), use_node_ref());
+    let updates = sheet.dispatcher();
+    let worker = use_channel::<MarkingChannel>(move |(id, reply)| {
+        updates.dispatch(Update::Reply(id, reply))
+    });
+    let ask = |starts: bool| {
+        let (sheet, worker, links) = (sheet.clone(), worker.clone(), links.clone());
+        move |_| {
+            let text = links.cast::<HtmlTextAreaElement>().filter(|_| starts);
+            sheet.dispatch(if starts {
+                Update::Start(sheet.id + 1)
+            } else {
+                Update::Stop
+            });
+            worker.send(&(sheet.id + 1, text.map(|area| area.value())));
+        }
+    };
+    let can_save = !sheet.is_running && !sheet.rows.is_empty();
+    let save = can_save.then(|| {
+        let sheet = sheet.clone();
+        move |_| download("ringlab-marks.csv", "text/csv", csv(&sheet.rows).as_bytes())
+    });
+    html! {
+        <Card title="Mark homework">
+            <p class="muted">
+                { format!("A student types their name into a challenge, which gives them a variant of their own, and hands in its link. Paste up to {LINKS_MAX} links here. Each is replayed and judged in this browser.") }
+            </p>
+            <textarea ref={&links} class="input pasted" rows="5" spellcheck="false" aria-label="Links to mark"
+                placeholder="One link on each line. Other text on the line, such as a name from your class list, is kept." />
+            <div class="row">
+                <button class="button primary" onclick={ask(true)}>{ "Mark links" }</button>
+                <button class="button" aria-disabled={(!sheet.is_running).to_string()} onclick={ask(false)}>{ "Stop" }</button>
+                <button class="button" aria-disabled={(!can_save).to_string()} onclick={save}>{ "Download CSV" }</button>
+                <span role="status">{ tally(&sheet) }</span>
+                if sheet.is_running {
+                    <progress class="progress" max="1" value={ratio(sheet.rows.len() as u64, sheet.expected as u64).to_string()} aria-label="Marking" />
+                }
+            </div>
+            if let Some(refusal) = &sheet.refusal { <Notice tone={Tone::Bad}>{ refusal }</Notice> }
+            if !sheet.rows.is_empty() {
+                <Table label="Verdicts">
+                    <thead><tr>for heading in HEADINGS { <th>{ heading }</th> }</tr></thead>
+                    <tbody>{ for sheet.rows.iter().map(row) }</tbody>
+                </Table>
+            }
+        </Card>
+    }
+}
+
+fn tally(sheet: &Sheet) -> String {
+    let (done, all) = (sheet.rows.len(), sheet.expected);
+    let solved = sheet
+        .rows
+        .iter()
+        .filter(|row| row.status == Some(Status::Solved))
+        .count();
+    match all {
+        0 => String::new(),
+        _ if sheet.is_running => format!("Marking: {done} of {all}."),
+        _ if done < all => format!("Stopped after {done} of {all}, with {solved} solved."),
+        _ => format!("{solved} of {all} solved."),
+    }
+}
+
+const fn verdict(mark: &Mark) -> (&'static str, Tone) {
+    match mark.status {
+        Some(Status::Solved) => ("Solved", Tone::Good),
+        Some(Status::Open) => ("Not solved", Tone::Neutral),
+        Some(Status::Failed) => ("Failed", Tone::Bad),
+        None => ("Not judged", Tone::Warn),
+    }
+}
+
+fn actions(mark: &Mark) -> String {
+    (mark.actions).map_or_else(String::new, |(used, budget)| format!("{used} of {budget}"))
+}
+
+fn row(mark: &Mark) -> Html {
+    let (word, tone) = verdict(mark);
+    html! {
+        <tr>
+            <td>{ mark.line }</td>
+            <td><bdi>{ &mark.label }</bdi></td>
+            <td><bdi>{ &mark.name }</bdi></td>
+            <td>{ &mark.challenge }</td>
+            <td><span class={classes!("badge", tone.class())}>{ word }</span></td>
+            <td>{ actions(mark) }</td>
+            <td class="mark-reason">{ &mark.reason }</td>
+        </tr>
+    }
+}
+
+fn csv(rows: &[Mark]) -> String {
+    // Without the byte order mark, Excel misreads names that are not ASCII.
+    let mut csv = format!("\u{feff}{}\r\n", HEADINGS.join(","));
+    for mark in rows {
+        let (line, actions) = (mark.line.to_string(), actions(mark));
+        let (label, name) = (as_text(&mark.label), as_text(&mark.name));
+        let cells = [
+            &*line,
+            &label,
+            &name,
+            &mark.challenge,
+            verdict(mark).0,
+            &actions,
+            &mark.reason,
+        ];
+        csv += &(cells.map(csv_field).join(",") + "\r\n");
+    }
+    csv
+}
+
+/// Puts an apostrophe before a name that a spreadsheet would turn into another number or a date.
+fn as_text(name: &str) -> String {
+    let survives = name.len() < 12
+        && name
+            .parse::<u64>()
+            .is_ok_and(|number| number.to_string() == name);
+    let is_numeric = name.starts_with(|first: char| first.is_ascii_digit() || first == '.');
+    format!("{}{name}", if is_numeric && !survives { "'" } else { "" })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn names_stay_text_in_a_spreadsheet() {
+        let names = ["=1+1", "00123", "4711", "1-2", "Li, \"Ada\""];
+        let rows = names.map(|name| Mark {
+            name: name.to_owned(),
+            ..Mark::default()
+        });
+        let expected = ["'=1+1", "'00123", "4711", "'1-2", "\"Li, \"\"Ada\"\"\""];
+        assert!(
+            csv(&rows)
+                .lines()
+                .skip(1)
+                .eq(expected.map(|name| format!("0,,{name},,Not judged,,")))
+        );
+    }
+}

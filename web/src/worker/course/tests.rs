@@ -1,0 +1,119 @@
+//! Follows each step of the course as its text asks, and checks what the page then says.
+
+use ringlab_sim::lab::protocol::HeldMessage;
+
+use super::*;
+use crate::views::course::{self, Deed, Facts, Finding};
+use crate::worker::tests::Page;
+
+fn with_facts<T>(page: &Page, since: u32, read: impl FnOnce(&Facts<'_>) -> T) -> T {
+    let table = page.state.nodes.get().expect("a complete frame");
+    read(&Facts {
+        state: &page.state,
+        table,
+        since,
+        is_comparing: page.view.is_comparing,
+    })
+}
+
+/// Presses the step's button, and gives each held message the fate that `decide` chooses.
+fn follow(place: Place, decide: fn(&HeldMessage) -> Fate) -> (Finding, Page) {
+    let step = course::step(place).expect("the step exists");
+    let Setup(link) = start(place).expect("each step has a start");
+    let prepared = link.actions.len() as u32;
+    let mut page = Page::open(link);
+    assert_eq!(
+        page.state.frame.actions, prepared,
+        "{place}: the cluster takes every prepared action"
+    );
+    page.wait(3_000);
+    assert_eq!(
+        with_facts(&page, prepared, step.finding),
+        None,
+        "{place} is done before it began"
+    );
+    if step.button.is_empty() {
+        page.send(put(User::Ada, "city", "Lisbon"), 0);
+    }
+    for deed in with_facts(&page, prepared, step.deeds) {
+        match deed {
+            Deed::Act(action) => page.send(action, 0),
+            Deed::Show(action) => page.show(action),
+        }
+    }
+    for _ in 0..100 {
+        match page.state.frame.held.first() {
+            Some(message) => page.send(Action::Decide(message.id, decide(message)), 0),
+            None => page.wait(200),
+        }
+        if let Some(finding) = with_facts(&page, prepared, step.finding) {
+            page.wait(2_000);
+            return (finding, page);
+        }
+    }
+    panic!("{place} has no finding after 20 s");
+}
+
+#[test]
+fn every_step_turns_out_as_its_lesson_says() {
+    let mut transcript = String::new();
+    for chapter in Chapter::ALL {
+        let steps = course::text(chapter).steps;
+        assert!(
+            start(Place {
+                chapter,
+                step: steps.len()
+            })
+            .is_none()
+        );
+        for (index, step) in steps.iter().enumerate() {
+            let place = Place {
+                chapter,
+                step: index,
+            };
+            let decide = match chapter {
+                Chapter::LostWrites => |it: &HeldMessage| {
+                    if it.label == "stored" {
+                        Fate::Drop
+                    } else {
+                        Fate::Deliver
+                    }
+                },
+                _ => |_: &HeldMessage| Fate::Deliver,
+            };
+            let (finding, page) = follow(place, decide);
+            let choice = step.choices.get(finding.choice).unwrap_or(&"-");
+            transcript += &format!("{place}: {choice}. {}\n", finding.text);
+            if page.state.frame.loaded_keys == 0 {
+                transcript += &format!("    {}\n", page.cards(None).join(" | "));
+            }
+        }
+    }
+    // Figures vary with the protocol's timing, and the page's tests check them.
+    let mut words: Vec<_> = transcript.split(' ').collect();
+    for word in words
+        .iter_mut()
+        .filter(|word| word.starts_with(|first: char| first.is_ascii_digit()) && word.len() > 2)
+    {
+        *word = "#";
+    }
+    let transcript = words.join(" ");
+    assert!(
+        transcript == include_str!("transcript.txt"),
+        "the course now reads:\n{transcript}"
+    );
+}
+
+#[test]
+fn a_finding_follows_the_run_and_not_the_task() {
+    let (finding, _) = follow(Chapter::LostWrites.start(), |_| Fate::Deliver);
+    assert!(
+        finding.choice == 0 && finding.text.starts_with("The put was confirmed"),
+        "{finding:?}"
+    );
+    let (finding, _) = follow(Chapter::LostWrites.start(), |_| Fate::Drop);
+    assert_eq!(
+        finding.text,
+        "No reply to the put reached the client. Its value reached no node."
+    );
+}
