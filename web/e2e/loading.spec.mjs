@@ -56,7 +56,7 @@ const expectRunKept = async (plan) => {
 
 /** What each file is needed for. The first pattern that matches its name applies. */
 const USES = [
-  [/^planner/, async (plan, name) => {
+  [/^(planner|views)/, async (plan, name) => {
     await plan.page.goto(`./${runLink(CRASHED)}`);
     await plan.idle();
     await failInTurn(plan, name, () => plan.role('link', 'Plan').click(), async () => {

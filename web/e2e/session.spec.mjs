@@ -128,7 +128,7 @@ test('a replay shows its progress on the first screen, and can be cancelled', { 
   await expect(cluster.summary).toContainText('All 8 nodes are up.');
 });
 
-test('the planner and the large sample are downloaded on demand', async ({ plan, page }) => {
+test('the other views, the planner and the large sample are downloaded on demand', async ({ plan, page }) => {
   /** @type {string[]} */
   const urls = [];
   page.context().on('request', (request) => urls.push(request.url()));
@@ -138,7 +138,7 @@ test('the planner and the large sample are downloaded on demand', async ({ plan,
   await plan.click('Skip to the result');
   await expect(page.locator('.key-result')).toContainText('Stored');
   expect(urls.join(' ')).toContain('npm-downloads-5k.csv');
-  expect(urls.join(' ')).not.toMatch(/planner|50k/);
+  expect(urls.join(' ')).not.toMatch(/planner|views|50k/);
   await plan.role('link', 'Plan').click();
   await expect(plan.results).toContainText('Using 5,000 keys from the sample');
   await plan.answered();

@@ -33,6 +33,10 @@ export interface Loader {
   start(script: string, wasm: string): void;
   /** The simulation's worker. */
   worker: Promise<Worker>;
+  /** Connects the app, at its first port, to the views that are downloaded on demand. */
+  views: MessageChannel;
+  /** Downloads and starts those views. Rejects with a `Failure`. */
+  startViews(): Promise<void>;
   /** Swaps the prerendered screen for the app, and repeats on the app what the user did to it. */
   handOver(): void;
 }

@@ -1,4 +1,6 @@
 //! The root component. It owns the engine state and the view state and passes both to the views.
+//!
+//! Plan, Compare and Live are a second application in another module, which `views_host` downloads.
 
 mod file_drop;
 mod header;
@@ -9,6 +11,8 @@ mod navigation;
 mod shortcuts;
 mod starting;
 pub mod stopped;
+mod views_app;
+mod views_host;
 
 use std::rc::Rc;
 
@@ -21,6 +25,8 @@ use self::link::{AddressBar, CopyLink};
 use self::navigation::ViewSlot;
 use self::shortcuts::Shortcuts;
 use self::stopped::Stopped;
+pub use self::views_app::start_views;
+use self::views_host::{LatestPlan, ViewsHost};
 use crate::engine::EngineHandle;
 use crate::engine::pace::Playback;
 use crate::engine::state::{CommandCount, EngineState, EngineUpdate};
@@ -34,10 +40,7 @@ use crate::ui::route::{Route, View};
 use crate::ui::state::ViewState;
 use crate::ui::swatch::Tags;
 use crate::views::cluster::{ClusterView, FrameProps, PANEL_ID};
-use crate::views::compare::CompareView;
 use crate::views::learn::LearnView;
-use crate::views::live::LiveView;
-use crate::views::plan::{PlanView, PlannerProvider};
 use crate::wire::course::Address;
 
 /// Starts the worker and renders the dashboard, or the reason that the worker stopped.
@@ -93,6 +96,7 @@ fn Dashboard(Props { engine, state }: &Props) -> Html {
         let nodes = spec.get().into_iter().flat_map(|spec| &spec.nodes);
         Tags::new(nodes.map(|node| node.name.as_str()))
     });
+    let plan = use_memo((), |()| LatestPlan::default());
     let playback = Playback {
         paused: view.playback.paused || view.route.view != View::Cluster,
         ..view.playback
@@ -109,7 +113,7 @@ fn Dashboard(Props { engine, state }: &Props) -> Html {
             <ContextProvider<Dispatch> context={view.dispatcher()}>
                 <ContextProvider<CommandCount> context={state.sent}>
                     <ContextProvider<Rc<Shared>> context={shared(state, &view, tags)}>
-                        <PlannerProvider><Page ..props /><FileDrop /></PlannerProvider>
+                        <ContextProvider<LatestPlan> context={(*plan).clone()}><Page ..props /><FileDrop /></ContextProvider<LatestPlan>>
                     </ContextProvider<Rc<Shared>>>
                 </ContextProvider<CommandCount>>
                 <Shortcuts is_open={view.shortcuts_open} letters_off={view.letters_off} />
@@ -149,10 +153,8 @@ fn Page(props: &FrameProps) -> Html {
                         if is_embedded { <CopyLink ..link::Props::new(props.throttled()) /> }
                     </ClusterView>
                 </ViewSlot>
-                <ViewSlot view={View::Plan}><PlanView /></ViewSlot>
-                <ViewSlot view={View::Compare}><CompareView /></ViewSlot>
                 <ViewSlot view={View::Learn}><LearnView /></ViewSlot>
-                <ViewSlot view={View::Live}><LiveView /></ViewSlot>
+                <ViewsHost />
             </main>
         </>
     }

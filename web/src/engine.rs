@@ -9,12 +9,11 @@ pub mod state;
 
 use std::cell::RefCell;
 use std::rc::{Rc, Weak};
-use std::sync::Arc;
 
 use gloo::events::EventListener;
 use gloo::render::{AnimationFrame, request_animation_frame};
 use js_sys::{Array, Promise, Uint8Array};
-use ringlab_sim::engine::protocol::{ClusterSpec, Command, KeySource, Subject};
+use ringlab_sim::engine::protocol::{Command, KeySource, Subject};
 use ringlab_sim::lab::protocol::{Action, BranchId, Control, Watch};
 use wasm_bindgen::prelude::wasm_bindgen;
 use wasm_bindgen::{JsCast, JsValue};
@@ -27,7 +26,7 @@ use self::poller::{Poller, is_inspection};
 use self::state::EngineUpdate;
 use crate::ui::click::on_single_click;
 use crate::wire::challenge::Attempt;
-use crate::wire::{Envelope, FromWorker, ToWorker, decode, encode};
+use crate::wire::{Envelope, FromWorker, REPLY_TAG, ToWorker, decode, encode};
 
 #[wasm_bindgen]
 extern "C" {
@@ -47,7 +46,8 @@ type Subscriber = dyn Fn(&Envelope);
 struct Connection {
     subscribers: Vec<Weak<Subscriber>>,
     worker: Option<Worker>,
-    on_update: Callback<EngineUpdate>,
+    /// `None` if the run belongs to another handle.
+    on_update: Option<Callback<EngineUpdate>>,
     // Messages buffered until the worker starts listening.
     unsent: Vec<JsValue>,
     // The generation of the open cluster, if any.
@@ -64,6 +64,15 @@ impl EngineHandle {
     /// stay queued until a cluster is open.
     #[must_use]
     pub fn start(on_update: Callback<EngineUpdate>) -> Self {
+        Self::new(Some(on_update))
+    }
+
+    /// Connects to the worker only to load keys and to use its services.
+    pub(crate) fn for_services() -> Self {
+        Self::new(None)
+    }
+
+    fn new(on_update: Option<Callback<EngineUpdate>>) -> Self {
         let engine = Self(Rc::new(RefCell::new(Connection {
             subscribers: Vec::new(),
             worker: None,
@@ -164,11 +173,6 @@ impl EngineHandle {
         Callback::from(move |()| engine.clear_refusal(subject.clone()))
     }
 
-    /// Replaces the simulated cluster with one built from `spec`.
-    pub fn open(&self, spec: Arc<ClusterSpec>) {
-        self.post(&ToWorker::Open(spec));
-    }
-
     /// Replaces the keys on the ring with those from `source`.
     pub fn load(&self, source: KeySource) {
         self.post(&ToWorker::Load(source));
@@ -226,6 +230,9 @@ impl EngineHandle {
         let Some(bytes) = data.dyn_ref::<Uint8Array>() else {
             return;
         };
+        if self.0.borrow().on_update.is_none() && bytes.get_index(0) != REPLY_TAG {
+            return;
+        }
         let Some(message) = decode::<FromWorker>(&bytes.to_vec()) else {
             self.stop("the worker's answer cannot be read".to_owned());
             return;
@@ -269,7 +276,9 @@ impl EngineHandle {
     /// Emits `update`. The callback may re-enter this handle, so no borrow is held while it runs.
     fn emit(&self, update: EngineUpdate) {
         let callback = self.0.borrow().on_update.clone();
-        callback.emit(update);
+        if let Some(callback) = callback {
+            callback.emit(update);
+        }
     }
 
     /// Requests an animation frame if there is work to do. A hidden tab gets no frames, which

@@ -3,13 +3,12 @@
 //! A key file is the one exception: it is posted as a `File` object, so its contents are not
 //! copied.
 
-use std::sync::Arc;
-
 use ringlab_sim::dataset::loading::{ImportReport, Loading};
-use ringlab_sim::engine::protocol::{ClusterSpec, KeySource};
+use ringlab_sim::engine::protocol::KeySource;
 use ringlab_sim::lab::protocol::{Frame, Poll};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
+use wasm_bindgen::JsValue;
 
 pub(crate) mod challenge;
 mod channel;
@@ -20,6 +19,7 @@ pub(crate) mod live;
 pub(crate) mod keys;
 pub(crate) mod placement;
 pub(crate) mod plan;
+pub(crate) mod views;
 #[cfg(test)]
 mod tests;
 
@@ -28,11 +28,12 @@ pub use channel::{Channel, Envelope};
 /// The sample's label in load reports.
 pub const SAMPLE_NAME: &str = "npm-downloads-50k.csv";
 
+/// The first byte of an encoded [`FromWorker::Reply`].
+pub(crate) const REPLY_TAG: u8 = 5;
+
 /// A message from the dashboard to the worker.
 #[derive(Debug, Serialize, Deserialize)]
 pub enum ToWorker {
-    /// Loads the spec's keys and builds a new cluster from it.
-    Open(Arc<ClusterSpec>),
     /// Replaces the keys of the current cluster.
     Load(KeySource),
     /// Cancels the running load and keeps the previous keys.
@@ -96,6 +97,17 @@ pub struct DownloadError {
     pub message: String,
     /// Whether the server has another release than this page, so that only a reload helps.
     pub is_outdated: bool,
+}
+
+impl DownloadError {
+    /// Converts a `Failure` of `web/loader/`.
+    pub(crate) fn from_failure(failure: &JsValue) -> Self {
+        let field = |name: &str| js_sys::Reflect::get(failure, &name.into()).unwrap_or_default();
+        Self {
+            message: field("message").as_string().unwrap_or_default(),
+            is_outdated: field("isOutdated").is_truthy(),
+        }
+    }
 }
 
 /// Serializes a message.

@@ -8,18 +8,19 @@ use yew::prelude::*;
 use crate::hooks::{use_channel, use_dispatch, use_dropped_file, use_engine, use_shared};
 use crate::ui::route::{Route, View};
 use crate::ui::state::{Action, Panel};
-use crate::views::plan::{DraftAction, read_text, use_draft};
+use crate::views::plan::read_text;
 use crate::wire::keys::DropChannel;
+use crate::wire::views::ToViews;
 
 #[component]
 pub(super) fn FileDrop() -> Html {
-    let (dispatch, draft, view) = (use_dispatch(), use_draft(), use_shared().route.view);
+    let (dispatch, view) = (use_dispatch(), use_shared().route.view);
     let (engine, dropped) = (use_engine(), use_mut_ref(|| None));
     let on_topology = Callback::from({
         let dropped = dropped.clone();
         move |text| match (text, dropped.take()) {
             (Some(text), _) => {
-                draft.dispatch(DraftAction::Open(text));
+                ToViews::Topology(text).send();
                 if view != View::Compare {
                     dispatch.dispatch(Action::Navigate(Route::new(View::Plan, "")));
                 }

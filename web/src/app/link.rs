@@ -9,6 +9,7 @@ use wasm_bindgen_futures::{JsFuture, spawn_local};
 use yew::prelude::*;
 
 use super::history::{Entry, fragment, route_of, set_fragment, url_for};
+use super::views_host::LatestPlan;
 use crate::engine::state::Throttled;
 use crate::hooks::{Dispatch, Sender, prefers_details, use_channel, use_dispatch};
 use crate::ui::linked::{LinkedView, Position};
@@ -19,8 +20,8 @@ use crate::ui::text::{plural, reason as sentence};
 use crate::ui::widgets::{Notice, Tone};
 use crate::views::cluster::PanelProps;
 use crate::views::course::progress;
-use crate::views::plan::{Draft, DraftAction, use_draft};
-use crate::wire::link::{LinkChannel, LinkReply, LinkRequest, SharedPlan};
+use crate::wire::link::{LinkChannel, LinkReply, LinkRequest};
+use crate::wire::views::ToViews;
 
 /// The delay between a change and the URL update, which browsers rate-limit.
 const WRITE_DELAY_MS: u32 = 250;
@@ -82,12 +83,12 @@ impl Problem {
 /// Opens the URL's link, rewrites the URL after each action, and reports problems with either.
 #[component]
 pub(super) fn AddressBar(props: &Props) -> Html {
-    let (dispatch, draft) = (use_dispatch(), use_draft().dispatcher());
+    let dispatch = use_dispatch();
     let problem = use_state_eq(|| None);
     let links = use_channel::<LinkChannel>({
         let (problem, dispatch, generation) =
             (problem.clone(), dispatch.clone(), props.state.generation);
-        move |reply| on_reply(reply, generation, &problem, &dispatch, &draft)
+        move |reply| on_reply(reply, generation, &problem, &dispatch)
     });
     let navigations = use_navigation(&links, &props.view.route);
     let state = &props.state;
@@ -130,7 +131,6 @@ fn on_reply(
     generation: u32,
     problem: &UseStateHandle<Option<Problem>>,
     dispatch: &Dispatch,
-    draft: &UseReducerDispatcher<Draft>,
 ) {
     match reply {
         LinkReply::Accepted { view, paused, plan } => {
@@ -146,7 +146,7 @@ fn on_reply(
             dispatch.dispatch(Action::Adopt(view, generation));
             dispatch.dispatch(Action::Pause(paused));
             if let Some(plan) = plan {
-                draft.dispatch(DraftAction::Adopt(Box::new(plan.inputs), plan.tab));
+                ToViews::Plan(plan).send();
             }
         }
         LinkReply::KeysMissing { label, keys } => {
@@ -269,16 +269,12 @@ pub(super) fn CopyLink(props: &Props) -> Html {
             Timeout::new(COPIED_SHOWN_MS, move || setter.set(None)).forget();
         });
     });
-    let (draft, route, paused) = (use_draft(), &props.view.route, props.paused);
+    let latest = use_context::<LatestPlan>().expect("App provides the plan");
+    let (route, paused) = (&props.view.route, props.paused);
     let view = props.view.to_string();
     let has_plan = matches!(route.view, View::Plan | View::Compare);
     let onclick = move |_| {
-        let plan = has_plan.then(|| {
-            Box::new(SharedPlan {
-                inputs: (*draft.inputs).clone(),
-                tab: draft.tab,
-            })
-        });
+        let plan = latest.0.borrow().clone().filter(|_| has_plan);
         links.send(&LinkRequest::Share {
             view: view.clone(),
             paused,

@@ -27,9 +27,17 @@ pub fn Stopped(props: &Props) -> Html {
     }
 }
 
+/// Makes a panic replace the page with its message.
+pub fn report_panics() {
+    yew::set_custom_panic_hook(Box::new(|panic| {
+        web_sys::console::error_1(&panic.to_string().into());
+        show_panic(&panic.to_string());
+    }));
+}
+
 /// Shows the error screen after a panic on the main thread. Uses the DOM directly, because Yew may
 /// be what panicked.
-pub fn show_panic(reason: &str) {
+fn show_panic(reason: &str) {
     let Some(document) = window().and_then(|page| page.document()) else {
         return;
     };

@@ -9,6 +9,7 @@ use yew::{hook, use_context};
 use crate::ui::palette::ColourScheme;
 use crate::ui::route::Route;
 use crate::ui::swatch::Tags;
+use crate::wire::views::PageState;
 use crate::wire::{LoadOutcome, LoadingState};
 
 /// The cluster, the key set and the display preferences. Nothing here changes on every frame.
@@ -32,6 +33,40 @@ pub struct Shared {
     pub scheme: ColourScheme,
     /// Whether the user prefers reduced motion.
     pub reduced_motion: bool,
+}
+
+impl Shared {
+    pub(crate) fn to_page_state(&self) -> PageState {
+        PageState {
+            route: self.route.to_string(),
+            spec: self.spec.clone(),
+            key_count: self.key_count,
+            loading: self.loading.clone(),
+            report: self.report.as_deref().cloned(),
+            load_count: self.load_count,
+            is_dark: self.scheme == ColourScheme::Dark,
+            reduced_motion: self.reduced_motion,
+        }
+    }
+
+    pub(crate) fn from_page_state(state: PageState) -> Self {
+        let nodes = state.spec.iter().flat_map(|spec| &spec.nodes);
+        Self {
+            route: Route::parse(&state.route).unwrap_or_default(),
+            tags: Rc::new(Tags::new(nodes.map(|node| node.name.as_str()))),
+            spec: state.spec,
+            key_count: state.key_count,
+            loading: state.loading,
+            report: state.report.map(Rc::new),
+            load_count: state.load_count,
+            scheme: if state.is_dark {
+                ColourScheme::Dark
+            } else {
+                ColourScheme::Light
+            },
+            reduced_motion: state.reduced_motion,
+        }
+    }
 }
 
 /// Returns the shared state, and re-renders the component when it changes.

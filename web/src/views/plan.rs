@@ -17,7 +17,7 @@ use yew::prelude::*;
 
 use self::answer::AnswerPanel;
 use self::changes::ChangesCard;
-pub(crate) use self::draft::{Draft, DraftAction, use_draft};
+pub(crate) use self::draft::{DraftAction, use_draft};
 pub(crate) use self::planner::PlannerProvider;
 use self::topology::TopologyCard;
 pub(crate) use self::topology::read_text;

@@ -30,3 +30,11 @@ fn rejects_truncated_message() {
     assert!(decode::<FromWorker>(&bytes).is_some());
     assert!(decode::<FromWorker>(&bytes[..bytes.len() - 1]).is_none());
 }
+
+#[test]
+fn a_reply_starts_with_its_tag() {
+    assert_eq!(
+        encode(&FromWorker::Reply(Envelope::new("plan", &())))[0],
+        REPLY_TAG
+    );
+}

@@ -1,7 +1,6 @@
 //! Asks the page for the files that are downloaded on demand. `web/loader/` checks them, and
 //! explains a failure.
 
-use js_sys::Reflect;
 use wasm_bindgen::prelude::wasm_bindgen;
 use wasm_bindgen::{JsCast, JsValue};
 use web_sys::{Blob, MessagePort};
@@ -28,11 +27,5 @@ pub(super) async fn planner() -> Result<MessagePort, DownloadError> {
 }
 
 fn convert<T: JsCast>(result: Result<JsValue, JsValue>) -> Result<T, DownloadError> {
-    result.map(JsCast::unchecked_into).map_err(|failure| {
-        let field = |name: &str| Reflect::get(&failure, &name.into()).unwrap_or_default();
-        DownloadError {
-            message: field("message").as_string().unwrap_or_default(),
-            is_outdated: field("isOutdated").is_truthy(),
-        }
-    })
+    (result.map(JsCast::unchecked_into)).map_err(|failure| DownloadError::from_failure(&failure))
 }

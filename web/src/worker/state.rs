@@ -66,7 +66,6 @@ pub(super) fn handle_message(
     file: Option<File>,
 ) {
     match message {
-        ToWorker::Open(spec) => worker.load_and_open(Link::new(Arc::unwrap_or_clone(spec)), None),
         ToWorker::Load(source) => loading::load_source(worker, source, Purpose::Replace),
         ToWorker::CancelLoading => worker.cancel(),
         ToWorker::RetryDownload => worker.retry_download(),

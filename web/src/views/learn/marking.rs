@@ -77,13 +77,14 @@ pub(super) fn Marking() -> Html {
     let ask = |starts: bool| {
         let (sheet, worker, links) = (sheet.clone(), worker.clone(), links.clone());
         move |_| {
+            let id = sheet.id + 1;
             let text = links.cast::<HtmlTextAreaElement>().filter(|_| starts);
             sheet.dispatch(if starts {
-                Update::Start(sheet.id + 1)
+                Update::Start(id)
             } else {
                 Update::Stop
             });
-            worker.send(&(sheet.id + 1, text.map(|area| area.value())));
+            worker.send(&(id, text.map(|area| area.value())));
         }
     };
     let can_save = !sheet.is_running && !sheet.rows.is_empty();

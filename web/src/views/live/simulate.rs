@@ -11,23 +11,22 @@ use super::ClusterProps;
 use super::api::{Api, Error};
 use super::form::use_task;
 use super::model::Cluster;
-use crate::hooks::{use_channel, use_dispatch};
+use crate::hooks::use_channel;
 use crate::ui::numbers::count;
 use crate::ui::route::{Route, View};
-use crate::ui::state::Action;
 use crate::ui::text::plural;
 use crate::ui::widgets::{Notice, Tone};
 use crate::views::plan::{DraftAction, use_draft};
 use crate::wire::live::{LiveChannel, Rehearsal};
+use crate::wire::views::FromViews;
 
 #[component]
 pub(super) fn Simulate(props: &ClusterProps) -> Html {
-    let (task, draft, dispatch) = (use_task(), use_draft(), use_dispatch());
+    let (task, draft) = (use_task(), use_draft());
     let worker = use_channel::<LiveChannel>(|()| {});
     let onclick = {
-        let (props, task, dispatch) = (props.clone(), task.clone(), dispatch.clone());
+        let (props, task) = (props.clone(), task.clone());
         move |_| {
-            dispatch.dispatch(Action::LeaveCourse);
             let (ClusterProps { api, cluster }, worker, draft) =
                 (props.clone(), worker.clone(), draft.clone());
             task.run(async move {
@@ -37,6 +36,7 @@ pub(super) fn Simulate(props: &ClusterProps) -> Html {
                     &config(&api, &cluster).await?,
                     &sample,
                 )?);
+                FromViews::Rehearse.send();
                 draft.dispatch(DraftAction::Open(match &cluster.placement {
                     Placement::Slots(slots) => slots.cluster_nodes.clone(),
                     Placement::Ring(_) => String::new(),
@@ -45,13 +45,8 @@ pub(super) fn Simulate(props: &ClusterProps) -> Html {
             });
         }
     };
-    let open = |view| {
-        let dispatch = dispatch.clone();
-        Callback::from(move |_| {
-            dispatch.dispatch(Action::Details(true));
-            dispatch.dispatch(Action::Navigate(Route::new(view, "")));
-        })
-    };
+    let open =
+        |view| Callback::from(move |_| FromViews::Show(Route::new(view, "").to_string()).send());
     let outcome = task.view(|message| html! {
         <Notice tone={Tone::Good}>
             <div class="row">

@@ -5,18 +5,17 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use gloo::timers::callback::Timeout;
-use ringlab_sim::engine::protocol::Command;
 use yew::html::ChildrenProps;
 use yew::prelude::*;
 
 use super::draft::{Draft, DraftHandle};
-use crate::hooks::{use_channel, use_dispatch, use_engine, use_shared};
+use crate::hooks::{use_channel, use_shared};
 use crate::ui::download::download;
-use crate::ui::route::{Route, View};
-use crate::ui::state::Action;
+use crate::ui::route::View;
 use crate::wire::plan::{
     Answer, Choices, ListFormat, Outline, PlanChannel, Problem, Question, Reply, Request, Task,
 };
+use crate::wire::views::FromViews;
 
 /// The pause in typing after which the planner starts.
 const DEBOUNCE_MS: u32 = 120;
@@ -90,7 +89,7 @@ pub(super) fn use_planner() -> Planner {
     use_context().expect("PlannerProvider provides the planner")
 }
 
-/// Provides the draft and the planner to all views.
+/// Provides the draft and the planner to its children.
 #[component]
 pub(crate) fn PlannerProvider(props: &ChildrenProps) -> Html {
     let (shared, draft, results) = (
@@ -146,7 +145,6 @@ fn use_tasks(
     revision: u32,
     results: UseReducerDispatcher<Results>,
 ) -> Callback<Option<Task>> {
-    let (engine, dispatch) = (use_engine(), use_dispatch());
     // The latest task's id, and the revision that it was started for. The inputs may change before it replies.
     let latest = use_mut_ref(|| (0, revision));
     let sender = use_channel::<PlanChannel>({
@@ -161,12 +159,7 @@ fn use_tasks(
                 Reply::Moves(ListFormat::JsonLines, file) => {
                     download("keys-to-migrate.jsonl", "application/jsonl", file)
                 }
-                Reply::Cluster(spec) => {
-                    engine.set_rules(None);
-                    dispatch.dispatch(Action::LeaveCourse);
-                    engine.send(Command::Open(Arc::new(spec.clone())));
-                    dispatch.dispatch(Action::Navigate(Route::new(View::Cluster, "")));
-                }
+                Reply::Cluster(spec) => FromViews::Simulate(Arc::new(spec.clone())).send(),
                 _ => {}
             }
             results.dispatch(Update::Reply(revision, Box::new(reply)));

@@ -1,0 +1,105 @@
+//! Downloads the second application when one of its views is first opened, and keeps it informed.
+
+use std::cell::RefCell;
+use std::rc::Rc;
+
+use ringlab_sim::engine::protocol::Command;
+use wasm_bindgen::JsValue;
+use wasm_bindgen::prelude::wasm_bindgen;
+use wasm_bindgen_futures::spawn_local;
+use yew::prelude::*;
+
+use crate::hooks::{use_dispatch, use_engine, use_shared};
+use crate::ui::download_notice::DownloadNotice;
+use crate::ui::route::{Route, View};
+use crate::ui::state::Action;
+use crate::wire::DownloadError;
+use crate::wire::link::SharedPlan;
+use crate::wire::views::{FromViews, ToViews};
+
+/// The id of the element in which the second application renders.
+pub(super) const HOST_ID: &str = "more-views";
+
+#[wasm_bindgen]
+extern "C" {
+    #[wasm_bindgen(catch, js_namespace = ringlabLoader, js_name = startViews)]
+    async fn start_views() -> Result<JsValue, JsValue>;
+}
+
+/// The plan that the second application last reported.
+#[derive(Clone, Default)]
+pub(super) struct LatestPlan(pub Rc<RefCell<Option<Box<SharedPlan>>>>);
+
+impl PartialEq for LatestPlan {
+    fn eq(&self, other: &Self) -> bool {
+        Rc::ptr_eq(&self.0, &other.0)
+    }
+}
+
+#[derive(Clone, PartialEq)]
+enum Status {
+    Absent,
+    Loading,
+    Failed(DownloadError),
+    Running,
+}
+
+#[component]
+pub(super) fn ViewsHost() -> Html {
+    let (shared, engine, dispatch) = (use_shared(), use_engine(), use_dispatch());
+    let plan = use_context::<LatestPlan>().expect("App provides the plan");
+    let status = use_state_eq(|| Status::Absent);
+    let is_shown = matches!(shared.route.view, View::Plan | View::Compare | View::Live);
+
+    let setter = status.setter();
+    use_effect_with(is_shown && *status == Status::Absent, move |&is_due| {
+        if is_due {
+            setter.set(Status::Loading);
+            spawn_local(async move {
+                setter.set(match start_views().await {
+                    Ok(_) => Status::Running,
+                    Err(failure) => Status::Failed(DownloadError::from_failure(&failure)),
+                })
+            });
+        }
+    });
+    use_effect_with((*status == Status::Running).then_some(shared), |shared| {
+        if let Some(shared) = shared {
+            ToViews::State(Box::new(shared.to_page_state())).send();
+        }
+    });
+    use_effect_with((), move |()| {
+        let listener = FromViews::listen(move |message| match message {
+            FromViews::Plan(latest) => drop(plan.0.replace(Some(latest))),
+            FromViews::Simulate(spec) => {
+                engine.set_rules(None);
+                engine.send(Command::Open(spec));
+                dispatch.dispatch(Action::LeaveCourse);
+                dispatch.dispatch(Action::Navigate(Route::new(View::Cluster, "")));
+            }
+            FromViews::Rehearse => dispatch.dispatch(Action::LeaveCourse),
+            FromViews::Show(route) => {
+                dispatch.dispatch(Action::Details(true));
+                dispatch.dispatch(Action::Navigate(Route::parse(&route).unwrap_or_default()));
+            }
+        });
+        move || drop(listener)
+    });
+
+    let retry = status.setter();
+    let notice = match &*status {
+        Status::Failed(error) => html! {
+            <DownloadNotice subject="This view is missing." error={error.clone()} on_retry={move |()| retry.set(Status::Absent)} />
+        },
+        Status::Absent | Status::Loading => {
+            html! { <p class="view muted" role="status">{ "Loading this view…" }</p> }
+        }
+        Status::Running => Html::default(),
+    };
+    html! {
+        <div class="more-views" hidden={!is_shown}>
+            <div>{ is_shown.then_some(notice) }</div>
+            <div id={HOST_ID} />
+        </div>
+    }
+}
