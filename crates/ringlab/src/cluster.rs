@@ -3,6 +3,7 @@
 mod builder;
 mod keys;
 mod membership;
+mod moves;
 mod inspection;
 #[doc(hidden)]
 pub mod driver;
@@ -15,6 +16,7 @@ pub use self::builder::ClusterBuilder;
 use self::driver::Driver;
 pub use self::keys::Route;
 pub use self::membership::Moved;
+pub use self::moves::KeyMove;
 use crate::ring::NodeId;
 use crate::ring::hash_ring::HashRing;
 use crate::store::client::Client;
@@ -64,7 +66,7 @@ const JUMP_MIN: Duration = Duration::from_secs(1);
 /// | read and write | [`get`](Self::get), [`put`](Self::put), [`delete`](Self::delete), [`list`](Self::list), [`increment`](Self::increment) |
 /// | use expiry, conditions, siblings, R and W | [`read`](Self::read), [`put_with`](Self::put_with) and the types in [`kv`](crate::kv) |
 /// | change the nodes | [`add`](Self::add), [`remove`](Self::remove), [`crash`](Self::crash), [`restart`](Self::restart) |
-/// | see where keys are | [`ring`](Self::ring), [`keys_on`](Self::keys_on), [`last_route`](Self::last_route) |
+/// | see where keys are | [`ring`](Self::ring), [`keys_on`](Self::keys_on), [`last_route`](Self::last_route), [`last_moves`](Self::last_moves) |
 /// | let time pass | [`advance`](Self::advance) |
 ///
 /// The data is gone when the cluster is dropped. A clone is an independent copy of all of it. For a
@@ -77,6 +79,8 @@ pub struct Cluster {
     crashed: BTreeMap<NodeId, Node>,
     /// The members by name. Its ring equals that of `placement`.
     ring: HashRing,
+    /// The members before the latest change.
+    previous_ring: Option<HashRing>,
     placement: Placement,
     /// The layout version of `placement`.
     version: u64,

@@ -130,6 +130,7 @@ impl ClusterBuilder {
             driver: Driver::default(),
             crashed: BTreeMap::new(),
             ring,
+            previous_ring: None,
             placement: layout.placement().clone(),
             version: layout.stage().version,
             config,

@@ -22,6 +22,7 @@ const WAIT_MAX: Duration = Duration::from_secs(10 * 60);
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// What adding or removing a node moved. Only keys that have a value count.
+/// [`Cluster::last_moves`] lists them.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Moved {
@@ -150,7 +151,8 @@ impl Cluster {
             self.driver.stop(*id);
             self.crashed.remove(id);
         }
-        (self.ring, self.placement, self.version) = (after, change.after, version);
+        self.previous_ring = Some(std::mem::replace(&mut self.ring, after));
+        (self.placement, self.version) = (change.after, version);
         self.wait_until(Self::is_ready);
         Ok(Moved {
             keys: self.count_gained(&before, 1.into())?,

@@ -83,6 +83,55 @@ fn changes_report_exactly_what_moved() {
 }
 
 #[test]
+fn last_moves_lists_each_copy_that_changed_nodes() {
+    for spread in ["any", "zones"] {
+        let node = |name: &str| Node::named(name).zone(&name[..1]);
+        let builder = Cluster::builder().node(node("a1")).virtual_nodes(8);
+        let mut cluster = filled(builder.setting("spread", spread));
+        cluster.delete("key-000").unwrap();
+        assert_eq!(cluster.last_moves().count(), 0);
+        // The cluster grows beyond N nodes, and shrinks below that again.
+        for name in ["a2", "b1", "b2", "c1", "a1", "b2", "c1", "a2"] {
+            let before = cluster.clone();
+            let moved = if before.is_running(name) {
+                cluster.remove(name)
+            } else {
+                cluster.add(node(name))
+            };
+            // A change that fails leaves the list as it is.
+            cluster.remove("unknown").unwrap_err();
+            let mut expected = Vec::new();
+            for key in keys().into_iter().skip(1) {
+                let (old, new) = (before.replicas(&key), cluster.replicas(&key));
+                let from = old.iter().copied().find(|name| !new.contains(name));
+                let to = new.iter().copied().find(|name| !old.contains(name));
+                if from.or(to).is_some() {
+                    expected.push((key.into(), from, to, old[0] != new[0]));
+                }
+            }
+            let moves = cluster.last_moves();
+            let mut moves = Vec::from_iter(moves.map(|m| (m.key, m.from, m.to, m.changes_primary)));
+            moves.sort();
+            assert_eq!(moves, expected, "{spread}, {name}");
+            let copies = moves.iter().filter(|step| step.2.is_some()).count() as u64;
+            let primaries = moves.iter().filter(|step| step.3).count() as u64;
+            let moved = moved.unwrap();
+            assert_eq!((moved.keys, moved.copies), (primaries, copies));
+        }
+    }
+}
+
+#[test]
+fn an_increment_takes_its_own_quorums() {
+    let mut cluster = three().build().unwrap();
+    cluster.crash("a").unwrap();
+    for options in [IncrementOptions::new().r(3), IncrementOptions::new().w(3)] {
+        let count = cluster.increment_with("visits", 1, options);
+        assert_fails(count, Code::QuorumUnreachable, "restart");
+    }
+}
+
+#[test]
 fn a_lost_quorum_names_the_nodes_to_restart() {
     for outage in [Duration::ZERO, 60 * SECOND, Duration::MAX] {
         let mut cluster = filled(three());

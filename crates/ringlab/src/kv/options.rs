@@ -90,6 +90,8 @@ pub struct ListOptions {
 #[must_use]
 pub struct IncrementOptions {
     ttl: Option<Duration>,
+    r: Option<u32>,
+    w: Option<u32>,
 }
 
 impl ReadOptions {
@@ -278,11 +280,23 @@ impl IncrementOptions {
         self
     }
 
+    /// Overrides the store's R for the check that the counter is unchanged since it was read.
+    pub const fn r(mut self, r: u32) -> Self {
+        self.r = Some(r);
+        self
+    }
+
+    /// Waits for this many replicas, from 1 to N, instead of the store's W. R + W must exceed N.
+    pub const fn w(mut self, w: u32) -> Self {
+        self.w = Some(w);
+        self
+    }
+
     #[doc(hidden)]
     pub fn into_increment(self, key: &[u8], by: i64) -> ApiResult<Increment> {
         check_key(key)?;
         let ttl = self.ttl.map(whole_seconds);
-        Increment::new(key.to_vec(), Some(by), ttl, Quorum::default())
+        Increment::new(key.to_vec(), Some(by), ttl, Quorum::new(self.r, self.w)?)
     }
 }
 
