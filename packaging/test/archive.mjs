@@ -30,7 +30,9 @@ export function archive(release) {
     assert.equal(await first.stop(), 0);
     const second = await serve();
     assert.equal(user.ok(['./ringlab', 'get', 'cart', `--url=${second.url}`]), 'tea');
-    assert.match(await (await fetch(`${second.url}/ui/`)).text(), /<meta name="ringlab-live"/);
+    const page = await fetch(`${second.url}/ui/`);
+    assert.match(await page.text(), /<meta name="ringlab-live"/);
+    assert.match(page.headers.get('content-security-policy'), /frame-ancestors 'none'/);
     assert.equal(await second.stop(), 0);
   });
 

@@ -1,12 +1,12 @@
 // Installs the npm tarballs in an empty folder, and follows a JavaScript user from there.
 
 import assert from 'node:assert/strict';
-import { readFileSync, readdirSync } from 'node:fs';
+import { readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { testProfile } from '../../crates/ringlab-wasm/npm/paths.mjs';
 import { version } from '../../crates/ringlab-wasm/npm/stage.mjs';
-import { atUrl } from '../../crates/ringlab-wasm/npm/test/browser.mjs';
+import { atUrl, onPage } from '../../crates/ringlab-wasm/npm/test/browser.mjs';
 import { check } from '../../crates/ringlab-wasm/npm/test/harness.mjs';
 import { User, filesOf } from './user.mjs';
 
@@ -29,6 +29,7 @@ export function npm(release) {
   user.ok(['npm', 'install', '--no-audit', ...filesOf(release, '.tgz')]);
   packages(user);
   commands(user);
+  staticSite(user);
   signals(user);
 }
 
@@ -55,7 +56,9 @@ function commands(user) {
       await page.getByRole('region', { name: 'Failure' }).getByText('the cart lacks milk').waitFor({ timeout: 120_000 });
       assert.equal(await page.locator('meta[name=ringlab-live]').count(), 0);
     });
-    const etag = (await fetch(dashboard.url, { method: 'HEAD' })).headers.get('etag');
+    const { headers } = await fetch(dashboard.url, { method: 'HEAD' });
+    const etag = headers.get('etag');
+    assert.match(headers.get('content-security-policy'), /frame-ancestors 'none'/);
     assert.equal((await fetch(dashboard.url, { headers: { 'if-none-match': etag } })).status, 304);
     assert.equal((await fetch(`${dashboard.url}/v1/keys/cart`)).status, 404);
     await dashboard.stop();
@@ -73,6 +76,34 @@ function commands(user) {
     const watcher = await user.start([LAUNCHER, 'watch', 'cart', url]);
     assert.equal(await watcher.stop('SIGTERM', watcher.pid), 'SIGTERM');
     await server.stop();
+  });
+}
+
+function staticSite(user) {
+  const write = (directory) => user.run([...NPX, 'dashboard', `--out=${directory}`]);
+
+  check('npm: the written dashboard runs on a static host, under a sub-path and in an iframe', async () => {
+    const { status, stderr } = write('course/week-1/ringlab');
+    assert.equal(status, 0, stderr);
+    const [hash] = /#\S+/.exec(runModule(user, FAILING_TEST).stderr.split('and open:')[1]);
+    const course = join(user.folder, 'course');
+    writeFileSync(join(course, 'index.html'), `<!doctype html><iframe src="week-1/ringlab/${hash}" width="1240" height="680"></iframe>`);
+    await onPage(course, (page) => {
+      const failure = page.frameLocator('iframe').getByRole('region', { name: 'Failure' });
+      return failure.getByText('the cart lacks milk').waitFor({ timeout: 120_000 });
+    });
+  });
+
+  check('npm: writing the dashboard replaces nothing', () => {
+    const file = join(user.folder, 'index.html');
+    writeFileSync(file, 'mine');
+    const before = readdirSync(user.folder);
+    for (const [directory, message] of [['.', /not empty, so nothing was written/], ['index.html', /cannot use index\.html/]]) {
+      const { status, stderr } = write(directory);
+      assert.equal(status, 1, stderr);
+      assert.match(stderr, message);
+    }
+    assert.deepEqual([readdirSync(user.folder), readFileSync(file, 'utf8')], [before, 'mine']);
   });
 }
 

@@ -1,10 +1,12 @@
-//! `ringlab dashboard`: serves the page alone.
+//! `ringlab dashboard`: serves the page alone, or writes it to a directory.
 
 #[cfg(feature = "dashboard")]
 mod embedded;
+mod site;
 
 use std::io::{self, Write};
 use std::net::SocketAddr;
+use std::path::PathBuf;
 
 use anyhow::{Context, Result, anyhow};
 use clap::Args;
@@ -20,10 +22,24 @@ pub(crate) struct Dashboard {
     #[arg(long, value_name = "HOST:PORT", value_parser = resolve)]
     #[arg(default_value = "127.0.0.1:8080")]
     listen: SocketAddr,
+    /// Instead, write the static site to this new or empty directory, for any web host to serve
+    #[arg(long, value_name = "DIR", conflicts_with = "listen")]
+    out: Option<PathBuf>,
 }
 
 impl Dashboard {
     pub(crate) fn run(self) -> Result<()> {
+        let Some(directory) = &self.out else {
+            return self.serve();
+        };
+        site::write(directory, &files())?;
+        let name = directory.display();
+        let advice = "serve it over HTTP, because browsers do not run it from a file";
+        writeln!(io::stdout(), "wrote the dashboard to {name}; {advice}").ok();
+        Ok(())
+    }
+
+    fn serve(&self) -> Result<()> {
         let runtime = tokio::runtime::Runtime::new().context("cannot start the async runtime")?;
         runtime.block_on(async {
             let stop = stop_signals(1)?;

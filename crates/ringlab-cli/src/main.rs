@@ -44,7 +44,7 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 enum Command {
     /// Run a server
     Serve(Box<serve::Serve>),
-    /// Serve the dashboard alone, with a simulated cluster and no stored data
+    /// Serve the dashboard alone, with a simulated cluster and no stored data, or write it as a static site
     Dashboard(dashboard::Dashboard),
     /// Create the secret for a new cluster of processes, or allow a new store in a data directory
     Init(init::Init),

@@ -21,7 +21,8 @@ use crate::http::conditions;
 use crate::listener::Listener;
 use crate::{Config, Error};
 
-pub(crate) const NOT_INCLUDED: &str = "this build of Ringlab does not include the dashboard; use \
+/// What to do about a build without the dashboard.
+pub const NOT_INCLUDED: &str = "this build of Ringlab does not include the dashboard; use \
     the binary from the release archive or from npm, or run `cargo xtask dist` in a clone of the \
     repository and unpack the archive that it writes to target/dist/";
 

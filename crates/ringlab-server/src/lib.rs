@@ -73,6 +73,8 @@ pub mod offline;
 
 pub use config::{Config, Peering, Tls};
 pub use dashboard::Dashboard;
+#[doc(hidden)]
+pub use dashboard::NOT_INCLUDED as DASHBOARD_NOT_INCLUDED;
 pub use database::{Database, Watcher};
 pub use error::Error;
 pub use listener::Certificate;

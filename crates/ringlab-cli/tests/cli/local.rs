@@ -36,6 +36,9 @@ fn man_pages_describe_each_command() {
 #[test]
 #[cfg(not(feature = "dashboard"))]
 fn a_build_without_the_dashboard_says_how_to_get_one() {
-    let args = ["dashboard", "--listen=127.0.0.1:0"];
-    Server::new(&[]).fails(&args, 1, "cargo xtask dist");
+    let workspace = Server::new(&[]);
+    for option in ["--listen=127.0.0.1:0", "--out=site"] {
+        workspace.fails(&["dashboard", option], 1, "cargo xtask dist");
+    }
+    assert!(!workspace.path("site").exists());
 }
