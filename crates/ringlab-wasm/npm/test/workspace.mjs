@@ -69,13 +69,15 @@ export async function packed() {
     cpSync(join(home, 'consumers/exercise.mjs'), join(folder, 'exercise.mjs'));
     return folder;
   };
+  const installed = project('installed');
+  await run(installed, NPM, 'install', '--offline', '--no-audit', '--no-fund', tarball);
   return {
     tarball,
     project,
     // A project with the package installed.
     async install(name, ...from) {
       const folder = project(name, ...from);
-      await run(folder, NPM, 'install', '--offline', '--no-audit', '--no-fund', tarball);
+      cpSync(installed, folder, { recursive: true, verbatimSymlinks: true });
       return folder;
     },
   };
