@@ -5,12 +5,13 @@
 // For tests, RINGLAB_NPM_PROFILE names one Cargo profile for all modules, and skips wasm-opt.
 
 import { spawn } from 'node:child_process';
+import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { copyFileSync, existsSync, mkdirSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { delimiter, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { gzipSync } from 'node:zlib';
+import { deflateRawSync, gzipSync } from 'node:zlib';
 
 import { build } from 'esbuild';
 
@@ -125,20 +126,23 @@ async function silence(from, to) {
   module.dispose();
 }
 
-// One entry: a script with everything in it but the wasm, or with the wasm too.
-function entry(dist, { name, exported }, source, file, options) {
-  const paths = {
-    '#wasm': join(made, name, `${name}.js`),
-    '#package': join(here, 'src', exported),
-    '#file': join(dist, `${name}.wasm`),
+// One entry: a script with everything in it but the wasm.
+function entry(dist, { name, exported, entry: entryName = name }, source, file, options) {
+  const glue = join(made, name, `${name}.js`);
+  const resolved = {
+    '#wasm': { path: glue, namespace: 'glue' },
+    '#package': { path: join(here, 'src', exported) },
+    '#file': { path: `./${name}.wasm`, external: true },
+    '#embedded': { path: `./embedded/${name}.js`, external: true },
   };
   const aliases = {
     name: 'aliases',
     setup(building) {
-      building.onResolve({ filter: /^#/ }, ({ path }) => {
-        const isOutside = path === '#file' && options.file === 'outside';
-        return isOutside ? { path: `./${name}.wasm`, external: true } : { path: paths[path] };
-      });
+      building.onResolve({ filter: /^#/ }, ({ path }) => resolved[path]);
+      // The package instantiates the module itself, so that it can guard the exports against traps.
+      building.onLoad({ filter: /./, namespace: 'glue' }, () => ({
+        contents: `${readFileSync(glue, 'utf8')}\nexport { __wbg_get_imports as importsOf, __wbg_finalize_init as attach };`,
+      }));
     },
   };
   return build({
@@ -149,13 +153,15 @@ function entry(dist, { name, exported }, source, file, options) {
     target: 'es2022',
     platform: 'neutral',
     minify: true,
-    // Node shows the line of an error that nobody catches: not one with all of the wasm.
+    // Node shows the line of an error that nobody catches: not one with all of the script.
     lineLimit: source === 'inline.mjs' ? 500 : 0,
-    loader: { '.wasm': 'binary' },
-    define: { WASM_FILE: JSON.stringify(`./${name}.wasm`) },
+    inject: [join(here, 'src/codecs.mjs')],
+    define: {
+      ENTRY: JSON.stringify(entryName === 'ring' ? 'ringlab' : `ringlab/${entryName}`),
+      WASM_FILE: JSON.stringify(`./${name}.wasm`),
+      EMBEDDED_KEY: JSON.stringify(options.embeddedKey ?? ''),
+    },
     legalComments: 'none',
-    // The glue warns of ways to load the wasm that no entry goes.
-    drop: ['console'],
     // Two names of the glue's own that it uses more than a hundred times.
     mangleProps: /^__(wbg_ptr|destroy_into_raw)$/,
     plugins: [aliases],
@@ -163,12 +169,25 @@ function entry(dist, { name, exported }, source, file, options) {
   });
 }
 
-async function entries(dist, module) {
+/**
+ * Writes the one embedded copy of a module, which all its entries share, and returns the key under which it stores the text.
+ * Only a script without exports can be loaded both by `require` and by a browser's `import`, so it sets a global.
+ */
+function embed(dist, name) {
+  const bytes = readFileSync(join(dist, `${name}.wasm`));
+  // The hash keeps two versions of the package in one program apart.
+  const key = `ringlab/${name}.wasm#${createHash('sha256').update(bytes).digest('hex').slice(0, 16)}`;
+  const text = deflateRawSync(bytes, { level: testProfile ? 1 : 9 }).toString('base64');
+  writeFileSync(join(dist, 'embedded', `${name}.js`), `globalThis[Symbol.for('${key}')] =\n'${text}';\n`);
+  return key;
+}
+
+async function entries(dist, module, embeddedKey) {
   const name = module.entry ?? module.name;
   await entry(dist, module, 'file.mjs', `${name}.js`, {});
-  await entry(dist, module, 'inline.mjs', `${name}.inline.js`, {});
-  await entry(dist, module, 'inline.mjs', `${name}.cjs`, { format: 'cjs' });
-  await entry(dist, module, 'workerd.mjs', `${name}.workerd.js`, { file: 'outside' });
+  await entry(dist, module, 'inline.mjs', `${name}.inline.js`, { embeddedKey });
+  await entry(dist, module, 'inline.mjs', `${name}.cjs`, { embeddedKey, format: 'cjs' });
+  await entry(dist, module, 'workerd.mjs', `${name}.workerd.js`, {});
   // One instance for `import` and for `require`.
   const names = Object.keys(createRequire(import.meta.url)(join(dist, `${name}.cjs`)));
   const again = `import all from './${name}.cjs';\n\nexport const { ${names.join(', ')} } = all;\n`;
@@ -247,13 +266,15 @@ async function compile() {
 export async function buildPackage({ dist = DIST, scriptsOnly = false } = {}) {
   if (!scriptsOnly) await compile();
   rmSync(dist, { recursive: true, force: true });
-  mkdirSync(dist, { recursive: true });
+  mkdirSync(join(dist, 'embedded'), { recursive: true });
+  writeFileSync(join(dist, 'embedded/package.json'), '{ "type": "commonjs", "sideEffects": true }\n');
   for (const module of MODULES) {
     const file = `${module.name}.wasm`;
     copyFileSync(join(made, module.name, file), join(dist, file));
-    await entries(dist, module);
+    const key = embed(dist, module.name);
+    await entries(dist, module, key);
+    if (module.name === TESTING.name) await entries(dist, TESTING, key);
   }
-  await entries(dist, TESTING);
   await buildScripts(dist);
   declarations(dist);
 }

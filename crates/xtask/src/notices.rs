@@ -34,7 +34,10 @@ pub(crate) fn for_binary(checkout: &Checkout, target: &str) -> Result<String, Fa
 /// Returns the notices of the npm package's WebAssembly modules.
 pub(crate) fn for_modules(checkout: &Checkout) -> Result<String, Failure> {
     let modules = crates(checkout, "crates/ringlab-wasm", tools::WASM_TARGET)?;
-    Ok(section("Rust crates in the WebAssembly modules", &modules) + &shared(checkout)?)
+    let fflate = files::read(&checkout.path("node_modules/fflate/LICENSE"))?;
+    Ok(section("Rust crates in the WebAssembly modules", &modules)
+        + &section("fflate, which unpacks the embedded modules", &fflate)
+        + &shared(checkout)?)
 }
 
 /// Lists the dependencies of the crate in `folder` with their licence texts. That takes up to a

@@ -10,6 +10,7 @@ import { bytesOf, isBytes } from './keys.mjs';
 import { Keyspace } from './keyspace.mjs';
 import { checkFields, checkOptions, closest } from './options.mjs';
 import { checkVirtualNodes, specOf, text, weightText } from './ring.mjs';
+import { settingsOf } from './settings.mjs';
 
 const NODES = 8;
 const NODES_MAX = 1000;
@@ -209,6 +210,11 @@ class Client {
     return this.#name;
   }
 
+  // Keeps Vue from wrapping it in a proxy, which could not reach the private fields.
+  get [Symbol.toStringTag]() {
+    return 'Client';
+  }
+
   get(key, settings) {
     this.#prefer(settings);
     const told = this.#answer((raw) => raw.get(this.#number, bytesOf(key)));
@@ -294,13 +300,6 @@ function rawNodes(specs) {
   return nodes;
 }
 
-// Their names, and their values as texts.
-export function settingsOf(settings) {
-  const given = Object.entries(named(settings)).filter(([, value]) => value !== undefined);
-  return [given.map(([name]) => kebab(name)), given.map(([, value]) => String(value))];
-}
-
 const nodeName = (name) => text(name, 'the node name');
 const checked = (names) => names.map(nodeName);
-const kebab = (name) => name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
 const camel = (name) => name.replace(/-([a-z])/g, (_, letter) => letter.toUpperCase());

@@ -2,6 +2,7 @@
 // refers to it any more (the generated classes register themselves for that).
 
 import { RingError, wrong } from './errors.mjs';
+import { ready } from './instance.mjs';
 
 // Where the generated object is kept.
 export const RAW = Symbol('raw');
@@ -37,6 +38,7 @@ export function rawOf(handle, kind) {
 
 // What is known without the wasm is asked for through this, so that an object that was freed says so.
 export function alive(handle) {
+  ready();
   return handle[RAW].__wbg_ptr && handle;
 }
 

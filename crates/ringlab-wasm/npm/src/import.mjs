@@ -30,7 +30,7 @@ export class Placement extends Algorithms {
       if (!isRedis || options.allowUnassignedSlots !== undefined) throw error;
       // Programs rely on it to accept a cluster with unassigned slots, so that only warns.
       const placement = Placement.parse(text, { ...options, allowUnassignedSlots: true });
-      globalThis.console.warn(`ringlab: ${error.message}. Set \`allowUnassignedSlots\` if this is intended.`);
+      console.warn(`ringlab: ${error.message}. Set \`allowUnassignedSlots\` if this is intended.`);
       return placement;
     }
   }

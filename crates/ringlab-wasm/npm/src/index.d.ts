@@ -24,6 +24,7 @@ export type RingErrorCode =
   | 'NOT_READY'
   | 'REFUSED'
   | 'TOO_FEW_NODES'
+  | 'TRAPPED'
   | 'UNABLE'
   | 'UNANSWERED'
   | 'UNKNOWN_ALGORITHM'

@@ -1,11 +1,28 @@
 // The one instance of the wasm that this module's classes share.
 
+import { attach, importsOf } from '#wasm';
+
 import { RingError } from './errors.mjs';
+import { guard } from './traps.mjs';
 
 let exports;
+let trap;
 
-export function start(started) {
-  exports = started;
+export function startSync(module) {
+  start(new WebAssembly.Instance(module, importsOf()));
+}
+
+export async function startAsync(module) {
+  start(await WebAssembly.instantiate(module, importsOf()));
+}
+
+function start(instance) {
+  exports = attach({
+    exports: guard(instance.exports, (error) => {
+      exports = undefined;
+      trap = error;
+    }),
+  });
 }
 
 // A promise that nobody waits for would end a Node process when it fails.
@@ -17,7 +34,7 @@ export function ignoreFailure(source) {
 // others are left out of an entry.
 export function ready() {
   if (exports === undefined) {
-    throw new RingError('NOT_READY', 'the WebAssembly module is not loaded yet; call `await init()` first');
+    throw trap ?? new RingError('NOT_READY', `the WebAssembly of '${ENTRY}' is not loaded yet; import \`init\` from '${ENTRY}' and call \`await init()\` first`);
   }
 }
 

@@ -22,6 +22,11 @@ export class KeyvRinglab {
     this.client = this.#scope.client;
   }
 
+  /** Keeps Vue from wrapping it in a proxy, as for a client. */
+  get [Symbol.toStringTag]() {
+    return 'KeyvRinglab';
+  }
+
   /** Only Keyv 6 reads this, when it takes an adapter. The two versions expect different results and events. */
   get capabilities() {
     this.#isKeyv6 = true;

@@ -106,6 +106,5 @@ function isFirstUse(caller, name) {
  * @param {string} advice
  */
 function warn(caller, name, advice) {
-  // The build drops plain `console` calls, to remove those of the generated glue.
-  globalThis.console.warn(`ringlab: ${caller} ignores the unknown option ${JSON.stringify(name)}. ${advice}`);
+  console.warn(`ringlab: ${caller} ignores the unknown option ${JSON.stringify(name)}. ${advice}`);
 }

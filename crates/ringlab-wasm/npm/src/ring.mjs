@@ -44,7 +44,10 @@ export class HashRing extends Handle {
   // The node that holds a key first.
   primary(key) {
     const known = this.#cache?.get(key);
-    if (known !== undefined) return known;
+    if (known !== undefined) {
+      ready();
+      return known;
+    }
     const raw = this[RAW];
     const length = put(key);
     const number = length < 0 ? raw.primaryOf(token(key)) : raw.primaryAt(length);

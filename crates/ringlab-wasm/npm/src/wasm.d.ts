@@ -1,3 +1,6 @@
+/** The name by which the entry is imported, such as `ringlab/store`. The build defines it. */
+declare const ENTRY: string;
+
 // The generated bindings that type-checked scripts use. The build resolves `#wasm` to each module's glue.
 declare module '#wasm' {
   type KeyFileReport = import('./keyfile.js').KeyFileReport;

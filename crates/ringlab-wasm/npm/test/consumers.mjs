@@ -5,6 +5,7 @@ import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
+import { build } from 'esbuild';
 import { Miniflare } from 'miniflare';
 
 import { sizes } from '../build.mjs';
@@ -38,7 +39,8 @@ for (const { name, command } of otherRuntimes('--allow-read')) {
   check(name, async () => isExpected(await run(plain, ...command, 'main.mjs')));
 }
 
-testingWithLibraries(await install('libraries'));
+const libraries = await install('libraries');
+testingWithLibraries(libraries);
 
 const typescript = await install('typescript', 'consumers/typescript');
 for (const [module, resolution] of [['nodenext', 'nodenext'], ['esnext', 'bundler']]) {
@@ -58,6 +60,15 @@ check('webpack, opened in Chromium', async () => {
   await tool(webpack, 'webpack-cli/bin/cli.js', 'build', '--config', 'webpack.config.mjs');
   writeFileSync(join(webpack, 'dist/index.html'), readFileSync(join(webpack, 'index.html')));
   assert.deepEqual(await told(join(webpack, 'dist')), expected);
+});
+
+const esbuild = await install('esbuild', 'consumers/esbuild');
+check('esbuild, opened in Chromium: the error, and its remedies', async () => {
+  await build({ absWorkingDir: esbuild, entryPoints: ['main.mjs'], outdir: 'dist', bundle: true, format: 'esm', loader: { '.wasm': 'file' }, publicPath: '/dist' });
+  const { code, message, results } = await told(esbuild);
+  assert.equal(code, 'LOAD_FAILED');
+  assert.match(message, /ring\.wasm: HTTP 404.* 'ringlab\/inline' .* 'ringlab\/ring\.wasm'/);
+  assert.deepEqual(results, Array(2).fill({ owners: expected.owners }));
 });
 
 const page = await install('page', 'consumers/page');

@@ -15,7 +15,7 @@ const TIMEOUT_MAX = 2 ** 31 - 1;
 /** @typedef {{ expected: string, accepts: (value: any) => boolean }} Rule */
 
 /** @type {(least: number, most?: number, what?: string) => Rule} */
-const integer = (least, most = Infinity, what = 'an integer') => ({
+export const integer = (least, most = Infinity, what = 'an integer') => ({
   expected: most === Infinity ? `${what} of at least ${least}` : `${what} from ${least} to ${most}`,
   accepts: (value) => Number.isInteger(value) && value >= least && value <= most,
 });
@@ -24,7 +24,7 @@ const integer = (least, most = Infinity, what = 'an integer') => ({
 const text = (pattern, expected) => ({ expected, accepts: (value) => typeof value === 'string' && pattern.test(value) });
 
 /** @type {Rule} */
-const callback = { expected: 'a function', accepts: (value) => typeof value === 'function' };
+export const callback = { expected: 'a function', accepts: (value) => typeof value === 'function' };
 /** @type {Rule} */
 const checkedElsewhere = { expected: 'anything', accepts: () => true };
 /** @type {Rule} */
@@ -91,11 +91,18 @@ const OPTIONS = {
  * @param {any} options
  */
 export function checkOptions(method, options) {
+  checkRules(method, OPTIONS[method], options);
+}
+
+/**
+ * @param {string} method
+ * @param {Record<string, Rule>} rules
+ * @param {any} options
+ */
+export function checkRules(method, rules, options) {
   if (typeof options !== 'object' || options === null || Array.isArray(options)) {
     throw invalidArgument(`the options of ${method}`, 'an object', options);
   }
-  /** @type {Record<string, Rule>} */
-  const rules = OPTIONS[method];
   for (const [name, value] of Object.entries(options)) {
     if (value === undefined) continue;
     if (!Object.hasOwn(rules, name)) {
@@ -164,7 +171,9 @@ export function putOperation(key, data, options) {
   if (value.length > VALUE_BYTES_MAX) {
     throw new ClientError('too_large', `the value has ${value.length} bytes; the limit is ${VALUE_BYTES_MAX}`);
   }
-  return { ...deleteOperation(key, options), op: 'put', value, contentType: options.contentType ?? contentType, ttl: options.ttl };
+  // Spreading the object instead takes V8 as long as a whole put in `ringlab/store`.
+  const { key: bytes, context, ifMatch, ifAbsent } = deleteOperation(key, options);
+  return { op: 'put', key: bytes, context, ifMatch, ifAbsent, value, contentType: options.contentType ?? contentType, ttl: options.ttl };
 }
 
 /**

@@ -3,20 +3,19 @@
 
 import { batchOperation, checkOptions, deleteOperation, getOperation, keyBytes, listQuery, putOperation } from './arguments.mjs';
 import { NOW } from './clock.mjs';
-import { JSON_TYPE, encodeData } from './data.mjs';
+import { keptType, mergedEntry, siblingsError, toSiblings } from './entries.mjs';
 import { ClientError, invalidArgument, quoteKey, requestError } from './errors.mjs';
-import { openCursor, pages, sealCursor } from './listing.mjs';
+import { PAGE_LIMIT, openCursor, pages, sealCursor } from './listing.mjs';
 import { link } from './semaphore.mjs';
 import { Sender, isTransient } from './sender.mjs';
 import { Turns } from './turns.mjs';
-import { Entry, Value, decodeKey } from './value.mjs';
+import { Entry, decodeKey } from './value.mjs';
 import { Watcher } from './watcher.mjs';
 
 /** @import * as api from '../client.js' */
 /** @import { Operation, Result, Success, Transport } from './transport.js' */
 /** @import { Turn } from './turns.mjs' */
 
-const PAGE_KEYS = 100;
 const BATCH_OPERATIONS_MAX = 1000;
 /** The encoded size at which a batch is split. Proxies limit a request to 1 MiB. */
 const BATCH_BYTES_MAX = 1_000_000;
@@ -145,7 +144,7 @@ export class Client {
   /** @type {api.Client['page']} */
   async page(prefix = '', options = {}) {
     checkOptions('page', options);
-    const { limit = PAGE_KEYS, values = false } = options;
+    const { limit = PAGE_LIMIT, values = false } = options;
     const range = listQuery(prefix, options);
     const query = { ...range, values, cursor: openCursor(options.cursor, range.prefix) };
     /** @type {{ keys: api.Key[], entries: api.ListedEntry[], cursor: string | undefined }} */
@@ -198,6 +197,11 @@ export class Client {
     this.#isClosed = true;
     for (const stop of this.#watches) stop.abort();
     await Promise.allSettled(this.#calls);
+  }
+
+  /** Vue leaves an object with a tag of its own alone. Its proxy could not reach the private fields. */
+  get [Symbol.toStringTag]() {
+    return 'Client';
   }
 
   [NOW]() {
@@ -345,13 +349,7 @@ export class Client {
     const { siblings = [] } = found;
     if (siblings.length < 2) return siblings.length === 0 ? undefined : new Entry(siblings[0], found);
     if (!merge) throw siblingsError(key, found);
-    const merged = await merge(toSiblings(found).values, decodeKey(key));
-    if (merged instanceof Value) return new Entry({ ...merged, value: merged.bytes }, found);
-    // The result may contain data of every sibling, so it lasts as long as any of them.
-    const deadline = Math.max(...siblings.map(({ expiresAt }) => expiresAt ?? Infinity));
-    const expiresAt = deadline === Infinity ? undefined : deadline;
-    const { value, contentType } = encodeData('the result of merge', merged);
-    return new Entry({ value, contentType: keptType(siblings[0].contentType, contentType), expiresAt }, found);
+    return mergedEntry(await merge(toSiblings(found).values, decodeKey(key)), found);
   }
 
   /**
@@ -374,25 +372,6 @@ export class Client {
 }
 
 /**
- * @param {Success} found
- * @returns {api.Siblings}
- */
-function toSiblings({ siblings = [], context, etag }) {
-  return { values: siblings.map((sibling) => new Value(sibling)), context, etag };
-}
-
-/**
- * @param {Uint8Array} key
- * @param {Success} found
- */
-function siblingsError(key, found) {
-  const siblings = toSiblings(found);
-  const message = `the key ${quoteKey(key)} has ${siblings.values.length} concurrent values (siblings); `
-    + 'pass the option `merge`, a function that combines them, or read them with siblings()';
-  return new ClientError('siblings', message, { siblings });
-}
-
-/**
  * Creates the put of an update, which keeps the old deadline and content type unless told otherwise.
  * @param {Uint8Array} key
  * @param {unknown} data
@@ -402,15 +381,6 @@ function siblingsError(key, found) {
 function replacement(key, data, old, { ttl, contentType }) {
   const put = putOperation(key, data, { ttl: ttl ?? undefined });
   return { ...put, contentType: contentType ?? keptType(old?.contentType, put.contentType), expiresAt: ttl === undefined ? old?.expiresAt : undefined };
-}
-
-/**
- * Gives the content type of a value that replaces another: the old one, unless only the new value is JSON.
- * @param {string | undefined} old
- * @param {string} natural The default for the new value.
- */
-function keptType(old, natural) {
-  return old === undefined || (natural === JSON_TYPE && !/json/i.test(old)) ? natural : old;
 }
 
 /**

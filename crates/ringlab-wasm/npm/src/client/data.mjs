@@ -1,7 +1,7 @@
 // Turns the application's strings, bytes and objects into bytes. Whatever would not come back the same is refused.
 
 import { ClientError, invalidArgument } from './errors.mjs';
-import { encoder } from './text.mjs';
+import { encoder, shortAscii } from './text.mjs';
 
 export const JSON_TYPE = 'application/json';
 const LONE_SURROGATE = /\p{Surrogate}/u;
@@ -21,8 +21,12 @@ const isContainer = (value) => Array.isArray(value) || typeOf(value) === 'Object
  * @returns {Uint8Array}
  */
 export function toBytes(name, data) {
-  if (typeOf(data) === 'Uint8Array') return /** @type {Uint8Array} */ (data);
-  if (typeof data !== 'string') throw invalidArgument(name, 'a string or a Uint8Array', data);
+  if (typeof data !== 'string') {
+    if (typeOf(data) === 'Uint8Array') return /** @type {Uint8Array} */ (data);
+    throw invalidArgument(name, 'a string or a Uint8Array', data);
+  }
+  const ascii = shortAscii(data);
+  if (ascii) return ascii;
   // The encoder would replace it with U+FFFD.
   if (LONE_SURROGATE.test(data)) throw invalidArgument(name, 'bytes or a string without lone surrogates, which UTF-8 cannot encode', data);
   return encoder.encode(data);
@@ -34,8 +38,8 @@ export function toBytes(name, data) {
  * @param {unknown} data
  */
 export function encodeData(name, data) {
-  if (isContainer(data)) return { value: toBytes(name, toJson(name, data)), contentType: JSON_TYPE };
   if (typeof data === 'string') return { value: toBytes(name, data), contentType: 'text/plain; charset=utf-8' };
+  if (isContainer(data)) return { value: toBytes(name, toJson(name, data)), contentType: JSON_TYPE };
   if (typeOf(data) === 'Uint8Array') return { value: toBytes(name, data), contentType: 'application/octet-stream' };
   throw new ClientError('invalid_argument', `${name} must be a string, a Uint8Array, an object or an array, but its type is ${typeOf(data)}`);
 }

@@ -5,7 +5,10 @@ import { ClientError, requestError } from './errors.mjs';
 /** @import { ListOptions } from '../client.js' */
 /** @import { Failed, ListQuery, Page, Success } from './transport.js' */
 
-const PAGE_KEYS = 1000;
+/** The default number of keys that `page` gives. */
+export const PAGE_LIMIT = 100;
+/** The default number of keys in one request of a listing. */
+export const PAGE_SIZE = 1000;
 /** What an older server, or a gateway over its limit, answers when it is asked for an order. */
 const NO_ORDER_CODES = ['unsupported', 'bad_request'];
 
@@ -18,7 +21,7 @@ const NO_ORDER_CODES = ['unsupported', 'bad_request'];
  * @param {(query: ListQuery) => Promise<Page | Failed>} send
  * @returns {AsyncGenerator<{ items: { key: Uint8Array, found: Success }[], cursor: string | undefined }, void, undefined>}
  */
-export async function* pages(method, query, { limit: remaining = Infinity, pageSize = PAGE_KEYS }, send) {
+export async function* pages(method, query, { limit: remaining = Infinity, pageSize = PAGE_SIZE }, send) {
   const needsOrder = Boolean(query.start || query.end || query.reverse) || remaining !== Infinity;
   let { cursor } = query;
   let ordered = true;

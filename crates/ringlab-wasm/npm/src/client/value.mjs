@@ -6,6 +6,9 @@ import { lenientDecoder, strictDecoder } from './text.mjs';
 /** @import { Sibling } from './transport.js' */
 
 export class Value {
+  // The entries with WebAssembly are minified.
+  static name = 'Value';
+
   /** @param {Sibling} sibling */
   constructor({ value, contentType, expiresAt }) {
     this.bytes = /** @type {Bytes} */ (value);
@@ -23,6 +26,8 @@ export class Value {
 }
 
 export class Entry extends Value {
+  static name = 'Entry';
+
   /**
    * @param {Sibling} sibling
    * @param {{ context?: string, etag?: string }} version

@@ -1,13 +1,13 @@
 // The wasm as a file of its own, beside this one or where the caller says. `init` loads it.
 
-import load from '#wasm';
-
 import { RingError } from '../errors.mjs';
-import { ignoreFailure, start } from '../instance.mjs';
+import { ignoreFailure, startAsync } from '../instance.mjs';
 
 export * from '#package';
 
 const MAGIC = 0x6d736100;
+const BUNDLER_ADVICE = `. Some bundlers, such as esbuild, do not copy that file. Import '${ENTRY}/inline' instead, which embeds it; `
+  + `or import its URL from 'ringlab${WASM_FILE.slice(1)}' (in esbuild, with --loader:.wasm=file) and pass that to init()`;
 
 let loading;
 
@@ -26,9 +26,10 @@ async function begin(source) {
   try {
     const given = source === undefined ? new URL(WASM_FILE, import.meta.url) : await source;
     from = nameOf(given);
-    start(await load({ module_or_path: await moduleOf(given) }));
+    await startAsync(await moduleOf(given));
   } catch (cause) {
-    throw new RingError('LOAD_FAILED', `cannot load the WebAssembly module from ${from}: ${cause.message}`, { cause });
+    const advice = source === undefined ? BUNDLER_ADVICE : '';
+    throw new RingError('LOAD_FAILED', `cannot load the WebAssembly module from ${from}: ${cause.message}${advice}`, { cause });
   }
 }
 

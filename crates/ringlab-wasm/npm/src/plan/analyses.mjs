@@ -57,7 +57,7 @@ export async function* keysToMove(before, after, keys) {
   const job = attempt(() => Job.migration(rawOf(before, Topology), rawOf(after, Topology), moves));
   for await (const report of feed(job, keys)) {
     yield* drain();
-    if (report?.badRows) globalThis.console.warn(`ringlab: keysToMove skipped bad rows. ${report.sentences.join(' ')}`);
+    if (report?.badRows) console.warn(`ringlab: keysToMove skipped bad rows. ${report.sentences.join(' ')}`);
   }
   attempt(() => job.finish());
   yield* drain();

@@ -23,6 +23,11 @@ export class Report {
     this.#document = document;
   }
 
+  /** Keeps Vue from wrapping it in a proxy, which could not reach the private field. With a tag, it would not be plain data. */
+  get __v_skip() {
+    return true;
+  }
+
   get tables() {
     return this.#document.tables.map(({ id }) => id);
   }

@@ -1,8 +1,8 @@
 // Validates the options of `simulate`, and fills in their defaults.
 
-import { settingsOf } from '../cluster.mjs';
 import { named, whole, wrong } from '../errors.mjs';
 import { checkOptions } from '../options.mjs';
+import { settingsOf } from '../settings.mjs';
 import { environmentVariable } from './host.mjs';
 
 /** @import { SimulateOptions } from '../testing.js' */

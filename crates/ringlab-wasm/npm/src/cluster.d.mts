@@ -1,1 +1,0 @@
-export function settingsOf(settings: object | undefined): [names: string[], values: string[]];
