@@ -1,4 +1,4 @@
-// Builds the package into dist/: cargo, wasm-bindgen and wasm-opt make five modules of one crate,
+// Builds the package into dist/: cargo, wasm-bindgen and wasm-opt make six modules of one crate,
 // esbuild makes an entry of each for every place where it may run.
 // Usage: node build.mjs [--scripts | --sizes]: the scripts alone around the wasm of the last build, or
 // the sizes of what is there. CARGO_TARGET_DIR is heeded.
@@ -21,12 +21,16 @@ import { here, made, root, target, testProfile } from './paths.mjs';
 const DIST = join(here, 'dist');
 
 // What each module has beside the ring, and how it is built.
-// Ring and placements are built for speed, all else small. Each
+// Ring and placements are built for speed, the store for both, all else small. Each
 // holds all that its entry has: those who read no configuration do not load its readers, half as much
 // again as the placements.
 const MODULES = [
   {
     name: 'ring', features: '', profile: 'release', exported: 'index.mjs', types: 'index.d.ts',
+    optimise: ['-O3'],
+  },
+  {
+    name: 'store', features: 'store', profile: 'store', exported: 'store.mjs', types: 'store.d.ts',
     optimise: ['-O3'],
   },
   {

@@ -14,6 +14,8 @@ pub mod movement;
 pub mod keyspace;
 #[cfg(feature = "keyfile")]
 pub mod keyfile;
+#[cfg(feature = "store")]
+pub mod store;
 #[cfg(feature = "cluster")]
 pub mod cluster;
 #[cfg(feature = "placement")]

@@ -31,6 +31,16 @@ export function place({ Placement }) {
   if (`${owned}` !== '263,460,277') throw new Error(`${owned} keys are placed`);
 }
 
+// A store keeps a value while a node joins and another crashes.
+export function keep({ Store }) {
+  const store = new Store({ nodes: ['a', 'b', 'c'] });
+  for (let id = 0; id < 10; id += 1) store.put(`user:${id}`, { id });
+  const { moves } = store.add('d');
+  store.crash('a');
+  if (moves.length !== 8 || store.get('user:4').json().id !== 4) throw new Error(`the moves are ${JSON.stringify(moves)}`);
+  store.free();
+}
+
 // A configuration places keys as its nodes do.
 export function read({ Placement }) {
   const text = 'upstream one { hash $uri consistent; server a:80; server b:80 weight=2; server c:80; }';

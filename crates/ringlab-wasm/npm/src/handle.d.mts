@@ -3,5 +3,6 @@ export class Handle<Raw> {
   constructor(raw: Raw);
   [RAW]: Raw;
   free(): void;
+  [Symbol.dispose](): void;
 }
 export function rawOf<Raw>(handle: unknown, kind: { prototype: Handle<Raw> }): Raw;

@@ -93,6 +93,37 @@ declare module '#wasm' {
     free(): void;
   }
 
+  type Maybe<T> = T | undefined;
+  export class Store {
+    constructor(
+      names: string[], weights: Float64Array, zones: string[], settingNames: string[], settingValues: string[],
+      virtualNodes: Maybe<number>, startMillis: Maybe<number>,
+    );
+    read(key: Uint8Array, r: Maybe<number>, reply: object): void;
+    write(
+      key: Uint8Array, value: Maybe<Uint8Array>, contentType: Maybe<string>, ttl: Maybe<number>,
+      context: Maybe<string>, ifMatch: Maybe<string>, ifAbsent: boolean, r: Maybe<number>, w: Maybe<number>, reply: object,
+    ): void;
+    increment(key: Uint8Array, by: number, ttl: Maybe<number>, r: Maybe<number>, w: Maybe<number>): import('./client.js').Count;
+    list(prefix: Uint8Array, reply: object): void;
+    page(
+      prefix: Uint8Array, start: Maybe<Uint8Array>, end: Maybe<Uint8Array>, reverse: boolean,
+      limit: number, cursor: Maybe<string>, r: Maybe<number>, withValues: boolean, reply: object,
+    ): Maybe<string>;
+    add(name: string, weight: number, zone: string): { keys: number; copies: number };
+    remove(name: string): { keys: number; copies: number };
+    lastMoves(limit: number, reply: object): void;
+    crash(name: string): void;
+    restart(name: string): void;
+    nodes(): import('./store.js').StoreNode[];
+    virtualNodes(): number;
+    replicas(key: Uint8Array): string[];
+    keysOn(name: string, reply: object): void;
+    lastRoute(): import('./store.js').Route | undefined;
+    now(): number;
+    advance(millis: number): void;
+  }
+
   export function render(document: Document, asMarkdown: boolean, maxRows: number): string;
   export function renderCsv(document: Document, table?: string): string;
 }

@@ -15,6 +15,7 @@ import { examples } from './examples.mjs';
 import { expected, isExpected } from './expected.mjs';
 import { gitInstall } from './git.mjs';
 import { check, report } from './harness.mjs';
+import { reactive } from './reactive.mjs';
 import { testingWithLibraries } from './testing-libraries.mjs';
 import { home, otherRuntimes, packed, run, tool } from './workspace.mjs';
 
@@ -29,7 +30,7 @@ check('publint finds nothing', async () => {
 });
 check('the types resolve everywhere', () => tool(
   home, '@arethetypeswrong/cli/dist/index.js', tarball,
-  '--exclude-entrypoints', 'ring.wasm', 'cluster.wasm', 'placement.wasm', 'import.wasm', 'plan.wasm',
+  '--exclude-entrypoints', 'ring.wasm', 'store.wasm', 'cluster.wasm', 'placement.wasm', 'import.wasm', 'plan.wasm',
   '--profile', 'node16',
 ));
 
@@ -41,6 +42,7 @@ for (const { name, command } of otherRuntimes('--allow-read')) {
 
 const libraries = await install('libraries');
 testingWithLibraries(libraries);
+reactive(libraries);
 
 const typescript = await install('typescript', 'consumers/typescript');
 for (const [module, resolution] of [['nodenext', 'nodenext'], ['esnext', 'bundler']]) {

@@ -35,6 +35,22 @@ export async function examples(folder) {
     assert.equal(after.split(', ').length, 3);
     assert.match(moved, /^\d+\.\d % of the keys move\.$/);
   });
+  check('example: keys moving between nodes', async () => {
+    await tool(join(folder, 'moving-keys'), 'vite/bin/vite.js', 'build', '--target', 'es2022', '--logLevel', 'warn');
+    await onPage(join(folder, 'moving-keys/dist'), async (page) => {
+      const column = (name) => page.locator('section', { hasText: name });
+      await column('node-4').waitFor();
+      await page.click('#add');
+      const received = await column('node-5').locator('li.moved').count();
+      assert.ok(received > 0);
+      assert.equal(await page.textContent('#status'), `${received} copies moved.`);
+      await column('node-1').getByText('Crash').click();
+      await page.click('#add');
+      assert.match(await page.textContent('#status'), /"node-1" has crashed; restart it/);
+      await column('node-1').getByText('Remove').click();
+      assert.deepEqual([await page.locator('section').count(), await page.locator('li').count()], [4, 60]);
+    });
+  });
 }
 
 // Each block of JavaScript in the README is a program of its own.

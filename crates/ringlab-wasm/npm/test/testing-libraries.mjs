@@ -24,11 +24,11 @@ export function testingWithLibraries(folder) {
   }
 
   // This environment lacks some of Node's globals, and has a realm of its own.
-  check('simulation: Jest with jsdom', async () => {
+  check('Jest with jsdom: each entry, and the simulation', async () => {
     cpSync(join(home, 'consumers/jest'), join(folder, 'jest'), { recursive: true });
     const config = JSON.stringify({ roots: ['jest'], transform: {}, cacheDirectory: join(folder, 'jest-cache'), testTimeout: 120_000 });
     const printed = await tool(folder, 'jest/bin/jest.js', '--config', config, '--runInBand', '--no-watchman', '--json');
     const { numPassedTests, numTotalTests } = JSON.parse(printed);
-    assert.deepEqual([numPassedTests, numTotalTests], [4, 4]);
+    assert.deepEqual([numPassedTests, numTotalTests], [16, 16]);
   });
 }

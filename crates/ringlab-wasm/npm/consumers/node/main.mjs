@@ -6,12 +6,14 @@ import * as inline from 'ringlab/inline';
 import * as placement from 'ringlab/placement';
 import * as inlinePlacement from 'ringlab/placement/inline';
 import { Topology, plan } from 'ringlab/plan';
+import * as store from 'ringlab/store';
 import * as testing from 'ringlab/testing';
 
-import { exercise, findRace, place } from './exercise.mjs';
+import { exercise, findRace, keep, place } from './exercise.mjs';
 
 await ringlab.init();
 exercise(ringlab);
+keep(store);
 place(placement);
 place(inlinePlacement);
 exercise(inline);

@@ -2,9 +2,11 @@
 
 import * as everything from './node_modules/ringlab/dist/cluster.workerd.js';
 import * as placement from './node_modules/ringlab/dist/placement.workerd.js';
+import * as store from './node_modules/ringlab/dist/store.workerd.js';
 
-import { exercise, place } from './exercise.mjs';
+import { exercise, keep, place } from './exercise.mjs';
 
+keep(store);
 place(placement);
 
 export default {

@@ -8,6 +8,7 @@ import { dirname, join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 
 import { check, report } from '../harness.mjs';
+import { programs, replay } from '../programs.mjs';
 import { home, node, packed, tool } from '../workspace.mjs';
 import { adapters } from './adapters.mjs';
 import { isolation } from './isolation.mjs';
@@ -45,6 +46,9 @@ const require = createRequire(join(folder, 'package.json'));
 const entries = { ...require('ringlab/client'), ...require('ringlab/keyv'), ...require('ringlab/unstorage') };
 retries(checkWithServers, entries);
 stores(checkWithServers, entries);
+for (const program of programs) {
+  checkWithServers(`${program.name} has the answers of Rust`, async (servers) => replay(program, entries.connect(await servers.ringlab())));
+}
 runtimes(checkWithServers, folder);
 isolation(checkWithServers, entries, folder);
 adapters(checkWithServers, entries, folder);

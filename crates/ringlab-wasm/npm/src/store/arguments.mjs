@@ -1,0 +1,63 @@
+// Validates the arguments that only a `Store` has. Those of reads and writes are the client's.
+
+import { callback, checkRules, integer } from '../client/arguments.mjs';
+import { invalidArgument } from '../client/errors.mjs';
+import { checkFields } from '../options.mjs';
+import { settingsOf } from '../settings.mjs';
+
+/** @import { NodeSpec } from '../index.js' */
+/** @import { MoveOptions, StoreOptions } from '../store.js' */
+
+const NODES = 'a list of nodes, such as ["a", "b", "c"]';
+const STORE = {
+  nodes: { expected: NODES, accepts: (/** @type {any} */ value) => typeof value === 'object' && Boolean(value?.[Symbol.iterator]) },
+  virtualNodes: integer(1, 0xffff_ffff),
+  n: integer(1),
+  r: integer(1),
+  w: integer(1),
+  settings: { expected: 'an object', accepts: (/** @type {any} */ value) => typeof value === 'object' && value !== null && !value[Symbol.iterator] },
+  merge: callback,
+  startTime: integer(0, Infinity, 'a whole number of Unix milliseconds'),
+};
+const MOVES = { limit: integer(0) };
+
+/**
+ * Gives the arguments of the binding's constructor.
+ * @param {StoreOptions} options
+ * @returns {ConstructorParameters<typeof import('#wasm').Store>}
+ */
+export function storeArguments(options) {
+  checkRules('Store', STORE, options);
+  const { nodes, virtualNodes, settings = {}, n = settings.n, r = settings.r, w = settings.w, startTime } = options;
+  if (nodes === undefined) throw invalidArgument('nodes', NODES, nodes);
+  const specs = Array.from(nodes, nodeOf);
+  const words = Object.entries({ ...settings, n, r, w }).map(([name, value]) => [name, value === true ? 'on' : value === false ? 'off' : value]);
+  return [
+    specs.map(({ name }) => name), Float64Array.from(specs, ({ weight }) => weight), specs.map(({ zone }) => zone),
+    ...settingsOf(Object.fromEntries(words)), virtualNodes, startTime,
+  ];
+}
+
+/**
+ * @param {string} method
+ * @param {MoveOptions} options
+ */
+export function movesLimit(method, options) {
+  checkRules(method, MOVES, options);
+  return options.limit ?? Infinity;
+}
+
+/** @param {string | NodeSpec} node */
+export function nodeOf(node) {
+  checkFields('a node', node, ['name', 'weight', 'zone']);
+  const { name, weight = 1, zone = '' } = typeof node === 'object' && node !== null ? node : { name: node };
+  if (typeof weight !== 'number') throw invalidArgument("a node's weight", 'a number', weight);
+  if (typeof zone !== 'string') throw invalidArgument("a node's zone", 'a string', zone);
+  return { name: nodeName(name), weight, zone };
+}
+
+/** @param {unknown} name */
+export function nodeName(name) {
+  if (typeof name !== 'string') throw invalidArgument("a node's name", 'a string', name);
+  return name;
+}

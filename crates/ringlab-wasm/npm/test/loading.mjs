@@ -1,0 +1,51 @@
+// Tests how the entries hold their WebAssembly, and what they do when it traps.
+
+import assert from 'node:assert/strict';
+import { cpSync, readdirSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+
+import { testProfile } from '../paths.mjs';
+import { check } from './harness.mjs';
+import { home, node } from './workspace.mjs';
+
+const INSTALLED_BYTES_MAX = 18_000_000;
+/** Less than a script with the smallest module in it would have. */
+const SCRIPT_BYTES_MAX = 120_000;
+/** 32 MiB. */
+const MEMORY_LIMIT = '--wasm-max-mem-pages=512';
+const MODULES = ['ring', 'store', 'cluster', 'placement', 'import', 'plan'];
+const ENTRIES = ['ringlab', ...MODULES.slice(1).map((name) => `ringlab/${name}`)];
+
+export function loading(folder) {
+  const installed = join(folder, 'node_modules/ringlab');
+  const files = readdirSync(installed, { recursive: true }).map((name) => join(installed, name));
+
+  check('each module is in the package twice: as a file, and embedded', () => {
+    const large = files.filter((file) => statSync(file).size > SCRIPT_BYTES_MAX || /\.wasm$|embedded.*\.js$/.test(file));
+    const expected = MODULES.flatMap((name) => [`${name}.wasm`, `embedded/${name}.js`]).map((file) => join(installed, 'dist', file));
+    assert.deepEqual(large.filter((file) => !file.endsWith('.txt')).sort(), expected.sort());
+  });
+
+  if (!testProfile) {
+    check(`the installed package has at most ${INSTALLED_BYTES_MAX} bytes`, () => {
+      const bytes = files.reduce((sum, file) => sum + statSync(file).size, 0);
+      assert.ok(bytes <= INSTALLED_BYTES_MAX, `it has ${bytes}`);
+    });
+  }
+
+  check('a call before init() names its entry', async () => {
+    const load = (file) => import(pathToFileURL(join(installed, 'dist', file)));
+    const [{ HashRing }, { Store }, { simulate }] = await Promise.all(['ring.js', 'store.js', 'testing.js'].map(load));
+    assert.throws(() => new HashRing(), { code: 'NOT_READY', message: /import `init` from 'ringlab' / });
+    assert.throws(() => new Store({ nodes: ['a'] }), { code: 'NOT_READY', message: /'ringlab\/store'/ });
+    await assert.rejects(simulate(() => {}), { code: 'NOT_READY', message: /'ringlab\/testing'/ });
+  });
+
+  cpSync(join(home, 'consumers/out-of-memory.mjs'), join(folder, 'out-of-memory.mjs'));
+  for (const entry of [...ENTRIES, 'ringlab/testing']) {
+    check(`${entry} explains running out of memory, and stops as a whole`, async () => {
+      assert.equal(await node(folder, MEMORY_LIMIT, '--expose-gc', 'out-of-memory.mjs', entry), 'stopped');
+    });
+  }
+}

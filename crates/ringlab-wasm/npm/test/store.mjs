@@ -1,0 +1,174 @@
+// Tests `ringlab/store`.
+
+import assert from 'node:assert/strict';
+import { createRequire } from 'node:module';
+import { join } from 'node:path';
+
+import { check } from './harness.mjs';
+import { NODES, programs, replay } from './programs.mjs';
+
+const KEYS = Array.from({ length: 200 }, (_, number) => `key-${String(number).padStart(3, '0')}`);
+
+export function store(folder) {
+  const require = createRequire(join(folder, 'package.json'));
+  const { HashRing, Store } = require('ringlab/store');
+  const { ClientError } = require('ringlab/client');
+  const create = (options) => new Store({ nodes: ['a', 'b', 'c'], ...options });
+  const filled = (options) => {
+    const db = create(options);
+    for (const key of KEYS) db.put(key, key);
+    return db;
+  };
+  const fails = (call, code, message = /./) => assert.throws(call, (error) => {
+    assert.ok(error instanceof ClientError, error.stack);
+    assert.deepEqual([error.code, error.mayBeStored], [code, false], error.message);
+    assert.match(error.message, message);
+    return true;
+  });
+
+  for (const program of programs) check(`store: ${program.name} has the answers of Rust`, () => replay(program, new Store({ nodes: NODES })));
+  values(create, fails);
+  listings(create, filled, fails);
+  nodes(filled, fails, HashRing);
+  errors(create, fails);
+}
+
+function values(create, fails) {
+  check('store: strings, bytes and objects come back with their types', () => {
+    const db = create();
+    const binary = Uint8Array.of(0xff, 0);
+    db.put('text', '\uFEFFé');
+    db.put(binary, binary);
+    db.put('json', { name: 'ada' });
+    db.put('empty', '', { contentType: 'text/csv' });
+    const [text, bytes, json, empty] = ['text', binary, 'json', 'empty'].map((key) => db.get(key));
+    // The memory grows, which would detach a view of it.
+    for (let number = 0; number < 3; number += 1) db.put(`large-${number}`, new Uint8Array(1_000_000));
+    assert.deepEqual([text.text(), bytes.bytes, json.json(), empty.text()], ['\uFEFFé', binary, { name: 'ada' }, '']);
+    const types = [text, bytes, json, empty].map(({ contentType }) => contentType);
+    assert.deepEqual(types, ['text/plain; charset=utf-8', 'application/octet-stream', 'application/json', 'text/csv']);
+    assert.deepEqual(db.list().at(-1), binary);
+    db.delete('text');
+    assert.equal(db.get('text'), undefined);
+  });
+
+  check('store: values and counters expire on the virtual clock', () => {
+    const startTime = Date.UTC(2030, 0);
+    const db = create({ startTime });
+    db.put('session', 'ada', { ttl: 60 });
+    assert.deepEqual(db.increment('visits', { by: 5, ttl: 30, withExpiry: true }), { value: 5, expiresAt: startTime + 30_000 });
+    db.advance(59_999);
+    assert.deepEqual([db.now, db.get('session').expiresAt, db.increment('visits')], [startTime + 59_999, startTime + 60_000, 1]);
+    db.advance(1);
+    assert.deepEqual(db.list(), ['visits']);
+  });
+
+  check('store: siblings fail a get, unless the call or the store can merge them', () => {
+    const join = (siblings, key) => `${key}: ${siblings.map((value) => value.text()).sort()}`;
+    const [plain, merging] = [create(), create({ merge: join })];
+    for (const db of [plain, merging]) {
+      const { context } = db.siblings('cart');
+      for (const item of ['tea', 'jam']) db.put('cart', item, { context });
+    }
+    fails(() => plain.get('cart'), 'siblings', /pass the option `merge`/);
+    fails(() => plain.get('cart', { merge: async () => 'late' }), 'invalid_argument', /Promise/);
+    const merged = plain.get('cart', { merge: join });
+    assert.deepEqual([merged, merging.get('cart'), ...merging.entries()].map((entry) => entry.text()), Array(3).fill('cart: jam,tea'));
+    plain.put('cart', 'both', { context: merged.context });
+    assert.equal(plain.get('cart').text(), 'both');
+  });
+}
+
+function listings(create, filled, fails) {
+  check('store: listings take ranges, limits and cursors', () => {
+    const db = filled();
+    assert.deepEqual([db.list(), db.list('', { pageSize: 7, r: 3 }), db.list('', { limit: 0 })], [KEYS, KEYS, []]);
+    assert.deepEqual(db.list('key-1', { start: 'key-110', end: 'key-113', reverse: true }), ['key-112', 'key-111', 'key-110']);
+    assert.deepEqual(db.entries('key-0', { limit: 20, pageSize: 7 }).map((entry) => [entry.key, entry.text()]), KEYS.slice(0, 20).map((key) => [key, key]));
+    const first = db.page('key', { limit: 150 });
+    const last = db.page('key', { cursor: first.cursor, values: true });
+    assert.deepEqual([[...first.keys, ...last.keys], first.entries, last.cursor], [KEYS, [], undefined]);
+    assert.deepEqual(last.entries.map(({ etag }) => etag), last.keys.map((key) => db.get(key).etag));
+    fails(() => db.page('other', { cursor: first.cursor }), 'invalid_argument', /another prefix/);
+  });
+
+  check('store: large values do not shorten a page', () => {
+    const db = create({ n: 1 });
+    for (const key of KEYS.slice(0, 5)) db.put(key, new Uint8Array(600_000));
+    assert.deepEqual(db.page('', { limit: 4 }).keys, KEYS.slice(0, 4));
+  });
+}
+
+function nodes(filled, fails, HashRing) {
+  check('store: the moves are the difference between the keys of each node', () => {
+    const db = filled();
+    const copies = () => db.nodes.flatMap(({ name }) => db.keysOn(name).map((key) => `${key} ${name}`));
+    const changes = [() => db.add({ name: 'd', weight: 2 }), () => db.remove('a'), () => db.remove('b'), () => db.add('e')];
+    for (const change of changes) {
+      const [held, ring] = [new Set(copies()), db.ring()];
+      const moved = change();
+      for (const { key, from, to, changesPrimary } of moved.moves) {
+        if (from) assert.ok(held.delete(`${key} ${from}`));
+        if (to) held.add(`${key} ${to}`);
+        assert.equal(changesPrimary, ring.primary(key) !== db.replicas(key)[0]);
+      }
+      assert.deepEqual(held, new Set(copies()));
+      const count = (field) => moved.moves.filter((move) => move[field]).length;
+      assert.deepEqual([moved.keys, moved.copies], [count('changesPrimary'), count('to')]);
+    }
+    const limited = db.add('f', { limit: 3 });
+    assert.deepEqual([limited.moves.length, limited.copies], [3, db.keysOn('f').length]);
+  });
+
+  check('store: its ring is a copy that places keys as the store does', () => {
+    const zoned = ['a', 'b', 'c', 'd'].map((name, index) => ({ name, weight: 1 + index / 2, zone: `zone-${index % 2}` }));
+    const db = filled({ nodes: zoned, virtualNodes: 16, n: 2, settings: { spread: 'zones', gossip: true } });
+    db.remove('b');
+    const ring = db.ring();
+    for (const key of KEYS) assert.deepEqual(ring.preferenceList(key, 2, { spread: 'zones' }), db.replicas(key));
+    ring.remove('a');
+    assert.deepEqual(db.nodes, zoned.toSpliced(1, 1).map((node) => ({ ...node, isRunning: true })));
+    assert.deepEqual(filled().ring().ranges(), new HashRing({ nodes: ['a', 'b', 'c'] }).ranges());
+  });
+
+  check('store: a lost quorum gives remedies that work', () => {
+    const db = filled();
+    db.crash('a', 'b');
+    assert.deepEqual(db.nodes.map(({ isRunning }) => isRunning), [false, false, true]);
+    fails(() => db.get('k'), 'quorum_unreachable', /"[ab]", "[ab]" have crashed; restart them.* pass the option \{ r: 1 \}/);
+    fails(() => db.put('k', 'v'), 'quorum_unreachable', /pass the options \{ r: 1, w: 1 \}/);
+    fails(() => db.add('d'), 'change_blocked', /restart them/);
+    db.put('k', 'v', { r: 1, w: 1 });
+    assert.equal(db.get('k', { r: 1 }).text(), 'v');
+    assert.deepEqual(db.lastRoute, { coordinator: 'c', replicas: ['c'], fallbacks: [] });
+    db.restart('a', 'b');
+    assert.ok(db.keysOn('a').includes('k'));
+  });
+}
+
+function errors(create, fails) {
+  check('store: invalid arguments fail with the codes of the client', () => {
+    const db = create();
+    const { context } = db.siblings('other');
+    fails(() => db.get(7), 'invalid_argument');
+    fails(() => db.put('k', 7), 'invalid_argument');
+    fails(() => db.put('k', 'v', { tll: 1 }), 'invalid_argument', /no option "tll"/);
+    fails(() => db.put('k', 'v', { context }), 'bad_request', /another key/);
+    fails(() => db.put('k', 'v', { w: 2 ** 32 + 1 }), 'bad_request', /from 1 to 8/);
+    fails(() => db.put('k', new Uint8Array(2 ** 20 + 1)), 'too_large');
+    fails(() => db.get('k'.repeat(16_385)), 'key_too_long');
+    fails(() => db.add('a'), 'conflict');
+    fails(() => db.add('d', { limit: -1 }), 'invalid_argument');
+    fails(() => db.add({ name: 'd', weight: '2' }), 'invalid_argument');
+    fails(() => db.crash('z'), 'not_found', /use one of/);
+    fails(() => db.advance(NaN), 'invalid_argument');
+    fails(() => create({ nodes: 3 }), 'invalid_argument', /a list of nodes/);
+    fails(() => create({ nodes: [] }), 'bad_request', /list one in `nodes`/);
+    fails(() => create({ nodes: KEYS }), 'conflict', /use ringlab\/cluster/);
+    fails(() => create({ startTime: 1e300 }), 'bad_request', /`startTime`/);
+    fails(() => create({ settings: { replicas: 3 } }), 'bad_request', /unknown setting/);
+    assert.deepEqual([db.list(), db.nodes.length], [[], 3]);
+    db.free();
+    assert.throws(() => db.get('k'), { code: 'FREED' });
+  });
+}

@@ -1,0 +1,287 @@
+//! Bindings for [`ringlab::Cluster`], which the entry `ringlab/store` wraps.
+//!
+//! The package has checked the arguments' types. Reading or building a JavaScript object from here is
+//! slow, so each option is a parameter, and results go to a [`Reply`] piece by piece.
+
+mod headroom;
+mod reply;
+
+use std::time::{Duration, UNIX_EPOCH};
+
+use js_sys::Array;
+use ringlab::cluster::Moved;
+use ringlab::kv::{self, Condition, IncrementOptions, ListOptions, ReadOptions, WriteOptions};
+use ringlab::{Cluster, Node};
+use wasm_bindgen::prelude::*;
+
+pub use self::reply::Reply;
+use self::reply::{failure, object, unix_millis};
+
+/// A cluster in memory. Its methods throw an object with `code`, `message` and `mayBeStored`.
+#[wasm_bindgen]
+#[derive(Debug)]
+pub struct Store(Cluster);
+
+#[wasm_bindgen]
+#[allow(
+    clippy::missing_errors_doc,
+    reason = "each method fails like that of `Cluster`"
+)]
+#[allow(
+    clippy::too_many_arguments,
+    reason = "options are faster as parameters"
+)]
+impl Store {
+    /// Starts a cluster from parallel lists that describe its nodes and its settings.
+    #[wasm_bindgen(constructor)]
+    pub fn new(
+        names: Vec<String>,
+        weights: Vec<f64>,
+        zones: Vec<String>,
+        setting_names: Vec<String>,
+        setting_values: Vec<String>,
+        virtual_nodes: Option<u32>,
+        start_millis: Option<f64>,
+    ) -> Result<Self, JsValue> {
+        let mut builder = Cluster::builder();
+        for ((name, weight), zone) in names.into_iter().zip(weights).zip(zones) {
+            builder = builder.node(Node::named(name).weight(weight).zone(zone));
+        }
+        for (name, value) in setting_names.iter().zip(setting_values) {
+            builder = builder.setting(name, value);
+        }
+        if let Some(virtual_nodes) = virtual_nodes {
+            builder = builder.virtual_nodes(virtual_nodes);
+        }
+        if let Some(millis) = start_millis {
+            builder = builder.start_time(UNIX_EPOCH + Duration::from_millis(millis as u64));
+        }
+        builder.build().map(Self).map_err(failure)
+    }
+
+    /// Reads a key's values.
+    pub fn read(&mut self, key: &[u8], r: Option<f64>, reply: &Reply) -> Result<(), JsValue> {
+        let options = ReadOptions::new().set(r.map(count), ReadOptions::r);
+        reply.versions(&self.0.read_with(key, options).map_err(failure)?);
+        Ok(())
+    }
+
+    /// Stores a value, or without one deletes the key.
+    pub fn write(
+        &mut self,
+        key: &[u8],
+        value: Option<Vec<u8>>,
+        content_type: Option<String>,
+        ttl: Option<u32>,
+        context: Option<String>,
+        if_match: Option<String>,
+        if_absent: bool,
+        r: Option<f64>,
+        w: Option<f64>,
+        reply: &Reply,
+    ) -> Result<(), JsValue> {
+        let condition = match if_match {
+            Some(etag) if etag == "*" => Some(Condition::Exists),
+            Some(etag) => Some(Condition::Matches(etag)),
+            None => if_absent.then_some(Condition::Absent),
+        };
+        let options = WriteOptions::new()
+            .set(content_type, WriteOptions::content_type)
+            .set(ttl.map(seconds), WriteOptions::ttl)
+            .set(context, WriteOptions::context)
+            .set(condition, WriteOptions::condition)
+            .set(r.map(count), WriteOptions::r)
+            .set(w.map(count), WriteOptions::w);
+        headroom::reserve();
+        let written = match value {
+            Some(value) => self.0.put_with(key, value, options),
+            None => self.0.delete_with(key, options),
+        };
+        let written = written.map_err(failure)?;
+        reply.version(written.context.as_deref(), written.etag.as_deref());
+        Ok(())
+    }
+
+    /// Adds to a counter, and returns `{ value, expiresAt }`.
+    pub fn increment(
+        &mut self,
+        key: &[u8],
+        by: f64,
+        ttl: Option<u32>,
+        r: Option<f64>,
+        w: Option<f64>,
+    ) -> Result<JsValue, JsValue> {
+        let options = IncrementOptions::new()
+            .set(ttl.map(seconds), IncrementOptions::ttl)
+            .set(r.map(count), IncrementOptions::r)
+            .set(w.map(count), IncrementOptions::w);
+        headroom::reserve();
+        let sum = self.0.increment_with(key, by as i64, options);
+        let sum = sum.map_err(failure)?;
+        Ok(object([
+            ("value", (sum.value as f64).into()),
+            ("expiresAt", sum.expires_at.map(unix_millis).into()),
+        ]))
+    }
+
+    /// Lists all keys with a prefix.
+    pub fn list(&self, prefix: &[u8], reply: &Reply) -> Result<(), JsValue> {
+        let keys = self.0.list(prefix).map_err(failure)?;
+        keys.iter().for_each(|key| reply.key(key));
+        Ok(())
+    }
+
+    /// Lists one page, and returns the cursor of the next. A key's values precede it.
+    pub fn page(
+        &self,
+        prefix: &[u8],
+        start: Option<Vec<u8>>,
+        end: Option<Vec<u8>>,
+        reverse: bool,
+        limit: u32,
+        cursor: Option<String>,
+        r: Option<f64>,
+        with_values: bool,
+        reply: &Reply,
+    ) -> Result<Option<String>, JsValue> {
+        let options = ListOptions::new()
+            .prefix(prefix)
+            .limit(limit)
+            .set(start, ListOptions::start)
+            .set(end, ListOptions::end)
+            .set(reverse.then_some(()), |options, ()| options.reverse())
+            .set(cursor, ListOptions::cursor)
+            .set(r.map(count), ListOptions::r);
+        let page = self.0.list_page(options).map_err(failure)?;
+        for entry in page.entries {
+            if with_values {
+                reply.versions(&entry.versions);
+            }
+            reply.key(&entry.key);
+        }
+        Ok(page.cursor)
+    }
+
+    /// Adds a node, and returns `{ keys, copies }`.
+    pub fn add(&mut self, name: String, weight: f64, zone: String) -> Result<JsValue, JsValue> {
+        counts(self.0.add(Node::named(name).weight(weight).zone(zone)))
+    }
+
+    /// Removes a node, and returns `{ keys, copies }`.
+    pub fn remove(&mut self, name: &str) -> Result<JsValue, JsValue> {
+        counts(self.0.remove(name))
+    }
+
+    /// Lists up to `limit` of the latest change's moves.
+    #[wasm_bindgen(js_name = lastMoves)]
+    pub fn last_moves(&self, limit: f64, reply: &Reply) {
+        for step in self.0.last_moves().take(limit as usize) {
+            reply.moved(&step.key, step.from, step.to, step.changes_primary);
+        }
+    }
+
+    /// Stops a node.
+    pub fn crash(&mut self, name: &str) -> Result<(), JsValue> {
+        self.0.crash(name).map_err(failure)
+    }
+
+    /// Starts a node from its disk.
+    pub fn restart(&mut self, name: &str) -> Result<(), JsValue> {
+        self.0.restart(name).map_err(failure)
+    }
+
+    /// Returns `{ name, weight, zone, isRunning }` for each node.
+    #[must_use]
+    pub fn nodes(&self) -> Array {
+        let nodes = self.0.ring().ring().nodes().map(|node| {
+            let weight = f64::from(node.weight.thousandths()) / 1_000.0;
+            object([
+                ("name", node.name.as_str().into()),
+                ("weight", weight.into()),
+                ("zone", node.zone.as_str().into()),
+                ("isRunning", self.0.is_running(node.name.as_str()).into()),
+            ])
+        });
+        nodes.collect()
+    }
+
+    /// Returns the number of virtual nodes per unit of weight.
+    #[must_use]
+    #[wasm_bindgen(js_name = virtualNodes)]
+    pub fn virtual_nodes(&self) -> u32 {
+        self.0.ring().ring().virtual_nodes()
+    }
+
+    /// Returns the names of a key's replicas, primary first.
+    #[must_use]
+    pub fn replicas(&self, key: &[u8]) -> Array {
+        strings(&self.0.replicas(key))
+    }
+
+    /// Lists the keys in one node's storage.
+    #[wasm_bindgen(js_name = keysOn)]
+    pub fn keys_on(&self, name: &str, reply: &Reply) -> Result<(), JsValue> {
+        let keys = self.0.keys_on(name).map_err(failure)?;
+        keys.iter().for_each(|key| reply.key(key));
+        Ok(())
+    }
+
+    /// Returns `{ coordinator, replicas, fallbacks }` for the latest request, or `undefined`.
+    #[must_use]
+    #[wasm_bindgen(js_name = lastRoute)]
+    pub fn last_route(&self) -> JsValue {
+        self.0.last_route().map_or(JsValue::UNDEFINED, |route| {
+            object([
+                ("coordinator", route.coordinator.as_str().into()),
+                ("replicas", strings(&route.replicas).into()),
+                ("fallbacks", strings(&route.fallbacks).into()),
+            ])
+        })
+    }
+
+    /// Returns the virtual time in Unix milliseconds.
+    #[must_use]
+    pub fn now(&self) -> f64 {
+        unix_millis(self.0.now())
+    }
+
+    /// Lets virtual time pass.
+    pub fn advance(&mut self, millis: f64) {
+        let micros = (millis * 1_000.0).round() as u64;
+        self.0.advance(Duration::from_micros(micros));
+    }
+}
+
+/// Lets a builder take an option that may be absent.
+trait Builder: Sized {
+    fn set<T>(self, value: Option<T>, setter: impl FnOnce(Self, T) -> Self) -> Self {
+        match value {
+            Some(value) => setter(self, value),
+            None => self,
+        }
+    }
+}
+
+impl<T> Builder for T {}
+
+/// Saturates, so that a quorum beyond 32 bits is out of range instead of wrapping around.
+const fn count(number: f64) -> u32 {
+    number as u32
+}
+
+fn seconds(number: u32) -> Duration {
+    Duration::from_secs(number.into())
+}
+
+fn counts(moved: kv::Result<Moved>) -> Result<JsValue, JsValue> {
+    let moved = moved.map_err(failure)?;
+    Ok(object([
+        ("keys", (moved.keys as f64).into()),
+        ("copies", (moved.copies as f64).into()),
+    ]))
+}
+
+fn strings(names: &[impl AsRef<str>]) -> Array {
+    let names = names.iter().map(|name| JsValue::from(name.as_ref()));
+    names.collect()
+}

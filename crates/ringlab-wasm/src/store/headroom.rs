@@ -1,0 +1,33 @@
+//! Grows the module's memory in large steps.
+//!
+//! The allocator asks for 64 KiB at a time, and V8 answers such growth with full garbage collections.
+//! Those doubled the time to fill a store. Pages that are never touched cost nothing.
+
+use std::cell::Cell;
+use std::hint::black_box;
+
+thread_local! {
+    /// The size of the memory after the last reservation.
+    static RESERVED: Cell<usize> = const { Cell::new(0) };
+}
+
+/// If the memory has grown, has the allocator take a quarter more, where that is available.
+pub(super) fn reserve() {
+    let bytes = memory_bytes();
+    if bytes != RESERVED.get() {
+        let mut block = Vec::<u8>::new();
+        let _ = block.try_reserve_exact(bytes / 4);
+        drop(black_box(block));
+        RESERVED.set(memory_bytes());
+    }
+}
+
+#[cfg(target_arch = "wasm32")]
+fn memory_bytes() -> usize {
+    core::arch::wasm32::memory_size(0).saturating_mul(64 << 10)
+}
+
+#[cfg(not(target_arch = "wasm32"))]
+const fn memory_bytes() -> usize {
+    0
+}

@@ -1,0 +1,60 @@
+//! Passes the store's results and errors to JavaScript.
+
+use std::time::{SystemTime, UNIX_EPOCH};
+
+use js_sys::{Object, Reflect};
+use ringlab::kv::{self, Versions};
+use wasm_bindgen::prelude::*;
+
+#[wasm_bindgen]
+extern "C" {
+    /// Collects a result. It must copy the bytes that it keeps, which are views of the module's memory.
+    pub type Reply;
+
+    #[wasm_bindgen(method, js_name = addValue)]
+    fn value(this: &Reply, bytes: &[u8], content_type: &str, expires_at: Option<f64>);
+    #[wasm_bindgen(method, js_name = setVersion)]
+    pub(super) fn version(this: &Reply, context: Option<&str>, etag: Option<&str>);
+    #[wasm_bindgen(method, js_name = addKey)]
+    pub(super) fn key(this: &Reply, key: &[u8]);
+    #[wasm_bindgen(method, js_name = addMove)]
+    pub(super) fn moved(
+        this: &Reply,
+        key: &[u8],
+        from: Option<&str>,
+        to: Option<&str>,
+        changes_primary: bool,
+    );
+}
+
+impl Reply {
+    pub(super) fn versions(&self, versions: &Versions) {
+        for value in &versions.values {
+            let expires_at = value.expires_at.map(unix_millis);
+            self.value(&value.bytes, &value.content_type, expires_at);
+        }
+        self.version(Some(&versions.context), versions.etag.as_deref());
+    }
+}
+
+pub(super) fn failure(error: kv::Error) -> JsValue {
+    object([
+        ("code", error.code().name().into()),
+        ("message", error.to_string().into()),
+        ("mayBeStored", error.may_be_stored().into()),
+    ])
+}
+
+pub(super) fn object<const N: usize>(properties: [(&str, JsValue); N]) -> JsValue {
+    let object = Object::new();
+    for (name, value) in &properties {
+        // Setting a property on a new object cannot fail.
+        let _ = Reflect::set(&object, &JsValue::from(*name), value);
+    }
+    object.into()
+}
+
+pub(super) fn unix_millis(time: SystemTime) -> f64 {
+    let elapsed = time.duration_since(UNIX_EPOCH).unwrap_or_default();
+    elapsed.as_millis() as u64 as f64
+}
