@@ -132,6 +132,15 @@ fn npm(checkout: &Checkout) -> Result<(), Failure> {
     };
     process::run(&mut script("build.mjs"))?;
     process::run(&mut script("bench/tutorial.mjs"))?;
+    process::run(checkout.cargo().args([
+        "build",
+        "--release",
+        "--bin=native_store",
+        "--target-dir=target",
+        "--manifest-path",
+        CORE,
+    ]))?;
+    process::run(script("bench/store.mjs").args(["target/release/native_store", "target/bench"]))?;
     let json = checkout.path("target/bench/npm.json");
     process::run(script("bench.mjs").arg(format!("--json={}", json.display())))
 }
