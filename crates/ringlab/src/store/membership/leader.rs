@@ -262,13 +262,11 @@ impl Leader {
 
     /// Returns the nodes that have yet to acknowledge the current step or to finish streaming.
     pub(crate) fn awaited(&self) -> impl Iterator<Item = NodeId> {
-        let is_streaming = self.state == State::Transfer;
-        let nodes = if is_streaming {
-            &self.streaming
-        } else {
-            &self.waiting
-        };
-        nodes.iter().copied()
+        let mut nodes = self.waiting.clone();
+        if self.state == State::Transfer {
+            nodes.extend(self.streaming.iter().copied());
+        }
+        nodes.into_iter()
     }
 
     /// Returns whether the change targets `version`.
