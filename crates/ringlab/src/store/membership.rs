@@ -4,7 +4,7 @@
 //! The [`layout`](crate::store::protocol::layout) module describes the protocol and why it is safe.
 //! In a normal change, `claimant` plans it, `leader` requests each step, `steps` takes that step on
 //! every node, and `streaming` moves the data with a [`transfer`]. Failures are handled by `abort`,
-//! `takeover`, `poll`, `fencing`, `catch_up` and `recovery`.
+//! `takeover`, `poll`, `fencing`, `catch_up`, `forgotten` and `recovery`.
 
 pub(crate) mod claimant;
 pub(crate) mod leader;
@@ -17,6 +17,7 @@ mod takeover;
 pub(crate) mod poll;
 mod fencing;
 mod catch_up;
+mod forgotten;
 pub(crate) mod recovery;
 pub(crate) mod ownership;
 pub(crate) mod settings_broadcast;
@@ -35,6 +36,7 @@ use crate::store::replica::Replica;
 use crate::store::storage::disk::Disk;
 use crate::store::storage::{Batch, RangeSet};
 
+use self::forgotten::ForgottenChangePoll;
 use self::leader::Leader;
 use self::poll::{SettingsRequest, StagePoll};
 use self::settings_broadcast::SettingsBroadcast;
@@ -70,6 +72,8 @@ pub(crate) struct MembershipState {
     /// The latest version for which this node may hold unowned records, either accepted from a
     /// sender with a newer layout or resurrected by corruption.
     unowned_version: Option<u64>,
+    /// Present while the announcement of that version is overdue.
+    forgotten_change_poll: Option<ForgottenChangePoll>,
     /// The version of a change whose steps or writes this node accepted but no longer has on disk.
     missed_version: Option<u64>,
     /// The latest settled layout that this node has seen without itself, while it had none of its own.
@@ -110,6 +114,7 @@ impl MembershipState {
             interrupted_version: None,
             must_report_end: false,
             unowned_version: None,
+            forgotten_change_poll: None,
             missed_version: None,
             excluded_version: None,
             held_messages: Vec::new(),
@@ -168,6 +173,7 @@ impl MembershipState {
                 generation: life,
                 stage,
             } => {
+                self.note_denial(from, life, stage, cx.replica);
                 return self.handle_poll_reply(from, life, stage, cx, out);
             }
             MembershipMessage::Announce(change) => self.handle_announce(from, change, cx, out),

@@ -373,6 +373,9 @@ impl<D: Disk> Node<D> {
                 let ready = self.with_membership(|membership, cx| membership.poll_peers(cx, out));
                 self.resume_settings_request(ready, out);
             }
+            TimerId::Announcement => self
+                .membership
+                .handle_announcement_timeout(&mut self.replica, out),
             TimerId::Admin => self.handle_command_timeout(out),
             TimerId::Disk => self.run_background_work(out),
             TimerId::Resync => {

@@ -331,6 +331,21 @@ fn a_change_ends_although_its_two_leaders_follow_each_other() {
     assert_eq!(verdict.violations, []);
 }
 
+/// The leader hears that a source has finished streaming, but not that it has started.
+#[test]
+fn the_status_names_a_source_whose_first_reply_was_lost() {
+    let keep = "0-23,25-30,32-55,57-84,86-100,102-103,113,118-119,124,126,128-129,228";
+    let verdict = Trial::from_seed(1_229_316_512).run(&keep.parse().unwrap());
+    assert_eq!(verdict.violations, []);
+}
+
+/// Only the leader knows a change when it writes to a new owner, and is then restored.
+#[test]
+fn a_record_for_a_forgotten_change_is_deleted() {
+    let keep = "6,56,98,100-101,106,162-165,168".parse().unwrap();
+    assert_eq!(Trial::from_seed(1_229_322_160).run(&keep).violations, []);
+}
+
 #[test]
 fn lower_seeds_are_deterministic_and_pass() {
     check_seeds(0..SEEDS / 2);

@@ -267,6 +267,7 @@ impl MembershipState {
         cx.replica.renew_actor(version);
         cx.replica
             .write_journal(&Entry::Layout(version, placement), out);
+        self.await_announcement(cx.replica, out);
         self.update_gossip_peers(cx, out);
     }
 

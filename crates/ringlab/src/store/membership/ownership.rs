@@ -27,13 +27,19 @@ impl MembershipState {
     ) {
         let layout = self.layout.as_ref();
         let is_ahead = layout.is_none_or(|layout| stage > layout.stage());
-        if intended.is_some() || !is_ahead || self.unowned_version >= Some(stage.version) {
+        if intended.is_some() || !is_ahead {
+            return;
+        }
+        // The replies so far may be older than the sender's change.
+        self.forgotten_change_poll = None;
+        if self.unowned_version >= Some(stage.version) {
             return;
         }
         let owns = |layout: &Layout| layout.serves(self.id, key.token());
         if !layout.is_some_and(owns) {
             self.unowned_version = Some(stage.version);
             replica.write_journal(&Entry::UnownedRecords(stage.version), out);
+            self.await_announcement(replica, out);
         }
     }
 

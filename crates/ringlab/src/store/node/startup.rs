@@ -474,6 +474,7 @@ impl<D: Disk> Node<D> {
         self.membership
             .resume_change(self.replica.is_restored(), out);
         self.poll_for_layout(out);
+        self.membership.await_announcement(&self.replica, out);
         self.with_recovery(out, |recovery, cx, out| recovery.gossip_loss_log(cx, out));
         if let Some(heartbeat) = self.heartbeat(out.now) {
             self.replica.write_journal(&heartbeat, out);

@@ -63,4 +63,6 @@ pub(crate) enum TimerId {
     SharedDeadline(Instant),
     /// The next attempt to read a file that has failed.
     ReadRetry,
+    /// The wait for the announcement of a change for which this node has accepted a write.
+    Announcement,
 }
