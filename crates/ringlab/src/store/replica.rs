@@ -584,9 +584,9 @@ impl<D: Disk> Replica<D> {
         if self.storage.fits_in(SLICE_BYTES) {
             return Some(Work::Idle);
         }
-        self.prepare_to_delete(ranges).then_some(())?;
+        let ranges = self.prepare_to_delete(ranges)?;
         self.trees.clear();
-        let swept = self.storage.sweep(ranges, SLICE_BYTES);
+        let swept = self.storage.sweep(&ranges, SLICE_BYTES);
         self.set_work_timer(out);
         self.ok_or_queue_error(swept)
     }
@@ -600,11 +600,11 @@ impl<D: Disk> Replica<D> {
         ack: Option<(NodeId, Message)>,
         out: &mut Outbox<'_>,
     ) -> bool {
-        if !self.prepare_to_delete(ranges) {
+        let Some(ranges) = self.prepare_to_delete(ranges) else {
             return false;
-        }
+        };
         self.trees.clear();
-        let released = self.storage.try_release(ranges);
+        let released = self.storage.try_release(&ranges);
         let Some(load) = self.ok_or_queue_error(released) else {
             return false;
         };

@@ -74,6 +74,19 @@ impl MembershipState {
         }
     }
 
+    /// Does a slice of the deletions that a restored node has postponed. Returns `false` if it must wait.
+    pub(crate) fn delete_postponed_slice(
+        &mut self,
+        replica: &mut Replica<impl Disk>,
+        out: &mut Outbox<'_>,
+    ) -> bool {
+        // This also removes the writes for a change that has not been announced here.
+        self.missed_version = self.missed_version.max(self.unowned_version);
+        self.layout.as_ref().is_some_and(|layout| {
+            replica.delete_postponed_slice(&allowed_ranges(self.id, layout), out)
+        })
+    }
+
     /// Returns whether unowned records may exist and can be deleted at `stage`.
     pub(super) fn is_cleanup_due(&self, stage: Stage, replica: &Replica<impl Disk>) -> bool {
         let Stage { version, step } = stage;
@@ -164,12 +177,13 @@ pub(crate) fn hold_preloaded(replica: &mut Replica<impl Disk>, ranges: &RangeSet
         })
 }
 
-/// Deletes every record outside `ranges`. Returns `false` on a storage error.
+/// Deletes every record outside `ranges`, or has a restored node do so before its resync ends. Returns
+/// `false` on a storage error.
 pub(crate) fn retain_ranges(replica: &mut Replica<impl Disk>, ranges: &RangeSet) -> bool {
-    if !replica.prepare_to_delete(&ranges.complement()) {
+    let Some(others) = replica.prepare_to_delete(&ranges.complement()) else {
         return false;
-    }
+    };
     replica.clear_merkle_trees();
-    let result = replica.storage_mut().try_release(&ranges.complement());
+    let result = replica.storage_mut().try_release(&others);
     replica.ok_or_queue_error(result).is_some()
 }

@@ -404,15 +404,10 @@ impl<D: Disk> Node<D> {
         }
         let layout = recovered.layout()?;
         let held = preloaded_ranges(id, &recovered, layout.as_ref());
-        let is_over = |layout: &&Layout| recovered.unowned_version <= Some(layout.stage().version);
-        if let Some(layout) = layout.as_ref().filter(is_over) {
-            let is_removed = layout.change().is_none() && !layout.has(id);
-            if is_removed && options.is_some() {
-                storage.set_records_aside()?;
-            }
-            // A crash may have interrupted the deletion of unowned ranges.
-            storage.try_release(&allowed_ranges(id, layout).complement())?;
-        }
+        let postponed = layout
+            .as_ref()
+            .map(|layout| release_unowned(&mut storage, id, layout, &recovered, options.is_some()));
+        let postponed = postponed.transpose()?.unwrap_or_default();
         if let Some(keyspace) = &resources.keyspace {
             storage.try_hold(keyspace, &held)?;
         }
@@ -431,6 +426,7 @@ impl<D: Disk> Node<D> {
         );
         replica.randomize_actors(options.map_or(0, |options| options.entropy));
         replica.hints_mut().restore(recovered.hints);
+        replica.postpone_deletion(&postponed);
         let mut node = Self::new(id, settings, membership, replica);
         node.recovery.restore_checkpoints(recovered.checkpoints);
         if let Some(options) = options {
@@ -495,6 +491,35 @@ impl<D: Disk> Node<D> {
         });
         out.set_timer(TimerId::Resync, out.now);
     }
+}
+
+/// Completes a deletion of unowned ranges that a crash may have interrupted. Returns the ranges whose
+/// values an older copy must set aside first.
+fn release_unowned<D: Disk>(
+    storage: &mut Storage<Lsm<D>>,
+    id: NodeId,
+    layout: &Layout,
+    recovered: &RecoveredState,
+    has_safeguards: bool,
+) -> Result<RangeSet, LsmError> {
+    let unowned = allowed_ranges(id, layout).complement();
+    let is_removed = layout.change().is_none() && !layout.has(id);
+    let is_restored = has_safeguards && recovered.corrupt_ranges.complement().is_empty();
+    let is_empty = || {
+        storage
+            .load_within(&unowned)
+            .is_ok_and(|load| load.keys == 0)
+    };
+    if is_restored && !is_removed && !is_empty() {
+        return Ok(unowned);
+    }
+    if recovered.unowned_version <= Some(layout.stage().version) {
+        if is_removed && has_safeguards {
+            storage.set_records_aside()?;
+        }
+        storage.try_release(&unowned)?;
+    }
+    Ok(RangeSet::default())
 }
 
 /// Describes the first of the losses that the engine found, before it changes the disk.

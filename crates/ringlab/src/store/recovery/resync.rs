@@ -141,6 +141,14 @@ impl Recovery {
         if corrupt.is_empty() || cx.membership.state() == NodeState::Removed {
             return;
         }
+        if cx.replica.has_postponed_deletions() {
+            let has_progressed = cx.membership.delete_postponed_slice(cx.replica, out);
+            let delay = match has_progressed {
+                true => SLICE_INTERVAL,
+                false => SPACE_POLL_INTERVAL,
+            };
+            return out.set_timer(TimerId::Resync, out.now + delay);
+        }
         let scope = Some((layout.stage(), cx.replica.generation()));
         self.resync.drop_lost_sources(layout);
         self.resync.merge_lanes();
@@ -369,6 +377,10 @@ impl Recovery {
             // The rewrite is about to drop blocks, which is safe only in corrupt ranges.
             return schedule_resync(out);
         }
+        if cx.replica.has_postponed_deletions() {
+            // The node may own those ranges again one day, and must not trust their values then.
+            return out.set_timer(TimerId::Resync, out.now + SLICE_INTERVAL);
+        }
         if let Some(peer) = self.take_peer_ahead(cx) {
             cx.membership.inquire(peer, cx.replica, out);
             return schedule_resync(out);
@@ -402,11 +414,14 @@ impl Recovery {
             let remaining = self.resync.unrecoverable.clone();
             return cx.replica.narrow_corrupt_ranges(remaining);
         }
+        cx.membership.delete_unowned(cx.replica);
+        if cx.replica.has_postponed_deletions() {
+            return out.set_timer(TimerId::Resync, out.now + SLICE_INTERVAL);
+        }
         self.resync = Resync {
             number: self.resync.number,
             ..Resync::default()
         };
-        cx.membership.delete_unowned(cx.replica);
         if cx.replica.is_restored() {
             self.restored_version = cx.membership.layout().map(|layout| layout.stage().version);
         }
@@ -462,6 +477,11 @@ impl Recovery {
         match cx.replica.sweep(&ranges, out) {
             Some(Work::More) => out.set_timer(TimerId::Resync, out.now + SLICE_INTERVAL),
             Some(Work::Idle) if retain_ranges(cx.replica, &ranges.complement()) => {
+                if cx.replica.has_postponed_deletions() {
+                    // The first pass has not examined these values, and they must not be merged.
+                    cx.replica.delete_postponed_slice(&ranges.complement(), out);
+                    return out.set_timer(TimerId::Resync, out.now + SPACE_POLL_INTERVAL);
+                }
                 self.journal_checkpoint_entry(CheckpointEntry::MayResurrect(false), cx, out);
                 self.resync.scope = None;
                 self.handle_resync_timeout(cx, out);

@@ -2,11 +2,16 @@
 //!
 //! Its disk may be the last copy of what the cluster has lost since. A value that another replica is seen
 //! to have, or to have replaced, is not kept, so that an ordinary restore needs little extra space.
+//!
+//! If there is no room for a copy of the ranges that the node no longer owns, their deletion is
+//! *postponed*. The resync then waits while they are moved a slice at a time, and compactions free the
+//! space of each. If the node runs low on space meanwhile, it keeps the rest and the status says so.
 
 use std::collections::BTreeMap;
 
 use crate::store::model::pair::Key;
 use crate::store::model::version::Siblings;
+use crate::store::protocol::outbox::Outbox;
 use crate::store::storage::disk::Disk;
 use crate::store::storage::{LsmError, RangeSet, SLICE_BYTES};
 
@@ -14,6 +19,8 @@ use super::Replica;
 
 /// The size at which collected records are written to a file.
 const FILE_BYTES: usize = 16 << 20;
+/// How much one step compares with another replica's records.
+const EXAMINED_BYTES: u64 = 4 * SLICE_BYTES;
 
 /// The progress of setting values aside.
 #[derive(Clone, Debug, Default)]
@@ -23,6 +30,8 @@ pub(super) struct Unmerged {
     /// Encoded records that have yet to be written.
     records: BTreeMap<Key, Vec<u8>>,
     bytes: usize,
+    /// The ranges that are still to be set aside and deleted.
+    postponed: RangeSet,
 }
 
 impl<D: Disk> Replica<D> {
@@ -38,26 +47,70 @@ impl<D: Disk> Replica<D> {
         tokens: &RangeSet,
         remote: &[(Key, Siblings)],
     ) -> Option<RangeSet> {
-        let remaining = self.examine_slice(tokens, remote);
+        let remaining = self.examine_slice(tokens, remote, EXAMINED_BYTES);
         self.ok_or_queue_error(remaining)
     }
 
-    /// Sets aside what a restored node would lose by deleting `ranges`. Returns `false` after a storage
-    /// error, and they must then be kept. O(records that have not been examined).
-    pub(crate) fn prepare_to_delete(&mut self, ranges: &RangeSet) -> bool {
-        let is_needed = self.is_restored && self.has_safeguards();
-        let result = match is_needed && !self.unexamined(ranges).is_empty() {
-            true => self.keep_all(ranges),
-            false => Ok(()),
+    /// Sets aside what a restored node would lose by deleting `ranges`. Returns the part that the caller
+    /// may delete, and postpones the rest. Returns `None` after a storage error.
+    /// O(records that have not been examined).
+    pub(crate) fn prepare_to_delete(&mut self, ranges: &RangeSet) -> Option<RangeSet> {
+        if !self.is_restored || !self.has_safeguards() {
+            let written = self.write_unmerged();
+            return self.ok_or_queue_error(written).map(|()| ranges.clone());
+        }
+        self.postpone_deletion(ranges);
+        let kept = self.keep_all(ranges).and_then(|()| self.write_unmerged());
+        self.ok_or_queue_error(kept)?;
+        let ready = ranges.intersection(&self.unmerged.examined);
+        self.unmerged.postponed = self.unmerged.postponed.difference(&ready);
+        Some(ready)
+    }
+
+    /// Leaves `ranges` to [`Self::delete_postponed_slice`].
+    pub(crate) fn postpone_deletion(&mut self, ranges: &RangeSet) {
+        self.unmerged.postponed = self.unmerged.postponed.union(ranges);
+    }
+
+    pub(crate) fn has_postponed_deletions(&self) -> bool {
+        !self.unmerged.postponed.is_empty()
+    }
+
+    /// Sets aside and deletes as much of the postponed ranges as fits into one file, except those that the
+    /// node has `owned` again since. Returns `false` if it must wait for space or a storage error.
+    pub(crate) fn delete_postponed_slice(
+        &mut self,
+        owned: &RangeSet,
+        out: &mut Outbox<'_>,
+    ) -> bool {
+        let ranges = self.unmerged.postponed.difference(owned);
+        self.unmerged.postponed = ranges.clone();
+        let room = self.storage.engine_mut().room_for_file();
+        let Some(room) = room.filter(|_| self.is_storage_healthy()) else {
+            return false;
         };
-        let result = result.and_then(|()| self.write_unmerged());
+        let result = self.move_slice(&ranges, room.min(FILE_BYTES as u64));
+        self.request_sync(out);
+        self.schedule_work(out);
         self.ok_or_queue_error(result).is_some()
     }
 
+    fn move_slice(&mut self, ranges: &RangeSet, budget: u64) -> Result<(), LsmError> {
+        self.write_unmerged()?;
+        let remaining = self.examine_slice(ranges, &[], budget)?;
+        self.write_unmerged()?;
+        self.trees.clear();
+        self.storage.try_release(&ranges.difference(&remaining))?;
+        self.unmerged.postponed = remaining;
+        Ok(())
+    }
+
     /// Keeps every value in `ranges`, which the node no longer owns. If no record lies outside them, it
-    /// renames the files. Otherwise it needs room for a copy, and keeps nothing without that: their owners
-    /// have acknowledged them, and they could revive deleted values if they stayed.
+    /// renames the files. Otherwise it needs room for a copy, and examines nothing without that.
     fn keep_all(&mut self, ranges: &RangeSet) -> Result<(), LsmError> {
+        if self.unexamined(ranges).is_empty() {
+            return Ok(());
+        }
         let (mut others, mut budget, mut has_others) = (ranges.complement(), SLICE_BYTES, false);
         let mut note = |_: &Key, _: &Siblings| has_others = true;
         self.storage.try_scan(&mut others, &mut budget, &mut note)?;
@@ -66,10 +119,9 @@ impl<D: Disk> Replica<D> {
             self.storage.set_records_aside()?;
         }
         let bytes = self.storage.load_within(&self.unexamined(ranges))?.bytes;
-        if bytes > SLICE_BYTES && !self.storage.engine_mut().has_room_for_file(bytes) {
-            self.unmerged.examined = self.unmerged.examined.union(ranges);
+        if bytes <= SLICE_BYTES || Some(bytes) <= self.storage.engine_mut().room_for_file() {
+            while !self.examine_slice(ranges, &[], EXAMINED_BYTES)?.is_empty() {}
         }
-        while !self.examine_slice(ranges, &[])?.is_empty() {}
         Ok(())
     }
 
@@ -77,12 +129,13 @@ impl<D: Disk> Replica<D> {
         &mut self,
         tokens: &RangeSet,
         remote: &[(Key, Siblings)],
+        mut budget: u64,
     ) -> Result<RangeSet, LsmError> {
         if self.unmerged.bytes >= FILE_BYTES {
             self.write_unmerged()?;
         }
         let remote: BTreeMap<_, _> = remote.iter().map(|(key, record)| (key, record)).collect();
-        let (mut remaining, mut budget) = (self.unexamined(tokens), 4 * SLICE_BYTES);
+        let mut remaining = self.unexamined(tokens);
         let Unmerged { records, bytes, .. } = &mut self.unmerged;
         let mut collect = |key: &Key, local: &Siblings| {
             let is_superseded = remote.get(key).is_some_and(|&remote| {

@@ -66,10 +66,10 @@ impl<D: Disk> Lsm<D> {
         self.space.is_low
     }
 
-    /// Returns whether a file of `bytes` would leave the reserve untouched.
-    pub(crate) fn has_room_for_file(&mut self, bytes: u64) -> bool {
+    /// Returns the size of a file that would leave the reserve untouched, or `None` if space is low.
+    pub(crate) fn room_for_file(&mut self) -> Option<u64> {
         self.measure_space();
-        self.space.available.is_none() || bytes <= self.space.headroom
+        (!self.space.is_low).then_some(self.space.headroom)
     }
 
     /// Returns whether the caller may write `bytes` of new values. The engine itself accepts any
