@@ -53,6 +53,19 @@ fn newer_format_or_corrupt_identity_is_refused() {
 }
 
 #[test]
+fn any_changed_byte_of_the_identity_is_corruption() {
+    let mut dirs = Directories::create(1, &[]);
+    let path = dirs.path(1).join("identity");
+    let intact = fs::read(&path).unwrap();
+    for index in 0..intact.len() {
+        let mut changed = intact.clone();
+        changed[index] ^= 1;
+        fs::write(&path, changed).unwrap();
+        assert_eq!(refusal(&mut dirs, |_| {}), StartError::InvalidIdentity);
+    }
+}
+
+#[test]
 fn used_directory_is_not_formatted() {
     let mut dirs = Directories::create(1, &[]);
     dirs.restart(1);

@@ -64,7 +64,8 @@ impl NodeDir {
                 Err(Error::directory(&self.path, error))
             }
             Err(_) | Ok(Err(StartError::Open(_) | StartError::InvalidIdentity)) => Ok(()),
-            // The file has no checksum, so one changed digit names another owner or format.
+            Ok(Err(error)) if self.has_identity_checksum() => Err(Error::data(&self.path, error)),
+            // Without a checksum, one changed digit names another owner or format.
             Ok(checked) => checked.map_err(|error| {
                 let problem = format!(
                     "{error}; if you are sure that this node and release wrote the directory, its \
@@ -73,6 +74,11 @@ impl NodeDir {
                 Error::data(&self.path, problem)
             }),
         }
+    }
+
+    fn has_identity_checksum(&self) -> bool {
+        let text = fs::read_to_string(self.path.join("identity"));
+        text.is_ok_and(|text| text.contains("\nchecksum "))
     }
 
     /// `stamp` is the count that was last written to the directory.

@@ -7,11 +7,16 @@
 //! ringlab-format 4
 //! node 1
 //! cluster 00000000000004d2
+//! checksum 0123456789abcdef
 //! ```
+//!
+//! The checksum covers the lines before it, and is verified first. Later formats must keep it so, or this
+//! release would call their files corrupt. Formats before 4 have none.
 
 use std::ops::ControlFlow;
 
 use crate::ring::NodeId;
+use crate::ring::hash::token;
 use crate::store::membership::ownership::allowed_ranges;
 use crate::store::model::version::ClusterId;
 use crate::store::replica::journal::Journal;
@@ -22,11 +27,12 @@ use super::{OpenError, StartError};
 
 /// The version of all files on a disk. Raise it whenever one of them gains content that earlier
 /// releases cannot read. Version 1 had no identity file, version 3 renamed the write-ahead log, and
-/// version 4 made the manifest identify its files.
+/// version 4 made the manifest identify its files and gave this one a checksum.
 pub(super) const FORMAT_VERSION: u32 = 4;
 /// The version of a disk that was never started with [`StartOptions`](super::StartOptions).
 const FORMAT_WITHOUT_CLUSTER: u32 = 2;
 const FILE: &str = "identity";
+const CHECKSUM_FIELD: &str = "checksum ";
 
 /// The owner of a disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -51,6 +57,11 @@ impl Identity {
             read => read?,
         };
         let text = String::from_utf8_lossy(&bytes);
+        let text = match text.rsplit_once(CHECKSUM_FIELD) {
+            Some((fields, _)) if with_checksum(fields) == text => fields,
+            Some(_) => return Err(StartError::InvalidIdentity),
+            None => &text,
+        };
         let mut lines = text.lines();
         let mut field = |name| lines.next()?.strip_prefix(name);
         let format = field("ringlab-format ").and_then(|format| format.parse().ok());
@@ -113,15 +124,16 @@ impl Identity {
     pub(super) fn has_latest_format(self, disk: &impl Disk) -> Result<bool, DiskError> {
         match disk.read_all(FILE) {
             Err(DiskError::Missing { .. }) => Ok(false),
-            read => Ok(read? == self.encode(FORMAT_VERSION).as_bytes()),
+            read => Ok(read? == with_checksum(&self.encode(FORMAT_VERSION)).as_bytes()),
         }
     }
 
     pub(super) fn write(self, disk: &mut impl Disk) -> Result<(), DiskError> {
-        let format = self
-            .cluster
-            .map_or(FORMAT_WITHOUT_CLUSTER, |_| FORMAT_VERSION);
-        replace_file(disk, FILE, self.encode(format).as_bytes())
+        let text = match self.cluster {
+            Some(_) => with_checksum(&self.encode(FORMAT_VERSION)),
+            None => self.encode(FORMAT_WITHOUT_CLUSTER),
+        };
+        replace_file(disk, FILE, text.as_bytes())
     }
 
     fn encode(self, format: u32) -> String {
@@ -131,6 +143,11 @@ impl Identity {
         }
         text
     }
+}
+
+fn with_checksum(fields: &str) -> String {
+    let checksum = token(fields.as_bytes()).0;
+    format!("{fields}{CHECKSUM_FIELD}{checksum:016x}\n")
 }
 
 /// Fails if a node has ever run on `disk`.

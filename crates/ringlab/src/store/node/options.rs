@@ -75,7 +75,7 @@ pub enum StartError {
         "the data has format {0}, but this release reads up to {FORMAT_VERSION}; upgrade Ringlab"
     )]
     NewerFormat(u32),
-    /// The identity file cannot be parsed.
+    /// The identity file cannot be parsed, or fails its checksum.
     #[error(
         "the file `identity` is corrupt; restore it, or remove it if you are sure that the \
          directory belongs to this node"
