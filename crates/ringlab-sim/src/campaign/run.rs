@@ -92,8 +92,8 @@ struct Run<'a> {
     joiners: Vec<supervision::Joiner>,
     /// The stage of the change in progress and since when the status has not said what it waits for.
     unexplained_wait: Option<(Stage, Instant)>,
-    /// How much each node that is receiving its data had written when it began to.
-    refills: BTreeMap<NodeId, u64>,
+    /// The state of each disk that is receiving its data, from when it began to.
+    refills: BTreeMap<NodeId, disks::DiskUsage>,
     replacing: replacing::ReplacingWrites,
     backups: BTreeMap<NodeId, restores::Backup>,
     /// When the servers next check on their cluster. `None` while the nodes are not servers.

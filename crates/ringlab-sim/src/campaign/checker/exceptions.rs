@@ -18,6 +18,8 @@ pub enum Exception {
     ReusedId,
     /// A write was lost in a range whose loss the operator had accepted.
     AcceptedLoss,
+    /// A restored node wrote more than a refill may, to set values aside on a nearly full disk.
+    SetAsideInSlices,
     /// The operator said that a disk was restored, and peers might not have noticed otherwise.
     DeclaredRestore,
     /// As a last resort, the operator replaced a node whose disk had lost synced data.
@@ -39,6 +41,7 @@ impl Exception {
         Self::ReusedVersion,
         Self::ReusedId,
         Self::AcceptedLoss,
+        Self::SetAsideInSlices,
         Self::DeclaredRestore,
         Self::ReplacedNode,
         Self::RefilledNode,
@@ -56,6 +59,7 @@ impl fmt::Display for Exception {
             Self::ReusedVersion => "exception: a lost layout version was used again",
             Self::ReusedId => "exception: a node with a reused ID repeated a change",
             Self::AcceptedLoss => "exception: a write was lost in an accepted loss",
+            Self::SetAsideInSlices => "exception: tables were rewritten to set values aside",
             Self::DeclaredRestore => "operator: declared a restore that peers might not notice",
             Self::ReplacedNode => "last resort: replaced a node whose disk lost synced data",
             Self::RefilledNode => "last resort: refilled a node that had to keep a bad sector",

@@ -6,10 +6,11 @@ use ringlab::ring::NodeId;
 use ringlab::store::Event;
 use ringlab::store::protocol::NodeState;
 use ringlab::store::protocol::layout::Step;
+use ringlab::store::storage::disk::Disk;
 
 use super::rows::TIGHT_DATA_BYTES;
 use super::{Run, START_TIME};
-use crate::campaign::checker::Check;
+use crate::campaign::checker::{Check, Exception};
 use crate::campaign::fault::{ActiveFault, NodeIndex};
 use crate::world::cluster::{Node, Observed};
 use crate::world::disk::{DiskFaultCounts, LogLoss, ReadOutage};
@@ -17,6 +18,13 @@ use crate::world::fault::{DiskFault, Fault};
 
 /// The most that a node may write to get its data, as a multiple of that data.
 const REFILL_WRITES_MAX: u64 = 3;
+
+/// What a disk has seen so far.
+#[derive(Clone, Copy)]
+pub(super) struct DiskUsage {
+    written_bytes: u64,
+    set_aside_files: u64,
+}
 
 impl Run<'_> {
     /// Measures what a node on a tight disk writes during a resync or join.
@@ -26,8 +34,7 @@ impl Run<'_> {
                 if self.trial.has_tight_disks =>
             {
                 self.end_refill(*node);
-                self.refills
-                    .extend(self.written_bytes(*node).map(|bytes| (*node, bytes)));
+                self.begin_refill(*node);
             }
             Observed::Crashed(node)
             | Observed::Event(
@@ -42,20 +49,55 @@ impl Run<'_> {
         }
     }
 
+    fn begin_refill(&mut self, node: NodeId) {
+        let usage = self.disk_usage(node);
+        self.refills.extend(usage.map(|usage| (node, usage)));
+    }
+
     /// Checks what a node has written since its refill began (L3).
     pub(super) fn end_refill(&mut self, node: NodeId) {
-        if let (Some(before), Some(total)) = (self.refills.remove(&node), self.written_bytes(node))
-            && total - before > REFILL_WRITES_MAX * TIGHT_DATA_BYTES
-        {
-            let written = total - before;
+        let Some((before, after)) = self.refills.remove(&node).zip(self.disk_usage(node)) else {
+            return;
+        };
+        let written = after.written_bytes - before.written_bytes;
+        // To make room for each file after the first, a restored node may have to rewrite its tables.
+        let rewrites = after
+            .set_aside_files
+            .saturating_sub(before.set_aside_files + 1);
+        if written > (REFILL_WRITES_MAX + rewrites) * TIGHT_DATA_BYTES {
             let message = format!("{node:?} wrote {written} bytes to store {TIGHT_DATA_BYTES}");
             self.findings
                 .report(Check::QueuesAreBounded, self.cluster.now(), message);
+        } else if written > REFILL_WRITES_MAX * TIGHT_DATA_BYTES {
+            self.findings.excuse(Exception::SetAsideInSlices);
         }
     }
 
-    fn written_bytes(&self, node: NodeId) -> Option<u64> {
-        Some(self.cluster.disk(node)?.borrow().written_bytes())
+    /// Deletes the files that `node` has set aside, as only an operator may. Returns whether there were any.
+    pub(super) fn remove_set_aside_files(&mut self, node: NodeId) -> bool {
+        let Some(mut disk) = self.cluster.disk(node).cloned() else {
+            return false;
+        };
+        let is_refilling = self.refills.contains_key(&node);
+        self.end_refill(node);
+        let mut has_removed = false;
+        let names = disk.list().unwrap_or_default();
+        for name in names.iter().filter(|name| name.ends_with(".aside")) {
+            has_removed |= disk.delete(name).is_ok();
+        }
+        if is_refilling {
+            self.begin_refill(node);
+        }
+        has_removed
+    }
+
+    fn disk_usage(&self, node: NodeId) -> Option<DiskUsage> {
+        let disk = self.cluster.disk(node)?.borrow();
+        let files = disk.files().filter(|(name, _)| name.ends_with(".aside"));
+        Some(DiskUsage {
+            written_bytes: disk.written_bytes(),
+            set_aside_files: files.count() as u64,
+        })
     }
 
     pub(super) fn lose_log(

@@ -266,3 +266,39 @@ fn catches_a_node_that_keeps_a_bad_sector_which_it_could_replace() {
     };
     assert!((0..300).any(is_caught));
 }
+
+/// A restored node that has set several files aside writes, and deletes, a large file for each message.
+#[derive(Debug)]
+struct WastedWrites;
+
+impl Interceptor for WastedWrites {
+    fn on_message(&self, cluster: &Cluster, _: NodeId, to: NodeId, message: Message) -> Tampered {
+        let is_moving = cluster.node(to).is_some_and(|node| {
+            !node.corrupt_ranges().is_empty()
+                && node.set_aside_files().is_ok_and(|files| files.len() > 1)
+        });
+        if let Some(mut disk) = cluster.disk(to).filter(|_| is_moving).cloned() {
+            for _ in 0..1_000 {
+                disk.create("waste").unwrap();
+                // The disk may be full.
+                let _ = disk.append("waste", &[0; 16 << 10]);
+                disk.delete("waste").unwrap();
+            }
+        }
+        Tampered {
+            delivered: Some(message),
+            ..Tampered::default()
+        }
+    }
+}
+
+#[test]
+fn setting_values_aside_in_slices_does_not_hide_wasted_writes() {
+    let trial = Trial::from_seed(1_229_209_731);
+    let keep = "33,137,204,258".parse().unwrap();
+    let (_, used) = trial.run_with_exceptions(&keep);
+    assert!(used.contains(&Exception::SetAsideInSlices), "{used:?}");
+    let mut run = Run::new(&trial, None);
+    run.cluster.set_interceptor(Rc::new(WastedWrites));
+    assert!(mentions(&run.execute(&keep), "bytes to store"));
+}

@@ -2,7 +2,6 @@
 
 use ringlab::ring::NodeId;
 use ringlab::store::AdminCommand;
-use ringlab::store::storage::disk::Disk;
 use ringlab::store::supervision::{NodeReport, Problem};
 use ringlab::time::Instant;
 
@@ -49,21 +48,12 @@ impl Run<'_> {
             self.cluster.inject(Fault::Restart(node));
             return true;
         }
-        let (state, mut has_acted) = (self.cluster_state(), false);
-        for (node, problem) in state.problems() {
-            // The status warns of the files that were set aside, which only an operator removes.
-            if let Some(disk) = self
-                .cluster
-                .disk(node)
-                .filter(|_| problem == Problem::LowOnSpace)
-            {
-                let mut disk = disk.clone();
-                let names = disk.list().unwrap_or_default();
-                for name in names.iter().filter(|name| name.ends_with(".aside")) {
-                    has_acted |= disk.delete(name).is_ok();
-                }
-            }
+        let mut has_acted = false;
+        for (node, problem) in self.cluster_state().problems().collect::<Vec<_>>() {
+            // The status warns of the files that were set aside.
+            has_acted |= problem == Problem::LowOnSpace && self.remove_set_aside_files(node);
         }
+        let state = self.cluster_state();
         // A joiner may give its id up while the members that wait for it are down.
         let is_gone = |id: &NodeId| {
             self.cluster.node(*id).is_none()
