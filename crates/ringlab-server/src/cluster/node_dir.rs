@@ -96,6 +96,9 @@ impl NodeDir {
         })?;
         let node = Node::recover(&options, settings::DEFAULT, self.resources(cache_bytes)?)
             .map_err(|error| Error::data(&self.path, error))?;
+        for warning in node.startup_warnings() {
+            tracing::warn!(path = ?self.path, "{warning}");
+        }
         let files = set_aside_files(&self.path);
         if !files.is_empty() {
             tracing::warn!(

@@ -212,6 +212,12 @@ impl MembershipState {
             .filter(|layout| is_live && layout.change().is_none())
     }
 
+    /// Returns whether this node is the only member, and no change is in progress.
+    pub(crate) fn is_alone(&self) -> bool {
+        self.stable_layout()
+            .is_some_and(|layout| layout.reads().len() == 1)
+    }
+
     /// Returns whether a change is in progress that this node is not leading.
     pub(crate) fn is_follower(&self) -> bool {
         self.layout().and_then(Layout::change).is_some() && self.leader.is_none()

@@ -271,6 +271,7 @@ impl<D: Disk> Node<D> {
                 .schedule_checkpoint(self.replica.appends(), out);
         }
         self.advance_command(out);
+        self.replica.set_alone(self.membership.is_alone());
         self.replica
             .run_upkeep(self.state() == NodeState::Joining, out);
     }

@@ -57,6 +57,8 @@ pub(crate) struct Recovery {
     loss_record: LossRecord,
     /// The first loss of data that was found at startup, until it is reported.
     startup_loss: Option<String>,
+    /// The damage that was found at startup and cost no records.
+    startup_warnings: Vec<String>,
     /// The layout version at which the resync of an older copy of the disk ended, or may have ended.
     restored_version: Option<u64>,
     /// The peers that have asked for records which their level could not decode.
@@ -117,9 +119,20 @@ impl Recovery {
         self.checkpoints = Checkpoints::recover(journaled);
     }
 
-    /// Takes over the reports on disk, and the cause of any `loss` that opening the disk has found.
-    pub(crate) fn restore_losses(&mut self, record: LossRecord, loss: Option<String>) {
+    /// Takes over the reports on disk, and what opening the disk has found: the cause of any `loss` of
+    /// records, and `warnings` of other damage.
+    pub(crate) fn restore_losses(
+        &mut self,
+        record: LossRecord,
+        loss: Option<String>,
+        warnings: Vec<String>,
+    ) {
         (self.loss_record, self.startup_loss) = (record, loss);
+        self.startup_warnings = warnings;
+    }
+
+    pub(crate) fn startup_warnings(&self) -> &[String] {
+        &self.startup_warnings
     }
 
     pub(crate) fn set_run(&mut self, run: Run) {

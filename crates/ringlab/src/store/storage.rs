@@ -44,7 +44,9 @@ pub use lsm::{
     LsmSettings, MEMTABLE_BYTES, MERGE_WIDTH, OutOfBounds, Part, Recovery, TABLES_MAX, Task,
     TornTail,
 };
-pub(crate) use lsm::{OfflineStore, Safeguards, ScrubCursor, ballast, is_engine_file};
+pub(crate) use lsm::{
+    OfflineStore, Safeguards, ScrubCursor, ballast, find_signs_of_older_manifest, is_engine_file,
+};
 pub use memory::MemoryEngine;
 pub use ranges::RangeSet;
 pub(crate) use scan::{PAGE_BYTES, SLICE_BYTES};

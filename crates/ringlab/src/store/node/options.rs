@@ -81,6 +81,17 @@ pub enum StartError {
          directory belongs to this node"
     )]
     InvalidIdentity,
+    /// The node was the only member, and its manifest does not match its other files. Those are unchanged.
+    #[error(
+        "the file `manifest` seems to be an older copy: it lists {missing}, which is missing, but not \
+         the later {later}; put back the one that belongs to these files, or salvage their keys"
+    )]
+    OlderManifest {
+        /// A file that the manifest lists.
+        missing: String,
+        /// A file that was written after it.
+        later: String,
+    },
     /// A new node was to be created on a disk that holds this file of an existing one.
     #[error("the directory already holds a node (file `{0}`); open it, or use an empty directory")]
     AlreadyUsed(String),

@@ -44,6 +44,13 @@ impl<D: Disk> Node<D> {
         self.storage().engine().set_aside_files()
     }
 
+    /// Describes the damaged files that [`Node::recover`] has found and that need no resync. A driver
+    /// should log these.
+    #[must_use]
+    pub fn startup_warnings(&self) -> &[String] {
+        self.recovery.startup_warnings()
+    }
+
     /// Returns whether this node has restarted, and waits for its peers to confirm that its disk is
     /// not an older copy. It serves nothing meanwhile, for two seconds at most.
     #[must_use]

@@ -22,7 +22,7 @@ use crate::store::replica::{
 use crate::store::storage::disk::{Disk, DiskError, MemoryDisk};
 use crate::store::storage::{
     Corruption, Lsm, LsmError, LsmSettings, Part, RangeSet, Safeguards, Storage, StorageEngine,
-    ballast,
+    ballast, find_signs_of_older_manifest,
 };
 use crate::store::tombstone_gc::Collector;
 use crate::time::Instant;
@@ -187,8 +187,8 @@ impl<D: Disk> Node<D> {
     ///
     /// # Errors
     ///
-    /// Returns any error from [`StartOptions::check`], or one from [`Node::open`] as
-    /// [`StartError::Open`].
+    /// Returns any error from [`StartOptions::check`], [`StartError::OlderManifest`], or an error from
+    /// [`Node::open`] as [`StartError::Open`].
     pub fn recover(
         options: &StartOptions,
         settings: impl Into<VersionedSettings>,
@@ -196,11 +196,19 @@ impl<D: Disk> Node<D> {
     ) -> Result<Self, StartError> {
         let settings = options.configure(settings.into())?;
         resources.disk = options.identity().claim(resources.disk)?;
+        let watermarks = Watermarks::read(&resources.disk)?;
+        // Recovery would set the later files aside, and with no peer to refill from, report a loss.
+        if let Some(marks) = watermarks.filter(|marks| marks.is_sole_copy)
+            && let Some((missing, later)) = find_signs_of_older_manifest(&resources.disk, marks.wal)
+        {
+            return Err(StartError::OlderManifest { missing, later });
+        }
         Ok(Self::replay(
             options.node,
             settings,
             resources,
             Some(options),
+            watermarks,
         )?)
     }
 
@@ -336,7 +344,7 @@ impl<D: Disk> Node<D> {
     ) -> Result<Self, OpenError> {
         let claimed = Identity::without_cluster(id).claim(resources.disk);
         resources.disk = claimed.map_err(to_open_error)?;
-        Self::replay(id, settings.into().into(), resources, None)
+        Self::replay(id, settings.into().into(), resources, None, None)
     }
 
     /// Recovers a node from a disk that is known to belong to it.
@@ -345,13 +353,17 @@ impl<D: Disk> Node<D> {
         settings: VersionedConfig,
         resources: NodeResources<D>,
         options: Option<&StartOptions>,
+        watermarks: Option<Watermarks>,
     ) -> Result<Self, OpenError> {
         let mut disk = resources.disk;
-        let mut safeguards = None;
+        let (mut safeguards, mut warnings) = (None, Vec::new());
         let existing = match options {
             None => Journal::open(&mut disk)?,
             Some(options) => {
-                let watermarks = Watermarks::read(&disk).map_err(JournalError::from)?;
+                if watermarks.is_none() {
+                    let damage = Watermarks::describe_damage(&disk).map_err(JournalError::from)?;
+                    warnings.extend(damage.map(|damage| format!("{damage}; it is written again")));
+                }
                 let may_upgrade = options.identity().has_latest_format(&disk);
                 safeguards = Some(Safeguards {
                     watermark: watermarks.map(|marks| marks.wal),
@@ -359,7 +371,7 @@ impl<D: Disk> Node<D> {
                     entropy: options.entropy,
                 });
                 ballast::release_if_needed(&mut disk, &resources.store);
-                Journal::recover(&mut disk, watermarks.map(|marks| marks.journal))?
+                Journal::recover(&mut disk, watermarks)?
             }
         };
         let (mut journal, mut recovered) = match existing {
@@ -373,6 +385,10 @@ impl<D: Disk> Node<D> {
         settings.config.settings().check()?;
         let store = lsm_settings(resources.store, settings.config.settings());
         let is_intact = recovered.corrupt_ranges.is_empty();
+        let mut loss = recovered.lost_entries.take();
+        warnings.extend(loss.take_if(|_| is_intact).map(|cause| {
+            format!("{cause}; it holds no keys, but check the settings, which may have reverted")
+        }));
         // Unreadable ranges are journaled so that they are resynced from other replicas.
         let mut record_corruption = |corrupt: RangeSet, disk: &mut D| {
             recovered.corrupt_ranges = recovered.corrupt_ranges.union(&corrupt);
@@ -380,17 +396,18 @@ impl<D: Disk> Node<D> {
             journal.sync(disk)?;
             // Recovery is about to remove the damage, and this entry will be its only trace.
             safeguards.map_or(Ok(()), |safeguards| {
-                let wal = safeguards.watermark.unwrap_or_default();
-                let journal = journal.watermark();
-                Watermarks { wal, journal }.write(disk)
+                let marks = Watermarks {
+                    wal: safeguards.watermark.unwrap_or_default(),
+                    journal: journal.watermark(),
+                    is_sole_copy: false,
+                };
+                marks.write(disk)
             })
         };
         if options.is_some_and(|options| options.stale) {
             let everything = RangeSet::default().complement();
             record_corruption(everything, &mut disk).map_err(JournalError::from)?;
         }
-        let incomplete_log = recovered.incomplete_log.take();
-        let mut loss = incomplete_log.map(|file| format!("{file} is missing or truncated"));
         let engine = Lsm::recover(disk, store, safeguards, |corrupt, disk| {
             loss = describe_loss(corrupt, disk);
             record_corruption(
@@ -431,10 +448,11 @@ impl<D: Disk> Node<D> {
         node.recovery.restore_checkpoints(recovered.checkpoints);
         if let Some(options) = options {
             node.replica.start_upkeep();
+            node.replica.set_alone(node.membership.is_alone());
             node.replica.commit_recovery();
             let disk = node.storage().engine().disk();
             let record = LossRecord::read(disk, options.entropy).map_err(JournalError::from)?;
-            node.recovery.restore_losses(record, loss);
+            node.recovery.restore_losses(record, loss, warnings);
             node.measure_downtime(recovered.heartbeat, options.unix_time);
             node.set_options(options);
         }

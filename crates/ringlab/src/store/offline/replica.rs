@@ -48,6 +48,9 @@ impl<'a, D: Disk> StoppedReplica<'a, D> {
         let state = journal.map_or_else(RecoveredState::default, |(_, state)| state);
         let layout = or_note(state.layout(), &mut problems);
         let watermarks = or_note(Watermarks::read(disk), &mut problems);
+        if watermarks.is_none() {
+            problems.extend(Watermarks::describe_damage(disk).unwrap_or_default());
+        }
         let possibly_lost = or_note(stored_possible_loss(disk), &mut problems);
         let node = identity.map(|identity| identity.node).or(source.node);
         let problem = if source.is_stale {

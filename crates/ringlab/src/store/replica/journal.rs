@@ -20,6 +20,8 @@ use crate::store::storage::disk::log::{Log, LogFormat, LogPosition};
 use crate::store::storage::disk::{Disk, DiskError, exists, ignore_full, replace_file};
 use crate::store::storage::{RangeSet, is_engine_file};
 
+use super::Watermarks;
+
 pub(crate) use self::checkpoints::{CheckpointEntry, CheckpointState};
 pub(crate) use self::entry::{Announced, Entry, StoredHint};
 pub(crate) use self::state::RecoveredState;
@@ -105,17 +107,19 @@ impl Journal {
     }
 
     /// Recovers like [`Self::open`], but also on a full disk: the first sync that finds space then
-    /// completes the recovery. If the log ends before `watermark`, every range is marked as corrupt,
-    /// since the lost entries may have said so.
+    /// completes the recovery. If the log ends before its watermark, every range is marked as corrupt,
+    /// since the lost entries may have said so, or have changed the members. The watermarks of an only
+    /// node rule both out.
     pub(crate) fn recover(
         disk: &mut impl Disk,
-        watermark: Option<LogPosition>,
+        watermarks: Option<Watermarks>,
     ) -> Result<Option<(Self, RecoveredState)>, JournalError> {
         let Some((number, mut state)) = Self::read(disk)? else {
             return Ok(None);
         };
         let names = disk.list()?;
         let file = LOGS.file_name(number);
+        let watermark = watermarks.map(|marks| marks.journal);
         let is_complete = match watermark {
             Some(mark) if mark.segment != number => mark.segment < number,
             Some(LogPosition { offset: 0, .. }) => true,
@@ -126,8 +130,15 @@ impl Journal {
             None => names.contains(&file) || !names.iter().any(|name| is_engine_file(name)),
         };
         if !is_complete {
-            state.corrupt_ranges = RangeSet::default().complement();
-            state.incomplete_log = Some(file);
+            if !(watermarks.is_some_and(|marks| marks.is_sole_copy) && state.has_one_member()) {
+                state.corrupt_ranges = RangeSet::default().complement();
+            }
+            state.lost_entries = Some(match watermark {
+                Some(mark) if mark.segment > number => {
+                    format!("the file `{SNAPSHOT}` is an older copy")
+                }
+                _ => format!("{file} is missing or truncated"),
+            });
         }
         // A run that had no space for its snapshot left only an empty log, which takes none.
         let logs = names.iter().filter_map(|name| LOGS.number_of(name));

@@ -26,6 +26,8 @@ pub(super) struct Upkeep {
     is_timer_set: bool,
     /// Whether to compact the journal after the next sync, however short it is.
     is_journal_due: bool,
+    /// Whether the node is the only member, and no change is in progress.
+    is_alone: bool,
 }
 
 impl<D: Disk> Replica<D> {
@@ -37,6 +39,13 @@ impl<D: Disk> Replica<D> {
     /// constructors keep their released behaviour.
     pub(crate) const fn has_safeguards(&self) -> bool {
         self.upkeep.is_some()
+    }
+
+    /// Tells the replica whether its node is the only member, with no change in progress.
+    pub(crate) const fn set_alone(&mut self, is_alone: bool) {
+        if let Some(upkeep) = &mut self.upkeep {
+            upkeep.is_alone = is_alone;
+        }
     }
 
     /// Runs the tick if it is due, and sets a timer for the next one unless all is quiet. Any input
@@ -104,8 +113,13 @@ impl<D: Disk> Replica<D> {
             return Ok(());
         };
         let engine = self.storage.engine_mut();
-        let wal = engine.watermark();
-        let marks = Watermarks { wal, journal };
+        let marks = Watermarks {
+            wal: engine.watermark(),
+            journal,
+            is_sole_copy: upkeep.is_alone
+                && self.corrupt_ranges.is_empty()
+                && engine.identifies_files(),
+        };
         ignore_full(upkeep.watermarks.write(engine.disk_mut(), marks))
     }
 

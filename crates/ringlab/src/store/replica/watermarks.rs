@@ -3,16 +3,21 @@
 //! A log that was deleted or cut short looks like one whose last writes a crash interrupted. The
 //! watermarks tell the two apart. They are appended after each commit but not synced, so they survive
 //! a stopped or killed process, and lag behind after a power failure. They are never ahead.
+//!
+//! They also say whether the node was the only member and had all its data. No peer can refill such a
+//! node, so it must not take the loss of a file without records for a loss of data.
 
 use crate::codec::Reader;
 use crate::store::storage::disk::checksum::{Address, CHECKSUM_BYTES, seal, unseal};
 use crate::store::storage::disk::log::LogPosition;
-use crate::store::storage::disk::{Disk, DiskError, ignore_full, replace_file};
+use crate::store::storage::disk::{Disk, DiskError, exists, ignore_full, replace_file};
 
 const FILE: &str = "watermarks";
 /// The file's number in checksums, distinct from that of any other file.
 const CHECKSUM_FILE: u64 = u64::MAX - 2;
 const RECORD_BYTES: usize = 4 * 8 + CHECKSUM_BYTES;
+/// The bit of the journal's segment number that stores [`Watermarks::is_sole_copy`].
+const SOLE_COPY: u64 = 1 << 63;
 /// The length at which the file starts over.
 const FILE_BYTES_MAX: u64 = 256 << 10;
 /// The length at which it does so when there is time.
@@ -23,6 +28,9 @@ const IDLE_FILE_BYTES_MAX: u64 = 16 << 10;
 pub(crate) struct Watermarks {
     pub(crate) wal: LogPosition,
     pub(crate) journal: LogPosition,
+    /// Whether the node was the only member, outside a change, and had nothing to resync. Always `false`
+    /// before directory format 4.
+    pub(crate) is_sole_copy: bool,
 }
 
 /// Appends watermarks to their file.
@@ -43,13 +51,26 @@ impl Watermarks {
         Ok(records.find_map(|(index, record)| Self::decode(record, (index * RECORD_BYTES) as u64)))
     }
 
+    /// Returns the problem with a file in which [`Self::read`] found no record, unless it does not exist.
+    /// Its first record is synced, so no crash explains that.
+    pub(crate) fn describe_damage(disk: &impl Disk) -> Result<Option<String>, DiskError> {
+        let describe = || {
+            format!(
+                "`{FILE}` is corrupt; it holds no keys, but without it a truncated log goes unnoticed"
+            )
+        };
+        Ok(exists(disk, FILE)?.then(describe))
+    }
+
     /// Starts the file over with these watermarks, unless the disk is full.
     pub(crate) fn write(self, disk: &mut impl Disk) -> Result<(), DiskError> {
         ignore_full(replace_file(disk, FILE, &self.encode(0)))
     }
 
     fn encode(self, offset: u64) -> Vec<u8> {
-        let words = [self.wal, self.journal].map(|end| [end.segment, end.offset]);
+        let mut journal = self.journal;
+        journal.segment |= if self.is_sole_copy { SOLE_COPY } else { 0 };
+        let words = [self.wal, journal].map(|end| [end.segment, end.offset]);
         let words = words.into_iter().flatten();
         let mut record = words.flat_map(u64::to_le_bytes).collect();
         seal(address(offset), &mut record, 0);
@@ -62,8 +83,14 @@ impl Watermarks {
             let (segment, offset) = (reader.fixed_u64().ok()?, reader.fixed_u64().ok()?);
             Some(LogPosition { segment, offset })
         };
-        let (wal, journal) = (position()?, position()?);
-        Some(Self { wal, journal })
+        let (wal, mut journal) = (position()?, position()?);
+        let is_sole_copy = journal.segment & SOLE_COPY != 0;
+        journal.segment &= !SOLE_COPY;
+        Some(Self {
+            wal,
+            journal,
+            is_sole_copy,
+        })
     }
 }
 

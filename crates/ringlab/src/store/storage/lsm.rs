@@ -76,6 +76,7 @@ use sstable::{BlockValue, Table};
 
 pub use background::Task;
 pub use error::{Corruption, LsmError, Part};
+pub(crate) use manifest::find_signs_of_older_manifest;
 pub(crate) use offline::OfflineStore;
 pub use recovery::{Recovery, TornTail};
 pub(crate) use recovery::{Safeguards, is_engine_file};
@@ -310,7 +311,7 @@ impl<D: Disk> Lsm<D> {
     }
 
     /// Returns whether the manifest has the format that identifies its tables and its log.
-    const fn identifies_files(&self) -> bool {
+    pub(crate) const fn identifies_files(&self) -> bool {
         self.log_format.id.is_some()
     }
 

@@ -2,18 +2,21 @@
 //! manifest does not list, and its data once it has been removed.
 
 use std::cell::{Cell, RefCell};
+use std::collections::BTreeSet;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
 use ringlab::cluster::driver::Driver;
-use ringlab::ring::{NodeId, Ring};
+use ringlab::ring::{NodeId, Ring, Weight};
+use ringlab::store::model::pair::Key;
 use ringlab::store::model::settings::Settings;
 use ringlab::store::node::{NodeResources, StartError};
+use ringlab::store::offline::{OfflineScan, Source};
 use ringlab::store::protocol::NodeState;
 use ringlab::store::protocol::layout::{Layout, MembershipChange};
 use ringlab::store::storage::disk::{Disk, DiskError, MemoryDisk, Operation};
-use ringlab::store::{AdminCommand, Input, Node, Outcome, Request, RequestId};
+use ringlab::store::{AdminCommand, Input, Node, Outcome, Parameter, Request, RequestId};
 
 use super::cluster::{key, put, spec};
 
@@ -40,6 +43,8 @@ const TABLE: &str = "000000000001.table";
 struct FlakyDisk {
     files: Rc<RefCell<MemoryDisk>>,
     fault: Rc<Cell<Fault>>,
+    /// The free space that the disk reports.
+    available: Rc<Cell<Option<u64>>>,
 }
 
 impl Disk for FlakyDisk {
@@ -78,6 +83,31 @@ impl Disk for FlakyDisk {
     }
     fn list(&self) -> Result<Vec<String>, DiskError> {
         self.files.list()
+    }
+    fn available_bytes(&self) -> Option<u64> {
+        self.available.get()
+    }
+}
+
+impl FlakyDisk {
+    /// Changes the last file whose name ends in `suffix`, and returns that name.
+    fn edit(&self, suffix: &str, edit: impl FnOnce(&mut Vec<u8>)) -> String {
+        let names = self.list().unwrap();
+        let name = names.into_iter().rfind(|name| name.ends_with(suffix));
+        let name = name.unwrap();
+        edit(self.files.borrow_mut().file_mut(&name).unwrap());
+        name
+    }
+
+    /// Returns the keys that `export --salvage` would find.
+    fn salvage(&self) -> BTreeSet<Key> {
+        let sources = [Source {
+            disk: self.clone(),
+            node: None,
+            is_stale: false,
+        }];
+        let scan = OfflineScan::new(&sources, true, 0).unwrap();
+        scan.map(|(key, _)| key).collect()
     }
 }
 
@@ -156,11 +186,14 @@ impl Cluster {
     fn remove_dead(&mut self, dead: &[u32]) {
         let lost: Vec<_> = dead.iter().copied().map(NodeId).collect();
         lost.iter().for_each(|&id| drop(self.driver.stop(id)));
-        let change = AdminCommand::Change(Arc::new(MembershipChange {
+        self.administer(AdminCommand::Change(Arc::new(MembershipChange {
             lost,
             ..MembershipChange::default()
-        }));
-        let result = self.driver.administer(NodeId(0), change, MINUTE);
+        })));
+    }
+
+    fn administer(&mut self, command: AdminCommand) {
+        let result = self.driver.administer(NodeId(0), command, MINUTE);
         assert_eq!(result, Some(Ok(())));
         self.driver.run_for(MINUTE);
     }
@@ -286,4 +319,108 @@ fn removing_a_quorum_of_replicas_leaves_a_warning() {
     cluster.driver.administer(NodeId(0), accept, MINUTE);
     cluster.restart(0).unwrap();
     assert_eq!(cluster.node(0).possible_loss(), None);
+}
+
+#[test]
+fn a_restored_node_keeps_unowned_values_until_it_has_room_to_set_them_aside() {
+    let mut cluster = Cluster::new(5);
+    let value = "v".repeat(8_000);
+    for index in 0..KEYS {
+        cluster.request(put(&format!("key-{index}"), &value).replacing());
+    }
+    cluster.driver.run_for(Duration::from_secs(1));
+    let disk = cluster.disks[0].clone();
+    let (snapshot, keys) = (disk.files.borrow().clone(), disk.salvage());
+    cluster.administer(AdminCommand::Change(Arc::new(MembershipChange {
+        reweight: vec![(NodeId(0), Weight::from_thousandths(250).unwrap())],
+        ..MembershipChange::default()
+    })));
+    let owned = cluster.node(0).load().keys;
+    disk.files.replace(snapshot);
+    let mut available = 32 << 10;
+    disk.available.set(Some(available));
+    for _ in 0..2 {
+        cluster.restart(0).unwrap();
+        cluster.driver.run_for(Duration::from_secs(10));
+        let node = cluster.node(0);
+        assert!(node.is_low_on_space() && !node.corrupt_ranges().is_empty());
+        assert_eq!(node.load().keys, keys.len() as u64);
+    }
+    while !cluster.node(0).corrupt_ranges().is_empty() {
+        available += 32 << 10;
+        assert!(available < 1 << 20);
+        disk.available.set(Some(available));
+        cluster.driver.run_for(Duration::from_secs(2));
+    }
+    assert_eq!(cluster.node(0).load().keys, owned);
+    assert!(cluster.node(0).set_aside_files().unwrap().len() > 1);
+    assert_eq!(disk.salvage(), keys);
+}
+
+/// Returns an only node whose journal's log has entries.
+fn only_node_with_journal_entries() -> Cluster {
+    let mut cluster = Cluster::new(1);
+    // An idle node compacts its journal after the first change.
+    for limit in [16, 17] {
+        let change = AdminCommand::Configure([(Parameter::SIBLINGS_MAX, limit)].into());
+        let result = cluster.driver.administer(NodeId(0), change, MINUTE);
+        assert_eq!(result, Some(Ok(())));
+    }
+    cluster
+}
+
+#[test]
+fn an_only_node_names_a_damaged_file_without_records_and_serves() {
+    let older = Cluster::new(1).disks[0].read_all("node").unwrap();
+    for suffix in [".journal", "node", "watermarks"] {
+        let mut cluster = only_node_with_journal_entries();
+        if suffix == "node" {
+            cluster.restart(0).unwrap();
+        }
+        let name = cluster.disks[0].edit(suffix, |bytes| match suffix {
+            "node" => bytes.clone_from(&older),
+            _ => bytes.fill(0),
+        });
+        cluster.restart(0).unwrap();
+        let warnings = cluster.node(0).startup_warnings();
+        let is_named = matches!(warnings, [warning] if warning.contains(&name));
+        assert!(is_named, "{name}: {warnings:?}");
+        assert_eq!(cluster.readable_keys(), KEYS);
+        cluster.restart(0).unwrap();
+        assert_eq!(cluster.node(0).startup_warnings(), [""; 0]);
+    }
+}
+
+#[test]
+fn the_lost_journal_of_an_only_node_does_not_hide_lost_records() {
+    let mut cluster = Cluster::new(1);
+    let mut disk = cluster.disks[0].clone();
+    disk.delete(TABLE).unwrap();
+    let options = cluster.driver.start_options(NodeId(0));
+    Node::recover(&options, SETTINGS, NodeResources::new(disk.clone())).unwrap();
+    disk.edit(".journal", Vec::clear);
+    cluster.restart(0).unwrap();
+    assert_eq!(cluster.readable_keys(), 0);
+    assert!(!cluster.node(0).unrecoverable_ranges().is_empty());
+}
+
+#[test]
+fn an_only_node_refuses_an_older_manifest_and_keeps_its_files() {
+    for has_later_table in [false, true] {
+        let mut cluster = Cluster::new(1);
+        let disk = cluster.disks[0].clone();
+        let mut other = disk.read_all("manifest").unwrap();
+        if has_later_table {
+            cluster.request(put("key-0", "newer").replacing());
+        }
+        cluster.restart(0).unwrap();
+        disk.edit("manifest", |bytes| std::mem::swap(bytes, &mut other));
+        let (files, error) = (disk.list(), cluster.restart(0).unwrap_err());
+        assert!(matches!(error, StartError::OlderManifest { .. }), "{error}");
+        assert_eq!(disk.list(), files);
+        assert_eq!(disk.salvage().len() as u64, KEYS);
+        disk.edit("manifest", |bytes| *bytes = other);
+        cluster.restart(0).unwrap();
+        assert_eq!(cluster.readable_keys(), KEYS);
+    }
 }

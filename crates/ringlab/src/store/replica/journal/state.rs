@@ -41,8 +41,8 @@ pub(crate) struct RecoveredState {
     pub(crate) corrupt_ranges: RangeSet,
     /// The highest layout version for which the node accepted records it does not own yet.
     pub(crate) unowned_version: Option<u64>,
-    /// The log that has lost synced entries, if any.
-    pub(crate) incomplete_log: Option<String>,
+    /// Names the file that has lost synced entries, if any.
+    pub(crate) lost_entries: Option<String>,
 }
 
 impl RecoveredState {
@@ -86,6 +86,12 @@ impl RecoveredState {
                 self.unowned_version = self.unowned_version.max(Some(version))
             }
         }
+    }
+
+    /// Returns whether the layout has one member, and no change is in progress.
+    pub(super) fn has_one_member(&self) -> bool {
+        let is_single = |(_, placement): &(_, Placement)| placement.ring.len() == 1;
+        self.in_progress.is_none() && self.settled.as_ref().is_some_and(is_single)
     }
 
     /// Returns a compact sequence of entries for a snapshot of this state.

@@ -9,12 +9,13 @@ use std::sync::Arc;
 use crate::codec::{Malformed, Reader, write_varint};
 use crate::ring::TokenRange;
 use crate::ring::hash::Token;
-use crate::store::storage::disk::log::LogFormat;
+use crate::store::storage::disk::log::segment::Segment;
+use crate::store::storage::disk::log::{LogFormat, LogPosition};
 use crate::store::storage::disk::{Disk, replace_file};
 
 use super::checksum::{Address, seal, unseal};
 use super::error::{Corruption, LsmError, Part};
-use super::sstable::{Table, TableId};
+use super::sstable::{self, Table, TableId};
 use super::{WAL, WAL_V1};
 
 /// Name of the manifest file.
@@ -124,6 +125,27 @@ impl Manifest {
             tables,
         })
     }
+}
+
+/// Returns a file that the manifest lists but is missing, and one that was written after the manifest, if
+/// there are both. The log is known to reach `watermark`. Errors are left for recovery to report.
+pub(crate) fn find_signs_of_older_manifest(
+    disk: &impl Disk,
+    watermark: LogPosition,
+) -> Option<(String, String)> {
+    let (manifest, names) = (Manifest::read(disk).ok()?, disk.list().ok()?);
+    let (format, first_log) = (manifest.log_format, manifest.first_log);
+    let tables = manifest.tables.iter().map(|table| table.number);
+    let log = (watermark.segment > first_log).then(|| format.file_name(first_log));
+    let mut listed = tables.map(sstable::file_name).chain(log);
+    let missing = listed.find(|name| !names.contains(name))?;
+    let is_later_log =
+        |log| log > first_log && Segment::read(disk, format, log).is_ok_and(|log| log.is_foreign());
+    let later = names.into_iter().find(|name| {
+        sstable::number_of(name).is_some_and(|table| table >= manifest.next_table)
+            || format.number_of(name).is_some_and(is_later_log)
+    })?;
+    Some((missing, later))
 }
 
 /// Returns the corruption report for an unreadable manifest.
