@@ -25,6 +25,8 @@ enum Shape {
     ThreeNodes,
     /// A cluster of one process, which has a secret and a founding.
     Peer,
+    /// An only node that has accepted a loss, and is large enough to save its counts.
+    Seasoned,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -65,6 +67,16 @@ fn damage_to_any_file_that_only_a_peer_has() {
     });
 }
 
+#[test]
+fn damage_to_any_file_that_a_node_gains_later() {
+    let common = kinds(Shape::OneNode);
+    let later = &kinds(Shape::Seasoned) - &common;
+    for name in ["counts", "possible-loss"] {
+        assert!(later.iter().any(|kind| kind.ends_with(name)), "{later:?}");
+    }
+    check(Shape::Seasoned, |kind| later.contains(kind));
+}
+
 fn check(shape: Shape, is_wanted: impl Fn(&Path) -> bool) {
     use Damage::{Deleted, Older, OneByteChanged, OwnCopy, Zeroed};
 
@@ -84,7 +96,7 @@ fn check(shape: Shape, is_wanted: impl Fn(&Path) -> bool) {
             }));
         }
     }
-    assert!(cases.len() >= 40, "{cases:?}");
+    assert!(cases.len() >= 20, "{cases:?}");
     let (cases, failures) = (Mutex::new(cases), Mutex::new(Vec::new()));
     let next = || cases.lock().unwrap().pop();
     thread::scope(|scope| {
@@ -128,7 +140,7 @@ fn start(shape: Shape) -> (Server, Contents) {
     let mut server = Server::new(&[]);
     server.shell(&format!("mkdir {SECRETS} {}", COPIES.join(" ")));
     server.args = match shape {
-        Shape::OneNode => vec!["--nodes=1".into()],
+        Shape::OneNode | Shape::Seasoned => vec!["--nodes=1".into()],
         Shape::ThreeNodes => Vec::new(),
         Shape::Peer => {
             let secret = format!("--cluster-secret={SECRETS}/secret");
@@ -144,12 +156,24 @@ fn start(shape: Shape) -> (Server, Contents) {
     server.restart();
     let mut expected = Contents::new();
     for (first, copy) in [0, 20].into_iter().zip(COPIES) {
+        if shape == Shape::Seasoned {
+            server.ok(&["settings", "memtable-bytes=1024"]);
+            accept_a_possible_loss(&mut server);
+        }
         expected.extend(server.fill(first..first + 30, &copy.repeat(20)));
         server.ok(&["compact"]);
         server.shell_while_paused(&format!("cp -a {DATA} {SECRETS} {copy}"));
     }
     expected.extend(server.fill(40..60, &"last".repeat(20)));
     (server, expected)
+}
+
+/// Leaves an only node with an accepted report, although it has lost nothing.
+fn accept_a_possible_loss(server: &mut Server) {
+    server.stop();
+    fs::write(server.node_directory(1).join("possible-loss"), "corrupt").unwrap();
+    server.restart();
+    server.ok(&["node", "accept-loss", "1"]);
 }
 
 impl Case {
@@ -218,6 +242,13 @@ impl Case {
 
     /// Does what `message` advises. Returns whether the server was then started again.
     fn follow_remedy(&self, server: &mut Server, message: &str, expected: &Contents) -> bool {
+        if message.contains("clear this warning") {
+            assert_eq!(&server.contents(), expected);
+            server.ok(&["node", "accept-loss", "1"]);
+            server.stop();
+            server.spawn();
+            return true;
+        }
         server.kill();
         let path = server.path("").join(&self.kind);
         let advises = |texts: &[&str]| texts.iter().any(|text| message.contains(text));
@@ -235,7 +266,9 @@ impl Case {
             return false;
         } else {
             assert!(
-                self.shape == Shape::OneNode && advises(&["--salvage"]),
+                self.shape == Shape::OneNode
+                    && advises(&["--salvage"])
+                    && !advises(&["accept-loss"]),
                 "{message}"
             );
             assert_eq!(&server.salvage(), expected);

@@ -69,8 +69,16 @@ fn loss_warning(view: &View) -> Option<String> {
     let reports = running.map(|report| &report.extended);
     let reports = reports.filter(|details| !details.possibly_lost.is_empty());
     let latest = reports.map(|details| details.lost_before_seconds.unwrap_or(u64::MAX));
+    let latest = latest.max();
+    if latest == Some(u64::MAX) {
+        return Some(format!(
+            "a node's file `possible-loss` was corrupt; it holds no keys, but it is now unknown whether \
+             acknowledged puts and deletes have been undone; check your keys, then clear this warning \
+             with `ringlab node accept-loss {id}`"
+        ));
+    }
     // The formatter panics on dates after the year 9999.
-    let seconds = latest.max().and_then(|seconds| u32::try_from(seconds).ok());
+    let seconds = latest.and_then(|seconds| u32::try_from(seconds).ok());
     let period = seconds.map_or_else(String::new, |seconds| {
         let time = UNIX_EPOCH + Duration::from_secs(seconds.into());
         format!(" from before {}", httpdate::fmt_http_date(time))
