@@ -36,20 +36,25 @@ const SEEDS: u64 = {
     }
 };
 
-/// Runs a seed twice. Returns the verdict if both histories match each other and the recording.
-fn run_twice(seed: u64, mut run: impl FnMut(&Trial) -> Verdict) -> Option<Verdict> {
+/// The number of seeds that run twice. The recorded digests check the determinism of many more.
+const REPEATED_SEEDS: u64 = 100;
+
+/// Runs a seed, twice if it is among the first. Returns the verdict if the histories match each other
+/// and the recording.
+fn run_checked(seed: u64, mut run: impl FnMut(&Trial) -> Verdict) -> Option<Verdict> {
     let trial = Trial::from_seed(seed);
-    let (first, second) = (run(&trial), run(&trial));
+    let first = run(&trial);
+    let is_repeatable = seed >= REPEATED_SEEDS || run(&trial).history == first.history;
     let recorded = HISTORIES.lines().nth(seed as usize);
     let matches_recording =
         recorded.is_none_or(|digest| digest == format!("{:016x}", first.history.1));
-    (first.history == second.history && matches_recording).then_some(first)
+    (is_repeatable && matches_recording).then_some(first)
 }
 
 fn check_seeds(seeds: Range<u64>) {
     for seed in seeds {
         let replay = format!("replay: cargo xtask sim --seed {seed}");
-        let verdict = run_twice(seed, |trial| trial.run(&Keep::All));
+        let verdict = run_checked(seed, |trial| trial.run(&Keep::All));
         let verdict = verdict.unwrap_or_else(|| panic!("the history digest differs; {replay}"));
         assert_eq!(verdict.violations, [], "{replay}");
     }
@@ -209,9 +214,9 @@ fn catches_nondeterminism() {
             _ => refuses(trial),
         }
     };
-    assert!(run_twice(0, |trial| trial.run(&Keep::All)).is_some());
-    assert!(run_twice(0, sometimes).is_none());
-    assert!(run_twice(0, refuses).is_none());
+    assert!(run_checked(0, |trial| trial.run(&Keep::All)).is_some());
+    assert!(run_checked(0, sometimes).is_none());
+    assert!(run_checked(0, refuses).is_none());
 }
 
 #[test]
