@@ -3,7 +3,8 @@
 //! The simulation runs in a web worker. The main thread sends it commands and renders the snapshots
 //! that it returns.
 //!
-//! - [`app`] is the root component, which lays out the [`views`].
+//! - [`app`] is the root component, which lays out the [`views`]. Plan, Compare and Live are a second
+//!   application, which is downloaded when one of them is first opened.
 //! - [`ui`] and [`hooks`] hold the controls and browser integration that the views share.
 //! - [`engine`] polls the worker and stores its latest state.
 //! - [`wire`] defines the messages between the two threads.
