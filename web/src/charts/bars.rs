@@ -1,5 +1,6 @@
 //! A bar chart: labelled rows for a few items, and columns sorted by value for many.
 
+use ringlab::sorted;
 use yew::{AttrValue, Callback, Html, Properties, component, html};
 
 use super::figure::{Entry, Figure, Stops, use_width};
@@ -191,7 +192,9 @@ fn rows(props: &Props, width: f64) -> Drawing {
 fn columns(props: &Props, width: f64) -> Drawing {
     let (bars, height) = (&props.bars, props.height.unwrap_or(240.0));
     let mut order: Vec<_> = (0..bars.len()).collect();
-    order.sort_by(|&one, &other| bars[other].value.total_cmp(&bars[one].value));
+    sorted::sort_by(&mut order, |&one, &other| {
+        bars[other].value.total_cmp(&bars[one].value)
+    });
     let (top, bottom) = (10.0, height - 36.0);
     let y = scale(props, (bottom, top));
     let (left, axis) = y.draw_vertical(width);

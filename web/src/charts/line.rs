@@ -1,5 +1,6 @@
 //! A line chart with bands, event markers and a cursor.
 
+use ringlab::sorted;
 use yew::{AttrValue, Callback, Html, Properties, component, html};
 
 use super::figure::{Entry, Figure, Stops, use_width};
@@ -195,7 +196,9 @@ fn draw_tags(props: &Props, x: &Scale, y: &Scale) -> Html {
         Some((series, series.tag.as_ref()?, (x.map(at), y.map(value))))
     });
     let mut ends: Vec<_> = ends.collect();
-    ends.sort_by(|(.., one), (.., other)| one.1.total_cmp(&other.1));
+    sorted::sort_by(&mut ends, |(.., one), (.., other)| {
+        one.1.total_cmp(&other.1)
+    });
     let (bottom, top) = y.pixels;
     if ends.len() as f64 * GAP > bottom - top + GAP {
         ends.drain(1..ends.len() - 1);
@@ -242,7 +245,7 @@ fn stops(props: &Props, scale: &Scale, top: f64) -> Stops {
         .flat_map(|series| &series.points)
         .map(|point| point.0)
         .collect();
-    xs.sort_by(f64::total_cmp);
+    sorted::sort_by(&mut xs, f64::total_cmp);
     xs.dedup();
     let points = xs.iter().map(|&x| (scale.map(x), top)).collect();
     let on_pick = props.on_pick.as_ref().map(|on_pick| {

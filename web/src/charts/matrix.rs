@@ -1,5 +1,6 @@
 //! A heat map of how much each source sends to each target.
 
+use ringlab::sorted;
 use yew::{AttrValue, Callback, Html, Properties, component, html};
 
 use super::figure::{Entry, Figure, Stops, use_width};
@@ -58,7 +59,9 @@ impl Side {
             .collect();
         let mut others = None;
         if nodes.len() > room {
-            nodes.sort_by(|&one, &other| totals[other].total_cmp(&totals[one]));
+            sorted::sort_by(&mut nodes, |&one, &other| {
+                totals[other].total_cmp(&totals[one])
+            });
             others = Some(format!("{} others", nodes.split_off(room - 1).len()));
         }
         let labels = nodes

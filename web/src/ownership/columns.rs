@@ -1,5 +1,6 @@
 //! Draws the nodes inside the ring: their wells or bars, fair shares, badges, zones and any partition.
 
+use ringlab::sorted;
 use yew::{Html, html};
 
 use super::layout::Columns;
@@ -124,7 +125,9 @@ fn names(scene: &Scene, columns: &Columns) -> Html {
         .find(|&step| step as f64 * columns.pitch >= TAG_SPACING)
         .unwrap_or(200);
     let mut order: Vec<_> = (0..scene.nodes.len()).collect();
-    order.sort_by(|&one, &other| columns.xs[one].total_cmp(&columns.xs[other]));
+    sorted::sort_by(&mut order, |&one, &other| {
+        columns.xs[one].total_cmp(&columns.xs[other])
+    });
     let (mut tags, mut badges) = (Vec::new(), Vec::new());
     // Where the last badge and the last word in each of two rows end.
     let (mut badge_end, mut word_ends) = (f64::MIN, [f64::MIN; 2]);

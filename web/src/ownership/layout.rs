@@ -4,6 +4,7 @@ use std::f64::consts::TAU;
 
 use ringlab::ring::NodeId;
 use ringlab::ring::hash::Token;
+use ringlab::sorted;
 
 use super::scene::{Change, Presence, Scene};
 use crate::charts::geometry::{Point, Projection};
@@ -119,7 +120,9 @@ impl Columns {
         let cut = left + pitch * (nodes as f64 - far as f64);
         let is_far = |index: usize| scene.nodes[index].presence == Presence::Partitioned;
         let (mut order, mut xs) = (Vec::from_iter(0..nodes), vec![0.0; nodes]);
-        order.sort_by_key(|&index| (is_far(index), &scene.nodes[index].zone));
+        sorted::sort_by_key(&mut order, |&index| {
+            (is_far(index), &scene.nodes[index].zone)
+        });
         for (place, index) in order.into_iter().enumerate() {
             xs[index] = left + pitch * (place as f64 + 0.5) + if is_far(index) { gap } else { 0.0 };
         }
@@ -212,7 +215,7 @@ type Slots = [(usize, usize); 2];
 fn stack(scene: &Scene) -> Vec<Option<Slots>> {
     let dots = &scene.dots.all;
     let mut order: Vec<_> = (0..dots.len()).collect();
-    order.sort_by_key(|&index| {
+    sorted::sort_by_key(&mut order, |&index| {
         let dot = &dots[index];
         let is_fine = !dot.state.lacks_quorum;
         (dot.moves(), dot.from, dot.moves() || is_fine, dot.token)
@@ -249,7 +252,7 @@ pub(super) fn share_scale(scenes: &mut [Scene]) {
 /// Stacks the other copies, grouped by primary. Returns each one's place, node index and slot.
 fn stack_copies(scene: &Scene) -> Vec<(CopyPlace, usize, usize)> {
     let mut order: Vec<_> = scene.dots.all.iter().enumerate().collect();
-    order.sort_by_key(|(_, dot)| (dot.replicas.first(), dot.token));
+    sorted::sort_by_key(&mut order, |(_, dot)| (dot.replicas.first(), dot.token));
     let mut heights = vec![0; scene.nodes.len()];
     let mut places = Vec::new();
     // The copies that a change gives up go on top, so that they leave no holes.

@@ -1,5 +1,6 @@
 //! Marks each virtual node on the rim, and the direction in which keys reach it.
 
+use ringlab::sorted;
 use yew::{Html, html};
 
 use super::columns::{disc, node_style};
@@ -34,7 +35,7 @@ pub(super) fn draw(scene: &Scene, layout: &Layout) -> Html {
     });
     // Where markers overlap, the newest node is on top.
     let mut points: Vec<_> = scene.ranges.points_from(0.0).collect();
-    points.sort_by_key(|&(_, id)| id);
+    sorted::sort_by_key(&mut points, |&(_, id)| id);
     let current = points
         .into_iter()
         .filter_map(|(offset, id)| Some(marker(offset, scene.node(id)?)));

@@ -3,6 +3,7 @@
 use std::rc::Rc;
 
 use ringlab::ring::NodeId;
+use ringlab::sorted;
 use ringlab_sim::engine::protocol::KeyLoad;
 use yew::{Html, Properties, component, html};
 
@@ -224,9 +225,9 @@ fn named_keys(scene: &Scene, layout: &Layout, keys: &[KeyLoad]) -> Html {
         }
     });
     let dots: Html = dots.collect();
-    keys.sort_by_key(|(_, key)| !is_pinned(key));
+    sorted::sort_by_key(&mut keys, |(_, key)| !is_pinned(key));
     keys.truncate((0.6 / gap) as usize);
-    keys.sort_by(|one, other| one.0.total_cmp(&other.0));
+    sorted::sort_by(&mut keys, |one, other| one.0.total_cmp(&other.0));
     let mut places: Vec<_> = keys.iter().map(|(offset, _)| *offset).collect();
     spread(&mut places, gap, (0.0, 1.0));
     let mut leaders = Path::default();

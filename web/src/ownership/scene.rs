@@ -4,6 +4,7 @@ use std::rc::Rc;
 
 use ringlab::ring::NodeId;
 use ringlab::ring::hash::Token;
+use ringlab::sorted;
 use ringlab_sim::engine::protocol::KeyLoad;
 use ringlab_sim::lab::protocol::Ownership;
 
@@ -114,7 +115,7 @@ impl Ranges {
                 changed.extend([Span { end: 1.0, ..span }, Span { start: 0.0, ..span }]);
             }
         }
-        changed.sort_by(|one, other| one.start.total_cmp(&other.start));
+        sorted::sort_by(&mut changed, |one, other| one.start.total_cmp(&other.start));
         let points = ring
             .points
             .iter()

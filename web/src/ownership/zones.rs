@@ -1,5 +1,6 @@
 //! Outlines the nodes of each zone, which stand side by side.
 
+use ringlab::sorted;
 use yew::{Html, html};
 
 use super::layout::Columns;
@@ -19,7 +20,7 @@ pub(super) fn draw(scene: &Scene, columns: &Columns) -> Html {
         ))
     });
     let mut nodes: Vec<_> = zoned.collect();
-    nodes.sort_by(|one, other| one.0.total_cmp(&other.0));
+    sorted::sort_by(&mut nodes, |one, other| one.0.total_cmp(&other.0));
     let top = columns.baseline - columns.height - 18.0;
     let groups = nodes.chunk_by(|one, other| one.1 == other.1).map(|group| {
         let (zone, width) = (group[0].1.0, columns.pitch * group.len() as f64);

@@ -7,7 +7,7 @@ use ringlab::keyspace::Keyspace;
 use ringlab::ring::hash::Token;
 use ringlab::ring::movement::Move;
 use ringlab::ring::{NodeId, Ring, TokenRange};
-use ringlab::sorted::SortedSet;
+use ringlab::sorted::{self, SortedSet};
 
 use crate::engine::protocol::{ARCS_MAX, Owners, RingPicture};
 
@@ -117,7 +117,7 @@ fn largest_owner(ring: &Ring, bin: u32) -> Option<(NodeId, u8)> {
         }
         start = end + 1;
     }
-    parts.sort_by_key(|(owner, _)| *owner);
+    sorted::sort_by_key(&mut parts, |(owner, _)| *owner);
     let same_owner = parts.chunk_by(|(one, _), (other, _)| one == other);
     let (owner, part) = same_owner
         .map(|parts| (parts[0].0, parts.iter().map(|(_, part)| part).sum::<u64>()))

@@ -3,7 +3,7 @@
 use ringlab::keyspace::Load;
 use ringlab::ring::movement::{Movement, Transfer, exchanges};
 use ringlab::ring::{NodeId, Ring, TokenRange};
-use ringlab::sorted::SortedMap;
+use ringlab::sorted::{self, SortedMap};
 use ringlab::store::model::quorum::QuorumConfig;
 use ringlab::store::storage::RangeSet;
 use ringlab::time::Instant;
@@ -159,7 +159,9 @@ fn links(sent: &SortedMap<(NodeId, NodeId), Load>) -> (Vec<(NodeId, NodeId, Load
         .iter()
         .map(|(&(from, to), &load)| (from, to, load))
         .collect();
-    links.sort_by_key(|&(from, to, load)| (std::cmp::Reverse(load.bytes), from, to));
+    sorted::sort_by_key(&mut links, |&(from, to, load)| {
+        (std::cmp::Reverse(load.bytes), from, to)
+    });
     let left_out = links.len().saturating_sub(LINKS_MAX) as u32;
     links.truncate(LINKS_MAX);
     (links, left_out)

@@ -1,6 +1,7 @@
 //! Builds the node table of a snapshot.
 
 use ringlab::ring::NodeSpec;
+use ringlab::sorted;
 
 use super::Engine;
 use crate::engine::protocol::{Condition, NodeRow, NodeState, NodeTable};
@@ -19,7 +20,7 @@ pub(super) fn table(engine: &Engine) -> NodeTable {
         .map(|node| row(engine, node, total_weight));
     let departed = engine.departed.iter().map(|node| row(engine, node, 0));
     let mut rows: Vec<_> = staying.chain(departed).collect();
-    rows.sort_by_key(|row| row.id);
+    sorted::sort_by_key(&mut rows, |row| row.id);
     NodeTable {
         rows,
         total: engine.contents.total(),

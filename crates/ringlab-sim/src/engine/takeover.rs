@@ -7,6 +7,7 @@
 use std::sync::Arc;
 
 use ringlab::ring::{NodeId, NodeSpec};
+use ringlab::sorted;
 use ringlab::store::protocol::layout::{MembershipChange, Placement};
 
 use super::picture::Bins;
@@ -172,7 +173,7 @@ fn renumber_in(spec: &mut Arc<ClusterSpec>, node: &NodeSpec, new: NodeId) {
     {
         let spec = Arc::make_mut(spec);
         spec.nodes[index].id = new;
-        spec.nodes.sort_by_key(|node| node.id);
+        sorted::sort_by_key(&mut spec.nodes, |node| node.id);
         spec.next_id = new.0 + 1;
     }
 }

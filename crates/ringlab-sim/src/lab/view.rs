@@ -7,6 +7,7 @@ mod sample;
 
 use ringlab::ring::movement::primary_moves;
 use ringlab::ring::{NodeId, TokenRange};
+use ringlab::sorted;
 use ringlab::store::model::pair::Key;
 use ringlab::store::model::version::Siblings;
 
@@ -60,7 +61,7 @@ impl View {
             .branches()
             .map(|branch| branch.info.clone())
             .collect();
-        branches.sort_by_key(|branch| branch.id);
+        sorted::sort_by_key(&mut branches, |branch| branch.id);
         let overlay = timeline
             .branches()
             .find(|branch| Some(branch.info.id) == watch.overlay);

@@ -4,6 +4,7 @@ use std::iter::Sum;
 use std::ops::{Add, AddAssign, Sub, SubAssign};
 
 use crate::ring::Weight;
+use crate::sorted;
 
 /// Maximum key length in bytes.
 pub const KEY_BYTES_MAX: usize = 64 * 1024;
@@ -113,7 +114,7 @@ impl Imbalance {
         };
         let squares: f64 = weighted.iter().map(square).sum();
         let mut amounts: Vec<f64> = weighted.iter().map(per_weight).collect();
-        amounts.sort_by(f64::total_cmp);
+        sorted::sort_by(&mut amounts, f64::total_cmp);
         let p99_index = (amounts.len() * 99).div_ceil(100) - 1;
         Self {
             max_over_mean: amounts[amounts.len() - 1] / mean,

@@ -36,6 +36,7 @@ mod put;
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::ring::NodeId;
+use crate::sorted;
 use crate::store::model::health::Health;
 use crate::store::model::pair::Key;
 use crate::store::model::quorum::Quorum;
@@ -427,7 +428,7 @@ impl Coordinator {
         let mut keys: Vec<Key> = requests
             .map(|entry| entry.operation.key().clone())
             .collect();
-        keys.sort_unstable();
+        sorted::sort(&mut keys);
         keys
     }
 

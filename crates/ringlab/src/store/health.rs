@@ -6,7 +6,7 @@
 
 use crate::ring::hash::Token;
 use crate::ring::{NodeId, TokenRange};
-use crate::sorted::SortedMap;
+use crate::sorted::{self, SortedMap};
 use crate::store::model::config::Config;
 use crate::store::model::quorum::{Quorum, QuorumConfig, State};
 use crate::store::model::settings::Strictness;
@@ -215,7 +215,7 @@ impl<'a> Members<'a> {
             .chain(missing.flat_map(|range| [range.after, range.to]))
             .chain([Token(u64::MAX)])
             .collect();
-        ends.sort();
+        sorted::sort(&mut ends);
         ends.dedup();
         let starts = [Token(u64::MAX)].into_iter().chain(ends.iter().copied());
         let ranges = starts

@@ -4,7 +4,7 @@ use super::Violation;
 use super::paths::{is_within, references};
 use super::repository::Repository;
 
-/// Modules whose types cross the worker boundary.
+/// Modules whose types cross the worker boundary, and the sort helpers.
 const SHARED: &[&str] = &[
     "ringlab::keyspace",
     "ringlab::placement::import::IMPORT_BYTES_MAX",
@@ -13,6 +13,7 @@ const SHARED: &[&str] = &[
     "ringlab::placement::topology::KeyKind",
     "ringlab::plan",
     "ringlab::ring",
+    "ringlab::sorted",
     "ringlab::store::model",
     "ringlab::time",
     "ringlab_sim::dataset::loading",

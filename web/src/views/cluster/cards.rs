@@ -1,6 +1,7 @@
 //! Says what each node's disk holds for the followed key, as far as the request's story has got.
 
 use ringlab::ring::NodeId;
+use ringlab::sorted;
 use ringlab_sim::engine::protocol::{Health, NodeRow, NodeTable};
 use ringlab_sim::lab::protocol::ReplicaVersions;
 
@@ -86,7 +87,7 @@ fn card(copy: &ReplicaVersions, is_stored: bool, table: &NodeTable) -> Card {
     let mut versions: Vec<_> = versions
         .map(|it| (it.number, it.value.as_deref().map(brief)))
         .collect();
-    versions.sort();
+    sorted::sort(&mut versions);
     Card {
         state,
         versions,

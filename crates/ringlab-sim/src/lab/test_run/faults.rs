@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use ringlab::ring::NodeId;
+use ringlab::sorted;
 use ringlab::time::Instant;
 use serde::{Deserialize, Serialize};
 
@@ -65,7 +66,7 @@ impl FaultSchedule {
     pub(super) fn new(seed: u64, mut kinds: Vec<FaultKind>, nodes: Vec<NodeId>) -> Self {
         // The cluster and the background traffic use `seed` and `!seed`.
         let mut rng = SimRng::new(seed.rotate_left(32) ^ 1);
-        kinds.sort_unstable();
+        sorted::sort(&mut kinds);
         kinds.dedup();
         Self {
             latency_micros: choose(&LATENCY_MICROS, &mut rng),

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use ringlab::ring::{NodeId, Ring};
+use ringlab::sorted;
 use ringlab::store::health::{Health, NodeHealth};
 use ringlab::store::model::settings::Strictness;
 use ringlab::store::protocol::layout::Stage;
@@ -142,7 +143,7 @@ pub(super) fn blockers(run: &Run, transfer: Option<&TransferProgress>) -> Vec<Bl
             .into_iter()
             .flat_map(|transfer| &transfer.waits_for),
     );
-    nodes.sort_unstable();
+    sorted::sort(&mut nodes);
     nodes.dedup();
     nodes.iter().filter_map(blocker).collect()
 }

@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 
 use ringlab::ring::NodeId;
-use ringlab::sorted::SortedMap;
+use ringlab::sorted::{self, SortedMap};
 use ringlab::store::protocol::merkle::Tree;
 use ringlab::time::Instant;
 
@@ -61,9 +61,9 @@ fn closest_peers(engine: &Engine, node: NodeId) -> Vec<NodeId> {
         }
     }
     let mut peers: Vec<_> = shared.keys().copied().collect();
-    peers.sort_by_key(|peer| Reverse(shared.get(peer)));
+    sorted::sort_by_key(&mut peers, |peer| Reverse(shared.get(peer)));
     peers.truncate(PEERS_MAX);
-    peers.sort_unstable();
+    sorted::sort(&mut peers);
     peers
 }
 

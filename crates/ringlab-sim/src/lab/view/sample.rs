@@ -2,6 +2,7 @@
 
 use ringlab::ring::hash::Token;
 use ringlab::ring::{NodeId, Ring, TokenRange};
+use ringlab::sorted;
 use ringlab::store::health::Health;
 use ringlab::store::model::pair::Key;
 
@@ -95,7 +96,7 @@ fn modulo_owners(before: &Ring, after: &Ring) -> Option<[Vec<NodeId>; 2]> {
     let [old, new] = [before, after].map(|ring| {
         let storing = ring.nodes().filter(|node| node.weight.thousandths() > 0);
         let mut ids: Vec<_> = storing.map(|node| node.id).collect();
-        ids.sort_unstable();
+        sorted::sort(&mut ids);
         ids
     });
     let mut added = new.iter().filter(|id| old.binary_search(id).is_err());

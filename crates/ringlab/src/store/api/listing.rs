@@ -5,6 +5,7 @@ use std::ops::RangeInclusive;
 use super::cursor::CURSOR_MARK;
 use super::error::in_range;
 use super::{ApiError, ApiResult, Code, Object, Quorum, check_key};
+use crate::sorted;
 use crate::store::protocol::layout::Placement;
 
 const DEFAULT_KEYS: u32 = 1000;
@@ -258,7 +259,7 @@ impl Listing {
     pub fn finish(mut self) -> (Vec<Entry>, Option<String>) {
         // A listing that fits in one response is then in order on every store.
         if self.scan.order == Order::Preferred {
-            self.entries.sort_by(|one, other| one.key.cmp(&other.key));
+            sorted::sort_by(&mut self.entries, |one, other| one.key.cmp(&other.key));
         }
         (self.entries, self.scan.cursor)
     }

@@ -4,6 +4,7 @@ use smallvec::SmallVec;
 
 use crate::ring::hash::Token;
 use crate::ring::{NodeId, REPLICAS_MAX};
+use crate::sorted;
 use crate::store::model::health::Health;
 use crate::store::model::pair::Key;
 use crate::store::model::quorum::{Quorum, State};
@@ -47,7 +48,9 @@ pub(super) fn dot_issuers<K: Ord>(
     let owners = || quorum.first_list().map(|node| (node, None));
     let mut available = SmallVec::<[_; 4]>::new();
     available.extend(owners().filter(|&(node, _)| (view.health)(node) != Health::Down));
-    available.sort_by_key(|&(node, _)| (rank(node), (view.health)(node)));
+    sorted::sort_by_key(&mut available, |&(node, _)| {
+        (rank(node), (view.health)(node))
+    });
     if !available.is_empty() {
         return available;
     }

@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
 use crate::ring::NodeId;
+use crate::sorted;
 
 /// Size of the sliding window for percentiles.
 const SAMPLES_MAX: usize = 128;
@@ -41,7 +42,7 @@ impl Latencies {
 
     /// Sorts nodes by mean latency. Nodes without samples come first so that they get measured.
     pub(super) fn fastest_first(&self, nodes: &mut [NodeId]) {
-        nodes.sort_by_key(|node| self.means.get(node).copied().unwrap_or(0));
+        sorted::sort_by_key(nodes, |node| self.means.get(node).copied().unwrap_or(0));
     }
 
     /// Returns a percentile of recent latencies, or `None` if there are too few samples.
@@ -49,10 +50,10 @@ impl Latencies {
         if self.recent.len() < SAMPLES_MIN {
             return None;
         }
-        let mut sorted: Vec<u64> = self.recent.iter().copied().collect();
-        sorted.sort_unstable();
-        let index = (sorted.len() * percent as usize).div_ceil(100).max(1) - 1;
-        sorted.get(index).copied().map(Duration::from_micros)
+        let mut recent: Vec<u64> = self.recent.iter().copied().collect();
+        sorted::sort(&mut recent);
+        let index = (recent.len() * percent as usize).div_ceil(100).max(1) - 1;
+        recent.get(index).copied().map(Duration::from_micros)
     }
 }
 

@@ -1,7 +1,7 @@
 //! The queue of recent status changes to piggyback on probes.
 
 use crate::ring::NodeId;
-use crate::sorted::SortedMap;
+use crate::sorted::{self, SortedMap};
 
 /// Counts how often each node's latest status change has been sent. The statuses themselves are
 /// looked up at send time.
@@ -23,7 +23,7 @@ impl BroadcastQueue {
         let mut next: Vec<_> = transmits
             .map(|(&node, &transmits)| (transmits, node))
             .collect();
-        next.sort_unstable();
+        sorted::sort(&mut next);
         next.truncate(limit);
         for &(transmits, node) in &next {
             if transmits + 1 < transmit_limit {

@@ -6,6 +6,7 @@
 use std::time::Duration;
 
 use crate::ring::NodeId;
+use crate::sorted;
 use crate::store::storage::disk::Disk;
 use crate::time::Instant;
 
@@ -51,7 +52,7 @@ impl<D: Disk> Node<D> {
         }
         let clocks = self.member_clocks(now).into_iter();
         let mut clocks: Vec<_> = clocks.map(|time| time.unwrap_or(local)).collect();
-        clocks.sort();
+        sorted::sort(&mut clocks);
         // An even number of clocks has two medians. The one nearer to the local clock counts.
         let median = clocks.get(clocks.len() / 2).map_or(local, |&upper| {
             local.clamp(clocks[(clocks.len() - 1) / 2], upper)

@@ -9,7 +9,7 @@ use std::collections::VecDeque;
 use std::time::Duration;
 
 use crate::ring::NodeId;
-use crate::sorted::{SortedMap, SortedSet};
+use crate::sorted::{self, SortedMap, SortedSet};
 use crate::store::anti_entropy::sharing_peers;
 use crate::store::model::health::Health;
 use crate::store::model::level::Level;
@@ -154,7 +154,9 @@ impl<D: Disk> Node<D> {
             let health = |peer: &NodeId| self.gossip.health(*peer);
             let mut queue: Vec<_> = repair.due.iter().copied().collect();
             queue.retain(|peer| health(peer) != Health::Down);
-            queue.sort_by_key(|peer| (health(peer) != Health::Up, repair.peers.get(peer).copied()));
+            sorted::sort_by_key(&mut queue, |peer| {
+                (health(peer) != Health::Up, repair.peers.get(peer).copied())
+            });
             repair.queue = queue.into();
             self.continue_repair(out);
         }

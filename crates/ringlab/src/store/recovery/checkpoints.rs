@@ -9,7 +9,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use crate::ring::NodeId;
-use crate::sorted::SortedMap;
+use crate::sorted::{self, SortedMap};
 use crate::store::model::checkpoint::Checkpoint;
 use crate::store::model::level::Level;
 use crate::store::protocol::outbox::Outbox;
@@ -275,7 +275,7 @@ impl Recovery {
         cx: &Context<'_, impl Disk>,
     ) -> Vec<NodeId> {
         peers.retain(|&peer| peer != cx.id && cx.levels.may_share(peer, Level::V2));
-        peers.sort_by_key(|peer| peer.0.wrapping_sub(cx.id.0));
+        sorted::sort_by_key(&mut peers, |peer| peer.0.wrapping_sub(cx.id.0));
         peers.truncate(WITNESSES_MAX);
         peers
     }

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use crate::ring::TokenRange;
 use crate::ring::hash::Token;
+use crate::sorted;
 
 /// A set of tokens, stored as sorted, disjoint ranges.
 ///
@@ -152,7 +153,7 @@ impl RangeSet {
     /// Sorts `spans` and merges those that overlap or touch. O(n log n).
     fn merged(mut spans: Vec<(u64, u64)>) -> Self {
         // The stable sort merges presorted runs, which keeps `union` linear.
-        spans.sort_by_key(|span| span.0);
+        sorted::sort_by_key(&mut spans, |span| span.0);
         spans.dedup_by(|next, kept| {
             let touches = next.0 <= kept.1.saturating_add(1);
             if touches {

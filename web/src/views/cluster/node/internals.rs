@@ -1,5 +1,6 @@
 //! What a node holds and believes: its view of its peers, hints, Merkle trees, log and SSTables.
 
+use ringlab::sorted;
 use ringlab_sim::engine::protocol::{Health, NodeTable};
 use ringlab_sim::lab::protocol::{LogLine, NodeDetails, StorageDetails};
 use yew::prelude::*;
@@ -81,7 +82,7 @@ fn peers(node: &NodeDetails, table: &NodeTable) -> Html {
         .iter()
         .filter(|(peer, _)| is_listed(*peer))
         .collect();
-    peers.sort_by_key(|(_, health)| *health == Health::Up);
+    sorted::sort_by_key(&mut peers, |(_, health)| *health == Health::Up);
     let badges = peers.iter().take(PEERS_SHOWN_MAX).map(|(peer, health)| {
         let (label, tone) = match health {
             Health::Up => ("up", Tone::Good),

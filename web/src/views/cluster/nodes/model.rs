@@ -4,6 +4,7 @@ use std::cmp::Ordering;
 
 use ringlab::keyspace::Load;
 use ringlab::ring::NodeId;
+use ringlab::sorted;
 use ringlab_sim::engine::protocol::{Condition, NodeRow, NodeState, NodeTable};
 
 pub use crate::ui::swatch::tag;
@@ -94,7 +95,7 @@ impl Order {
     #[must_use]
     pub fn sorted_indices(self, rows: &[NodeRow]) -> Vec<usize> {
         let mut indices: Vec<usize> = (0..rows.len()).collect();
-        indices.sort_by(|&one, &other| {
+        sorted::sort_by(&mut indices, |&one, &other| {
             let order = compare(self.column, &rows[one], &rows[other]);
             let order = if self.descending {
                 order.reverse()

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
+use ringlab::sorted;
 use ringlab::store::api::{self, ApiResult, Reply};
 use ringlab::store::model::pair::Value;
 use ringlab::store::model::version::{Dot, Siblings};
@@ -169,7 +170,7 @@ impl History {
             .flat_map(|&other| self.entry(other).replaced.iter().copied())
             .collect();
         replaced.retain(|other| !earlier.contains(other));
-        replaced.sort_unstable();
+        sorted::sort(&mut replaced);
         replaced.dedup();
         let mut lost = replaced.clone();
         lost.retain(|&other| self.is_lost_update(self.entry(other), write));

@@ -1,5 +1,6 @@
 //! Summarizes the operations on a few keys for the dashboard.
 
+use ringlab::sorted;
 use ringlab::time::Instant;
 
 use super::Application;
@@ -41,7 +42,7 @@ impl Application {
                 .flat_map(|&number| of(self.history.key_of(number)))
                 .copied()
                 .collect();
-            numbers.sort_unstable();
+            sorted::sort(&mut numbers);
             numbers.dedup();
             numbers
         };

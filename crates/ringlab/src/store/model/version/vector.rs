@@ -3,6 +3,7 @@
 use smallvec::SmallVec;
 
 use crate::ring::NodeId;
+use crate::sorted;
 
 /// The lowest [`Actor::since`] that denotes a hint's actor.
 pub(crate) const HINT_SINCE_MIN: u64 = 1 << 63;
@@ -144,10 +145,11 @@ impl VersionVector {
                 actor.node,
             )
         };
-        self.counters
-            .sort_by_key(|entry| std::cmp::Reverse(priority(entry)));
+        sorted::sort_by_key(&mut self.counters, |entry| {
+            std::cmp::Reverse(priority(entry))
+        });
         self.counters.truncate(max_actors);
-        self.counters.sort_unstable();
+        sorted::sort(&mut self.counters);
         self
     }
 
