@@ -33,10 +33,10 @@ mod in_flight;
 mod latencies;
 mod put;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use crate::ring::NodeId;
-use crate::sorted;
+use crate::sorted::{self, SortedMap, SortedSet};
 use crate::store::model::health::Health;
 use crate::store::model::pair::Key;
 use crate::store::model::quorum::Quorum;
@@ -94,15 +94,15 @@ pub(crate) struct Coordinator {
     in_flight: BTreeMap<RequestId, Box<InFlight>>,
     /// The number of in-flight requests per membership stage. The oldest stage limits which steps
     /// the node may acknowledge.
-    stages: BTreeMap<Stage, u64>,
+    stages: SortedMap<Stage, u64>,
     deadlines: Deadlines,
     /// Recent read latencies, for hedging.
     latencies: Latencies,
     /// The process generations that replicas have reported. Others are assumed to be 0.
-    generations: BTreeMap<NodeId, u64>,
+    generations: SortedMap<NodeId, u64>,
     /// Dot issuers that timed out and have not acknowledged a write since. This catches crashes and
     /// hung disks that gossip has not detected.
-    unresponsive: BTreeSet<NodeId>,
+    unresponsive: SortedSet<NodeId>,
 }
 
 /// A replica's reply to the coordinator.

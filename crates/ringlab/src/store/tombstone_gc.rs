@@ -19,12 +19,13 @@
 //!
 //! The same scan finds expired values, which every replica replaces with tombstones by itself.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
 use crate::ring::NodeId;
 use crate::ring::hash::Token;
+use crate::sorted::{SortedMap, SortedSet};
 use crate::store::model::pair::Key;
 use crate::store::model::version::Siblings;
 use crate::store::protocol::layout::{Layout, Stage};
@@ -107,7 +108,7 @@ struct PendingCheck {
     stage: Stage,
     cells: Arc<[(Key, Siblings)]>,
     /// For each entry of `cells`, the nodes that have not confirmed it.
-    waiting: Vec<BTreeSet<NodeId>>,
+    waiting: Vec<SortedSet<NodeId>>,
     /// Whether more tombstones were due than fit into this check.
     has_more: bool,
 }
@@ -212,7 +213,7 @@ impl Collector {
             pending.has_more = false;
             out.set_timer(TimerId::TombstoneGc, out.now + INTERVAL_MIN);
         }
-        let mut to_purge = BTreeMap::<NodeId, Vec<_>>::new();
+        let mut to_purge = SortedMap::<NodeId, Vec<_>>::new();
         for tombstone in confirmed {
             let digest = digest_of(&tombstone);
             let Some(candidate) = self.candidates.get_mut(&digest) else {
@@ -269,7 +270,7 @@ impl Collector {
     ) {
         self.checks += 1;
         let (number, stage) = (self.checks, layout.stage());
-        let nodes: BTreeSet<NodeId> = layout.reads().nodes().map(|node| node.id).collect();
+        let nodes: SortedSet<NodeId> = layout.reads().nodes().map(|node| node.id).collect();
         for &node in &nodes {
             let check = TombstoneGcMessage::Check {
                 number,

@@ -19,6 +19,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use ringlab::ring::NodeId;
+use ringlab::sorted::{SortedMap, SortedSet};
 use ringlab::store::api::batch::{ResponseSize, group_by_key};
 use ringlab::store::api::{ApiResult, Code, Deployment, Operation, REQUESTS_MAX, Reply, record_of};
 use ringlab::store::model::pair::Key;
@@ -58,12 +59,12 @@ pub(crate) struct Application {
     sequencer: Sequencer<(u32, Pending)>,
     /// Runs the increments and touches of one key in turn.
     updates: Sequencer<(u32, Update)>,
-    polls: BTreeMap<u32, Poll>,
+    polls: SortedMap<u32, Poll>,
     /// The operations that wait for room in `running`.
     admitted: VecDeque<(u32, Pending)>,
     running: BTreeMap<u32, (NodeId, Pending)>,
     /// The nodes that have been sent a request since they last crashed.
-    coordinators: BTreeSet<NodeId>,
+    coordinators: SortedSet<NodeId>,
     /// Every key that a write was sent for, in token order.
     written: BTreeSet<Key>,
     /// The calls in the order in which they ended.
@@ -256,7 +257,8 @@ impl Application {
     /// Returns whether a coordinator has just crashed.
     fn fail_crashed_coordinators(&mut self, engine: &mut Engine) -> bool {
         let is_down = |&id: &NodeId| !engine.cluster().is_up(id);
-        let crashed: Vec<NodeId> = self.coordinators.extract_if(.., is_down).collect();
+        let crashed: Vec<NodeId> = self.coordinators.iter().copied().filter(is_down).collect();
+        self.coordinators.retain(|id| !crashed.contains(id));
         for &id in &crashed {
             let message = format!("node {} did not answer", id.0);
             self.fail_running(|coordinator| coordinator == id, &message, engine);

@@ -3,11 +3,10 @@
 //! Faults start while calls are in flight, because a fault between calls would go unnoticed. Each
 //! seed has its own latency and fault rates, so that calm and hostile runs both occur.
 
-use std::collections::BTreeMap;
 use std::time::Duration;
 
 use ringlab::ring::NodeId;
-use ringlab::sorted;
+use ringlab::sorted::{self, SortedMap};
 use ringlab::time::Instant;
 use serde::{Deserialize, Serialize};
 
@@ -59,7 +58,7 @@ pub(super) struct FaultSchedule {
     burst_left: u32,
     calm_until: Instant,
     /// The starts and ends of faults. A kind has entries as long as its fault lasts.
-    planned: BTreeMap<(Instant, FaultKind), Action>,
+    planned: SortedMap<(Instant, FaultKind), Action>,
 }
 
 impl FaultSchedule {
@@ -76,7 +75,7 @@ impl FaultSchedule {
             rng,
             kinds,
             nodes,
-            planned: BTreeMap::new(),
+            planned: SortedMap::new(),
         }
     }
 
@@ -117,11 +116,11 @@ impl FaultSchedule {
     }
 
     pub(super) fn pop_due(&mut self, now: Instant) -> Option<Action> {
-        let due = self
-            .planned
-            .first_entry()
-            .filter(|entry| entry.key().0 <= now);
-        due.map(|entry| entry.remove())
+        let (&(at, _), _) = self.planned.first_key_value()?;
+        if at > now {
+            return None;
+        }
+        self.planned.pop_first().map(|(_, action)| action)
     }
 
     /// Plans no more faults, and forgets the planned ones. Returns whether there were any.

@@ -6,12 +6,11 @@
 //! 1,000 nodes with 256 virtual nodes each. Two nodes share 1.1 ranges on average in that ring, and
 //! 107 in a ring of 5 nodes. A Merkle tree covers only those.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use crate::ring::hash::{Token, virtual_token};
 use crate::ring::{NodeId, TokenRange};
-use crate::sorted::SortedSet;
+use crate::sorted::{SortedMap, SortedSet};
 use crate::store::protocol::layout::Placement;
 use crate::store::protocol::outbox::Outbox;
 use crate::store::storage::RangeSet;
@@ -19,7 +18,7 @@ use crate::store::storage::RangeSet;
 /// Caches, for each peer, the token ranges that both it and this node replicate. The cache is rebuilt
 /// when the placement changes, and is cheap to clone.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct SharedRanges(Option<Arc<(Placement, BTreeMap<NodeId, RangeSet>)>>);
+pub(crate) struct SharedRanges(Option<Arc<(Placement, SortedMap<NodeId, RangeSet>)>>);
 
 impl SharedRanges {
     /// Returns what [`ranges`] does. `local` must be the same in every call.
@@ -28,7 +27,7 @@ impl SharedRanges {
             !Arc::ptr_eq(&cached.0.ring, &placement.ring) || cached.0.sizes != placement.sizes
         });
         let cached = self.0.get_or_insert_with(|| {
-            let mut shared = BTreeMap::<NodeId, Vec<TokenRange>>::new();
+            let mut shared = SortedMap::<NodeId, Vec<TokenRange>>::new();
             visit_ranges(placement, local, |range, replicas| {
                 for &replica in replicas.iter().filter(|&&replica| replica != local) {
                     shared.entry(replica).or_default().push(range);

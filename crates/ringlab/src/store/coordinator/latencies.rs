@@ -2,11 +2,11 @@
 //!
 //! All arithmetic is on integers so that every platform makes the same decisions.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 use std::time::Duration;
 
 use crate::ring::NodeId;
-use crate::sorted;
+use crate::sorted::{self, SortedMap};
 
 /// Size of the sliding window for percentiles.
 const SAMPLES_MAX: usize = 128;
@@ -23,7 +23,7 @@ pub(super) struct Latencies {
     /// The latest samples from all nodes, in microseconds.
     recent: VecDeque<u64>,
     /// A moving mean for each node, in microseconds.
-    means: BTreeMap<NodeId, u64>,
+    means: SortedMap<NodeId, u64>,
 }
 
 impl Latencies {

@@ -5,11 +5,10 @@
 //! first asks what they remember, and [`rollback`](super::rollback) acts on the answer. It also asks the
 //! peers that its layout does not list, because an older copy may predate their joins.
 
-use std::collections::BTreeSet;
 use std::time::Duration;
 
 use crate::ring::NodeId;
-use crate::sorted::{self, SortedMap};
+use crate::sorted::{self, SortedMap, SortedSet};
 use crate::store::model::checkpoint::Checkpoint;
 use crate::store::model::level::Level;
 use crate::store::protocol::outbox::Outbox;
@@ -265,7 +264,7 @@ impl Recovery {
         let known = configured.copied().chain(cx.levels.peers());
         let is_unlisted =
             |peer: &NodeId| cx.membership.layout().is_some() && !members.contains(peer);
-        let unlisted: BTreeSet<_> = known.filter(is_unlisted).collect();
+        let unlisted: SortedSet<_> = known.filter(is_unlisted).collect();
         self.choose_witnesses(unlisted.into_iter().collect(), cx)
     }
 

@@ -189,8 +189,8 @@ fn purges_after_all_nodes_confirm_twice() {
     assert_eq!(fixture.confirm(NodeId(1), second), []);
     let again = fixture.confirm(NodeId(1), second);
     assert_eq!(again, [], "a duplicate confirmation must not count");
-    let recipients = BTreeSet::from_iter(fixture.confirm(NodeId(2), second));
-    assert_eq!(recipients, BTreeSet::from_iter(fixture.owners()));
+    let recipients = SortedSet::from_iter(fixture.confirm(NodeId(2), second));
+    assert_eq!(recipients, SortedSet::from_iter(fixture.owners()));
 }
 
 #[test]

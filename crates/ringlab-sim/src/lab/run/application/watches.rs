@@ -76,7 +76,7 @@ impl Application {
 
     /// Has the polls of the keys in `record` read again.
     pub(super) fn notice_append(&mut self, record: &Record, now: Instant) {
-        for (&number, poll) in &mut self.polls {
+        for (&number, poll) in self.polls.iter_mut() {
             if !Watch::keys_written(record).any(|key| key.bytes() == poll.watch.key()) {
                 continue;
             }
