@@ -218,7 +218,7 @@ fn explain(conflict: Conflict, nodes: &[StoppedNode]) -> Error {
 
 fn mismatch(node: &StoppedNode, other: &StoppedNode) -> Error {
     let problem = format!(
-        "it and {} belong to different clusters, or to two foundings of one; export each by itself",
+        "it and {} belong to different clusters, which were created separately; export each by itself",
         other.path.display()
     );
     Error::data(&node.path, problem)

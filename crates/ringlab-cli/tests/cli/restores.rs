@@ -4,7 +4,7 @@ use serde_json::json;
 
 use crate::support::{Server, wait_until};
 
-const RESYNC: &str = "resyncing from other replicas";
+const RESYNC: &str = "refilling from other replicas";
 
 #[test]
 fn a_marked_node_resyncs_once() {
@@ -19,7 +19,7 @@ fn a_marked_node_resyncs_once() {
         json!({ "marked": ["ringlab-data/node-2"] })
     );
     server.restart();
-    wait_until("the resync", || server.log().contains("resync finished"));
+    wait_until("the resync", || server.log().contains("refill finished"));
     assert_eq!(server.log().matches(RESYNC).count(), 1);
     server.stop();
     server.restart();

@@ -121,7 +121,7 @@ impl Enrolment<'_> {
                     _ if data_dir.is_replaced() => Ok(None),
                     Role::Founder => {
                         let id = data_dir.found(config)?;
-                        tracing::info!("founded the cluster");
+                        tracing::info!("created the cluster");
                         data_dir.begin_run(id, &address, Vec::new(), options).map(Some)
                     }
                     Role::Wiped(id, contacts) => {
@@ -350,7 +350,8 @@ fn check_founders(process: u64, founders: &[String], survey: &Survey) -> Result<
                 (Some(other), _) => format!("it is the same process as {other}; list each once"),
                 (_, None) if has_silent => continue,
                 (_, None) => {
-                    "it may not found a cluster, and knows no member yet; see its log".to_owned()
+                    "it is not allowed to create a cluster, and knows no member yet; see its log"
+                        .to_owned()
                 }
                 (_, Some(list)) if list != founders => {
                     format!("its --join is {}; give all the same", list.join(","))
@@ -363,7 +364,7 @@ fn check_founders(process: u64, founders: &[String], survey: &Survey) -> Result<
     match founders.first() {
         _ if !problems.is_empty() => Err(problems.join("; ")),
         Some(first) if processes.get(&process) != Some(&first) => {
-            Err(format!("{first} is about to found the cluster"))
+            Err(format!("{first} is about to create the cluster"))
         }
         _ => Ok(()),
     }

@@ -57,9 +57,9 @@ fn set_aside_warning(node: &str, directory: impl Display) -> String {
 
 fn founding_warning(NodeId(id): NodeId, address: &str) -> String {
     format!(
-        "node {id} has met ANOTHER FOUNDING of this cluster at {address}, which may hold writes that \
-         this one lacks; stop the one that you give up, save its keys with `ringlab export --data \
-         DIR`, import those that you need, then run `ringlab node accept-loss {id}`"
+        "node {id} has met a SEPARATELY CREATED CLUSTER with the same secret at {address}, which may \
+         hold writes that this one lacks; stop the one that you give up, save its keys with `ringlab \
+         export --data DIR`, import those that you need, then run `ringlab node accept-loss {id}`"
     )
 }
 

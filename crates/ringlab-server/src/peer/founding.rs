@@ -12,8 +12,9 @@ use super::{Network, lock};
 
 const PROTOCOL_PREFIX: &str = "ringlab-founding/";
 /// The refusal by which the side that dialled learns of the other founding. It must never change.
+/// Peers, including released ones, compare this text, so it must not change.
 pub(super) const OTHER_FOUNDING: &str = "it belongs to another founding of this cluster";
-const UNPROVEN: &str = "it cannot tell yet whether this node has the same founding";
+const UNPROVEN: &str = "it cannot tell yet whether this node belongs to the same cluster";
 
 /// The random number of one founding.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -56,7 +57,10 @@ impl Network {
     pub(crate) fn note_other_founding(&self, address: &str) {
         let mut noted = lock(&self.other_founding);
         if noted.is_none() {
-            tracing::error!(address, "{OTHER_FOUNDING}; see `ringlab status`");
+            tracing::error!(
+                address,
+                "met a separately created cluster; see `ringlab status`"
+            );
             *noted = Some(address.to_owned());
         }
     }

@@ -146,7 +146,7 @@ impl Chaos {
         self.cluster.take_down(id).kill();
         restore(directory, &copy);
         self.cluster.restart(id, &[]);
-        super::await_log(&self.cluster[id], "resync finished");
+        super::await_log(&self.cluster[id], "refill finished");
     }
 
     /// Deletes the write-ahead log or cuts it short, depending on `other`.

@@ -61,7 +61,7 @@ fn await_other_founding(server: &mut Server) {
 fn warns_of_other_founding(server: &Server) -> bool {
     let status = server.http().cluster();
     let mut warnings = status["warnings"].as_array().unwrap().iter();
-    warnings.any(|warning| warning.to_string().contains("ANOTHER FOUNDING"))
+    warnings.any(|warning| warning.to_string().contains("SEPARATELY CREATED"))
 }
 
 #[test]
