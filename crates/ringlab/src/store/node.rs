@@ -478,6 +478,7 @@ impl<D: Disk> Node<D> {
                 });
                 if self.replica.has_safeguards() {
                     self.membership.resume_forgotten_lead(out);
+                    self.with_membership(|membership, cx| membership.finish_ended_change(cx, out));
                 }
                 self.with_recovery(out, |recovery, cx, out| recovery.report_lost_nodes(cx, out));
                 self.resume_settings_request(ready, out);

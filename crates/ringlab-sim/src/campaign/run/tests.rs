@@ -351,6 +351,13 @@ fn a_record_for_a_forgotten_change_is_deleted() {
     assert_eq!(Trial::from_seed(1_229_322_160).run(&keep).violations, []);
 }
 
+/// A restored leader waits for the joiners of an aborted change, and each `node replace` restarts the wait.
+#[test]
+fn repeated_takeovers_finish_a_change_that_has_ended() {
+    let keep = "40,51,62,229,239".parse().unwrap();
+    assert_eq!(Trial::from_seed(1_229_535_213).run(&keep).violations, []);
+}
+
 #[test]
 fn lower_seeds_are_deterministic_and_pass() {
     check_seeds(0..SEEDS / 2);

@@ -230,6 +230,18 @@ impl MembershipState {
         }
     }
 
+    /// Skips departed nodes at once if this node has taken over a change that has already ended. Each
+    /// takeover restarts the step timer, so repeated ones would otherwise keep it waiting for them.
+    pub(crate) fn finish_ended_change(
+        &mut self,
+        cx: &mut Context<'_, impl Disk>,
+        out: &mut Outbox<'_>,
+    ) {
+        if self.leader.as_ref().is_some_and(Leader::has_found_outcome) {
+            self.skip_departed(cx, out);
+        }
+    }
+
     /// Carries out [`Leader::skip_departed`] if this node is the leader.
     pub(crate) fn skip_departed(&mut self, cx: &Context<'_, impl Disk>, out: &mut Outbox<'_>) {
         // A suspect counts too, because a node that hears from no peer declares none of them down.

@@ -193,6 +193,11 @@ impl Leader {
         self.state == State::Gather
     }
 
+    /// Returns whether a takeover has found that the change has ended on some node.
+    pub(crate) fn has_found_outcome(&self) -> bool {
+        self.furthest == Step::Released
+    }
+
     /// Requests `stage` from the peers, now that it is durable on this node.
     pub(crate) fn handle_step_synced(&mut self, stage: Stage, out: &mut Outbox<'_>) {
         let is_current =
