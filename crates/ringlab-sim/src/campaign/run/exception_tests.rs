@@ -155,7 +155,7 @@ fn catches_an_empty_node_that_repeats_a_change_whose_outcome_it_received() {
 /// the backup is restored, no peer can tell that the write is missing.
 #[test]
 fn catches_the_loss_if_a_node_is_not_told_of_a_restore_that_no_peer_can_notice() {
-    let keep: Keep = "26,29,31,39,61".parse().unwrap();
+    let keep: Keep = "16,26,29,31,39,61".parse().unwrap();
     let mut trial = Trial::from_seed(1_228_052_369);
     assert_eq!(trial.run(&keep).violations, []);
     trial.has_unsafe_restores = true;

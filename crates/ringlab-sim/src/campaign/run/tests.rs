@@ -358,6 +358,13 @@ fn repeated_takeovers_finish_a_change_that_has_ended() {
     assert_eq!(Trial::from_seed(1_229_535_213).run(&keep).violations, []);
 }
 
+/// The copy lacks a write from level 1, and the node has written nothing since its upgrade.
+#[test]
+fn peers_notice_a_copy_from_before_an_upgrade() {
+    let keep = "77-79,93,95-97,101,107-108,114-115,160".parse().unwrap();
+    assert_eq!(Trial::from_seed(1_229_537_632).run(&keep).violations, []);
+}
+
 #[test]
 fn lower_seeds_are_deterministic_and_pass() {
     check_seeds(0..SEEDS / 2);

@@ -234,7 +234,7 @@ impl MembershipState {
     /// takeover restarts the step timer, so repeated ones would otherwise keep it waiting for them.
     pub(crate) fn finish_ended_change(
         &mut self,
-        cx: &mut Context<'_, impl Disk>,
+        cx: &Context<'_, impl Disk>,
         out: &mut Outbox<'_>,
     ) {
         if self.leader.as_ref().is_some_and(Leader::has_found_outcome) {

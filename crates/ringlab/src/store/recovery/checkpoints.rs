@@ -14,6 +14,7 @@ use crate::store::model::level::Level;
 use crate::store::protocol::outbox::Outbox;
 use crate::store::protocol::{Message, NodeState, TimerId};
 use crate::store::replica::journal::{CheckpointEntry, CheckpointState, Entry};
+use crate::store::storage::StorageEngine;
 use crate::store::storage::disk::Disk;
 use crate::time::Instant;
 
@@ -213,6 +214,22 @@ impl Recovery {
         for (peer, latest) in unsaved {
             let entry = Entry::Checkpoint(CheckpointEntry::Peer(peer, latest));
             cx.replica.write_journal(&entry, out);
+        }
+    }
+
+    /// Takes a checkpoint if a restarted node has records and none yet, as after an upgrade from level 1.
+    /// Peers could otherwise not notice a copy that lacks those records until the next write.
+    pub(super) fn take_first_checkpoint(
+        &mut self,
+        cx: &mut Context<'_, impl Disk>,
+        out: &mut Outbox<'_>,
+    ) {
+        if self.checkpoints.journaled.own.latest().is_none()
+            && cx.replica.generation() > 0
+            && cx.replica.storage().engine().stats().cells > 0
+            && self.can_journal(cx)
+        {
+            self.take_checkpoint(cx, out);
         }
     }
 

@@ -170,6 +170,7 @@ impl Recovery {
             1 => State::TrustedAlone,
             _ => State::Trusted,
         };
+        self.take_first_checkpoint(cx, out);
         self.released = Some(verification.held);
     }
 
