@@ -59,7 +59,7 @@ impl Setup {
     }
 
     pub(super) fn wait(mut self, millis: u64) -> Self {
-        self.0.at = self.0.at + Duration::from_millis(millis);
+        self.0.at += Duration::from_millis(millis);
         self
     }
 }
