@@ -47,7 +47,8 @@ pub enum InjectedBug {
     StepsLost,
     /// A node acknowledges a new leader but keeps following the old one.
     LeadNotHeeded,
-    /// A coordinator also sends a copy to a non-owner, labelled with a later layout version.
+    /// A coordinator also sends a copy to a non-owner, labelled with a later layout version, and no
+    /// node polls the members.
     CopyAstray,
     /// A transfer target confirms a batch that it does not store.
     BatchNotStored,

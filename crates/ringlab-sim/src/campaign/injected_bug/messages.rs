@@ -35,6 +35,8 @@ pub(super) fn tamper(bug: InjectedBug, from: NodeId, to: NodeId, message: Messag
             reply(Message::Replicated { request });
             None
         }
+        // The receiver would otherwise learn that no member knows that layout, and delete the copy.
+        (InjectedBug::CopyAstray, Message::Membership(MembershipMessage::Inquire { .. })) => None,
         (InjectedBug::CopyAstray, message) => {
             if let Some(copy) = repair_from_later_layout(&message) {
                 forged.push((from, NodeId(to.0 ^ 1), copy));
