@@ -365,6 +365,13 @@ fn peers_notice_a_copy_from_before_an_upgrade() {
     assert_eq!(Trial::from_seed(1_229_537_632).run(&keep).violations, []);
 }
 
+/// A file of the values that the restored node no longer owns does not fit on its disk.
+#[test]
+fn restored_node_sets_less_aside_after_a_file_did_not_fit() {
+    let keep = "15,27,50,86,266".parse().unwrap();
+    assert_eq!(Trial::from_seed(1_155).run(&keep).violations, []);
+}
+
 #[test]
 fn lower_seeds_are_deterministic_and_pass() {
     check_seeds(0..SEEDS / 2);

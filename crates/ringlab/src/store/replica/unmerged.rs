@@ -95,7 +95,24 @@ impl<D: Disk> Replica<D> {
         self.ok_or_queue_error(result).is_some()
     }
 
-    fn move_slice(&mut self, ranges: &RangeSet, budget: u64) -> Result<(), LsmError> {
+    fn move_slice(&mut self, ranges: &RangeSet, mut budget: u64) -> Result<(), LsmError> {
+        // Records of `ranges` are pending only if their file could not be written. They are still
+        // stored, so examine them again, for a smaller file.
+        let Unmerged {
+            records,
+            bytes,
+            examined,
+            ..
+        } = &mut self.unmerged;
+        let unwritten = records.extract_if(.., |key, _| ranges.contains(key.token()));
+        let unwritten: usize = unwritten
+            .map(|(key, record)| key.bytes().len() + record.len())
+            .sum();
+        if unwritten > 0 {
+            *bytes -= unwritten;
+            *examined = examined.difference(ranges);
+            budget = budget.min(unwritten as u64 / 2);
+        }
         self.write_unmerged()?;
         let remaining = self.examine_slice(ranges, &[], budget)?;
         self.write_unmerged()?;
