@@ -51,7 +51,7 @@ impl Latencies {
             return None;
         }
         let mut recent: Vec<u64> = self.recent.iter().copied().collect();
-        sorted::sort(&mut recent);
+        recent.sort_unstable();
         let index = (recent.len() * percent as usize).div_ceil(100).max(1) - 1;
         recent.get(index).copied().map(Duration::from_micros)
     }
