@@ -163,7 +163,7 @@ pub enum Action {
     Pick(u32),
     /// Shows where a key goes while it is typed, or stops showing that.
     Type(Option<Vec<u8>>),
-    /// Shows what a link says, while the run of this generation is still on screen.
+    /// Applies a link's view state. The number is the generation of the run that is still on screen.
     Adopt(LinkedView, u32),
     /// Records whether the last link could not be opened.
     LinkRejected(bool),

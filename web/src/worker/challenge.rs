@@ -50,7 +50,7 @@ struct Task {
     standing: Box<dyn Fn(&Facts<'_>) -> Standing>,
 }
 
-/// What a run has come to.
+/// The state of a run, as a challenge judges it.
 struct Facts<'a> {
     summary: RunSummary,
     spec: &'a ClusterSpec,

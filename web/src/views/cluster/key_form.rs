@@ -139,7 +139,7 @@ pub(super) fn KeyForm(Props { panel, player }: &Props) -> Html {
     }
 }
 
-/// Returns the answers that the coordinator has counted for the request in view, as far as it is told.
+/// Returns the coordinator's count of replies to the displayed request, up to the step shown.
 pub(super) fn tally(
     state: &EngineState,
     view: &ViewState,

@@ -52,7 +52,7 @@ impl Watermarks {
     }
 
     /// Returns the problem with a file in which [`Self::read`] found no record, unless it does not exist.
-    /// Its first record is synced, so no crash explains that.
+    /// The first record is always synced, so a crash cannot leave the file without one.
     pub(crate) fn describe_damage(disk: &impl Disk) -> Result<Option<String>, DiskError> {
         let describe = || {
             format!(
