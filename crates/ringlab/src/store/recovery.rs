@@ -7,6 +7,7 @@
 //! | `bad_sectors` | decides when to give up a block that cannot be read |
 //! | `scrub` | verifies all checksums at an operator's request |
 //! | `resync`, `fetch` | copy the affected ranges from the other replicas |
+//! | `lost_acks` | fails the writes in flight that a peer's resync has missed |
 //! | `possible_loss` | reports what that may have failed to restore |
 //!
 //! The [`Replica`] finds corruption and journals the affected ranges. [`Recovery::may_read`] and
@@ -15,6 +16,7 @@
 mod bad_sectors;
 mod checkpoints;
 mod fetch;
+mod lost_acks;
 mod possible_loss;
 mod resync;
 mod rollback;
@@ -36,6 +38,7 @@ use crate::store::storage::disk::Disk;
 use self::bad_sectors::Probe;
 use self::checkpoints::Checkpoints;
 pub(crate) use self::fetch::KnownPage;
+use self::lost_acks::ServedResyncs;
 pub use self::possible_loss::PossibleLoss;
 pub(crate) use self::possible_loss::{LossRecord, stored_possible_loss};
 use self::resync::Resync;
@@ -51,6 +54,7 @@ pub(crate) struct Recovery {
     released: Option<Vec<Input>>,
     checkpoints: Checkpoints,
     resync: Resync,
+    served_resyncs: ServedResyncs,
     probe: Option<Probe>,
     /// Present while an operator's repair verifies the tables, and restores what is corrupt.
     scrub: Option<Scrub>,

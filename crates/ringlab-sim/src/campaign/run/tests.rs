@@ -372,6 +372,13 @@ fn restored_node_sets_less_aside_after_a_file_did_not_fit() {
     assert_eq!(Trial::from_seed(1_155).run(&keep).violations, []);
 }
 
+/// The issuer acknowledges a write, is wiped and refills, all before the other replica gets its copy.
+#[test]
+fn a_write_does_not_count_a_copy_that_its_issuer_has_lost() {
+    let keep = "0-2,6-16,18-23,25-30,32,40-41".parse().unwrap();
+    assert_eq!(Trial::from_seed(1_229_602_080).run(&keep).violations, []);
+}
+
 #[test]
 fn lower_seeds_are_deterministic_and_pass() {
     check_seeds(0..SEEDS / 2);

@@ -144,7 +144,9 @@ impl<D: Disk> Node<D> {
                 siblings,
                 intended,
             } => {
-                if self.accepts(Write::Copy(stage), &key, intended, stage) {
+                if self.accepts(Write::Copy(stage), &key, intended, stage)
+                    && (intended.is_some() || !self.may_rest_on_lost_ack(&key, &siblings, out.now))
+                {
                     self.membership
                         .track_unowned(&key, intended, stage, &mut self.replica, out);
                     self.replica
@@ -156,6 +158,12 @@ impl<D: Disk> Node<D> {
             // The callers handle all other messages.
             _ => {}
         }
+    }
+
+    fn may_rest_on_lost_ack(&mut self, key: &Key, copy: &Siblings, now: Instant) -> bool {
+        let deadline = self.config.settings().request_deadline;
+        self.recovery
+            .may_rest_on_lost_ack(key, copy, deadline, &mut self.replica, now)
     }
 
     /// Returns whether a dot may leave this node before its write is synced. A crash could then

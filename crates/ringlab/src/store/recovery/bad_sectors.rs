@@ -17,7 +17,7 @@ use super::resync::{complete_copies, written_placements};
 use super::{Context, Recovery};
 
 /// Set in the number of a probe's fetch requests. A resync counts up from below it.
-const PROBE: u64 = 1 << 31;
+pub(super) const PROBE: u64 = 1 << 31;
 
 /// A check that other replicas can read the range of an unreadable block.
 #[derive(Clone, Debug)]

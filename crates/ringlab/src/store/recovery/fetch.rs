@@ -18,6 +18,7 @@ use crate::store::protocol::{AntiEntropyMessage, Message};
 use crate::store::storage::RangeSet;
 use crate::store::storage::disk::Disk;
 
+use super::bad_sectors::PROBE;
 use super::{Context, Recovery};
 
 /// Set in the number of a fetch reply whose sender has corruption in the same ranges.
@@ -89,7 +90,11 @@ impl Recovery {
             self.unserved_peers.insert(from);
         }
         let until = until.or(limit);
-        let lost = page_tokens(tokens, until).intersection(cx.replica.corrupt_ranges());
+        let page = page_tokens(tokens, until);
+        let lost = page.intersection(cx.replica.corrupt_ranges());
+        if number & PROBE == 0 {
+            self.record_served_fetch(from, number, page, out.now);
+        }
         let fetched = AntiEntropyMessage::Fetched {
             number: number | if lost.is_empty() { 0 } else { INCOMPLETE },
             records,
