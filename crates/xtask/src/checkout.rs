@@ -105,7 +105,11 @@ impl Checkout {
     }
 
     fn search_path(&self) -> OsString {
-        let pinned = [self.tools().join("bin"), self.path("node_modules/.bin")];
+        let pinned = [
+            self.tools().join("bin"),
+            self.tools().join("trunk/bin"),
+            self.path("node_modules/.bin"),
+        ];
         let inherited = env::var_os("PATH").unwrap_or_default();
         // Debian puts nutcracker in /usr/sbin, which only root has on its PATH.
         let services = [self.tools().join("valkey/bin"), "/usr/sbin".into()];

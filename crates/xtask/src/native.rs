@@ -1,4 +1,4 @@
-//! Builds and runs the native tests: a part of them unoptimized, or all of them.
+//! Builds and runs the native tests: a part of them unoptimized, and the rest with an optimized core.
 
 use std::process::Command;
 use std::thread;
@@ -8,12 +8,16 @@ use crate::process::{self, Failure};
 use crate::services;
 use crate::tally::Tally;
 
+/// The packages whose quick tests `native` runs. They have the same tests with any package's features.
+const MAIN_PACKAGES: [&str; 4] = [
+    "ringlab",
+    "ringlab-compat",
+    "ringlab-server",
+    "ringlab-wire",
+];
+
 /// The build of `native` and `seeds`. Optimizing these crates takes longer than it saves in one run.
 const UNOPTIMIZED_BUILD: &[&str] = &[
-    "--package=ringlab",
-    "--package=ringlab-compat",
-    "--package=ringlab-server",
-    "--package=ringlab-wire",
     // Selecting the simulator turns this on, so both steps must have it to share their build.
     "--features=ringlab-sim/testing",
     "--config=profile.dev.package.ringlab.opt-level=0",
@@ -22,7 +26,7 @@ const UNOPTIMIZED_BUILD: &[&str] = &[
     "--target-dir=target",
 ];
 
-/// Name filters for the tests that `native` and `--quick` leave to `native-all`.
+/// Name filters for the tests that `native` and `--quick` leave to `native-rest`.
 const SLOW_TESTS: &[&str] = &[
     // These need other programs or real timeouts.
     "crash::",
@@ -45,7 +49,7 @@ const SLOW_TESTS: &[&str] = &[
 ];
 
 /// Name filters for tests that are slow in an unoptimized build. The `native` step skips them as well
-/// as [`SLOW_TESTS`], and the `native-all` step runs them.
+/// as [`SLOW_TESTS`], and the `native-rest` step runs them.
 const SLOW_UNOPTIMIZED_TESTS: &[&str] = &[
     "a_key_is_available_and_current",
     "bloom::tests::",
@@ -78,16 +82,16 @@ pub(crate) fn main_tests(checkout: &Checkout) -> Result<Tally, Failure> {
     // The wasm lane is longer and ends with steps that use one core, so its compilers go first.
     let mut build = checkout.command("nice");
     build.arg(checkout.cargo().get_program());
-    process::run(
-        build
-            .args(["test", "--tests", "--no-run"])
-            .args(UNOPTIMIZED_BUILD),
-    )?;
+    process::run(select_main_build(
+        build.args(["test", "--tests", "--no-run"]),
+    ))?;
     let skipped = [SLOW_TESTS, SLOW_UNOPTIMIZED_TESTS].concat();
-    run_tests(
-        checkout.cargo().arg("test").args(UNOPTIMIZED_BUILD),
-        &skipped,
-    )
+    run_tests(select_main_build(checkout.cargo().arg("test")), &skipped)
+}
+
+fn select_main_build(cargo: &mut Command) -> &mut Command {
+    let packages = MAIN_PACKAGES.map(|name| format!("--package={name}"));
+    cargo.args(packages).args(UNOPTIMIZED_BUILD)
 }
 
 pub(crate) fn seeds(checkout: &Checkout) -> Result<Tally, Failure> {
@@ -98,7 +102,7 @@ pub(crate) fn seeds(checkout: &Checkout) -> Result<Tally, Failure> {
         "--bin=sim",
         "--test=format",
     ];
-    process::run(checkout.cargo().args(args).args(UNOPTIMIZED_BUILD))?;
+    process::run(select_main_build(checkout.cargo().args(args)))?;
     process::run(
         checkout
             .command("target/debug/sim")
@@ -126,10 +130,18 @@ pub(crate) fn build_all(checkout: &Checkout) -> Result<Tally, Failure> {
     Ok(Tally::one(true))
 }
 
-pub(crate) fn all(checkout: &Checkout) -> Result<Tally, Failure> {
+/// Runs every native test that [`main_tests`] leaves out.
+pub(crate) fn rest(checkout: &Checkout) -> Result<Tally, Failure> {
     services::install_all(checkout)?;
-    let args = ["test", "--workspace", "--tests", "--no-fail-fast"];
-    process::count(checkout.cargo().args(args))
+    // Cargo passes the same filters to every package, and selecting fewer packages would rebuild them
+    // with other features. So a runner adds the filters.
+    let script = format!(
+        r#"case $CARGO_PKG_NAME in {}) set -- "$@" {};; esac; exec "$0" "$@""#,
+        MAIN_PACKAGES.join("|"),
+        [SLOW_TESTS, SLOW_UNOPTIMIZED_TESTS].concat().join(" "),
+    );
+    let runner = format!("--config=target.'cfg(unix)'.runner=['sh', '-c', '{script}']");
+    run_tests(checkout.cargo().args(["test", "--workspace", &runner]), &[])
 }
 
 fn run_tests(cargo_test: &mut Command, skipped: &[&str]) -> Result<Tally, Failure> {

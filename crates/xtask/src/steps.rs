@@ -107,7 +107,7 @@ pub(crate) const STEPS: &[Step] = &[
     },
     Step {
         name: "native-build",
-        about: "the build for `native-all`",
+        about: "the build for `native-rest`",
         suite: Suite::Extended,
         lane: Lane::Native,
         run: native::build_all,
@@ -176,11 +176,11 @@ pub(crate) const STEPS: &[Step] = &[
         run: checks::lint_wasm,
     },
     Step {
-        name: "native-all",
-        about: "every native test, including the simulator's, faulty processes and Valkey",
+        name: "native-rest",
+        about: "the native tests that `native` leaves out, such as the simulator's, faulty processes and Valkey",
         suite: Suite::Extended,
         lane: Lane::Last,
-        run: native::all,
+        run: native::rest,
     },
     Step {
         name: "npm-client",

@@ -1,4 +1,4 @@
-//! Installs development tools through cargo and rustup.
+//! Installs development tools through cargo and rustup, or from conda-forge.
 //!
 //! Tools go into `target/tools` at the versions pinned here. An existing installation of the same
 //! version is reused, so later runs need no network.
@@ -8,8 +8,8 @@ use std::path::PathBuf;
 use std::time::Instant;
 
 use crate::checkout::Checkout;
-use crate::output;
 use crate::process::{self, Failure};
+use crate::{output, services};
 
 pub(crate) const TRUNK: &str = "0.21.14";
 /// Must match the crate version in `Cargo.toml`, or the generated glue will not fit the module.
@@ -74,6 +74,12 @@ fn rustc_print(checkout: &Checkout, name: &str) -> Result<String, Failure> {
 pub(crate) fn trunk(checkout: &Checkout) -> Result<(), Failure> {
     if has_version(checkout, "trunk", TRUNK) {
         return Ok(());
+    }
+    if checkout.find("micromamba").is_some() {
+        match services::install_from_conda(checkout, &format!("trunk=={TRUNK}"), "trunk") {
+            Ok(()) if has_version(checkout, "trunk", TRUNK) => return Ok(()),
+            _ => output::print("conda-forge has no working build of it, so it is compiled."),
+        }
     }
     let package = format!("trunk@{TRUNK}");
     // The default features add self-update and TLS, which are unused: Trunk downloads nothing here.
