@@ -109,7 +109,7 @@ Usage: cargo xtask TASK
   [test] STEP...          Run only the named steps
   bench [NAME] [OPTIONS]  Run benchmarks and write JSON to target/bench/. NAME is one of
                           ring, placement, plan, keyspace, storage, comparison, npm, client,
-                          applications, page, crowd, crowd-worker
+                          applications, database, page, crowd, crowd-worker
   bench page --baseline DIR
                           Also compare startup with the dashboard built in DIR
   bench server [OPTIONS]  Compare the server with etcd and Valkey; --help lists the options

@@ -1,5 +1,5 @@
 //! Launches the core, npm, dashboard, simulator and server benchmarks. Each prints its own tables
-//! and writes its own JSON.
+//! and most write JSON.
 
 mod crowd;
 
@@ -16,7 +16,8 @@ const CORE: &str = "crates/ringlab-bench/Cargo.toml";
 
 /// The name and launcher of a benchmark outside `ringlab-bench`.
 type Bench = (&'static str, fn(&Checkout) -> Result<(), Failure>);
-const OTHERS: [Bench; 7] = [
+const OTHERS: [Bench; 8] = [
+    ("database", database),
     ("plan", plan),
     ("npm", npm),
     ("client", client),
@@ -86,6 +87,15 @@ fn server(checkout: &Checkout, options: &[OsString]) -> Result<(), Failure> {
         process::run(&mut cargo("build", "ringlab-cli"))?;
     }
     process::exec(cargo("run", "ringlab-loadgen").arg("--").args(options))
+}
+
+fn database(checkout: &Checkout) -> Result<(), Failure> {
+    process::run(checkout.cargo().args([
+        "run",
+        "--release",
+        "--package=ringlab-server",
+        "--example=beside_redb",
+    ]))
 }
 
 fn plan(checkout: &Checkout) -> Result<(), Failure> {
