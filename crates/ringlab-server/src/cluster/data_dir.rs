@@ -182,7 +182,7 @@ impl DataDir {
                 && let Err(error) = self.node(id).set_founding(founding)
             {
                 // The node reports what is wrong with its disk, and the peers have the number.
-                tracing::debug!(%error, "cannot record the founding");
+                tracing::debug!(%error, "cannot write the `founding` file");
             }
         }
         self.update(|manifest| {

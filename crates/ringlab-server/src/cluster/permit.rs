@@ -82,7 +82,7 @@ pub(super) fn close(config: &Config, cluster: ClusterId, address: Option<&str>) 
             path = ?record_path(options),
             %error,
             "cannot record this membership, so processes that all start without their data \
-             volumes would found the cluster again; add --require-init"
+             volumes would create the cluster again; add --require-init"
         );
     }
 }

@@ -284,7 +284,7 @@ fn open_files(config: &Config, options: &Peering) -> Result<(DataDir, Secret), E
         format!(
             "it holds no node, but the secret {} exists; add --join with a member's address, or \
              with every address and --expect COUNT to form a new cluster, or move the secret away \
-             to found one alone",
+             to create one alone",
             path.display()
         )
     } else {

@@ -11,7 +11,7 @@ use ringlab_wire::{Contact, Hello};
 use super::{Network, lock};
 
 const PROTOCOL_PREFIX: &str = "ringlab-founding/";
-/// The refusal by which the side that dialled learns of the other founding. It must never change.
+/// The refusal by which the side that dialled learns of the other founding.
 /// Peers, including released ones, compare this text, so it must not change.
 pub(super) const OTHER_FOUNDING: &str = "it belongs to another founding of this cluster";
 const UNPROVEN: &str = "it cannot tell yet whether this node belongs to the same cluster";

@@ -62,12 +62,11 @@ impl Network {
             match connection.reader.next().await? {
                 Packet::Frame(Frame::Welcome(Some(peer))) => self.learn(&peer).map_err(invalid)?,
                 Packet::Frame(Frame::Welcome(None)) => {}
-                Packet::Frame(Frame::Refused(reason)) => {
-                    if reason == OTHER_FOUNDING {
-                        self.note_other_founding(address);
-                    }
-                    return Err(invalid(reason));
+                Packet::Frame(Frame::Refused(reason)) if reason == OTHER_FOUNDING => {
+                    self.note_other_founding(address);
+                    return Err(invalid("it belongs to a separately created cluster"));
                 }
+                Packet::Frame(Frame::Refused(reason)) => return Err(invalid(reason)),
                 _ => return Err(unexpected_frame()),
             }
             Ok(connection)

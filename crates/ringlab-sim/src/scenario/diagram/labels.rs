@@ -220,7 +220,7 @@ fn anti_entropy_label(message: &AntiEntropyMessage) -> String {
             format!("push {}", records(entries.len() as u64))
         }
         AntiEntropyMessage::Pushed { .. } => stored(),
-        AntiEntropyMessage::Fetch { .. } => "resync request".to_owned(),
+        AntiEntropyMessage::Fetch { .. } => "refill request".to_owned(),
         AntiEntropyMessage::Fetched { cells: entries, .. } => records(entries.len() as u64),
         AntiEntropyMessage::Refused { .. } => "refused".to_owned(),
     }
