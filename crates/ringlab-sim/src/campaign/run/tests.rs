@@ -379,6 +379,15 @@ fn a_write_does_not_count_a_copy_that_its_issuer_has_lost() {
     assert_eq!(Trial::from_seed(1_229_602_080).run(&keep).violations, []);
 }
 
+/// The announced quorums, with R = N, would let a write have one copy. The change waits for the node.
+#[test]
+fn a_bad_sector_is_replaced_by_the_quorums_from_before_an_announced_change() {
+    let keep =
+        "80-83,93-98,100-101,111-119,129-131,133,151-163,173-182,184-186,193-194,196-197,199,260";
+    let verdict = Trial::from_seed(1_230_020_203).run(&keep.parse().unwrap());
+    assert_eq!(verdict.violations, []);
+}
+
 #[test]
 fn lower_seeds_are_deterministic_and_pass() {
     check_seeds(0..SEEDS / 2);

@@ -6,6 +6,7 @@
 use crate::ring::NodeId;
 use crate::ring::hash::Token;
 use crate::sorted::SortedMap;
+use crate::store::protocol::layout::Step;
 use crate::store::protocol::outbox::Outbox;
 use crate::store::protocol::{AntiEntropyMessage, Message};
 use crate::store::replica::{ReadFailure, Retry};
@@ -99,7 +100,9 @@ impl Recovery {
         let (Some(probe), Some(layout)) = (&self.probe, cx.membership.layout()) else {
             return false;
         };
-        let placements = written_placements(layout);
+        // Until this node commits a change, every write also has a quorum of the old placement.
+        let is_uncommitted = layout.stage().step == Step::Announced && !cx.replica.is_restored();
+        let placements = written_placements(layout).take(if is_uncommitted { 1 } else { 2 });
         let copies = placements.map(|placement| placement.effective_quorum().min_copies());
         let unconfirmed = probe.unconfirmed.values().cloned();
         cx.replica.read_failure().map(|failure| &failure.ranges) == Some(&probe.ranges)
