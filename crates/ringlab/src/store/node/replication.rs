@@ -145,7 +145,8 @@ impl<D: Disk> Node<D> {
                 intended,
             } => {
                 if self.accepts(Write::Copy(stage), &key, intended, stage)
-                    && (intended.is_some() || !self.may_rest_on_lost_ack(&key, &siblings, out.now))
+                    && (intended.is_some()
+                        || !self.may_rest_on_lost_ack(from, &key, &siblings, out.now))
                 {
                     self.membership
                         .track_unowned(&key, intended, stage, &mut self.replica, out);
@@ -160,10 +161,16 @@ impl<D: Disk> Node<D> {
         }
     }
 
-    fn may_rest_on_lost_ack(&mut self, key: &Key, copy: &Siblings, now: Instant) -> bool {
+    fn may_rest_on_lost_ack(
+        &mut self,
+        from: NodeId,
+        key: &Key,
+        copy: &Siblings,
+        now: Instant,
+    ) -> bool {
         let deadline = self.config.settings().request_deadline;
         self.recovery
-            .may_rest_on_lost_ack(key, copy, deadline, &mut self.replica, now)
+            .may_rest_on_lost_ack(from, key, copy, deadline, &mut self.replica, now)
     }
 
     /// Returns whether a dot may leave this node before its write is synced. A crash could then

@@ -64,9 +64,11 @@ impl Recovery {
     }
 
     /// Returns whether `copy` may be of a write in flight that its issuer has lost: it has a version
-    /// from before that node's resync, which the resync did not find here.
+    /// from before that node's resync, which the resync did not find here. The `coordinator` has not
+    /// restarted since the write, so it still has what it issued itself.
     pub(crate) fn may_rest_on_lost_ack(
         &mut self,
+        coordinator: NodeId,
         key: &Key,
         copy: &Siblings,
         request_deadline: Duration,
@@ -79,8 +81,8 @@ impl Recovery {
         // Such writes have timed out by then, also on a coordinator whose clock is slow.
         self.served_resyncs
             .retain(|_, served| now < served.last_fetch + 2 * request_deadline);
-        let mut dots = copy.versions().iter().map(|version| version.dot);
-        dots.any(|dot| {
+        let dots = copy.versions().iter().map(|version| version.dot);
+        dots.filter(|dot| dot.actor.node != coordinator).any(|dot| {
             let served = self.served_resyncs.get(&dot.actor.node);
             served.is_some_and(|served| {
                 served.is_before_loss(dot.actor) && served.tokens.contains(key.token())

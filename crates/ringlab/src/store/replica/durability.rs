@@ -277,8 +277,16 @@ impl<D: Disk> Replica<D> {
             }
             generation => generation + 1 + out.random_below(GENERATION_SKIP_MAX),
         };
+        if self.has_safeguards() {
+            self.move_actor_to_generation();
+        }
         self.hints.start_generation(self.generation);
         self.journal.write(&Entry::Generation(self.generation));
+    }
+
+    /// Lets peers tell the dots that follow a loss from those before it.
+    fn move_actor_to_generation(&mut self) {
+        self.renew_actor((self.actor.since & u64::from(u32::MAX)) - self.actor_salt);
     }
 
     /// Serves all ranges again except `remaining`. This is not journaled, so a restart may resync
@@ -449,7 +457,7 @@ impl<D: Disk> Replica<D> {
     fn mark_corrupt(&mut self, lost: &RangeSet, reason: String, out: &mut Outbox<'_>) {
         self.corrupt_ranges = self.corrupt_ranges.union(lost);
         self.generation += 1;
-        self.renew_actor((self.actor.since & u64::from(u32::MAX)) - self.actor_salt);
+        self.move_actor_to_generation();
         self.journal.write(&Entry::Generation(self.generation));
         self.journal.write(&Entry::Corrupt(lost.clone()));
         self.append(Record::Cells([].into()), None, out);
