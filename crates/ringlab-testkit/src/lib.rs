@@ -4,6 +4,7 @@
 
 mod cluster;
 mod node;
+mod recorded;
 
 use std::net::TcpListener;
 use std::path::{Path, PathBuf};
@@ -14,6 +15,7 @@ use std::{env, thread};
 
 pub use cluster::Cluster;
 pub use node::{Node, PASSWORD};
+pub use recorded::move_recorded_peers;
 
 /// Only a broken test waits this long.
 const TIMEOUT: Duration = Duration::from_secs(90);

@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 
 use base64::prelude::{BASE64_STANDARD, Engine};
 use ringlab_server::Peering;
-use ringlab_testkit::free_port;
+use ringlab_testkit::{free_port, move_recorded_peers};
 use serde_json::{Value, json};
 
 use crate::harness::{TestServer, read_files, replace_files};
@@ -17,9 +17,9 @@ use crate::harness::{TestServer, read_files, replace_files};
 /// Each key's sorted siblings, as content types and bytes.
 type Contents = BTreeMap<String, Vec<(String, Vec<u8>)>>;
 
-const RELEASES: [&str; 4] = ["b63fe00", "83ff498e", "f2e16b7a", "0.3.0"];
+const RELEASES: [&str; 5] = ["b63fe00", "83ff498e", "f2e16b7a", "0.3.0", "0.4.0"];
 /// Those that have deadlines, ETags and the settings of protocol level 2.
-const LEVEL_2_RELEASES: [&str; 3] = ["83ff498e", "f2e16b7a", "0.3.0"];
+const LEVEL_2_RELEASES: [&str; 4] = ["83ff498e", "f2e16b7a", "0.3.0", "0.4.0"];
 /// The deadline of `note` in those releases.
 const IN_2200: u64 = 7_258_118_400_000;
 
@@ -151,12 +151,7 @@ fn processes(release: &str) -> [TestServer; 3] {
     let addresses = [(); 3].map(|()| SocketAddr::from(([127, 0, 0, 1], free_port())));
     [1, 2, 3].map(|id| {
         let mut server = restored(release, &format!("processes/{id}"));
-        let path = server.config.data.join("cluster.json");
-        let mut manifest = fs::read_to_string(&path).unwrap();
-        for (peer, address) in (1..).zip(addresses) {
-            manifest = manifest.replace(&format!("127.0.0.1:2101{peer}"), &address.to_string());
-        }
-        fs::write(path, manifest).unwrap();
+        move_recorded_peers(&server.config.data.join("cluster.json"), &addresses);
         let mut peering = Peering::new(addresses[id - 1]);
         peering.secret = fixture(release, "processes/test.secret");
         server.config.peering = Some(peering);

@@ -1,4 +1,4 @@
-//! Tests that the server reads the data formats that releases 0.2.0 and 0.3.0 introduced. Both use
+//! Tests that the server reads the data formats that releases 0.2.0 to 0.4.0 introduced. All use
 //! protocol level 3.
 
 use std::fs;
@@ -9,7 +9,9 @@ use serde_json::json;
 use super::{fixture, processes, restored, siblings};
 use crate::harness::{TestServer, read_files};
 
-const RELEASES: [&str; 2] = ["f2e16b7a", "0.3.0"];
+const RELEASES: [&str; 3] = ["f2e16b7a", "0.3.0", "0.4.0"];
+/// Those that have key files, `counts` and `touch`.
+const SINCE_0_3_0: [&str; 2] = ["0.3.0", "0.4.0"];
 const TOUCHED: [(&str, &str); 2] = [
     ("typed", "text/plain"),
     ("untyped", "application/octet-stream"),
@@ -92,39 +94,43 @@ fn continues_a_counter() {
 
 #[test]
 fn lists_and_counts_a_store_that_has_key_files_and_counts() {
-    let files = read_files(&fixture("0.3.0", "updates/data"));
-    for suffix in [".keys", "counts"] {
-        assert!(
-            files
-                .keys()
-                .any(|path| path.to_str().unwrap().ends_with(suffix))
+    for release in SINCE_0_3_0 {
+        let files = read_files(&fixture(release, "updates/data"));
+        for suffix in [".keys", "counts"] {
+            assert!(
+                files
+                    .keys()
+                    .any(|path| path.to_str().unwrap().ends_with(suffix))
+            );
+        }
+        let server = started(release, "updates/data");
+        assert_eq!(
+            server.list_in_order("prefix=k&ordered", 7),
+            numbered_keys(150)
         );
+        let keys = server.list("", 100).len();
+        server.wait_for(|| server.nodes("keys") == [keys]);
     }
-    let server = started("0.3.0", "updates/data");
-    assert_eq!(
-        server.list_in_order("prefix=k&ordered", 7),
-        numbered_keys(150)
-    );
-    let keys = server.list("", 100).len();
-    server.wait_for(|| server.nodes("keys") == [keys]);
 }
 
 #[test]
 fn reads_touched_values() {
-    let server = started("0.3.0", "updates/data");
-    let deadlines = read("0.3.0", "updates/deadlines.txt");
-    for (key, content_type) in TOUCHED {
-        let deadline = deadlines.lines().find_map(|line| line.strip_prefix(key));
-        let deadline: u64 = deadline.unwrap().trim().parse().unwrap();
-        // A touch lasts ten years at most.
-        if UNIX_EPOCH.elapsed().unwrap().as_millis() < deadline.into() {
-            assert_eq!(
-                siblings(&server, key),
-                [(content_type.into(), "ada".into())]
-            );
-            assert_eq!(server.get(key).expires_at(), Some(deadline));
-        } else {
-            server.get(key).assert(404);
+    for release in SINCE_0_3_0 {
+        let server = started(release, "updates/data");
+        let deadlines = read(release, "updates/deadlines.txt");
+        for (key, content_type) in TOUCHED {
+            let deadline = deadlines.lines().find_map(|line| line.strip_prefix(key));
+            let deadline: u64 = deadline.unwrap().trim().parse().unwrap();
+            // A touch lasts ten years at most.
+            if UNIX_EPOCH.elapsed().unwrap().as_millis() < deadline.into() {
+                assert_eq!(
+                    siblings(&server, key),
+                    [(content_type.into(), "ada".into())]
+                );
+                assert_eq!(server.get(key).expires_at(), Some(deadline));
+            } else {
+                server.get(key).assert(404);
+            }
         }
     }
 }
@@ -143,13 +149,15 @@ mod real_services {
 
     #[test]
     fn reads_touched_values_and_continues_an_ordered_listing() {
-        let (_node, server) = gateway_with_fixture(fixture("0.3.0", "updates/valkey.txt"));
-        for (key, content_type) in TOUCHED {
-            assert_eq!(
-                siblings(&server, key),
-                [(content_type.into(), "ada".into())]
-            );
+        for release in SINCE_0_3_0 {
+            let (_node, server) = gateway_with_fixture(fixture(release, "updates/valkey.txt"));
+            for (key, content_type) in TOUCHED {
+                assert_eq!(
+                    siblings(&server, key),
+                    [(content_type.into(), "ada".into())]
+                );
+            }
+            assert_continues(&server, &read(release, "updates/valkey-cursor.txt"), 150);
         }
-        assert_continues(&server, &read("0.3.0", "updates/valkey-cursor.txt"), 150);
     }
 }
