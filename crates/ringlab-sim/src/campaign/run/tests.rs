@@ -388,6 +388,14 @@ fn a_bad_sector_is_replaced_by_the_quorums_from_before_an_announced_change() {
     assert_eq!(verdict.violations, []);
 }
 
+/// The node's clock is set back by 4.5 s shortly before the backup.
+#[test]
+fn a_clock_that_is_set_back_delays_no_checkpoint() {
+    let keep = "0-5,7-8,27,29-42,48-61,63-67,73-77,93-95,97-138,140-142,144";
+    let verdict = Trial::from_seed(1_230_126_425).run(&keep.parse().unwrap());
+    assert_eq!(verdict.violations, []);
+}
+
 #[test]
 fn lower_seeds_are_deterministic_and_pass() {
     check_seeds(0..SEEDS / 2);

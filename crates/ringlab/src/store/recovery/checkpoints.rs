@@ -68,6 +68,15 @@ impl Checkpoints {
 impl Recovery {
     /// Schedules a checkpoint if the replica has made more `appends` since the last one.
     pub(crate) fn schedule_checkpoint(&mut self, appends: u64, out: &mut Outbox<'_>) {
+        // A clock that has been set back must not extend the time in which a restore goes unnoticed.
+        let latest = out.now + CHECKPOINT_INTERVAL;
+        self.checkpoints.next_at = self.checkpoints.next_at.min(latest);
+        if let Some((_, at)) = &mut self.checkpoints.unsaved
+            && *at > latest
+        {
+            *at = latest;
+            self.checkpoints.wake_by(latest, out);
+        }
         if self.checkpoints.appends != appends {
             let at = self.checkpoints.next_at.max(out.now);
             self.checkpoints.wake_by(at, out);
