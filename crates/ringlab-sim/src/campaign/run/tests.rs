@@ -396,6 +396,15 @@ fn a_clock_that_is_set_back_delays_no_checkpoint() {
     assert_eq!(verdict.violations, []);
 }
 
+/// The restored node must hand its hints off before it takes the steps that its peers have taken.
+#[test]
+fn restored_node_delivers_hints_to_peers_that_are_steps_ahead() {
+    let keep = "2-5,7-13,15-19,26-27,56-57,60,64-67,109,164"
+        .parse()
+        .unwrap();
+    assert_eq!(Trial::from_seed(1_230_204_947).run(&keep).violations, []);
+}
+
 #[test]
 fn lower_seeds_are_deterministic_and_pass() {
     check_seeds(0..SEEDS / 2);

@@ -67,11 +67,11 @@ impl<D: Disk> Node<D> {
         if let Some(downtime) = &mut self.downtime
             && let MembershipMessage::PollReply {
                 generation: life,
-                stage,
+                stage: Some(stage),
             } = *message
             && life == self.replica.generation()
-            && stage.is_some()
-            && stage <= self.membership.layout().map(Layout::stage)
+            && let Some(local) = self.membership.layout().map(Layout::stage)
+            && !stage.has_later_layout_than(local)
         {
             downtime.confirmed_by.insert(from);
         }

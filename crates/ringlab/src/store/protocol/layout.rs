@@ -99,6 +99,14 @@ pub struct Stage {
     pub step: Step,
 }
 
+impl Stage {
+    /// Returns whether a node at this stage knows of a later change than one at `other`, or of the end
+    /// of its change. The steps in between do not count, because they wait for every participant.
+    pub(crate) fn has_later_layout_than(self, other: Self) -> bool {
+        self > other && (self.version > other.version || self.step == Step::Released)
+    }
+}
+
 /// The leadership of a change.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Lead {

@@ -238,8 +238,7 @@ impl Recovery {
         } = *message
             && let Some((local, _)) = self.resync.scope
             && self.resync.scope == Some((local, generation))
-            // Later steps of the same change wait for this resync, so they must not delay it.
-            && (stage <= local || stage.version == local.version && stage.step != Step::Released)
+            && !stage.has_later_layout_than(local)
             && let Some(source) = self.resync.sources.front_mut()
             && (source.node, source.is_confirmed) == (from, false)
         {
