@@ -35,9 +35,9 @@ class Tab {
     return expect.poll(() => this.text(selector)).toContain(text);
   }
 
-  /** Waits for a visible button or link with this text, and clicks it. */
+  /** Waits for a visible, enabled button or link with this text, and clicks it. */
   press(text, scope = '//*[@id="app"]') {
-    const locator = By.xpath(`${scope}//*[self::button or self::a][normalize-space()="${text}"][not(ancestor::*[@hidden])]`);
+    const locator = By.xpath(`${scope}//*[self::button or self::a][normalize-space()="${text}"][not(@aria-disabled="true" or ancestor::*[@hidden])]`);
     return expect(() => this.driver.findElement(locator).click()).toPass({ timeout: 60_000, intervals: [200] });
   }
 
@@ -95,7 +95,10 @@ for (const name of Object.keys(BROWSERS)) {
 
   test(`${name} judges a solution that Chromium made, with the same history`, async ({ cluster, course, tab }) => {
     await cluster.open('#challenge/zone');
-    await cluster.role('switch', 'Spread copies over zones').check();
+    // The switch follows the simulator, so it changes only after the click.
+    const spread = cluster.role('switch', 'Spread copies over zones');
+    await spread.click();
+    await expect(spread).toBeChecked();
     await course.act('node4', 'Zone c');
     await expect(cluster.summary).toContainText('Changing the zone of node4 transferred');
     for (const node of ['node1', 'node2', 'node3']) await course.act(node, 'Crash');
