@@ -1,4 +1,4 @@
-// Writes a picture of every step and challenge of the course. Run it with `--project screenshots`.
+// Writes a picture of every step and challenge of the course. Run it with `--project=screenshots`.
 
 import { CHAPTERS, expect, test } from './support/course.mjs';
 import { picture } from './support/test.mjs';

@@ -1,6 +1,6 @@
 // Records the README's animation of a put and a join as docs/join.gif. It needs ImageMagick's `convert`.
 // After `cargo xtask build`, run:
-//   npx playwright test --config web/e2e/playwright.config.mjs --project screenshots join
+//   npx playwright test --config web/e2e/playwright.config.mjs --project=screenshots join
 // Without `join`, that also saves every view in target/e2e/screenshots/.
 
 import { execFileSync } from 'node:child_process';

@@ -1,4 +1,4 @@
-// Writes pictures of every view to target/e2e/screenshots/. Run it with `--project screenshots`.
+// Writes pictures of every view to target/e2e/screenshots/. Run it with `--project=screenshots`.
 
 import { expect, test } from './support/cluster.mjs';
 import { picture } from './support/test.mjs';
