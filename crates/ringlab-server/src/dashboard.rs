@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::net::SocketAddr;
 use std::num::NonZeroUsize;
+use std::panic::{RefUnwindSafe, UnwindSafe};
 use std::sync::Arc;
 
 use axum::Router;
@@ -77,6 +78,10 @@ impl Dashboard {
         self.listener.serve_while(shutdown).await;
     }
 }
+
+// Preserves the released bounds. No method can leave a `Dashboard` half changed: `run` consumes it.
+impl UnwindSafe for Dashboard {}
+impl RefUnwindSafe for Dashboard {}
 
 impl fmt::Debug for Dashboard {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
