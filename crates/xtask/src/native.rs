@@ -8,7 +8,7 @@ use crate::process::{self, Failure};
 use crate::services;
 use crate::tally::Tally;
 
-/// The packages whose quick tests `native` runs. They have the same tests with any package's features.
+/// The packages whose quick tests the `native` step runs. A workspace build enables no further tests in them.
 const MAIN_PACKAGES: [&str; 4] = [
     "ringlab",
     "ringlab-compat",

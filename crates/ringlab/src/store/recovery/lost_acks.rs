@@ -4,7 +4,7 @@
 //! resyncs while the copies are still on their way, it ends up without the write, although the
 //! coordinator still counts it. So a replica that has served the resync declines such a copy.
 //!
-//! No other acknowledgement needs this, because a resync finds the write on its issuer.
+//! If any other replica loses its copy, its resync gets the write back from the issuer.
 
 use std::time::Duration;
 
