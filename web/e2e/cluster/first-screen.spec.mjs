@@ -89,6 +89,8 @@ test('the first chapter’s figures agree with its pictures and with Compare', {
 
   await cluster.role('slider', 'Copies of each key').fill('2');
   await expect.poll(() => holders(page)).toEqual(['node1', 'node4', 'node5']);
+  // The copies arrive in batches, and no dot need be in flight between two of them.
+  await expect.poll(() => dots(picture, 'copy')).toHaveLength(2 * DOTS);
   await landed(picture);
   expect(await dots(picture, 'copy')).toHaveLength(2 * DOTS);
 });
