@@ -178,11 +178,12 @@ fn check_ranges(ring: &Ring, model: &Model) -> Result<(), TestCaseError> {
     prop_assert!(points.is_sorted_by(|a, b| a.0 < b.0));
     prop_assert_eq!(points.len(), ring.point_count());
     let mut widths = std::collections::BTreeMap::<NodeId, u128>::new();
+    let owners = model.owners();
     let mut last = points.last().map(|&(token, _)| token);
     for ((range, owner), &(token, _)) in ring.ranges().zip(&points) {
         prop_assert_eq!(range.to, token);
         prop_assert_eq!(Some(range.after), last.replace(token));
-        prop_assert_eq!(model.order(token)[0].id, owner);
+        prop_assert_eq!(owners.get(&token), Some(&owner));
         prop_assert_eq!(ring.range_at(token), Some((range, owner)));
         prop_assert_eq!(
             ring.range_at(Token(range.after.0.wrapping_add(1))),
@@ -195,8 +196,13 @@ fn check_ranges(ring: &Ring, model: &Model) -> Result<(), TestCaseError> {
     for (index, (range, _)) in ranges.iter().enumerate() {
         let inside = Token(range.after.0.wrapping_add(1));
         let rotated = ranges[index..].iter().chain(&ranges[..index]).copied();
-        prop_assert!(ring.ranges_from(inside).eq(rotated.clone()));
-        prop_assert!(ring.ranges_from(range.to).eq(rotated));
+        // Going all the way round from every range of a large ring would take quadratic time.
+        let goes_round = index % ranges.len().div_ceil(100) == 0;
+        let length = if goes_round { usize::MAX } else { 20 };
+        for start in [inside, range.to] {
+            let found = ring.ranges_from(start).take(length);
+            prop_assert!(found.eq(rotated.clone().take(length)));
+        }
     }
     for node in ring.nodes() {
         let owned = points.iter().filter(|&&(_, owner)| owner == node.id);

@@ -1,5 +1,7 @@
 //! A slow but simple reference ring that scans all points on every lookup.
 
+use std::collections::BTreeMap;
+
 use super::*;
 use crate::ring::hash::virtual_token;
 
@@ -21,6 +23,17 @@ impl Model {
             points: points.collect(),
             nodes: nodes.to_vec(),
         }
+    }
+
+    /// Returns the owner of each point. Of nodes that collide, it is the one with the first name.
+    pub(crate) fn owners(&self) -> BTreeMap<Token, NodeId> {
+        let mut points = self.points.clone();
+        points.sort_by_key(|&(_, index)| &self.nodes[index].name);
+        let mut owners = BTreeMap::new();
+        for (token, index) in points {
+            owners.entry(token).or_insert(self.nodes[index].id);
+        }
+        owners
     }
 
     /// Returns all storage nodes in clockwise order from `token`.
