@@ -12,6 +12,8 @@ pub(crate) struct Checkout {
     builds_once: bool,
     /// The flags for rustc that replace the caller's, as Cargo encodes them.
     rustflags: Option<String>,
+    /// How much lower the scheduling priority of commands is than xtask's own.
+    niceness: u8,
 }
 
 impl Checkout {
@@ -32,6 +34,7 @@ impl Checkout {
             root: root.to_path_buf(),
             builds_once: false,
             rustflags: None,
+            niceness: 0,
         }
     }
 
@@ -53,6 +56,16 @@ impl Checkout {
         }
     }
 
+    /// Makes commands run under `nice`. At 19, they get little more than the idle CPU time.
+    pub(crate) fn with_niceness(&self, niceness: u8) -> Checkout {
+        Checkout {
+            root: self.root.clone(),
+            rustflags: self.rustflags.clone(),
+            niceness,
+            ..*self
+        }
+    }
+
     pub(crate) fn root(&self) -> &Path {
         &self.root
     }
@@ -68,7 +81,11 @@ impl Checkout {
 
     /// Creates a command that runs in the repository root, with the pinned tools first on `PATH`.
     pub(crate) fn command(&self, program: impl AsRef<OsStr>) -> Command {
-        let mut command = Command::new(program);
+        let mut command = Command::new(&program);
+        if self.niceness > 0 {
+            command = Command::new("nice");
+            command.arg(format!("-n{}", self.niceness)).arg(program);
+        }
         command
             .current_dir(&self.root)
             .env("PATH", self.search_path());

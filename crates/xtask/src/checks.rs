@@ -14,14 +14,12 @@ use crate::{dashboard, dist, node, output, release, services, tidy, tools};
 const TOOLS_CRATE: &str = "crates/xtask/tools/Cargo.toml";
 const BENCH_CRATE: &str = "crates/ringlab-bench/Cargo.toml";
 
-/// Selects the library crates. Using one list everywhere keeps their features, and so their builds,
-/// identical between commands.
-const LIBRARIES: [&str; 5] = [
+/// Selects the libraries whose unit tests also run as wasm32.
+const LIBRARIES: [&str; 4] = [
     "--package=ringlab",
     "--package=ringlab-disk",
     "--package=ringlab-keyfile",
     "--package=ringlab-sim",
-    "--package=ringlab-wasm",
 ];
 /// Selects the tests of the JavaScript bindings, which include a recorded cluster history.
 const BINDING_TESTS: [&str; 2] = ["--test=bindings", "--test=same_history"];
@@ -92,7 +90,11 @@ pub(crate) fn package(checkout: &Checkout) -> Result<Tally, Failure> {
     release::package_crates(checkout)?;
     // Builds the core's packaged sources on their own, without features.
     let args = ["package", "--package", "ringlab", "--allow-dirty"];
-    tally += check(checkout.cargo().args(args).env("CARGO_INCREMENTAL", "0"));
+    let quickly = [
+        ("CARGO_INCREMENTAL", "0"),
+        ("CARGO_PROFILE_DEV_DEBUG", "false"),
+    ];
+    tally += check(checkout.cargo().args(args).envs(quickly));
     Ok(tally)
 }
 
@@ -101,6 +103,7 @@ pub(crate) fn lint_wasm(checkout: &Checkout) -> Result<Tally, Failure> {
     let mut args = vec!["--lib", "--target", tools::WASM_TARGET];
     args.extend(["--profile", profile::WASM_TEST]);
     args.extend(LIBRARIES);
+    args.push("--package=ringlab-wasm");
     args.extend(BINDING_TESTS);
     Ok(clippy(checkout, &args))
 }
@@ -133,19 +136,24 @@ pub(crate) fn bindings(checkout: &Checkout) -> Result<Tally, Failure> {
     process::count(binding_tests(checkout)?.env("WASM_BINDGEN_TEST_ONLY_NODE", "1"))
 }
 
+pub(crate) fn build_wasm(checkout: &Checkout) -> Result<Tally, Failure> {
+    process::run(library_tests(checkout)?.arg("--no-run"))?;
+    Ok(Tally::one(true))
+}
+
 pub(crate) fn wasm(checkout: &Checkout) -> Result<Tally, Failure> {
-    let mut in_node = wasm_tests(checkout)?;
-    in_node.args(LIBRARIES).arg("--lib");
-    let mut tally = process::count(in_node.env("WASM_BINDGEN_TEST_ONLY_NODE", "1"))?;
-    // Node and Chromium share a wasm engine, so only the tests that call JavaScript run in both.
+    process::count(library_tests(checkout)?.env("WASM_BINDGEN_TEST_ONLY_NODE", "1"))
+}
+
+/// Node and Chromium share a wasm engine, so only the tests that call JavaScript run in both.
+pub(crate) fn bindings_in_browser(checkout: &Checkout) -> Result<Tally, Failure> {
     let browser = browser::browser(checkout)?;
-    tally += process::count(
+    process::count(
         binding_tests(checkout)?
             .env("WASM_BINDGEN_USE_DEDICATED_WORKER", "1")
             .env("WASM_BINDGEN_TEST_WEBDRIVER_JSON", &browser.settings)
             .env("CHROMEDRIVER", &browser.driver),
-    )?;
-    Ok(tally)
+    )
 }
 
 pub(crate) fn test_dashboard(checkout: &Checkout) -> Result<Tally, Failure> {
@@ -234,6 +242,12 @@ fn playwright(
     dashboard::build(checkout, profile)?;
     let mut command = dashboard::playwright(checkout, &browser, projects);
     command.env("RINGLAB_DIST", dashboard::directory(profile));
+    Ok(command)
+}
+
+fn library_tests(checkout: &Checkout) -> Result<Command, Failure> {
+    let mut command = wasm_tests(checkout)?;
+    command.args(LIBRARIES).arg("--lib");
     Ok(command)
 }
 

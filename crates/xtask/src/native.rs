@@ -1,4 +1,4 @@
-//! Builds and runs the native tests: a part of them unoptimized, and the rest with an optimized core.
+//! Builds and runs the native tests: some unoptimized, and the rest with an optimized core.
 
 use std::process::Command;
 use std::thread;
@@ -26,6 +26,16 @@ const UNOPTIMIZED_BUILD: &[&str] = &[
     "--target-dir=target",
 ];
 
+/// Selects the core's integration tests, with the features of a workspace build. The excluded
+/// packages have a test target of the same name.
+const CORE_INTEGRATION_TESTS: &[&str] = &[
+    "--workspace",
+    "--exclude=ringlab-compat",
+    "--exclude=ringlab-sim",
+    "--test=it",
+];
+const TESTS_OUTSIDE_CORE: &[&str] = &["--workspace", "--exclude=ringlab", "--tests"];
+
 /// Name filters for the tests that `native` and `--quick` leave to `native-rest`.
 const SLOW_TESTS: &[&str] = &[
     // These need other programs or real timeouts.
@@ -40,7 +50,6 @@ const SLOW_TESTS: &[&str] = &[
     "changes_all_settings_under_load",
     "damage_to_any_file",
     "every_bug_is_caught",
-    "incremental_changes_match_rebuild",
     "model_checker::",
     "seeds_are_deterministic",
     "stops_at_run_limit",
@@ -55,6 +64,7 @@ const SLOW_UNOPTIMIZED_TESTS: &[&str] = &[
     "bloom::tests::",
     "every_placement_matches_a_count",
     "gossip::tests::convergence::",
+    "incremental_changes_match_rebuild",
     "injected_bugs",
     "listings_and_counts_match_a_map",
     "proposals_lower_the_real_peak",
@@ -80,13 +90,16 @@ pub(crate) fn build_beside_tests(checkout: &Checkout, binary: &str) -> Command {
 /// Runs the quick tests of the core, the server and the released formats.
 pub(crate) fn main_tests(checkout: &Checkout) -> Result<Tally, Failure> {
     // The wasm lane is longer and ends with steps that use one core, so its compilers go first.
-    let mut build = checkout.command("nice");
-    build.arg(checkout.cargo().get_program());
+    let mut build = checkout.with_niceness(10).cargo();
     process::run(select_main_build(
         build.args(["test", "--tests", "--no-run"]),
     ))?;
     let skipped = [SLOW_TESTS, SLOW_UNOPTIMIZED_TESTS].concat();
-    run_tests(select_main_build(checkout.cargo().arg("test")), &skipped)
+    let mut cargo = checkout.cargo();
+    run_tests(
+        select_main_build(cargo.args(["test", "--tests"])),
+        &skipping(&skipped),
+    )
 }
 
 fn select_main_build(cargo: &mut Command) -> &mut Command {
@@ -115,42 +128,54 @@ pub(crate) fn seeds(checkout: &Checkout) -> Result<Tally, Failure> {
 pub(crate) fn quick(checkout: &Checkout, packages: &[String]) -> Result<Tally, Failure> {
     let mut cargo = checkout.cargo();
     cargo
-        .arg("test")
+        .args(["test", "--tests"])
         .args(packages.iter().map(|name| format!("--package={name}")))
         .args(packages.is_empty().then_some("--workspace"));
-    run_tests(&mut cargo, SLOW_TESTS)
+    run_tests(&mut cargo, &skipping(SLOW_TESTS))
 }
 
 pub(crate) fn build_all(checkout: &Checkout) -> Result<Tally, Failure> {
-    process::run(
-        checkout
-            .cargo()
-            .args(["test", "--workspace", "--tests", "--no-run"]),
-    )?;
+    for selection in [CORE_INTEGRATION_TESTS, TESTS_OUTSIDE_CORE] {
+        process::run(checkout.cargo().args(["test", "--no-run"]).args(selection))?;
+    }
     Ok(Tally::one(true))
 }
 
 /// Runs every native test that [`main_tests`] leaves out.
 pub(crate) fn rest(checkout: &Checkout) -> Result<Tally, Failure> {
     services::install_all(checkout)?;
+    let left_out = [SLOW_TESTS, SLOW_UNOPTIMIZED_TESTS].concat();
+    // Optimizing the core's unit tests takes several times as long as running these unoptimized.
+    let mut cargo = checkout.cargo();
+    let mut tally = run_tests(select_main_build(cargo.args(["test", "--lib"])), &left_out)?;
+
     // Cargo passes the same filters to every package, and selecting fewer packages would rebuild them
     // with other features. So a runner adds the filters.
     let script = format!(
         r#"case $CARGO_PKG_NAME in {}) set -- "$@" {};; esac; exec "$0" "$@""#,
         MAIN_PACKAGES.join("|"),
-        [SLOW_TESTS, SLOW_UNOPTIMIZED_TESTS].concat().join(" "),
+        left_out.join(" "),
     );
     let runner = format!("--config=target.'cfg(unix)'.runner=['sh', '-c', '{script}']");
-    run_tests(checkout.cargo().args(["test", "--workspace", &runner]), &[])
+    for selection in [CORE_INTEGRATION_TESTS, TESTS_OUTSIDE_CORE] {
+        let mut cargo = checkout.cargo();
+        tally += run_tests(cargo.args(["test", &runner]).args(selection), &[])?;
+    }
+    Ok(tally)
 }
 
-fn run_tests(cargo_test: &mut Command, skipped: &[&str]) -> Result<Tally, Failure> {
+fn skipping<'a>(filters: &[&'a str]) -> Vec<&'a str> {
+    let options = filters.iter().flat_map(|filter| ["--skip", filter]);
+    options.collect()
+}
+
+fn run_tests(cargo_test: &mut Command, filters: &[&str]) -> Result<Tally, Failure> {
     // The server's tests mostly wait for timers and disks, so they need more threads than cores.
     let threads = 2 * thread::available_parallelism().map_or(1, usize::from);
     process::count(
         cargo_test
-            .args(["--tests", "--no-fail-fast", "--"])
+            .args(["--no-fail-fast", "--"])
             .arg(format!("--test-threads={threads}"))
-            .args(skipped.iter().map(|filter| format!("--skip={filter}"))),
+            .args(filters),
     )
 }

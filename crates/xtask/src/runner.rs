@@ -11,8 +11,30 @@ use crate::process::Failure;
 use crate::steps::{Lane, Step};
 use crate::tally::Tally;
 
-/// Holds the output of the wasm lane while the native lane has the terminal.
-const LOG: &str = "target/wasm-lane.log";
+/// Two lanes that run at the same time. The one in the foreground has the terminal.
+struct Stage {
+    foreground: Lane,
+    background: Lane,
+    /// Holds the output of the background lane.
+    log: &'static str,
+    /// Lowers the priority of the background lane.
+    niceness: u8,
+}
+
+const STAGES: [Stage; 2] = [
+    Stage {
+        foreground: Lane::Native,
+        background: Lane::Wasm,
+        log: "target/wasm-lane.log",
+        niceness: 0,
+    },
+    Stage {
+        foreground: Lane::Last,
+        background: Lane::Idle,
+        log: "target/idle-lane.log",
+        niceness: 19,
+    },
+];
 
 struct Outcome {
     step: &'static str,
@@ -23,16 +45,10 @@ struct Outcome {
 /// Runs every step, even after a failure, and prints the totals. Returns `true` if all passed.
 pub(crate) fn run(checkout: &Checkout, steps: &[&Step]) -> Result<bool, Failure> {
     let start = Instant::now();
-    let [native, wasm, last] = [Lane::Native, Lane::Wasm, Lane::Last].map(|lane| {
-        let in_lane = steps.iter().filter(|step| step.lane == lane);
-        in_lane.copied().collect::<Vec<_>>()
-    });
-    let mut outcomes = if native.is_empty() || wasm.is_empty() {
-        run_in_turn(checkout, &[native, wasm].concat())
-    } else {
-        run_side_by_side(checkout, &native, &wasm)?
-    };
-    outcomes.extend(run_in_turn(checkout, &last));
+    let mut outcomes = Vec::new();
+    for stage in &STAGES {
+        outcomes.extend(run_stage(checkout, stage, steps)?);
+    }
 
     let mut total = Tally::default();
     for outcome in &outcomes {
@@ -55,35 +71,35 @@ pub(crate) fn conclude(total: Tally) -> bool {
     total.failed == 0
 }
 
-fn run_side_by_side(
-    checkout: &Checkout,
-    native: &[&Step],
-    wasm: &[&Step],
-) -> Result<Vec<Outcome>, Failure> {
-    let path = checkout.path(LOG);
+fn run_stage(checkout: &Checkout, stage: &Stage, steps: &[&Step]) -> Result<Vec<Outcome>, Failure> {
+    let [foreground, background] = [stage.foreground, stage.background].map(|lane| {
+        let in_lane = steps.iter().filter(|step| step.lane == lane);
+        in_lane.copied().collect::<Vec<_>>()
+    });
+    if foreground.is_empty() || background.is_empty() {
+        return Ok(run_in_turn(checkout, &[foreground, background].concat()));
+    }
+    let log_name = stage.log;
+    let path = checkout.path(log_name);
     let failed = |error| Failure::File {
         path: path.clone(),
         error,
     };
     fs::create_dir_all(checkout.path("target")).map_err(failed)?;
     let log = File::create(&path).map_err(failed)?;
-    let names: Vec<_> = wasm.iter().map(|step| step.name).collect();
+    let names: Vec<_> = background.iter().map(|step| step.name).collect();
     let names = names.join(", ");
-    println!("Running in the background, with output in {LOG}: {names}");
+    println!("Running in the background, with output in {log_name}: {names}");
     let outcomes = thread::scope(|scope| {
-        let background = scope.spawn(|| {
+        let worker = scope.spawn(|| {
             output::redirect(log);
-            run_in_turn(checkout, wasm)
+            run_in_turn(&checkout.with_niceness(stage.niceness), &background)
         });
-        let mut outcomes = run_in_turn(checkout, native);
-        if !background.is_finished() {
-            println!("\nWaiting for the steps in the background; see {LOG}.");
+        let mut outcomes = run_in_turn(checkout, &foreground);
+        if !worker.is_finished() {
+            println!("\nWaiting for the steps in the background; see {log_name}.");
         }
-        outcomes.extend(
-            background
-                .join()
-                .unwrap_or_else(|panic| resume_unwind(panic)),
-        );
+        outcomes.extend(worker.join().unwrap_or_else(|panic| resume_unwind(panic)));
         outcomes
     });
     print!(

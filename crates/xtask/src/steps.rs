@@ -37,9 +37,11 @@ pub(crate) enum Lane {
     Wasm,
     /// Runs after both, because it uses their builds or has timeouts that a compiler would disturb.
     Last,
+    /// Has no timeouts, and runs beside [`Lane::Last`] at the lowest priority, while those tests wait.
+    Idle,
 }
 
-/// All steps. Within a suite and a lane, the quickest to fail come first.
+/// All steps, in the order in which each lane runs them.
 pub(crate) const STEPS: &[Step] = &[
     Step {
         name: "native",
@@ -120,20 +122,6 @@ pub(crate) const STEPS: &[Step] = &[
         run: checks::doctests,
     },
     Step {
-        name: "package",
-        about: "library documentation and the packaged crates",
-        suite: Suite::Extended,
-        lane: Lane::Native,
-        run: checks::package,
-    },
-    Step {
-        name: "lint-bench",
-        about: "clippy on the benchmarks",
-        suite: Suite::Extended,
-        lane: Lane::Native,
-        run: checks::lint_bench,
-    },
-    Step {
         name: "native-bench",
         about: "tests of the benchmarks",
         suite: Suite::Extended,
@@ -162,18 +150,18 @@ pub(crate) const STEPS: &[Step] = &[
         run: |checkout| checks::npm_consumers(checkout, Profile::Test),
     },
     Step {
-        name: "wasm",
-        about: "library tests as wasm32 in Node, and the bindings in Chromium",
+        name: "bindings-web",
+        about: "the JavaScript bindings under wasm-bindgen-test, in Chromium",
         suite: Suite::Extended,
         lane: Lane::Wasm,
-        run: checks::wasm,
+        run: checks::bindings_in_browser,
     },
     Step {
-        name: "lint-wasm",
-        about: "clippy on the libraries as wasm32",
+        name: "wasm-build",
+        about: "the build for `wasm`",
         suite: Suite::Extended,
         lane: Lane::Wasm,
-        run: checks::lint_wasm,
+        run: checks::build_wasm,
     },
     Step {
         name: "native-rest",
@@ -190,11 +178,11 @@ pub(crate) const STEPS: &[Step] = &[
         run: checks::npm_client,
     },
     Step {
-        name: "e2e-long",
-        about: "the dashboard's other tests: details, accessibility, random clicks and large inputs",
+        name: "install",
+        about: "test builds of the archive and the npm tarballs, installed and run without Rust",
         suite: Suite::Extended,
         lane: Lane::Last,
-        run: |checkout| checks::e2e(checkout, Profile::Test, &["long"]),
+        run: |checkout| release::run(checkout, Profile::Test, Channel::Download),
     },
     Step {
         name: "live",
@@ -204,11 +192,39 @@ pub(crate) const STEPS: &[Step] = &[
         run: |checkout| checks::live(checkout, Profile::Test),
     },
     Step {
-        name: "install",
-        about: "test builds of the archive and the npm tarballs, installed and run without Rust",
+        name: "e2e-long",
+        about: "the dashboard's other tests: details, accessibility, random clicks and large inputs",
         suite: Suite::Extended,
         lane: Lane::Last,
-        run: |checkout| release::run(checkout, Profile::Test, Channel::Download),
+        run: |checkout| checks::e2e(checkout, Profile::Test, &["long"]),
+    },
+    Step {
+        name: "wasm",
+        about: "library tests as wasm32 in Node",
+        suite: Suite::Extended,
+        lane: Lane::Idle,
+        run: checks::wasm,
+    },
+    Step {
+        name: "lint-wasm",
+        about: "clippy on the libraries as wasm32",
+        suite: Suite::Extended,
+        lane: Lane::Idle,
+        run: checks::lint_wasm,
+    },
+    Step {
+        name: "package",
+        about: "library documentation and the packaged crates",
+        suite: Suite::Extended,
+        lane: Lane::Idle,
+        run: checks::package,
+    },
+    Step {
+        name: "lint-bench",
+        about: "clippy on the benchmarks",
+        suite: Suite::Extended,
+        lane: Lane::Idle,
+        run: checks::lint_bench,
     },
     Step {
         name: "build",

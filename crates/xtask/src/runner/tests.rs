@@ -49,6 +49,26 @@ fn two_lanes_overlap_and_the_last_waits_for_both() {
 }
 
 #[test]
+#[cfg(target_os = "linux")] // Only GNU's `nice` prints the niceness.
+fn the_idle_lane_runs_beside_the_last_at_the_lowest_priority() {
+    static BOTH_RUNNING: Barrier = Barrier::new(2);
+    fn niceness(checkout: &Checkout) -> Option<String> {
+        BOTH_RUNNING.wait();
+        process::stdout(&mut checkout.command("nice"))
+    }
+    let last = step(Lane::Last, |checkout| {
+        let own = process::stdout(&mut std::process::Command::new("nice"));
+        Ok(Tally::one(niceness(checkout) == own))
+    });
+    let idle = step(Lane::Idle, |checkout| {
+        Ok(Tally::one(niceness(checkout).as_deref() == Some("19")))
+    });
+    in_scratch("idle", |checkout| {
+        assert!(matches!(run(checkout, &[&idle, &last]), Ok(true)));
+    });
+}
+
+#[test]
 fn a_failure_in_the_background_fails_the_run_and_is_logged() {
     let native = step(Lane::Native, |_| Ok(Tally::one(true)));
     let wasm = step(Lane::Wasm, |checkout| {
@@ -56,7 +76,7 @@ fn a_failure_in_the_background_fails_the_run_and_is_logged() {
     });
     in_scratch("failure", |checkout| {
         assert!(matches!(run(checkout, &[&native, &wasm]), Ok(false)));
-        let log = fs::read_to_string(checkout.path(LOG)).expect("the lane has a log");
+        let log = fs::read_to_string(checkout.path(STAGES[0].log)).expect("the lane has a log");
         for expected in ["out", "err", "ran no test"] {
             assert!(log.contains(expected), "{expected}: {log}");
         }
