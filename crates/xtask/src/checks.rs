@@ -15,11 +15,13 @@ const TOOLS_CRATE: &str = "crates/xtask/tools/Cargo.toml";
 const BENCH_CRATE: &str = "crates/ringlab-bench/Cargo.toml";
 
 /// Selects the libraries whose unit tests also run as wasm32.
-const LIBRARIES: [&str; 4] = [
+const LIBRARIES: [&str; 5] = [
     "--package=ringlab",
     "--package=ringlab-disk",
     "--package=ringlab-keyfile",
     "--package=ringlab-sim",
+    // Cargo would apply `ringlab-sim/testing` to the simulator's dependency on itself, which is native.
+    "--features=testing",
 ];
 /// Selects the tests of the JavaScript bindings, which include a recorded cluster history.
 const BINDING_TESTS: [&str; 2] = ["--test=bindings", "--test=same_history"];

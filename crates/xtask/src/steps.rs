@@ -164,6 +164,13 @@ pub(crate) const STEPS: &[Step] = &[
         run: checks::build_wasm,
     },
     Step {
+        name: "lint-wasm",
+        about: "clippy on the libraries as wasm32",
+        suite: Suite::Extended,
+        lane: Lane::Wasm,
+        run: checks::lint_wasm,
+    },
+    Step {
         name: "native-rest",
         about: "the native tests that `native` leaves out, such as the simulator's, faulty processes and Valkey",
         suite: Suite::Extended,
@@ -204,13 +211,6 @@ pub(crate) const STEPS: &[Step] = &[
         suite: Suite::Extended,
         lane: Lane::Idle,
         run: checks::wasm,
-    },
-    Step {
-        name: "lint-wasm",
-        about: "clippy on the libraries as wasm32",
-        suite: Suite::Extended,
-        lane: Lane::Idle,
-        run: checks::lint_wasm,
     },
     Step {
         name: "package",
