@@ -10,7 +10,7 @@ use crate::process::Failure;
 use crate::steps::{STEPS, Step, Suite};
 
 /// How long `test` takes. `docs/tests.md` has the measurement.
-const TEST_MINUTES: u32 = 12;
+const TEST_MINUTES: u32 = 11;
 
 /// The task selected on the command line.
 #[derive(Debug)]
