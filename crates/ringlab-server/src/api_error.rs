@@ -3,7 +3,7 @@
 use axum::Json;
 use axum::http::{HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
-pub(crate) use ringlab::store::api::{ApiError, ApiResult, Code};
+pub(crate) use ringlab::store::api::{ApiError, ApiResult, Code, Remedy};
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 use utoipa::openapi::{ObjectBuilder, RefOr, Schema, Type};
 use utoipa::{PartialSchema, ToSchema};
@@ -67,7 +67,7 @@ impl From<ApiError> for ErrorJson {
     fn from(error: ApiError) -> Self {
         Self {
             code: CodeJson(error.code),
-            message: error.message,
+            message: error.to_string(),
             may_be_stored: error.may_be_stored,
         }
     }

@@ -8,12 +8,13 @@ use std::collections::BTreeMap;
 
 use futures_util::future::{BoxFuture, join_all};
 use ringlab::store::api::{
-    Counted, Increment, Operation, Page, Quorum, Reply, Scan, Touch, Versions, Write, Written,
+    Counted, Increment, Operation, Page, Quorum, Reply, Scan, Touch, Update, Versions, Write,
+    Written,
 };
 
 pub(crate) use self::limits::{KeyLimit, Limit, Permit, Refusals, Usage, share_of};
 pub(crate) use self::shared::Shared;
-use crate::api_error::{ApiResult, Code};
+use crate::api_error::ApiResult;
 use crate::watches::Writes;
 
 /// The slots for the operations that all batches and imports together have in progress. A slot
@@ -54,35 +55,16 @@ pub(crate) trait Backend: Send + Sync {
     /// Applies one or more increments of one key and quorum, in order and in one write.
     fn increment_all<'a>(&'a self, increments: &'a [Increment]) -> BoxFuture<'a, Counts> {
         Box::pin(async move {
-            for _ in 0..Increment::ATTEMPTS_MAX {
-                let found = self.read(increments[0].key(), Quorum::default()).await?;
-                let (write, sums) = Increment::apply_all(increments, &found)?;
-                let Some(write) = write else {
-                    return Ok(counts(sums, None));
-                };
-                match self.write(&write).await {
-                    Err(error) if error.code == Code::PreconditionFailed => {}
-                    written => return Ok(counts(sums, written?.expires_at)),
-                }
-            }
-            Err(Increment::contended())
+            let update = Update::increments(increments.to_vec());
+            Ok(run_update(self, update).await?.into_counts())
         })
     }
 
     /// Moves a value's deadline and returns the new one, or `None` if the key is missing.
     fn renew<'a>(&'a self, touch: &'a Touch) -> BoxFuture<'a, ApiResult<Option<u64>>> {
         Box::pin(async move {
-            for _ in 0..Increment::ATTEMPTS_MAX {
-                let found = self.read(touch.key(), Quorum::default()).await?;
-                let Some(write) = touch.apply(&found)? else {
-                    return Ok(None);
-                };
-                match self.write(&write).await {
-                    Err(error) if error.code == Code::PreconditionFailed => {}
-                    written => return Ok(written?.expires_at),
-                }
-            }
-            Err(Touch::contended())
+            let update = Update::touch(touch.clone());
+            Ok(run_update(self, update).await?.expires_at())
         })
     }
 
@@ -121,13 +103,15 @@ pub(crate) struct KeyState {
 /// The result of each increment of a group, unless the whole group has failed.
 pub(crate) type Counts = ApiResult<Vec<ApiResult<Counted>>>;
 
-/// Pairs the sums that a counter has reached with its deadline.
-pub(crate) fn counts(
-    sums: Vec<ApiResult<i64>>,
-    expires_at: Option<u64>,
-) -> Vec<ApiResult<Counted>> {
-    let counted = |value| Counted { value, expires_at };
-    sums.into_iter().map(|sum| sum.map(counted)).collect()
+/// Carries an update's operations to `store`, and returns it once it has finished.
+async fn run_update(store: &(impl Backend + ?Sized), mut update: Update) -> ApiResult<Update> {
+    while let Some(operation) = update.operation() {
+        match operation {
+            Operation::Read(key, quorum) => update.on_read(&store.read(key, *quorum).await?)?,
+            Operation::Write(write) => update.on_write(store.write(write).await)?,
+        }
+    }
+    Ok(update)
 }
 
 /// Receives the writes that a store reports.

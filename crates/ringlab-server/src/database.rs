@@ -2,7 +2,6 @@
 
 mod lifecycle;
 mod directories;
-mod advice;
 mod keys;
 mod watch;
 
@@ -13,7 +12,6 @@ use std::sync::Arc;
 use ringlab::kv;
 use ringlab_client::StoreStatus;
 
-use self::advice::{reword, reword_opening};
 pub(crate) use self::directories::Users;
 use self::lifecycle::State;
 pub use self::watch::Watcher;
@@ -132,7 +130,7 @@ impl Database {
             ..Config::default()
         };
         config.check()?;
-        let state = Arc::new(State::open(config).await.map_err(reword_opening)?);
+        let state = Arc::new(State::open(config).await.map_err(Error::for_database)?);
         Ok(Self { state })
     }
 

@@ -4,6 +4,7 @@ use std::io;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
+use ringlab::store::api::Surface;
 use ringlab::store::storage::disk::DiskError;
 use ringlab_disk::directory::Directory;
 
@@ -13,6 +14,38 @@ type Source = Box<dyn std::error::Error + Send + Sync>;
 #[derive(Debug, thiserror::Error)]
 #[error("{0}")]
 struct InUse(String);
+
+/// The source of an [`Error::Data`] whose remedy is a command or a flag, which a `Database` lacks.
+#[derive(Debug, thiserror::Error)]
+#[error("{}", self.describe(Surface::Http))]
+pub(crate) enum Unprepared {
+    /// This directory is empty, and may not become a new store.
+    NoPermit(PathBuf),
+    /// The directory's node has peers, but the process cannot reach any.
+    NoPeering,
+}
+
+impl Unprepared {
+    fn describe(&self, surface: Surface) -> String {
+        let cause = match self {
+            Self::NoPermit(_) => {
+                "the data directory is empty; if its volume is not mounted, mount it, or else allow \
+                 a new, empty store with"
+            }
+            Self::NoPeering => "it holds one node of a cluster of processes;",
+        };
+        match (self, surface) {
+            (Self::NoPermit(_), Surface::Rust) => format!("{cause} `Config::allow_founding`"),
+            (Self::NoPermit(path), _) => {
+                format!("{cause} `ringlab init --data {}`", path.display())
+            }
+            (Self::NoPeering, Surface::Rust) => {
+                format!("{cause} start a `Server` with `Config::peering`")
+            }
+            (Self::NoPeering, _) => format!("{cause} add --peer-listen"),
+        }
+    }
+}
 
 /// An error from starting a server or opening a database. Its message includes that of its source.
 #[derive(Debug, thiserror::Error)]
@@ -67,6 +100,16 @@ impl Error {
     #[must_use]
     pub fn is_in_use(&self) -> bool {
         matches!(self, Self::Data { source, .. } if source.is::<InUse>())
+    }
+
+    /// Words the remedy for a program that opens a `Database`.
+    pub(crate) fn for_database(self) -> Self {
+        if let Self::Data { path, source } = &self
+            && let Some(problem) = source.downcast_ref::<Unprepared>()
+        {
+            return Self::data(path, problem.describe(Surface::Rust));
+        }
+        self
     }
 
     pub(crate) fn in_use(path: &Path, problem: &str) -> Self {

@@ -144,7 +144,7 @@ pub fn export(
                 skipped += 1;
                 if skipped <= SKIPPED_KEYS_NAMED_MAX {
                     let key = format!("{key:?}");
-                    warnings.push(format!("left out {key:.200}: {}", error.message));
+                    warnings.push(format!("left out {key:.200}: {error}"));
                 }
             }
         }

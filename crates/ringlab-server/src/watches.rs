@@ -20,7 +20,7 @@ use tokio::sync::{Notify, Semaphore, SemaphorePermit, watch};
 use tokio::time::{interval, sleep, timeout};
 
 pub(crate) use self::write_log::{WriteLog, Writes};
-use crate::api_error::ApiResult;
+use crate::api_error::{ApiResult, Remedy};
 use crate::backend::{Backend, KeyLimit, KeyState, Limit, Permit, Usage, share_of};
 
 /// Maximum number of reads that all watches together have in progress.
@@ -92,12 +92,13 @@ pub(crate) struct Subscription {
 
 impl Watches {
     pub(crate) fn new(capacity: usize) -> Self {
-        let full = "too many watches; try again later, or raise --max-watches";
+        let full = "too many watches";
         let busy = "too many watches of this key are being answered; try again later";
         Self {
             table: Mutex::default(),
-            capacity: Limit::new("watches", capacity, full),
-            key_capacity: KeyLimit::new("key_watches", share_of(capacity), full),
+            capacity: Limit::new("watches", capacity, full).advising(Remedy::RaiseWatchLimit),
+            key_capacity: KeyLimit::new("key_watches", share_of(capacity), full)
+                .advising(Remedy::RaiseWatchLimit),
             key_reads: KeyLimit::new("key_watch_reads", KEY_READS_MAX, busy),
             reads: Semaphore::new(READS_MAX),
             has_new_keys: Notify::new(),

@@ -42,15 +42,16 @@
 mod options;
 mod results;
 mod error;
-mod advice;
 
 #[doc(no_inline)]
 pub use bytes::Bytes;
 
-#[doc(hidden)]
-pub use self::advice::suggest_quorum;
 pub use self::error::{Error, Result};
-pub use self::options::{Condition, IncrementOptions, ListOptions, ReadOptions, WriteOptions};
+pub use self::options::{
+    Condition, IncrementOptions, ListOptions, ReadOptions, TouchOptions, WriteOptions,
+};
+#[doc(hidden)]
+pub use self::results::system_time;
 pub use self::results::{Count, Entry, Page, Value, Versions, Written};
 #[doc(inline)]
 pub use crate::store::api::Code;

@@ -9,7 +9,7 @@ use ringlab::ring::hash::Token;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, SemaphorePermit};
 use tokio::time::timeout;
 
-use crate::api_error::{ApiError, ApiResult, Code};
+use crate::api_error::{ApiError, ApiResult, Code, Remedy};
 
 /// How long a request waits for a permit.
 const WAIT_MAX: Duration = Duration::from_secs(5);
@@ -67,6 +67,7 @@ struct Rule {
     capacity: usize,
     /// The cause and the remedy of a refusal.
     message: &'static str,
+    remedy: Option<Remedy>,
     refusals: Refusals,
 }
 
@@ -98,6 +99,7 @@ impl Rule {
             name,
             capacity: capacity.min(Semaphore::MAX_PERMITS),
             message,
+            remedy: None,
             refusals: Refusals::default(),
         }
     }
@@ -118,7 +120,8 @@ impl Rule {
     }
 
     fn refuse(&self) -> ApiError {
-        self.refusals.refuse(self.message)
+        let error = self.refusals.refuse(self.message);
+        self.remedy.into_iter().fold(error, ApiError::advise)
     }
 
     fn usage(&self, free: usize) -> Usage {
@@ -132,6 +135,12 @@ impl Limit {
         let rule = Rule::new(name, capacity, message);
         let free = Arc::new(Semaphore::new(rule.capacity));
         Self { rule, free }
+    }
+
+    /// Adds a remedy to the message of a refusal.
+    pub(crate) fn advising(mut self, remedy: Remedy) -> Self {
+        self.rule.remedy = Some(remedy);
+        self
     }
 
     pub(crate) fn try_take(&self, units: usize) -> ApiResult<Permit> {
@@ -165,6 +174,12 @@ impl KeyLimit {
             rule: Rule::new(name, capacity, message),
             keys: Mutex::default(),
         }
+    }
+
+    /// Adds a remedy to the message of a refusal.
+    pub(crate) fn advising(mut self, remedy: Remedy) -> Self {
+        self.rule.remedy = Some(remedy);
+        self
     }
 
     pub(crate) fn try_take(&self, key: Token, units: usize) -> ApiResult<Permit> {

@@ -6,12 +6,12 @@ use std::time::Duration;
 use futures_util::future::BoxFuture;
 use ringlab::ring::hash::token;
 use ringlab::store::api::{
-    Counted, Increment, Page, Quorum, REQUESTS_MAX, Scan, Touch, Versions, Write, Written,
+    Counted, Increment, Page, Quorum, REQUESTS_MAX, Scan, Touch, Update, Versions, Write, Written,
 };
 
 use super::combiner::Combiner;
 use super::{Backend, Counts, KeyLimit, KeySizes, KeyState, Refusals, Usage, WriteReport};
-use crate::api_error::ApiResult;
+use crate::api_error::{ApiError, ApiResult};
 
 /// Maximum number of one key's reads and writes in the store at once.
 const KEY_OPERATIONS_MAX: usize = REQUESTS_MAX / 4;
@@ -65,7 +65,7 @@ impl Shared {
             async move { store.increment_all(&group).await }
         };
         let counted = self.increments.submit(queue, increment, run).await;
-        counted.inspect_err(|error| self.count_if(*error == Increment::contended()))
+        counted.inspect_err(|error| self.count_if_contended(error))
     }
 
     /// Moves a value's deadline and returns the new one, or `None` if the key is missing.
@@ -77,11 +77,11 @@ impl Shared {
             async move { Ok(vec![store.renew(&group[0]).await; group.len()]) }
         };
         let deadline = self.touches.submit(queue, touch, run).await;
-        deadline.inspect_err(|error| self.count_if(*error == Touch::contended()))
+        deadline.inspect_err(|error| self.count_if_contended(error))
     }
 
-    fn count_if(&self, is_contended: bool) {
-        if is_contended {
+    fn count_if_contended(&self, error: &ApiError) {
+        if *error == Update::contended() {
             self.contended.count();
         }
     }
@@ -99,7 +99,7 @@ impl Backend for Shared {
     fn usage(&self) -> Vec<Usage> {
         let mut usage = self.store.usage();
         usage.push(self.operations.usage());
-        let attempts = Increment::ATTEMPTS_MAX as usize;
+        let attempts = Update::ATTEMPTS_MAX as usize;
         usage.push(self.contended.usage("key_attempts", None, attempts));
         usage
     }

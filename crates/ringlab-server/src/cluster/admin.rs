@@ -13,7 +13,7 @@ use ringlab_wire::{AdminRequest, Request, Response};
 
 use super::{Cluster, DataDir, Progress, View};
 use crate::Error;
-use crate::api_error::{ApiError, ApiResult, Code};
+use crate::api_error::{ApiError, ApiResult, Code, Remedy};
 use crate::driver::Job;
 
 /// The deadline of each step. It outlasts a node's own deadline for a command.
@@ -220,8 +220,11 @@ pub(super) fn wait_until(what: &str, condition: impl Fn() -> bool) -> ApiResult<
 }
 
 fn timed_out(what: &str) -> ApiError {
-    let message = format!("timed out waiting for {what}; see /v1/admin/status");
-    Code::Timeout.error(message).uncertain_if(true)
+    let message = format!("timed out waiting for {what}");
+    Code::Timeout
+        .error(message)
+        .advise(Remedy::SeeStatus)
+        .uncertain_if(true)
 }
 
 impl From<Error> for ApiError {

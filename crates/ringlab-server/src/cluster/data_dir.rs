@@ -33,6 +33,7 @@ use self::swap::Run;
 use super::node_dir::{NodeDir, random, set_aside_files};
 use super::permit;
 use super::stamp::{self, Stamp};
+use crate::error::Unprepared;
 use crate::peer::{Founding, Network};
 use crate::{Config, Error, Peering};
 
@@ -82,7 +83,7 @@ impl DataDir {
                 founding::begin(path, ClusterId(random()), nodes, settings, None)?
             }
         };
-        check_mode(config, &manifest).map_err(|problem| Error::data(path, problem))?;
+        check_mode(config, &manifest)?;
         founding::finish(path).map_err(|error| Error::data(path, error))?;
         let node = |&id| NodeDir::new(path, manifest.cluster, NodeId(id));
         let founding = manifest.stamps.keys().find_map(|id| node(id).founding());
@@ -395,15 +396,14 @@ fn founding_settings(config: &Config) -> Result<ringlab::store::Config, Error> {
         .map_err(|error| Error::Config(super::explain_setting(&error)))
 }
 
-fn check_mode(config: &Config, manifest: &Manifest) -> Result<(), &'static str> {
+fn check_mode(config: &Config, manifest: &Manifest) -> Result<(), Error> {
     match config.peering {
-        None if !manifest.peers.is_empty() => {
-            Err("it holds one node of a cluster of processes; add --peer-listen")
-        }
-        Some(_) if manifest.stamps.len() > 1 => Err(
+        None if !manifest.peers.is_empty() => Err(Error::data(&config.data, Unprepared::NoPeering)),
+        Some(_) if manifest.stamps.len() > 1 => Err(Error::data(
+            &config.data,
             "it holds several nodes, but a process with peers runs one; use an empty directory, \
              or start without --peer-listen and remove the other nodes first",
-        ),
+        )),
         _ => Ok(()),
     }
 }

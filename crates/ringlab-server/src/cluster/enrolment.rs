@@ -285,7 +285,7 @@ impl Enrolment<'_> {
                 }
                 Ok(Ok(_)) => return Ok("waiting to be added".to_owned()),
                 Ok(Err(error)) if is_strict && error.code == Code::BadRequest => {
-                    return Err(fatal(&error.message));
+                    return Err(fatal(&error.to_string()));
                 }
                 Err(error)
                     if is_strict
@@ -294,7 +294,7 @@ impl Enrolment<'_> {
                 {
                     return Err(fatal(&error.to_string()));
                 }
-                Ok(Err(error)) => error.message,
+                Ok(Err(error)) => error.to_string(),
                 Err(error) => error.to_string(),
             };
             if seed != address || self.options.join.len() == 1 {
@@ -345,7 +345,7 @@ fn check_founders(process: u64, founders: &[String], survey: &Survey) -> Result<
     for (address, answer) in survey {
         let problem = match answer {
             Err(error) => error.to_string(),
-            Ok(Err(error)) => error.message.clone(),
+            Ok(Err(error)) => error.to_string(),
             Ok(Ok(found)) => match (processes.insert(found.process, address), &found.founders) {
                 (Some(other), _) => format!("it is the same process as {other}; list each once"),
                 (_, None) if has_silent => continue,

@@ -7,7 +7,7 @@ use ringlab::store::storage::RangeSet;
 
 use super::view::share;
 use super::{Cluster, View};
-use crate::api_error::{ApiResult, Code};
+use crate::api_error::{ApiResult, Code, Remedy};
 
 impl Cluster {
     /// Fails unless every key can be read and written.
@@ -21,17 +21,16 @@ impl Cluster {
                 .get(&id)
                 .is_some_and(|report| report.state == NodeState::Joining);
             if is_joining || !view.missing(id).is_empty() {
-                let message = format!(
-                    "node {} is still receiving its data; see /v1/admin/status",
-                    id.0
-                );
-                return Err(Code::Unavailable.error(message));
+                let message = format!("node {} is still receiving its data", id.0);
+                return Err(Code::Unavailable.error(message).advise(Remedy::SeeStatus));
             }
         }
         if self.view().health().has_quorums() {
             return Ok(());
         }
-        Err(Code::Unavailable.error("some keys have no quorum; see /v1/admin/status"))
+        Err(Code::Unavailable
+            .error("some keys have no quorum")
+            .advise(Remedy::SeeStatus))
     }
 
     /// Fails unless this process can take requests, whatever the state of other nodes.

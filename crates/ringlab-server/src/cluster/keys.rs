@@ -3,7 +3,6 @@
 use std::time::Duration;
 
 use futures_util::future::BoxFuture;
-use ringlab::kv;
 use ringlab::ring::NodeId;
 use ringlab::ring::hash::Token;
 use ringlab::store::api::{
@@ -12,7 +11,7 @@ use ringlab::store::api::{
 use ringlab::store::model::settings::Merge;
 use ringlab::store::model::version::Siblings;
 use ringlab::store::protocol::RequestKind;
-use ringlab::store::supervision::NodeReport;
+use ringlab::store::supervision::{NodeReport, Problem};
 use ringlab::store::{Outcome, Refusal, Request};
 use tokio::time::Instant;
 
@@ -20,7 +19,7 @@ use super::Cluster;
 use super::ordering::{Turns, await_replies};
 use super::status::problem;
 use super::view::no_node;
-use crate::api_error::{ApiError, ApiResult, Code};
+use crate::api_error::{ApiError, ApiResult, Code, Remedy};
 use crate::backend::{Backend, KeySizes, Usage, WriteReport};
 use crate::driver::{Job, ReplyTo, Report};
 
@@ -103,18 +102,16 @@ impl Cluster {
     }
 
     /// Adds the options with which a Rust program's failed `operation` would find its quorum.
-    pub(crate) fn suggest_quorum(&self, mut error: ApiError, operation: &Operation) -> ApiError {
+    pub(crate) fn suggest_quorum(&self, error: ApiError, operation: &Operation) -> ApiError {
         if error.code != Code::QuorumUnreachable {
             return error;
         }
-        if !error.message.contains("/v1/admin/status") {
-            error.message += "; see /v1/admin/status";
-        }
+        let error = error.advise(Remedy::SeeStatus);
         let view = self.view();
         let is_ready = |id| {
             view.reports.get(&id).is_some_and(Report::is_serving) && problem(&view, id).is_none()
         };
-        kv::suggest_quorum(error, operation, view.layout.placement(), is_ready)
+        api::suggest_quorum(error, operation, view.layout.placement(), is_ready)
     }
 
     pub(super) fn deployment(&self) -> Deployment {
@@ -203,7 +200,14 @@ impl Cluster {
                 error.message += &format!("; node {} is down", id.0);
                 continue;
             };
-            if let Some(problem) = problem(&view, id) {
+            if view.problem(id) == Some(Problem::Unrecoverable) {
+                error.message += &format!(
+                    "; node {}: damaged data has no intact replica, so first stop the nodes and \
+                     save what is left with `ringlab export --data DIR --salvage`",
+                    id.0
+                );
+                error = error.advise(Remedy::AcceptLoss(id));
+            } else if let Some(problem) = problem(&view, id) {
                 error.message += &format!("; node {}: {problem}", id.0);
             }
             let lacks_space = match kind {
@@ -230,8 +234,7 @@ pub(super) fn reply_deadline(deadline: Duration) -> Instant {
 }
 
 fn no_answer(node: NodeId) -> ApiError {
-    Code::Timeout.error(format!(
-        "node {} did not answer; see /v1/admin/status",
-        node.0
-    ))
+    Code::Timeout
+        .error(format!("node {} did not answer", node.0))
+        .advise(Remedy::SeeStatus)
 }

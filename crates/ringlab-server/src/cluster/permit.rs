@@ -14,6 +14,7 @@ use ringlab_disk::directory::Directory;
 
 use super::checksum;
 use super::data_dir::{check_unused, replace_file};
+use crate::error::Unprepared;
 use crate::{Config, Error, Peering};
 
 const PERMIT: &str = ".may-found";
@@ -28,15 +29,11 @@ pub(crate) fn grant(data: &Path) -> Result<(), Error> {
 }
 
 /// Fails, with the remedy, unless the process may found a cluster by itself.
-pub(super) fn check(config: &Config) -> Result<(), String> {
+pub(super) fn check(config: &Config) -> Result<(), Unprepared> {
     if !config.require_init || has_permit(config) {
         return Ok(());
     }
-    Err(format!(
-        "the data directory is empty; if its volume is not mounted, mount it, or else allow a new, \
-         empty store with `ringlab init --data {}`",
-        config.data.display()
-    ))
+    Err(Unprepared::NoPermit(config.data.clone()))
 }
 
 /// Like [`check`], for founding `cluster` with other processes. `address` is this one's, once known.
@@ -46,10 +43,10 @@ pub(super) fn check_shared(
     address: Option<&str>,
 ) -> Result<(), String> {
     let Some(options) = config.peering.as_ref().filter(|_| !has_permit(config)) else {
-        return check(config);
+        return check(config).map_err(|problem| problem.to_string());
     };
     let cause = match has_record(options, cluster, address) {
-        Ok(false) => return check(config),
+        Ok(false) => return check(config).map_err(|problem| problem.to_string()),
         Ok(true) => "this process has been a member of the cluster".to_owned(),
         Err(error) => format!(
             "cannot use {} ({error}), so this process may have been a member of the cluster",

@@ -124,7 +124,7 @@ impl Cluster {
                 Ok(ControlFlow::Break(())) => return,
                 Ok(ControlFlow::Continue(())) => {}
                 Err(error) => {
-                    tracing::warn!(error.message, "cannot start or retire nodes");
+                    tracing::warn!(%error, "cannot start or retire nodes");
                     tokio::time::sleep(RESTART_PAUSE).await;
                 }
             }
@@ -174,7 +174,7 @@ impl Cluster {
             Ok(())
         });
         if let Err(error) = stopped.await {
-            tracing::warn!(error.message, "the shutdown is incomplete");
+            tracing::warn!(%error, "the shutdown is incomplete");
         }
         // A peer answers only after it has read the node's last replies.
         self.refresh().await;
@@ -257,7 +257,7 @@ impl Cluster {
         if let Some(Submission { node, command }) = view.rescue()
             && let Err(error) = self.send(node, Job::Input(Input::Admin { id: None, command }))
         {
-            tracing::debug!(error.message, "cannot take over the change");
+            tracing::debug!(%error, "cannot take over the change");
         }
     }
 

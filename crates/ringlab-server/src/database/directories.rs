@@ -42,7 +42,7 @@ impl Users {
         }
     }
 
-    /// Names the holder of the directory's lock, if that is one of these.
+    /// Names the holder of the directory's lock, as far as this process knows it.
     pub(super) fn explain(&self, error: Error) -> Error {
         match &error {
             Error::Data { path, .. }
@@ -50,6 +50,11 @@ impl Users {
             {
                 let problem = "the directory is in use by another `Database` of this program, or by \
                                its `Watcher`; clone that one, or close it first";
+                Error::in_use(path, problem)
+            }
+            Error::Data { path, .. } if error.is_in_use() => {
+                let problem = "the directory is in use by another process, or by a `Server` of this \
+                               program; stop it, or use another directory";
                 Error::in_use(path, problem)
             }
             _ => error,

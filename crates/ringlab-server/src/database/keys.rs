@@ -1,14 +1,16 @@
 //! A database's reads, writes, listings and counters.
 
 use std::sync::Arc;
+use std::time::{Duration, SystemTime};
 
 use ringlab::kv::{
-    self, Bytes, IncrementOptions, ListOptions, Page, ReadOptions, Versions, WriteOptions, Written,
+    self, Bytes, IncrementOptions, ListOptions, Page, ReadOptions, TouchOptions, Versions,
+    WriteOptions, Written,
 };
 use ringlab::store::api::{Listing, Operation, Reply};
 
+use super::Database;
 use super::lifecycle::Open;
-use super::{Database, reword};
 use crate::api_error::ApiResult;
 use crate::store::Store;
 
@@ -106,7 +108,7 @@ impl Database {
         let (mut keys, mut cursor) = (Vec::new(), None);
         loop {
             let listing = ListOptions::key_listing(prefix.as_ref(), cursor)?;
-            let page = self.fill(listing).await.map_err(reword)?;
+            let page = self.fill(listing).await?;
             keys.extend(page.entries.into_iter().map(|entry| entry.key));
             cursor = page.cursor;
             if cursor.is_none() {
@@ -125,7 +127,7 @@ impl Database {
     ///
     /// Fails like [`Self::list`], or if an option is invalid.
     pub async fn list_page(&self, options: ListOptions) -> kv::Result<Page> {
-        self.fill(options.into_listing()?).await.map_err(reword)
+        Ok(self.fill(options.into_listing()?).await?)
     }
 
     /// Atomically adds `by` to a counter, and returns the sum. A counter is stored as a decimal
@@ -153,8 +155,40 @@ impl Database {
     ) -> kv::Result<kv::Count> {
         let increment = options.into_increment(key.as_ref(), by)?;
         let count = |open: Arc<Open>| async move { open.shared.increment(increment).await };
-        let counted = self.state.call(true, count).await.map_err(reword)?;
+        let counted = self.state.call(true, count).await?;
         Ok(kv::Count::new(counted.value, counted.expires_at))
+    }
+
+    /// Makes a key's value expire after `ttl`, rounded up to whole seconds, without changing the value.
+    /// Returns the new deadline, or `None` if the key is missing.
+    ///
+    /// # Errors
+    ///
+    /// Fails like [`Self::put`], if `ttl` is out of range, or with [`Conflict`](kv::Code::Conflict) if the key has
+    /// siblings.
+    pub async fn touch(
+        &self,
+        key: impl AsRef<[u8]>,
+        ttl: Duration,
+    ) -> kv::Result<Option<SystemTime>> {
+        self.touch_with(key, ttl, TouchOptions::new()).await
+    }
+
+    /// Like [`Self::touch`], with other quorums.
+    ///
+    /// # Errors
+    ///
+    /// Fails like [`Self::touch`], or if an option is invalid.
+    pub async fn touch_with(
+        &self,
+        key: impl AsRef<[u8]>,
+        ttl: Duration,
+        options: TouchOptions,
+    ) -> kv::Result<Option<SystemTime>> {
+        let touch = options.into_touch(key.as_ref(), ttl)?;
+        let renew = |open: Arc<Open>| async move { open.shared.touch(touch).await };
+        let deadline = self.state.call(true, renew).await?;
+        Ok(deadline.and_then(kv::system_time))
     }
 
     async fn execute(&self, operation: Operation) -> kv::Result<Reply> {
@@ -166,7 +200,7 @@ impl Database {
                 Store::Valkey(_) => error,
             })
         };
-        self.state.call(is_write, execute).await.map_err(reword)
+        Ok(self.state.call(is_write, execute).await?)
     }
 
     async fn fill(&self, mut listing: Listing) -> ApiResult<Page> {

@@ -9,7 +9,7 @@ use ringlab::store::api::{Reply, Watch};
 use tokio::time::sleep;
 
 use super::lifecycle::{Open, State};
-use super::{Database, closed, reword};
+use super::{Database, closed};
 use crate::api_error::ApiResult;
 use crate::watches::Subscription;
 
@@ -54,7 +54,7 @@ impl Database {
         Ok(Watcher {
             state: self.state.clone(),
             watch,
-            subscription: subscription.map_err(reword)?,
+            subscription: subscription?,
             read_at: Some(Instant::now()),
         })
     }
@@ -75,7 +75,7 @@ impl Watcher {
         tokio::select! {
             biased;
             () = state.closing() => Err(closed().into()),
-            reply = self.next_change() => Ok(reply.map_err(reword)?.into()),
+            reply = self.next_change() => Ok(reply?.into()),
         }
     }
 

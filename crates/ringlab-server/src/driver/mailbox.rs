@@ -11,7 +11,7 @@ use ringlab::store::{AdminCommand, Input, PeerMessage, Request};
 use super::Node;
 use super::relay::{Relay, ReplyTo};
 use super::requests::{AdminReply, Batch};
-use crate::api_error::{ApiResult, Code};
+use crate::api_error::{ApiResult, Code, Remedy};
 
 /// The backlog at which new requests are refused.
 pub(crate) const REQUEST_BACKLOG_MAX: u64 = 32 << 20;
@@ -102,7 +102,9 @@ impl Mailbox {
         };
         let mut queue = self.0.queue();
         if queue.receiver == Receiver::Stopped {
-            return Err(Code::Unavailable.error("the node has stopped; see /v1/admin/status"));
+            return Err(Code::Unavailable
+                .error("the node has stopped")
+                .advise(Remedy::SeeStatus));
         }
         if queue.backlog >= limit {
             return Err(Code::Overloaded.error("a node's queue is full; try again later"));

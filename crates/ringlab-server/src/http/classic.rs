@@ -224,7 +224,7 @@ impl From<ApiError> for ClassicError {
     fn from(error: ApiError) -> Self {
         Self {
             status_code: error.code.status(),
-            message: error.message,
+            message: error.to_string(),
             may_be_stored: error.may_be_stored,
         }
     }

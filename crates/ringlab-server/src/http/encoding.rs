@@ -40,7 +40,7 @@ pub(super) fn encode_result(result: ApiResult<Reply>) -> OperationResult {
             status: error.code.status(),
             error: Some(ringlab_client::ApiError {
                 code: error.code.name().to_owned(),
-                message: error.message,
+                message: error.to_string(),
                 may_be_stored: error.may_be_stored,
             }),
             ..OperationResult::default()

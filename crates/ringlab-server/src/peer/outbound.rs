@@ -19,7 +19,7 @@ use super::connection::{Connection, Reader, SendQueue, invalid, promptly, unexpe
 use super::founding::OTHER_FOUNDING;
 use super::secret::server_name;
 use super::{Founding, Network, lock};
-use crate::api_error::{ApiError, ApiResult, Code, ErrorJson};
+use crate::api_error::{ApiError, ApiResult, Code, ErrorJson, Remedy};
 
 /// Outlasts the deadlines that the receiver applies to an operator's request.
 const CALL_TIME_MAX: Duration = Duration::from_secs(50);
@@ -136,8 +136,11 @@ impl Session {
             }
             Ok(Ok(response)) => Ok(response),
             _ => {
-                let message = format!("{} did not answer; see /v1/admin/status", self.address);
-                Err(Code::Timeout.error(message).uncertain_if(true))
+                let message = format!("{} did not answer", self.address);
+                Err(Code::Timeout
+                    .error(message)
+                    .advise(Remedy::SeeStatus)
+                    .uncertain_if(true))
             }
         }
     }
@@ -175,7 +178,9 @@ pub(super) fn into_response(reply: Reply) -> ApiResult<Response> {
 }
 
 pub(super) fn unreachable_peer(address: &str) -> ApiError {
-    Code::Unavailable.error(format!("cannot reach {address}; see /v1/admin/status"))
+    Code::Unavailable
+        .error(format!("cannot reach {address}"))
+        .advise(Remedy::SeeStatus)
 }
 
 pub(crate) fn unexpected_response() -> ApiError {

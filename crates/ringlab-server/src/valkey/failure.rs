@@ -2,7 +2,7 @@
 
 use redis::{Arg, Cmd, RedisError};
 
-use crate::api_error::{ApiError, Code};
+use crate::api_error::{ApiError, Code, Remedy};
 
 /// An error, with the command that drew it. The same words can mean different things: an unknown
 /// `EVAL` has stored nothing, but an unknown `WAIT` follows a write.
@@ -99,14 +99,15 @@ pub(super) fn api_error(failure: impl Into<Failure>) -> ApiError {
             &format!("this needs {command}, which Valkey has disabled; enable it"),
         ),
         Some("ERR") => (Code::Internal, &format!("Valkey refused {command}")),
-        _ if failure.error.is_timeout() => (
-            Code::Timeout,
-            "Valkey did not answer in time; see /v1/admin/status",
-        ),
-        _ => (
-            Code::Unavailable,
-            "Valkey is unavailable; see /v1/admin/status",
-        ),
+        _ => {
+            let (code, state) = if failure.error.is_timeout() {
+                (Code::Timeout, "did not answer in time")
+            } else {
+                (Code::Unavailable, "is unavailable")
+            };
+            let error = code.error(format!("Valkey {state} ({})", failure.error));
+            return error.advise(Remedy::SeeStatus);
+        }
     };
     code.error(format!("{explanation} ({})", failure.error))
 }

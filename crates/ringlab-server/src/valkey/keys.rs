@@ -9,7 +9,7 @@ use tokio::time::sleep;
 
 use super::Gateway;
 use super::read::versions;
-use crate::api_error::{ApiResult, Code};
+use crate::api_error::{ApiResult, Code, Remedy};
 use crate::backend::{Backend, Counts, KeySizes, KeyState, Usage, WriteReport};
 use crate::watches::Writes;
 
@@ -58,10 +58,9 @@ impl Backend for Gateway {
         Box::pin(async move {
             check_read_quorum(write.quorum)?;
             if write.context.is_some() {
-                return Err(Code::Unsupported.error(
-                    "the Valkey backend keeps no siblings, so it cannot honour a causal context; \
-                     send If-Match instead, or omit Ringlab-Context to overwrite the key",
-                ));
+                let cause =
+                    "the Valkey backend keeps no siblings, so it cannot honour a causal context";
+                return Err(Code::Unsupported.error(cause).advise(Remedy::UseCondition));
             }
             let etag = self.apply(write).await;
             self.write_log.append(&[token(&write.key)]);
@@ -121,7 +120,9 @@ impl Backend for Gateway {
         {
             return Ok(());
         }
-        Err(Code::Unavailable.error("some slots lack a primary or replicas; see /v1/admin/status"))
+        Err(Code::Unavailable
+            .error("some slots lack a primary or replicas")
+            .advise(Remedy::SeeStatus))
     }
 
     fn usage(&self) -> Vec<Usage> {

@@ -74,7 +74,7 @@ impl Gateway {
             Code::Conflict => Code::Conflict.error(format!(
                 "cannot read \"{}\", so choose a prefix that excludes it: {}",
                 key.escape_ascii(),
-                error.message
+                error
             )),
             _ => error,
         })?;

@@ -104,7 +104,7 @@ impl Survey {
 
     async fn check_unchanged(&self) -> Result<(), Error> {
         let result = check_unchanged(&self.monitor, &self.topology).await;
-        result.map_err(|error| self.monitor.endpoint().error(error.message))
+        result.map_err(|error| self.monitor.endpoint().error(error.to_string()))
     }
 }
 

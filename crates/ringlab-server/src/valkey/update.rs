@@ -4,14 +4,14 @@
 use std::sync::LazyLock;
 
 use redis::{FromRedisValue, Pipeline};
-use ringlab::store::api::{Increment, Touch};
+use ringlab::store::api::{Counted, Increment, Touch};
 
 use super::read::{Found, MISSING, versions};
 use super::script::{Script, Session, needs_scripts};
 use super::stamp::{self, Stored};
 use super::{Gateway, api_error, parse};
 use crate::api_error::{ApiError, ApiResult, Code};
-use crate::backend::{Counts, counts};
+use crate::backend::Counts;
 
 static INCREMENT: LazyLock<Script> = LazyLock::new(|| Script::new(include_str!("increment.lua")));
 static TOUCH: LazyLock<Script> = LazyLock::new(|| Script::new(include_str!("touch.lua")));
@@ -40,7 +40,7 @@ impl Gateway {
         if has_written {
             confirmation?;
         }
-        Ok(counts(sums, expiry.deadline(millis)))
+        Ok(Counted::from_sums(sums, expiry.deadline(millis)))
     }
 
     pub(super) async fn move_deadline(&self, touch: &Touch) -> ApiResult<Option<u64>> {

@@ -13,7 +13,7 @@ use super::failure::Failure;
 use super::routing::Access;
 use super::script::{Replies, Script, Session, needs_scripts};
 use super::{Gateway, api_error, parse, stamp};
-use crate::api_error::{ApiResult, Code};
+use crate::api_error::{ApiResult, Code, Remedy};
 
 static SCRIPT: LazyLock<Script> = LazyLock::new(|| Script::new(include_str!("write.lua")));
 /// The script's replies, other than the one for a write without a stamp.
@@ -63,14 +63,12 @@ impl Writer<'_> {
         if replies.last == Some(CONDITION_FAILED) {
             // A conditional write runs only once, so this run was the only one.
             self.session.request.may_have_written = false;
-            return Err(Code::PreconditionFailed.error(match self.write.condition {
+            let error = Code::PreconditionFailed.error(match self.write.condition {
                 Some(Precondition::Absent) => "the key already has a value",
                 Some(Precondition::Exists) => "the key has no value",
-                Some(Precondition::NoneMatch(_) | Precondition::ExistsExcept(_)) => {
-                    "the key does not meet If-None-Match; read it for its current value and ETag"
-                }
-                _ => "the key does not have this ETag; read it again and repeat the change",
-            }));
+                _ => "the key does not meet the condition",
+            });
+            return Err(error.advise(Remedy::ReadAgain));
         }
         replies.confirmation?;
         Ok(match replies.last {

@@ -4,6 +4,7 @@ use std::time::{SystemTime, UNIX_EPOCH};
 
 use js_sys::{Object, Reflect};
 use ringlab::kv::{self, Versions};
+use ringlab::store::api::Surface;
 use wasm_bindgen::prelude::*;
 
 #[wasm_bindgen]
@@ -40,7 +41,7 @@ impl Reply {
 pub(super) fn failure(error: kv::Error) -> JsValue {
     object([
         ("code", error.code().name().into()),
-        ("message", error.to_string().into()),
+        ("message", error.describe(Surface::JavaScript).into()),
         ("mayBeStored", error.may_be_stored().into()),
     ])
 }

@@ -10,7 +10,7 @@ use super::{CLOCK_MAX, Cluster, START};
 use crate::kv::{Code, Result};
 use crate::ring::NodeId;
 use crate::ring::hash_ring::{HashRingBuilder, Node};
-use crate::store::api::{ApiError, ApiResult};
+use crate::store::api::{ApiError, ApiResult, Remedy};
 use crate::store::client::Client;
 use crate::store::model::settings::Settings;
 use crate::store::node::{NodeResources, StartOptions};
@@ -185,7 +185,8 @@ fn resources(disk: MemoryDisk) -> NodeResources<MemoryDisk> {
 
 fn since_1970(start_time: SystemTime) -> ApiResult<Duration> {
     let elapsed = start_time.duration_since(UNIX_EPOCH).ok();
-    let invalid = || ApiError::bad_request("`start_time` must be in the years 1970 to 9963");
+    let invalid =
+        || ApiError::bad_request("the start time is out of range").advise(Remedy::LimitStartTime);
     elapsed
         .filter(|&elapsed| elapsed <= CLOCK_MAX)
         .ok_or_else(invalid)

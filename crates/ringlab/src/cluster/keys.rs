@@ -1,18 +1,18 @@
 //! Reads, writes and lists keys, by the rules in [`api`].
 
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
 use super::Cluster;
 use super::driver::CLUSTER_ID;
 use crate::kv::{
-    Bytes, Code, Count, IncrementOptions, ListOptions, Page, ReadOptions, Result, Versions,
-    WriteOptions, Written, suggest_quorum,
+    Bytes, Code, Count, IncrementOptions, ListOptions, Page, ReadOptions, Result, TouchOptions,
+    Versions, WriteOptions, Written, system_time,
 };
 use crate::ring::NodeId;
 use crate::ring::hash::Token;
 use crate::store::api::{
-    self, ApiError, ApiResult, Content, Deployment, Increment, IndexRequest, IndexSlice, Listing,
-    Operation, OrderedPlan, Presentation, Quorum, Reply, Scan, ScanPlan, Slice, Write,
+    self, ApiError, ApiResult, Content, Deployment, IndexRequest, IndexSlice, Listing, Operation,
+    OrderedPlan, Presentation, Quorum, Reply, Scan, ScanPlan, Slice, Update, Write, suggest_quorum,
 };
 use crate::store::client::{ClientAction, ClientInput};
 use crate::store::model::quorum::Fallback;
@@ -171,16 +171,37 @@ impl Cluster {
     ) -> Result<Count> {
         self.last_route = None;
         let increment = options.into_increment(key.as_ref(), by)?;
-        // The check of the condition can find a failed write that the read has missed.
-        for _ in 0..Increment::ATTEMPTS_MAX {
-            let found = self.fetch(increment.key(), Quorum::default())?;
-            let (write, sum) = increment.apply(&found)?;
-            match self.store(&write) {
-                Err(error) if error.code == Code::PreconditionFailed => {}
-                record => return Ok(Count::new(sum, record?.next_expiry())),
-            }
-        }
-        Err(Increment::contended().into())
+        let update = self.run_update(Update::increments(vec![increment]))?;
+        let counted = update.into_counts().remove(0)?;
+        Ok(Count::new(counted.value, counted.expires_at))
+    }
+
+    /// Makes a key's value expire after `ttl`, rounded up to whole seconds, without changing the value.
+    /// Returns the new deadline, or `None` if the key is missing.
+    ///
+    /// # Errors
+    ///
+    /// Fails like [`Self::put`], if `ttl` is out of range, or with [`Code::Conflict`] if the key has
+    /// siblings.
+    pub fn touch(&mut self, key: impl AsRef<[u8]>, ttl: Duration) -> Result<Option<SystemTime>> {
+        self.touch_with(key, ttl, TouchOptions::new())
+    }
+
+    /// Like [`Self::touch`], with other quorums.
+    ///
+    /// # Errors
+    ///
+    /// Fails like [`Self::touch`], or if an option is invalid.
+    pub fn touch_with(
+        &mut self,
+        key: impl AsRef<[u8]>,
+        ttl: Duration,
+        options: TouchOptions,
+    ) -> Result<Option<SystemTime>> {
+        self.last_route = None;
+        let touch = options.into_touch(key.as_ref(), ttl)?;
+        let update = self.run_update(Update::touch(touch))?;
+        Ok(update.expires_at().and_then(system_time))
     }
 
     /// Returns the nodes that served the latest read or write of a key, even if that failed. Returns
@@ -205,13 +226,22 @@ impl Cluster {
         let operation = operation?;
         let reply = match &operation {
             Operation::Read(key, quorum) => self.fetch(key, *quorum).map(Reply::from),
-            Operation::Write(write) => {
-                let record = self.store(write);
-                record.map(|record| DEPLOYMENT.written(write, &record).into())
-            }
+            Operation::Write(write) => self.store(write).map(Reply::from),
         };
         let is_running = |id| self.driver.nodes().contains_key(&id);
         reply.map_err(|error| suggest_quorum(error, &operation, &self.placement, is_running))
+    }
+
+    /// Even without other writers this can take several rounds, because the check of the condition
+    /// can find a failed write that the read has missed.
+    fn run_update(&mut self, mut update: Update) -> ApiResult<Update> {
+        while let Some(operation) = update.operation() {
+            match operation {
+                Operation::Read(key, quorum) => update.on_read(&self.fetch(key, *quorum)?)?,
+                Operation::Write(write) => update.on_write(self.store(write))?,
+            }
+        }
+        Ok(update)
     }
 
     fn fetch(&mut self, key: &[u8], quorum: Quorum) -> ApiResult<api::Versions> {
@@ -219,12 +249,13 @@ impl Cluster {
         DEPLOYMENT.versions(key, &record)
     }
 
-    fn store(&mut self, write: &Write) -> ApiResult<Siblings> {
+    fn store(&mut self, write: &Write) -> ApiResult<api::Written> {
         if self.config.settings().merge == Merge::LastWriterWins {
             // The clock decides which write is the last, so no two may share an instant.
             self.driver.run_for(Duration::from_millis(1));
         }
-        self.request(DEPLOYMENT.write_request(write)?)
+        let record = self.request(DEPLOYMENT.write_request(write)?)?;
+        Ok(DEPLOYMENT.written(write, &record))
     }
 
     /// Has the client carry out a request, and returns the key's record.
@@ -363,18 +394,19 @@ impl Cluster {
         }
     }
 
-    /// Rewrites the message of a lost quorum, to name the nodes among `replicas` that it lacks.
-    fn explain(&self, mut error: ApiError, replicas: &[NodeId]) -> ApiError {
-        if error.code == Code::QuorumUnreachable {
-            let mut crashed = replicas.to_vec();
-            crashed.retain(|id| self.crashed.contains_key(id));
-            error.message = if crashed.is_empty() {
-                "too few replicas are ready for a quorum; let them catch up with `advance`".into()
-            } else {
-                let remedy = self.restart_advice(&crashed);
-                format!("too few replicas are running for a quorum: {remedy}")
-            };
+    /// Replaces the error of a lost quorum with one that names the nodes among `replicas` that it lacks.
+    fn explain(&self, error: ApiError, replicas: &[NodeId]) -> ApiError {
+        if error.code != Code::QuorumUnreachable {
+            return error;
         }
-        error
+        let mut crashed = replicas.to_vec();
+        crashed.retain(|id| self.crashed.contains_key(id));
+        let message = if crashed.is_empty() {
+            "too few replicas are ready for a quorum; let them catch up with `advance`".into()
+        } else {
+            let remedy = self.restart_advice(&crashed);
+            format!("too few replicas are running for a quorum: {remedy}")
+        };
+        error.code.error(message).uncertain_if(error.may_be_stored)
     }
 }

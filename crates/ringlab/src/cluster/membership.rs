@@ -8,7 +8,7 @@ use crate::kv::{Code, Result};
 use crate::ring::hash_ring::{HashRing, Node};
 use crate::ring::{NodeId, Replication, RingError};
 use crate::store::AdminCommand;
-use crate::store::api::{ApiError, ApiResult};
+use crate::store::api::{ApiError, ApiResult, Remedy};
 use crate::store::model::health::Health;
 use crate::store::node::held_ranges;
 use crate::store::protocol::layout::{Change, Layout, MembershipChange, Placement};
@@ -231,13 +231,12 @@ impl Cluster {
 
 pub(super) fn check_size(ring: &HashRing) -> ApiResult<()> {
     if ring.ring().storage_nodes() == 0 {
-        let message = "no node can store keys; give the builder one with a weight above 0";
-        return Err(ApiError::bad_request(message));
+        let error = ApiError::bad_request("no node can store keys");
+        return Err(error.advise(Remedy::AddStorageNode));
     }
     if ring.len() > NODES_MAX {
-        return Err(Code::Conflict.error(format!(
-            "a cluster has at most {NODES_MAX} nodes; for more, use the crate ringlab-sim"
-        )));
+        let error = Code::Conflict.error(format!("a cluster has at most {NODES_MAX} nodes"));
+        return Err(error.advise(Remedy::UseSimulator));
     }
     Ok(())
 }

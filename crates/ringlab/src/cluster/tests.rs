@@ -8,7 +8,7 @@ use std::time::{Duration, UNIX_EPOCH};
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use crate::kv::{
-    Code, Condition, IncrementOptions, ListOptions, ReadOptions, Result, WriteOptions,
+    Code, Condition, IncrementOptions, ListOptions, ReadOptions, Result, TouchOptions, WriteOptions,
 };
 use crate::{Cluster, ClusterBuilder, Node};
 
@@ -340,6 +340,25 @@ fn a_value_expires_at_its_deadline_however_far_that_is() {
         assert_eq!((cluster.now(), cluster.get("key")), (deadline, Ok(None)));
         assert!(cluster.list("").unwrap().is_empty() && cluster.keys_on("a").unwrap().is_empty());
     }
+}
+
+#[test]
+fn a_touch_moves_the_deadline_of_a_live_value() {
+    let mut cluster = three().build().unwrap();
+    let brief = WriteOptions::new().ttl(SECOND).content_type("a/b");
+    cluster.put_with("key", "value", brief).unwrap();
+    let deadline = Some(cluster.now() + 60 * SECOND);
+    assert_eq!(cluster.touch("key", 60 * SECOND), Ok(deadline));
+    cluster.advance(59 * SECOND);
+    let value = cluster.read("key").unwrap().values.remove(0);
+    assert_eq!((&*value.content_type, value.expires_at), ("a/b", deadline));
+    cluster.advance(SECOND);
+    assert_eq!(cluster.touch("key", SECOND), Ok(None));
+
+    cluster.put("key", "value").unwrap();
+    cluster.crash("a").unwrap();
+    let everywhere = cluster.touch_with("key", SECOND, TouchOptions::new().w(3));
+    assert_fails(everywhere, Code::QuorumUnreachable, "restart");
 }
 
 #[test]

@@ -2,8 +2,8 @@
 
 use std::fmt;
 
-use super::{Code, advice};
-use crate::store::api::ApiError;
+use super::Code;
+use crate::store::api::{ApiError, Surface};
 
 /// The result of an operation on a store.
 pub type Result<T, E = Error> = std::result::Result<T, E>;
@@ -37,18 +37,25 @@ impl Error {
     pub const fn may_be_stored(&self) -> bool {
         self.0.may_be_stored
     }
+
+    /// Words the error for a binding to another language.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn describe(&self, surface: Surface) -> String {
+        self.0.describe(surface)
+    }
 }
 
 #[doc(hidden)]
 impl From<ApiError> for Error {
     fn from(error: ApiError) -> Self {
-        Self(advice::reword(error))
+        Self(error)
     }
 }
 
 impl fmt::Display for Error {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.0.fmt(f)
+        f.write_str(&self.describe(Surface::Rust))
     }
 }
 
@@ -56,7 +63,7 @@ impl fmt::Debug for Error {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Error")
             .field("code", &self.0.code)
-            .field("message", &self.0.message)
+            .field("message", &self.to_string())
             .field("may_be_stored", &self.0.may_be_stored)
             .finish()
     }

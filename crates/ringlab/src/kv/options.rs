@@ -6,7 +6,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use bytes::Bytes;
 
 use crate::store::api::{
-    ApiResult, Arguments, Increment, Listing, ListingArguments, Operation, Quorum, check_key,
+    ApiResult, Arguments, Increment, Listing, ListingArguments, Operation, Quorum, Touch, check_key,
 };
 use crate::store::model::pair::VALUE_BYTES_MAX;
 use crate::store::protocol::{Refusal, RequestKind};
@@ -90,6 +90,14 @@ pub struct ListOptions {
 #[must_use]
 pub struct IncrementOptions {
     ttl: Option<Duration>,
+    r: Option<u32>,
+    w: Option<u32>,
+}
+
+/// The options of a touch.
+#[derive(Clone, Debug, Default)]
+#[must_use]
+pub struct TouchOptions {
     r: Option<u32>,
     w: Option<u32>,
 }
@@ -297,6 +305,35 @@ impl IncrementOptions {
         check_key(key)?;
         let ttl = self.ttl.map(whole_seconds);
         Increment::new(key.to_vec(), Some(by), ttl, Quorum::new(self.r, self.w)?)
+    }
+}
+
+impl TouchOptions {
+    /// Returns the defaults.
+    pub fn new() -> Self {
+        Self::default()
+    }
+
+    /// Overrides the store's R for the check that the value is unchanged since it was read.
+    pub const fn r(mut self, r: u32) -> Self {
+        self.r = Some(r);
+        self
+    }
+
+    /// Waits for this many replicas, from 1 to N, instead of the store's W. R + W must exceed N.
+    pub const fn w(mut self, w: u32) -> Self {
+        self.w = Some(w);
+        self
+    }
+
+    #[doc(hidden)]
+    pub fn into_touch(self, key: &[u8], ttl: Duration) -> ApiResult<Touch> {
+        check_key(key)?;
+        Touch::new(
+            key.to_vec(),
+            whole_seconds(ttl),
+            Quorum::new(self.r, self.w)?,
+        )
     }
 }
 

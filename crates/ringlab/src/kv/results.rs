@@ -152,6 +152,8 @@ impl From<Listing> for Page {
     }
 }
 
-fn system_time(unix_millis: u64) -> Option<SystemTime> {
+/// Converts a deadline, for the stores in this crate and in `ringlab-server`.
+#[must_use]
+pub fn system_time(unix_millis: u64) -> Option<SystemTime> {
     UNIX_EPOCH.checked_add(Duration::from_millis(unix_millis))
 }

@@ -9,6 +9,7 @@
 //! | [`Deployment`] | the [`Request`](super::Request) for an [`Operation`], and contexts |
 //! | [`pick_coordinator`] | the node that takes the request |
 //! | [`record_of`] | the [`ApiError`] for each refusal |
+//! | [`Remedy`] | an error's advice, in the terms of HTTP, Rust or JavaScript |
 //! | [`Reply`] | statuses, and the merging of equal siblings |
 //! | [`batch`] | the order of a batch's operations, and the size of its response |
 //! | [`Listing`] | the size of a listing's response, and whether it can be ordered |
@@ -16,11 +17,13 @@
 //! | [`SortedKeys`] | a page in byte order, from a store that has no order |
 //! | [`Increment`] | counters |
 //! | [`Touch`] | moving a deadline |
+//! | [`Update`] | the reads and conditional writes of those two |
 //! | [`Watch`] | when a watched key counts as changed |
 //!
 //! This module is public only so that those two crates can share it. It is not part of the stable
 //! API, and changes with the HTTP API.
 
+mod remedy;
 mod error;
 mod refusals;
 mod object;
@@ -37,6 +40,7 @@ mod ordered;
 mod sorted;
 mod increment;
 mod touch;
+mod update;
 mod watch;
 
 pub use self::deployment::Deployment;
@@ -49,12 +53,14 @@ pub use self::operation::{
 };
 pub use self::ordered::{IndexRequest, IndexSlice, OrderedPlan};
 pub use self::precondition::{Conditions, Evaluation, Precondition};
-pub use self::refusals::record_of;
+pub use self::refusals::{record_of, suggest_quorum};
+pub use self::remedy::{Remedy, Surface};
 pub use self::reply::{Reply, Versions, Written};
 pub use self::routing::{REQUESTS_MAX, pick_coordinator, writes_per_slot};
 pub use self::scan::{Presentation, ScanPlan, Slice};
 pub use self::sorted::SortedKeys;
 pub use self::touch::Touch;
+pub use self::update::Update;
 pub use self::watch::Watch;
 
 #[cfg(test)]

@@ -31,6 +31,7 @@ enum Step {
         guard: Guard,
     },
     Increment(usize, i64),
+    Touch(usize, u64),
     List(&'static str),
     Page(&'static str),
 }
@@ -89,11 +90,12 @@ fn program(seed: u64) -> Vec<Step> {
     let rng = &mut ChaCha8Rng::seed_from_u64(seed);
     let random = (0..STEPS).map(|_| {
         let key = rng.next_u32() as usize % KEYS.len();
-        match rng.next_u32() % 12 {
+        match rng.next_u32() % 13 {
             0..=2 => Step::Read(key),
             3 | 4 => Step::Increment(key, pick(rng, &[1, -3, i64::MAX])),
             5 => Step::List(pick(rng, &["", "a", "z"])),
             6 => Step::Page(pick(rng, &["b", "z"])),
+            7 => Step::Touch(key, pick(rng, &[3_600, 3_600, 0])),
             _ => Step::Write {
                 key,
                 value: pick(rng, &values),
@@ -181,6 +183,12 @@ fn on_http(server: &TestServer, step: &Step, reads: &mut [LastRead]) -> Answer {
             let response = server.post("/v1/increment", &json!({"key": KEYS[key], "by": by}));
             Ok(checked(response)?.json()["value"].to_string())
         }
+        Step::Touch(key, ttl) => {
+            let response = server.post("/v1/touch", &json!({"key": KEYS[key], "ttl": ttl}));
+            let exists =
+                response.status != 404 && checked(response)?.json()["expires_at_ms"].is_u64();
+            Ok(exists.to_string())
+        }
         Step::List(prefix) => list(format!("prefix={prefix}")).map(keys),
         Step::Page(end) => list(format!("end={end}&reverse=true&limit=1")).map(keys),
     }
@@ -213,6 +221,8 @@ macro_rules! on_store {
             Step::Increment(key, by) => {
                 $finish($store.increment(KEYS[key], by)).map(|sum| sum.to_string())
             }
+            Step::Touch(key, ttl) => $finish($store.touch(KEYS[key], Duration::from_secs(ttl)))
+                .map(|deadline| deadline.is_some().to_string()),
             Step::List(prefix) => $finish($store.list(prefix)).map(key_list),
             Step::Page(end) => {
                 let page =

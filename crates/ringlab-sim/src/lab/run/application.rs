@@ -21,7 +21,9 @@ use std::time::Duration;
 use ringlab::ring::NodeId;
 use ringlab::sorted::{SortedMap, SortedSet};
 use ringlab::store::api::batch::{ResponseSize, group_by_key};
-use ringlab::store::api::{ApiResult, Code, Deployment, Operation, REQUESTS_MAX, Reply, record_of};
+use ringlab::store::api::{
+    ApiResult, Code, Deployment, Operation, REQUESTS_MAX, Reply, Update, record_of,
+};
 use ringlab::store::model::pair::Key;
 use ringlab::store::model::version::{ClusterId, Siblings};
 use ringlab::store::protocol::contents::Message;
@@ -30,7 +32,6 @@ use ringlab::store::{Request, RequestId, Sequencer};
 use ringlab::time::Instant;
 
 use self::history::{History, Success};
-use self::updates::Update;
 use self::watches::Poll;
 use super::metrics::Metrics;
 use super::tracer::Tracer;
@@ -322,10 +323,7 @@ impl Application {
             OperationKind::Get | OperationKind::Put | OperationKind::Delete => {
                 let operation = encoding::decode(sent, engine)?;
                 self.open_call(number).1.response.admit(&operation)?;
-                let request = match &operation {
-                    Operation::Read(key, quorum) => deployment.read_request(key, *quorum)?,
-                    Operation::Write(write) => deployment.write_request(write)?,
-                };
+                let request = deployment.request(&operation)?;
                 self.submit(number, request, Purpose::Single(operation));
             }
         }

@@ -7,16 +7,6 @@ import { decodeKey } from '../client/value.mjs';
 /** @import { Failure, Sibling, Success } from '../client/transport.js' */
 /** @import { KeyMove } from '../store.js' */
 
-/** @type {[string | RegExp, string][]} The core's advice for Rust programs, and what it is in JavaScript. */
-const PHRASES = [
-  [/call `\w+_with` with `\.r\((\d)\)\.w\((\d)\)` among its options/, 'pass the options { r: $1, w: $2 }'],
-  [/call `\w+_with` with `\.([rw])\((\d)\)` among its options/, 'pass the option { $1: $2 }'],
-  ['set a `condition`', 'pass `ifMatch`'],
-  ['give the builder one', 'list one in `nodes`'],
-  ['the crate ringlab-sim', 'ringlab/cluster'],
-  ['`start_time`', '`startTime`'],
-];
-
 /** Collects a read, a write or a listing. The bytes that it is given are views of the module's memory. */
 export class Reply {
   /** @type {Sibling[]} */
@@ -70,7 +60,7 @@ export class MovesReply {
 export function toError(thrown, action, key) {
   if (typeof thrown?.mayBeStored !== 'boolean') return thrown;
   /** @type {Failure} */
-  const failure = { ...thrown, message: PHRASES.reduce((message, [rust, js]) => message.replace(rust, js), thrown.message) };
+  const failure = thrown;
   return key ? requestError(action, key, failure) : new ClientError(failure.code, `${action} failed: ${failure.message}`, failure);
 }
 

@@ -3,7 +3,7 @@
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 
-use super::{ApiError, ApiResult, Code, Object, Quorum, Versions, Write, Written};
+use super::{ApiError, ApiResult, Code, Object, Operation, Quorum, Versions, Write, Written};
 use crate::ring::hash::token;
 use crate::store::model::envelope;
 use crate::store::model::pair::{Key, Value};
@@ -27,6 +27,18 @@ impl Deployment {
         Self {
             cluster,
             has_sequencer,
+        }
+    }
+
+    /// Builds the request of a read or a write.
+    ///
+    /// # Errors
+    ///
+    /// Fails like [`Self::read_request`] or [`Self::write_request`].
+    pub fn request(self, operation: &Operation) -> ApiResult<Request> {
+        match operation {
+            Operation::Read(key, quorum) => self.read_request(key, *quorum),
+            Operation::Write(write) => self.write_request(write),
         }
     }
 

@@ -2,23 +2,26 @@
 
 use std::ops::RangeInclusive;
 
+use super::{Remedy, Surface};
+
 /// Maximum length of a message, which may quote the client's input.
 const MESSAGE_BYTES_MAX: usize = 2048;
 
 /// The result of a client's request.
 pub type ApiResult<T> = Result<T, ApiError>;
 
-/// The reason that a request failed.
+/// The reason that a request failed. It displays as it is worded for HTTP.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("{message}")]
+#[error("{}", self.describe(Surface::Http))]
 #[non_exhaustive]
 pub struct ApiError {
     /// The kind of error.
     pub code: Code,
-    /// An explanation for people. Its wording may change.
+    /// The part of the explanation that is the same on every [`Surface`]. Its wording may change.
     pub message: String,
     /// Whether the request may have taken effect, or still may. If false, it is safe to repeat.
     pub may_be_stored: bool,
+    remedies: Vec<Remedy>,
 }
 
 /// Declares [`Code`] from a table of variants, names and statuses.
@@ -88,6 +91,7 @@ impl Code {
             code: self,
             message,
             may_be_stored: false,
+            remedies: Vec::new(),
         }
     }
 
@@ -111,6 +115,22 @@ impl ApiError {
         Self::bad_request(format!(
             "`{name}` must be a whole number from {min} to {max}"
         ))
+    }
+
+    /// Adds a remedy, unless the error has it.
+    #[must_use]
+    pub fn advise(mut self, remedy: Remedy) -> Self {
+        if !self.remedies.contains(&remedy) {
+            self.remedies.push(remedy);
+        }
+        self
+    }
+
+    /// Returns the message and the remedies, in the terms of `surface`.
+    #[must_use]
+    pub fn describe(&self, surface: Surface) -> String {
+        let append = |text, remedy: &Remedy| format!("{text}; {}", remedy.describe(surface));
+        self.remedies.iter().fold(self.message.clone(), append)
     }
 
     /// Marks the request as one that may have taken effect.

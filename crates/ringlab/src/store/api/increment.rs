@@ -1,5 +1,5 @@
-//! Counters. An increment is a read and a conditional write, which the driver repeats until the
-//! condition holds. A failed condition stored nothing, so no increment is ever applied twice.
+//! Counters. An increment is a read and a conditional write, which an [`Update`](super::Update) repeats
+//! until the condition holds.
 //!
 //! A driver should run its own increments of one key in turn, so that they do not fail each other. Those
 //! that wait can then share one write.
@@ -32,11 +32,18 @@ pub struct Counted {
     pub expires_at: Option<u64>,
 }
 
+impl Counted {
+    /// Pairs the sums that a counter has reached with its deadline.
+    #[must_use]
+    pub fn from_sums(sums: Vec<ApiResult<i64>>, expires_at: Option<u64>) -> Vec<ApiResult<Self>> {
+        let counted = |value| Self { value, expires_at };
+        sums.into_iter().map(|sum| sum.map(counted)).collect()
+    }
+}
+
 impl Increment {
     /// The values of a counter: the integers that every JSON parser reads exactly.
     pub const RANGE: RangeInclusive<i64> = -INTEGER_MAX..=INTEGER_MAX;
-    /// How many times a driver reads and writes before it fails with [`Self::contended`].
-    pub const ATTEMPTS_MAX: u32 = 100;
 
     /// Validates a client's input. `by` is 1 by default.
     ///
@@ -83,18 +90,7 @@ impl Increment {
         self.quorum
     }
 
-    /// Returns the write that follows a read with the default quorum, and the sum that it stores.
-    ///
-    /// # Errors
-    ///
-    /// Fails if the key holds something other than one integer, or if the sum is out of range.
-    pub fn apply(&self, found: &Versions) -> ApiResult<(Write, i64)> {
-        let old = current_value(found)?;
-        let sum = self.add_to(old.map(parse).transpose()?.unwrap_or(0))?;
-        Ok((self.write(sum, old, found), sum))
-    }
-
-    /// Like [`apply`](Self::apply), for increments of one key and quorum that run in this order.
+    /// Applies increments of one key and quorum, in this order, to what a read has found.
     /// Returns the one write that stores them all, and the sum that each has reached. One that
     /// overflows fails alone.
     ///
@@ -143,12 +139,6 @@ impl Increment {
             }),
             ..Write::replacing(self.key.clone(), Some(object), self.quorum)
         }
-    }
-
-    /// Returns the error for an increment whose every attempt lost against another write.
-    #[must_use]
-    pub fn contended() -> ApiError {
-        Code::Overloaded.error("other writes kept changing the counter; try again later")
     }
 }
 

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 
-use super::{ApiError, ApiResult, Code};
+use super::{ApiError, ApiResult, Code, Remedy};
 use crate::store::model::envelope;
 use crate::store::model::pair::{VALUE_BYTES_MAX, Value};
 use crate::store::protocol::Refusal;
@@ -44,9 +44,8 @@ impl Object {
     /// Fails if the content type or the deadline is invalid.
     pub fn new(content_type: String, bytes: Bytes, expires_at: Option<u64>) -> ApiResult<Self> {
         if expires_at > Some(DEADLINE_MAX) {
-            return Err(ApiError::bad_request(
-                "`expires_at_ms` is after the year 9999; it must be in milliseconds since 1970",
-            ));
+            let error = ApiError::bad_request("the deadline is after the year 9999");
+            return Err(error.advise(Remedy::LimitDeadline));
         }
         let object = Self {
             content_type,

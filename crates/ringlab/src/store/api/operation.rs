@@ -6,7 +6,7 @@ use std::time::Duration;
 use bytes::Bytes;
 
 use super::error::in_range;
-use super::{ApiError, ApiResult, Code, Conditions, Object, Precondition};
+use super::{ApiError, ApiResult, Code, Conditions, Object, Precondition, Remedy};
 use crate::ring::REPLICAS_MAX;
 use crate::store::protocol::{Options, RequestKind};
 
@@ -135,7 +135,6 @@ impl Arguments {
             ("value", self.value.is_some(), is_put),
             ("content_type", self.content_type.is_some(), is_put),
             ("ttl", self.ttl.is_some(), is_put),
-            ("expires_at_ms", self.expires_at_ms.is_some(), is_put),
             ("context", self.context.is_some(), is_write),
             ("if_match", self.if_match.is_some(), is_write),
             ("if_none_match", self.if_none_match.is_some(), is_write),
@@ -145,13 +144,16 @@ impl Arguments {
                 return Err(ApiError::bad_request(format!("a {kind} takes no `{name}`")));
             }
         }
+        if !is_put && self.expires_at_ms.is_some() {
+            let error = ApiError::bad_request("only a put takes a deadline");
+            return Err(error.advise(Remedy::OmitDeadline));
+        }
         if is_put && self.value.is_none() {
             return Err(ApiError::bad_request("a put needs a `value`, in base64"));
         }
         if self.ttl.is_some() && self.expires_at_ms.is_some() {
-            return Err(ApiError::bad_request(
-                "a put takes `ttl` or `expires_at_ms`, but not both",
-            ));
+            let error = ApiError::bad_request("the put has a lifetime and a deadline");
+            return Err(error.advise(Remedy::ChooseOneExpiry));
         }
         Ok(())
     }
@@ -211,7 +213,10 @@ impl Quorum {
 
 /// Checks a time to live, in seconds.
 pub(super) fn lifetime(ttl: Option<u64>) -> ApiResult<Option<Duration>> {
-    let seconds = in_range("ttl", ttl, TTL_SECONDS)?;
+    let seconds = in_range("ttl", ttl, TTL_SECONDS).map_err(|_| {
+        let error = ApiError::bad_request("the lifetime is out of range");
+        error.advise(Remedy::LimitTtl(*TTL_SECONDS.end()))
+    })?;
     Ok(seconds.map(|seconds| Duration::from_secs(seconds.into())))
 }
 
@@ -225,7 +230,8 @@ pub fn check_key(key: &[u8]) -> ApiResult<()> {
         0 => Err(ApiError::bad_request("the key is empty")),
         1..=KEY_BYTES_MAX => Ok(()),
         bytes => Err(Code::KeyTooLong.error(format!(
-            "the key has {bytes} bytes; the limit is {KEY_BYTES_MAX}"
+            "the key has {bytes} bytes; the limit is {KEY_BYTES_MAX}, so use a shorter key, such as \
+             a hash of this one"
         ))),
     }
 }

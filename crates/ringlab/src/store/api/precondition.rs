@@ -1,6 +1,6 @@
 //! Entity tags, and the `If-Match` and `If-None-Match` fields of RFC 9110, section 13.1.
 
-use super::{ApiError, ApiResult};
+use super::{ApiError, ApiResult, Remedy};
 use crate::store::model::condition::Condition;
 
 const WHITESPACE: [char; 2] = [' ', '\t'];
@@ -109,7 +109,7 @@ impl Conditions {
             _ if context.is_some() => {
                 return Err(ApiError::bad_request(
                     "a conditional write replaces all the values that it checked, so it takes no \
-                     context; send either the condition or the context",
+                     context; set either the condition or the context",
                 ));
             }
             (None, Some(Field::Any)) => Precondition::Absent,
@@ -138,13 +138,9 @@ impl<'a> Field<'a> {
         }
     }
 
-    fn parse_given(name: &str, text: Option<&'a str>) -> ApiResult<Option<Self>> {
-        let malformed = || {
-            ApiError::bad_request(format!(
-                "{name} must be * or a list of entity tags; send the ETag of a read with its \
-                 double quotes"
-            ))
-        };
+    fn parse_given(name: &'static str, text: Option<&'a str>) -> ApiResult<Option<Self>> {
+        let malformed =
+            || ApiError::bad_request("the condition is malformed").advise(Remedy::QuoteEtag(name));
         text.map(|text| Self::parse(text).ok_or_else(malformed))
             .transpose()
     }

@@ -1,10 +1,11 @@
 //! Translates the failures of the store into the errors that clients see.
 
-use super::{ApiError, ApiResult, Code};
+use super::{ApiError, ApiResult, Code, Operation, Remedy};
+use crate::ring::hash::token;
 use crate::ring::{NodeId, RingError};
 use crate::store::model::version::Siblings;
-use crate::store::protocol::layout::ChangeError;
-use crate::store::protocol::{AdminError, Outcome, Refusal};
+use crate::store::protocol::layout::{ChangeError, Placement};
+use crate::store::protocol::{AdminError, Outcome, Refusal, RequestKind};
 
 /// Returns the record that a request found or stored. The driver must deliver no request or message
 /// twice, so that a refused write was not stored.
@@ -29,16 +30,57 @@ pub fn record_of(outcome: Outcome) -> ApiResult<Siblings> {
     }
 }
 
+/// If `operation` has lost its quorum, advises the quorums with which the replicas that are ready
+/// would suffice.
+pub fn suggest_quorum(
+    error: ApiError,
+    operation: &Operation,
+    placement: &Placement,
+    is_ready: impl Fn(NodeId) -> bool,
+) -> ApiError {
+    let replicas = placement.replicas(token(operation.key()));
+    let ready = replicas.iter().filter(|&&id| is_ready(id)).count() as u32;
+    if error.code != Code::QuorumUnreachable || ready == 0 {
+        return error;
+    }
+    let (quorum, write) = match operation {
+        Operation::Read(_, quorum) => (quorum, None),
+        Operation::Write(write) => (&write.quorum, Some(write)),
+    };
+    let mut sizes = placement.sizes;
+    (sizes.r, sizes.w) = (quorum.r.unwrap_or(sizes.r), quorum.w.unwrap_or(sizes.w));
+    let mut sizes = sizes.limited_to(placement.ring.storage_nodes());
+    let lacks_r = sizes.r > ready && write.is_none_or(|write| write.context.is_none());
+    let lacks_w = sizes.w > ready && write.is_some();
+    (sizes.r, sizes.w) = (sizes.r.min(ready), sizes.w.min(ready));
+    if write.is_some_and(|write| write.condition.is_some()) && !sizes.intersect() {
+        return error;
+    }
+    if !lacks_r && !lacks_w {
+        return error;
+    }
+    error.advise(Remedy::LowerQuorum {
+        kind: match write {
+            None => RequestKind::Get,
+            Some(write) if write.object.is_some() => RequestKind::Put,
+            Some(_) => RequestKind::Delete,
+        },
+        r: lacks_r.then_some(ready),
+        w: lacks_w.then_some(ready),
+    })
+}
+
 impl From<Refusal> for ApiError {
     fn from(refusal: Refusal) -> Self {
         match refusal {
             Refusal::Overloaded => Code::Overloaded.error("too many requests; try again later"),
             Refusal::TooFewReplicasUp => {
-                Code::QuorumUnreachable.error("too few replicas are up; see /v1/admin/status")
+                Code::QuorumUnreachable.error("too few replicas are up").advise(Remedy::SeeStatus)
             }
             Refusal::Quorum(error) => Self::bad_request(error),
             Refusal::ValueTooLarge { bytes, limit } => Code::TooLarge.error(format!(
-                "the value takes {bytes} bytes with its content type; value-bytes-max is {limit}"
+                "the value takes {bytes} bytes with its content type; value-bytes-max is {limit}, so \
+                 split it across several keys"
             )),
             Refusal::TooManySiblings { limit, .. } => Code::TooManySiblings.error(format!(
                 "the key has reached {limit} siblings; read it, then write with that context"
@@ -47,11 +89,8 @@ impl From<Refusal> for ApiError {
                 "{refusal} (sibling-bytes-max); read the key, then write with that context"
             )),
             Refusal::ConditionFailed => Code::PreconditionFailed.error(
-                "the key does not meet the condition; read it for its current value and ETag",
-            ),
-            Refusal::ConditionUnsupported => Code::Unsupported.error(format!(
-                "{refusal}; set strictness=strict, and raise r or w in the settings or the request"
-            )),
+                "the key does not meet the condition").advise(Remedy::ReadAgain),
+            Refusal::ConditionUnsupported => Code::Unsupported.error(refusal).advise(Remedy::OverlapQuorums),
             Refusal::ExpiryUnsupported => {
                 Code::Unsupported.error(format!("{refusal}; upgrade every node, or omit the ttl"))
             }
@@ -67,7 +106,8 @@ impl From<AdminError> for ApiError {
             AdminError::Refused(error) => error.into(),
             AdminError::Config(_) => Self::bad_request(error),
             AdminError::Timeout => Code::Timeout
-                .error("timed out waiting for the deciding node; see /v1/admin/status")
+                .error("timed out waiting for the deciding node")
+                .advise(Remedy::SeeStatus)
                 .uncertain_if(true),
             _ => Code::Conflict.error(error),
         }

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use super::reply::quote;
-use super::{ApiError, ApiResult, Code, Content, Deployment, Entry, Object, Page, Scan};
+use super::{ApiError, ApiResult, Code, Content, Deployment, Entry, Object, Page, Remedy, Scan};
 use crate::ring::hash::Token;
 use crate::ring::{NodeId, TokenRange};
 use crate::store::model::pair::Key;
@@ -205,8 +205,10 @@ pub(super) fn check_coverage(
     if tokens.difference(&covered).is_empty() {
         return Ok(());
     }
-    let message = "too few replicas answered for some keys; see /v1/admin/status";
-    Err(Code::QuorumUnreachable.error(message))
+    let message = "too few replicas answered for some keys";
+    Err(Code::QuorumUnreachable
+        .error(message)
+        .advise(Remedy::SeeStatus))
 }
 
 pub(super) fn invalid_cursor() -> ApiError {

@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use std::ops::Bound::{Excluded, Included, Unbounded};
 
 use super::scan::SLICE_BYTES;
-use super::{ApiResult, Code, Page, Scan, check_key};
+use super::{ApiResult, Code, Page, Remedy, Scan, check_key};
 use crate::store::storage::{KeyRange, boundary};
 
 /// Roughly what a key takes in memory besides its bytes.
@@ -69,10 +69,9 @@ impl SortedKeys {
         if self.matched_bytes > Self::MATCHED_BYTES_MAX {
             return Err(Code::Unsupported.error(format!(
                 "the listing's keys exceed the {} MiB that can be sorted, at {KEY_OVERHEAD_BYTES} \
-                 bytes more than its length for each; use a longer prefix or closer bounds, or list \
-                 by prefix alone",
+                 bytes more than its length for each",
                 Self::MATCHED_BYTES_MAX >> 20
-            )));
+            )).advise(Remedy::NarrowListing));
         }
         let is_before = |stop: &Vec<u8>| (key < *stop) != self.range.reverse;
         if self.stop.as_ref().is_none_or(is_before) && self.keys.insert(key.into()) {

@@ -72,8 +72,10 @@ fn increment_siblings(values: &[(&str, u64)]) -> Result<i64, Code> {
     }
     let found = Deployment::new(ClusterId(0), true).versions(b"hits", &record);
     let increment = Increment::new(b"hits".to_vec(), None, None, Quorum::default()).unwrap();
-    let applied = increment.apply(&found.unwrap());
-    applied.map(|(_, sum)| sum).map_err(|error| error.code)
+    let applied = Increment::apply_all(&[increment], &found.unwrap());
+    applied
+        .and_then(|(_, mut sums)| sums.remove(0))
+        .map_err(|error| error.code)
 }
 
 #[test]
@@ -259,4 +261,83 @@ fn sorted_keys_stay_within_their_memory_and_refuse_a_listing_over_the_limit() {
         sorted.offer(key(count)).unwrap_err().code,
         Code::Unsupported
     );
+}
+
+fn holding(text: &str) -> Versions {
+    Versions {
+        objects: vec![object("", text, None)],
+        context: String::new(),
+        etag: Some(text.to_owned()),
+        newest: None,
+    }
+}
+
+fn updates() -> [Update; 2] {
+    let increment = Increment::new(b"hits".into(), None, None, Quorum::default()).unwrap();
+    let touch = Touch::new(b"hits".into(), 60, Quorum::default()).unwrap();
+    [Update::increments(vec![increment]), Update::touch(touch)]
+}
+
+#[test]
+fn an_update_starts_again_from_the_write_that_it_lost_against() {
+    let [mut update, _] = updates();
+    update.on_read(&holding("1")).unwrap();
+    update
+        .on_write(Err(Code::PreconditionFailed.error("")))
+        .unwrap();
+    update.on_read(&holding("7")).unwrap();
+    let Some(Operation::Write(write)) = update.operation() else {
+        panic!("{update:?}")
+    };
+    assert_eq!(
+        write.condition,
+        Some(Precondition::Matches(vec!["7".into()]))
+    );
+    update.on_write(Ok(Written::default())).unwrap();
+    assert!(update.operation().is_none());
+    assert_eq!(update.into_counts().remove(0).unwrap().value, 8);
+}
+
+#[test]
+fn an_update_repeats_only_a_failed_condition_and_not_for_ever() {
+    let uncertain = Code::Timeout.error("").uncertain_if(true);
+    for (answer, attempts, error) in [
+        (
+            Code::PreconditionFailed.error(""),
+            Update::ATTEMPTS_MAX,
+            Update::contended(),
+        ),
+        (uncertain.clone(), 1, uncertain),
+    ] {
+        for mut update in updates() {
+            for attempt in 1..=attempts {
+                assert!(matches!(update.operation(), Some(Operation::Read(..))));
+                update.on_read(&holding("1")).unwrap();
+                let failure = update.on_write(Err(answer.clone())).err();
+                assert_eq!(failure, (attempt == attempts).then(|| error.clone()));
+            }
+        }
+    }
+}
+
+#[test]
+fn each_surface_words_the_remedy_and_leaves_the_message_alone() {
+    let remedy = Remedy::LowerQuorum {
+        kind: crate::store::protocol::RequestKind::Put,
+        r: Some(1),
+        w: Some(2),
+    };
+    let error = Code::QuorumUnreachable.error("node ETag is down");
+    let error = error.advise(remedy).advise(remedy);
+    for (surface, action) in [
+        (Surface::Http, "add r=1&w=2 to the query"),
+        (
+            Surface::Rust,
+            "call `put_with` with `.r(1).w(2)` among its options",
+        ),
+        (Surface::JavaScript, "pass the options { r: 1, w: 2 }"),
+    ] {
+        let expected = format!("node ETag is down; or, to make do with fewer replicas, {action}");
+        assert_eq!(error.describe(surface), expected);
+    }
 }

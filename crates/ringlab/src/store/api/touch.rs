@@ -1,5 +1,5 @@
-//! Moving a value's deadline. Like an increment, it is a read and a conditional write, which the
-//! driver repeats until the condition holds.
+//! Moving a value's deadline. Like an increment, it is a read and a conditional write, which an
+//! [`Update`](super::Update) repeats until the condition holds.
 //!
 //! A put or a delete may never see a touch: its context is older, or the touch fails and surfaces
 //! later. So a touch is stored as a renewal, which [ends](crate::store::model::version::Siblings::expire)
@@ -8,7 +8,7 @@
 use std::time::Duration;
 
 use super::operation::lifetime;
-use super::{ApiError, ApiResult, Code, Object, Precondition, Quorum, Versions, Write, check_key};
+use super::{ApiResult, Code, Object, Precondition, Quorum, Versions, Write, check_key};
 
 /// A valid request to give a value a new lifetime.
 #[derive(Clone, Debug)]
@@ -53,7 +53,7 @@ impl Touch {
     /// # Errors
     ///
     /// Fails if the key has siblings, which one write cannot keep.
-    pub fn apply(&self, found: &Versions) -> ApiResult<Option<Write>> {
+    pub(super) fn apply(&self, found: &Versions) -> ApiResult<Option<Write>> {
         let object = match &found.objects[..] {
             [] => return Ok(None),
             [object] => Object {
@@ -73,11 +73,5 @@ impl Touch {
             condition: Some(Precondition::Matches(Vec::from_iter(found.etag.clone()))),
             ..Write::replacing(self.key.clone(), Some(object), self.quorum)
         }))
-    }
-
-    /// Returns the error for a touch whose every attempt lost against another write.
-    #[must_use]
-    pub fn contended() -> ApiError {
-        Code::Overloaded.error("other writes kept changing the key; try again later")
     }
 }

@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 use std::sync::Arc;
 
 use crate::ring::{NodeId, TokenRange};
-use crate::store::api::{ApiError, ApiResult, Code};
+use crate::store::api::{ApiError, ApiResult, Code, Remedy};
 use crate::store::protocol::AdminCommand;
 use crate::store::protocol::layout::{ChangeError, Layout, Placement, Step};
 
@@ -201,5 +201,7 @@ impl<R: NodeReport> ClusterState<R> {
 /// Returns the error for a request that no running node can take.
 #[must_use]
 pub fn no_node() -> ApiError {
-    Code::Unavailable.error("no node can take the request; see /v1/admin/status")
+    Code::Unavailable
+        .error("no node can take the request")
+        .advise(Remedy::SeeStatus)
 }

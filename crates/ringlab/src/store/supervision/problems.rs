@@ -1,7 +1,7 @@
 //! What is wrong with each node, what a change waits for, and the remedies.
 
 use crate::ring::NodeId;
-use crate::store::api::ApiError;
+use crate::store::api::{ApiError, Remedy, Surface};
 use crate::store::node::held_ranges;
 use crate::store::protocol::layout::{Change, ChangeError, Layout, Step};
 use crate::store::storage::RangeSet;
@@ -36,7 +36,7 @@ impl Problem {
     #[must_use]
     pub fn describe(self, node: NodeId) -> String {
         let text = match self {
-            Self::Down => return ApiError::from(ChangeError::Unheard(node)).message,
+            Self::Down => return ApiError::from(ChangeError::Unheard(node)).to_string(),
             Self::DiskFull => {
                 "out of disk space or file descriptors; writes resume once some are free"
             }
@@ -53,9 +53,8 @@ impl Problem {
                  all processes, move their data directories away, start afresh and import a backup"
             }
             Self::Unrecoverable => &format!(
-                "damaged data has no intact replica; restore the node's directory, or give that \
-                 data up with `ringlab node accept-loss {}`",
-                node.0
+                "damaged data has no intact replica; {}",
+                Remedy::AcceptLoss(node).describe(Surface::Http)
             ),
             Self::LowOnSpace => {
                 "low on disk space, so it refuses puts; delete keys, enlarge the disk, or move away \
@@ -157,7 +156,7 @@ impl<R: NodeReport> ClusterState<R> {
     #[must_use]
     pub fn remedy(&self) -> Option<String> {
         if let Err(error) = self.check_unblocked(&[]) {
-            return Some(error.message);
+            return Some(error.to_string());
         }
         self.stragglers().into_iter().find_map(|id| {
             Some(match self.problem(id)? {

@@ -83,7 +83,7 @@ pub(super) fn encode_error(error: &ApiError) -> OperationError {
     OperationError {
         status: error.code.status(),
         code: error.code.name().to_owned(),
-        message: error.message.clone(),
+        message: error.to_string(),
         may_be_stored: error.may_be_stored,
     }
 }
