@@ -11,7 +11,7 @@ mod watch;
 mod batch;
 mod classic;
 mod admin;
-pub(crate) mod backup;
+mod backup;
 mod overview;
 mod dashboard;
 mod health;

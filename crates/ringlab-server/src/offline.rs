@@ -18,13 +18,13 @@ use std::io::{self, BufWriter, Write};
 use std::path::{Path, PathBuf};
 use std::time::UNIX_EPOCH;
 
+use ringlab::store::backup::{header, record, trailer};
 use ringlab::store::offline::{Conflict, Coverage, OfflineScan, Source};
 use serde::Serialize;
 
 use self::files::ReadOnlyFiles;
 use crate::Error;
 use crate::cluster::{self, StoppedNode, bounds, part};
-use crate::http::backup::export::{header, record, trailer};
 
 /// How many of the keys that a backup cannot hold are named.
 const SKIPPED_KEYS_NAMED_MAX: u64 = 10;

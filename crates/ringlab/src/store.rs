@@ -29,6 +29,11 @@ pub mod api;
 pub mod supervision;
 #[doc(hidden)]
 pub mod offline;
+#[doc(hidden)]
+pub mod text;
+#[cfg(feature = "serde")]
+#[doc(hidden)]
+pub mod backup;
 
 pub use self::model::condition::{Condition, ETag};
 pub use self::model::config::{Config, ConfigChange, ConfigError, Parameter};

@@ -1,28 +1,17 @@
 //! The text forms of keys and values, which are arbitrary bytes, and of results.
 
-use base64::Engine;
-use base64::engine::general_purpose::STANDARD;
-use bytes::Bytes;
-use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, percent_encode};
-use ringlab::store::api::{Object, Reply, check_key};
+use ringlab::store::api::{Object, Reply};
+use ringlab::store::text::encode_value;
+pub(super) use ringlab::store::text::{decode_key, decode_value, encode_key, unescape};
 use ringlab_client::{OperationResult, Sibling};
 use serde::{Deserialize, Serialize};
 
 use crate::api_error::{ApiError, ApiResult};
 
-const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC
-    .remove(b'-')
-    .remove(b'.')
-    .remove(b'_')
-    .remove(b'~')
-    .remove(b'/')
-    .remove(b':')
-    .remove(b'@');
-
 pub(super) fn encode_sibling(object: &Object) -> Sibling {
     Sibling {
         content_type: object.content_type_or_default().to_owned(),
-        value: STANDARD.encode(&object.bytes),
+        value: encode_value(&object.bytes),
         expires_at_ms: object.expires_at,
     }
 }
@@ -46,45 +35,6 @@ pub(super) fn encode_result(result: ApiResult<Reply>) -> OperationResult {
             ..OperationResult::default()
         },
     }
-}
-
-pub(super) fn decode_value(text: &str) -> ApiResult<Bytes> {
-    let invalid = |error| ApiError::bad_request(format!("the value is not base64: {error}"));
-    STANDARD.decode(text).map(Bytes::from).map_err(invalid)
-}
-
-/// Encodes a key so that it can be appended to `/v1/keys/`.
-pub(super) fn encode_key(key: &[u8]) -> String {
-    let text = percent_encode(key, ESCAPED).to_string();
-    // Clients resolve dot segments, even escaped ones, so such a key has to be a single segment.
-    let is_dots = |segment: &str| matches!(segment, "." | "..");
-    if is_dots(&text) {
-        text.replace('.', "%2E")
-    } else if text.split('/').any(is_dots) {
-        text.replace('/', "%2F")
-    } else {
-        text
-    }
-}
-
-pub(super) fn decode_key(text: &str) -> ApiResult<Vec<u8>> {
-    let key = unescape(text)?;
-    check_key(&key)?;
-    Ok(key)
-}
-
-/// Decodes percent escapes, and rejects malformed ones.
-pub(super) fn unescape(text: &str) -> ApiResult<Vec<u8>> {
-    if !text.contains('%') {
-        return Ok(text.into());
-    }
-    let is_escape = |rest: &str| rest.bytes().take(2).filter(u8::is_ascii_hexdigit).count() == 2;
-    if !text.split('%').skip(1).all(is_escape) {
-        return Err(ApiError::bad_request(
-            "`%` must precede two hex digits; write a percent sign as %25",
-        ));
-    }
-    Ok(percent_decode_str(text).collect())
 }
 
 /// Parses the body of a request, which an error calls `name`.

@@ -10,13 +10,12 @@ use axum::http::{Uri, header};
 use axum::response::{IntoResponse, Response};
 use bytes::Bytes;
 use futures_util::{StreamExt, stream};
-use ringlab::store::api::{Entry, KEY_BYTES_MAX, Object, Scan, check_key};
-use serde::Serialize;
+use ringlab::store::api::{Entry, Object, Scan};
+use ringlab::store::backup::{header, record, trailer};
 
-use super::{FORMAT, Header, LINE_BYTES_MAX, Record, Trailer, VERSION, with_retries};
-use crate::api_error::{ApiResult, Code, ErrorBody, HttpResult};
+use super::with_retries;
+use crate::api_error::{ApiResult, ErrorBody, HttpResult};
 use crate::gate::Download;
-use crate::http::encoding::{encode_key, encode_sibling, to_json};
 use crate::http::query::Query;
 use crate::http::{App, AppState};
 use crate::workers::offload;
@@ -78,46 +77,4 @@ impl Export {
         self.scan.cursor = page.cursor;
         Ok((reservation.attach(lines), has_more.then_some(self)))
     }
-}
-
-/// Formats the first line.
-pub(crate) fn header(estimated_keys: u64) -> Vec<u8> {
-    line(&Header {
-        format: FORMAT.to_owned(),
-        version: VERSION,
-        estimated_keys,
-    })
-}
-
-/// Formats the last line.
-pub(crate) fn trailer(keys: u64) -> Vec<u8> {
-    line(&Trailer { end: true, keys })
-}
-
-/// Formats a key's line, unless an import would refuse it.
-pub(crate) fn record(entry: &Entry) -> ApiResult<Vec<u8>> {
-    let key = encode_key(&entry.key);
-    let line = line(&Record {
-        key: key.clone(),
-        siblings: entry.objects.iter().map(encode_sibling).collect(),
-    });
-    let problem = if check_key(&entry.key).is_err() {
-        format!("an import takes keys of 1 to {KEY_BYTES_MAX} bytes; rename it with its own client")
-    } else if !entry.objects.iter().all(Object::has_printable_type) {
-        "its content type is not printable ASCII; write it again".to_owned()
-    } else if line.len() > LINE_BYTES_MAX {
-        format!("its siblings exceed the {LINE_BYTES_MAX} bytes of a line; merge them")
-    } else {
-        return Ok(line);
-    };
-    Err(Code::Conflict.error(format!(
-        "cannot export the {}-byte key \"{key:.200}\": {problem}, or choose a prefix that excludes it",
-        entry.key.len()
-    )))
-}
-
-fn line(value: &impl Serialize) -> Vec<u8> {
-    let mut line = to_json(value);
-    line.push(b'\n');
-    line
 }

@@ -10,30 +10,20 @@ use axum::extract::State;
 use axum::http::Uri;
 use futures_util::future::join_all;
 use ringlab::store::api::{Object, Quorum, Write};
+use ringlab::store::backup::{LINE_BYTES_MAX, Reader, Restored, at_line};
 use ringlab_client::Imported;
-use serde::Deserialize;
 use tokio::time::Instant;
 
-use super::{FORMAT, Header, LINE_BYTES_MAX, Record, Trailer, VERSION, with_retries};
-use crate::api_error::{ApiError, ApiResult, Code, HttpResult};
+use super::with_retries;
+use crate::api_error::{ApiResult, Code, HttpResult};
 use crate::http::body::Reservation;
-use crate::http::encoding::{decode_key, decode_value};
+use crate::http::encoding::encode_key;
 use crate::http::query::Query;
 use crate::http::{App, AppState};
 
 /// Many times the scheduler's slots, because some of them are idle while a batch finishes.
 const BATCH_KEYS_MAX: usize = 4096;
 const BATCH_BYTES_MAX: usize = 4 << 20;
-
-/// A [`ringlab_client::Sibling`] that refuses unknown fields, because an import would lose them.
-#[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
-struct StrictSibling {
-    #[serde(default)]
-    content_type: String,
-    value: String,
-    expires_at_ms: Option<u64>,
-}
 
 /// A record that is waiting to be stored.
 struct Pending {
@@ -48,9 +38,7 @@ struct Import<'a> {
     quorum: Quorum,
     /// The number of the line being read, from 1.
     line: u64,
-    keys: u64,
-    /// The value of `keys` at the header whose trailer is still to come.
-    keys_at_header: Option<u64>,
+    reader: Reader,
     batch: Vec<Pending>,
     batch_bytes: usize,
     has_written: bool,
@@ -84,8 +72,7 @@ pub(super) async fn import_keys(
         app: &app,
         quorum: query.quorum()?,
         line: 1,
-        keys: 0,
-        keys_at_header: None,
+        reader: Reader::default(),
         batch: Vec::new(),
         batch_bytes: 0,
         has_written: false,
@@ -96,7 +83,7 @@ pub(super) async fn import_keys(
     let result = import.read(body).await;
     result.map_err(|error| error.uncertain_if(import.has_written))?;
     Ok(Json(Imported {
-        keys: import.keys - import.skipped.len() as u64,
+        keys: import.reader.keys() - import.skipped.len() as u64,
         skipped: import.skipped,
     }))
 }
@@ -130,61 +117,25 @@ impl Import<'_> {
         }
         self.parse(&line)
             .map_err(|error| at_line(self.line, error))?;
-        self.check_complete()?;
+        self.reader.check_complete()?;
         self.flush().await
     }
 
     fn parse(&mut self, line: &[u8]) -> ApiResult<()> {
-        if line.trim_ascii().is_empty() {
+        let now = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default();
+        let Some(Restored { key, objects }) = self.reader.read(line, now.as_millis() as u64)?
+        else {
             return Ok(());
-        }
-        let error = match serde_json::from_slice(line) {
-            Ok(record) => return self.add(record, line.len()),
-            Err(error) => error,
         };
-        if let Ok(header) = serde_json::from_slice(line) {
-            self.begin(&header)
-        } else if let Ok(trailer) = serde_json::from_slice(line) {
-            self.end(&trailer)
-        } else {
-            Err(ApiError::bad_request(format!(
-                "not an export record ({error})"
-            )))
-        }
-    }
-
-    fn begin(
-        &mut self,
-        Header {
-            format, version, ..
-        }: &Header,
-    ) -> ApiResult<()> {
-        if (format.as_str(), *version) != (FORMAT, VERSION) {
-            let message = format!(
-                "this server reads {FORMAT} version {VERSION}, not {format:?} version {version}"
-            );
-            return Err(ApiError::bad_request(message));
-        }
-        self.check_complete()?;
-        self.keys_at_header = Some(self.keys);
-        Ok(())
-    }
-
-    fn add(&mut self, record: Record<StrictSibling>, bytes: usize) -> ApiResult<()> {
-        if record.siblings.is_empty() {
-            return Err(ApiError::bad_request("the record has no value"));
-        }
-        let objects = live_objects(&record.siblings)?;
         if objects.len() > 1 && !self.app.backend.keeps_siblings() {
-            return self.skip(record.key, objects.len());
+            return self.skip(encode_key(&key), objects.len());
         }
         self.batch.push(Pending {
             line: self.line,
-            key: decode_key(&record.key)?,
+            key,
             objects,
         });
-        self.batch_bytes += bytes;
-        self.keys += 1;
+        self.batch_bytes += line.len();
         Ok(())
     }
 
@@ -199,29 +150,7 @@ impl Import<'_> {
         }
         self.skipped_bytes += size_of::<String>() + key.len();
         self.skipped.push(key);
-        self.keys += 1;
         Ok(())
-    }
-
-    fn end(&mut self, trailer: &Trailer) -> ApiResult<()> {
-        let found = self.keys - self.keys_at_header.take().unwrap_or_default();
-        if found != trailer.keys {
-            let message = format!(
-                "the export should have {} keys, but has {found}",
-                trailer.keys
-            );
-            return Err(ApiError::bad_request(message));
-        }
-        Ok(())
-    }
-
-    fn check_complete(&self) -> ApiResult<()> {
-        match self.keys_at_header {
-            Some(_) => Err(ApiError::bad_request(
-                "the export is truncated: its end line is missing",
-            )),
-            None => Ok(()),
-        }
     }
 
     /// Stores the batch. After a failure it starts no more records, and reports the earliest line.
@@ -295,24 +224,4 @@ impl Import<'_> {
         }
         Ok(())
     }
-}
-
-/// Decodes the distinct values that have not expired.
-fn live_objects(siblings: &[StrictSibling]) -> ApiResult<Vec<Object>> {
-    let now = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default();
-    let mut objects = Vec::new();
-    for sibling in siblings {
-        let expires_at = sibling.expires_at_ms;
-        let bytes = decode_value(&sibling.value)?;
-        let object = Object::new(sibling.content_type.clone(), bytes, expires_at)?;
-        if expires_at.is_none_or(|deadline| u128::from(deadline) > now.as_millis()) {
-            objects.push(object);
-        }
-    }
-    Ok(Object::distinct(objects))
-}
-
-fn at_line(line: u64, mut error: ApiError) -> ApiError {
-    error.message = format!("line {line}: {}", error.message);
-    error
 }

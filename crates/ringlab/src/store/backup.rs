@@ -1,0 +1,108 @@
+//! The backup format: lines of JSON, with a header, a record per key and a trailer.
+//!
+//! A backup holds no version vectors, so it can be imported into any cluster. A value that expires
+//! has its absolute deadline in `expires_at_ms`. An import refuses a field that it does not know,
+//! so a release without expiry refuses such a record, and reads every other.
+//!
+//! This module is public only for the server. It is not part of the stable API.
+
+mod reader;
+
+use serde::{Deserialize, Serialize};
+
+pub use self::reader::{Reader, Restored, at_line};
+use super::api::{ApiResult, Code, Entry, KEY_BYTES_MAX, Object, check_key};
+use super::text::{encode_key, encode_value};
+
+const FORMAT: &str = "ringlab-export";
+const VERSION: u32 = 1;
+/// Maximum length of a line. It fits 100 siblings of 1 MiB, the default limits, in base64.
+pub const LINE_BYTES_MAX: usize = 144 << 20;
+
+#[derive(Serialize, Deserialize)]
+struct Header {
+    format: String,
+    version: u32,
+    #[serde(default)]
+    estimated_keys: u64,
+}
+
+#[derive(Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Record {
+    /// Percent-encoded.
+    key: String,
+    siblings: Vec<Sibling>,
+}
+
+#[derive(Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Sibling {
+    #[serde(default)]
+    content_type: String,
+    /// In base64.
+    value: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    expires_at_ms: Option<u64>,
+}
+
+/// Distinguishes a complete backup from a truncated one.
+#[derive(Serialize, Deserialize)]
+struct Trailer {
+    end: bool,
+    keys: u64,
+}
+
+impl Sibling {
+    fn of(object: &Object) -> Self {
+        Self {
+            content_type: object.content_type_or_default().to_owned(),
+            value: encode_value(&object.bytes),
+            expires_at_ms: object.expires_at,
+        }
+    }
+}
+
+/// Formats the first line.
+#[must_use]
+pub fn header(estimated_keys: u64) -> Vec<u8> {
+    line(&Header {
+        format: FORMAT.to_owned(),
+        version: VERSION,
+        estimated_keys,
+    })
+}
+
+/// Formats the last line.
+#[must_use]
+pub fn trailer(keys: u64) -> Vec<u8> {
+    line(&Trailer { end: true, keys })
+}
+
+/// Formats a key's line, unless an import would refuse it.
+pub fn record(entry: &Entry) -> ApiResult<Vec<u8>> {
+    let key = encode_key(&entry.key);
+    let line = line(&Record {
+        key: key.clone(),
+        siblings: entry.objects.iter().map(Sibling::of).collect(),
+    });
+    let problem = if check_key(&entry.key).is_err() {
+        format!("an import takes keys of 1 to {KEY_BYTES_MAX} bytes; rename it with its own client")
+    } else if !entry.objects.iter().all(Object::has_printable_type) {
+        "its content type is not printable ASCII; write it again".to_owned()
+    } else if line.len() > LINE_BYTES_MAX {
+        format!("its siblings exceed the {LINE_BYTES_MAX} bytes of a line; merge them")
+    } else {
+        return Ok(line);
+    };
+    Err(Code::Conflict.error(format!(
+        "cannot export the {}-byte key \"{key:.200}\": {problem}, or choose a prefix that excludes it",
+        entry.key.len()
+    )))
+}
+
+fn line(value: &impl Serialize) -> Vec<u8> {
+    let mut line = serde_json::to_vec(value).expect("a line has only string keys");
+    line.push(b'\n');
+    line
+}
