@@ -1,7 +1,9 @@
 //! A whole store in memory, on the caller's thread. Start at [`Cluster`].
 
 mod builder;
+mod clock;
 mod keys;
+mod requests;
 mod membership;
 mod moves;
 mod inspection;
@@ -10,32 +12,18 @@ pub mod driver;
 
 use std::collections::BTreeMap;
 use std::fmt;
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::Duration;
 
 pub use self::builder::ClusterBuilder;
 use self::driver::Driver;
-pub use self::keys::Route;
 pub use self::membership::Moved;
 pub use self::moves::KeyMove;
+pub use self::requests::Route;
 use crate::ring::NodeId;
 use crate::ring::hash_ring::HashRing;
-use crate::store::client::Client;
 use crate::store::protocol::layout::Placement;
 use crate::store::storage::disk::MemoryDisk;
 use crate::store::{Config, Node};
-use crate::time::Instant;
-
-const YEAR: Duration = Duration::from_secs(365 * 24 * 60 * 60);
-/// When the clock starts by default. At the Unix epoch itself, no deadline could lie in the past.
-const START: Duration = Duration::from_secs(946_684_800);
-/// The longest span of one [`Cluster::advance`], which outlasts every time to live.
-const ADVANCE_MAX: Duration = YEAR.saturating_mul(100);
-/// The time since 1970 beyond which the clock does not advance, so that no timer overflows.
-const CLOCK_MAX: Duration = YEAR.saturating_mul(8_000);
-/// The number of jumps in which a long span passes.
-const JUMPS: u32 = 300;
-/// The shortest jump. It is the default interval of the nodes' most frequent periodic work.
-const JUMP_MIN: Duration = Duration::from_secs(1);
 
 /// A replicated key-value store whose nodes all run in memory, on the caller's thread.
 ///
@@ -67,7 +55,8 @@ const JUMP_MIN: Duration = Duration::from_secs(1);
 /// | use expiry, conditions, siblings, R and W | [`read`](Self::read), [`put_with`](Self::put_with) and the types in [`kv`](crate::kv) |
 /// | change the nodes | [`add`](Self::add), [`remove`](Self::remove), [`crash`](Self::crash), [`restart`](Self::restart) |
 /// | see where keys are | [`ring`](Self::ring), [`keys_on`](Self::keys_on), [`last_route`](Self::last_route), [`last_moves`](Self::last_moves) |
-/// | let time pass | [`advance`](Self::advance) |
+/// | let time pass | [`advance`](Self::advance), [`set_time`](Self::set_time) |
+/// | save and restore the keys | `export` and `import`, with the feature `serde` |
 ///
 /// The data is gone when the cluster is dropped. A clone is an independent copy of all of it. For a
 /// durable store with the same methods, see `Database` in the crate `ringlab-server`. For latency,
@@ -85,8 +74,9 @@ pub struct Cluster {
     /// The layout version of `placement`.
     version: u64,
     config: Config,
-    client: Client,
-    last_route: Option<Route>,
+    /// That of the latest request if `has_route`, and otherwise kept for its capacity.
+    route: Route,
+    has_route: bool,
     /// When the clock started, since 1970.
     start: Duration,
 }
@@ -95,50 +85,6 @@ impl Cluster {
     /// Returns a builder with no nodes and the server's defaults: N = 3 and R = W = 2.
     pub fn builder() -> ClusterBuilder {
         ClusterBuilder::default()
-    }
-}
-
-/// # Time
-impl Cluster {
-    /// Returns the time on the cluster's virtual clock, which decides when values expire. It starts on
-    /// 1 January 2000, unless the builder has a [start time](ClusterBuilder::start_time).
-    ///
-    /// The clock stands still except in [`Self::advance`], and while a call waits for the nodes'
-    /// timers. [`Self::restart`], for example, may take a few virtual seconds.
-    #[must_use]
-    pub fn now(&self) -> SystemTime {
-        UNIX_EPOCH + self.unix_time()
-    }
-
-    /// Lets virtual time pass, without sleeping. Values expire, and the nodes do their periodic
-    /// work: they detect failures, deliver hints, compare replicas and purge tombstones.
-    ///
-    /// A span of over five minutes passes in 300 jumps, each of which does that work once, so a year
-    /// costs no more than a day. One call advances by at most 100 years.
-    ///
-    /// ```
-    /// use std::time::Duration;
-    /// use ringlab::kv::WriteOptions;
-    ///
-    /// let mut cluster = ringlab::Cluster::builder().nodes(["a", "b", "c"]).build()?;
-    /// let month = Duration::from_secs(30 * 24 * 60 * 60);
-    /// cluster.put_with("session:7", "ada", WriteOptions::new().ttl(month))?;
-    /// cluster.advance(month);
-    /// assert_eq!(cluster.get("session:7")?, None);
-    /// # Ok::<(), ringlab::kv::Error>(())
-    /// ```
-    pub fn advance(&mut self, duration: Duration) {
-        let remaining = CLOCK_MAX.saturating_sub(self.unix_time());
-        let duration = duration.min(ADVANCE_MAX).min(remaining);
-        let end = self.driver.now() + duration;
-        if duration > JUMP_MIN * JUMPS {
-            (0..JUMPS).for_each(|_| self.driver.skip(duration / JUMPS));
-        }
-        self.driver.run_for(end - self.driver.now());
-    }
-
-    fn unix_time(&self) -> Duration {
-        self.driver.now().since(Instant::ZERO)
     }
 }
 

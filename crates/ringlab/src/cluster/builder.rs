@@ -4,14 +4,14 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
+use super::clock::{CLOCK_MAX, START};
 use super::driver::Driver;
 use super::membership::check_size;
-use super::{CLOCK_MAX, Cluster, START};
+use super::{Cluster, Route};
 use crate::kv::{Code, Result};
 use crate::ring::NodeId;
 use crate::ring::hash_ring::{HashRingBuilder, Node};
 use crate::store::api::{ApiError, ApiResult, Remedy};
-use crate::store::client::Client;
 use crate::store::model::settings::Settings;
 use crate::store::node::{NodeResources, StartOptions};
 use crate::store::protocol::layout::Layout;
@@ -123,9 +123,6 @@ impl ClusterBuilder {
         check_size(&ring)?;
         let sizes = config.settings().quorum_config();
         let layout = Layout::settled(1, Arc::new(ring.ring().clone()), sizes);
-        let mut client = Client::default();
-        // The read and the write of a request each have the coordinator's deadline.
-        client.set_timeout(3 * config.settings().request_deadline);
         let mut cluster = Cluster {
             driver: Driver::default(),
             crashed: BTreeMap::new(),
@@ -134,11 +131,12 @@ impl ClusterBuilder {
             placement: layout.placement().clone(),
             version: layout.stage().version,
             config,
-            client,
-            last_route: None,
+            route: Route::EMPTY,
+            has_route: false,
             start,
         };
         cluster.driver.skip(start);
+        cluster.driver.set_wall_clock(start);
         let found = |id| cluster.found(id, layout.clone());
         let ids = layout.reads().nodes().map(|node| node.id);
         let nodes: Vec<_> = ids.map(found).collect::<ApiResult<_>>()?;
@@ -152,8 +150,10 @@ impl Cluster {
     /// Opens a node's disk, which is empty if the node is about to join.
     pub(super) fn recover(&mut self, id: NodeId, disk: MemoryDisk) -> ApiResult<store::Node> {
         let options = self.start_options(id);
-        store::Node::recover(&options, DEFAULTS, resources(disk))
-            .map_err(|error| Code::Internal.error(error))
+        let mut node = store::Node::recover(&options, DEFAULTS, resources(disk))
+            .map_err(|error| Code::Internal.error(error))?;
+        node.set_in_memory();
+        Ok(node)
     }
 
     /// Creates a founder's disk, and opens it as any later start does.

@@ -40,8 +40,10 @@ pub struct Driver<D, I = ()> {
     /// Sees every effect first.
     pub interceptor: I,
     nodes: BTreeMap<NodeId, Node<D>>,
-    /// The time since the Unix epoch, on every node's clock.
+    /// The time of the nodes' timers, since the Unix epoch.
     now: Instant,
+    /// The time by which values expire, if that does not follow `now`.
+    wall_clock: Option<Duration>,
     /// The number of random numbers drawn so far.
     draws: u64,
     last_number: u64,
@@ -65,6 +67,7 @@ impl<D, I: Default> Default for Driver<D, I> {
             interceptor: I::default(),
             nodes: BTreeMap::new(),
             now: Instant::ZERO,
+            wall_clock: None,
             draws: 0,
             last_number: 0,
             inputs: VecDeque::new(),
@@ -80,6 +83,17 @@ impl<D: Disk, I: Interceptor> Driver<D, I> {
     /// Returns the virtual time.
     pub const fn now(&self) -> Instant {
         self.now
+    }
+
+    /// Returns the time by which values expire, since the Unix epoch.
+    pub(super) fn wall_clock(&self) -> Duration {
+        self.wall_clock
+            .unwrap_or_else(|| self.now.since(Instant::ZERO))
+    }
+
+    /// Holds the nodes' wall clocks at `unix_time`, however long they run.
+    pub(super) const fn set_wall_clock(&mut self, unix_time: Duration) {
+        self.wall_clock = Some(unix_time);
     }
 
     /// Returns the running nodes.
@@ -210,6 +224,9 @@ impl<D: Disk, I: Interceptor> Driver<D, I> {
         let Some(node) = self.nodes.get_mut(&id) else {
             return;
         };
+        if let Some(unix_time) = self.wall_clock {
+            node.set_wall_clock(self.now, unix_time);
+        }
         let mut effects = std::mem::take(&mut self.effects);
         node.step(self.now, &mut || draw(&mut self.draws), input, &mut effects);
         for effect in effects.drain(..) {

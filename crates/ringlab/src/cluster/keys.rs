@@ -2,40 +2,21 @@
 
 use std::time::{Duration, SystemTime};
 
-use super::Cluster;
 use super::driver::CLUSTER_ID;
+use super::{Cluster, Route};
 use crate::kv::{
     Bytes, Code, Count, IncrementOptions, ListOptions, Page, ReadOptions, Result, TouchOptions,
     Versions, WriteOptions, Written, system_time,
 };
 use crate::ring::NodeId;
-use crate::ring::hash::Token;
 use crate::store::api::{
     self, ApiError, ApiResult, Content, Deployment, IndexRequest, IndexSlice, Listing, Operation,
     OrderedPlan, Presentation, Quorum, Reply, Scan, ScanPlan, Slice, Update, Write, suggest_quorum,
 };
-use crate::store::client::{ClientAction, ClientInput};
-use crate::store::model::quorum::Fallback;
 use crate::store::model::settings::Merge;
-use crate::store::model::version::Siblings;
-use crate::store::supervision::{LocalReport, NodeReport};
-use crate::store::{Input, Outcome, Request};
 
 /// Requests run one at a time, which orders conditional writes as a sequencer would.
 const DEPLOYMENT: Deployment = Deployment::new(CLUSTER_ID, true);
-
-/// The nodes that served a request.
-#[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
-pub struct Route {
-    /// The node that took the request: the key's first running replica, if there is one.
-    pub coordinator: String,
-    /// The replicas whose answers counted towards the quorum. A write also reaches the others that
-    /// are running.
-    pub replicas: Vec<String>,
-    /// The nodes that answered in place of a replica, if the setting `strictness` is `sloppy`.
-    pub fallbacks: Vec<String>,
-}
 
 /// A listing in byte order looks up each of its keys. Once it has one for this many stored records, it
 /// will probably finish sooner by reading them all in sequence.
@@ -169,7 +150,7 @@ impl Cluster {
         by: i64,
         options: IncrementOptions,
     ) -> Result<Count> {
-        self.last_route = None;
+        self.has_route = false;
         let increment = options.into_increment(key.as_ref(), by)?;
         let update = self.run_update(Update::increments(vec![increment]))?;
         let counted = update.into_counts().remove(0)?;
@@ -198,7 +179,7 @@ impl Cluster {
         ttl: Duration,
         options: TouchOptions,
     ) -> Result<Option<SystemTime>> {
-        self.last_route = None;
+        self.has_route = false;
         let touch = options.into_touch(key.as_ref(), ttl)?;
         let update = self.run_update(Update::touch(touch))?;
         Ok(update.expires_at().and_then(system_time))
@@ -218,11 +199,15 @@ impl Cluster {
     /// ```
     #[must_use]
     pub const fn last_route(&self) -> Option<&Route> {
-        self.last_route.as_ref()
+        if self.has_route {
+            Some(&self.route)
+        } else {
+            None
+        }
     }
 
     fn execute(&mut self, operation: ApiResult<Operation>) -> ApiResult<Reply> {
-        self.last_route = None;
+        self.has_route = false;
         let operation = operation?;
         let reply = match &operation {
             Operation::Read(key, quorum) => self.fetch(key, *quorum).map(Reply::from),
@@ -256,80 +241,6 @@ impl Cluster {
         }
         let record = self.request(DEPLOYMENT.write_request(write)?)?;
         Ok(DEPLOYMENT.written(write, &record))
-    }
-
-    /// Has the client carry out a request, and returns the key's record.
-    fn request(&mut self, request: Request) -> ApiResult<Siblings> {
-        let token = request.command().key().token();
-        let coordinator = self.pick_coordinator(token)?;
-        self.client.set_coordinators([coordinator]);
-        let number = self.driver.next_number();
-        let mut input = ClientInput::Submit { number, request };
-        let outcome = loop {
-            // With one coordinator and no backoff, the client needs no random numbers.
-            input = match self.client.step(&mut || 0, input) {
-                Some(ClientAction::Send {
-                    to,
-                    id,
-                    request,
-                    timeout,
-                }) => {
-                    self.driver.send(to, Input::Request { id, request });
-                    let outcome = self.driver.await_outcome(id, timeout);
-                    ClientInput::Reply { id, outcome }
-                }
-                Some(ClientAction::Wait { number, delay }) => {
-                    self.driver.run_for(delay);
-                    ClientInput::BackoffElapsed { number }
-                }
-                Some(ClientAction::Finish { outcome, .. }) => break outcome,
-                None => break None,
-            };
-        };
-        // The replicas outside the quorum finish too.
-        self.driver.run_for(Duration::ZERO);
-        self.last_route = Some(self.route(coordinator, outcome.as_ref()));
-        let Some(outcome) = outcome else {
-            let name = self.name(coordinator);
-            let message = format!("the coordinator {name:?} did not answer; try again");
-            return Err(Code::Timeout.error(message).uncertain_if(true));
-        };
-        api::record_of(outcome)
-            .map_err(|error| self.explain(error, &self.placement.replicas(token)))
-    }
-
-    fn pick_coordinator(&self, token: Token) -> ApiResult<NodeId> {
-        let nodes = self.driver.nodes();
-        let is_serving = |id| nodes.contains_key(&id);
-        let is_fit = |node| {
-            LocalReport::new(node, true)
-                .summary()
-                .is_fit_to_coordinate()
-        };
-        let is_healthy = |id| nodes.get(&id).is_some_and(is_fit);
-        let ids = nodes.keys().copied();
-        api::pick_coordinator(&self.placement, token, ids, is_serving, is_healthy)
-            .ok_or_else(|| Code::Unavailable.error("every node has crashed; restart them"))
-    }
-
-    fn route(&self, coordinator: NodeId, outcome: Option<&Outcome>) -> Route {
-        let (replicas, fallbacks): (&[NodeId], &[Fallback]) = match outcome {
-            Some(Outcome::Stored(answer) | Outcome::Values(answer)) => {
-                (&answer.replicas, &answer.fallbacks)
-            }
-            Some(Outcome::QuorumUnreachable {
-                replicas,
-                fallbacks,
-                ..
-            }) => (replicas, fallbacks),
-            Some(Outcome::Refused(_)) | None => (&[], &[]),
-        };
-        let name = |id| self.name(id).to_owned();
-        Route {
-            coordinator: name(coordinator),
-            replicas: replicas.iter().copied().map(name).collect(),
-            fallbacks: fallbacks.iter().map(|other| name(other.node)).collect(),
-        }
     }
 
     fn fill(&self, mut listing: Listing) -> ApiResult<Page> {
@@ -395,7 +306,7 @@ impl Cluster {
     }
 
     /// Replaces the error of a lost quorum with one that names the nodes among `replicas` that it lacks.
-    fn explain(&self, error: ApiError, replicas: &[NodeId]) -> ApiError {
+    pub(super) fn explain(&self, error: ApiError, replicas: &[NodeId]) -> ApiError {
         if error.code != Code::QuorumUnreachable {
             return error;
         }

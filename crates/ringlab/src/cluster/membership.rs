@@ -95,9 +95,20 @@ impl Cluster {
     ///
     /// Fails if no node has this name.
     pub fn crash(&mut self, name: &str) -> Result<()> {
-        let id = self.id(name)?;
-        self.crashed
-            .extend(self.driver.stop(id).map(|node| (id, node)));
+        self.crash_all(&[name])
+    }
+
+    /// Like [`Self::crash`], for several nodes.
+    ///
+    /// # Errors
+    ///
+    /// Fails if any name is unknown. No node has then crashed.
+    pub fn crash_all(&mut self, names: &[&str]) -> Result<()> {
+        let ids = names.iter().map(|name| self.id(name));
+        for id in ids.collect::<ApiResult<Vec<_>>>()? {
+            self.crashed
+                .extend(self.driver.stop(id).map(|node| (id, node)));
+        }
         Ok(())
     }
 
@@ -108,12 +119,26 @@ impl Cluster {
     ///
     /// Fails if no node has this name.
     pub fn restart(&mut self, name: &str) -> Result<()> {
-        let id = self.id(name)?;
-        self.crash(name)?;
-        let disk = self.crashed[&id].storage().engine().disk().clone();
-        let node = self.recover(id, disk)?;
-        self.crashed.remove(&id);
-        self.driver.start([node]);
+        self.restart_all(&[name])
+    }
+
+    /// Like [`Self::restart`], for several nodes that start together.
+    ///
+    /// # Errors
+    ///
+    /// Fails if any name is unknown. The cluster is then unchanged.
+    pub fn restart_all(&mut self, names: &[&str]) -> Result<()> {
+        self.crash_all(names)?;
+        let mut nodes = Vec::new();
+        for name in names {
+            let id = self.id(name)?;
+            if let Some(crashed) = self.crashed.get(&id) {
+                let disk = crashed.storage().engine().disk().clone();
+                nodes.push(self.recover(id, disk)?);
+                self.crashed.remove(&id);
+            }
+        }
+        self.driver.start(nodes);
         // If the wait ends first, a request that needs the node says so.
         self.wait_until(Self::is_ready);
         Ok(())

@@ -1,5 +1,6 @@
 //! Tests of [`Cluster`] through its public methods.
 
+mod clock;
 mod model;
 
 use std::time::{Duration, UNIX_EPOCH};
@@ -7,6 +8,7 @@ use std::time::{Duration, UNIX_EPOCH};
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
+use super::clock::CLOCK_MAX;
 use crate::kv::{
     Code, Condition, IncrementOptions, ListOptions, ReadOptions, Result, TouchOptions, WriteOptions,
 };
@@ -217,7 +219,7 @@ fn deadlines_follow_the_start_time() {
     for start in [
         Duration::ZERO,
         1_800_000_000 * SECOND,
-        super::CLOCK_MAX - 60 * SECOND,
+        CLOCK_MAX - 60 * SECOND,
     ] {
         let start = UNIX_EPOCH + start;
         let mut cluster = three().start_time(start).build().unwrap();
@@ -228,7 +230,7 @@ fn deadlines_follow_the_start_time() {
         cluster.advance(SECOND);
         assert_eq!(cluster.get("key"), Ok(None));
     }
-    let late = three().start_time(UNIX_EPOCH + super::CLOCK_MAX + SECOND);
+    let late = three().start_time(UNIX_EPOCH + CLOCK_MAX + SECOND);
     assert_fails(late.build(), Code::BadRequest, "`start_time`");
 }
 
@@ -256,6 +258,9 @@ fn a_refused_change_leaves_the_cluster_as_it_was() {
     assert_fails(cluster.remove("x"), Code::NotFound, r#"["a", "b", "c"]"#);
     assert_fails(cluster.crash("x"), Code::NotFound, r#""x""#);
     assert_fails(cluster.restart("x"), Code::NotFound, r#""x""#);
+    assert_fails(cluster.crash_all(&["b", "x"]), Code::NotFound, r#""x""#);
+    assert_fails(cluster.restart_all(&["b", "x"]), Code::NotFound, r#""x""#);
+    assert!(cluster.is_running("b"));
     assert_fails(cluster.keys_on("x"), Code::NotFound, r#""x""#);
     cluster.crash("a").unwrap();
     let advice = r#"node "a" has crashed; restart it"#;

@@ -12,6 +12,7 @@ mod fork;
 mod gossip;
 mod hints;
 mod identity;
+mod in_memory;
 mod options;
 mod recovery;
 mod rejoin;

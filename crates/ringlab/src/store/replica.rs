@@ -11,6 +11,7 @@ pub mod journal;
 mod background_sync;
 mod dedup;
 mod durability;
+mod expiry;
 pub(super) mod hint_storage;
 mod read_failures;
 mod unmerged;
@@ -256,7 +257,10 @@ impl<D: Disk> Replica<D> {
     /// The caller must drop duplicates even if the original was declined, because another node may
     /// have assigned it a dot since.
     pub(crate) fn register_write(&mut self, from: NodeId, request: RequestId) -> bool {
-        self.dedup.insert(from, request)
+        // Nodes in memory serve one request at a time, so only the latest write can arrive again.
+        let is_in_memory = self.storage.engine().is_in_memory();
+        let window = if is_in_memory { 1 } else { DEDUP_WINDOW };
+        self.dedup.insert(from, request, window)
     }
 
     /// Drops the deduplication state of coordinators that have left the cluster.

@@ -82,7 +82,8 @@ fn a_key_is_available_and_current_whenever_a_majority_of_its_replicas_runs() {
                 Step::Advance(seconds) => cluster.advance(Duration::from_secs(seconds)),
             }
             if !matches!(step, Step::Advance(_)) {
-                let waited = cluster.now().duration_since(before.now())?;
+                prop_assert_eq!(cluster.now(), before.now());
+                let waited = cluster.driver.now() - before.driver.now();
                 prop_assert!(waited < Duration::from_secs(60), "{:?}: {:?}", step, waited);
             }
             // Reads repair replicas, so they go to a copy.

@@ -39,8 +39,9 @@ impl WriteDedup {
             .retain(|&coordinator, _| is_member(coordinator));
     }
 
-    /// Records a write and returns whether it is new. O(log writes).
-    pub(super) fn insert(&mut self, coordinator: NodeId, request: RequestId) -> bool {
+    /// Records a write and returns whether it is new among the coordinator's last `limit`.
+    /// O(log writes).
+    pub(super) fn insert(&mut self, coordinator: NodeId, request: RequestId, limit: usize) -> bool {
         let windows = &mut self.windows;
         let window = windows
             .entry_near(coordinator, coordinator.index())
@@ -49,7 +50,7 @@ impl WriteDedup {
             return false;
         }
         window.order.push_back(request);
-        if window.order.len() > DEDUP_WINDOW
+        if window.order.len() > limit
             && let Some(oldest) = window.order.pop_front()
         {
             window.writes.remove(&oldest);
@@ -69,18 +70,18 @@ mod tests {
     fn keeps_separate_window_per_coordinator() {
         let mut dedup = WriteDedup::default();
         let id = |number| RequestId { number, leg: 0 };
-        assert!(dedup.insert(NodeId(1), id(0)));
+        assert!(dedup.insert(NodeId(1), id(0), DEDUP_WINDOW));
         for number in 0..2 * DEDUP_WINDOW as u64 {
-            assert!(dedup.insert(NodeId(2), id(number)));
+            assert!(dedup.insert(NodeId(2), id(number), DEDUP_WINDOW));
         }
         assert!(
-            !dedup.insert(NodeId(1), id(0)),
+            !dedup.insert(NodeId(1), id(0), DEDUP_WINDOW),
             "another coordinator's writes must not evict it"
         );
         for number in 1..=DEDUP_WINDOW as u64 {
-            assert!(dedup.insert(NodeId(1), id(number)));
+            assert!(dedup.insert(NodeId(1), id(number), DEDUP_WINDOW));
         }
-        assert!(dedup.insert(NodeId(1), id(0)));
+        assert!(dedup.insert(NodeId(1), id(0), DEDUP_WINDOW));
         dedup.retain(|node| node == NodeId(2));
         assert_eq!(
             dedup.windows.len(),

@@ -145,7 +145,11 @@ impl<D: Disk> Replica<D> {
                 }
                 self.continue_recount(out);
                 let engine = self.storage.engine_mut();
-                let result = engine.work_in_background(WORK_BYTES * engine.urgency().unwrap_or(1));
+                let result = if engine.is_in_memory() {
+                    engine.finish_work().map(|()| Work::Idle)
+                } else {
+                    engine.work_in_background(WORK_BYTES * engine.urgency().unwrap_or(1))
+                };
                 let is_full = matches!(result, Err(LsmError::Disk(DiskError::Full)));
                 if is_full && !engine.has_pending_work() {
                     // Only a compaction failed. It can wait, and writes have as much space as
@@ -374,10 +378,14 @@ impl<D: Disk> Replica<D> {
     }
 
     /// Syncs the engine before the journal, so that the journal never refers to unsynced records.
-    fn commit(&mut self) -> Result<(), LsmError> {
+    pub(super) fn commit(&mut self) -> Result<(), LsmError> {
         let engine = self.storage.engine_mut();
         engine.sync()?;
         self.journal.sync(engine.disk_mut())?;
+        if engine.is_in_memory() {
+            // Memory cannot lose the end of a log, so it needs no watermarks.
+            return engine.keep_up();
+        }
         Ok(self.write_watermarks(self.journal.watermark())?)
     }
 

@@ -35,7 +35,12 @@ impl Disk for MemoryDisk {
     }
 
     fn append(&mut self, name: &str, bytes: &[u8]) -> Result<(), DiskError> {
-        self.file_mut(name)?.extend_from_slice(bytes);
+        let file = self.file_mut(name)?;
+        if file.capacity() - file.len() < bytes.len() {
+            // Doubling would leave up to half of a store's memory unused.
+            file.reserve_exact(bytes.len().max(file.len() / 4));
+        }
+        file.extend_from_slice(bytes);
         Ok(())
     }
 

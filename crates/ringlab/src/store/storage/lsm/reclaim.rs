@@ -10,7 +10,7 @@ use std::sync::Arc;
 use crate::store::storage::disk::Disk;
 
 use super::sstable::Table;
-use super::{LOG_SIZE_FACTOR_MAX, Lsm};
+use super::{LOG_SIZE_FACTOR_MAX, Lsm, LsmError, StorageEngine, Work};
 
 /// Live bytes per tolerated dead byte in a busy engine.
 const BUSY_LIVE_PER_DEAD: u64 = 1;
@@ -18,6 +18,12 @@ const BUSY_LIVE_PER_DEAD: u64 = 1;
 const IDLE_LIVE_PER_DEAD: u64 = 8;
 /// The same in an engine that is short of space.
 const LOW_SPACE_LIVE_PER_DEAD: u64 = 32;
+/// The same in a busy engine whose disk is in memory.
+const MEMORY_LIVE_PER_DEAD: u64 = 2;
+/// The dead bytes that such an engine tolerates however small it is.
+const MEMORY_DEAD_BYTES_MIN: u64 = 256 << 10;
+/// The bytes that it writes between two looks at its dead bytes.
+const MEMORY_CHECK_BYTES: u64 = 32 << 10;
 /// Up to the memtable size divided by this, dead bytes and the writes of one tick are negligible.
 const NEGLIGIBLE_PER_MEMTABLE: u64 = 1_024;
 /// Maximum doublings of the pause after a job ran out of space, which starts at one tick.
@@ -30,6 +36,8 @@ pub(super) struct Reclaim {
     /// Bytes written since the last tick.
     written: u64,
     is_busy: bool,
+    /// See [`Lsm::set_in_memory`].
+    is_in_memory: bool,
     /// See [`Lsm::set_bulk_loading`].
     pub(super) is_bulk_loading: bool,
     request: Option<Request>,
@@ -79,6 +87,35 @@ impl<D: Disk> Lsm<D> {
         self.reclaim.pause = self.reclaim.pause.saturating_sub(1);
         self.measure_space();
         self.adjust_ballast();
+    }
+
+    /// Tells the engine that its disk is in memory, where space is scarce and rewriting is cheap. The
+    /// caller then runs [`Self::keep_up`] after each sync.
+    pub(crate) const fn set_in_memory(&mut self) {
+        self.reclaim.is_in_memory = true;
+    }
+
+    pub(crate) const fn is_in_memory(&self) -> bool {
+        self.reclaim.is_in_memory
+    }
+
+    /// Reclaims dead bytes at the pace of the writes, because the clock may be standing still.
+    pub(crate) fn keep_up(&mut self) -> Result<(), LsmError> {
+        if self.reclaim.written < MEMORY_CHECK_BYTES {
+            return Ok(());
+        }
+        self.tick();
+        self.reclaim.is_busy = true;
+        if self.is_reclaim_due() || !self.garbage.is_empty() {
+            self.finish_work()?;
+        }
+        Ok(())
+    }
+
+    /// Runs flushes and compactions until none is due.
+    pub(crate) fn finish_work(&mut self) -> Result<(), LsmError> {
+        while self.work(u64::MAX)? == Work::More {}
+        Ok(())
     }
 
     /// Returns whether a tick could change what the engine does, even without another write.
@@ -169,7 +206,9 @@ impl<D: Disk> Lsm<D> {
 
     fn tolerated_dead_bytes(&self) -> u64 {
         let live = self.live_bytes();
-        let usual = if self.reclaim.is_busy {
+        let usual = if self.reclaim.is_busy && self.is_in_memory() {
+            (live / MEMORY_LIVE_PER_DEAD).max(MEMORY_DEAD_BYTES_MIN)
+        } else if self.reclaim.is_busy {
             // The minimum keeps a small store under heavy load from being rewritten all the time.
             (live / BUSY_LIVE_PER_DEAD).max(self.settings.memtable_bytes * LOG_SIZE_FACTOR_MAX)
         } else {

@@ -1,0 +1,108 @@
+//! Carries one request to its coordinator, and records which nodes served it.
+
+use std::time::Duration;
+
+use super::Cluster;
+use crate::kv::Code;
+use crate::ring::NodeId;
+use crate::ring::hash::Token;
+use crate::store::api::{self, ApiResult};
+use crate::store::model::quorum::Fallback;
+use crate::store::model::version::Siblings;
+use crate::store::supervision::{LocalReport, NodeReport};
+use crate::store::{Input, Outcome, Request, RequestId};
+
+/// The nodes that served a request.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Route {
+    /// The node that took the request: the key's first running replica, if there is one.
+    pub coordinator: String,
+    /// The replicas whose answers counted towards the quorum. A write also reaches the others that
+    /// are running.
+    pub replicas: Vec<String>,
+    /// The nodes that answered in place of a replica, if the setting `strictness` is `sloppy`.
+    pub fallbacks: Vec<String>,
+}
+
+impl Route {
+    pub(super) const EMPTY: Self = Self {
+        coordinator: String::new(),
+        replicas: Vec::new(),
+        fallbacks: Vec::new(),
+    };
+}
+
+impl Cluster {
+    /// Carries out a request, and returns the key's record.
+    pub(super) fn request(&mut self, request: Request) -> ApiResult<Siblings> {
+        let token = request.command().key().token();
+        let coordinator = self.pick_coordinator(token)?;
+        let number = self.driver.next_number();
+        let id = RequestId { number, leg: 0 };
+        self.driver
+            .step(coordinator, Input::Request { id, request });
+        self.driver.run_for(Duration::ZERO);
+        // Even an answered request may wait for a timer, as a sloppy write does before it leaves a hint.
+        // Its read and its write each have the coordinator's deadline.
+        let end = self.driver.now() + 3 * self.config.settings().request_deadline;
+        while self.driver.nodes()[&coordinator].requests_in_flight() > 0
+            && self.driver.handle_next(end)
+        {
+            self.driver.run_for(Duration::ZERO);
+        }
+        let outcome = self.driver.await_outcome(id, end - self.driver.now());
+        self.record_route(coordinator, outcome.as_ref());
+        let Some(outcome) = outcome else {
+            let name = self.name(coordinator);
+            let message = format!("the coordinator {name:?} did not answer; try again");
+            return Err(Code::Timeout.error(message).uncertain_if(true));
+        };
+        api::record_of(outcome)
+            .map_err(|error| self.explain(error, &self.placement.replicas(token)))
+    }
+
+    fn pick_coordinator(&self, token: Token) -> ApiResult<NodeId> {
+        let nodes = self.driver.nodes();
+        let is_serving = |id| nodes.contains_key(&id);
+        let is_fit = |node| {
+            LocalReport::new(node, true)
+                .summary()
+                .is_fit_to_coordinate()
+        };
+        let is_healthy = |id| nodes.get(&id).is_some_and(is_fit);
+        let ids = nodes.keys().copied();
+        api::pick_coordinator(&self.placement, token, ids, is_serving, is_healthy)
+            .ok_or_else(|| Code::Unavailable.error("every node has crashed; restart them"))
+    }
+
+    fn record_route(&mut self, coordinator: NodeId, outcome: Option<&Outcome>) {
+        let (replicas, fallbacks): (&[NodeId], &[Fallback]) = match outcome {
+            Some(Outcome::Stored(answer) | Outcome::Values(answer)) => {
+                (&answer.replicas, &answer.fallbacks)
+            }
+            Some(Outcome::QuorumUnreachable {
+                replicas,
+                fallbacks,
+                ..
+            }) => (replicas, fallbacks),
+            Some(Outcome::Refused(_)) | None => (&[], &[]),
+        };
+        let name = |id| self.ring.name(id).unwrap_or_default();
+        name(coordinator).clone_into(&mut self.route.coordinator);
+        overwrite(&mut self.route.replicas, replicas.iter().copied().map(name));
+        overwrite(
+            &mut self.route.fallbacks,
+            fallbacks.iter().map(|other| name(other.node)),
+        );
+        self.has_route = true;
+    }
+}
+
+/// Replaces the strings of `list`, reusing their allocations.
+fn overwrite<'a>(list: &mut Vec<String>, names: impl ExactSizeIterator<Item = &'a str>) {
+    list.resize_with(names.len(), String::new);
+    for (slot, name) in list.iter_mut().zip(names) {
+        name.clone_into(slot);
+    }
+}
