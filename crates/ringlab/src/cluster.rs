@@ -4,6 +4,8 @@ mod builder;
 mod clock;
 mod keys;
 mod requests;
+#[cfg(feature = "serde")]
+mod backup;
 mod membership;
 mod moves;
 mod inspection;

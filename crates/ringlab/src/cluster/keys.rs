@@ -53,6 +53,17 @@ impl Cluster {
         Ok(self.execute(options.into_operation(key.as_ref()))?.into())
     }
 
+    /// Reads a key for a watch, which must never see an older state than it has seen before. This
+    /// leaves [`Self::last_route`] as it is.
+    #[doc(hidden)]
+    pub fn read_watched(&mut self, key: &[u8]) -> Result<Versions> {
+        let request = DEPLOYMENT.watch_request(key, self.placement.sizes)?;
+        let last = (self.route.clone(), self.has_route);
+        let record = self.request(request);
+        (self.route, self.has_route) = last;
+        Ok(Reply::from(DEPLOYMENT.versions(key, &record?)?).into())
+    }
+
     /// Stores a value in place of whatever the key holds.
     ///
     /// # Errors
@@ -229,12 +240,12 @@ impl Cluster {
         Ok(update)
     }
 
-    fn fetch(&mut self, key: &[u8], quorum: Quorum) -> ApiResult<api::Versions> {
+    pub(super) fn fetch(&mut self, key: &[u8], quorum: Quorum) -> ApiResult<api::Versions> {
         let record = self.request(DEPLOYMENT.read_request(key, quorum)?)?;
         DEPLOYMENT.versions(key, &record)
     }
 
-    fn store(&mut self, write: &Write) -> ApiResult<api::Written> {
+    pub(super) fn store(&mut self, write: &Write) -> ApiResult<api::Written> {
         if self.config.settings().merge == Merge::LastWriterWins {
             // The clock decides which write is the last, so no two may share an instant.
             self.driver.run_for(Duration::from_millis(1));
@@ -274,6 +285,20 @@ impl Cluster {
     fn scan_all_keys(&self, prefix: &[u8]) -> ApiResult<Vec<Bytes>> {
         let (mut scan, mut keys) = (Scan::new(prefix.to_vec(), Quorum::default()), Vec::new());
         scan.content = Content::Keys;
+        self.scan_all(scan, &mut |entry| {
+            keys.push(Bytes::from(entry.key));
+            Ok(())
+        })?;
+        keys.sort_unstable();
+        Ok(keys)
+    }
+
+    /// Calls `visitor` on every entry of a scan, in the order of the ring.
+    pub(super) fn scan_all(
+        &self,
+        mut scan: Scan,
+        visitor: &mut dyn FnMut(api::Entry) -> ApiResult<()>,
+    ) -> ApiResult<()> {
         loop {
             let (plan, mut slices) = (ScanPlan::new(&scan, &self.placement)?, Vec::new());
             for (id, tokens) in plan.sources() {
@@ -283,16 +308,15 @@ impl Cluster {
                         self.version,
                         &self.placement,
                         &tokens,
-                        prefix,
+                        &scan.prefix,
                     )?);
                 }
             }
             let page = plan.merge(slices, self.presentation())?;
             let has_more = scan.advance(&page);
-            keys.extend(page.entries.into_iter().map(|entry| Bytes::from(entry.key)));
+            page.entries.into_iter().try_for_each(&mut *visitor)?;
             if !has_more {
-                keys.sort_unstable();
-                return Ok(keys);
+                return Ok(());
             }
         }
     }

@@ -1,5 +1,7 @@
 //! Tests of [`Cluster`] through its public methods.
 
+#[cfg(feature = "serde")]
+mod backup;
 mod clock;
 mod model;
 

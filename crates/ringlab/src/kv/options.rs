@@ -117,7 +117,11 @@ impl ReadOptions {
     #[doc(hidden)]
     pub fn into_operation(self, key: &[u8]) -> ApiResult<Operation> {
         check_key(key)?;
-        Arguments::new(RequestKind::Get, key.to_vec(), Quorum::new(self.r, None)?).validate()
+        Arguments::new(RequestKind::Get, key.to_vec(), self.quorum()?).validate()
+    }
+
+    pub(crate) fn quorum(&self) -> ApiResult<Quorum> {
+        Quorum::new(self.r, None)
     }
 }
 

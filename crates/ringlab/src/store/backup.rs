@@ -7,9 +7,11 @@
 //! This module is public only for the server. It is not part of the stable API.
 
 mod reader;
+mod file;
 
 use serde::{Deserialize, Serialize};
 
+pub(crate) use self::file::read_file;
 pub use self::reader::{Reader, Restored, at_line};
 use super::api::{ApiResult, Code, Entry, KEY_BYTES_MAX, Object, check_key};
 use super::text::{encode_key, encode_value};

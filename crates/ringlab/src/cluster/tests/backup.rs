@@ -1,0 +1,98 @@
+//! Exports and imports.
+
+#[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
+use wasm_bindgen_test::wasm_bindgen_test as test;
+
+use super::{SECOND, assert_fails, three};
+use crate::kv::{Code, ReadOptions};
+
+const BACKUP: &str = r#"{"format":"ringlab-export","version":1,"estimated_keys":2}
+{"key":"a%20%FF","siblings":[{"content_type":"text/csv","value":"","expires_at_ms":946684801000}]}
+{"key":"cart","siblings":[{"content_type":"a/b","value":"dGVh"},{"content_type":"a/b","value":"amFtLCByeWUgYW5kIG1pbGs="}]}
+{"end":true,"keys":2}
+"#;
+
+fn sorted_lines(text: &str) -> Vec<&str> {
+    let mut lines = Vec::from_iter(text.lines());
+    lines.sort_unstable();
+    lines
+}
+
+#[test]
+fn a_backup_comes_back_as_it_was_however_it_was_saved() {
+    let marked = format!("\u{feff}{}", BACKUP.replace('\n', "\r\n"));
+    for saved in [
+        Vec::from(BACKUP),
+        BACKUP.trim_end().into(),
+        BACKUP.replace(',', ",\n  ").into(),
+        marked.repeat(2).into(),
+        marked.encode_utf16().flat_map(u16::to_le_bytes).collect(),
+        marked.encode_utf16().flat_map(u16::to_be_bytes).collect(),
+    ] {
+        let mut cluster = three().build().unwrap();
+        cluster.put("cart", "old").unwrap();
+        cluster.import(saved).unwrap();
+        assert_eq!(
+            sorted_lines(&cluster.export().unwrap()),
+            sorted_lines(BACKUP)
+        );
+    }
+}
+
+#[test]
+fn an_import_deletes_what_has_expired_and_leaves_other_keys() {
+    let mut cluster = three().build().unwrap();
+    cluster.put(b"a \xff", "old").unwrap();
+    cluster.put("other", "old").unwrap();
+    cluster.advance(SECOND);
+    assert_eq!(cluster.import(BACKUP), Ok(2));
+    assert_eq!(cluster.list("").unwrap(), ["cart", "other"]);
+}
+
+#[test]
+fn a_damaged_backup_names_its_line_and_changes_nothing() {
+    let mut cluster = three().build().unwrap();
+    for length in 0..BACKUP.trim_end().len() {
+        let line = format!("line {}: ", BACKUP[..length].lines().count().max(1));
+        assert_fails(cluster.import(&BACKUP[..length]), Code::BadRequest, &line);
+    }
+    for (intact, damaged, message) in [
+        (":1,", ":2,", "line 1: this release reads"),
+        ("%FF", "%F", "line 2: `%`"),
+        ("000}]}", "000}]", "line 2: not a valid JSON"),
+        ("expires_at_ms", "ttl", "line 2: not an export record"),
+        ("dGVh", "d!Vh", "line 3: the value is not base64"),
+        ("\"keys\":2", "\"keys\":3", "line 4: the export should have"),
+    ] {
+        assert_fails(
+            cluster.import(BACKUP.replace(intact, damaged)),
+            Code::BadRequest,
+            message,
+        );
+    }
+    assert!(cluster.list("").unwrap().is_empty());
+}
+
+#[test]
+fn a_record_that_the_store_refuses_undoes_the_earlier_ones() {
+    for (setting, value, code) in [
+        ("value-bytes-max", "20 B", Code::TooLarge),
+        ("siblings-max", "1", Code::TooManySiblings),
+        ("merge", "last-writer-wins", Code::TooManySiblings),
+    ] {
+        let mut cluster = three().setting(setting, value).build().unwrap();
+        assert_fails(cluster.import(BACKUP), code, "line 3: ");
+        assert!(cluster.list("").unwrap().is_empty());
+    }
+}
+
+#[test]
+fn an_export_needs_its_quorum() {
+    let mut cluster = three().build().unwrap();
+    cluster.import(BACKUP).unwrap();
+    cluster.crash_all(&["a", "b"]).unwrap();
+    assert_fails(cluster.export(), Code::QuorumUnreachable, "restart them");
+    let carts = cluster.export_with("c", ReadOptions::new().r(1)).unwrap();
+    assert_eq!(carts.lines().nth(1), BACKUP.lines().nth(2));
+    assert_eq!(carts.lines().count(), 3);
+}
