@@ -3,9 +3,12 @@
 //! This module is public only for the store's own tests and benchmarks. It is not part of the stable
 //! API.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+mod timers;
+
+use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
+use self::timers::Timers;
 use crate::ring::NodeId;
 use crate::ring::hash::token;
 use crate::store::model::version::ClusterId;
@@ -53,12 +56,6 @@ pub struct Driver<D, I = ()> {
     results: BTreeMap<u64, Result<(), AdminError>>,
     /// Empty between inputs, and kept for its capacity.
     effects: Vec<Effect>,
-}
-
-#[derive(Clone, Debug, Default)]
-struct Timers {
-    deadlines: BTreeMap<(NodeId, Timer), Instant>,
-    queue: BTreeSet<(Instant, NodeId, Timer)>,
 }
 
 impl<D, I: Default> Default for Driver<D, I> {
@@ -113,7 +110,7 @@ impl<D: Disk, I: Interceptor> Driver<D, I> {
 
     /// Iterates over the timers that are set.
     pub fn timers(&self) -> impl Iterator<Item = (NodeId, Timer)> {
-        self.timers.deadlines.keys().copied()
+        self.timers.iter()
     }
 
     /// Returns the options with which to create or recover node `id` now.
@@ -276,32 +273,6 @@ impl<D: Disk, I: Interceptor> Driver<D, I> {
                 self.inputs.push_back((node, input));
             }
         }
-    }
-}
-
-impl Timers {
-    fn set(&mut self, node: NodeId, timer: Timer, at: Instant) {
-        if let Some(earlier) = self.deadlines.insert((node, timer), at) {
-            self.queue.remove(&(earlier, node, timer));
-        }
-        self.queue.insert((at, node, timer));
-    }
-
-    fn cancel(&mut self, node: NodeId, timer: Timer) {
-        if let Some(at) = self.deadlines.remove(&(node, timer)) {
-            self.queue.remove(&(at, node, timer));
-        }
-    }
-
-    fn cancel_all(&mut self, node: NodeId) {
-        self.deadlines.retain(|&(owner, _), _| owner != node);
-        self.queue.retain(|&(_, owner, _)| owner != node);
-    }
-
-    fn pop_due(&mut self, end: Instant) -> Option<(Instant, NodeId, Timer)> {
-        let &(at, node, timer) = self.queue.first().filter(|(at, ..)| *at <= end)?;
-        self.cancel(node, timer);
-        Some((at, node, timer))
     }
 }
 

@@ -47,8 +47,12 @@ impl<D: Disk> Node<D> {
         }
     }
 
-    fn send_synced_replies(&mut self, replies: VecDeque<(NodeId, Message)>, out: &mut Outbox<'_>) {
-        for (to, message) in replies {
+    fn send_synced_replies(
+        &mut self,
+        mut replies: VecDeque<(NodeId, Message)>,
+        out: &mut Outbox<'_>,
+    ) {
+        while let Some((to, message)) = replies.pop_front() {
             match &message {
                 Message::Written { request, .. } | Message::Replicated { request } => {
                     out.observe(Event::Stored { request: *request });
@@ -60,5 +64,6 @@ impl<D: Disk> Node<D> {
             }
             out.send(to, message);
         }
+        self.replica.reuse_reply_queue(replies);
     }
 }

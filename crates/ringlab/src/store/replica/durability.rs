@@ -120,6 +120,13 @@ impl<D: Disk> Replica<D> {
         Some(std::mem::take(&mut self.pending_replies))
     }
 
+    /// Takes back the emptied queue of a sync, so that the next write need not allocate one.
+    pub(crate) fn reuse_reply_queue(&mut self, queue: VecDeque<(NodeId, Message)>) {
+        if self.pending_replies.capacity() == 0 {
+            self.pending_replies = queue;
+        }
+    }
+
     /// Records that the first `appends` appends are durable.
     pub(super) fn mark_durable(&mut self, appends: u64, out: &mut Outbox<'_>) {
         if self.durable_appends < appends {

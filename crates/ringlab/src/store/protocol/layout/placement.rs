@@ -35,6 +35,10 @@ impl Placement {
     }
 
     fn owns(&self, node: NodeId, token: Token) -> bool {
+        if self.ring.storage_nodes() <= self.sizes.replication.replica_count() {
+            // Every node that stores keys has all of them.
+            return self.ring.virtual_nodes_of(node) > 0;
+        }
         self.replicas(token).contains(&node)
     }
 
