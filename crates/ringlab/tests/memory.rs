@@ -32,7 +32,7 @@ fn assert_bounded(cluster: &Cluster, keys: usize, bytes: usize, writes: usize, l
     let early = peak(cluster, keys, bytes, writes);
     let late = peak(cluster, keys, bytes, 10 * writes);
     assert!(
-        late <= limit.min(early + early / 4),
+        late <= limit.min(early + early / 8),
         "{early} bytes, and then {late}"
     );
 }
@@ -40,9 +40,9 @@ fn assert_bounded(cluster: &Cluster, keys: usize, bytes: usize, writes: usize, l
 #[test]
 fn ten_times_the_overwrites_add_almost_nothing() {
     let three = nodes(3).build().unwrap();
-    assert_bounded(&three, 1, 100_000, 10, 4 * MIB);
-    assert_bounded(&three, 1, 100, 2_000, 2 * MIB);
-    assert_bounded(&nodes(6).build().unwrap(), 50, 10_000, 200, 8 * MIB);
+    assert_bounded(&three, 1, 100_000, 15, 6 * MIB);
+    assert_bounded(&three, 1, 1_000, 600, 3 * MIB);
+    assert_bounded(&nodes(4).build().unwrap(), 40, 20_000, 150, 12 * MIB);
 }
 
 #[test]
@@ -57,14 +57,13 @@ fn writes_do_not_pile_up_for_a_node_that_is_down() {
 
 #[test]
 fn deleted_and_expired_keys_give_their_memory_back() {
-    // One jump, and spans that are each too short for a purge.
-    for (spans, span) in [(1, 26 * HOUR), (3, 13 * HOUR)] {
-        let mut cluster = nodes(3).build().unwrap();
+    // A single node has more tombstones than one check takes, and 13 hours are too few for a purge.
+    for (count, spans, span) in [(1, 1, 26 * HOUR), (3, 3, 13 * HOUR)] {
+        let mut cluster = nodes(count).build().unwrap();
         cluster.advance(HOUR);
         let counted = measure(|| {
-            // Each node has more tombstones than one check takes.
-            for number in 0..4_000 {
-                let key = format!("{number:0100}");
+            for number in 0..1_500 {
+                let key = format!("{number:0400}");
                 cluster
                     .put_with(&key, [1; 100], WriteOptions::new().ttl(HOUR))
                     .unwrap();
@@ -74,7 +73,7 @@ fn deleted_and_expired_keys_give_their_memory_back() {
             }
             (0..spans).for_each(|_| cluster.advance(span));
         });
-        assert!(counted.bytes_max > 3 * MIB, "{counted:?}");
-        assert!(counted.bytes_current < 256 * KIB as i64, "{counted:?}");
+        assert!(counted.bytes_max > MIB, "{counted:?}");
+        assert!(counted.bytes_current < 128 * KIB as i64, "{counted:?}");
     }
 }

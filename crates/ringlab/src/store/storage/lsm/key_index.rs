@@ -87,7 +87,8 @@ impl<D: Disk> Lsm<D> {
     /// Returns how a job is to write its key file, unless the engine has none.
     pub(super) fn key_file_options(&self, is_oldest: bool) -> Option<BuildOptions> {
         let options = BuildOptions::new(&self.settings, is_oldest, margin(&self.settings));
-        self.manages_space.then_some(options)
+        // In memory, tables are rewritten often, and sorting can wait until a listing needs it.
+        (self.manages_space && !self.is_in_memory()).then_some(options)
     }
 
     /// Opens the key files of the live tables, and deletes all others.

@@ -18,10 +18,8 @@ const BUSY_LIVE_PER_DEAD: u64 = 1;
 const IDLE_LIVE_PER_DEAD: u64 = 8;
 /// The same in an engine that is short of space.
 const LOW_SPACE_LIVE_PER_DEAD: u64 = 32;
-/// The same in a busy engine whose disk is in memory.
-const MEMORY_LIVE_PER_DEAD: u64 = 2;
-/// The dead bytes that such an engine tolerates however small it is.
-const MEMORY_DEAD_BYTES_MIN: u64 = 256 << 10;
+/// The dead bytes that a busy engine in memory tolerates however small it is.
+const MEMORY_DEAD_BYTES_MIN: u64 = 512 << 10;
 /// The bytes that it writes between two looks at its dead bytes.
 const MEMORY_CHECK_BYTES: u64 = 32 << 10;
 /// Up to the memtable size divided by this, dead bytes and the writes of one tick are negligible.
@@ -207,7 +205,7 @@ impl<D: Disk> Lsm<D> {
     fn tolerated_dead_bytes(&self) -> u64 {
         let live = self.live_bytes();
         let usual = if self.reclaim.is_busy && self.is_in_memory() {
-            (live / MEMORY_LIVE_PER_DEAD).max(MEMORY_DEAD_BYTES_MIN)
+            (live / BUSY_LIVE_PER_DEAD).max(MEMORY_DEAD_BYTES_MIN)
         } else if self.reclaim.is_busy {
             // The minimum keeps a small store under heavy load from being rewritten all the time.
             (live / BUSY_LIVE_PER_DEAD).max(self.settings.memtable_bytes * LOG_SIZE_FACTOR_MAX)
