@@ -42,6 +42,7 @@ use self::gather::{gather, gather_from_line};
 use self::nodes::{Nodes, Slot, points_of};
 use self::points::{Points, Position};
 use crate::ring::hash::Token;
+use crate::sorted;
 
 /// Maximum number of virtual nodes per unit of weight.
 pub const VIRTUAL_NODES_MAX: u32 = 4_096;
@@ -116,7 +117,7 @@ impl Ring {
 
     fn from_specs(virtual_nodes: u32, mut nodes: Vec<NodeSpec>) -> Result<Self, RingError> {
         let mut ring = Self::new(virtual_nodes)?;
-        nodes.sort_by_key(|node| node.id);
+        sorted::sort_by_key(&mut nodes, |node| node.id);
         let mut capacity = POINTS_MAX;
         for node in nodes {
             ring.nodes.check(&node)?;

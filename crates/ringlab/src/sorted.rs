@@ -2,7 +2,8 @@
 //!
 //! [`SortedMap`] and [`SortedSet`] are sorted vectors. Lookups are O(log n), but inserting or
 //! removing in the middle is O(n), so they suit small collections such as one entry per node. They
-//! appear in the public API; new code should prefer the standard collections.
+//! appear in the public API; elsewhere, prefer the standard collections unless the size of a
+//! WebAssembly module matters, since each type of B-tree brings its own code.
 
 mod entry;
 
@@ -21,6 +22,7 @@ use std::{slice, vec};
 pub use self::entry::Entry;
 
 pub use self::set::SortedSet;
+pub(crate) use self::sort::collect_tree;
 pub use self::sort::{sort, sort_by, sort_by_key};
 
 /// An ordered map backed by a sorted vector.

@@ -11,6 +11,7 @@ use std::time::Duration;
 use self::timers::Timers;
 use crate::ring::NodeId;
 use crate::ring::hash::token;
+use crate::sorted::SortedMap;
 use crate::store::model::version::ClusterId;
 use crate::store::node::StartOptions;
 use crate::store::storage::disk::Disk;
@@ -52,8 +53,8 @@ pub struct Driver<D, I = ()> {
     last_number: u64,
     inputs: VecDeque<(NodeId, Input)>,
     timers: Timers,
-    outcomes: BTreeMap<RequestId, Outcome>,
-    results: BTreeMap<u64, Result<(), AdminError>>,
+    outcomes: SortedMap<RequestId, Outcome>,
+    results: SortedMap<u64, Result<(), AdminError>>,
     /// Empty between inputs, and kept for its capacity.
     effects: Vec<Effect>,
 }
@@ -69,8 +70,8 @@ impl<D, I: Default> Default for Driver<D, I> {
             last_number: 0,
             inputs: VecDeque::new(),
             timers: Timers::default(),
-            outcomes: BTreeMap::new(),
-            results: BTreeMap::new(),
+            outcomes: SortedMap::new(),
+            results: SortedMap::new(),
             effects: Vec::new(),
         }
     }

@@ -7,6 +7,7 @@ use super::Cluster;
 use crate::kv::{Code, Result};
 use crate::ring::hash_ring::{HashRing, Node};
 use crate::ring::{NodeId, Replication, RingError};
+use crate::sorted::collect_tree;
 use crate::store::AdminCommand;
 use crate::store::api::{ApiError, ApiResult, Remedy};
 use crate::store::model::health::Health;
@@ -147,11 +148,10 @@ impl Cluster {
     /// Carries out a change that leads to the ring `after`.
     fn change(&mut self, request: MembershipChange, after: HashRing) -> ApiResult<Moved> {
         let (before, version) = (self.placement.clone(), self.version + 1);
-        let leader = self.with_state(|state| {
-            request.applied_to(&before.ring)?;
-            self.check_unblocked(state, &request.lost)?;
-            state.decider(&request.lost)
-        })?;
+        request.applied_to(&before.ring)?;
+        let state = self.state();
+        self.check_unblocked(&state, &request.lost)?;
+        let leader = state.decider(&request.lost)?;
         let change = Change::plan(version, leader, before.clone(), &request)?;
         for joiner in &request.add {
             let node = self.recover(joiner.id, MemoryDisk::default())?;
@@ -164,7 +164,7 @@ impl Cluster {
                 let mut nodes = cluster.driver.nodes().values();
                 // A former member may still hold the only copy of a write, as a hint.
                 nodes.all(|node| node.hints() == 0 || after.name(node.id()).is_some())
-                    && cluster.with_state(|state| state.has_ended(version))
+                    && cluster.state().has_ended(version)
             });
         if !has_ended {
             let cause = result.and_then(Result::err);
@@ -242,15 +242,12 @@ impl Cluster {
         true
     }
 
-    fn with_state<T>(
-        &self,
-        decide: impl FnOnce(&ClusterState<LocalReport<'_, MemoryDisk>>) -> T,
-    ) -> T {
+    fn state(&self) -> ClusterState<LocalReport<'_, MemoryDisk>> {
         let Placement { ring, sizes } = self.placement.clone();
         let known = Layout::settled(self.version, ring, sizes);
         let nodes = self.driver.nodes().iter();
         let reports = nodes.map(|(&id, node)| (id, LocalReport::new(node, true)));
-        decide(&ClusterState::new(&known, reports.collect()))
+        ClusterState::new(&known, collect_tree(reports))
     }
 }
 

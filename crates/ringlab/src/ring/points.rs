@@ -19,7 +19,7 @@ use super::lanes::{LANES, Lanes, insert_lane, remove_lane};
 use super::line::{LINE_POINTS_MAX, Line, REMAINDER_BITS};
 use super::nodes::{Nodes, Point, Slot};
 use crate::ring::hash::Token;
-use crate::sorted::SortedMap;
+use crate::sorted::{self, SortedMap};
 
 /// Number of lines that share one map of spilled points. Only a few of them overflow.
 const LINES_PER_SPILL_MAP: usize = 256;
@@ -337,7 +337,7 @@ impl Points {
     #[cold]
     fn sort_slow(&mut self, nodes: &Nodes, line: usize) {
         let mut all = self.points_of(line);
-        all.sort_by(|&one, &other| nodes.order(one, other));
+        sorted::sort_by(&mut all, |&one, &other| nodes.order(one, other));
         let share = |pair: &&[Point]| nodes.token(pair[0]) == nodes.token(pair[1]);
         self.shadowed += all.windows(2).filter(share).count();
         self.rewrite(nodes, line, &all);

@@ -32,6 +32,20 @@ pub fn sort_by<T>(list: &mut [T], order: impl Fn(&T, &T) -> Ordering) {
     }
 }
 
+/// Collects a `BTreeMap` or a `BTreeSet`, whose own `collect` instantiates a sort.
+pub(crate) fn collect_tree<T, C>(items: impl Iterator<Item = T>) -> C
+where
+    C: Default + Extend<T> + FromIterator<T>,
+{
+    if SHARES_CODE {
+        let mut tree = C::default();
+        tree.extend(items);
+        tree
+    } else {
+        items.collect()
+    }
+}
+
 fn sort_through_indices<T>(list: &mut [T], order: impl Fn(&T, &T) -> Ordering) {
     let indices = sorted_indices(list.len(), &|one, other| order(&list[one], &list[other]));
     if let Some(indices) = indices {

@@ -13,6 +13,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use crate::ring::{NodeId, NodeSpec};
+use crate::sorted::collect_tree;
 use crate::store::health::{Health, NodeHealth};
 use crate::store::model::config::Config;
 use crate::store::node::held_ranges;
@@ -116,7 +117,7 @@ impl<R: NodeReport> ClusterState<R> {
         let after = change
             .into_iter()
             .flat_map(|change| change.after.ring.nodes());
-        before.chain(after).map(|node| (node.id, node)).collect()
+        collect_tree(before.chain(after).map(|node| (node.id, node)))
     }
 
     /// Iterates over the members that run and know that they are members.

@@ -3,6 +3,7 @@
 
 use crate::ring::TokenRange;
 use crate::ring::hash::Token;
+use crate::sorted;
 
 /// Merges adjacent ranges with equal labels, given at most one label per segment.
 pub(super) struct Chain<L> {
@@ -94,7 +95,7 @@ impl<L: Copy + Ord> Merger<L> {
         if let Some(seam) = self.seam {
             close_circle(&mut merged, seam);
         }
-        merged.sort_by_key(|&(range, label)| (range.to, label));
+        sorted::sort_by_key(&mut merged, |&(range, label)| (range.to, label));
         merged.into_iter()
     }
 }

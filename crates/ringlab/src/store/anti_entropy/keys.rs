@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use crate::ring::TokenRange;
 use crate::ring::hash::Token;
+use crate::sorted::collect_tree;
 use crate::store::model::pair::Key;
 use crate::store::model::version::Siblings;
 use crate::store::protocol::Difference;
@@ -52,7 +53,7 @@ pub(super) fn compare<C: StorageEngine>(
     remote: &[(Key, u64)],
 ) -> Result<Difference, C::Error> {
     let mut missing: BTreeMap<&Key, u64> =
-        remote.iter().map(|(key, digest)| (key, *digest)).collect();
+        collect_tree(remote.iter().map(|(key, digest)| (key, *digest)));
     let mut cells = Vec::new();
     let until = fill(storage, tokens.ranges(), |budget, key, siblings| {
         let digest = record_digest(key, siblings);

@@ -12,6 +12,7 @@ use std::mem::take;
 use super::scan::{Presentation, SLICE_BYTES, check_coverage, intact_tokens};
 use super::{ApiResult, Code, Page, Scan};
 use crate::ring::NodeId;
+use crate::sorted::SortedMap;
 use crate::store::model::pair::Key;
 use crate::store::model::version::Siblings;
 use crate::store::node::{Node, held_ranges};
@@ -32,7 +33,7 @@ pub struct OrderedPlan<'a> {
     /// Whether keys may follow `range`.
     has_more: bool,
     /// The tokens that each node has answered for.
-    answered: BTreeMap<NodeId, RangeSet>,
+    answered: SortedMap<NodeId, RangeSet>,
     /// The page's keys, in byte order.
     candidates: BTreeMap<Vec<u8>, Candidate>,
 }
@@ -90,7 +91,7 @@ impl<'a> OrderedPlan<'a> {
             needed: scan.replicas_needed(placement)?,
             range: scan.range()?,
             has_more: false,
-            answered: BTreeMap::new(),
+            answered: SortedMap::new(),
             candidates: BTreeMap::new(),
         })
     }

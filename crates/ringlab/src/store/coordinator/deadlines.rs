@@ -1,16 +1,14 @@
 //! The timers for the deadlines of requests. Requests that start in one batch expire at the same
 //! time, so they share a timer.
 
-use std::collections::BTreeMap;
-use std::collections::btree_map::Entry;
-
+use crate::sorted::SortedMap;
 use crate::store::protocol::outbox::Outbox;
 use crate::store::protocol::{RequestId, TimerId};
 use crate::time::Instant;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Deadlines {
-    shared: BTreeMap<Instant, SharedDeadline>,
+    shared: SortedMap<Instant, SharedDeadline>,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -40,13 +38,13 @@ impl Deadlines {
     /// Records that a request has finished, and cancels its `timer` unless others still need it.
     pub(super) fn finish(&mut self, timer: TimerId, out: &mut Outbox<'_>) {
         if let TimerId::SharedDeadline(at) = timer
-            && let Entry::Occupied(mut shared) = self.shared.entry(at)
+            && let Some(shared) = self.shared.get_mut(&at)
         {
-            shared.get_mut().unfinished -= 1;
-            if shared.get().unfinished > 0 {
+            shared.unfinished -= 1;
+            if shared.unfinished > 0 {
                 return;
             }
-            shared.remove();
+            self.shared.remove(&at);
         }
         out.cancel_timer(timer);
     }

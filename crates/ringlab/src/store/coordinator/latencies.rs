@@ -51,7 +51,7 @@ impl Latencies {
             return None;
         }
         let mut recent: Vec<u64> = self.recent.iter().copied().collect();
-        recent.sort_unstable();
+        sorted::sort(&mut recent);
         let index = (recent.len() * percent as usize).div_ceil(100).max(1) - 1;
         recent.get(index).copied().map(Duration::from_micros)
     }

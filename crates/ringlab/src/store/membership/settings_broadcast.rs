@@ -7,6 +7,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use crate::ring::NodeId;
+use crate::sorted::collect_tree;
 use crate::store::model::config::VersionedConfig;
 use crate::store::model::settings::Epoch;
 use crate::store::protocol::outbox::Outbox;
@@ -34,7 +35,7 @@ impl SettingsBroadcast {
         out: &mut Outbox<'_>,
     ) {
         let peers = nodes.iter().copied().filter(|&node| node != out.id);
-        (self.waiting, self.retries) = (peers.collect(), 0);
+        (self.waiting, self.retries) = (collect_tree(peers), 0);
         self.send(settings, out);
     }
 

@@ -12,6 +12,7 @@ use std::ops::Bound;
 use std::time::Duration;
 
 use crate::ring::NodeId;
+use crate::sorted::{SortedMap, collect_tree};
 use crate::store::model::pair::Key;
 use crate::store::model::settings::{HintSettings, TOMBSTONE_GRACE};
 use crate::store::model::version::{Actor, HINT_SINCE_MIN, Siblings};
@@ -346,14 +347,14 @@ impl Hints {
         self.timer_is_set = false;
         self.slow_ageing_during_change(stage, out.now);
         let expired = self.expire(out);
-        let mut sent = BTreeMap::<NodeId, (u64, u64)>::new();
+        let mut sent = SortedMap::<NodeId, (u64, u64)>::new();
         let mut last_sent = None;
         let mut reassigned = Vec::new();
         for (hint_key, hint) in self.in_delivery_order() {
             let is_unacked = |to: &NodeId| !hint.owner_acks.contains(to);
             let receivers = receivers(hint_key).into_iter().filter(is_unacked);
             let receivers = receivers.map(|to| (to, None));
-            let successors = BTreeSet::from_iter(successors(hint_key));
+            let successors: BTreeSet<_> = collect_tree(successors(hint_key).into_iter());
             let pending = successors
                 .iter()
                 .filter(|successor| !hint.successor_acks.contains(successor));

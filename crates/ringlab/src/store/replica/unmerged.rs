@@ -9,6 +9,7 @@
 
 use std::collections::BTreeMap;
 
+use crate::sorted::SortedMap;
 use crate::store::model::pair::Key;
 use crate::store::model::version::Siblings;
 use crate::store::protocol::outbox::Outbox;
@@ -151,7 +152,7 @@ impl<D: Disk> Replica<D> {
         if self.unmerged.bytes >= FILE_BYTES {
             self.write_unmerged()?;
         }
-        let remote: BTreeMap<_, _> = remote.iter().map(|(key, record)| (key, record)).collect();
+        let remote: SortedMap<_, _> = remote.iter().map(|(key, record)| (key, record)).collect();
         let mut remaining = self.unexamined(tokens);
         let Unmerged { records, bytes, .. } = &mut self.unmerged;
         let mut collect = |key: &Key, local: &Siblings| {

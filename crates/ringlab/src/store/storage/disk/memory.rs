@@ -1,13 +1,12 @@
 //! An in-memory disk.
 
-use std::collections::BTreeMap;
-
 use super::{Disk, DiskError};
+use crate::sorted::SortedMap;
 
 /// A fault-free [`Disk`] that keeps its files in memory. They are lost when it is dropped.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct MemoryDisk {
-    files: BTreeMap<String, Vec<u8>>,
+    files: SortedMap<String, Vec<u8>>,
 }
 
 impl MemoryDisk {

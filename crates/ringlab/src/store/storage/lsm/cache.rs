@@ -1,8 +1,9 @@
 //! A size-limited block cache with second-chance eviction.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 use std::sync::Arc;
 
+use crate::sorted::SortedMap;
 use crate::store::storage::disk::Disk;
 
 use super::error::LsmError;
@@ -11,7 +12,7 @@ use super::sstable::Table;
 /// Cached blocks, by table number and block index.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Cache {
-    tables: BTreeMap<u64, Vec<Option<CachedBlock>>>,
+    tables: SortedMap<u64, Vec<Option<CachedBlock>>>,
     /// The eviction queue of `(table, block index)`, oldest first.
     queue: VecDeque<(u64, usize)>,
     bytes: u64,
