@@ -31,7 +31,7 @@ const MODULES = [
   },
   {
     name: 'store', features: 'store', profile: 'store', exported: 'store.mjs', types: 'store.d.ts',
-    optimise: ['-O3'],
+    optimise: ['-O3'], lto: true,
   },
   {
     name: 'cluster', features: 'cluster', profile: 'small', exported: 'everything.mjs', types: 'cluster.d.ts',
@@ -79,10 +79,12 @@ function bindInTurn(module) {
 }
 
 // Cargo and then wasm-bindgen: glue and wasm of one module.
-async function bind({ name, features, profile }) {
+async function bind({ name, features, profile, lto }) {
   const triple = 'wasm32-unknown-unknown';
+  // Cargo ignores the profile's `lto` for a crate that it also builds as an rlib.
+  const command = lto ? ['rustc', '--crate-type', 'cdylib'] : ['build'];
   await run(
-    'cargo', 'build', '--quiet', '--target-dir', target, '--profile', profile, '--package', 'ringlab-wasm', '--target', triple,
+    'cargo', ...command, '--quiet', '--target-dir', target, '--profile', profile, '--package', 'ringlab-wasm', '--target', triple,
     '--no-default-features', '--features', features,
   );
   await run(
@@ -109,7 +111,7 @@ async function shrink({ name, optimise: levels }) {
 }
 
 // Functions of Rust's own libraries that end in a panic, as they are called without their hashes.
-const PANICS = /^<?(core|alloc|std|__rustc)\b.*::(panic\w*|\w+_fail(ed)?(_rt)?|handle_(alloc_)?error|capacity_overflow|rust_begin_unwind)$/;
+const PANICS = /^<?(core|alloc|std|__rustc)\b.*::(panic\w*|\w+_fail(ed)?(_rt|_inner)?|handle_(alloc_)?error|capacity_overflow|rust_begin_unwind)$/;
 
 // A panic writes to a standard error that no browser has, and then traps. Here it traps at once, and
 // all that would compose what nobody can read goes.
