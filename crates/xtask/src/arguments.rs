@@ -110,6 +110,8 @@ Usage: cargo xtask TASK
   bench [NAME] [OPTIONS]  Run benchmarks and write JSON to target/bench/. NAME is one of
                           ring, placement, plan, keyspace, storage, comparison, npm, client,
                           applications, database, page, crowd, crowd-worker
+  bench npm --baseline DIR
+                          Also compare the store with the package whose dist/ is DIR
   bench page --baseline DIR
                           Also compare startup with the dashboard built in DIR
   bench server [OPTIONS]  Compare the server with etcd and Valkey; --help lists the options

@@ -5,7 +5,7 @@ mod crowd;
 
 use std::ffi::OsString;
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use crate::checkout::Checkout;
 use crate::process::{self, Failure};
@@ -19,7 +19,7 @@ type Bench = (&'static str, fn(&Checkout) -> Result<(), Failure>);
 const OTHERS: [Bench; 8] = [
     ("database", database),
     ("plan", plan),
-    ("npm", npm),
+    ("npm", |checkout| npm(checkout, None)),
     ("client", client),
     ("applications", applications),
     ("page", |checkout| page(checkout, None)),
@@ -41,6 +41,12 @@ pub(crate) fn run(checkout: &Checkout, args: &[OsString]) -> Result<(), Failure>
         && option == "--baseline"
     {
         return page(checkout, Some(Path::new(baseline)));
+    }
+    if let [name, option, baseline] = args
+        && name == "npm"
+        && option == "--baseline"
+    {
+        return npm(checkout, Some(Path::new(baseline)));
     }
     let results = checkout.path("target/bench");
     fs::create_dir_all(&results).map_err(|error| Failure::File {
@@ -130,7 +136,11 @@ fn script_with_binary(checkout: &Checkout, script: &str) -> Result<(), Failure> 
     )
 }
 
-fn npm(checkout: &Checkout) -> Result<(), Failure> {
+/// Measures the npm package. `baseline` is another build's `dist`, to compare the store with.
+fn npm(checkout: &Checkout, baseline: Option<&Path>) -> Result<(), Failure> {
+    let baseline = baseline
+        .map(|folder| folder_with(folder, "store.cjs"))
+        .transpose()?;
     tools::wasm_target(checkout)?;
     tools::wasm_bindgen(checkout)?;
     node::packages(checkout)?;
@@ -150,7 +160,12 @@ fn npm(checkout: &Checkout) -> Result<(), Failure> {
         "--manifest-path",
         CORE,
     ]))?;
-    process::run(script("bench/store.mjs").args(["target/release/native_store", "target/bench"]))?;
+    let mut store = script("bench/store.mjs");
+    store.args(["target/bench", "--native=target/release/native_store"]);
+    if let Some(baseline) = baseline {
+        store.arg("--baseline").arg(baseline);
+    }
+    process::run(&mut store)?;
     let json = checkout.path("target/bench/npm.json");
     process::run(script("bench.mjs").arg(format!("--json={}", json.display())))
 }
@@ -160,13 +175,18 @@ fn page(checkout: &Checkout, baseline: Option<&Path>) -> Result<(), Failure> {
     node::packages(checkout)?;
     let mut playwright = dashboard::playwright(checkout, &browser::browser(checkout)?, &["bench"]);
     if let Some(baseline) = baseline {
-        let path = baseline.join("index.html");
-        let mut folder = fs::canonicalize(&path).map_err(|error| Failure::File { path, error })?;
-        folder.pop();
-        playwright.env("RINGLAB_BASELINE", folder);
+        playwright.env("RINGLAB_BASELINE", folder_with(baseline, "index.html")?);
     }
     dashboard::build(checkout, Profile::Release)?;
     process::run(playwright.args(["--grep", "page.bench"]))
+}
+
+/// Returns the absolute path of `folder`, which must contain `file`.
+fn folder_with(folder: &Path, file: &str) -> Result<PathBuf, Failure> {
+    let path = folder.join(file);
+    let mut folder = fs::canonicalize(&path).map_err(|error| Failure::File { path, error })?;
+    folder.pop();
+    Ok(folder)
 }
 
 fn crowd_worker(checkout: &Checkout) -> Result<(), Failure> {

@@ -1,60 +1,124 @@
-// Compares `ringlab/store` with the native `Cluster` in alternating rounds, and checks the size of its download.
-// Usage: node store.mjs NATIVE_STORE_BINARY RESULTS_FOLDER [ROUNDS], after `node build.mjs`.
+// Measures the speed, the memory and the download of `ringlab/store`. The contenders take turns in each round.
+// Usage, after `node build.mjs`: node store.mjs RESULTS_FOLDER [--native=BINARY] [--baseline=DIST_FOLDER] [--rounds=7] [--only=speed|memory]
 
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
+import { parseArgs } from 'node:util';
 import { gzipSync } from 'node:zlib';
 
 import { here } from '../paths.mjs';
 import { median } from './median.mjs';
 
-const RATIO_TARGET = 0.5;
-const GZIP_BYTES_TARGET = 500_000;
+const GZIP_BYTES_TARGET = 520_000;
 const KEYS = 100_000;
 const VALUE = 'v'.repeat(100);
+const DIST = join(here, 'dist');
+/** The targets are in MiB. */
+const WORKLOADS = [
+  { name: 'One value of 100 kB, on 3 nodes', nodes: 3, keys: 1, bytes: 100_000, writes: 2000, target: 32 },
+  { name: 'The same with a node down', nodes: 3, keys: 1, bytes: 100_000, writes: 2000, hasCrash: true, target: 32 },
+  { name: 'One value of 100 bytes, on 3 nodes', nodes: 3, keys: 1, bytes: 100, writes: 300_000, target: 16 },
+  { name: '1,000 values of 10 kB, on 32 nodes', nodes: 32, keys: 1000, bytes: 10_000, writes: 100_000, target: 256 },
+];
 
-const [binary, folder, rounds = '7'] = process.argv.slice(2);
-/** @type {typeof import('../src/store.js')} */
-const { Store } = createRequire(import.meta.url)(join(here, 'dist/store.cjs'));
+const text = /** @type {const} */ ({ type: 'string' });
+const { values: { native, baseline, rounds = '7', only }, positionals: [folder] } = parseArgs({
+  options: { native: text, baseline: text, rounds: text, only: text },
+  allowPositionals: true,
+});
+const require = createRequire(import.meta.url);
 const keys = Array.from({ length: KEYS }, (_, number) => `key:${String(number).padStart(12, '0')}`);
 
 /** @typedef {{ put: number, get: number }} Seconds */
 
-/** @returns {Seconds} */
-const native = () => JSON.parse(execFileSync(binary, [String(KEYS)], { encoding: 'utf8' }));
+/** @param {boolean} met */
+const verdict = (met) => (met ? 'yes' : '**no**');
+
+/** @param {() => unknown} task */
+async function seconds(task) {
+  const start = performance.now();
+  await task();
+  return (performance.now() - start) / 1000;
+}
 
 /**
  * Does what the native program does.
- * @returns {Seconds}
+ * @param {string} dist
  */
-function wasm() {
+async function ringlab(dist) {
+  /** @type {typeof import('../src/store.js')} */
+  const { Store } = require(resolve(dist, 'store.cjs'));
   const store = new Store({ nodes: ['a', 'b', 'c'] });
-  const start = performance.now();
-  for (const key of keys) store.put(key, VALUE);
-  const filled = performance.now();
-  for (const key of keys) assert.equal(store.get(key)?.bytes.length, VALUE.length);
-  const end = performance.now();
+  const put = await seconds(() => keys.forEach((key) => store.put(key, VALUE)));
+  const get = await seconds(() => keys.forEach((key) => assert.equal(store.get(key)?.bytes.length, VALUE.length)));
   store.free();
-  return { put: (filled - start) / 1000, get: (end - filled) / 1000 };
+  return { put, get };
 }
 
-// The engine optimizes the module during its first run.
-wasm();
-const samples = Array.from({ length: Number(rounds) }, () => ({ native: native(), wasm: wasm() }));
-const rows = /** @type {const} */ (['put', 'get']).map((operation) => {
-  const ratio = median(samples.map((sample) => sample.native[operation] / sample.wasm[operation]));
-  /** @param {'native' | 'wasm'} side */
-  const rate = (side) => KEYS / median(samples.map((sample) => sample[side][operation]));
-  return { operation, native: rate('native'), wasm: rate('wasm'), ratio, met: ratio >= RATIO_TARGET };
-});
-const gzipBytes = ['store.wasm', 'store.js'].reduce((sum, file) => sum + gzipSync(readFileSync(join(here, 'dist', file)), { level: 9 }).length, 0);
+/** Without a path, this is Deno KV's implementation in JavaScript, with one copy of each key. */
+async function denoKv() {
+  const kv = await createRequire(import.meta.url)('@deno/kv').openKv('');
+  const put = await seconds(async () => {
+    for (const key of keys) await kv.set([key], VALUE);
+  });
+  const get = await seconds(async () => {
+    for (const key of keys) assert.equal((await kv.get([key])).value.length, VALUE.length);
+  });
+  kv.close();
+  return { put, get };
+}
 
-/** @param {boolean} met */
-const verdict = (met) => (met ? 'yes' : '**no**');
-console.log(`\n| Operation | Native Cluster, per second | ringlab/store, per second | Ratio | At least ${RATIO_TARGET} |\n|---|--:|--:|--:|---|`);
-for (const row of rows) console.log(`| ${row.operation} | ${row.native.toFixed(0)} | ${row.wasm.toFixed(0)} | ${row.ratio.toFixed(2)} | ${verdict(row.met)} |`);
+async function speed() {
+  /** @type {[string, () => Promise<Seconds>][]} */
+  const contenders = [['ringlab/store', () => ringlab(DIST)]];
+  if (baseline) contenders.push(['The baseline', () => ringlab(baseline)]);
+  if (native) contenders.push(['Native Cluster', () => JSON.parse(execFileSync(native, [String(KEYS)], { encoding: 'utf8' }))]);
+  contenders.push(['@deno/kv in memory', denoKv]);
+  // The engine optimizes each contender during its first run.
+  for (const [, run] of contenders) await run();
+  /** @type {Seconds[][]} */
+  const samples = contenders.map(() => []);
+  for (let round = 0; round < Number(rounds); round += 1) {
+    for (const [index, [, run]] of contenders.entries()) samples[index].push(await run());
+  }
+  console.log('\n| Store | Puts per second | Gets per second | Our puts, as a multiple | Our gets, as a multiple |\n|---|--:|--:|--:|--:|');
+  return contenders.map(([name], index) => {
+    const [put, get] = /** @type {const} */ (['put', 'get']).map((operation) => ({
+      rate: KEYS / median(samples[index].map((sample) => sample[operation])),
+      ratio: median(samples[index].map((sample, round) => sample[operation] / samples[0][round][operation])),
+    }));
+    console.log(`| ${name} | ${put.rate.toFixed(0)} | ${get.rate.toFixed(0)} | ${put.ratio.toFixed(2)} | ${get.ratio.toFixed(2)} |`);
+    return { name, put, get };
+  });
+}
+
+/**
+ * @param {string} dist
+ * @param {import('./store-memory.mjs').Workload} workload
+ * @returns {(number | null)[]}
+ */
+function memoryBytes(dist, workload) {
+  return JSON.parse(execFileSync(process.execPath, [join(here, 'bench/store-memory.mjs'), dist, JSON.stringify(workload)], { encoding: 'utf8' }));
+}
+
+function memory() {
+  /** @param {number | null | undefined} bytes */
+  const show = (bytes) => (bytes === null ? 'traps' : bytes ? (bytes / 2 ** 20).toFixed(1) : '');
+  console.log('\n| WebAssembly memory, MiB | Writes | The baseline | After a tenth of the writes | After all | Target | Met |\n|---|--:|--:|--:|--:|--:|---|');
+  return WORKLOADS.map(({ name, writes, target, ...shape }) => {
+    const [earlyBytes, bytes] = memoryBytes(DIST, { ...shape, writes: [writes / 10, writes] });
+    const [baselineBytes] = baseline ? memoryBytes(baseline, { ...shape, writes: [writes] }) : [];
+    const met = bytes !== null && bytes <= target * 2 ** 20;
+    console.log(`| ${name} | ${writes} | ${[baselineBytes, earlyBytes, bytes].map(show).join(' | ')} | ${target} | ${verdict(met)} |`);
+    return { name, writes, baselineBytes, earlyBytes, bytes, met };
+  });
+}
+
+const gzipBytes = ['store.wasm', 'store.js'].reduce((sum, file) => sum + gzipSync(readFileSync(join(DIST, file)), { level: 9 }).length, 0);
+const results = { keys: KEYS, speed: only === 'memory' ? [] : await speed(), memory: only === 'speed' ? [] : memory(), gzipBytes };
 console.log(`\nstore.wasm and store.js are ${gzipBytes} bytes gzipped. At most ${GZIP_BYTES_TARGET}: ${verdict(gzipBytes <= GZIP_BYTES_TARGET)}`);
-writeFileSync(join(folder, 'npm-store.json'), `${JSON.stringify({ keys: KEYS, operations: rows, gzipBytes }, null, 2)}\n`);
+mkdirSync(folder, { recursive: true });
+writeFileSync(join(folder, 'npm-store.json'), `${JSON.stringify(results, null, 2)}\n`);

@@ -37,7 +37,7 @@ export function otherRuntimes(denoPermission) {
     ['Bun', '@oven', 'bin/bun'],
   ].flatMap(([name, scope, program, ...args]) => {
     const builds = join(home, 'node_modules', scope);
-    const [build] = existsSync(builds) ? readdirSync(builds).sort() : [];
+    const [build] = existsSync(builds) ? readdirSync(builds).filter((name) => !name.startsWith('kv')).sort() : [];
     if (!build) console.log(`left out: ${name}, which has no build for this machine`);
     return build ? [{ name, command: [join(builds, build, program), ...args] }] : [];
   });
