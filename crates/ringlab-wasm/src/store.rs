@@ -1,23 +1,27 @@
 //! Bindings for [`ringlab::Cluster`], which the entry `ringlab/store` wraps.
 //!
 //! The package has checked the arguments' types. Reading or building a JavaScript object from here is
-//! slow, so each option is a parameter, and results go to a [`Reply`] piece by piece.
+//! slow, so each option is a parameter, a key's values stay in memory for the package to decode, and
+//! listings go to a [`Reply`] piece by piece.
 
 mod headroom;
 mod reply;
+mod versions;
 
-use std::time::{Duration, UNIX_EPOCH};
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use js_sys::Array;
 use ringlab::cluster::Moved;
-use ringlab::kv::{self, Condition, IncrementOptions, ListOptions, ReadOptions, WriteOptions};
+use ringlab::kv::{
+    self, Condition, IncrementOptions, ListOptions, ReadOptions, TouchOptions, WriteOptions,
+};
 use ringlab::{Cluster, Node};
 use wasm_bindgen::prelude::*;
 
 pub use self::reply::Reply;
 use self::reply::{failure, object, unix_millis};
 
-/// A cluster in memory. Its methods throw an object with `code`, `message` and `mayBeStored`.
+/// A cluster in memory. Its methods throw an object with `code`, `status`, `message` and `mayBeStored`.
 #[wasm_bindgen]
 #[derive(Debug)]
 pub struct Store(Cluster);
@@ -54,32 +58,45 @@ impl Store {
             builder = builder.virtual_nodes(virtual_nodes);
         }
         if let Some(millis) = start_millis {
-            builder = builder.start_time(UNIX_EPOCH + Duration::from_millis(millis as u64));
+            builder = builder.start_time(system_time(millis));
         }
         builder.build().map(Self).map_err(failure)
     }
 
-    /// Reads a key's values.
-    pub fn read(&mut self, key: &[u8], r: Option<f64>, reply: &Reply) -> Result<(), JsValue> {
-        let options = ReadOptions::new().set(r.map(count), ReadOptions::r);
-        reply.versions(&self.0.read_with(key, options).map_err(failure)?);
-        Ok(())
+    /// Returns an independent copy.
+    #[must_use]
+    pub fn copy(&self) -> Self {
+        Self(self.0.clone())
     }
 
-    /// Stores a value, or without one deletes the key.
+    /// Reads a key's values, and returns their address.
+    pub fn read(&mut self, key: &[u8], r: Option<f64>) -> Result<usize, JsValue> {
+        let options = ReadOptions::new().set(r.map(count), ReadOptions::r);
+        Ok(versions::found(
+            &self.0.read_with(key, options).map_err(failure)?,
+        ))
+    }
+
+    /// Like [`Self::read`], for a watch.
+    #[wasm_bindgen(js_name = readWatched)]
+    pub fn read_watched(&mut self, key: &[u8]) -> Result<usize, JsValue> {
+        Ok(versions::found(&self.0.read_watched(key).map_err(failure)?))
+    }
+
+    /// Stores a value, or without one deletes the key. Returns the address of the result.
     pub fn write(
         &mut self,
         key: &[u8],
         value: Option<Vec<u8>>,
         content_type: Option<String>,
         ttl: Option<u32>,
+        expires_at: Option<f64>,
         context: Option<String>,
         if_match: Option<String>,
         if_absent: bool,
         r: Option<f64>,
         w: Option<f64>,
-        reply: &Reply,
-    ) -> Result<(), JsValue> {
+    ) -> Result<usize, JsValue> {
         let condition = match if_match {
             Some(etag) if etag == "*" => Some(Condition::Exists),
             Some(etag) => Some(Condition::Matches(etag)),
@@ -88,6 +105,7 @@ impl Store {
         let options = WriteOptions::new()
             .set(content_type, WriteOptions::content_type)
             .set(ttl.map(seconds), WriteOptions::ttl)
+            .set(expires_at.map(system_time), WriteOptions::expires_at)
             .set(context, WriteOptions::context)
             .set(condition, WriteOptions::condition)
             .set(r.map(count), WriteOptions::r)
@@ -97,12 +115,10 @@ impl Store {
             Some(value) => self.0.put_with(key, value, options),
             None => self.0.delete_with(key, options),
         };
-        let written = written.map_err(failure)?;
-        reply.version(written.context.as_deref(), written.etag.as_deref());
-        Ok(())
+        Ok(versions::written(&written.map_err(failure)?))
     }
 
-    /// Adds to a counter, and returns `{ value, expiresAt }`.
+    /// Adds to a counter, and returns `{ count, expiresAt }`.
     pub fn increment(
         &mut self,
         key: &[u8],
@@ -119,9 +135,35 @@ impl Store {
         let sum = self.0.increment_with(key, by as i64, options);
         let sum = sum.map_err(failure)?;
         Ok(object([
-            ("value", (sum.value as f64).into()),
+            ("count", (sum.value as f64).into()),
             ("expiresAt", sum.expires_at.map(unix_millis).into()),
         ]))
+    }
+
+    /// Gives a value a new lifetime, and returns its deadline unless the key is missing.
+    pub fn touch(
+        &mut self,
+        key: &[u8],
+        ttl: u32,
+        r: Option<f64>,
+        w: Option<f64>,
+    ) -> Result<Option<f64>, JsValue> {
+        let options = TouchOptions::new()
+            .set(r.map(count), TouchOptions::r)
+            .set(w.map(count), TouchOptions::w);
+        let deadline = self.0.touch_with(key, seconds(ttl), options);
+        Ok(deadline.map_err(failure)?.map(unix_millis))
+    }
+
+    /// Returns a backup of the keys with a prefix.
+    pub fn export(&self, prefix: &[u8], r: Option<f64>) -> Result<String, JsValue> {
+        let options = ReadOptions::new().set(r.map(count), ReadOptions::r);
+        self.0.export_with(prefix, options).map_err(failure)
+    }
+
+    /// Restores a backup, and returns the number of its records.
+    pub fn import(&mut self, backup: &[u8]) -> Result<f64, JsValue> {
+        Ok(self.0.import(backup).map_err(failure)? as f64)
     }
 
     /// Lists all keys with a prefix.
@@ -155,7 +197,7 @@ impl Store {
         let page = self.0.list_page(options).map_err(failure)?;
         for entry in page.entries {
             if with_values {
-                reply.versions(&entry.versions);
+                reply.versions(versions::found(&entry.versions));
             }
             reply.key(&entry.key);
         }
@@ -180,14 +222,16 @@ impl Store {
         }
     }
 
-    /// Stops a node.
-    pub fn crash(&mut self, name: &str) -> Result<(), JsValue> {
-        self.0.crash(name).map_err(failure)
+    /// Stops nodes.
+    pub fn crash(&mut self, names: Vec<String>) -> Result<(), JsValue> {
+        let names = Vec::from_iter(names.iter().map(String::as_str));
+        self.0.crash_all(&names).map_err(failure)
     }
 
-    /// Starts a node from its disk.
-    pub fn restart(&mut self, name: &str) -> Result<(), JsValue> {
-        self.0.restart(name).map_err(failure)
+    /// Starts nodes from their disks.
+    pub fn restart(&mut self, names: Vec<String>) -> Result<(), JsValue> {
+        let names = Vec::from_iter(names.iter().map(String::as_str));
+        self.0.restart_all(&names).map_err(failure)
     }
 
     /// Returns `{ name, weight, zone, isRunning }` for each node.
@@ -245,6 +289,12 @@ impl Store {
         unix_millis(self.0.now())
     }
 
+    /// Sets the clock.
+    #[wasm_bindgen(js_name = setTime)]
+    pub fn set_time(&mut self, unix_millis: f64) {
+        self.0.set_time(system_time(unix_millis));
+    }
+
     /// Lets virtual time pass.
     pub fn advance(&mut self, millis: f64) {
         let micros = (millis * 1_000.0).round() as u64;
@@ -271,6 +321,10 @@ const fn count(number: f64) -> u32 {
 
 fn seconds(number: u32) -> Duration {
     Duration::from_secs(number.into())
+}
+
+fn system_time(unix_millis: f64) -> SystemTime {
+    UNIX_EPOCH + Duration::from_millis(unix_millis as u64)
 }
 
 fn counts(moved: kv::Result<Moved>) -> Result<JsValue, JsValue> {

@@ -34,9 +34,9 @@ export interface Version {
 export interface Entry extends Value, Version {}
 
 /** An entry of a listing. */
-export interface ListedEntry extends Entry {
+export interface ListedEntry<K extends Key = Key> extends Entry {
   /** A string if it is valid UTF-8, and bytes otherwise. */
-  readonly key: Key;
+  readonly key: K;
 }
 
 /** All concurrent values of a key: none if it is missing, and usually one. */
@@ -45,7 +45,7 @@ export interface Siblings extends Version {
 }
 
 /** Combines two or more concurrent values. It may return one of them. Their order has no meaning. */
-export type Merge = (siblings: Value[], key: Key) => Data | Value | PromiseLike<Data | Value>;
+export type Merge<K extends Key = Key> = (siblings: Value[], key: K) => Data | Value | PromiseLike<Data | Value>;
 
 /** Computes a key's next value. `null` deletes the key, and `undefined` leaves it as it is. */
 export type Change = (old: Entry | undefined) => Data | null | undefined | PromiseLike<Data | null | undefined>;
@@ -62,14 +62,14 @@ export interface RequestOptions {
   w?: number | undefined;
 }
 
-export interface ClientOptions extends RequestOptions {
+export interface ClientOptions<K extends Key = Key> extends RequestOptions {
   /** The default for every call that reads. */
-  merge?: Merge | undefined;
+  merge?: Merge<K> | undefined;
   /** How many requests may be in progress at once, apart from watches. One key gets three quarters. Further calls wait. Default: 64. */
   concurrency?: number | undefined;
 }
 
-export interface ConnectOptions extends ClientOptions {
+export interface ConnectOptions<K extends Key = Key> extends ClientOptions<K> {
   /** The server's bearer token. */
   token?: string | undefined;
   /** Replaces the global `fetch`, for example to trust a private certificate authority. */
@@ -81,8 +81,8 @@ export interface CallOptions extends RequestOptions {
   signal?: AbortSignal | undefined;
 }
 
-export interface GetOptions extends CallOptions {
-  merge?: Merge | undefined;
+export interface GetOptions<K extends Key = Key> extends CallOptions {
+  merge?: Merge<K> | undefined;
 }
 
 /**
@@ -109,7 +109,7 @@ export interface PutOptions extends CallOptions, Precondition, ValueOptions {}
 
 export interface DeleteOptions extends CallOptions, Precondition {}
 
-export interface UpdateOptions extends GetOptions {
+export interface UpdateOptions<K extends Key = Key> extends GetOptions<K> {
   /** Whole seconds until the new value expires, or `null` for never. Default: the old value's deadline. */
   ttl?: number | null | undefined;
   /** Default: the old value's content type. */
@@ -153,9 +153,9 @@ export interface ListOptions extends RangeOptions {
   pageSize?: number | undefined;
 }
 
-export interface EntriesOptions extends ListOptions, GetOptions {}
+export interface EntriesOptions<K extends Key = Key> extends ListOptions, GetOptions<K> {}
 
-export interface PageOptions extends RangeOptions, GetOptions {
+export interface PageOptions<K extends Key = Key> extends RangeOptions, GetOptions<K> {
   /** The keys in the page, 1 to 10,000. Only the last page has fewer. Default: 100. */
   limit?: number | undefined;
   /** That of the previous page, which must have had the same prefix. */
@@ -164,42 +164,46 @@ export interface PageOptions extends RangeOptions, GetOptions {
   values?: boolean | undefined;
 }
 
-export interface Page {
-  readonly keys: Key[];
+export interface Page<K extends Key = Key> {
+  readonly keys: K[];
   /** Empty without the option `values`. */
-  readonly entries: ListedEntry[];
+  readonly entries: ListedEntry<K>[];
   /** Continues the listing through any client of the store, and is safe in a URL. Undefined after the last page. */
   readonly cursor: string | undefined;
 }
 
-export interface WatchOptions {
+export interface WatchOptions<K extends Key = Key> {
   /** Ends the watch with the error `aborted`. */
   signal?: AbortSignal | undefined;
-  merge?: Merge | undefined;
+  merge?: Merge<K> | undefined;
   /** Is told of each temporary failure, after which the watch tries again. If it throws, the watch ends. */
   onError?: ((error: ClientError) => unknown) | undefined;
 }
 
-export type BatchOperation =
-  | { op: 'get'; key: Key }
-  | ({ op: 'put'; key: Key; value: Data } & Precondition & ValueOptions)
-  | ({ op: 'delete'; key: Key } & Precondition);
+export type BatchOperation<K extends Key = Key> =
+  | { op: 'get'; key: K }
+  | ({ op: 'put'; key: K; value: Data } & Precondition & ValueOptions)
+  | ({ op: 'delete'; key: K } & Precondition);
 
 /** The outcome of one operation. `entry` is set for a get that found its key. */
 export type BatchResult =
   | ({ ok: true; entry: Entry | undefined; error?: undefined } & Version)
   | { ok: false; error: ClientError; entry?: undefined };
 
-/** A client of a Ringlab store. Its methods reject with a `ClientError`, or with what your callback threw. */
-export interface Client {
+/**
+ * A client of a Ringlab store. Its methods reject with a `ClientError`, or with what your callback threw.
+ *
+ * `K` is the type of the store's keys. If all of them are text, use `connect<string>(...)`, and listings give strings.
+ */
+export interface Client<K extends Key = Key> {
   /** Reads a key, and gives `undefined` if it is missing. Siblings go to `merge`, or fail with `siblings`. */
-  get(key: Key, options?: GetOptions): Promise<Entry | undefined>;
+  get(key: K, options?: GetOptions<K>): Promise<Entry | undefined>;
   /** Reads all concurrent values of a key, with a context even if it is missing. */
-  siblings(key: Key, options?: CallOptions): Promise<Siblings>;
+  siblings(key: K, options?: CallOptions): Promise<Siblings>;
   /** Stores a value. The result's fields are undefined if siblings remain. */
-  put(key: Key, value: Data, options?: PutOptions): Promise<Version>;
+  put(key: K, value: Data, options?: PutOptions): Promise<Version>;
   /** Deletes a key. It succeeds if the key is missing. */
-  delete(key: Key, options?: DeleteOptions): Promise<void>;
+  delete(key: K, options?: DeleteOptions): Promise<void>;
   /**
    * Reads a key, calls `change`, and writes the result if the key is unchanged. Otherwise it starts
    * again, so `change` may run several times. Resolves to the new value, whose `expiresAt` is
@@ -208,35 +212,35 @@ export interface Client {
    * One client's updates of a key run in turn. Where the server has no conditional writes, it needs
    * `merge`: concurrent updates then become siblings, which suits a set but not a counter.
    */
-  update(key: Key, change: Change, options?: UpdateOptions): Promise<Entry | undefined>;
+  update(key: K, change: Change, options?: UpdateOptions<K>): Promise<Entry | undefined>;
   /**
    * Atomically adds to a decimal integer, and gives the sum. A missing key counts as 0. It is never
    * repeated after a failure with `mayBeStored`. It needs a server with conditional writes.
    */
-  increment(key: Key, options: IncrementOptions & { withExpiry: true }): Promise<Count>;
-  increment(key: Key, options?: IncrementOptions): Promise<number>;
+  increment(key: K, options: IncrementOptions & { withExpiry: true }): Promise<Count>;
+  increment(key: K, options?: IncrementOptions): Promise<number>;
   /**
    * Gives a value a new lifetime without sending it, and tells whether the key had one. It never brings back
    * a deleted or expired key, even if it fails. It needs a server with conditional writes.
    */
-  touch(key: Key, options: TouchOptions): Promise<boolean>;
+  touch(key: K, options: TouchOptions): Promise<boolean>;
   /** Lists the keys with a prefix in byte order. A key is a string if it is valid UTF-8, and bytes otherwise. */
-  list(prefix?: Key, options?: ListOptions): AsyncGenerator<Key, void, undefined>;
+  list(prefix?: Key, options?: ListOptions): AsyncGenerator<K, void, undefined>;
   /** Like `list`, but gives each key with its value. */
-  entries(prefix?: Key, options?: EntriesOptions): AsyncGenerator<ListedEntry, void, undefined>;
+  entries(prefix?: Key, options?: EntriesOptions<K>): AsyncGenerator<ListedEntry<K>, void, undefined>;
   /** Gives one page of a listing, and the cursor of the next. */
-  page(prefix?: Key, options?: PageOptions): Promise<Page>;
+  page(prefix?: Key, options?: PageOptions<K>): Promise<Page<K>>;
   /**
    * Gives a key's entry, or `undefined` if it is missing, and then its latest state after each change,
    * deletion or expiry. It may skip intermediate states, but never goes backwards or misses the last
    * one. It keeps trying while the store is unreachable.
    */
-  watch(key: Key, options?: WatchOptions): AsyncGenerator<Entry | undefined, void, undefined>;
+  watch(key: K, options?: WatchOptions<K>): AsyncGenerator<Entry | undefined, void, undefined>;
   /**
    * Runs any number of operations, and gives an outcome for each: check every `ok`. It is not atomic.
    * Operations on one key run in order. An invalid operation rejects the call before anything is sent.
    */
-  batch(operations: Iterable<BatchOperation>, options?: GetOptions): Promise<BatchResult[]>;
+  batch(operations: Iterable<BatchOperation<K>>, options?: GetOptions<K>): Promise<BatchResult[]>;
   /** Ends the watches, and resolves once the calls in progress have ended. Later calls fail with `closed`. */
   close(): Promise<void>;
 }
@@ -267,7 +271,7 @@ export class ClientError extends Error {
  * until the first call. Several addresses must belong to one cluster: the client
  * uses the first until it fails, and then the next.
  */
-export function connect(address: string | URL | readonly (string | URL)[], options?: ConnectOptions): Client;
+export function connect<K extends Key = Key>(address: string | URL | readonly (string | URL)[], options?: ConnectOptions<K>): Client<K>;
 
 /** How the adapters for Keyv and unstorage reach a store: through a client, or by the arguments of `connect`. */
 export type AdapterOptions = (

@@ -7,7 +7,7 @@ import { HttpTransport } from './client/http.mjs';
 
 export { ClientError };
 
-/** @type {typeof import('./client.js').connect} */
+/** @type {typeof import('./client.js').connect<import('./client.js').Key>} */
 export function connect(address, options = {}) {
   checkOptions('connect', options);
   const { token, fetch, ...defaults } = options;

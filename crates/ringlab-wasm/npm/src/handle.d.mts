@@ -6,3 +6,6 @@ export class Handle<Raw> {
   [Symbol.dispose](): void;
 }
 export function rawOf<Raw>(handle: unknown, kind: { prototype: Handle<Raw> }): Raw;
+
+/** Throws `FREED` if the handle has been freed. */
+export function alive(handle: Handle<unknown>): unknown;

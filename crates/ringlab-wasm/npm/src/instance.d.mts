@@ -1,1 +1,2 @@
 export function ready(): void;
+export function memory(): WebAssembly.Memory;

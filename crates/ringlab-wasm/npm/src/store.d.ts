@@ -2,7 +2,8 @@
 
 import type * as client from './client.js';
 import type {
-  CallOptions, Count, Data, DeleteOptions, Entry, IncrementOptions, Key, ListOptions, ListedEntry, Page, PutOptions, Siblings, Value, Version,
+  CallOptions, Client, ClientOptions, Count, Data, DeleteOptions, Entry, IncrementOptions, Key, ListOptions, ListedEntry, Page,
+  PutOptions, Siblings, TouchOptions, Value, Version,
 } from './client.js';
 import type { ServerSettings } from './cluster.js';
 import type { HashRing, NodeSpec } from './index.js';
@@ -11,21 +12,22 @@ export * from './index.js';
 export { ClientError } from './client.js';
 export type { ClientErrorCode } from './client.js';
 export type {
-  CallOptions, Count, Data, DeleteOptions, Entry, IncrementOptions, ListOptions, ListedEntry, Page, PutOptions, ServerSettings, Siblings, Value, Version,
+  CallOptions, Client, ClientOptions, Count, Data, DeleteOptions, Entry, IncrementOptions, ListOptions, ListedEntry, Page,
+  PutOptions, ServerSettings, Siblings, TouchOptions, Value, Version,
 };
 
 /** Combines two or more concurrent values. It may return one of them, but not a promise. */
-export type Merge = (siblings: Value[], key: Key) => Data | Value;
+export type Merge<K extends Key = Key> = (siblings: Value[], key: K) => Data | Value;
 
-export interface GetOptions extends CallOptions {
-  merge?: Merge | undefined;
+export interface GetOptions<K extends Key = Key> extends CallOptions {
+  merge?: Merge<K> | undefined;
 }
 
-export interface EntriesOptions extends ListOptions, GetOptions {}
+export interface EntriesOptions<K extends Key = Key> extends ListOptions, GetOptions<K> {}
 
-export interface PageOptions extends Omit<client.PageOptions, 'merge'>, GetOptions {}
+export interface PageOptions<K extends Key = Key> extends Omit<client.PageOptions<K>, 'merge'>, GetOptions<K> {}
 
-export interface StoreOptions {
+export interface StoreOptions<K extends Key = Key> {
   /** From 1 to 64 nodes. */
   nodes: Iterable<string | NodeSpec>;
   /** Virtual nodes per unit of weight. Default: 160, as in a `HashRing`. */
@@ -39,9 +41,21 @@ export interface StoreOptions {
   /** Any other settings of a server. */
   settings?: ServerSettings | undefined;
   /** The default for every call that reads. */
-  merge?: Merge | undefined;
+  merge?: Merge<K> | undefined;
+  /**
+   * What decides when values expire. A `virtual` clock moves only in `advance`. The `system` clock follows `Date.now()`, and so
+   * also a test's fake timers. Default: `virtual`.
+   */
+  clock?: 'virtual' | 'system' | undefined;
   /** Where the virtual clock starts, in Unix milliseconds. Default: 1 January 2000. */
   startTime?: number | undefined;
+}
+
+export interface ExportOptions {
+  /** Exports only the keys that start with it. */
+  prefix?: Key | undefined;
+  /** Replicas of each key that must answer. Default: the store's R. */
+  r?: number | undefined;
 }
 
 export interface StoreNode extends Required<NodeSpec> {
@@ -50,8 +64,8 @@ export interface StoreNode extends Required<NodeSpec> {
 }
 
 /** One copy of a key that has changed nodes. */
-export interface KeyMove {
-  readonly key: Key;
+export interface KeyMove<K extends Key = Key> {
+  readonly key: K;
   /** The node that no longer replicates it. Undefined if there were fewer than N nodes, so that the copy is an additional one. */
   readonly from: string | undefined;
   /** The node that replicates it instead. Undefined if fewer than N nodes remain. */
@@ -61,13 +75,13 @@ export interface KeyMove {
 }
 
 /** What adding or removing a node moved. */
-export interface Moved {
+export interface Moved<K extends Key = Key> {
   /** The number of keys that have another primary. */
   readonly keys: number;
   /** The number of copies that nodes received. */
   readonly copies: number;
   /** Each key whose replicas changed, in the order of the ring. */
-  readonly moves: KeyMove[];
+  readonly moves: KeyMove<K>[];
 }
 
 export interface MoveOptions {
@@ -86,39 +100,56 @@ export interface Route {
 }
 
 /**
- * A replicated store whose nodes are the server's, but run in memory and in virtual time.
+ * A replicated store whose nodes are the server's, but run in memory.
  *
  * Reads and writes have the arguments and results of a `Client`, and throw its `ClientError`. They return at once, so
  * `timeout`, `retries` and `signal` have no effect.
+ *
+ * `K` is the type of the keys. A `new Store<string>(...)` takes only strings, and its listings and moves give strings.
  */
-export class Store {
-  constructor(options: StoreOptions);
+export class Store<K extends Key = Key> {
+  constructor(options: StoreOptions<K>);
+
+  /** Creates a client like that of `ringlab/client`, whose requests go to this store. It has the store's `merge` by default. */
+  connect(options?: ClientOptions<K>): Client<K>;
 
   /** Reads a key, and gives `undefined` if it is missing. Siblings go to `merge`, or fail with `siblings`. */
-  get(key: Key, options?: GetOptions): Entry | undefined;
+  get(key: K, options?: GetOptions<K>): Entry | undefined;
   /** Reads all concurrent values of a key, with a context even if it is missing. */
-  siblings(key: Key, options?: CallOptions): Siblings;
-  /** Stores a value. Its `ttl` runs on the virtual clock. The result's fields are undefined if siblings remain. */
-  put(key: Key, value: Data, options?: PutOptions): Version;
+  siblings(key: K, options?: CallOptions): Siblings;
+  /** Stores a value. Its `ttl` runs on the store's clock. The result's fields are undefined if siblings remain. */
+  put(key: K, value: Data, options?: PutOptions): Version;
   /** Deletes a key. It succeeds if the key is missing. */
-  delete(key: Key, options?: DeleteOptions): void;
+  delete(key: K, options?: DeleteOptions): void;
   /** Adds to a decimal integer, and gives the sum. A missing key counts as 0. */
-  increment(key: Key, options: IncrementOptions & { withExpiry: true }): Count;
-  increment(key: Key, options?: IncrementOptions): number;
+  increment(key: K, options: IncrementOptions & { withExpiry: true }): Count;
+  increment(key: K, options?: IncrementOptions): number;
+  /** Gives a value a new lifetime, and tells whether the key had one. */
+  touch(key: K, options: TouchOptions): boolean;
   /** Gives the keys with a prefix in byte order. A key is a string if it is valid UTF-8, and bytes otherwise. */
-  list(prefix?: Key, options?: ListOptions): Key[];
+  list(prefix?: Key, options?: ListOptions): K[];
   /** Like `list`, but gives each key with its value. */
-  entries(prefix?: Key, options?: EntriesOptions): ListedEntry[];
+  entries(prefix?: Key, options?: EntriesOptions<K>): ListedEntry<K>[];
   /** Gives one page of a listing, and the cursor of the next. */
-  page(prefix?: Key, options?: PageOptions): Page;
+  page(prefix?: Key, options?: PageOptions<K>): Page<K>;
+
+  /** Gives a backup in the format of `ringlab export`, with keys, siblings, content types and deadlines. */
+  export(options?: ExportOptions): string;
+  /**
+   * Replaces the keys that are in a backup, leaves the others alone, and gives the number of records. If it fails, the error
+   * names the line and nothing has changed.
+   */
+  import(backup: string | Uint8Array): { keys: number };
+  /** Gives an independent copy, with the same data, nodes, options and time. Clients stay with the original. */
+  clone(): Store<K>;
 
   /** Adds a node, and returns once it has its keys. Fails with `change_blocked` while a node is down. */
-  add(node: string | NodeSpec, options?: MoveOptions): Moved;
+  add(node: string | NodeSpec, options?: MoveOptions): Moved<K>;
   /**
    * Removes a running or crashed node, and returns once others have its keys. Fails with `change_blocked` while another
    * node is down, or if this one is down and may have the only copy of a write.
    */
-  remove(name: string, options?: MoveOptions): Moved;
+  remove(name: string, options?: MoveOptions): Moved<K>;
   /** Stops nodes without warning. Each keeps its data and its place on the ring, so no keys move. */
   crash(...names: string[]): void;
   /** Starts nodes again, and returns once they have fetched the writes that they missed. */
@@ -129,18 +160,21 @@ export class Store {
   /** Gives a copy of the current ring. Changing it does not change the store. */
   ring(): HashRing;
   /** Gives the nodes that replicate a key, primary first, whether or not they are running. */
-  replicas(key: Key): string[];
+  replicas(key: K): string[];
   /** Gives the keys that have a value in one node's storage, in byte order. */
-  keysOn(name: string): Key[];
+  keysOn(name: string): K[];
   /** The nodes that served the latest read or write of a key, even if it failed. Undefined if it reached none. */
   readonly lastRoute: Route | undefined;
 
-  /** The virtual time in Unix milliseconds. It passes only in `advance`, and while a call waits for the nodes' timers. */
+  /** The time by which values expire, in Unix milliseconds. */
   readonly now: number;
-  /** Lets virtual milliseconds pass, without sleeping. Values expire, and the nodes do their periodic work. */
+  /**
+   * Lets milliseconds pass, without sleeping. Values expire, and the nodes do their periodic work. A store on the system's clock
+   * then stays that far ahead of it.
+   */
   advance(ms: number): void;
 
-  /** Frees the store's memory before the garbage collector does. Later calls throw `FREED`. */
+  /** Frees the store's memory before the garbage collector does. Later calls, also those of its clients, throw `FREED`. */
   free(): void;
   [Symbol.dispose](): void;
 }

@@ -1,4 +1,4 @@
-import type { Client, ClientOptions } from './client.js';
+import type { Client, ClientOptions, Key } from './client.js';
 import type { Settings } from './cluster.js';
 
 export { ClientError } from './client.js';
@@ -44,7 +44,7 @@ export interface SimulateOptions {
 export interface Simulation {
   readonly seed: number;
   /** Creates a client. The dashboard shows its `name`, which is `client-1`, `client-2` and so on by default. */
-  connect(this: void, options?: ClientOptions & { name?: string }): Client;
+  connect<K extends Key = Key>(this: void, options?: ClientOptions<K> & { name?: string }): Client<K>;
   /** Waits for virtual milliseconds. Without `virtualTimers`, use it in place of `setTimeout`. */
   sleep(this: void, ms: number): Promise<void>;
   /** Gives the virtual time in milliseconds, on the clock of `expiresAt`. It starts at 0, or under `virtualTimers` equals `Date.now()`. */

@@ -99,12 +99,18 @@ declare module '#wasm' {
       names: string[], weights: Float64Array, zones: string[], settingNames: string[], settingValues: string[],
       virtualNodes: Maybe<number>, startMillis: Maybe<number>,
     );
-    read(key: Uint8Array, r: Maybe<number>, reply: object): void;
+    /** This and the next two give an address for `decodeVersions`. */
+    read(key: Uint8Array, r: Maybe<number>): number;
+    readWatched(key: Uint8Array): number;
     write(
-      key: Uint8Array, value: Maybe<Uint8Array>, contentType: Maybe<string>, ttl: Maybe<number>,
-      context: Maybe<string>, ifMatch: Maybe<string>, ifAbsent: boolean, r: Maybe<number>, w: Maybe<number>, reply: object,
-    ): void;
-    increment(key: Uint8Array, by: number, ttl: Maybe<number>, r: Maybe<number>, w: Maybe<number>): import('./client.js').Count;
+      key: Uint8Array, value: Maybe<Uint8Array>, contentType: Maybe<string>, ttl: Maybe<number>, expiresAt: Maybe<number>,
+      context: Maybe<string>, ifMatch: Maybe<string>, ifAbsent: boolean, r: Maybe<number>, w: Maybe<number>,
+    ): number;
+    increment(key: Uint8Array, by: number, ttl: Maybe<number>, r: Maybe<number>, w: Maybe<number>): { count: number; expiresAt?: number };
+    touch(key: Uint8Array, ttl: number, r: Maybe<number>, w: Maybe<number>): Maybe<number>;
+    export(prefix: Uint8Array, r: Maybe<number>): string;
+    import(backup: Uint8Array): number;
+    copy(): Store;
     list(prefix: Uint8Array, reply: object): void;
     page(
       prefix: Uint8Array, start: Maybe<Uint8Array>, end: Maybe<Uint8Array>, reverse: boolean,
@@ -113,8 +119,8 @@ declare module '#wasm' {
     add(name: string, weight: number, zone: string): { keys: number; copies: number };
     remove(name: string): { keys: number; copies: number };
     lastMoves(limit: number, reply: object): void;
-    crash(name: string): void;
-    restart(name: string): void;
+    crash(names: string[]): void;
+    restart(names: string[]): void;
     nodes(): import('./store.js').StoreNode[];
     virtualNodes(): number;
     replicas(key: Uint8Array): string[];
@@ -122,6 +128,7 @@ declare module '#wasm' {
     lastRoute(): import('./store.js').Route | undefined;
     now(): number;
     advance(millis: number): void;
+    setTime(unixMillis: number): void;
   }
 
   export function render(document: Document, asMarkdown: boolean, maxRows: number): string;

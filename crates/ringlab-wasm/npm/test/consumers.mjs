@@ -10,7 +10,7 @@ import { Miniflare } from 'miniflare';
 
 import { sizes } from '../build.mjs';
 import { staged, testProfile } from '../paths.mjs';
-import { told } from './browser.mjs';
+import { onPage, told } from './browser.mjs';
 import { examples } from './examples.mjs';
 import { expected, isExpected } from './expected.mjs';
 import { gitInstall } from './git.mjs';
@@ -86,6 +86,17 @@ check('a plain page, and what a failed load says', async () => {
   for (const once of ['ring.wasm', 'cluster.wasm', 'placement.wasm', 'import.wasm']) {
     assert.equal(loaded.filter((name) => name === once).length, 1, `${once} of ${loaded}`);
   }
+});
+
+const snippet = await install('snippet');
+check("the README's plain page keeps its data over a reload", () => {
+  const [, html] = /^```html\n(.*?)^```/ms.exec(readFileSync(join(home, 'README.md'), 'utf8'));
+  writeFileSync(join(snippet, 'index.html'), html);
+  return onPage(snippet, async (tab) => {
+    await tab.getByText('Visit 1').waitFor();
+    await tab.reload();
+    await tab.getByText('Visit 2').waitFor();
+  });
 });
 
 const worker = await install('worker', 'consumers/worker');

@@ -3,9 +3,12 @@
 import assert from 'node:assert/strict';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
+import { mock } from 'node:test';
+import { setImmediate as nextTask } from 'node:timers/promises';
 
 import { check } from './harness.mjs';
 import { NODES, programs, replay } from './programs.mjs';
+import { node } from './workspace.mjs';
 
 const KEYS = Array.from({ length: 200 }, (_, number) => `key-${String(number).padStart(3, '0')}`);
 
@@ -30,6 +33,9 @@ export function store(folder) {
   values(create, fails);
   listings(create, filled, fails);
   nodes(filled, fails, HashRing);
+  clients(create, folder);
+  clocks(create);
+  copies(create, filled, fails);
   errors(create, fails);
 }
 
@@ -146,6 +152,103 @@ function nodes(filled, fails, HashRing) {
   });
 }
 
+function clients(create, folder) {
+  check('store: a watch sees each way in which the store can change its key', async () => {
+    const db = create();
+    db.put('k', 'saved');
+    const backup = db.export();
+    const watch = db.connect().watch('k');
+    await watch.next();
+    const after = async (change) => {
+      const next = watch.next();
+      await nextTask();
+      change();
+      return (await next).value;
+    };
+    assert.equal(await after(() => db.delete('k')), undefined);
+    assert.equal((await after(() => db.increment('k'))).text(), '1');
+    assert.equal((await after(() => db.touch('k', { ttl: 5 }))).expiresAt, db.now + 5000);
+    assert.equal(await after(() => db.advance(5000)), undefined);
+    assert.equal((await after(() => db.import(backup))).text(), 'saved');
+    await assert.rejects(after(() => db.free()), { code: 'FREED' });
+  });
+
+  check('store: a client reports an outage, and its calls and watches outlast one', async () => {
+    const db = create();
+    db.put('k', 'v');
+    db.crash('a', 'b');
+    await assert.rejects(db.connect({ retries: 0 }).get('k'), { code: 'quorum_unreachable', status: 503 });
+    const read = db.connect().get('k');
+    const { value } = await db.connect().watch('k', { onError: () => db.restart('a') }).next();
+    assert.deepEqual([value.text(), (await read).text()], ['v', 'v']);
+  });
+
+  check('store: a client that polls lets other tasks run', async () => {
+    const db = create().connect();
+    setImmediate(() => db.put('ready', 'yes'));
+    for (let reads = 0; !(await db.get('ready')); reads += 1) assert.ok(reads < 1000);
+  });
+
+  check('store: only a watch that waits for an expiry keeps Node running', async () => {
+    const program = `
+      import { Store } from 'ringlab/store';
+      const db = new Store({ nodes: ['a', 'b', 'c'], clock: 'system' }).connect();
+      await db.put('lasting', 'x', { ttl: 3600 });
+      await db.put('brief', 'x', { ttl: 1 });
+      const idle = db.watch('missing');
+      await idle.next();
+      idle.next();
+      for await (const entry of db.watch('brief')) if (!entry) break;
+      setImmediate(() => console.log(process.getActiveResourcesInfo().includes('Timeout')));`;
+    assert.equal(await node(folder, '--input-type=module', '--eval', program), 'false');
+  });
+}
+
+function clocks(create) {
+  check('store: the system clock follows Date.now() both ways, and revives nothing', () => {
+    const start = Date.UTC(2030, 0);
+    let now = start;
+    const date = mock.method(Date, 'now', () => now);
+    try {
+      const db = create({ clock: 'system' });
+      db.put('old', 'x', { ttl: 60 });
+      now = Date.UTC(2031, 0);
+      assert.deepEqual([db.now, db.list()], [now, []]);
+      now = start;
+      db.put('new', 'x', { ttl: 60 });
+      assert.deepEqual([db.now, db.list(), db.get('new').expiresAt], [now, ['new'], now + 60_000]);
+      db.advance(59_000);
+      const copy = db.clone();
+      now += 1000;
+      assert.deepEqual([copy.now, copy.list(), db.list()], [start + 60_000, [], []]);
+    } finally {
+      date.mock.restore();
+    }
+  });
+}
+
+function copies(create, filled, fails) {
+  check('store: a clone has the data and the options, and shares nothing', async () => {
+    const db = filled({ merge: () => 'merged' });
+    const { context } = db.siblings('cart');
+    db.crash('a');
+    const copy = db.clone();
+    for (const item of ['tea', 'jam']) copy.put('cart', item, { context });
+    assert.deepEqual([db.list(), db.nodes], [KEYS, copy.nodes]);
+    db.free();
+    assert.deepEqual([copy.list('key'), (await copy.connect().get('cart')).text()], [KEYS, 'merged']);
+  });
+
+  check('store: an import takes text or bytes, and all of a backup or nothing', () => {
+    const backup = filled().export({ prefix: 'key-00' });
+    for (const saved of [backup, Buffer.from(backup), `\uFEFF${backup.replaceAll('\n', '\r\n')}`]) {
+      const db = create();
+      fails(() => db.import(saved.slice(0, -40)), 'bad_request', /^import failed: line 11: /);
+      assert.deepEqual([db.list(), db.import(saved), db.list()], [[], { keys: 10 }, KEYS.slice(0, 10)]);
+    }
+  });
+}
+
 function errors(create, fails) {
   check('store: invalid arguments fail with the codes of the client', () => {
     const db = create();
@@ -160,14 +263,22 @@ function errors(create, fails) {
     fails(() => db.add('a'), 'conflict');
     fails(() => db.add('d', { limit: -1 }), 'invalid_argument');
     fails(() => db.add({ name: 'd', weight: '2' }), 'invalid_argument');
-    fails(() => db.crash('z'), 'not_found', /use one of/);
+    fails(() => db.crash('a', 'z'), 'not_found', /use one of/);
+    fails(() => db.touch('k', {}), 'invalid_argument', /needs the option `ttl`/);
+    fails(() => db.import(null), 'invalid_argument', /a string or a Uint8Array/);
+    fails(() => db.export('key'), 'invalid_argument', /an object/);
+    fails(() => db.connect({ token: 'x' }), 'invalid_argument', /no option "token"/);
+    fails(() => create({ clock: 'real' }), 'invalid_argument', /"virtual" or "system"/);
+    fails(() => create({ clock: 'system', startTime: 0 }), 'invalid_argument', /omit `startTime`/);
+    db.crash('c');
+    fails(() => db.restart('c', 'z'), 'not_found', /use one of/);
     fails(() => db.advance(NaN), 'invalid_argument');
     fails(() => create({ nodes: 3 }), 'invalid_argument', /a list of nodes/);
     fails(() => create({ nodes: [] }), 'bad_request', /list one in `nodes`/);
     fails(() => create({ nodes: KEYS }), 'conflict', /use ringlab\/cluster/);
     fails(() => create({ startTime: 1e300 }), 'bad_request', /`startTime`/);
     fails(() => create({ settings: { replicas: 3 } }), 'bad_request', /unknown setting/);
-    assert.deepEqual([db.list(), db.nodes.length], [[], 3]);
+    assert.deepEqual([db.list(), db.nodes.map(({ isRunning }) => isRunning)], [[], [true, true, false]]);
     db.free();
     assert.throws(() => db.get('k'), { code: 'FREED' });
   });

@@ -29,6 +29,6 @@ export function testingWithLibraries(folder) {
     const config = JSON.stringify({ roots: ['jest'], transform: {}, cacheDirectory: join(folder, 'jest-cache'), testTimeout: 120_000 });
     const printed = await tool(folder, 'jest/bin/jest.js', '--config', config, '--runInBand', '--no-watchman', '--json');
     const { numPassedTests, numTotalTests } = JSON.parse(printed);
-    assert.deepEqual([numPassedTests, numTotalTests], [16, 16]);
+    assert.deepEqual([numPassedTests, numTotalTests], [17, 17]);
   });
 }

@@ -3,19 +3,17 @@
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use js_sys::{Object, Reflect};
-use ringlab::kv::{self, Versions};
+use ringlab::kv;
 use ringlab::store::api::Surface;
 use wasm_bindgen::prelude::*;
 
 #[wasm_bindgen]
 extern "C" {
-    /// Collects a result. It must copy the bytes that it keeps, which are views of the module's memory.
+    /// Collects a listing. It must copy the bytes that it keeps, which are views of the module's memory.
     pub type Reply;
 
-    #[wasm_bindgen(method, js_name = addValue)]
-    fn value(this: &Reply, bytes: &[u8], content_type: &str, expires_at: Option<f64>);
-    #[wasm_bindgen(method, js_name = setVersion)]
-    pub(super) fn version(this: &Reply, context: Option<&str>, etag: Option<&str>);
+    #[wasm_bindgen(method, js_name = addVersions)]
+    pub(super) fn versions(this: &Reply, address: usize);
     #[wasm_bindgen(method, js_name = addKey)]
     pub(super) fn key(this: &Reply, key: &[u8]);
     #[wasm_bindgen(method, js_name = addMove)]
@@ -28,19 +26,10 @@ extern "C" {
     );
 }
 
-impl Reply {
-    pub(super) fn versions(&self, versions: &Versions) {
-        for value in &versions.values {
-            let expires_at = value.expires_at.map(unix_millis);
-            self.value(&value.bytes, &value.content_type, expires_at);
-        }
-        self.version(Some(&versions.context), versions.etag.as_deref());
-    }
-}
-
 pub(super) fn failure(error: kv::Error) -> JsValue {
     object([
         ("code", error.code().name().into()),
+        ("status", error.code().status().into()),
         ("message", error.describe(Surface::JavaScript).into()),
         ("mayBeStored", error.may_be_stored().into()),
     ])

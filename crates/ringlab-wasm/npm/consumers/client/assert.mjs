@@ -5,6 +5,10 @@ const show = (value) => JSON.stringify(value, (_, part) => {
   return part === undefined ? '<undefined>' : part;
 });
 
+export function ok(condition, message = 'the condition is false') {
+  if (!condition) throw new Error(message);
+}
+
 export function equal(actual, expected) {
   if (show(actual) !== show(expected)) throw new Error(`expected ${show(expected).slice(0, 500)}, but got ${show(actual).slice(0, 500)}`);
 }

@@ -1,8 +1,9 @@
-// Keyv's own tests of a storage adapter.
+// Keyv's own tests of a storage adapter, on the server at RINGLAB_URL or else on a store in memory.
 
 import keyvTestSuite, { keyvIteratorTests } from '@keyv/test-suite';
 import Keyv from 'keyv';
 import { KeyvRinglab } from 'ringlab/keyv';
+import { Store as MemoryStore } from 'ringlab/store';
 import timekeeper from 'timekeeper';
 import * as vitest from 'vitest';
 
@@ -22,7 +23,9 @@ class Store extends KeyvRinglab {
   }
 }
 
-const store = () => new Store({ url: process.env.RINGLAB_URL, timeout: 120_000 });
+const url = process.env.RINGLAB_URL;
+const options = url ? { url, timeout: 120_000 } : { client: new MemoryStore({ nodes: ['a', 'b', 'c'], clock: 'system' }).connect() };
+const store = () => new Store(options);
 
 keyvTestSuite(vitest, Keyv, store);
 keyvIteratorTests(vitest, Keyv, store);

@@ -26,6 +26,8 @@ test('a store takes keys and values of this realm', () => {
   expect(store.add('c').moves.map(({ key }) => key)).toContain('é');
 });
 
+test('a store follows fake timers', () => require('./fake-timers.cjs')(require('ringlab/store').Store, jest, expect));
+
 test('the planner takes keys of this realm', async () => {
   const { Topology, locate, plan } = require('ringlab/plan');
   const topology = new Topology({ nodes: ['a'] });

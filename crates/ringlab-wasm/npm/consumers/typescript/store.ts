@@ -1,7 +1,8 @@
 // The types of `ringlab/store`, and that its values and options carry over to a client.
 
-import type { Client } from 'ringlab/client';
+import { connect, type Client } from 'ringlab/client';
 import { ClientError, HashRing, Store, type Entry, type KeyMove, type PutOptions } from 'ringlab/store';
+import { simulate } from 'ringlab/testing';
 
 export async function copy(client: Client, options: PutOptions): Promise<KeyMove[]> {
   using store = new Store({ nodes: ['a', { name: 'b', weight: 2 }], n: 2, settings: { strictness: 'sloppy' } });
@@ -17,4 +18,19 @@ export async function copy(client: Client, options: PutOptions): Promise<KeyMove
     if (error instanceof ClientError) console.log(error.code, entry?.etag, ring.size, visits, store.lastRoute?.coordinator);
   }
   return store.add('c', { limit: 10 }).moves;
+}
+
+export async function stringKeys(): Promise<string[]> {
+  const store = new Store<string>({ nodes: ['a'], clock: 'system', merge: (_, key) => key.toUpperCase() }).clone();
+  const db = store.connect();
+  // Code that takes any client, such as an adapter, takes this one.
+  await copy(db, {});
+  // @ts-expect-error A listing could not give this key as a string.
+  store.put(Uint8Array.of(255), '');
+  const keys = [...store.list(), ...store.keysOn('a'), ...store.page().keys, ...(await connect<string>('').page()).keys];
+  for (const { key } of [...store.entries(), ...store.add('b').moves]) keys.push(key);
+  for await (const key of db.list()) keys.push(key);
+  for await (const { key } of db.entries()) keys.push(key);
+  await simulate(async (sim) => void keys.push(...(await sim.connect<string>().page()).keys));
+  return keys;
 }

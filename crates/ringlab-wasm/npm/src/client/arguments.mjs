@@ -10,7 +10,7 @@ const KEY_BYTES_MAX = 16_384;
 const VALUE_BYTES_MAX = 1 << 20;
 export const TTL_MAX = 315_360_000;
 /** The longest delay that `setTimeout` takes. */
-const TIMEOUT_MAX = 2 ** 31 - 1;
+export const TIMEOUT_MAX = 2 ** 31 - 1;
 
 /** @typedef {{ expected: string, accepts: (value: any) => boolean }} Rule */
 
@@ -26,7 +26,7 @@ const text = (pattern, expected) => ({ expected, accepts: (value) => typeof valu
 /** @type {Rule} */
 export const callback = { expected: 'a function', accepts: (value) => typeof value === 'function' };
 /** @type {Rule} */
-const checkedElsewhere = { expected: 'anything', accepts: () => true };
+export const checkedElsewhere = { expected: 'anything', accepts: () => true };
 /** @type {Rule} */
 const flag = { expected: 'a boolean', accepts: (value) => typeof value === 'boolean' };
 const ttl = integer(1, TTL_MAX, 'a whole number of seconds');
@@ -103,7 +103,8 @@ export function checkRules(method, rules, options) {
   if (typeof options !== 'object' || options === null || Array.isArray(options)) {
     throw invalidArgument(`the options of ${method}`, 'an object', options);
   }
-  for (const [name, value] of Object.entries(options)) {
+  for (const name of Object.keys(options)) {
+    const value = options[name];
     if (value === undefined) continue;
     if (!Object.hasOwn(rules, name)) {
       throw new ClientError('invalid_argument', `${method} has no option "${name}"; it takes ${Object.keys(rules).join(', ')}`);
@@ -174,6 +175,16 @@ export function putOperation(key, data, options) {
   // Spreading the object instead takes V8 as long as a whole put in `ringlab/store`.
   const { key: bytes, context, ifMatch, ifAbsent } = deleteOperation(key, options);
   return { op: 'put', key: bytes, context, ifMatch, ifAbsent, value, contentType: options.contentType ?? contentType, ttl: options.ttl };
+}
+
+/**
+ * @param {unknown} key
+ * @param {{ ttl?: number }} options
+ * @returns {Operation}
+ */
+export function touchOperation(key, { ttl }) {
+  if (ttl === undefined) throw new ClientError('invalid_argument', 'touch needs the option `ttl`, in seconds');
+  return { op: 'touch', key: keyBytes('key', key), ttl };
 }
 
 /**

@@ -1,7 +1,7 @@
 // The client's methods. This code uses only promises and its transport, and no clock, timer or random
 // number of its own, so that a simulation can replay it exactly.
 
-import { batchOperation, checkOptions, deleteOperation, getOperation, keyBytes, listQuery, putOperation } from './arguments.mjs';
+import { batchOperation, checkOptions, deleteOperation, getOperation, keyBytes, listQuery, putOperation, touchOperation } from './arguments.mjs';
 import { NOW } from './clock.mjs';
 import { keptType, mergedEntry, siblingsError, toSiblings } from './entries.mjs';
 import { ClientError, invalidArgument, quoteKey, requestError } from './errors.mjs';
@@ -109,8 +109,7 @@ export class Client {
   /** @type {api.Client['touch']} */
   async touch(key, options) {
     checkOptions('touch', options);
-    if (options.ttl === undefined) throw new ClientError('invalid_argument', 'touch needs the option `ttl`, in seconds');
-    const { expiresAt } = await this.#send('touch', { op: 'touch', key: keyBytes('key', key), ttl: options.ttl }, options);
+    const { expiresAt } = await this.#send('touch', touchOperation(key, options), options);
     return expiresAt !== undefined;
   }
 

@@ -1,5 +1,5 @@
 // What the client needs from its environment. `ringlab/client` implements it with HTTP and real timers,
-// and `ringlab/testing` with a simulated cluster in virtual time.
+// `ringlab/testing` with a simulated cluster in virtual time, and `ringlab/store` with a cluster in memory.
 
 export interface Transport {
   /** How many servers there are to choose from; at least 1. */

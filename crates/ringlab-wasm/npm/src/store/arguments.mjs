@@ -1,12 +1,12 @@
 // Validates the arguments that only a `Store` has. Those of reads and writes are the client's.
 
-import { callback, checkRules, integer } from '../client/arguments.mjs';
-import { invalidArgument } from '../client/errors.mjs';
+import { callback, checkRules, checkedElsewhere, integer, keyBytes } from '../client/arguments.mjs';
+import { ClientError, invalidArgument } from '../client/errors.mjs';
 import { checkFields } from '../options.mjs';
 import { settingsOf } from '../settings.mjs';
 
 /** @import { NodeSpec } from '../index.js' */
-/** @import { MoveOptions, StoreOptions } from '../store.js' */
+/** @import { ExportOptions, MoveOptions, StoreOptions } from '../store.js' */
 
 const NODES = 'a list of nodes, such as ["a", "b", "c"]';
 const STORE = {
@@ -17,9 +17,11 @@ const STORE = {
   w: integer(1),
   settings: { expected: 'an object', accepts: (/** @type {any} */ value) => typeof value === 'object' && value !== null && !value[Symbol.iterator] },
   merge: callback,
+  clock: { expected: '"virtual" or "system"', accepts: (/** @type {unknown} */ value) => value === 'virtual' || value === 'system' },
   startTime: integer(0, Infinity, 'a whole number of Unix milliseconds'),
 };
 const MOVES = { limit: integer(0) };
+const EXPORT = { prefix: checkedElsewhere, r: integer(1) };
 
 /**
  * Gives the arguments of the binding's constructor.
@@ -28,13 +30,16 @@ const MOVES = { limit: integer(0) };
  */
 export function storeArguments(options) {
   checkRules('Store', STORE, options);
-  const { nodes, virtualNodes, settings = {}, n = settings.n, r = settings.r, w = settings.w, startTime } = options;
+  const { nodes, virtualNodes, settings = {}, n = settings.n, r = settings.r, w = settings.w, clock, startTime } = options;
   if (nodes === undefined) throw invalidArgument('nodes', NODES, nodes);
+  if (clock === 'system' && startTime !== undefined) {
+    throw new ClientError('invalid_argument', "the system's clock has no start time; omit `startTime` or `clock`");
+  }
   const specs = Array.from(nodes, nodeOf);
   const words = Object.entries({ ...settings, n, r, w }).map(([name, value]) => [name, value === true ? 'on' : value === false ? 'off' : value]);
   return [
     specs.map(({ name }) => name), Float64Array.from(specs, ({ weight }) => weight), specs.map(({ zone }) => zone),
-    ...settingsOf(Object.fromEntries(words)), virtualNodes, startTime,
+    ...settingsOf(Object.fromEntries(words)), virtualNodes, clock === 'system' ? Date.now() : startTime,
   ];
 }
 
@@ -45,6 +50,13 @@ export function storeArguments(options) {
 export function movesLimit(method, options) {
   checkRules(method, MOVES, options);
   return options.limit ?? Infinity;
+}
+
+/** @param {ExportOptions} options */
+export function exportQuery(options) {
+  checkRules('export', EXPORT, options);
+  const { prefix = '', r } = options;
+  return { prefix: keyBytes('prefix', prefix), r };
 }
 
 /** @param {string | NodeSpec} node */

@@ -1,43 +1,71 @@
 // Receives the store's results and errors from the WebAssembly.
 
 import { ClientError, requestError } from '../client/errors.mjs';
+import { lenientDecoder } from '../client/text.mjs';
 import { decodeKey } from '../client/value.mjs';
+import { memory } from '../instance.mjs';
 
-/** @import { Key } from '../client.js' */
 /** @import { Failure, Sibling, Success } from '../client/transport.js' */
 /** @import { KeyMove } from '../store.js' */
 
-/** Collects a read, a write or a listing. The bytes that it is given are views of the module's memory. */
-export class Reply {
+const HEADER_BYTES = 16;
+const VALUE_HEADER_BYTES = 16;
+
+// Views of the module's memory. They become empty when it grows.
+let bytes = new Uint8Array();
+let view = new DataView(bytes.buffer);
+
+/**
+ * Copies the result of a read or a write out of the module's memory. The binding's `store/versions.rs` has the layout.
+ * @param {number} address
+ */
+export function decodeVersions(address) {
+  if (bytes.length === 0) {
+    bytes = new Uint8Array(memory().buffer);
+    view = new DataView(bytes.buffer);
+  }
+  let offset = address + HEADER_BYTES + view.getUint32(address + 4, true);
+  const text = lenientDecoder.decode(bytes.subarray(address + HEADER_BYTES, offset));
+  const contextEnd = view.getUint32(address + 8, true);
+  const etagEnd = contextEnd + view.getUint32(address + 12, true);
   /** @type {Sibling[]} */
-  siblings = [];
-  /** @type {string | undefined} */
-  context;
-  /** @type {string | undefined} */
-  etag;
-
-  /** @type {(bytes: Uint8Array, contentType: string, expiresAt?: number) => void} */
-  addValue(bytes, contentType, expiresAt) {
-    this.siblings.push({ value: bytes.slice(), contentType, expiresAt });
+  const siblings = [];
+  let typeStart = etagEnd;
+  for (let count = view.getUint32(address, true); count > 0; count -= 1) {
+    const expiresAt = view.getFloat64(offset, true) || undefined;
+    const typeEnd = typeStart + view.getUint32(offset + 8, true);
+    const end = offset + VALUE_HEADER_BYTES + view.getUint32(offset + 12, true);
+    siblings.push({ value: bytes.slice(offset + VALUE_HEADER_BYTES, end), contentType: text.slice(typeStart, typeEnd), expiresAt });
+    typeStart = typeEnd;
+    offset = end;
   }
-
-  /** @type {(context?: string, etag?: string) => void} */
-  setVersion(context, etag) {
-    this.context = context;
-    this.etag = etag;
-  }
+  return { siblings, context: text.slice(0, contextEnd) || undefined, etag: text.slice(contextEnd, etagEnd) || undefined };
 }
 
-export class ListReply extends Reply {
-  /** @type {Key[]} */
+/**
+ * Collects a listing.
+ * @template K
+ */
+export class ListReply {
+  #copy;
+  /** @type {K[]} */
   keys = [];
   /** @type {Success[]} What each key holds, if the listing has values. */
   found = [];
 
+  /** @param {(key: Uint8Array) => K} copy Takes a view of the module's memory. */
+  constructor(copy) {
+    this.#copy = copy;
+  }
+
   /** @param {Uint8Array} key */
   addKey(key) {
-    this.keys.push(copyKey(key));
-    if (this.siblings.length > 0) this.found.push({ siblings: this.siblings.splice(0), context: this.context, etag: this.etag });
+    this.keys.push(this.#copy(key));
+  }
+
+  /** @param {number} address */
+  addVersions(address) {
+    this.found.push(decodeVersions(address));
   }
 }
 
@@ -52,20 +80,28 @@ export class MovesReply {
 }
 
 /**
- * Converts what a call into the WebAssembly threw. The store's own failures are plain objects.
+ * Tells the store's own failures, which are plain objects, from whatever else a call may throw.
+ * @param {any} thrown
+ * @returns {thrown is Failure}
+ */
+export function isFailure(thrown) {
+  return typeof thrown?.mayBeStored === 'boolean' && !(thrown instanceof ClientError);
+}
+
+/**
+ * Converts what a method of a `Store` caught. Only a client's errors have an HTTP status.
  * @param {any} thrown
  * @param {string} action
  * @param {Uint8Array} [key]
  */
 export function toError(thrown, action, key) {
-  if (typeof thrown?.mayBeStored !== 'boolean') return thrown;
-  /** @type {Failure} */
-  const failure = thrown;
+  if (!isFailure(thrown)) return thrown;
+  const failure = { ...thrown, status: undefined };
   return key ? requestError(action, key, failure) : new ClientError(failure.code, `${action} failed: ${failure.message}`, failure);
 }
 
-/** @param {Uint8Array} view */
-function copyKey(view) {
-  const key = decodeKey(view);
+/** @param {Uint8Array} borrowed */
+export function copyKey(borrowed) {
+  const key = decodeKey(borrowed);
   return typeof key === 'string' ? key : key.slice();
 }

@@ -2,20 +2,46 @@
 
 import { Store as RawStore } from '#wasm';
 
-import { checkOptions, deleteOperation, keyBytes, listQuery, putOperation } from '../client/arguments.mjs';
+import { checkOptions, deleteOperation, getOperation, keyBytes, listQuery, putOperation, touchOperation } from '../client/arguments.mjs';
+import { Client } from '../client/client.mjs';
+import { toBytes } from '../client/data.mjs';
 import { mergedEntry, siblingsError, toSiblings } from '../client/entries.mjs';
 import { invalidArgument } from '../client/errors.mjs';
 import { PAGE_LIMIT, PAGE_SIZE, openCursor, sealCursor } from '../client/listing.mjs';
 import { Entry, decodeKey } from '../client/value.mjs';
-import { Handle, RAW } from '../handle.mjs';
+import { Handle, RAW, alive } from '../handle.mjs';
 import { HashRing } from '../index.mjs';
 import { ready } from '../instance.mjs';
-import { movesLimit, nodeName, nodeOf, storeArguments } from './arguments.mjs';
-import { ListReply, MovesReply, Reply, toError } from './reply.mjs';
+import { exportQuery, movesLimit, nodeName, nodeOf, storeArguments } from './arguments.mjs';
+import { Backend } from './backend.mjs';
+import { ListReply, MovesReply, copyKey, toError } from './reply.mjs';
+import { StoreTransport } from './transport.mjs';
 
 /** @import { Key, ListOptions } from '../client.js' */
 /** @import { Operation, Success } from '../client/transport.js' */
 /** @import * as api from '../store.js' */
+
+/** What a new store is made of, whether it is empty or a clone. */
+class Parts {
+  /**
+   * @param {RawStore} binding
+   * @param {Backend['lead']} lead
+   * @param {api.Merge | undefined} merge
+   */
+  constructor(binding, lead, merge) {
+    this.binding = binding;
+    this.lead = lead;
+    this.merge = merge;
+  }
+
+  /** @param {api.StoreOptions} options */
+  static create(options) {
+    const parameters = storeArguments(options);
+    ready();
+    const binding = call('new Store', undefined, () => new RawStore(...parameters));
+    return new Parts(binding, options.clock === 'system' ? 0 : undefined, options.merge);
+  }
+}
 
 /**
  * @extends {Handle<RawStore>}
@@ -23,39 +49,49 @@ import { ListReply, MovesReply, Reply, toError } from './reply.mjs';
  */
 export class Store extends Handle {
   static name = 'Store';
+  #backend;
+  #transport;
   #merge;
 
-  /** @param {api.StoreOptions} options */
+  /** @param {api.StoreOptions | Parts} options */
   constructor(options) {
-    const parameters = storeArguments(options ?? {});
-    ready();
-    super(call('new Store', undefined, () => new RawStore(...parameters)));
-    this.#merge = options.merge;
+    const { binding, lead, merge } = options instanceof Parts ? options : Parts.create(options ?? {});
+    super(binding);
+    this.#backend = new Backend(() => this[RAW], lead);
+    this.#transport = new StoreTransport(this.#backend);
+    this.#merge = merge;
+  }
+
+  /** @type {api.Store['connect']} */
+  connect(options = {}) {
+    checkOptions('client', options);
+    alive(this);
+    return new Client(this.#transport, { ...options, merge: options.merge ?? this.#merge });
   }
 
   /** @type {api.Store['get']} */
   get(key, options = {}) {
     checkOptions('get', options);
-    return this.#toEntry(key, this.#read('get', key, options), options);
+    return this.#toEntry(key, this.#execute('get', getOperation(key), options), options);
   }
 
   /** @type {api.Store['siblings']} */
   siblings(key, options = {}) {
     checkOptions('siblings', options);
-    return toSiblings(this.#read('siblings', key, options));
+    return toSiblings(this.#execute('siblings', getOperation(key), options));
   }
 
   /** @type {api.Store['put']} */
   put(key, value, options = {}) {
     checkOptions('put', options);
-    const { context, etag } = this.#write(putOperation(key, value, options), options);
+    const { context, etag } = this.#execute('put', putOperation(key, value, options), options);
     return { context, etag };
   }
 
   /** @type {api.Store['delete']} */
   delete(key, options = {}) {
     checkOptions('delete', options);
-    this.#write(deleteOperation(key, options), options);
+    this.#execute('delete', deleteOperation(key, options), options);
   }
 
   /**
@@ -65,9 +101,15 @@ export class Store extends Handle {
    */
   increment(key, options = {}) {
     checkOptions('increment', options);
-    const [bytes, { by = 1, ttl, r, w }] = [keyBytes('key', key), options];
-    const count = call('increment', bytes, () => this[RAW].increment(bytes, by, ttl, r, w));
-    return options.withExpiry ? count : count.value;
+    const { by, ttl, withExpiry } = options;
+    const { count, expiresAt } = this.#execute('increment', { op: 'increment', key: keyBytes('key', key), by, ttl }, options);
+    return withExpiry ? { value: count, expiresAt } : count;
+  }
+
+  /** @type {api.Store['touch']} */
+  touch(key, options) {
+    checkOptions('touch', options);
+    return this.#execute('touch', touchOperation(key, options), options).expiresAt !== undefined;
   }
 
   /** @type {api.Store['list']} */
@@ -76,8 +118,8 @@ export class Store extends Handle {
     const range = listQuery(prefix, options);
     const { limit, r } = options;
     if ((range.start ?? range.end ?? limit ?? r) !== undefined || range.reverse) return this.#pages('list', range, false, options).keys;
-    const reply = new ListReply();
-    call('list', range.prefix, () => this[RAW].list(range.prefix, reply));
+    const reply = new ListReply(copyKey);
+    call('list', range.prefix, () => this.#backend.cluster().list(range.prefix, reply));
     return reply.keys;
   }
 
@@ -96,25 +138,40 @@ export class Store extends Handle {
     return { keys: page.keys, entries: this.#toEntries(page, options), cursor: sealCursor(page.cursor, range.prefix) };
   }
 
+  /** @type {api.Store['export']} */
+  export(options = {}) {
+    const { prefix, r } = exportQuery(options);
+    return call('export', undefined, () => this.#backend.cluster().export(prefix, r));
+  }
+
+  /** @type {api.Store['import']} */
+  import(backup) {
+    return { keys: this.#administer('import', (cluster) => cluster.import(toBytes('the backup', backup))) };
+  }
+
+  clone() {
+    return new Store(new Parts(this.#backend.cluster().copy(), this.#backend.lead, this.#merge));
+  }
+
   /** @type {api.Store['add']} */
   add(node, options = {}) {
     const { name, weight, zone } = nodeOf(node);
-    return this.#change('add', options, () => this[RAW].add(name, weight, zone));
+    return this.#change('add', options, (cluster) => cluster.add(name, weight, zone));
   }
 
   /** @type {api.Store['remove']} */
   remove(name, options = {}) {
-    return this.#change('remove', options, () => this[RAW].remove(nodeName(name)));
+    return this.#change('remove', options, (cluster) => cluster.remove(nodeName(name)));
   }
 
   /** @type {api.Store['crash']} */
   crash(...names) {
-    for (const name of names.map(nodeName)) call('crash', undefined, () => this[RAW].crash(name));
+    this.#administer('crash', (cluster) => cluster.crash(names.map(nodeName)));
   }
 
   /** @type {api.Store['restart']} */
   restart(...names) {
-    for (const name of names.map(nodeName)) call('restart', undefined, () => this[RAW].restart(name));
+    this.#administer('restart', (cluster) => cluster.restart(names.map(nodeName)));
   }
 
   get nodes() {
@@ -132,8 +189,8 @@ export class Store extends Handle {
 
   /** @type {api.Store['keysOn']} */
   keysOn(name) {
-    const reply = new ListReply();
-    call('keysOn', undefined, () => this[RAW].keysOn(nodeName(name), reply));
+    const reply = new ListReply(copyKey);
+    call('keysOn', undefined, () => this.#backend.cluster().keysOn(nodeName(name), reply));
     return reply.keys;
   }
 
@@ -142,35 +199,38 @@ export class Store extends Handle {
   }
 
   get now() {
-    return this[RAW].now();
+    return this.#backend.cluster().now();
   }
 
   /** @type {api.Store['advance']} */
   advance(ms) {
     if (!Number.isFinite(ms) || ms < 0) throw invalidArgument('the argument of advance', 'a number of milliseconds, at least 0', ms);
-    this[RAW].advance(ms);
+    this.#backend.advance(ms);
+  }
+
+  free() {
+    super.free();
+    this.#backend.watches.wakeAll();
   }
 
   /**
    * @param {string} action
-   * @param {Key} key
-   * @param {{ r?: number }} options
-   */
-  #read(action, key, { r }) {
-    const bytes = keyBytes('key', key);
-    const reply = new Reply();
-    call(action, bytes, () => this[RAW].read(bytes, r, reply));
-    return reply;
-  }
-
-  /**
    * @param {Operation} operation
    * @param {{ r?: number, w?: number }} options
    */
-  #write({ op, key, value, contentType, ttl, context, ifMatch, ifAbsent = false }, { r, w }) {
-    const reply = new Reply();
-    call(op, key, () => this[RAW].write(key, value, contentType, ttl, context, ifMatch, ifAbsent, r, w, reply));
-    return reply;
+  #execute(action, operation, options) {
+    return call(action, operation.key, () => this.#backend.execute(operation, options));
+  }
+
+  /**
+   * Makes a call after which any key may read differently.
+   * @template T
+   * @param {string} action
+   * @param {(cluster: RawStore) => T} change
+   */
+  #administer(action, change) {
+    this.#backend.watches.wakeAll();
+    return call(action, undefined, () => change(this.#backend.cluster()));
   }
 
   /**
@@ -182,10 +242,10 @@ export class Store extends Handle {
    * @param {string} [cursor]
    */
   #pages(action, { prefix, start, end, reverse }, withValues, { limit = Infinity, pageSize = PAGE_SIZE, r }, cursor) {
-    const reply = new ListReply();
+    const reply = new ListReply(copyKey);
     while (reply.keys.length < limit) {
       const size = Math.min(pageSize, limit - reply.keys.length);
-      cursor = call(action, prefix, () => this[RAW].page(prefix, start, end, reverse, size, cursor, r, withValues, reply));
+      cursor = call(action, prefix, () => this.#backend.cluster().page(prefix, start, end, reverse, size, cursor, r, withValues, reply));
       if (cursor === undefined) break;
     }
     return { keys: reply.keys, found: reply.found, cursor };
@@ -194,11 +254,11 @@ export class Store extends Handle {
   /**
    * @param {string} action
    * @param {api.MoveOptions} options
-   * @param {() => { keys: number, copies: number }} change
+   * @param {(cluster: RawStore) => { keys: number, copies: number }} change
    */
   #change(action, options, change) {
     const [limit, reply] = [movesLimit(action, options), new MovesReply()];
-    const counts = call(action, undefined, change);
+    const counts = this.#administer(action, change);
     if (limit > 0) this[RAW].lastMoves(limit, reply);
     return { ...counts, moves: reply.moves };
   }

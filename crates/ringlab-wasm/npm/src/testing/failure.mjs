@@ -1,6 +1,6 @@
 // Reports a failed run: its cause, its seed, and how to replay it and look at it.
 
-import { builtin } from './host.mjs';
+import { builtin } from '../host.mjs';
 
 /** @import { Recording } from '#wasm' */
 /** @import { Options } from './options.mjs' */

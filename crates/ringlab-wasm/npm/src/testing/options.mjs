@@ -3,7 +3,7 @@
 import { named, whole, wrong } from '../errors.mjs';
 import { checkOptions } from '../options.mjs';
 import { settingsOf } from '../settings.mjs';
-import { environmentVariable } from './host.mjs';
+import { environmentVariable } from '../host.mjs';
 
 /** @import { SimulateOptions } from '../testing.js' */
 /** @typedef {ReturnType<typeof parseOptions>} Options */

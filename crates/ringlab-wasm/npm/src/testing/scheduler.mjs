@@ -3,7 +3,7 @@
 
 import { RingError, attempt } from '../errors.mjs';
 import { intercept } from './globals.mjs';
-import { inAdjacentTasks } from './host.mjs';
+import { inAdjacentTasks } from '../host.mjs';
 
 /** @import { RawOperation, RawResponse, TestRun } from '#wasm' */
 /** @import { Interceptor } from './globals.mjs' */

@@ -87,6 +87,10 @@ function createSimulation(scheduler, seed, onRequestEnd) {
     sleep,
     now: () => scheduler.now(),
     random: () => scheduler.use((cluster) => cluster.random()),
+    /**
+     * @param {import('../client.js').ClientOptions<any> & { name?: string }} [given]
+     * @returns {import('../client.js').Client<any>}
+     */
     connect(given = {}) {
       if (typeof given !== 'object' || given === null) {
         throw invalidArgument('the argument of a simulation\'s connect', 'an object of options, such as { name: "phone" }', given);

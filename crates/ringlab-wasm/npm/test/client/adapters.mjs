@@ -1,15 +1,13 @@
 // The adapters, used through Keyv and unstorage on a real server.
 
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 
 import Keyv5 from 'keyv';
 import Keyv6 from 'keyv6';
 import { createStorage } from 'unstorage';
 
-import { tool } from '../workspace.mjs';
 import { unusedUrl } from './servers.mjs';
+import { assertVitestPasses } from './vitest.mjs';
 
 const HOUR_MS = 3_600_000;
 
@@ -34,10 +32,7 @@ const VALUES = ['', 'text', '"quoted"', 'lone \uD800', 0, false, null, [1], { ne
 export function adapters(check, { connect, ClientError, KeyvRinglab, ringlabDriver }, folder) {
   check("Keyv's published test suite", async (servers) => {
     process.env.RINGLAB_URL = await servers.ringlab('--nodes=1');
-    const options = ['--testTimeout=120000', '--hookTimeout=120000', '--reporter=default', '--reporter=json', '--outputFile=keyv.json'];
-    await tool(folder, 'vitest/vitest.mjs', 'run', ...options);
-    const { numPassedTests, numTotalTests } = JSON.parse(readFileSync(join(folder, 'keyv.json'), 'utf8'));
-    assert.deepEqual([numPassedTests, numTotalTests], [42, 42]);
+    await assertVitestPasses(folder, ['keyv.spec.mjs'], 42);
   });
 
   for (const [name, Keyv] of [['Keyv 5', Keyv5], ['Keyv 6', Keyv6]]) {

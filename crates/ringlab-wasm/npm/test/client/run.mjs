@@ -11,6 +11,7 @@ import { check, report } from '../harness.mjs';
 import { programs, replay } from '../programs.mjs';
 import { home, node, packed, tool } from '../workspace.mjs';
 import { adapters } from './adapters.mjs';
+import { inMemory } from './in-memory.mjs';
 import { isolation } from './isolation.mjs';
 import { nestjs } from './nestjs.mjs';
 import { recipes } from './recipes.mjs';
@@ -54,7 +55,9 @@ isolation(checkWithServers, entries, folder);
 adapters(checkWithServers, entries, folder);
 nestjs(checkWithServers, folder);
 await recipes(checkWithServers, { ...entries, ...require('ringlab/testing') }, examplesIn('docs/recipes.md'), folder);
+inMemory(checkWithServers, { ...entries, ...require('ringlab/store') }, folder);
 
+const SERVER = 'http://127.0.0.1:3000';
 const READMES = ['README.md', 'crates/ringlab-wasm/npm/README.md'];
 
 checkWithServers("the types of the client, the adapters and the READMEs' examples", () => {
@@ -68,13 +71,13 @@ checkWithServers("the types of the client, the adapters and the READMEs' example
   );
 });
 
-// The other examples of the package's README need no server, and run in ../examples.mjs.
+// The other examples of the package's README need no store, and run in ../examples.mjs.
 for (const page of [...READMES, 'docs/client.md']) {
   checkWithServers(`the examples in ${page}`, async (servers) => {
-    const examples = examplesIn(page).filter((code) => code.includes('http://127.0.0.1:3000'));
+    const examples = examplesIn(page).filter((code) => code.includes(SERVER) || code.includes("'ringlab/store'"));
     assert.ok(examples.length > 0);
     for (const code of examples) {
-      writeFileSync(join(folder, 'example.mjs'), code.replaceAll('http://127.0.0.1:3000', await servers.ringlab()));
+      writeFileSync(join(folder, 'example.mjs'), code.includes(SERVER) ? code.replaceAll(SERVER, await servers.ringlab()) : code);
       // A comment after `console.log` gives its output.
       const expected = [...code.matchAll(/console\.log\(.*\); +\/\/ (.*)/g)].map(([, line]) => line);
       assert.equal(await node(folder, 'example.mjs'), expected.join('\n'));

@@ -1,4 +1,4 @@
-// What the simulation uses of the runtime. The bundles also load in browsers, so they import no Node module.
+// What the simulation and the store use of the runtime. The bundles also load in browsers, so they import no Node module.
 
 /**
  * Gives a built-in module in Node 20.16 or later, Deno and Bun.
@@ -6,7 +6,7 @@
  */
 export const builtin = (/** @type {string} */ name) => /** @type {any} */ (globalThis.process?.getBuiltinModule?.(name));
 
-// Taken when the module loads, so that a test runner's fake timers cannot stop the simulation.
+// Taken when the module loads, so that a test runner's fake timers cannot hold up a task.
 const setImmediate = builtin('node:timers')?.setImmediate ?? globalThis.setImmediate;
 const { MessageChannel, setTimeout } = globalThis;
 

@@ -1,0 +1,65 @@
+// What a `Store` and its clients share: the cluster in the WebAssembly, its clock, and the watches that wait on it.
+
+import { decodeVersions } from './reply.mjs';
+import { Watches } from './watches.mjs';
+
+/** @import { Store as RawStore } from '#wasm' */
+/** @import { Operation, Success } from '../client/transport.js' */
+
+export class Backend {
+  #binding;
+  /** @type {number | undefined} The last time that the system's clock gave the cluster. */
+  #time;
+  /** How far `advance` has put the cluster ahead of the system's clock. Undefined if its clock is virtual. */
+  lead;
+  watches = new Watches();
+
+  /**
+   * @param {() => RawStore} binding It is looked up for each call, because `free` replaces it.
+   * @param {number | undefined} lead
+   */
+  constructor(binding, lead) {
+    this.#binding = binding;
+    this.lead = lead;
+  }
+
+  /** Gives the cluster, once it has caught up with its clock. Nothing runs between calls, so an idle store needs no timer. */
+  cluster() {
+    const cluster = this.#binding();
+    if (this.lead === undefined) return cluster;
+    const time = Date.now() + this.lead;
+    if (time !== this.#time) {
+      cluster.setTime(time);
+      this.#time = time;
+      this.watches.wakeExpired(time);
+    }
+    return cluster;
+  }
+
+  /** @param {number} ms */
+  advance(ms) {
+    if (this.lead === undefined) this.#binding().advance(ms);
+    else this.lead += ms;
+    this.cluster();
+    // Those that wait for a later deadline need a new timer.
+    this.watches.wakeExpired(Number.MAX_VALUE);
+  }
+
+  /**
+   * Runs an operation, or throws the binding's failure.
+   * @param {Operation} operation
+   * @param {{ r?: number, w?: number }} quorum
+   * @returns {Success}
+   */
+  execute(operation, { r, w }) {
+    const cluster = this.cluster();
+    const { op, key } = operation;
+    if (op === 'get') return decodeVersions(cluster.read(key, r));
+    // The watches read the key in a later microtask. Even a write that fails may have changed it.
+    this.watches.wakeKey(key);
+    const { value, contentType, ttl, expiresAt, context, ifMatch, ifAbsent = false, by = 1 } = operation;
+    if (op === 'increment') return cluster.increment(key, by, ttl, r, w);
+    if (op === 'touch') return { expiresAt: cluster.touch(key, /** @type {number} */ (ttl), r, w) };
+    return decodeVersions(cluster.write(key, value, contentType, ttl, expiresAt, context, ifMatch, ifAbsent, r, w));
+  }
+}
