@@ -253,6 +253,24 @@ fn a_restarted_node_has_caught_up() {
 }
 
 #[test]
+fn compactions_between_writes_lose_nothing() {
+    let mut cluster = filled(three().virtual_nodes(4));
+    for name in ["d", "e"] {
+        cluster.crash("a").unwrap();
+        for key in keys().iter().step_by(10) {
+            cluster.put(key, vec![0; 100_000]).unwrap();
+            cluster.put(key, key).unwrap();
+        }
+        let mut nodes = cluster.driver.nodes().values();
+        assert!(nodes.all(|node| node.storage().engine().tables() > 0));
+        assert_eq!(cluster.list("").unwrap(), keys());
+        cluster.restart_all(&["a", "b", "c"]).unwrap();
+        cluster.add(name).unwrap();
+        assert_intact(&mut cluster);
+    }
+}
+
+#[test]
 fn a_refused_change_leaves_the_cluster_as_it_was() {
     let mut cluster = filled(three().n(1));
     assert_fails(cluster.add("a"), Code::Conflict, "another name");
