@@ -12,6 +12,7 @@
 //! ```
 
 mod files;
+mod restore;
 
 use std::collections::BTreeSet;
 use std::io::{self, BufWriter, Write};
@@ -23,8 +24,9 @@ use ringlab::store::offline::{Conflict, Coverage, OfflineScan, Source};
 use serde::Serialize;
 
 use self::files::ReadOnlyFiles;
+pub use self::restore::mark_restored;
 use crate::Error;
-use crate::cluster::{self, StoppedNode, bounds, part};
+use crate::cluster::{StoppedNode, bounds, part};
 
 /// How many of the keys that a backup cannot hold are named.
 const SKIPPED_KEYS_NAMED_MAX: u64 = 10;
@@ -86,28 +88,6 @@ impl Options {
             salvage: false,
         }
     }
-}
-
-/// Marks the nodes in a data directory, or one `node-ID` directory, as restored from an older copy, and
-/// returns their directories. At its next start, each resyncs from the other replicas before it serves.
-/// If they are all the nodes of their cluster, it continues from the copy instead.
-///
-/// # Errors
-///
-/// Fails if the directory holds no node or a running one, or cannot be written.
-pub fn mark_restored(directory: &Path) -> Result<Vec<PathBuf>, Error> {
-    let nodes = StoppedNode::find(directory)?.into_iter();
-    let current = nodes.filter(|node| !node.is_removed && node.path.is_dir());
-    let paths: Vec<_> = current.map(|node| node.path).collect();
-    if paths.is_empty() {
-        return Err(Error::data(directory, NO_NODE));
-    }
-    let lock = |path: &PathBuf| ReadOnlyFiles::open(path, "stop it first");
-    let _locks = paths.iter().map(lock).collect::<Result<Vec<_>, _>>()?;
-    paths
-        .iter()
-        .try_for_each(|path| cluster::mark_restored(path))?;
-    Ok(paths)
 }
 
 /// Merges the replicas and streams a backup to `out`. Calls `progress` with the number of keys so far.
@@ -180,6 +160,11 @@ fn find_nodes(options: &Options, warnings: &mut Vec<String>) -> Result<Vec<Stopp
             if node.is_removed && !options.salvage {
                 let path = node.path.display();
                 warnings.push(format!("{path} is a former node; --salvage reads it too"));
+            } else if node.is_leftover && !options.salvage {
+                let path = node.path.display();
+                warnings.push(format!(
+                    "{path} is newer than the cluster.json beside it; --salvage reads it too"
+                ));
             } else if let Some(other) = nodes.iter().find(|other| other.conflicts_with(&node)) {
                 return Err(mismatch(&node, other));
             } else {

@@ -253,7 +253,7 @@ impl Server {
     }
 
     #[track_caller]
-    fn exported(&self, args: &[&str]) -> Contents {
+    pub(crate) fn exported(&self, args: &[&str]) -> Contents {
         let backup = self.ok(args);
         let lines = backup.lines().map(|line| line.parse::<Value>().unwrap());
         lines

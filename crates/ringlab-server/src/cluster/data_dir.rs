@@ -103,6 +103,7 @@ impl DataDir {
     pub(super) fn found(&mut self, config: &Config) -> Result<NodeId, Error> {
         let settings = founding_settings(config)?;
         self.check_not_replaced()?;
+        self.check_vacant(NodeId(1))?;
         self.founding = Some(Founding(random()));
         let (path, cluster) = (&self.path, self.cluster());
         self.manifest = founding::begin(path, cluster, Some(1), settings, self.founding)?;
@@ -208,6 +209,9 @@ impl DataDir {
     ) -> Result<Contact, Error> {
         let last = contacts.extract_if(.., |contact| contact.id == id).next();
         let is_restart = self.manifest.stamps.contains_key(&id.0);
+        if !is_restart {
+            self.check_vacant(id)?;
+        }
         // The clock covers a restored manifest, and the counter a clock that was set back.
         let now = UNIX_EPOCH.elapsed().unwrap_or_default().as_millis() as u64;
         let is_listed = last.is_some();
@@ -261,6 +265,17 @@ impl DataDir {
 
     pub(super) fn record_layout_version(&mut self, version: u64) -> Result<(), Error> {
         self.update(|manifest| manifest.layout = manifest.layout.max(version))
+    }
+
+    /// Fails if the directory of a new node holds files of an earlier one with the same id.
+    pub(super) fn check_vacant(&self, id: NodeId) -> Result<(), Error> {
+        let node = self.node(id);
+        if !stopped::holds_node(node.path()) {
+            return Ok(());
+        }
+        let problem = "a new node needs this path, but it holds an earlier node's files, as after a \
+                       restore; move it out of the data directory, and try again";
+        Err(Error::data(node.path(), problem))
     }
 
     /// Records a node before its directory is created, so that its id is never issued again.

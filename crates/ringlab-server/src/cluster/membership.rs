@@ -169,6 +169,9 @@ impl Cluster {
     }
 
     fn start_new_node(&self, id: NodeId, data_dir: &mut DataDir) -> ApiResult<()> {
+        data_dir
+            .check_vacant(id)
+            .map_err(|error| Code::Conflict.error(error))?;
         self.start_node(id, data_dir)?;
         let failure = self.current_report(id).and_then(|report| report.failure);
         failure.map_or(Ok(()), |failure| Err(Code::Internal.error(failure)))

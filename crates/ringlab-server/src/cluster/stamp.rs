@@ -2,6 +2,7 @@
 //!
 //! `stamp` holds a counter that the manifest repeats. `restored` is an operator's word for it.
 
+use std::cmp::Ordering;
 use std::path::Path;
 use std::{fs, io};
 
@@ -54,6 +55,14 @@ pub(super) fn is_stale(directory: &Path, expected: u64) -> io::Result<bool> {
         Stored::Absent | Stored::Damaged => expected > 0 && !(has("manifest") && has("watermarks")),
     };
     Ok(is_behind || is_marked_restored(directory))
+}
+
+/// Compares a directory's age with that of a manifest that expects this count. A stamp is written
+/// before the manifest, so it can be one ahead at the same instant.
+pub(super) fn compare(directory: &Path, expected: u64) -> Option<Ordering> {
+    // A rebuilt manifest knows no counts.
+    let count = Stamp::find(directory).filter(|_| expected > 0)?.count;
+    Some(count.cmp(&count.clamp(expected, expected.saturating_add(1))))
 }
 
 /// Returns whether the directory has none of the files that mark an existing store.

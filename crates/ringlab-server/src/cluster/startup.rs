@@ -10,7 +10,7 @@ use ringlab::store::supervision::{JoinProgress, Problem, REJOIN_DELAY};
 use tokio::time::sleep;
 
 use super::enrolment::Enrolment;
-use super::{Cluster, DataDir, Peers, calls, settings};
+use super::{Cluster, DataDir, Peers, StoppedNode, calls, settings};
 use crate::driver::Report;
 use crate::gate::Gate;
 use crate::peer::{Network, Secret};
@@ -23,6 +23,9 @@ const HOLD_TIME_MAX: Duration = Duration::from_secs(5);
 const WARM_UP_MAX: Duration = Duration::from_secs(10);
 const VERIFICATION_POLL_INTERVAL: Duration = Duration::from_millis(5);
 const SEED_INTERVAL: Duration = Duration::from_secs(2);
+const RESTORE_SECRET: &str = "the data needs the secret that it was created with, so copy that from \
+                              another node or a backup; if it is lost, move the data to a new cluster \
+                              with `ringlab export --data`";
 const REPLACED: &str = "the data directory now holds another store, perhaps on a volume that was \
                         mounted late; opening that one, which lacks any writes made here so far";
 
@@ -187,7 +190,7 @@ impl Cluster {
 async fn start_peer(config: &Config, port: &PeerPort, gate: &Gate) -> Result<Arc<Cluster>, Error> {
     let options = &port.options;
     loop {
-        await_secret(options, gate).await;
+        await_secret(config, options, gate).await;
         let owned = options.clone();
         let (mut data_dir, secret) =
             blocking(config, move |config| open_files(config, &owned)).await?;
@@ -229,15 +232,20 @@ async fn start_peer(config: &Config, port: &PeerPort, gate: &Gate) -> Result<Arc
 }
 
 /// Waits for a joining process's secret, which another process may be about to create or copy.
-async fn await_secret(options: &Peering, gate: &Gate) {
+async fn await_secret(config: &Config, options: &Peering, gate: &Gate) {
     let is_missing = || match options.secret.metadata() {
         Ok(file) => file.is_file() && file.len() == 0,
         Err(error) => error.kind() == std::io::ErrorKind::NotFound,
     };
     while !options.join.is_empty() && is_missing() {
+        let remedy = if StoppedNode::find(&config.data).is_ok_and(|nodes| !nodes.is_empty()) {
+            RESTORE_SECRET
+        } else {
+            "copy it from another node or, for a new cluster, run `ringlab init` once and give every \
+             node that file"
+        };
         gate.refuse(format!(
-            "waiting for the cluster secret {}; copy it from another node or, for a new cluster, \
-             run `ringlab init` once and give every node that file",
+            "waiting for the cluster secret {}; {remedy}",
             options.secret.display()
         ));
         sleep(POLL_INTERVAL).await;
@@ -250,8 +258,7 @@ fn open_files(config: &Config, options: &Peering) -> Result<(DataDir, Secret), E
     let missing = || {
         Error::data(
             path,
-            "the cluster secret is missing; copy it from another node or, if it is lost, move the \
-             data to a new cluster with `ringlab export --data`",
+            format!("the cluster secret is missing; {RESTORE_SECRET}"),
         )
     };
     let Some(secret) = Secret::read(path)? else {
@@ -273,8 +280,8 @@ fn open_files(config: &Config, options: &Peering) -> Result<(DataDir, Secret), E
     let data_dir = DataDir::open(config, Some(secret.cluster))?;
     let problem = if data_dir.cluster() != secret.cluster {
         format!(
-            "it holds cluster {:016x}, but {} is the secret of cluster {:016x}; check both paths, \
-             and copy the secret again if it is corrupt",
+            "it holds cluster {:016x}, but {} is the secret of cluster {:016x}; check both paths; \
+             {RESTORE_SECRET}",
             data_dir.cluster().0,
             path.display(),
             secret.cluster.0

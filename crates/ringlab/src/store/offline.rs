@@ -20,8 +20,10 @@ use crate::store::model::settings::Strictness;
 use crate::store::model::version::{ClusterId, Siblings};
 use crate::store::node::{StartError, held_ranges};
 use crate::store::protocol::layout::Layout;
-use crate::store::storage::RangeSet;
+use crate::store::replica::Watermarks;
+use crate::store::replica::journal::Journal;
 use crate::store::storage::disk::Disk;
+use crate::store::storage::{RangeSet, find_later_files};
 
 use self::replica::StoppedReplica;
 
@@ -34,6 +36,15 @@ pub struct Source<D> {
     pub node: Option<NodeId>,
     /// Whether the disk is known to be an older copy.
     pub is_stale: bool,
+}
+
+/// Returns the files that are from a later time than the rest of a node's disk, as when a snapshot has
+/// been unpacked over it. Unreadable files are left for the node's start to report.
+pub fn later_files(disk: &impl Disk) -> Vec<String> {
+    let watermark = Watermarks::read(disk).ok().flatten().map(|marks| marks.wal);
+    let mut files = find_later_files(disk, watermark).unwrap_or_default();
+    files.extend(Journal::later_logs(disk).unwrap_or_default());
+    files
 }
 
 /// Why disks cannot be read together. Each is named by its index among the sources.

@@ -45,7 +45,8 @@ pub use lsm::{
     TornTail,
 };
 pub(crate) use lsm::{
-    OfflineStore, Safeguards, ScrubCursor, ballast, find_signs_of_older_manifest, is_engine_file,
+    OfflineStore, Safeguards, ScrubCursor, ballast, find_later_files, find_signs_of_older_manifest,
+    is_engine_file,
 };
 pub use memory::MemoryEngine;
 pub use ranges::RangeSet;

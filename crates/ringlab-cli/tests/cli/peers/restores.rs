@@ -58,3 +58,19 @@ fn processes_that_are_all_marked_keep_their_data_once_the_loss_is_accepted() {
     cluster.settle();
     assert_eq!(cluster[1].contents(), old);
 }
+
+#[test]
+fn a_restore_without_the_secret_is_not_told_to_create_one() {
+    let mut cluster = Processes::start(2);
+    let join = format!("--join={}", cluster.address(1));
+    cluster.stop(2);
+    cluster.spawn_with_secret(2, "--cluster-secret=lost", &[&join]);
+    super::await_log(&cluster[2], "the secret that it was created with");
+    assert!(!cluster[2].log().contains("ringlab init"));
+    cluster.take_down(2).kill();
+
+    let serve = ["serve", super::PEER_LISTEN, "--cluster-secret=lost"];
+    cluster[2].fails(&serve, 1, "ringlab export --data");
+    cluster[2].ok(&["init", "--cluster-secret=lost"]);
+    cluster[2].fails(&serve, 1, "ringlab export --data");
+}

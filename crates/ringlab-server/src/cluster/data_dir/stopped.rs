@@ -1,5 +1,6 @@
 //! Finds the nodes in the directories that an operator names, without changing anything.
 
+use std::cmp::Ordering;
 use std::path::{Path, PathBuf};
 
 use ringlab::ring::NodeId;
@@ -22,6 +23,10 @@ pub(crate) struct StoppedNode {
     pub(crate) is_stale: bool,
     /// Whether the server has moved it aside.
     pub(crate) is_removed: bool,
+    /// Whether it was found in a data directory whose manifest has not yet issued its id.
+    pub(crate) is_leftover: bool,
+    /// Whether it is from before or after the manifest beside it, if its stamp shows that.
+    pub(crate) recency: Option<Ordering>,
     founding: Option<Founding>,
     contacts: Vec<Contact>,
 }
@@ -41,13 +46,21 @@ impl StoppedNode {
             for name in list(&parent)? {
                 if let Some(id) = id_in(&name) {
                     let node = Self::new(parent.join(name), Some(id), manifest.as_ref());
-                    nodes.push(Self { is_removed, ..node });
+                    let is_unissued = manifest.as_ref().is_some_and(|all| id.0 >= all.next_id);
+                    let is_leftover = is_unissued && holds_node(&node.path);
+                    nodes.push(Self {
+                        is_removed,
+                        is_leftover,
+                        ..node
+                    });
                 }
             }
         }
         nodes.sort_by_key(|node| (node.is_removed, node.id));
         // Restoring every node rolls the cluster back, as it does at a start.
-        let mut members = nodes.iter().filter(|node| !node.is_removed);
+        let mut members = nodes
+            .iter()
+            .filter(|node| !node.is_removed && !node.is_leftover);
         if members.all(|node| node.is_stale && node.contacts.len() < 2) {
             let restored = |node: &&mut Self| stamp::is_whole_copy(&node.path);
             for node in nodes.iter_mut().filter(restored) {
@@ -81,6 +94,8 @@ impl StoppedNode {
             id,
             is_stale: stamp::is_stale(&path, expected.copied().unwrap_or(0)).unwrap_or(false),
             is_removed: false,
+            is_leftover: false,
+            recency: expected.and_then(|&count| stamp::compare(&path, count)),
             founding: read_founding(&path).ok().and_then(Stored::intact),
             contacts: manifest.map(|all| all.peers.clone()).unwrap_or_default(),
             path,
@@ -96,6 +111,11 @@ fn read_manifest(directory: &Path) -> Option<Manifest> {
 /// Parses a directory's name, which may have gained an extension when it was moved aside.
 fn id_in(name: &str) -> Option<NodeId> {
     NodeDir::parse_name(name.split('.').next()?)
+}
+
+/// Returns whether a node has used the directory. An empty one may be the mount point for a new node.
+pub(super) fn holds_node(directory: &Path) -> bool {
+    names(directory).is_ok_and(|names| names.iter().any(|name| is_node_file(name)))
 }
 
 fn is_node_file(name: &str) -> bool {

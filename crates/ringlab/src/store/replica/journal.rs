@@ -190,6 +190,15 @@ impl Journal {
         Ok(Some((number, state)))
     }
 
+    /// Returns the logs that were written after the snapshot was replaced. A log stays empty until a
+    /// snapshot names it.
+    pub(crate) fn later_logs(disk: &impl Disk) -> Result<Vec<String>, JournalError> {
+        let (active, _) = read_snapshot(disk)?;
+        let mut names = disk.list()?;
+        names.retain(|name| LOGS.number_of(name) > Some(active) && disk.length(name) != Ok(0));
+        Ok(names)
+    }
+
     /// Returns whether `name` is one of the journal's logs.
     pub(crate) fn is_log(name: &str) -> bool {
         LOGS.number_of(name).is_some()

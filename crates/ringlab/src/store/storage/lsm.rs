@@ -34,6 +34,7 @@ mod pacing;
 mod work;
 mod recovery;
 mod quarantine;
+mod later_files;
 mod leftovers;
 mod scrub;
 mod sync;
@@ -76,6 +77,7 @@ use sstable::{BlockValue, Table};
 
 pub use background::Task;
 pub use error::{Corruption, LsmError, Part};
+pub(crate) use later_files::find_later_files;
 pub(crate) use manifest::find_signs_of_older_manifest;
 pub(crate) use offline::OfflineStore;
 pub use recovery::{Recovery, TornTail};

@@ -111,6 +111,13 @@ impl Segment {
         self.bytes.len() as u64
     }
 
+    /// Returns where the last valid record ends.
+    pub(crate) fn records_end(&self) -> u64 {
+        self.records
+            .last()
+            .map_or(0, |last| last.payload.end as u64)
+    }
+
     /// Returns the length up to the first unreadable region.
     pub(crate) fn intact_len(&self) -> u64 {
         self.gaps.first().copied().unwrap_or(self.len())
