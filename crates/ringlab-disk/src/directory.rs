@@ -30,6 +30,8 @@ use self::task_thread::TaskThread;
 
 /// Name of the file that is locked while the directory is in use.
 const LOCK_FILE: &str = ".lock";
+/// Name of the file that lists the live tables and logs.
+const MANIFEST: &str = "manifest";
 /// The reason given when the lock is taken.
 const LOCKED: &str =
     "the directory is in use by another process; stop it, or use another directory";
@@ -42,7 +44,8 @@ const TAIL_BYTES: usize = 1024;
 /// the free space of its file system.
 ///
 /// On Unix, a sync succeeds only if the file's path leads to what was synced. A file that another
-/// program has deleted or replaced is written back first. If the directory itself is
+/// program has deleted or replaced is written back first, and so is the engine's manifest.
+/// If the directory itself is
 /// [displaced](Self::check_in_place), syncs fail, and so does all that would touch its successor.
 ///
 /// By default, running out of file descriptors is reported as [`DiskError::Full`], so a node retries.
@@ -300,20 +303,18 @@ impl Directory {
     }
 
     fn sync_job(&self, name: &str) -> Result<SyncJob, DiskError> {
-        self.with_file(name, Operation::Sync, |open| {
-            Ok(SyncJob {
-                file: open.file.clone(),
-                id: open.id,
-                path: self.path.join(name),
-            })
-        })
+        let file = self.with_file(name, Operation::Sync, |open| Ok(open.file.clone()))?;
+        let files = self.files.borrow();
+        let place = |name| Some((files.get(name)?.id, self.path.join(name)));
+        let places = [name, MANIFEST].map(place);
+        Ok(SyncJob { file, places })
     }
 
-    /// Takes the result of a [`SyncJob`], and writes the file back if its path leads elsewhere.
+    /// Takes the result of a [`SyncJob`], and writes back the files whose paths lead elsewhere.
     fn complete_sync(&self, name: &str, synced: io::Result<bool>) -> Result<(), DiskError> {
         let completed = match synced {
             #[cfg(unix)]
-            Ok(false) => self.restore_synced_file(name),
+            Ok(false) => self.restore_after_sync(name),
             synced => synced.map(drop),
         };
         completed.map_err(|error| indeterminate(Operation::Sync, name, &error))

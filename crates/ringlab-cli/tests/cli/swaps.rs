@@ -20,9 +20,9 @@ fn start_behind_link(nodes: &str) -> Server {
 
 #[test]
 fn a_copy_of_the_running_directory_gets_every_later_write() {
-    for (swap, nodes) in SWAPS.into_iter().zip(["--nodes=3", "--nodes=1"].repeat(3)) {
+    for (swap, nodes) in SWAPS.into_iter().zip([3, 1].repeat(3)) {
         for stops_at_once in [false, true] {
-            let mut server = start_behind_link(nodes);
+            let mut server = start_behind_link(&format!("--nodes={nodes}"));
             let mut expected = server.fill(0..10, "before the copy");
             server.shell_while_paused("cp -a original copy");
             expected.extend(server.fill(5..20, "in a table that the copy lacks"));
@@ -36,14 +36,20 @@ fn a_copy_of_the_running_directory_gets_every_later_write() {
                 wait_until("a write is acknowledged", || {
                     http.status("PUT", "/v1/keys/after?w=1", "swap") == Some(204)
                 });
+                if swap.contains("cp -al") {
+                    // Writes to hard links succeed, so the nodes may not have restarted yet.
+                    wait_until("every node has followed the swap", || {
+                        server
+                            .log()
+                            .matches("up to date from its open files")
+                            .count()
+                            >= nodes
+                    });
+                }
                 server.settle();
-                server.ok(&["put", "after", "the swap"]);
+                server.ok(&["put", "after", "the swap", &format!("-w{nodes}")]);
                 expected.insert("after".into(), vec!["the swap".into()]);
                 server.fails(&["serve"], 1, "another process");
-                if swap.contains("-exec mv") {
-                    // A sync checks only the log. This brings the periodic check of the manifest forward.
-                    server.ok(&["repair"]);
-                }
             }
             server.restart();
             assert_eq!(server.contents(), expected, "{swap}");
@@ -100,4 +106,26 @@ fn older_files_that_are_copied_over_a_running_node_undo_nothing() {
     server.stop();
     server.restart();
     assert_eq!(server.contents(), expected);
+}
+
+#[test]
+fn salvage_returns_the_writes_after_a_kill_that_leaves_an_older_manifest() {
+    for nodes in ["--nodes=1", "--nodes=3"] {
+        let mut server = start_behind_link(nodes);
+        let mut expected = server.fill(0..10, "before the copy");
+        server.shell_while_paused("cp -a original copy");
+        expected.extend(server.fill(5..20, "in a table that the copy lacks"));
+        server.ok(&["compact"]);
+        expected.extend(server.fill(15..30, "in a log that the copy lacks"));
+        // To the files, this is the same as a kill just after the swap.
+        server.kill();
+        server.shell(SWAPS[3]);
+        assert_eq!(server.salvage(), expected);
+        server.spawn();
+        wait_until("the start ends", || {
+            server.has_exited() || server.log().contains("opened the cluster")
+        });
+        server.kill();
+        assert_eq!(server.salvage(), expected);
+    }
 }

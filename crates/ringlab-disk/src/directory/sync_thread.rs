@@ -8,19 +8,23 @@ use std::thread;
 
 use super::file_id::FileId;
 
-/// An open file, and the path at which a restart will look for it.
+/// A file to sync, and the places in which a restart will look for its contents.
 #[derive(Debug)]
 pub(super) struct SyncJob {
     pub(super) file: Arc<File>,
-    pub(super) id: FileId,
-    pub(super) path: PathBuf,
+    /// The file itself and the manifest that leads to it, each with its path.
+    pub(super) places: [Option<(FileId, PathBuf)>; 2],
 }
 
 impl SyncJob {
-    /// Syncs the file, and returns whether the path still leads to it.
+    /// Syncs the file, and returns whether the paths still lead to the same files.
     pub(super) fn run(&self) -> io::Result<bool> {
         self.file.sync_data()?;
-        Ok(self.id.is_at(&self.path))
+        Ok(self
+            .places
+            .iter()
+            .flatten()
+            .all(|(id, path)| id.is_at(path)))
     }
 }
 

@@ -7,10 +7,10 @@ use std::time::Duration;
 
 use super::file_id::FileId;
 use super::write_back::{holds_records, is_log};
-use super::{Directory, LOCK_FILE, OpenFile, private_file, read_at};
+use super::{Directory, LOCK_FILE, MANIFEST, OpenFile, private_file, read_at};
 
 /// The files without records that a node cannot do without. An operator may delete the rest.
-const METADATA_FILES: [&str; 3] = ["manifest", "node", "identity"];
+const METADATA_FILES: [&str; 3] = [MANIFEST, "node", "identity"];
 /// How long to wait before recreating a deleted file. An `rm -r` of the directory may be running,
 /// and would fail with "Directory not empty" if files reappeared.
 const RECURSIVE_DELETE_TIME: Duration = Duration::from_millis(100);
@@ -56,8 +56,15 @@ impl Directory {
         found
     }
 
-    /// Writes back a file that was not at its path when it was synced.
-    pub(super) fn restore_synced_file(&self, name: &str) -> io::Result<()> {
+    /// Writes back a synced file, and the metadata that a restart needs to find it.
+    pub(super) fn restore_after_sync(&self, name: &str) -> io::Result<()> {
+        self.restore_if_displaced(name)?;
+        METADATA_FILES
+            .into_iter()
+            .try_for_each(|name| self.restore_if_displaced(name))
+    }
+
+    fn restore_if_displaced(&self, name: &str) -> io::Result<()> {
         let path = self.locate(name)?;
         let mut files = self.files.borrow_mut();
         let Some(open) = files.get_mut(name).filter(|open| !open.id.is_at(&path)) else {
@@ -69,7 +76,7 @@ impl Directory {
         self.keep_locked()?;
         *open = self.write_back(name, open).map_err(|error| {
             io::Error::other(format!(
-                "it was deleted or replaced, and cannot be written back: {error}"
+                "{name} was deleted or replaced, and cannot be written back: {error}"
             ))
         })?;
         self.restored.borrow_mut().insert(name.to_owned());

@@ -262,3 +262,19 @@ fn stays_locked_without_its_lock_file() {
     drop(directory);
     assert!(Directory::open(root.path()).is_ok());
 }
+
+#[cfg(unix)]
+#[test]
+fn a_sync_of_the_log_writes_back_a_replaced_manifest() {
+    for syncs_in_background in [false, true] {
+        let folder = TempDir::new().unwrap();
+        let mut disk = with_log(folder.path(), syncs_in_background);
+        disk.create(MANIFEST).unwrap();
+        disk.append(MANIFEST, b"current").unwrap();
+        let [manifest, copy] = [MANIFEST, "copy"].map(|name| folder.path().join(name));
+        fs::write(&copy, "older").unwrap();
+        fs::rename(copy, &manifest).unwrap();
+        append_and_sync(&mut disk, b"-pad").unwrap();
+        assert_eq!(fs::read(manifest).unwrap(), b"current");
+    }
+}
