@@ -80,6 +80,9 @@ pub(crate) trait Backend: Send + Sync {
     /// Returns about `limit` keys from all over the store, or every key if there are no more.
     fn sample(&self, limit: u64) -> BoxFuture<'_, ApiResult<KeySizes>>;
 
+    /// Returns the time by which the store expires `key`, whatever this machine's clock says.
+    fn unix_millis(&self, key: &[u8]) -> u64;
+
     /// Returns whether a key can hold several concurrent values.
     fn keeps_siblings(&self) -> bool;
 

@@ -14,7 +14,7 @@ mod timers;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::time::{Duration, Instant, UNIX_EPOCH};
+use std::time::{Duration, Instant};
 
 use rand_chacha::ChaCha8Rng;
 use rand_core::{RngCore, SeedableRng};
@@ -36,6 +36,7 @@ use self::report::Reporter;
 pub(crate) use self::requests::Outcomes;
 use self::requests::Requests;
 use self::timers::Timers;
+use crate::clock;
 use crate::transport::Transport;
 use crate::watches::WriteLog;
 
@@ -134,7 +135,8 @@ impl Driver {
     }
 
     fn read_wall_clock(&mut self) {
-        let unix_time = UNIX_EPOCH.elapsed().unwrap_or_default();
+        // This is the node's own reading, which it compares with those of its peers.
+        let unix_time = clock::local_time();
         self.node.set_wall_clock(self.now(), unix_time);
     }
 

@@ -65,6 +65,7 @@ mod backend;
 mod watches;
 mod store;
 pub mod valkey;
+mod clock;
 mod cluster;
 mod driver;
 mod transport;

@@ -17,7 +17,6 @@ mod restore;
 use std::collections::BTreeSet;
 use std::io::{self, BufWriter, Write};
 use std::path::{Path, PathBuf};
-use std::time::UNIX_EPOCH;
 
 use ringlab::store::backup::{header, record, trailer};
 use ringlab::store::offline::{Conflict, Coverage, OfflineScan, Source};
@@ -26,6 +25,7 @@ use serde::Serialize;
 use self::files::ReadOnlyFiles;
 pub use self::restore::mark_restored;
 use crate::Error;
+use crate::clock;
 use crate::cluster::{StoppedNode, bounds, part};
 
 /// How many of the keys that a backup cannot hold are named.
@@ -41,7 +41,8 @@ pub struct Options {
     /// What the keys must start with.
     pub prefix: Vec<u8>,
     /// Whether to also read whatever verifies in files and nodes that were set aside. Deleted keys and
-    /// older values may then come back.
+    /// older values may then come back. It also keeps the values that have expired by this machine's
+    /// clock, with their deadlines.
     pub salvage: bool,
 }
 
@@ -104,7 +105,12 @@ pub fn export(
     let nodes = find_nodes(options, &mut warnings).map_err(ExportError::Directory)?;
     let sources: Result<Vec<_>, _> = nodes.iter().map(open).collect();
     let sources = sources.map_err(ExportError::Directory)?;
-    let now = UNIX_EPOCH.elapsed().unwrap_or_default().as_millis() as u64;
+    // Stopped nodes have no clock. Salvage trusts none, and leaves expiry to the importing store.
+    let now = if options.salvage {
+        0
+    } else {
+        clock::local_millis()
+    };
     let mut scan = OfflineScan::new(&sources, options.salvage, now)
         .map_err(|conflict| ExportError::Directory(explain(conflict, &nodes)))?;
 

@@ -4,6 +4,7 @@
 //! [`Survey`] reads a cluster's slots, keys and sizes for planning.
 
 mod endpoint;
+mod clock;
 mod topology;
 mod connections;
 mod monitor;

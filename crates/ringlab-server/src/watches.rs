@@ -9,7 +9,7 @@ mod write_log;
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::time::{Duration, UNIX_EPOCH};
+use std::time::Duration;
 
 use futures_util::StreamExt;
 use futures_util::future::{AbortHandle, AbortRegistration, Abortable};
@@ -236,7 +236,7 @@ impl Watches {
                     hashed_bytes,
                 }) => {
                     key.hashed_bytes.store(hashed_bytes, Relaxed);
-                    let now = UNIX_EPOCH.elapsed().unwrap_or_default().as_millis() as u64;
+                    let now = backend.unix_millis(&key.bytes);
                     let expiry = versions.time_to_expiry(now).unwrap_or(Duration::MAX);
                     (Hint::State(versions.state().to_owned()), expiry)
                 }

@@ -40,8 +40,10 @@ pub(crate) fn install_all(checkout: &Checkout) -> Result<(), Failure> {
     if has_build && has("micromamba") && !checkout.tools().join("redis-6.2/bin").is_dir() {
         install_from_conda(checkout, "redis-server=6.2.6", "redis-6.2")?;
     }
-    let missing = || Failure::Missing("install curl, openssl and promtool on PATH".into());
+    let missing =
+        || Failure::Missing("install curl, openssl, faketime and promtool on PATH".into());
     let mut packages = vec!["curl", "openssl"];
+    packages.extend(cfg!(target_os = "linux").then_some("faketime"));
     packages.retain(|program| !has(program));
     if !packages.is_empty() {
         apt::install(checkout, &packages, missing)?;

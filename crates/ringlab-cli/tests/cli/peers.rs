@@ -5,6 +5,8 @@ mod processes;
 mod client;
 mod load;
 mod chaos;
+#[cfg(target_os = "linux")]
+mod clocks;
 mod copies;
 mod formation;
 mod formats;

@@ -140,6 +140,10 @@ impl Backend for Shared {
         self.store.sample(limit)
     }
 
+    fn unix_millis(&self, key: &[u8]) -> u64 {
+        self.store.unix_millis(key)
+    }
+
     fn keeps_siblings(&self) -> bool {
         self.store.keeps_siblings()
     }

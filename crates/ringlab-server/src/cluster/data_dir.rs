@@ -19,7 +19,7 @@ use std::fs::{self, DirBuilder, File};
 use std::io::{self, Write};
 use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
-use std::time::{Duration, Instant, UNIX_EPOCH};
+use std::time::{Duration, Instant};
 
 use ringlab::ring::NodeId;
 use ringlab::store::model::version::ClusterId;
@@ -33,6 +33,7 @@ use self::swap::Run;
 use super::node_dir::{NodeDir, random, set_aside_files};
 use super::permit;
 use super::stamp::{self, Stamp};
+use crate::clock;
 use crate::error::Unprepared;
 use crate::peer::{Founding, Network};
 use crate::{Config, Error, Peering};
@@ -213,7 +214,8 @@ impl DataDir {
             self.check_vacant(id)?;
         }
         // The clock covers a restored manifest, and the counter a clock that was set back.
-        let now = UNIX_EPOCH.elapsed().unwrap_or_default().as_millis() as u64;
+        // No peer has told its time yet.
+        let now = clock::local_millis();
         let is_listed = last.is_some();
         let local = Contact {
             id,

@@ -77,6 +77,10 @@ impl Backend for Cluster {
         Box::pin(self.sample_keys(limit))
     }
 
+    fn unix_millis(&self, _: &[u8]) -> u64 {
+        self.expiry_clock()
+    }
+
     fn keeps_siblings(&self) -> bool {
         self.view().settings().merge == Merge::Siblings
     }

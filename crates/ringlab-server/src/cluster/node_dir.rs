@@ -1,7 +1,6 @@
 //! Creates, checks and recovers one node's directory.
 
 use std::path::{Path, PathBuf};
-use std::time::UNIX_EPOCH;
 use std::{fs, io};
 
 use ringlab::ring::NodeId;
@@ -17,6 +16,7 @@ use super::data_dir::replace_file;
 use super::settings;
 use super::stamp::{self, Stamp};
 use crate::Error;
+use crate::clock;
 use crate::driver::Node;
 use crate::peer::Founding;
 
@@ -171,7 +171,8 @@ impl NodeDir {
     }
 
     fn options(&self) -> StartOptions {
-        let unix_time = UNIX_EPOCH.elapsed().unwrap_or_default();
+        // A node learns its peers' clocks only once it runs.
+        let unix_time = clock::local_time();
         let mut options = StartOptions::new(self.id, self.cluster, unix_time, random());
         options.traces_requests = false;
         options

@@ -2,8 +2,6 @@
 
 mod ordered;
 
-use std::time::UNIX_EPOCH;
-
 use futures_util::future::join_all;
 use ringlab::ring::NodeId;
 use ringlab::store::api::{self, Page, Presentation, Scan, ScanPlan};
@@ -15,7 +13,8 @@ use tokio::time::timeout;
 use super::keys::QUEUE_TIME_MAX;
 use super::{Cluster, View};
 use crate::api_error::{ApiResult, Code};
-use crate::driver::{Job, Node, Report};
+use crate::clock;
+use crate::driver::{Job, Node};
 
 /// How many times a page is read if ranges keep changing owners under it.
 const ATTEMPTS_MAX: u32 = 3;
@@ -56,16 +55,20 @@ impl Cluster {
         plan.merge(slices, self.presentation(view))
     }
 
+    /// Returns the time by which values expire, in milliseconds since the Unix epoch.
+    pub(super) fn expiry_clock(&self) -> u64 {
+        // A node with peers knows if the clock of this process is wrong. Otherwise there is no other.
+        let of_node = |id| self.state().nodes.get(&id)?.report().expiry_clock();
+        self.local_node()
+            .and_then(of_node)
+            .unwrap_or_else(clock::local_millis)
+    }
+
     fn presentation(&self, view: &View) -> Presentation {
-        // A node with peers knows if the clock of this process is wrong.
-        let local = self.local_node().and_then(|id| view.reports.get(&id));
-        let unix_millis = local
-            .and_then(Report::expiry_clock)
-            .unwrap_or_else(|| UNIX_EPOCH.elapsed().unwrap_or_default().as_millis() as u64);
         Presentation {
             deployment: self.deployment(),
             merge: view.settings().merge,
-            unix_millis,
+            unix_millis: self.expiry_clock(),
         }
     }
 

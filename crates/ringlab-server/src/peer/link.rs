@@ -1,7 +1,7 @@
 //! The connections to one run of a peer, and its latest report.
 
 use std::sync::{Arc, Mutex};
-use std::time::{Duration, Instant, UNIX_EPOCH};
+use std::time::{Duration, Instant};
 
 use ringlab::store::protocol::layout::{Lead, Stage};
 use ringlab::store::{Input, Level, PeerMessage};
@@ -13,6 +13,7 @@ use tokio::time::sleep;
 use super::outbound::{Session, into_response, unreachable_peer};
 use super::{Network, lock};
 use crate::api_error::ApiResult;
+use crate::clock;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 const REDIAL_MIN: Duration = Duration::from_millis(50);
@@ -243,7 +244,8 @@ impl Link {
 }
 
 pub(crate) fn unix_seconds() -> u64 {
-    UNIX_EPOCH.elapsed().unwrap_or_default().as_secs()
+    // Peers compare their uncorrected clocks, to find the wrong one.
+    clock::local_time().as_secs()
 }
 
 impl Lane {

@@ -103,6 +103,10 @@ impl Backend for Gateway {
         Box::pin(self.sample_keys(limit))
     }
 
+    fn unix_millis(&self, key: &[u8]) -> u64 {
+        self.topology().clock_of(key).unix_millis()
+    }
+
     fn keeps_siblings(&self) -> bool {
         false
     }

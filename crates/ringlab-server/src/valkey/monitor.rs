@@ -7,6 +7,7 @@ use futures_util::future::join_all;
 use redis::{InfoDict, RedisResult, cmd};
 use tokio::sync::watch;
 
+use super::clock::Clock;
 use super::connections::Connections;
 use super::endpoint::{Address, Endpoint};
 use super::topology::{Node, Topology};
@@ -18,7 +19,7 @@ pub(super) struct Monitor {
 }
 
 /// Each node's reply to `INFO`, or the reason that it gave none.
-type Answers = BTreeMap<Address, Result<InfoDict, String>>;
+type Answers = BTreeMap<Address, Result<(Clock, InfoDict), String>>;
 
 impl Monitor {
     pub(super) async fn connect(endpoint: Endpoint) -> Result<Self, Error> {
@@ -103,7 +104,8 @@ impl Monitor {
 
     async fn discover(&self, source: &Address, answers: &mut Answers) -> Result<Topology, String> {
         self.ask(std::slice::from_ref(source), answers).await;
-        let is_clustered = answers[source].as_ref()?.get("cluster_enabled") == Some(1);
+        let (_, info) = answers[source].as_ref()?;
+        let is_clustered = info.get("cluster_enabled") == Some(1);
         let (description, mut nodes) = if is_clustered {
             let description = self
                 .describe(source)
@@ -120,7 +122,10 @@ impl Monitor {
         self.ask(&addresses, answers).await;
         for node in running {
             match &answers[&node.address] {
-                Ok(info) => node.update(info, self.endpoint().database()),
+                Ok((clock, info)) => {
+                    node.clock = *clock;
+                    node.update(info, self.endpoint().database());
+                }
                 Err(problem) => node.problem = Some(problem.clone()),
             }
         }
@@ -133,6 +138,7 @@ impl Monitor {
         addresses.retain(|address| !answers.contains_key(address));
         let ask = |address: Address| async move {
             let info = self.connections.query(&address, &cmd("INFO")).await;
+            let info = info.map(|info| (Clock::from_info(&info), info));
             (address, info.map_err(|error| error.to_string()))
         };
         answers.extend(join_all(addresses.into_iter().map(ask)).await);

@@ -5,12 +5,12 @@
 
 use std::sync::LazyLock;
 use std::sync::atomic::Ordering;
-use std::time::{SystemTime, UNIX_EPOCH};
 
 use redis::{Cmd, Value, cmd, pipe};
 use ringlab::store::api::{Object, Versions};
 use ringlab::store::model::pair::VALUE_BYTES_MAX;
 
+use super::clock::Clock;
 use super::keys::CONTEXT;
 use super::routing::{Access, Request};
 use super::script::{Script, Session};
@@ -46,23 +46,27 @@ impl Found {
 
 /// The command that reports a key's expiry.
 #[derive(Clone, Copy)]
-pub(super) struct ExpiryCommand {
-    /// Whether it reports a key's deadline, and not its remaining time.
-    is_absolute: bool,
+pub(super) enum ExpiryCommand {
+    /// It reports the deadline.
+    Absolute,
+    /// It reports the time that remains on this clock.
+    Relative(Clock),
 }
 
 impl ExpiryCommand {
     pub(super) const fn name(self) -> &'static str {
-        if self.is_absolute {
-            "PEXPIRETIME"
-        } else {
-            "PTTL"
+        match self {
+            Self::Absolute => "PEXPIRETIME",
+            Self::Relative(_) => "PTTL",
         }
     }
 
     /// Converts a reply that has just arrived to Unix milliseconds.
     pub(super) fn deadline(self, reply: i64) -> Option<u64> {
-        let origin = if self.is_absolute { 0 } else { unix_millis() };
+        let origin = match self {
+            Self::Absolute => 0,
+            Self::Relative(clock) => clock.unix_millis(),
+        };
         u64::try_from(reply).ok().map(|millis| origin + millis)
     }
 }
@@ -75,9 +79,13 @@ struct Reader<'a> {
 }
 
 impl Gateway {
-    pub(super) fn expiry_command(&self) -> ExpiryCommand {
-        let is_absolute = self.topology().has_expire_time();
-        ExpiryCommand { is_absolute }
+    pub(super) fn expiry_command(&self, key: &[u8]) -> ExpiryCommand {
+        let topology = self.topology();
+        if topology.has_expire_time() {
+            ExpiryCommand::Absolute
+        } else {
+            ExpiryCommand::Relative(topology.clock_of(key))
+        }
     }
 
     pub(super) async fn get(&self, key: &[u8]) -> ApiResult<Option<Found>> {
@@ -124,7 +132,7 @@ impl Gateway {
     }
 
     async fn get_start(&self, key: &[u8], bytes: usize) -> ApiResult<Option<Found>> {
-        let expiry = self.expiry_command();
+        let expiry = self.expiry_command(key);
         let mut reader = Reader {
             gateway: self,
             request: Request::new(self, key),
@@ -190,7 +198,7 @@ impl Reader<'_> {
             let replies = self.request.execute(|| commands.clone(), Access::Read);
             let replies = replies.await.map_err(api_error)?;
             let (before, bytes, after): (i64, _, i64) = parse(Some(Value::Array(replies)))?;
-            let has_counted_down = !self.expiry.is_absolute
+            let has_counted_down = matches!(self.expiry, ExpiryCommand::Relative(_))
                 && after >= 0
                 && (0..=COUNTDOWN_MILLIS_MAX).contains(&(before - after));
             if before == after || has_counted_down {
@@ -204,9 +212,4 @@ impl Reader<'_> {
         command.arg(self.request.key);
         command
     }
-}
-
-fn unix_millis() -> u64 {
-    let elapsed = SystemTime::now().duration_since(UNIX_EPOCH);
-    elapsed.unwrap_or_default().as_millis() as u64
 }

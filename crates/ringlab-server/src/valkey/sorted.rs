@@ -105,11 +105,10 @@ impl Gateway {
 
     /// Returns those `keys` that do not exist. They are probably all on the node at `address`.
     async fn missing(&self, address: &Address, keys: &[&[u8]]) -> ApiResult<Vec<Vec<u8>>> {
-        let name = self.expiry_command().name();
         let check = |keys: &[&[u8]]| -> Pipeline {
             let mut commands = pipe();
             for key in keys {
-                commands.cmd(name).arg(key);
+                commands.cmd(self.expiry_command(key).name()).arg(key);
             }
             commands
         };

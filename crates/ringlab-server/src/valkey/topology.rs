@@ -4,6 +4,7 @@ use redis::InfoDict;
 use ringlab::placement::redis_slot;
 use ringlab_client::{ValkeyNode, ValkeyStatus};
 
+use super::clock::Clock;
 use super::endpoint::{Address, Options};
 
 const SLOTS: u16 = 16_384;
@@ -41,6 +42,7 @@ pub(crate) struct Node {
     pub(crate) problem: Option<String>,
     /// Changes when the node restarts.
     pub(super) run_id: String,
+    pub(super) clock: Clock,
     version: Vec<u32>,
     has_aof: bool,
 }
@@ -90,6 +92,12 @@ impl Topology {
         let slot = redis_slot(key);
         let holds = |&[first, last]: &[u16; 2]| (first..=last).contains(&slot);
         self.nodes.iter().find(|node| node.slots.iter().any(holds))
+    }
+
+    pub(super) fn clock_of(&self, key: &[u8]) -> Clock {
+        self.primary_of(key)
+            .map(|node| node.clock)
+            .unwrap_or_default()
     }
 
     /// Returns the address to send a key's commands to. If the key's slot has no primary, any node

@@ -18,7 +18,9 @@ static TOUCH: LazyLock<Script> = LazyLock::new(|| Script::new(include_str!("touc
 
 impl Gateway {
     pub(super) async fn add(&self, increments: &[Increment]) -> Counts {
-        let (first, expiry, stamp) = (&increments[0], self.expiry_command(), stamp::generate());
+        let first = &increments[0];
+        let expiry = self.expiry_command(first.key());
+        let stamp = stamp::generate();
         let arguments = |command: &mut Pipeline| {
             command.arg((&stamp, expiry.name()));
             for increment in increments {
@@ -44,7 +46,7 @@ impl Gateway {
     }
 
     pub(super) async fn move_deadline(&self, touch: &Touch) -> ApiResult<Option<u64>> {
-        let expiry = self.expiry_command();
+        let expiry = self.expiry_command(touch.key());
         let arguments = |command: &mut Pipeline| {
             command.arg((expiry.name(), touch.ttl().as_millis() as u64));
         };

@@ -173,7 +173,7 @@ fn place_of(directory: &Path) -> Option<(u64, u64)> {
     Some((found.dev(), found.ino()))
 }
 
-/// Goes by the inode's change time, which a copy cannot preserve.
+/// Goes by the inode's change time, which a copy cannot preserve, and so by this machine's clock.
 fn has_just_changed(path: &Path) -> bool {
     let age = |file: fs::Metadata| {
         let changed = Duration::new(

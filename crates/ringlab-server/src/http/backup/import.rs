@@ -1,8 +1,8 @@
 //! Restores a backup as it arrives, in batches whose writes share their syncs.
 
+use std::cmp::Reverse;
 use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering::Relaxed;
-use std::time::SystemTime;
 
 use axum::Json;
 use axum::body::Body;
@@ -29,7 +29,6 @@ const BATCH_BYTES_MAX: usize = 4 << 20;
 struct Pending {
     line: u64,
     key: Vec<u8>,
-    /// Empty if every value has expired.
     objects: Vec<Object>,
 }
 
@@ -50,8 +49,8 @@ struct Import<'a> {
 /// Import keys
 ///
 /// Takes an export, or just some of its record lines. Each record replaces its key's values, so a
-/// failed import can be repeated. Values that have expired are left out, and a key with no other
-/// value is deleted. Keys that are not in the backup are left alone.
+/// failed import can be repeated. Values keep their deadlines, so a key whose values have all expired
+/// is missing afterwards. Keys that are not in the backup are left alone.
 #[utoipa::path(
     post, path = "/v1/admin/import", tag = "admin",
     params(
@@ -122,13 +121,15 @@ impl Import<'_> {
     }
 
     fn parse(&mut self, line: &[u8]) -> ApiResult<()> {
-        let now = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default();
-        let Some(Restored { key, objects }) = self.reader.read(line, now.as_millis() as u64)?
-        else {
+        // Even a value that seems to have expired is stored, so that no wrong clock can delete a key.
+        let Some(Restored { key, mut objects }) = self.reader.read(line, 0)? else {
             return Ok(());
         };
         if objects.len() > 1 && !self.app.backend.keeps_siblings() {
-            return self.skip(encode_key(&key), objects.len());
+            drop_expired(&mut objects, self.app.backend.unix_millis(&key));
+            if objects.len() > 1 {
+                return self.skip(encode_key(&key), objects.len());
+            }
         }
         self.batch.push(Pending {
             line: self.line,
@@ -224,4 +225,12 @@ impl Import<'_> {
         }
         Ok(())
     }
+}
+
+/// Drops the values that have expired at `now`, but never the one that lives longest.
+fn drop_expired(objects: &mut Vec<Object>, now: u64) {
+    let deadline = |object: &Object| object.expires_at.unwrap_or(u64::MAX);
+    objects.sort_by_key(|object| Reverse(deadline(object)));
+    let live = objects.partition_point(|object| deadline(object) > now);
+    objects.truncate(live.max(1));
 }
