@@ -48,7 +48,11 @@ impl Gateway {
     pub(super) async fn move_deadline(&self, touch: &Touch) -> ApiResult<Option<u64>> {
         let expiry = self.expiry_command(touch.key());
         let arguments = |command: &mut Pipeline| {
-            command.arg((expiry.name(), touch.ttl().as_millis() as u64));
+            command.arg((
+                expiry.name(),
+                touch.ttl().as_millis() as u64,
+                stamp::generate(),
+            ));
         };
         let session = Session::for_write(self, touch.key(), touch.quorum().w).await?;
         match update(session, &TOUCH, true, arguments).await? {

@@ -8,6 +8,7 @@ mod conditions;
 mod reads;
 mod acl;
 mod counters;
+mod overlaps;
 mod listings;
 mod isolation;
 

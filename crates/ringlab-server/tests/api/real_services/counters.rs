@@ -74,24 +74,27 @@ fn a_touch_leaves_the_value_alone_and_works_on_a_full_server() {
     for node in [Node::start(&[]), Node::start_oldest(&[])] {
         let server = gateway(node.url());
         let touch = |ttl: i64| {
+            let before = server.get("a").if_match();
             let request = json!({"key": "a", "ttl": ttl});
             assert_eq!(
                 server.post("/v1/touch", &request).assert(200).json()["found"],
                 true
             );
             assert!((ttl - 100..=ttl).contains(&node.query::<i64>(("TTL", "a"))));
+            assert_ne!(server.get("a").if_match(), before);
         };
         let etag = put_if(&server, "a", "if-none-match: *", "tea")
             .assert(204)
             .if_match();
         node.run(("CONFIG", "SET", "maxmemory", 1));
         touch(600);
-        node.run(("ACL", "SETUSER", "default", "-pexpire"));
+        node.run(("ACL", "SETUSER", "default", "-pexpire", "-setrange"));
         touch(1200);
         node.run(("CONFIG", "SET", "maxmemory", 0));
         node.run(("ACL", "SETUSER", "default", "-getex"));
         touch(1800);
         assert_eq!(server.get("a").text(), "tea");
-        put_if(&server, "a", &etag, "jam").assert(204);
+        put_if(&server, "a", &etag, "jam").assert(412);
+        put_if(&server, "a", &server.get("a").if_match(), "jam").assert(204);
     }
 }
