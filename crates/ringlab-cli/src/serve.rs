@@ -96,6 +96,15 @@ struct Access {
     /// Bearer token that can only get and list keys; requires --token
     #[arg(long, env = "RINGLAB_READ_TOKEN", hide_env_values = true)]
     read_token: Option<String>,
+    /// Also accepted as --token while clients change over
+    #[arg(long, env = "RINGLAB_OLD_TOKEN", hide_env_values = true)]
+    old_token: Option<String>,
+    /// Also accepted as --admin-token while clients change over
+    #[arg(long, env = "RINGLAB_OLD_ADMIN_TOKEN", hide_env_values = true)]
+    old_admin_token: Option<String>,
+    /// Also accepted as --read-token while clients change over
+    #[arg(long, env = "RINGLAB_OLD_READ_TOKEN", hide_env_values = true)]
+    old_read_token: Option<String>,
     /// Let web pages of this origin use keys, such as `https://app.example`; * requires --token
     #[arg(long, env = "RINGLAB_CORS_ORIGIN", value_name = "ORIGIN")]
     #[arg(value_delimiter = ',')]
@@ -199,6 +208,9 @@ impl Serve {
         config.token = access.token;
         config.admin_token = access.admin_token;
         config.read_token = access.read_token;
+        config.old_token = access.old_token;
+        config.old_admin_token = access.old_admin_token;
+        config.old_read_token = access.old_read_token;
         config.cors_origins = access.cors_origin;
         config.tls = tls.map(|(cert, key)| Tls::new(cert, key));
         config.allowed_hosts = access.allow_host;

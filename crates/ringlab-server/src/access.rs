@@ -13,9 +13,9 @@ use crate::Config;
 use crate::api_error::{ApiError, ApiResult, Code};
 
 pub(crate) struct Access {
-    token: Option<String>,
-    admin_token: Option<String>,
-    read_token: Option<String>,
+    tokens: Vec<String>,
+    admin_tokens: Vec<String>,
+    read_tokens: Vec<String>,
     allowed_hosts: Vec<String>,
     pub(crate) cors: Cors,
 }
@@ -48,10 +48,14 @@ impl Permission {
 
 impl Access {
     pub(crate) fn new(config: &Config) -> Self {
+        let [tokens, mut admin_tokens, read_tokens] = config.tokens();
+        if admin_tokens.is_empty() {
+            admin_tokens.clone_from(&tokens);
+        }
         Self {
-            token: config.token.clone(),
-            admin_token: config.admin_token.clone().or_else(|| config.token.clone()),
-            read_token: config.read_token.clone(),
+            tokens,
+            admin_tokens,
+            read_tokens,
             allowed_hosts: config.allowed_hosts.clone(),
             cors: Cors::new(&config.cors_origins),
         }
@@ -65,19 +69,19 @@ impl Access {
         headers: &HeaderMap,
     ) -> ApiResult<Permission> {
         self.check_site(route, headers)?;
-        let required = match route {
-            "/healthz" | "/readyz" | "/readyz/node" | "/ui" | "/ui/" | "/ui/{*file}" => &None,
-            "/coordinator/node" if method == Method::POST => &self.admin_token,
-            "/coordinator/{key}" if method == Method::DELETE => &self.admin_token,
-            _ if route.starts_with("/v1/admin/") => &self.admin_token,
-            _ => &self.token,
+        let required: &[String] = match route {
+            "/healthz" | "/readyz" | "/readyz/node" | "/ui" | "/ui/" | "/ui/{*file}" => &[],
+            "/coordinator/node" if method == Method::POST => &self.admin_tokens,
+            "/coordinator/{key}" if method == Method::DELETE => &self.admin_tokens,
+            _ if route.starts_with("/v1/admin/") => &self.admin_tokens,
+            _ => &self.tokens,
         };
-        let presents = |token: &Option<String>| presents(headers, token.as_deref());
-        if required.is_none() || presents(required) || presents(&self.admin_token) {
+        let presents = |tokens| presents(headers, tokens);
+        if required.is_empty() || presents(required) || presents(&self.admin_tokens) {
             Ok(Permission::Full)
-        } else if presents(&self.token) {
+        } else if presents(&self.tokens) {
             Err(Code::Forbidden.error("this route requires the admin token"))
-        } else if presents(&self.read_token) {
+        } else if presents(&self.read_tokens) {
             let may_be_read = matches!(*method, Method::GET | Method::HEAD)
                 || matches!(route, "/v1/batch" | "/v1/watch");
             let is_allowed = may_be_read && is_key_route(route);
@@ -91,7 +95,7 @@ impl Access {
     }
 
     pub(crate) fn has_read_token(&self, headers: &HeaderMap) -> bool {
-        presents(headers, self.read_token.as_deref())
+        presents(headers, &self.read_tokens)
     }
 
     /// A cross-site write carries a foreign `Origin`. A page that points its own domain at this
@@ -103,7 +107,7 @@ impl Access {
                 .map(|value| value.to_str().unwrap_or_default())
         };
         let host = text(header::HOST);
-        if self.token.is_none() && host.is_some_and(|host| !self.allows_host(host)) {
+        if self.tokens.is_empty() && host.is_some_and(|host| !self.allows_host(host)) {
             let message = "the Host header names another site; use localhost, or add the name to \
                            the server's --allow-host";
             return Err(Code::Forbidden.error(message));
@@ -149,9 +153,9 @@ fn read_only() -> ApiError {
     Code::Forbidden.error("the read token can only get, list and watch keys; use another token")
 }
 
-fn presents(headers: &HeaderMap, token: Option<&str>) -> bool {
-    let is_given = |token: &str| Some(token.as_bytes().ct_eq(bearer_token(headers)?.as_bytes()));
-    token.and_then(is_given).is_some_and(bool::from)
+fn presents(headers: &HeaderMap, tokens: &[String]) -> bool {
+    let is_given = |token: &String| Some(token.as_bytes().ct_eq(bearer_token(headers)?.as_bytes()));
+    tokens.iter().filter_map(is_given).any(bool::from)
 }
 
 fn bearer_token(headers: &HeaderMap) -> Option<&str> {

@@ -49,6 +49,12 @@ pub struct Config {
     pub admin_token: Option<String>,
     /// A bearer token that can only get, list and watch keys. It requires a `token`.
     pub read_token: Option<String>,
+    /// A token that is accepted like `token`, while clients change over to that.
+    pub old_token: Option<String>,
+    /// The same for `admin_token`.
+    pub old_admin_token: Option<String>,
+    /// The same for `read_token`.
+    pub old_read_token: Option<String>,
     /// The origins, such as `https://app.example`, whose pages may use the routes for keys.
     /// `*` allows every origin, and requires a `token`.
     pub cors_origins: Vec<String>,
@@ -117,6 +123,9 @@ impl Default for Config {
             token: None,
             admin_token: None,
             read_token: None,
+            old_token: None,
+            old_admin_token: None,
+            old_read_token: None,
             cors_origins: Vec::new(),
             tls: None,
             allowed_hosts: Vec::new(),
@@ -185,21 +194,45 @@ impl Config {
         Err(Error::Config(problem))
     }
 
+    /// Returns the accepted tokens for data, for administration and for reading.
+    pub(crate) fn tokens(&self) -> [Vec<String>; 3] {
+        [
+            [&self.token, &self.old_token],
+            [&self.admin_token, &self.old_admin_token],
+            [&self.read_token, &self.old_read_token],
+        ]
+        .map(|role| role.into_iter().flatten().cloned().collect())
+    }
+
     fn access_problem(&self) -> Option<String> {
         let is_token =
             |token: &String| !token.is_empty() && token.bytes().all(|byte| byte.is_ascii_graphic());
-        let tokens = [&self.token, &self.admin_token, &self.read_token];
+        let [data, admin, read] = self.tokens();
+        for (flag, current, old) in [
+            ("token", &self.token, &self.old_token),
+            ("admin-token", &self.admin_token, &self.old_admin_token),
+            ("read-token", &self.read_token, &self.old_read_token),
+        ] {
+            if old.is_some() && current.is_none() {
+                return Some(format!(
+                    "--old-{flag} needs --{flag}, which replaces it; set both"
+                ));
+            }
+        }
         let problem = if !self.is_loopback() && self.token.is_none() {
             return Some(format!(
                 "{} is reachable from other machines; set a token, or listen on 127.0.0.1",
                 self.listen
             ));
-        } else if !tokens.into_iter().flatten().all(is_token) {
+        } else if !data.iter().chain(&admin).chain(&read).all(is_token) {
             "a token must be one or more printable ASCII characters, without spaces"
         } else if self.read_token.is_some() && self.token.is_none() {
             "--read-token needs --token, because without one every request may write"
-        } else if self.read_token.is_some() && tokens[..2].contains(&&self.read_token) {
-            "--read-token must differ from --token and --admin-token, or it could write"
+        } else if read
+            .iter()
+            .any(|token| data.contains(token) || admin.contains(token))
+        {
+            "--read-token must differ from --token and --admin-token, old or new, or it could write"
         } else if self.token.is_none() && self.cors_origins.iter().any(|origin| origin == "*") {
             "--cors-origin '*' would let every web page read and write this store; set --token, \
              or name the origins"

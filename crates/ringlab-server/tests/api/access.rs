@@ -116,3 +116,37 @@ fn serves_https() {
         .unwrap();
     Response::read(stream).assert(204);
 }
+
+#[test]
+fn an_old_token_has_the_rights_of_its_successor_until_it_is_removed() {
+    let mut server = TestServer::stopped(1);
+    let rights = |server: &TestServer, token: &str| {
+        let header = format!("authorization: Bearer {token}");
+        ["GET /v1/keys", "PUT /v1/keys/a", "GET /v1/admin/status"]
+            .map(|target| server.send(target, &[&header], "").status)
+    };
+    server.config.old_token = Some("old-data".into());
+    server.assert_cannot_start("--old-token needs --token");
+    server.config.token = Some("data".into());
+    server.config.read_token = Some("read".into());
+    server.config.old_read_token = Some("old-data".into());
+    server.assert_cannot_start("must differ");
+    server.config.old_read_token = Some("old-read".into());
+    server.start();
+    assert_eq!(rights(&server, "old-data"), [200, 204, 200]);
+
+    server.config.admin_token = Some("admin".into());
+    server.config.old_admin_token = Some("old-admin".into());
+    server.restart_without(&[]);
+    for (token, expected) in [
+        ("read", [200, 403, 403]),
+        ("data", [200, 204, 403]),
+        ("admin", [200, 204, 200]),
+    ] {
+        assert_eq!(rights(&server, token), expected);
+        assert_eq!(rights(&server, &format!("old-{token}")), expected);
+    }
+    server.config.old_token = None;
+    server.restart_without(&[]);
+    assert_eq!(rights(&server, "old-data"), [401; 3]);
+}
