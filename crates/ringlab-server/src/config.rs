@@ -68,7 +68,7 @@ pub struct Config {
     /// for every two if the server starts with `peering` or several nodes. Longer work, such as batches,
     /// exports and TLS handshakes, runs on the caller's runtime instead.
     pub http_threads: Option<NonZeroUsize>,
-    /// Maximum number of open connections, capped at half the process's limit on open files.
+    /// Maximum number of open connections, capped at half of the open files that the HTTP threads leave.
     pub connections_max: usize,
     /// Maximum number of keys that requests watch at once. Their connections do not count towards
     /// `connections_max`, but all connections together may use three quarters of the open files.
@@ -243,11 +243,6 @@ impl Config {
                 .find_map(|text| origin::problem(text));
         };
         Some(problem.to_owned())
-    }
-
-    pub(crate) fn http_thread_count(&self) -> NonZeroUsize {
-        let cores = std::thread::available_parallelism().unwrap_or(NonZeroUsize::MIN);
-        self.http_threads.unwrap_or(cores)
     }
 
     pub(crate) fn is_loopback(&self) -> bool {

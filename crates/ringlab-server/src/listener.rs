@@ -1,5 +1,6 @@
 //! Accepts a limited number of connections, and drains them at shutdown.
 
+mod budget;
 mod connection;
 mod client_connection;
 mod pool;
@@ -16,6 +17,7 @@ use tokio::net::{TcpListener, TcpSocket, TcpStream};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
 use tokio::task::JoinSet;
 
+use self::budget::Budget;
 pub(crate) use self::client_connection::ClientConnection;
 use self::client_connection::{Place, Shared};
 use self::connection::Connection;
@@ -28,8 +30,6 @@ use crate::{Config, Error};
 
 /// Maximum number of connections that wait in the kernel to be accepted.
 const BACKLOG: u32 = 1024;
-/// Maximum number of connections over the limit that wait for a slot, or to be refused.
-const REFUSALS_MAX: usize = 64;
 /// The pause after a failed accept, which usually means that no descriptor is free.
 const ACCEPT_RETRY: Duration = Duration::from_millis(100);
 
@@ -58,24 +58,17 @@ impl Listener {
         }
         let error = |error| Error::listen(config.listen, error);
         let socket = listen(config.listen).map_err(error)?;
-        // Clients must not take the descriptors that the nodes need for their files.
-        let files_max = raise_file_limit().unwrap_or(Semaphore::MAX_PERMITS);
-        let connections_max = config.connections_max.min(files_max / 2);
-        if connections_max < config.connections_max {
-            tracing::warn!("accepting only {connections_max} connections; raise `ulimit -n`");
-        }
-        let refusals_max = (files_max / 16).clamp(1, REFUSALS_MAX);
-        let admissions = (connections_max + refusals_max).min(Semaphore::MAX_PERMITS);
-        let watching_max = (files_max / 4 * 3).saturating_sub(connections_max);
+        let budget = Budget::claim(config)?;
+        let admissions = (budget.connections + budget.refusals).min(Semaphore::MAX_PERMITS);
         Ok(Self {
             address: socket.local_addr().map_err(error)?,
             socket,
             tls,
             gate,
             connections: JoinSet::new(),
-            workers: Workers::start(config.http_thread_count()).map_err(error)?,
+            workers: Workers::start(budget.threads).map_err(error)?,
             admissions: Arc::new(Semaphore::new(admissions)),
-            pools: Pools::new(connections_max, watching_max.min(config.watches_max)),
+            pools: Pools::new(budget.connections, budget.watching),
             stop: watch::Sender::new(()),
             client_timeout: config.client_timeout,
             idle_timeout: config.idle_timeout,
@@ -174,24 +167,4 @@ pub(crate) fn listen(address: SocketAddr) -> io::Result<TcpListener> {
     socket.set_reuseaddr(true)?;
     socket.bind(address)?;
     socket.listen(BACKLOG)
-}
-
-/// Raises the limit on open files as far as allowed, and returns it if there is one.
-#[cfg(unix)]
-fn raise_file_limit() -> Option<usize> {
-    use rustix::process::{Resource, getrlimit, setrlimit};
-
-    /// The soft limit to ask for when the hard limit is infinite.
-    const FILES: u64 = 10_240;
-    let mut limit = getrlimit(Resource::Nofile);
-    limit.current = Some(limit.maximum.unwrap_or(FILES).max(limit.current?));
-    if let Err(error) = setrlimit(Resource::Nofile, limit) {
-        tracing::debug!(%error, "cannot raise the limit on open files");
-    }
-    getrlimit(Resource::Nofile).current?.try_into().ok()
-}
-
-#[cfg(not(unix))]
-fn raise_file_limit() -> Option<usize> {
-    None
 }

@@ -56,7 +56,13 @@ impl Connection {
             Some(tls) => {
                 // The state of a handshake is large, and a connection would otherwise keep room for it.
                 let handshake = Box::pin(offload(tls.accept(socket)));
-                Box::new(timeout(self.timeouts.client, handshake).await??)
+                let mut stopping = self.shared.stopping.clone();
+                tokio::select! {
+                    biased;
+                    stream = timeout(self.timeouts.client, handshake) => Box::new(stream??),
+                    // Like an idle connection, this one has no request to finish.
+                    _ = stopping.changed() => return Ok(()),
+                }
             }
             None => Box::new(socket),
         };

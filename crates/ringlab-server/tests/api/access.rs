@@ -1,7 +1,7 @@
 //! Tokens, browser checks and TLS.
 
 use std::fs;
-use std::io::Write;
+use std::io::{Read, Write};
 use std::net::Ipv4Addr;
 
 use ringlab_server::Tls;
@@ -93,7 +93,7 @@ fn foreign_pages_cannot_write() {
 }
 
 #[test]
-fn serves_https() {
+fn serves_https_and_stops_without_waiting_for_a_handshake() {
     let mut server = TestServer::stopped(1);
     let identity = rcgen::generate_simple_self_signed(["localhost".to_owned()]).unwrap();
     let [certificate, key] = ["cert.pem", "key.pem"].map(|name| server.scratch.path().join(name));
@@ -101,7 +101,11 @@ fn serves_https() {
     fs::write(certificate, identity.cert.pem()).unwrap();
     server.assert_cannot_start("key.pem");
     fs::write(key, identity.signing_key.serialize_pem()).unwrap();
+    // Both outlast the time for which a test's socket waits.
+    server.config.client_timeout *= 2;
+    server.config.shutdown_timeout *= 2;
     server.start();
+    let mut silent = server.open("");
 
     let mut roots = RootCertStore::empty();
     roots.add(identity.cert.der().clone()).unwrap();
@@ -115,6 +119,9 @@ fn serves_https() {
         .write_all(head("PUT /v1/keys/a", &[], 0).as_bytes())
         .unwrap();
     Response::read(stream).assert(204);
+
+    server.begin_shutdown();
+    assert_eq!(silent.read(&mut [0]).unwrap(), 0);
 }
 
 #[test]
