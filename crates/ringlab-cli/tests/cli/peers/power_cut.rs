@@ -109,9 +109,9 @@ fn a_server_whose_disk_hangs_is_not_ready() {
     let puts: Vec<_> = (0..3)
         .map(|_| http.status("PUT", "/v1/keys/key", "value"))
         .collect();
-    let readiness = http.status("GET", "/readyz", "");
+    let checks = ["/readyz", "/readyz/node", "/healthz"].map(|path| http.status("GET", path, ""));
     assert!(disk.run("fsfreeze --unfreeze mount"));
-    assert_eq!(readiness, Some(503), "after {puts:?}");
+    assert_eq!(checks, [503, 503, 200].map(Some), "after {puts:?}");
     wait_until("the server is ready again", || {
         http.status("GET", "/readyz", "") == Some(200)
     });
