@@ -8,7 +8,7 @@ use self::weights::Search;
 use super::analysis::{Context, Task};
 use super::headline::{Headline, Rank};
 use super::shares::peak;
-use super::slots::SlotLoads;
+use super::slots::{SlotLoads, notes_on_down_masters};
 use super::tally::Tally;
 use super::{
     Analysis, Change, Measure, NodeLoad, Options, PlanError, SlotMove, Step, format, health,
@@ -119,6 +119,7 @@ fn balance_slots(context: &Context, slots: &SlotLoads) -> Result<Balance, PlanEr
             "Slot {slot} alone has {share} of the {by} and cannot be split; look for a shared hash tag."
         )
     });
+    balance.notes.extend(notes_on_down_masters(cluster));
     summarize(context, &mut balance, obstacle);
     Ok(balance)
 }

@@ -3,6 +3,7 @@
 use super::analysis::check_serving;
 use super::options::require_topic;
 use super::{PlanError, SlotMove};
+use crate::placement::PlacementError;
 use crate::placement::topology::{Edit, Role, Topology};
 
 /// A change to a topology. The default changes nothing.
@@ -68,13 +69,33 @@ impl Change {
     }
 
     /// Returns a Redis Cluster before any slot moves: new masters are empty, and those that leave
-    /// have weight 0.
+    /// have weight 0. Fails if their slots would have to come from or go to a master that is down.
     pub(super) fn stage(&self, before: &Topology) -> Result<Topology, PlanError> {
         let edits = self.edits().iter().cloned().map(|edit| match edit {
             Edit::Remove(name) => Edit::Reweight(name, 0.0),
             other => other,
         });
-        Self::Edits(edits.collect()).apply(before, &[])
+        let staged = Self::Edits(edits.collect()).apply(before, &[])?;
+        let slots = staged.slots().unwrap_or_default();
+        let mut masters = slots
+            .iter()
+            .flatten()
+            .map(|&node| &staged.nodes()[usize::from(node)]);
+        if let Some(node) = masters.find(|node| !node.is_live() && node.weight == 0.0) {
+            return Err(PlanError::Placement(PlacementError::Topology(format!(
+                "{} is down, so it cannot hand over its slots; start it or fail over to a replica, \
+                 and read the cluster again",
+                node.name
+            ))));
+        }
+        if !staged
+            .nodes()
+            .iter()
+            .any(|node| node.is_serving() && node.is_live())
+        {
+            return Err(PlanError::NoNodes);
+        }
+        Ok(staged)
     }
 
     fn edits(&self) -> &[Edit] {

@@ -19,6 +19,8 @@ pub(super) struct Diff {
     pub(super) copy_counts: [usize; 2],
     /// The [`live_copies`] before and after.
     live_copies: [Vec<usize>; 2],
+    /// By shared number, whether a node has failed and the change does not bring it back.
+    has_failed: Vec<bool>,
 }
 
 impl Diff {
@@ -46,12 +48,17 @@ impl Diff {
                 node.endpoint().to_owned()
             }
         };
-        let numbers = after
+        let numbers: Vec<_> = after
             .nodes()
             .iter()
             .zip(match_nodes(before.nodes(), after.nodes(), machine))
             .map(&mut number)
             .collect();
+        let mut has_failed = Vec::from_iter(before.nodes().iter().map(|node| node.has_failed));
+        has_failed.resize(names.len(), false);
+        for (node, &number) in after.nodes().iter().zip(&numbers) {
+            has_failed[number] = node.has_failed;
+        }
         Self {
             before: before.clone(),
             after: after.clone(),
@@ -61,6 +68,7 @@ impl Diff {
             new: Vec::new(),
             copy_counts: [0; 2],
             live_copies: [before, after].map(live_copies),
+            has_failed,
         }
     }
 
@@ -94,13 +102,20 @@ impl Diff {
         self.old.iter().any(|node| !self.new.contains(node))
     }
 
-    /// Returns the source and target of each new copy. The source is a node that no longer holds
-    /// the key after the change or, if none is left, the key's previous primary.
+    /// Returns the nodes that hold the key after the change but not before it, unless none held it.
+    pub(super) fn new_holders(&self) -> impl Iterator<Item = usize> {
+        let is_new = |node: &usize| !self.old.is_empty() && !self.old.contains(node);
+        self.new.iter().copied().filter(is_new)
+    }
+
+    /// Returns the source and target of each new copy that live nodes can make. The source is a node
+    /// that no longer holds the key after the change or, if none is left, its first previous holder.
     pub(super) fn copies(&self) -> impl Iterator<Item = (usize, usize)> {
-        let leaving = self.old.iter().filter(|node| !self.new.contains(node));
-        let sources = leaving.chain(self.old.first().into_iter().cycle());
-        let targets = self.new.iter().filter(|node| !self.old.contains(node));
-        sources.copied().zip(targets.copied())
+        let is_live = |node: &usize| !self.has_failed[*node];
+        let holders = self.old.iter().copied().filter(is_live);
+        let leaving = holders.clone().filter(|node| !self.new.contains(node));
+        let sources = leaving.chain(holders.take(1).cycle());
+        sources.zip(self.new_holders().filter(is_live))
     }
 }
 

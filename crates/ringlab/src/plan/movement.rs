@@ -11,7 +11,7 @@ use super::analysis::{Context, Task};
 use super::majority::Masters;
 use super::options::no_effect;
 use super::shares::{ideal_share, peak};
-use super::slots::SlotLoads;
+use super::slots::{SlotLoads, notes_on_down_masters};
 use super::tally::Tally;
 use super::{Analysis, Change, NodeLoad, Options, PlanError, SlotMove, Step, format};
 use crate::keyspace::Load;
@@ -121,6 +121,16 @@ impl Planning {
             notes.push(format!(
                 "No {node} serves {keys} today, so no transfer includes those keys."
             ));
+        }
+        if tally.blocked > 0 {
+            notes.push(format!(
+                "A node that is down would have to send or receive {}. The transfers and the keys \
+                 to migrate leave those copies out, so plan again once it is up.",
+                amount(tally.blocked)
+            ));
+        }
+        if self.change.needs_slot_moves(&context.topology) {
+            notes.extend(notes_on_down_masters(&tally.diff.after));
         }
         if tally.unhashed > 0 {
             let (keys, hashed) = (

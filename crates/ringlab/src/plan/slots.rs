@@ -9,7 +9,7 @@ use super::Measure;
 use super::shares::serving_weight;
 use crate::keyspace::Load;
 use crate::placement::redis_slot;
-use crate::placement::topology::{Edit, Topology};
+use crate::placement::topology::{Edit, Node, Role, Topology};
 
 const SLOTS: usize = 16_384;
 /// A slot is heavy above this share of an average master's load.
@@ -64,8 +64,13 @@ impl SlotLoads {
     }
 
     /// Empties the masters with weight 0, and relieves those above `tolerance` times their share.
+    /// A master that is down neither sends nor receives.
     pub(super) fn propose(&self, cluster: &Topology, by: Measure, tolerance: f64) -> Vec<SlotMove> {
         let mut proposal = Proposal::new(cluster, self.costs(by));
+        if proposal.masters().next().is_none() {
+            return Vec::new();
+        }
+        let before = proposal.owners.clone();
         let (heavy, light) = proposal.partition();
         proposal.reserve_masters(&heavy);
         for slot in heavy {
@@ -82,7 +87,7 @@ impl SlotLoads {
                 has_received[receiver] |= proposal.consider(slot, receiver, tolerance);
             }
         }
-        proposal.place_empty_slots(cluster.slots().unwrap_or_default());
+        proposal.place_empty_slots(&before);
         let name = |slot: usize| Some(cluster.nodes()[proposal.owners[slot]?].name.as_str());
         self.moves(cluster, name)
     }
@@ -125,6 +130,17 @@ impl SlotLoads {
     }
 }
 
+/// Explains why each master that is down has no part in a proposal.
+pub(super) fn notes_on_down_masters(cluster: &Topology) -> impl Iterator<Item = String> {
+    let masters = cluster
+        .nodes()
+        .iter()
+        .filter(|node| node.role == Role::Active);
+    masters
+        .filter(|node| !node.is_live())
+        .map(|node| format!("{} is down, so no slots move to or from it.", node.name))
+}
+
 fn master(cluster: &Topology, slot: usize) -> Option<&str> {
     Some(&cluster.nodes()[usize::from(cluster.slots()?[slot]?)].name)
 }
@@ -132,6 +148,7 @@ fn master(cluster: &Topology, slot: usize) -> Option<&str> {
 struct Proposal {
     /// By slot.
     costs: Vec<f64>,
+    /// `None` for a slot that cannot move, because it has no live master.
     owners: Vec<Option<usize>>,
     /// By node.
     weights: Vec<f64>,
@@ -141,14 +158,26 @@ struct Proposal {
 }
 
 impl Proposal {
-    fn new(cluster: &Topology, costs: Vec<f64>) -> Self {
+    fn new(cluster: &Topology, mut costs: Vec<f64>) -> Self {
         let slots = cluster.slots().unwrap_or_default();
-        let owners: Vec<_> = slots.iter().map(|owner| owner.map(usize::from)).collect();
-        let weights: Vec<_> = cluster.nodes().iter().map(serving_weight).collect();
+        let is_live = |&node: &usize| cluster.nodes()[node].is_live();
+        let owners: Vec<_> = slots
+            .iter()
+            .map(|owner| owner.map(usize::from).filter(is_live))
+            .collect();
+        let weight = |node: &Node| {
+            if node.is_live() {
+                serving_weight(node)
+            } else {
+                0.0
+            }
+        };
+        let weights: Vec<_> = cluster.nodes().iter().map(weight).collect();
         let mut loads = vec![0.0; weights.len()];
-        for (owner, cost) in owners.iter().zip(&costs) {
-            if let Some(owner) = *owner {
-                loads[owner] += cost;
+        for (owner, cost) in owners.iter().zip(&mut costs) {
+            match *owner {
+                Some(owner) => loads[owner] += *cost,
+                None => *cost = 0.0,
             }
         }
         let unit_load = loads.iter().sum::<f64>() / weights.iter().sum::<f64>();
@@ -227,9 +256,9 @@ impl Proposal {
     /// The keys may be a sample, so an empty slot is not free to move. A run moves only if its
     /// master is leaving, if it joins two slots with the same target, or to give a new master its
     /// share of the slots.
-    fn place_empty_slots(&mut self, before: &[Option<u16>]) {
+    fn place_empty_slots(&mut self, before: &[Option<usize>]) {
         let is_new: Vec<_> = (0..self.weights.len())
-            .map(|node| !before.contains(&Some(node as u16)))
+            .map(|node| !before.contains(&Some(node)))
             .collect();
         let slots: Vec<_> = (0..SLOTS).collect();
         let kind = |slot: usize| (before[slot], self.costs[slot] == 0.0);
@@ -247,7 +276,7 @@ impl Proposal {
             let target = match *neighbours.as_slice() {
                 [previous, next] if previous == next => Some(next),
                 [previous, ..] if is_new[previous] => Some(previous),
-                _ if self.weights[usize::from(master)] > 0.0 => None,
+                _ if self.weights[master] > 0.0 => None,
                 [previous, ..] => Some(previous),
                 [] => Some(self.neediest()),
             };

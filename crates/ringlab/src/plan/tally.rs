@@ -81,6 +81,8 @@ pub(super) struct Tally {
     pub(super) degraded: Load,
     /// The number of keys that only the new system does not hash.
     pub(super) unhashed: u64,
+    /// The number of keys with a new copy whose target, or every source, has failed.
+    pub(super) blocked: u64,
 }
 
 impl Tally {
@@ -123,6 +125,7 @@ impl Tally {
             stranded: Load::default(),
             degraded: Load::default(),
             unhashed: 0,
+            blocked: 0,
         }
     }
 
@@ -166,15 +169,23 @@ impl Tally {
             [_, after] if (1..self.quorums[1]).contains(&after) => self.lost_quorum += load,
             _ => {}
         }
-        for (copy, (from, to)) in self.diff.copies().enumerate() {
-            if copy == 0 && self.diff.drops_copy() {
-                self.moved += load;
-            } else if copy == 0 {
-                self.gained += load;
-            }
+        let mut missing = self.diff.new_holders().count();
+        if missing == 0 {
+            return;
+        }
+        if self.diff.drops_copy() {
+            self.moved += load;
+        } else {
+            self.gained += load;
+        }
+        for (from, to) in self.diff.copies() {
+            missing -= 1;
             self.nodes[from].sent += load;
             self.nodes[to].received += load;
             *self.transfers.entry((from, to)).or_default() += load;
+        }
+        if missing > 0 {
+            self.blocked += load.keys;
         }
     }
 

@@ -2,6 +2,7 @@
 
 mod balance;
 mod compare;
+mod down_nodes;
 mod failures;
 mod input;
 mod movement;

@@ -167,7 +167,7 @@ impl Candidate {
     }
 }
 
-/// Returns `None` if the system refuses the weights.
+/// Returns `None` if the system refuses the weights, or they give keys to a node that is down.
 fn evaluate(context: &Context, weights: &[f64]) -> Option<Tally> {
     let nodes = context.topology.nodes().iter().zip(weights);
     let edits: Vec<_> = nodes
@@ -176,7 +176,7 @@ fn evaluate(context: &Context, weights: &[f64]) -> Option<Tally> {
         .collect();
     let mut after = context.topology.clone();
     after.apply(&edits).ok()?;
-    Some(count(context, &after))
+    Some(count(context, &after)).filter(|tally| tally.stranded.keys + tally.degraded.keys == 0)
 }
 
 fn count(context: &Context, after: &Topology) -> Tally {
