@@ -17,6 +17,7 @@ pub(super) mod router;
 #[cfg(feature = "serde")]
 mod saved;
 pub(super) mod settings;
+mod slips;
 mod unused;
 mod variants;
 

@@ -11,6 +11,7 @@ mod recorded;
 #[cfg(feature = "serde")]
 mod saved;
 mod settings;
+mod slips;
 
 use ringlab::placement::topology::{Edit, ParseOptions, Topology, TopologyError};
 

@@ -1,5 +1,6 @@
 //! Parser for plain lists of nodes: one per line, a table with a header, JSON or YAML.
 
+use std::collections::BTreeMap;
 use std::net::Ipv6Addr;
 
 use super::text::check_not_elided;
@@ -7,7 +8,7 @@ use super::words::{Names, Word};
 use super::yaml::Yaml;
 use super::{ImportError, Position};
 use crate::placement::registry::Descriptor;
-use crate::placement::topology::{Node, Role};
+use crate::placement::topology::{Node, Role, list};
 
 const NAME_COLUMNS: [&str; 7] = [
     "name", "node", "host", "hostname", "server", "address", "ip",
@@ -34,6 +35,8 @@ pub(crate) struct NodeList {
     pub(crate) virtual_nodes: Option<u32>,
     pub(crate) warnings: Vec<String>,
     names: Names,
+    /// The lines that leave each attribute empty.
+    blanks: BTreeMap<String, Vec<usize>>,
 }
 
 pub(super) fn read(text: &str) -> Result<NodeList, ImportError> {
@@ -49,6 +52,7 @@ pub(super) fn read(text: &str) -> Result<NodeList, ImportError> {
             "the input lists no nodes",
         ));
     }
+    list.warn_of_blanks();
     Ok(list)
 }
 
@@ -151,6 +155,12 @@ fn add_port(node: &mut Node, port: &str) -> Result<(), String> {
     Ok(())
 }
 
+/// Returns whether a line without a header has only empty cells after the name.
+fn has_blank_weight(line: &str) -> bool {
+    let cells = cells(line, delimiter(line));
+    cells.len() > 1 && !cells[0].contains(' ') && cells[1..].concat().is_empty()
+}
+
 fn is_known(column: &str) -> bool {
     column == "port" || Node::ATTRIBUTES.contains(&column)
 }
@@ -231,6 +241,18 @@ impl Header {
         })
     }
 
+    /// Returns the known columns in which `line` has no value.
+    fn blanks(&self, line: &str) -> Vec<&str> {
+        let cells = cells(line, self.delimiter)
+            .into_iter()
+            .chain(std::iter::repeat(""));
+        let pairs = self.columns.iter().zip(cells);
+        pairs
+            .filter(|(column, cell)| is_known(column) && cell.is_empty())
+            .map(|(column, _)| column.as_str())
+            .collect()
+    }
+
     fn row(&self, line: &str) -> Result<Node, String> {
         let cells = cells(line, self.delimiter);
         if cells
@@ -297,6 +319,13 @@ impl NodeList {
             self.warnings.extend(header.rival_columns());
         }
         for line in lines {
+            if let Some(header) = &header
+                && Header::of(line).is_some_and(|other| other.columns == header.columns)
+            {
+                self.warnings
+                    .push(line.warning("skipped a repeated header"));
+                continue;
+            }
             let node = match &header {
                 Some(header) => header.row(line.text),
                 None => Node::parse(&cells(line.text, delimiter(line.text)).join(" "), 1.0),
@@ -305,9 +334,40 @@ impl NodeList {
                 self.warnings.push(line.warning("skipped a total"));
             } else {
                 self.push(node.map_err(|message| line.error(message))?, line)?;
+                let blanks = match &header {
+                    Some(header) => header.blanks(line.text),
+                    None => Vec::from_iter(has_blank_weight(line.text).then_some("weight")),
+                };
+                for column in blanks {
+                    self.note_blank(column, line);
+                }
             }
         }
         Ok(())
+    }
+
+    fn note_blank(&mut self, attribute: &str, place: Word<'_>) {
+        self.blanks
+            .entry(attribute.to_owned())
+            .or_default()
+            .push(place.line);
+    }
+
+    /// Warns of the attributes that some nodes leave empty and others do not.
+    fn warn_of_blanks(&mut self) {
+        for (attribute, lines) in &self.blanks {
+            let effect = match Node::canonical(attribute) {
+                _ if lines.len() == self.nodes.len() => continue,
+                "weight" if self.nodes.iter().any(|node| node.weight != 1.0) => "it counts as 1",
+                "name" => "the address serves as the name",
+                "address" | "port" | "id" => "the node is placed without it",
+                // An empty state means up, and missing zones are reported for every form of list.
+                _ => continue,
+            };
+            let lines = list(lines.iter().map(|line| format!("line {line}")));
+            self.warnings
+                .push(format!("{lines}: the {attribute} is empty, so {effect}"));
+        }
     }
 
     /// Recognizes a spreadsheet's total row by its name or its first cell that is filled. `sum` can
@@ -377,6 +437,12 @@ impl NodeList {
                 {
                     let result = node.set(key.text(), value.scalar("a name or a number")?);
                     result.map_err(|message| key.word().error(message))?;
+                }
+                for (key, _) in attributes
+                    .iter()
+                    .filter(|(_, value)| matches!(value.text(), "" | "null"))
+                {
+                    self.note_blank(key.text(), key.word());
                 }
                 if let Some(port) = item.get("port").filter(|port| port.text() != "null") {
                     add_port(&mut node, port.text())

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use super::node::find;
 use super::overweight::name_heaviest;
-use super::{Node, Role, Topology, invalid, unused};
+use super::{Node, Role, Topology, invalid, slips, unused};
 use crate::placement::PlacementError;
 use crate::ring::NODES_MAX;
 
@@ -102,6 +102,11 @@ impl Topology {
         changed.kafka = self.kafka.clone();
         changed.hashed = self.hashed.take();
         changed.warnings = std::mem::take(&mut self.warnings);
+        if edits.iter().any(|edit| matches!(edit, Edit::Add(_))) {
+            changed
+                .warnings
+                .extend(slips::added(&self.nodes, &changed.nodes));
+        }
         for warning in edits.iter().flat_map(|edit| self.warnings_about(edit)) {
             if !changed.warnings.contains(&warning) {
                 changed.warnings.push(warning);

@@ -8,7 +8,7 @@ use super::node::list;
 use super::overweight::name_heaviest;
 use super::router::{Kafka, SlotRouter, TokenRouter};
 use super::settings::Settings;
-use super::{KafkaCluster, KeyType, Node, Source, Topology, unused};
+use super::{KafkaCluster, KeyType, Node, Source, Topology, slips, unused};
 use crate::placement::import::{
     self, Balancing, ImportError, Imported, NamedConfig, NodeList, SlotMap,
 };
@@ -355,6 +355,7 @@ impl Topology {
         }
         .replicated(options.replicas.or(list.replicas))?;
         topology.warnings.extend(unused::in_list(&topology));
+        topology.warnings.extend(slips::among(&topology.nodes));
         Ok(topology)
     }
 
