@@ -68,9 +68,8 @@ pub struct Directory {
     sync_thread: OnceCell<SyncThread>,
     /// The name of the file that the thread is syncing.
     syncing: Option<String>,
-    /// Declared before the lock, so that it is dropped first.
     task_thread: OnceCell<TaskThread>,
-    /// Holds the directory lock. Closing the file releases it. The task thread's copy has none.
+    /// Holds the directory lock. The task thread's copy has none.
     lock: RefCell<Option<File>>,
 }
 
@@ -138,6 +137,9 @@ impl Drop for Directory {
             // If this fails, recovery skips the zeros, as it does after a crash.
             open.trim().ok();
         }
+        // No task may write once the lock is free.
+        self.task_thread.take();
+        self.unlock();
     }
 }
 
@@ -186,11 +188,20 @@ impl Directory {
     ///
     /// The same as for [`Directory::open`]. Nothing has changed then, except that the lock is released.
     pub fn reopen(&mut self) -> Result<(), DiskError> {
-        self.lock.take();
-        // This fails only where the directory could not be locked.
-        let _ = self.handle.iter().try_for_each(File::unlock);
+        self.unlock();
         *self = Self::open(&self.path)?;
         Ok(())
+    }
+
+    /// Closing the files is not enough: a child process that is being started has copies of them.
+    fn unlock(&self) {
+        if let Some(lock) = self.lock.take() {
+            // This fails only where the directory could not be locked.
+            let _ = [&lock]
+                .into_iter()
+                .chain(&self.handle)
+                .try_for_each(File::unlock);
+        }
     }
 
     fn unlocked(path: PathBuf) -> Self {

@@ -278,3 +278,14 @@ fn a_sync_of_the_log_writes_back_a_replaced_manifest() {
         assert_eq!(fs::read(manifest).unwrap(), b"current");
     }
 }
+
+#[test]
+#[cfg(unix)]
+fn copies_of_its_descriptors_do_not_keep_a_dropped_directory_locked() {
+    let root = tempfile::tempdir().unwrap();
+    let directory = Directory::open(root.path()).unwrap();
+    let copy = |file: &Option<File>| file.as_ref().unwrap().try_clone().unwrap();
+    let _inherited = [copy(&directory.lock.borrow()), copy(&directory.handle)];
+    drop(directory);
+    assert!(Directory::open(root.path()).is_ok());
+}
