@@ -349,7 +349,7 @@ impl<D: Disk> Node<D> {
             }
             TimerId::Hints => self.deliver_hints(out),
             TimerId::Step => {
-                if self.replica.has_safeguards() {
+                if !self.replica.is_legacy() {
                     self.with_membership(|membership, cx| membership.skip_departed(cx, out));
                     self.membership.remind_followers(out);
                 }
@@ -469,7 +469,7 @@ impl<D: Disk> Node<D> {
                 self.with_recovery(out, |recovery, cx, out| {
                     recovery.confirm_source(from, &message, cx, out)
                 });
-                if self.replica.has_safeguards() {
+                if !self.replica.is_legacy() {
                     self.with_membership(|membership, cx| {
                         membership.handle_forgotten_change(from, &message, cx, out)
                     });
@@ -477,7 +477,7 @@ impl<D: Disk> Node<D> {
                 let ready = self.with_membership(|membership, cx| {
                     membership.handle_message(from, message, cx, out)
                 });
-                if self.replica.has_safeguards() {
+                if !self.replica.is_legacy() {
                     self.membership.resume_forgotten_lead(out);
                     self.with_membership(|membership, cx| membership.finish_ended_change(cx, out));
                 }

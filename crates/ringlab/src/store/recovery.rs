@@ -145,7 +145,7 @@ impl Recovery {
 
     /// Returns whether the node may answer reads at `token` from its own data.
     pub(crate) fn may_read(&self, token: Token, replica: &Replica<impl Disk>) -> bool {
-        !self.is_verifying() && replica.can_read() && !replica.corrupt_ranges().contains(token)
+        !self.is_verifying() && replica.can_read() && replica.damage().is_intact_at(token)
     }
 
     /// Returns whether the node may store `write`.

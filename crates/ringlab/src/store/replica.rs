@@ -9,6 +9,7 @@ pub mod handoff;
 pub mod journal;
 
 mod background_sync;
+mod damage;
 mod dedup;
 mod durability;
 mod expiry;
@@ -46,6 +47,7 @@ use crate::store::storage::{
 use crate::time::Instant;
 
 use self::background_sync::BackgroundSync;
+pub(crate) use self::damage::Damage;
 pub use self::dedup::DEDUP_WINDOW;
 use self::dedup::WriteDedup;
 use self::durability::DiskState;
@@ -55,7 +57,6 @@ pub use self::durability::{
 pub(crate) use self::durability::{SLICE_INTERVAL, lsm_settings, millionths, single_token};
 pub(crate) use self::read_failures::ReadFailure;
 pub(crate) use self::read_failures::Retry;
-use self::unmerged::Unmerged;
 use self::upkeep::Upkeep;
 pub(crate) use self::watermarks::Watermarks;
 
@@ -101,15 +102,9 @@ pub(crate) struct Replica<D> {
     /// Storage errors to handle after the current input.
     storage_errors: Vec<LsmError>,
     read_failure: Option<ReadFailure>,
-    /// Whether sectors have been given up in this run, so that further ones are not waited for.
-    has_bad_sectors: bool,
     /// Whether an error has ended a recount.
     has_recount_failed: bool,
-    /// Ranges in which records may have been lost.
-    corrupt_ranges: RangeSet,
-    /// See [`Self::is_restored`].
-    is_restored: bool,
-    unmerged: Unmerged,
+    damage: Damage,
     /// Corrupt files to rewrite once the corruption is journaled.
     files_to_salvage: SortedSet<String>,
     /// The number of salvage attempts that failed on a full disk.
@@ -155,11 +150,8 @@ impl<D: Disk> Replica<D> {
             state: DiskState::Healthy,
             storage_errors: Vec::new(),
             read_failure: None,
-            has_bad_sectors: false,
             has_recount_failed: false,
-            corrupt_ranges,
-            is_restored: false,
-            unmerged: Unmerged::default(),
+            damage: Damage::new(corrupt_ranges),
             files_to_salvage: SortedSet::new(),
             salvage_failures: 0,
             salvage_retry_at: None,
@@ -529,7 +521,7 @@ impl<D: Disk> Replica<D> {
         let mut scan = scan.unwrap_or_else(|| TombstoneScan::new(from, limit));
         let advanced = scan.advance(&self.storage, SLICE_BYTES, &mut |key, record| {
             let is_expired = record.has_expired_values(unix_millis);
-            if is_expired && !self.corrupt_ranges.contains(key.token()) {
+            if is_expired && self.damage.is_intact_at(key.token()) {
                 expired.push((key.clone(), record.clone()));
             }
         });
@@ -547,7 +539,7 @@ impl<D: Disk> Replica<D> {
 
     /// Returns whether `key` is intact and has exactly these versions, counting any preloaded row.
     pub(crate) fn has_exactly(&mut self, key: &Key, siblings: &Siblings) -> bool {
-        !self.corrupt_ranges.contains(key.token()) && self.get(key).as_ref() == Some(siblings)
+        self.damage.is_intact_at(key.token()) && self.get(key).as_ref() == Some(siblings)
     }
 
     /// Sends `message` once all earlier writes are durable.
@@ -621,7 +613,7 @@ impl<D: Disk> Replica<D> {
     /// Gives up all data, after the cluster has gone on without this node. The members may never have
     /// received some of it, so the files are kept for an operator.
     pub(crate) fn release_all(&mut self, version: u64, out: &mut Outbox<'_>) {
-        if self.has_safeguards() {
+        if !self.is_legacy() {
             let set_aside = self.storage.set_records_aside();
             if self.ok_or_queue_error(set_aside).is_none() {
                 // The next start tries again.

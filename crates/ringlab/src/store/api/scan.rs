@@ -192,7 +192,7 @@ pub(super) fn intact_tokens<D: Disk>(
     let layout = node.layout()?;
     let is_same_change = layout.change().is_some() && layout.stage().version == version;
     let has_tokens = is_same_change || layout.last_settled().1 == placement;
-    has_tokens.then(|| tokens.difference(node.corrupt_ranges()))
+    has_tokens.then(|| node.damage().intact_part(tokens))
 }
 
 /// Checks that each of the `tokens` is in at least `needed` of the `answered` sets.

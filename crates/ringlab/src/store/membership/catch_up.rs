@@ -147,7 +147,7 @@ impl MembershipState {
     ) {
         let step = Step::Released;
         let Some(local) = self.layout.as_ref().map(Layout::stage) else {
-            if cx.replica.has_safeguards() && placement.ring.node(self.id).is_none() {
+            if !cx.replica.is_legacy() && placement.ring.node(self.id).is_none() {
                 self.excluded_version = self.excluded_version.max(Some(version));
             }
             return;
@@ -158,7 +158,7 @@ impl MembershipState {
         let leads_version = |leader: &&mut Leader| leader.leads_to(version);
         let leader = self.leader.as_mut().filter(leads_version);
         // A restored leader may have finished long ago, and would wait for nodes that have left.
-        let leader = leader.filter(|_| !cx.replica.is_restored());
+        let leader = leader.filter(|_| !cx.replica.damage().is_restored());
         if leader.is_some_and(|leader| leader.handle_settled(from, &placement, led_by, out)) {
             return;
         }

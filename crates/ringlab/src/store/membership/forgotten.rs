@@ -36,7 +36,7 @@ pub(super) struct ForgottenChangePoll {
 impl MembershipState {
     /// Schedules a poll if this node may have records for a change that it has not been told of.
     pub(crate) fn await_announcement(&self, replica: &Replica<impl Disk>, out: &mut Outbox<'_>) {
-        if replica.has_safeguards() && self.has_unannounced_records() {
+        if !replica.is_legacy() && self.has_unannounced_records() {
             out.set_timer(TimerId::Announcement, out.now + POLL_INTERVAL);
         }
     }
@@ -87,7 +87,7 @@ impl MembershipState {
         // A node that is resyncing may itself have forgotten the change.
         if let Some((poll, layout)) = done.zip(self.stable_layout())
             && layout.stage() == poll.stage
-            && replica.corrupt_ranges().is_empty()
+            && !replica.damage().needs_resync()
             && retain_ranges(replica, &allowed_ranges(self.id, layout))
         {
             self.unowned_version = None;

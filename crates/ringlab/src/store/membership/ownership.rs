@@ -50,7 +50,7 @@ impl MembershipState {
         let Some(layout) = &self.layout else {
             return;
         };
-        if self.state == NodeState::Removed && replica.has_safeguards() {
+        if self.state == NodeState::Removed && !replica.is_legacy() {
             // Whatever is left could not be set aside, and may be the last copy.
             return;
         }
@@ -96,7 +96,7 @@ impl MembershipState {
 
     /// Returns the version whose change must end before unowned records are deleted.
     fn cleanup_version(&self, stage: Stage, replica: &Replica<impl Disk>) -> Option<u64> {
-        let is_corrupt = !replica.corrupt_ranges().is_empty();
+        let is_corrupt = replica.damage().needs_resync();
         self.unowned_version
             .max(is_corrupt.then_some(stage.version))
     }

@@ -42,7 +42,7 @@ impl MembershipState {
         if self.acknowledged >= Some(stage) || !cx.coordinator.is_drained_before(stage) {
             return false;
         }
-        if stage.step == Step::Announced && !cx.replica.corrupt_ranges().is_empty() {
+        if stage.step == Step::Announced && cx.replica.damage().needs_resync() {
             // Finish the resync first: after the acknowledgement, peers copy and rely on this data.
             return false;
         }
@@ -137,7 +137,7 @@ impl MembershipState {
         }
         // Records resurrected by corruption must not be mistaken for data from this change.
         self.delete_unowned(cx.replica);
-        let needs_resync = !cx.replica.corrupt_ranges().is_empty();
+        let needs_resync = cx.replica.damage().needs_resync();
         let mut announced = Announced::from(&*change);
         let is_member = change.before.ring.node(self.id).is_some();
         match &mut self.layout {
@@ -172,7 +172,7 @@ impl MembershipState {
             }
         }
         self.journal_step(&Entry::Announced(announced), stage, cx.replica, out);
-        if is_member && cx.replica.is_restored() && cx.replica.has_safeguards() {
+        if is_member && cx.replica.damage().is_restored() && !cx.replica.is_legacy() {
             self.interrupted_version = Some(change.version);
         }
         if change.targets.contains(&self.id) {
@@ -341,8 +341,7 @@ impl MembershipState {
             self.release(cx, out);
             return self.end_obsolete_takeover(out);
         }
-        let is_behind =
-            self.acknowledged < Some(current) && !cx.replica.corrupt_ranges().is_empty();
+        let is_behind = self.acknowledged < Some(current) && cx.replica.damage().needs_resync();
         if stage.step == Step::Committed && is_behind {
             // This node lost the data it gained, and must resync before the old owners delete it.
             return;

@@ -60,7 +60,7 @@ impl MembershipState {
     pub(crate) fn send_batches(&mut self, replica: &mut Replica<impl Disk>, out: &mut Outbox<'_>) {
         // Wait for the resync, or the target would mistake a partial copy for a complete one.
         if let Some(transfer) = &mut self.transfer
-            && replica.corrupt_ranges().is_empty()
+            && !replica.damage().needs_resync()
         {
             let sent = transfer.send_batches(replica.storage(), out);
             replica.ok_or_queue_error(sent);

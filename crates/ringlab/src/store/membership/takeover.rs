@@ -76,7 +76,8 @@ impl MembershipState {
         self.abandon_if_superseded(&change, cx, out);
         let version = change.version;
         let at = |step| Some(Stage { version, step });
-        if cx.replica.is_restored() && self.layout.as_ref().map(Layout::stage) < at(Step::Announced)
+        if cx.replica.damage().is_restored()
+            && self.layout.as_ref().map(Layout::stage) < at(Step::Announced)
         {
             // The resync also fetches what the change had copied here, so the node can catch up.
             self.handle_announce(from, change.clone(), cx, out);

@@ -5,6 +5,7 @@ use crate::store::model::level::{Level, PeerLevels};
 use crate::store::protocol::Input;
 use crate::store::protocol::outbox::Outbox;
 use crate::store::recovery::{Context, PossibleLoss, Recovery};
+use crate::store::replica::Damage;
 use crate::store::storage::RangeSet;
 use crate::store::storage::disk::{Disk, DiskError};
 
@@ -14,7 +15,11 @@ impl<D: Disk> Node<D> {
     /// Returns the ranges in which this node may have lost records. It serves no reads there.
     #[must_use]
     pub const fn corrupt_ranges(&self) -> &RangeSet {
-        self.replica.corrupt_ranges()
+        self.replica.damage().ranges()
+    }
+
+    pub(crate) const fn damage(&self) -> &Damage {
+        self.replica.damage()
     }
 
     /// Returns the corrupt ranges of which no other replica had an intact copy. They stay

@@ -247,7 +247,7 @@ impl<D: Disk> Node<D> {
         if intended.is_some() {
             return self.replica.can_read();
         }
-        let is_sender_ahead = self.replica.has_safeguards() && stage > layout.stage();
+        let is_sender_ahead = !self.replica.is_legacy() && stage > layout.stage();
         self.recovery.may_read(key.token(), &self.replica)
             && (!is_sender_ahead || layout.serves(self.id, key.token()))
     }

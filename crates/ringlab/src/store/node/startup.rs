@@ -423,7 +423,7 @@ impl<D: Disk> Node<D> {
         let held = preloaded_ranges(id, &recovered, layout.as_ref());
         let postponed = layout
             .as_ref()
-            .map(|layout| release_unowned(&mut storage, id, layout, &recovered, options.is_some()));
+            .map(|layout| release_unowned(&mut storage, id, layout, &recovered, options.is_none()));
         let postponed = postponed.transpose()?.unwrap_or_default();
         if let Some(keyspace) = &resources.keyspace {
             storage.try_hold(keyspace, &held)?;
@@ -471,10 +471,10 @@ impl<D: Disk> Node<D> {
 
     /// Starts the background protocols and resumes work that a restart interrupted.
     pub(super) fn start(&mut self, out: &mut Outbox<'_>) {
-        if self.options.is_some() && self.replica.corrupt_ranges().complement().is_empty() {
+        if self.options.is_some() && self.replica.damage().is_total() {
             self.replica.mark_restored(out);
         }
-        self.replica.skip_duplicates(self.replica.has_safeguards());
+        self.replica.skip_duplicates(!self.replica.is_legacy());
         out.observe(Event::State(self.membership.state()));
         self.with_membership(|membership, cx| membership.update_gossip_peers(cx, out));
         self.apply_initial_settings(out);
@@ -482,11 +482,11 @@ impl<D: Disk> Node<D> {
         self.replica.hints_mut().start(out);
         // Every open flushes the log to a new table, so a compaction may be due.
         self.replica.schedule_work(out);
-        if !self.replica.corrupt_ranges().is_empty() {
+        if self.replica.damage().needs_resync() {
             self.resume_resync(out);
         }
         self.membership
-            .resume_change(self.replica.is_restored(), out);
+            .resume_change(self.replica.damage().is_restored(), out);
         self.poll_for_layout(out);
         self.membership.await_announcement(&self.replica, out);
         self.with_recovery(out, |recovery, cx, out| recovery.gossip_loss_log(cx, out));
@@ -518,11 +518,11 @@ fn release_unowned<D: Disk>(
     id: NodeId,
     layout: &Layout,
     recovered: &RecoveredState,
-    has_safeguards: bool,
+    is_legacy: bool,
 ) -> Result<RangeSet, LsmError> {
     let unowned = allowed_ranges(id, layout).complement();
     let is_removed = layout.change().is_none() && !layout.has(id);
-    let is_restored = has_safeguards && recovered.corrupt_ranges.complement().is_empty();
+    let is_restored = !is_legacy && recovered.corrupt_ranges.complement().is_empty();
     let is_empty = || {
         storage
             .load_within(&unowned)
@@ -532,7 +532,7 @@ fn release_unowned<D: Disk>(
         return Ok(unowned);
     }
     if recovered.unowned_version <= Some(layout.stage().version) {
-        if is_removed && has_safeguards {
+        if is_removed && !is_legacy {
             storage.set_records_aside()?;
         }
         storage.try_release(&unowned)?;

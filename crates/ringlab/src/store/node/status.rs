@@ -127,7 +127,7 @@ impl<D: Disk> Node<D> {
         self.replica.is_storage_healthy()
             && !self.is_low_on_space()
             && self.replica.read_failure().is_none()
-            && self.replica.corrupt_ranges().is_empty()
+            && !self.replica.damage().needs_resync()
     }
 
     /// Returns the number of requests that this node is coordinating.

@@ -101,7 +101,8 @@ impl Recovery {
             return false;
         };
         // Until this node commits a change, every write also has a quorum of the old placement.
-        let is_uncommitted = layout.stage().step == Step::Announced && !cx.replica.is_restored();
+        let is_uncommitted =
+            layout.stage().step == Step::Announced && !cx.replica.damage().is_restored();
         let placements = written_placements(layout).take(if is_uncommitted { 1 } else { 2 });
         let copies = placements.map(|placement| placement.effective_quorum().min_copies());
         let unconfirmed = probe.unconfirmed.values().cloned();

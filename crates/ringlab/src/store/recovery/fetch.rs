@@ -47,7 +47,7 @@ impl Recovery {
             cx.levels.agreed(source) >= Level::V3 && !cx.replica.has_files_to_salvage();
         // An empty reply would not say whether the source has the same records or none.
         let needs_records = self.is_first_of_two_passes(cx)
-            && cx.replica.has_safeguards()
+            && !cx.replica.is_legacy()
             && !cx.replica.unexamined(&tokens).is_empty();
         let may_compare = may_compare && !needs_records;
         let local = may_compare.then(|| anti_entropy::record_page(cx.replica.storage(), &tokens));
@@ -91,7 +91,7 @@ impl Recovery {
         }
         let until = until.or(limit);
         let page = page_tokens(tokens, until);
-        let lost = page.intersection(cx.replica.corrupt_ranges());
+        let lost = page.intersection(cx.replica.damage().ranges());
         if number & PROBE == 0 {
             self.record_served_fetch(from, number, page, out.now);
         }

@@ -75,7 +75,7 @@ impl Recovery {
         replica: &mut Replica<impl Disk>,
         now: Instant,
     ) -> bool {
-        if self.served_resyncs.is_empty() || !replica.has_safeguards() {
+        if self.served_resyncs.is_empty() || replica.is_legacy() {
             return false;
         }
         // Such writes have timed out by then, also on a coordinator whose clock is slow.

@@ -114,7 +114,7 @@ impl Recovery {
             return;
         };
         let checked = self.loss_record.checked_version.replace(change.version);
-        if checked == Some(change.version) || !cx.replica.has_safeguards() {
+        if checked == Some(change.version) || cx.replica.is_legacy() {
             return;
         }
         let PossibleDataLoss {

@@ -134,7 +134,7 @@ impl Recovery {
             return out.set_timer(TimerId::Resync, out.now + SPACE_POLL_INTERVAL);
         }
         cx.replica.retry_salvage(out);
-        let corrupt = cx.replica.corrupt_ranges();
+        let corrupt = cx.replica.damage().ranges();
         let Some(layout) = cx.membership.layout() else {
             return;
         };
@@ -166,7 +166,7 @@ impl Recovery {
                 node,
                 tokens: tokens.intersection(&missing),
                 complete: complete.remove(&node).unwrap_or_default(),
-                is_confirmed: !cx.replica.is_restored(),
+                is_confirmed: !cx.replica.damage().is_restored(),
                 pending: None,
             });
             let sources = shared.filter(|source| !source.tokens.is_empty());
@@ -211,8 +211,8 @@ impl Recovery {
         membership: &MembershipState,
         replica: &Replica<impl Disk>,
     ) -> bool {
-        replica.is_restored()
-            && replica.has_safeguards()
+        replica.damage().is_restored()
+            && !replica.is_legacy()
             && membership.layout().is_some()
             && self.resync.confirmed_generation != Some(replica.generation())
     }
@@ -226,8 +226,8 @@ impl Recovery {
         out: &mut Outbox<'_>,
     ) {
         if let MembershipMessage::PollReply { stage, .. } = message
-            && cx.replica.is_restored()
-            && cx.replica.has_safeguards()
+            && cx.replica.damage().is_restored()
+            && !cx.replica.is_legacy()
         {
             let version = stage.map_or(0, |stage| stage.version);
             self.resync.peer_versions.insert(from, version);
@@ -284,7 +284,7 @@ impl Recovery {
         let mut received = page_tokens(&source.tokens, until);
         let is_stored = if !has_second_pass {
             cx.replica.repair(cells, None, out)
-        } else if cx.replica.has_safeguards() {
+        } else if !cx.replica.is_legacy() {
             // A page may cover more local records than one step can examine.
             let remaining = cx.replica.collect_unmerged(&received, &cells);
             remaining.is_some_and(|remaining| {
@@ -294,7 +294,7 @@ impl Recovery {
         } else {
             true
         };
-        if !is_stored && cx.replica.has_safeguards() {
+        if !is_stored && !cx.replica.is_legacy() {
             // The next attempt starts with this page.
             self.resync.refused_at = Some(out.now);
             return out.set_timer(TimerId::Resync, out.now + SPACE_POLL_INTERVAL);
@@ -384,7 +384,7 @@ impl Recovery {
             cx.membership.inquire(peer, cx.replica, out);
             return schedule_resync(out);
         }
-        if cx.replica.has_safeguards() {
+        if !cx.replica.is_legacy() {
             let doubtful = self.take_doubtful_ranges(cx);
             self.note_possible_loss(&doubtful, cx, out);
         }
@@ -421,7 +421,7 @@ impl Recovery {
             number: self.resync.number,
             ..Resync::default()
         };
-        if cx.replica.is_restored() {
+        if cx.replica.damage().is_restored() {
             self.restored_version = cx.membership.layout().map(|layout| layout.stage().version);
         }
         cx.replica.finish_resync(out);

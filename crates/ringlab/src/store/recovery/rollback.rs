@@ -47,8 +47,9 @@ impl Recovery {
         stage: Stage,
         replica: &Replica<impl Disk>,
     ) -> bool {
-        let is_restored = replica.is_restored() || self.restored_version == Some(stage.version);
-        replica.has_safeguards() && stage.step == Step::Announced && is_restored
+        let is_restored =
+            replica.damage().is_restored() || self.restored_version == Some(stage.version);
+        !replica.is_legacy() && stage.step == Step::Announced && is_restored
     }
 
     /// Begins to verify the disk, if the node has run before.
@@ -146,8 +147,7 @@ impl Recovery {
             return;
         };
         let is_flagged = self.run.is_stale;
-        let has_lost_log =
-            self.startup_loss.is_some() && cx.replica.corrupt_ranges().complement().is_empty();
+        let has_lost_log = self.startup_loss.is_some() && cx.replica.damage().is_total();
         if has_lost_log && self.checkpoints.gc_checks > 0 {
             // The log may have held the only trace of a deletion.
             self.distrust_values(cx, out);
@@ -165,7 +165,7 @@ impl Recovery {
             }
         }
         self.state = match cx.membership.members().len() {
-            _ if cx.replica.corrupt_ranges().complement().is_empty() => State::Untrusted,
+            _ if cx.replica.damage().is_total() => State::Untrusted,
             0 => State::Untrusted,
             1 => State::TrustedAlone,
             _ => State::Trusted,

@@ -45,7 +45,7 @@ impl Recovery {
         if cx.replica.scrub(&mut scrub.cursor, out) == Work::More {
             cx.replica.schedule_slice(out);
         } else if !cx.replica.has_files_to_salvage()
-            && cx.replica.corrupt_ranges() == self.unrecoverable_ranges()
+            && cx.replica.damage().ranges() == self.unrecoverable_ranges()
         {
             self.scrub = None;
         }

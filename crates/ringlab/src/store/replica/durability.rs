@@ -27,8 +27,7 @@ use crate::store::storage::{
 };
 use crate::time::{Instant, doubled};
 
-use super::unmerged::Unmerged;
-use super::{APPENDS_WAITING_MAX, Replica};
+use super::{APPENDS_WAITING_MAX, Damage, Replica};
 
 /// Bytes processed per slice of a flush or compaction. A backlog multiplies it.
 pub const WORK_BYTES: u64 = 64 << 10;
@@ -92,9 +91,8 @@ impl<D: Disk> Replica<D> {
         self.state == DiskState::Healthy
     }
 
-    /// Returns the ranges in which records may have been lost.
-    pub(crate) const fn corrupt_ranges(&self) -> &RangeSet {
-        &self.corrupt_ranges
+    pub(crate) const fn damage(&self) -> &Damage {
+        &self.damage
     }
 
     /// Commits all buffered writes. Returns the messages that were waiting for the commit, which
@@ -227,8 +225,8 @@ impl<D: Disk> Replica<D> {
         let mut entries = vec![Entry::Generation(self.generation)];
         let hints = self.hints.snapshot_all(now);
         entries.extend(hints.map(|(hint_key, hint)| Entry::Hint(hint_key.clone(), hint)));
-        if !self.corrupt_ranges.is_empty() {
-            entries.push(Entry::Corrupt(self.corrupt_ranges.clone()));
+        if self.damage.needs_resync() {
+            entries.push(Entry::Corrupt(self.damage.ranges().clone()));
         }
         entries
     }
@@ -241,7 +239,7 @@ impl<D: Disk> Replica<D> {
         out: &mut Outbox<'_>,
     ) {
         self.skip_generations(out);
-        self.corrupt_ranges = self.corrupt_ranges.union(owned);
+        self.damage.add(owned);
         self.journal.write(&Entry::Corrupt(owned.clone()));
         out.observe(Event::DataLost {
             cause: reason.into(),
@@ -252,14 +250,14 @@ impl<D: Disk> Replica<D> {
 
     /// Records that the disk may be an older copy, whose journal cannot be trusted until the resync.
     pub(crate) fn mark_restored(&mut self, out: &mut Outbox<'_>) {
-        self.is_restored = true;
+        self.damage.mark_restored();
         self.skip_generations(out);
     }
 
     /// Marks every range for resync, before the node starts.
     pub(crate) fn distrust_all_ranges(&mut self, out: &mut Outbox<'_>) {
-        self.corrupt_ranges = RangeSet::default().complement();
-        self.write_journal(&Entry::Corrupt(self.corrupt_ranges.clone()), out);
+        self.damage.add(&RangeSet::default().complement());
+        self.write_journal(&Entry::Corrupt(self.damage.ranges().clone()), out);
     }
 
     /// Resyncs every range of a running node, whose disk has turned out to be an older copy.
@@ -267,11 +265,6 @@ impl<D: Disk> Replica<D> {
         self.mark_restored(out);
         self.mark_corrupt(&RangeSet::default().complement(), reason.into(), out);
         out.set_timer(TimerId::Resync, out.now + WORK_INTERVAL);
-    }
-
-    /// Returns whether the node started from an older copy of its disk and has yet to resync.
-    pub(crate) const fn is_restored(&self) -> bool {
-        self.is_restored
     }
 
     /// Returns whether the disk was ever wiped or restored, in this run or an earlier one.
@@ -288,7 +281,7 @@ impl<D: Disk> Replica<D> {
             }
             generation => generation + 1 + out.random_below(GENERATION_SKIP_MAX),
         };
-        if self.has_safeguards() {
+        if !self.is_legacy() {
             self.move_actor_to_generation();
         }
         self.hints.start_generation(self.generation);
@@ -303,14 +296,12 @@ impl<D: Disk> Replica<D> {
     /// Serves all ranges again except `remaining`. This is not journaled, so a restart may resync
     /// the others once more.
     pub(crate) fn narrow_corrupt_ranges(&mut self, remaining: RangeSet) {
-        self.corrupt_ranges = remaining;
+        self.damage.narrow_to(remaining);
     }
 
     /// Records that all corrupt ranges have been resynced.
     pub(crate) fn finish_resync(&mut self, out: &mut Outbox<'_>) {
-        self.corrupt_ranges = RangeSet::default();
-        self.is_restored = false;
-        self.unmerged = Unmerged::default();
+        self.damage.finish_resync();
         self.journal.write(&Entry::Resynced);
         self.append(Record::Cells([].into()), None, out);
         out.observe(Event::Resynced);
@@ -333,7 +324,7 @@ impl<D: Disk> Replica<D> {
         for queued in std::mem::take(&mut self.storage_errors) {
             match queued {
                 LsmError::Damaged(corruption) => {
-                    let is_certain = !self.has_safeguards()
+                    let is_certain = self.is_legacy()
                         || corruption.part != Part::Block
                         || self.files_to_salvage.contains(&corruption.file);
                     if is_certain || self.confirm_corruption(&corruption, out) {
@@ -470,7 +461,7 @@ impl<D: Disk> Replica<D> {
     /// Marks ranges as corrupt and switches to a new actor, because the lost records may include
     /// dots that this node assigned.
     fn mark_corrupt(&mut self, lost: &RangeSet, reason: String, out: &mut Outbox<'_>) {
-        self.corrupt_ranges = self.corrupt_ranges.union(lost);
+        self.damage.add(lost);
         self.generation += 1;
         self.move_actor_to_generation();
         self.journal.write(&Entry::Generation(self.generation));
@@ -514,7 +505,7 @@ impl<D: Disk> Replica<D> {
             let salvaged =
                 self.storage
                     .engine_mut()
-                    .salvage_step(&file, &self.corrupt_ranges, SLICE_BYTES);
+                    .salvage_step(&file, self.damage.ranges(), SLICE_BYTES);
             if salvaged == Ok(Work::More) {
                 self.files_to_salvage.extend(files.chain([file]));
                 self.salvage_paused = true;

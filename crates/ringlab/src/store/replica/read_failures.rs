@@ -97,7 +97,8 @@ impl<D: Disk> Replica<D> {
             failure.retry_at =
                 out.now + doubled(FIRST_RETRY_DELAY, failure.retries.min(DOUBLINGS_MAX));
             out.set_timer(TimerId::ReadRetry, failure.retry_at);
-            let has_lasted = self.has_bad_sectors || failure.retries >= RETRIES_BEFORE_REPAIR;
+            let has_lasted =
+                self.damage.has_bad_sectors() || failure.retries >= RETRIES_BEFORE_REPAIR;
             return Some(match failure.block {
                 Some(_) if has_lasted => Retry::BadSectors,
                 _ => Retry::Unreadable,
@@ -115,7 +116,7 @@ impl<D: Disk> Replica<D> {
     pub(crate) fn give_up_sectors(&mut self, out: &mut Outbox<'_>) {
         let failure = self.read_failure.take_if(|failure| failure.block.is_some());
         if let Some(block) = failure.and_then(|failure| failure.block) {
-            self.has_bad_sectors = true;
+            self.damage.mark_bad_sectors();
             self.handle_corruption(block, out);
         }
     }

@@ -38,7 +38,7 @@ pub(super) struct Unmerged {
 impl<D: Disk> Replica<D> {
     /// Returns the part of `tokens` that [`Self::collect_unmerged`] has yet to examine.
     pub(crate) fn unexamined(&self, tokens: &RangeSet) -> RangeSet {
-        tokens.difference(&self.unmerged.examined)
+        tokens.difference(&self.damage.unmerged.examined)
     }
 
     /// Collects the values in a slice of `tokens` that `remote`, another replica's records there, does not
@@ -56,25 +56,25 @@ impl<D: Disk> Replica<D> {
     /// may delete, and postpones the rest. Returns `None` after a storage error.
     /// O(records that have not been examined).
     pub(crate) fn prepare_to_delete(&mut self, ranges: &RangeSet) -> Option<RangeSet> {
-        if !self.is_restored || !self.has_safeguards() {
+        if !self.damage.is_restored() || self.is_legacy() {
             let written = self.write_unmerged();
             return self.ok_or_queue_error(written).map(|()| ranges.clone());
         }
         self.postpone_deletion(ranges);
         let kept = self.keep_all(ranges).and_then(|()| self.write_unmerged());
         self.ok_or_queue_error(kept)?;
-        let ready = ranges.intersection(&self.unmerged.examined);
-        self.unmerged.postponed = self.unmerged.postponed.difference(&ready);
+        let ready = ranges.intersection(&self.damage.unmerged.examined);
+        self.damage.unmerged.postponed = self.damage.unmerged.postponed.difference(&ready);
         Some(ready)
     }
 
     /// Leaves `ranges` to [`Self::delete_postponed_slice`].
     pub(crate) fn postpone_deletion(&mut self, ranges: &RangeSet) {
-        self.unmerged.postponed = self.unmerged.postponed.union(ranges);
+        self.damage.unmerged.postponed = self.damage.unmerged.postponed.union(ranges);
     }
 
     pub(crate) fn has_postponed_deletions(&self) -> bool {
-        !self.unmerged.postponed.is_empty()
+        !self.damage.unmerged.postponed.is_empty()
     }
 
     /// Sets aside and deletes as much of the postponed ranges as fits into one file, except those that the
@@ -84,8 +84,8 @@ impl<D: Disk> Replica<D> {
         owned: &RangeSet,
         out: &mut Outbox<'_>,
     ) -> bool {
-        let ranges = self.unmerged.postponed.difference(owned);
-        self.unmerged.postponed = ranges.clone();
+        let ranges = self.damage.unmerged.postponed.difference(owned);
+        self.damage.unmerged.postponed = ranges.clone();
         let room = self.storage.engine_mut().room_for_file();
         let Some(room) = room.filter(|_| self.is_storage_healthy()) else {
             return false;
@@ -104,7 +104,7 @@ impl<D: Disk> Replica<D> {
             bytes,
             examined,
             ..
-        } = &mut self.unmerged;
+        } = &mut self.damage.unmerged;
         let unwritten = records.extract_if(.., |key, _| ranges.contains(key.token()));
         let unwritten: usize = unwritten
             .map(|(key, record)| key.bytes().len() + record.len())
@@ -119,7 +119,7 @@ impl<D: Disk> Replica<D> {
         self.write_unmerged()?;
         self.trees.clear();
         self.storage.try_release(&ranges.difference(&remaining))?;
-        self.unmerged.postponed = remaining;
+        self.damage.unmerged.postponed = remaining;
         Ok(())
     }
 
@@ -149,12 +149,12 @@ impl<D: Disk> Replica<D> {
         remote: &[(Key, Siblings)],
         mut budget: u64,
     ) -> Result<RangeSet, LsmError> {
-        if self.unmerged.bytes >= FILE_BYTES {
+        if self.damage.unmerged.bytes >= FILE_BYTES {
             self.write_unmerged()?;
         }
         let remote: SortedMap<_, _> = remote.iter().map(|(key, record)| (key, record)).collect();
         let mut remaining = self.unexamined(tokens);
-        let Unmerged { records, bytes, .. } = &mut self.unmerged;
+        let Unmerged { records, bytes, .. } = &mut self.damage.unmerged;
         let mut collect = |key: &Key, local: &Siblings| {
             let is_superseded = remote.get(key).is_some_and(|&remote| {
                 let mut merged = remote.clone();
@@ -170,12 +170,16 @@ impl<D: Disk> Replica<D> {
         };
         self.storage
             .try_scan(&mut remaining, &mut budget, &mut collect)?;
-        self.unmerged.examined = self.unmerged.examined.union(&tokens.difference(&remaining));
+        self.damage.unmerged.examined = self
+            .damage
+            .unmerged
+            .examined
+            .union(&tokens.difference(&remaining));
         Ok(remaining)
     }
 
     fn write_unmerged(&mut self) -> Result<(), LsmError> {
-        let Unmerged { records, bytes, .. } = &mut self.unmerged;
+        let Unmerged { records, bytes, .. } = &mut self.damage.unmerged;
         self.storage.engine_mut().write_aside(records)?;
         (*records, *bytes) = Default::default();
         Ok(())

@@ -35,10 +35,10 @@ impl<D: Disk> Replica<D> {
         self.upkeep = Some(Upkeep::default());
     }
 
-    /// Returns whether the node was started by `Node::create` or `Node::recover`. The earlier
-    /// constructors keep their released behaviour.
-    pub(crate) const fn has_safeguards(&self) -> bool {
-        self.upkeep.is_some()
+    /// Returns whether the node was started by a constructor older than `Node::create` and
+    /// `Node::recover`. Such a node keeps its released behaviour.
+    pub(crate) const fn is_legacy(&self) -> bool {
+        self.upkeep.is_none()
     }
 
     /// Tells the replica whether its node is the only member, with no change in progress.
@@ -55,7 +55,7 @@ impl<D: Disk> Replica<D> {
         let Some(upkeep) = self.upkeep.as_mut().filter(|_| is_usable) else {
             return;
         };
-        let is_loading = is_joining || !self.corrupt_ranges.is_empty();
+        let is_loading = is_joining || self.damage.needs_resync();
         self.storage.engine_mut().set_bulk_loading(is_loading);
         if out.now >= upkeep.next_tick {
             upkeep.next_tick = out.now + TICK_INTERVAL;
@@ -117,7 +117,7 @@ impl<D: Disk> Replica<D> {
             wal: engine.watermark(),
             journal,
             is_sole_copy: upkeep.is_alone
-                && self.corrupt_ranges.is_empty()
+                && !self.damage.needs_resync()
                 && engine.identifies_files(),
         };
         ignore_full(upkeep.watermarks.write(engine.disk_mut(), marks))

@@ -311,7 +311,7 @@ fn resyncs_lost_batches() {
         drive(&mut joining, from(0, take));
     }
     assert_eq!(joining.storage().held(), &copied);
-    assert_eq!(joining.replica.corrupt_ranges(), &copied);
+    assert_eq!(joining.replica.damage().ranges(), &copied);
     let effects = handle(&mut joining, Input::Timer(TimerId::Refetch));
     let fetches = sends(&effects).into_iter().any(|(_, message)| {
         let Message::AntiEntropy(AntiEntropyMessage::Fetch { tokens, .. }) = message else {

@@ -140,7 +140,7 @@ fn marks_every_corrupt_block_for_resync() {
         let lost: Vec<&Key> = keys.iter().filter(lost).collect();
         assert!(lost.len() >= 2, "{lost:?}");
         lost.iter()
-            .all(|key| node.replica.corrupt_ranges().contains(key.token()))
+            .all(|key| !node.replica.damage().is_intact_at(key.token()))
     };
 
     let mut node = node(0, 2);
@@ -162,7 +162,7 @@ fn marks_every_corrupt_block_for_resync() {
             place: None,
         };
         handle_and_sync(&mut node, from(1, read));
-        if !node.replica.corrupt_ranges().is_empty() {
+        if node.replica.damage().needs_resync() {
             break;
         }
     }
@@ -193,7 +193,7 @@ fn resyncs_from_old_owners_during_change() {
         matches!(message, Message::AntiEntropy(AntiEntropyMessage::Fetch { tokens, .. }) if !tokens.is_empty())
     });
     assert!(requested, "{effects:?}");
-    assert_eq!(node.replica.corrupt_ranges(), &gained);
+    assert_eq!(node.replica.damage().ranges(), &gained);
 }
 
 /// A wiped disk corrupts a record before the node has rejoined.
@@ -223,7 +223,7 @@ fn wiped_node_restores_preloaded_rows_despite_corruption() {
 /// Answers up to `answers` fetch requests with empty pages, and returns the peers contacted.
 fn answer_fetches(node: &mut Node, mut effects: Vec<Effect>, answers: usize) -> Vec<u32> {
     let mut requested = Vec::new();
-    while !node.replica.corrupt_ranges().is_empty() && requested.len() < answers {
+    while node.replica.damage().needs_resync() && requested.len() < answers {
         let request = sends(&effects)
             .into_iter()
             .find_map(|(to, message)| match message {
@@ -306,5 +306,5 @@ fn resyncs_gained_ranges_after_losing_change() {
     handle_and_sync(&mut node, from(0, Message::Membership(take)));
     let announce = MembershipMessage::Announce(change.clone());
     handle_and_sync(&mut node, from(0, Message::Membership(announce)));
-    assert_eq!(node.replica.corrupt_ranges(), &change.copied_to(NodeId(1)));
+    assert_eq!(node.replica.damage().ranges(), &change.copied_to(NodeId(1)));
 }

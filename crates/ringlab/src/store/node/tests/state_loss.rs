@@ -521,7 +521,7 @@ fn wiped_node_resyncs_writes_accepted_early() {
         let announce = MembershipMessage::Announce(change.clone());
         drive(&mut node, from(0, Message::Membership(announce)));
         assert_eq!(
-            node.replica.corrupt_ranges().contains(gained.token()),
+            !node.replica.damage().is_intact_at(gained.token()),
             accepted
         );
     }
