@@ -615,4 +615,6 @@ fn dropped(context: &CheckContext<'_>) -> usize {
 #[cfg(test)]
 mod exception_tests;
 #[cfg(test)]
+mod regression_tests;
+#[cfg(test)]
 mod tests;

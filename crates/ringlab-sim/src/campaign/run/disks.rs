@@ -18,6 +18,8 @@ use crate::world::fault::{DiskFault, Fault};
 
 /// The most that a node may write to get its data, as a multiple of that data.
 const REFILL_WRITES_MAX: u64 = 3;
+/// The same for a node that sets values aside in slices, however many files it chooses to make.
+const SLICED_REFILL_WRITES_MAX: u64 = 12;
 
 /// What a disk has seen so far.
 #[derive(Clone, Copy)]
@@ -64,7 +66,8 @@ impl Run<'_> {
         let rewrites = after
             .set_aside_files
             .saturating_sub(before.set_aside_files + 1);
-        if written > (REFILL_WRITES_MAX + rewrites) * TIGHT_DATA_BYTES {
+        let limit = (REFILL_WRITES_MAX + rewrites).min(SLICED_REFILL_WRITES_MAX);
+        if written > limit * TIGHT_DATA_BYTES {
             let message = format!("{node:?} wrote {written} bytes to store {TIGHT_DATA_BYTES}");
             self.findings
                 .report(Check::QueuesAreBounded, self.cluster.now(), message);

@@ -302,3 +302,25 @@ fn setting_values_aside_in_slices_does_not_hide_wasted_writes() {
     run.cluster.set_interceptor(Rc::new(WastedWrites));
     assert!(mentions(&run.execute(&keep), "bytes to store"));
 }
+
+#[test]
+fn more_files_do_not_raise_the_limit_on_a_refill_without_end() {
+    let trial = Trial::from_seed(1_229_209_731);
+    let mut run = Run::new(&trial, None);
+    let node = NodeId(0);
+    run.track_refill(&Observed::Event(
+        node,
+        Event::State(ringlab::store::protocol::NodeState::Joining),
+    ));
+    let mut disk = run.cluster.disk(node).unwrap().clone();
+    for number in 0..13 {
+        disk.create(&format!("{number}.aside")).unwrap();
+        for _ in 0..super::rows::TIGHT_DATA_BYTES >> 14 {
+            disk.create("waste").unwrap();
+            disk.append("waste", &[0; 1 << 14]).unwrap();
+            disk.delete("waste").unwrap();
+        }
+    }
+    run.end_refill(node);
+    assert!(mentions(&run.verdict(), "bytes to store"));
+}

@@ -51,12 +51,37 @@ fn run_checked(seed: u64, mut run: impl FnMut(&Trial) -> Verdict) -> Option<Verd
     (is_repeatable && matches_recording).then_some(first)
 }
 
+/// Returns how many of up to 1,000 seeds may use an exception: about half as many again as do.
+const fn uses_max(exception: Exception) -> usize {
+    match exception {
+        Exception::DeclaredRestore => 500,
+        Exception::LyingDisk => 120,
+        Exception::AcceptedLoss => 80,
+        // At most one seed uses any of the others.
+        _ => 5,
+    }
+}
+
 fn check_seeds(seeds: Range<u64>) {
+    let thousands = seeds.clone().count().div_ceil(1_000);
+    let mut users = BTreeMap::<Exception, BTreeSet<u64>>::new();
     for seed in seeds {
         let replay = format!("replay: cargo xtask sim --seed {seed}");
-        let verdict = run_checked(seed, |trial| trial.run(&Keep::All));
+        let verdict = run_checked(seed, |trial| {
+            let (verdict, used) = trial.run_with_exceptions(&Keep::All);
+            for exception in used {
+                users.entry(exception).or_default().insert(seed);
+            }
+            verdict
+        });
         let verdict = verdict.unwrap_or_else(|| panic!("the history digest differs; {replay}"));
         assert_eq!(verdict.violations, [], "{replay}");
+    }
+    for (exception, seeds) in users {
+        assert!(
+            seeds.len() <= thousands * uses_max(exception),
+            "so many seeds use {exception:?} that it may be hiding a bug: {seeds:?}"
+        );
     }
 }
 
@@ -268,12 +293,6 @@ fn empty_node_ignores_a_finished_change_from_a_restored_leader() {
     assert_eq!(Trial::from_seed(898_421_965).run(&keep).violations, []);
 }
 
-/// The restored node has streamed a range and forgotten it, and coordinates a write to the old owners.
-#[test]
-fn restored_source_declines_a_write_that_skips_the_new_owners() {
-    assert_eq!(Trial::from_seed(991_011_569).run(&Keep::All).violations, []);
-}
-
 /// In one step, a node confirms a hint and supersedes it with a write whose context is truncated.
 #[test]
 fn a_hint_that_is_superseded_at_once_counts_as_stored() {
@@ -283,126 +302,11 @@ fn a_hint_that_is_superseded_at_once_counts_as_stored() {
     );
 }
 
-/// In the first a joiner is gone before its aborted change ends. In the second, files that were set
-/// aside fill a disk.
-#[test]
-fn the_advice_of_last_resort_ends_stuck_runs() {
-    for seed in [1_639, 991_012_995] {
-        let verdict = Trial::from_seed(seed).run(&Keep::All);
-        assert_eq!(verdict.violations, [], "seed {seed}");
-    }
-}
-
 #[test]
 fn a_run_reports_the_exceptions_that_it_used() {
     let used = |seed, keep: &Keep| Trial::from_seed(seed).run_with_exceptions(keep).1;
     assert!(used(1_228_052_369, &Keep::All).contains(&Exception::DeclaredRestore));
     assert_eq!(used(1_228_052_369, &Keep::Only([].into())), [].into());
-}
-
-/// With R = 1 and W = 2, no number of other replicas is sure to have what an unreadable block holds.
-#[test]
-fn a_bad_sector_is_not_given_up_if_quorums_do_not_overlap() {
-    for (seed, keep) in [(898_508_732, "33-34"), (898_503_380, "90,113")] {
-        let verdict = Trial::from_seed(seed).run(&keep.parse().unwrap());
-        assert_eq!(verdict.violations, [], "seed {seed}");
-    }
-}
-
-/// The restored node must give up all its data, or a part, and has no room for a copy.
-#[test]
-fn a_restored_node_releases_ranges_although_its_disk_is_nearly_full() {
-    for (seed, keep) in [
-        (1_229_106_947, "5,8,19,49"),
-        (1_229_209_731, "33,137,204,258"),
-    ] {
-        let verdict = Trial::from_seed(seed).run(&keep.parse().unwrap());
-        assert_eq!(verdict.violations, [], "seed {seed}");
-    }
-}
-
-/// With N = 1, a restored node gives a wiped one the layout from before a committed change.
-#[test]
-fn a_node_without_replicas_does_not_serve_a_layout_that_peers_have_left() {
-    let keep = "108,185-186,204,206-208".parse().unwrap();
-    assert_eq!(Trial::from_seed(1_229_203_753).run(&keep).violations, []);
-}
-
-/// Two nodes take over in the same term. The one that outranks the other is wiped, and follows it.
-#[test]
-fn a_change_ends_although_its_two_leaders_follow_each_other() {
-    let keep = "33-34,55-60,121-122,161-162,167-170,183-186,197,206,232,236,247";
-    let verdict = Trial::from_seed(898_511_237).run(&keep.parse().unwrap());
-    assert_eq!(verdict.violations, []);
-}
-
-/// The leader hears that a source has finished streaming, but not that it has started.
-#[test]
-fn the_status_names_a_source_whose_first_reply_was_lost() {
-    let keep = "0-23,25-30,32-55,57-84,86-100,102-103,113,118-119,124,126,128-129,228";
-    let verdict = Trial::from_seed(1_229_316_512).run(&keep.parse().unwrap());
-    assert_eq!(verdict.violations, []);
-}
-
-/// Only the leader knows a change when it writes to a new owner, and is then restored.
-#[test]
-fn a_record_for_a_forgotten_change_is_deleted() {
-    let keep = "6,56,98,100-101,106,162-165,168".parse().unwrap();
-    assert_eq!(Trial::from_seed(1_229_322_160).run(&keep).violations, []);
-}
-
-/// A restored leader waits for the joiners of an aborted change, and each `node replace` restarts the wait.
-#[test]
-fn repeated_takeovers_finish_a_change_that_has_ended() {
-    let keep = "40,51,62,229,239".parse().unwrap();
-    assert_eq!(Trial::from_seed(1_229_535_213).run(&keep).violations, []);
-}
-
-/// The copy lacks a write from level 1, and the node has written nothing since its upgrade.
-#[test]
-fn peers_notice_a_copy_from_before_an_upgrade() {
-    let keep = "77-79,93,95-97,101,107-108,114-115,160".parse().unwrap();
-    assert_eq!(Trial::from_seed(1_229_537_632).run(&keep).violations, []);
-}
-
-/// A file of the values that the restored node no longer owns does not fit on its disk.
-#[test]
-fn restored_node_sets_less_aside_after_a_file_did_not_fit() {
-    let keep = "15,27,50,86,266".parse().unwrap();
-    assert_eq!(Trial::from_seed(1_155).run(&keep).violations, []);
-}
-
-/// The issuer acknowledges a write, is wiped and refills, all before the other replica gets its copy.
-#[test]
-fn a_write_does_not_count_a_copy_that_its_issuer_has_lost() {
-    let keep = "0-2,6-16,18-23,25-30,32,40-41".parse().unwrap();
-    assert_eq!(Trial::from_seed(1_229_602_080).run(&keep).violations, []);
-}
-
-/// The announced quorums, with R = N, would let a write have one copy. The change waits for the node.
-#[test]
-fn a_bad_sector_is_replaced_by_the_quorums_from_before_an_announced_change() {
-    let keep =
-        "80-83,93-98,100-101,111-119,129-131,133,151-163,173-182,184-186,193-194,196-197,199,260";
-    let verdict = Trial::from_seed(1_230_020_203).run(&keep.parse().unwrap());
-    assert_eq!(verdict.violations, []);
-}
-
-/// The node's clock is set back by 4.5 s shortly before the backup.
-#[test]
-fn a_clock_that_is_set_back_delays_no_checkpoint() {
-    let keep = "0-5,7-8,27,29-42,48-61,63-67,73-77,93-95,97-138,140-142,144";
-    let verdict = Trial::from_seed(1_230_126_425).run(&keep.parse().unwrap());
-    assert_eq!(verdict.violations, []);
-}
-
-/// The restored node must hand its hints off before it takes the steps that its peers have taken.
-#[test]
-fn restored_node_delivers_hints_to_peers_that_are_steps_ahead() {
-    let keep = "2-5,7-13,15-19,26-27,56-57,60,64-67,109,164"
-        .parse()
-        .unwrap();
-    assert_eq!(Trial::from_seed(1_230_204_947).run(&keep).violations, []);
 }
 
 #[test]

@@ -88,3 +88,20 @@ fn takeover_prefers_abort_to_commit() {
         State::Abort
     );
 }
+
+#[test]
+fn a_source_whose_first_reply_was_lost_is_still_awaited() {
+    let (mut effects, mut rng) = (Vec::new(), || 0);
+    let out = &mut Outbox::new(LEADER, Instant::ZERO, &mut rng, &mut effects);
+    let mut leader = Leader::new(State::Transfer, change());
+    leader.start_round(out);
+    let sources = Vec::from_iter(leader.awaited());
+    for &source in &sources[1..] {
+        leader.handle_stream_started(source, 2, out);
+    }
+    for &source in &sources {
+        leader.handle_stream_finished(source, 2, out);
+    }
+    assert_eq!(leader.state, State::Transfer);
+    assert_eq!(Vec::from_iter(leader.awaited()), sources[..1]);
+}

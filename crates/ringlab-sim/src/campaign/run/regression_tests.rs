@@ -1,0 +1,251 @@
+//! Runs that once failed. A change to the protocol can steer a seed away from its bug, so each test also
+//! checks that its situation arises. If that fails, find another seed or write the case as a story.
+
+#[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
+use wasm_bindgen_test::wasm_bindgen_test as test;
+
+use super::*;
+
+/// Runs some steps of a seed, or all, and returns the trace. It must violate nothing, and have lines with
+/// the texts of `situation`, in that order.
+#[track_caller]
+fn replay(seed: u64, steps: Option<&str>, situation: &[&str]) -> Vec<String> {
+    let keep = steps.map_or(Keep::All, |steps| steps.parse().unwrap());
+    let mut trace = Vec::new();
+    let verdict = Trial::from_seed(seed).run_traced(&keep, &mut |line| trace.push(line));
+    assert_eq!(verdict.violations, [], "seed {seed}");
+    let mut lines = trace.iter();
+    for text in situation {
+        assert!(
+            lines.any(|line| line.contains(text)),
+            "seed {seed} no longer reaches {text:?}"
+        );
+    }
+    trace
+}
+
+/// The restored node has streamed a range and forgotten it, and coordinates a write to the old owners.
+#[test]
+fn restored_source_declines_a_write_that_skips_the_new_owners() {
+    replay(
+        991_011_569,
+        None,
+        &[
+            "ChangeBegan { version: 3",
+            "node 3 loses its data",
+            r#"node 3: DataLost { cause: "the data is an older copy"#,
+            "node 3: Finished { request: RequestId { number: 135, leg: 0 }, behind: [NodeId(3)]",
+            "request 135 returns QuorumUnreachable",
+        ],
+    );
+}
+
+/// In the first a joiner is gone before its aborted change ends. In the second, files that were set
+/// aside fill a disk.
+#[test]
+fn the_advice_of_last_resort_ends_stuck_runs() {
+    for (seed, remedy) in [
+        (1_639, Exception::RemovedJoiner),
+        (991_012_995, Exception::RemovedFiles),
+    ] {
+        let (verdict, used) = Trial::from_seed(seed).run_with_exceptions(&Keep::All);
+        assert_eq!(verdict.violations, [], "seed {seed}");
+        assert!(used.contains(&remedy), "seed {seed}: {used:?}");
+    }
+}
+
+/// With R = 1 and W = 2, no number of other replicas is sure to have what an unreadable block holds.
+#[test]
+fn a_bad_sector_is_not_given_up_if_quorums_do_not_overlap() {
+    for (seed, keep) in [(898_508_732, "33-34"), (898_503_380, "90,113")] {
+        let trial = Trial::from_seed(seed);
+        let mut run = Run::new(&trial, None);
+        run.run_safety_phase(&keep.parse().unwrap());
+        let is_kept = run
+            .cluster
+            .nodes()
+            .any(|node| node.read_failure().is_some());
+        assert!(is_kept, "seed {seed} has no unreadable block");
+        run.run_liveness_phase();
+        assert_eq!(run.verdict().violations, [], "seed {seed}");
+    }
+}
+
+/// The restored node must give up all its data, or a part, and has no room for a copy.
+#[test]
+fn a_restored_node_releases_ranges_although_its_disk_is_nearly_full() {
+    let all = replay(
+        1_229_106_947,
+        Some("5,8,19,49"),
+        &[
+            r#"node 2: DataLost { cause: "the data is an older copy"#,
+            "node 2: Released { version: 2, load: Load { keys: 517",
+        ],
+    );
+    let part = replay(
+        1_229_209_731,
+        Some("33,137,204,258"),
+        &[
+            "node 1: Released { version: 3, load: Load { keys: 243",
+            r#"node 1: DataLost { cause: "the data is an older copy"#,
+            "node 1: Resynced",
+        ],
+    );
+    assert!(
+        !all.iter()
+            .chain(&part)
+            .any(|line| line.contains("DiskFull"))
+    );
+}
+
+/// With N = 1, a restored node gives a wiped one the layout from before a committed change.
+#[test]
+fn a_node_without_replicas_does_not_serve_a_layout_that_peers_have_left() {
+    replay(
+        1_229_203_753,
+        Some("108,185-186,204,206-208"),
+        &[
+            r#"node 5: DataLost { cause: "the data is an older copy"#,
+            "node 5 to node 0: Membership(Poll",
+            "Some(Stage { version: 2, step: Committed })",
+            "node 5: Resynced",
+        ],
+    );
+}
+
+/// Two nodes take over in the same term. The one that outranks the other is wiped, and follows it.
+#[test]
+fn a_change_ends_although_its_two_leaders_follow_each_other() {
+    replay(
+        898_511_237,
+        Some("33-34,55-60,121-122,161-162,167-170,183-186,197,206,232,236,247"),
+        &[
+            "node 2: TookOver { version: 2, term: 1",
+            "node 2 loses its data",
+            "node 0: TookOver { version: 2, term: 1",
+            "node 0: TookOver { version: 2, term: 2",
+        ],
+    );
+}
+
+/// Only the leader knows a change when it writes to a new owner, and is then restored.
+#[test]
+fn a_record_for_a_forgotten_change_is_deleted() {
+    replay(
+        1_229_322_160,
+        Some("6,56,98,100-101,106,162-165,168"),
+        &[
+            "node 0: ChangeBegan { version: 2",
+            "node 3: Stored",
+            "node 0 loses its data",
+            "node 3 to node 2: Membership(Poll {",
+        ],
+    );
+}
+
+/// A restored leader waits for the joiners of an aborted change, and each `node replace` restarts the wait.
+#[test]
+fn repeated_takeovers_finish_a_change_that_has_ended() {
+    replay(
+        1_229_535_213,
+        Some("40,51,62,229,239"),
+        &[
+            "node 0: ChangeEnded { version: 2",
+            "node 0 loses its data",
+            "node 0: TookOver { version: 2, term: 9",
+            "node 0: ChangeEnded { version: 2",
+        ],
+    );
+}
+
+/// The copy lacks a write from level 1, and the node has written nothing since its upgrade.
+#[test]
+fn peers_notice_a_copy_from_before_an_upgrade() {
+    replay(
+        1_229_537_632,
+        Some("77-79,93,95-97,101,107-108,114-115,160"),
+        &[
+            "back up the node",
+            "upgrade node 0",
+            "node 0 loses its data",
+            r#"node 0: DataLost { cause: "the data is an older copy"#,
+        ],
+    );
+}
+
+/// A file of the values that the restored node no longer owns does not fit on its disk.
+#[test]
+fn restored_node_sets_less_aside_after_a_file_did_not_fit() {
+    replay(
+        1_155,
+        Some("15,27,50,86,266"),
+        &[
+            "node 0 loses its data",
+            "node 0: DiskFull",
+            "node 0: DiskFull",
+            "node 0: Resynced",
+        ],
+    );
+}
+
+/// The issuer acknowledges a write, is wiped and refills, all before the other replica gets its copy.
+#[test]
+fn a_write_does_not_count_a_copy_that_its_issuer_has_lost() {
+    replay(
+        1_229_602_080,
+        Some("0-2,6-16,18-23,25-30,32,40-41"),
+        &[
+            "node 4 to node 0: Written { request: RequestId { number: 29,",
+            "node 4 loses its data",
+            "node 4: Resynced",
+            "node 1 to node 0: Declined { request: RequestId { number: 29,",
+        ],
+    );
+}
+
+/// The announced quorums, with R = N, would let a write have one copy. The change waits for the node.
+#[test]
+fn a_bad_sector_is_replaced_by_the_quorums_from_before_an_announced_change() {
+    replay(
+        1_230_020_203,
+        Some(
+            "80-83,93-98,100-101,111-119,129-131,133,151-163,173-182,184-186,193-194,196-197,199,260",
+        ),
+        &[
+            "node 3: StepTaken { version: 3, step: Announced",
+            r#"node 3: DataLost { cause: "block at byte"#,
+            "node 3: StepTaken { version: 3, step: Committed",
+        ],
+    );
+}
+
+/// The node's clock is set back by 4.5 s shortly before the backup.
+#[test]
+fn a_clock_that_is_set_back_delays_no_checkpoint() {
+    replay(
+        1_230_126_425,
+        Some("0-5,7-8,27,29-42,48-61,63-67,73-77,93-95,97-138,140-142,144"),
+        &[
+            "step 40: fault, for 1.856s: move the clock",
+            "the fault of step 40 ends",
+            "node 4 to node 5: Checkpoint {",
+            "back up the node",
+            r#"node 4: DataLost { cause: "the data is an older copy"#,
+        ],
+    );
+}
+
+/// The restored node must hand its hints off before it takes the steps that its peers have taken.
+#[test]
+fn restored_node_delivers_hints_to_peers_that_are_steps_ahead() {
+    replay(
+        1_230_204_947,
+        Some("2-5,7-13,15-19,26-27,56-57,60,64-67,109,164"),
+        &[
+            "node 0: StepTaken { version: 2, step: Committed",
+            r#"node 2: DataLost { cause: "the data is an older copy"#,
+            "node 2 to node 0: Hint {",
+            "node 0: ChangeEnded { version: 2",
+        ],
+    );
+}
