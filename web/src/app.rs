@@ -33,13 +33,13 @@ use crate::engine::state::{CommandCount, EngineState, EngineUpdate};
 use crate::hooks::{
     Dispatch, Shared, prefers_details, use_engine, use_focus_recovery, use_preferences,
 };
+use crate::state::ViewState;
+use crate::state::linked::{Course, Position};
+use crate::state::route::{Route, View};
 use crate::ui::dom::focus;
-use crate::ui::download_notice::DownloadNotice;
-use crate::ui::linked::{Course, Position};
-use crate::ui::route::{Route, View};
-use crate::ui::state::ViewState;
-use crate::ui::swatch::Tags;
+use crate::ui::tags::Tags;
 use crate::views::cluster::{ClusterView, FrameProps, PANEL_ID};
+use crate::views::download_notice::DownloadNotice;
 use crate::views::learn::LearnView;
 use crate::wire::course::Address;
 

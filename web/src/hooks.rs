@@ -12,7 +12,7 @@ use yew::{Callback, UseReducerDispatcher, hook, use_context};
 
 use crate::engine::EngineHandle;
 use crate::engine::state::CommandCount;
-use crate::ui::state::{Action, ViewState};
+use crate::state::{Action, ViewState};
 
 pub use channel::{Sender, use_channel};
 pub use file_drop::{first_file, has_files, use_dropped_file};

@@ -5,7 +5,9 @@
 //!
 //! - [`app`] is the root component, which lays out the [`views`]. Plan, Compare and Live are a second
 //!   application, which is downloaded when one of them is first opened.
-//! - [`ui`] and [`hooks`] hold the controls and browser integration that the views share.
+//! - `picture` draws the ring, its keys and its nodes, and `request` plays a request on it.
+//! - [`ui`] holds plain widgets and formatting, [`state`] the selection and the open panels, and
+//!   [`hooks`] the browser integration.
 //! - [`engine`] polls the worker and stores its latest state.
 //! - [`wire`] defines the messages between the two threads.
 //! - [`worker`] runs the simulation, loads keys and does each view's long work. It starts a second
@@ -15,7 +17,9 @@ pub mod app;
 pub mod charts;
 pub mod engine;
 pub mod hooks;
-mod ownership;
+mod picture;
+mod request;
+pub mod state;
 pub mod ui;
 pub mod views;
 pub mod wire;

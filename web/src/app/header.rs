@@ -5,8 +5,8 @@ use yew::prelude::*;
 use super::link::{self, CopyLink};
 use super::navigation::Navigation;
 use crate::hooks::{action, remember_details, use_dispatch};
-use crate::ui::route::View;
-use crate::ui::state::{Action, Theme};
+use crate::state::route::View;
+use crate::state::{Action, Theme};
 use crate::ui::widgets::{Select, Switch};
 use crate::views::cluster::PanelProps;
 

@@ -6,7 +6,7 @@
 use gloo::utils::{history, window};
 use wasm_bindgen::JsValue;
 
-use crate::ui::route::Route;
+use crate::state::route::Route;
 use crate::wire::course::Address;
 
 /// The simulation run and the view that one browser history entry refers to.

@@ -7,10 +7,10 @@ use wasm_bindgen::JsCast;
 use yew::prelude::*;
 
 use crate::engine::EngineHandle;
+use crate::state::route::View;
+use crate::state::{Action, Panel, Theme, ViewState};
 use crate::ui::dom::{focus_when_shown, has_focus_within};
 use crate::ui::palette::ColourScheme;
-use crate::ui::route::View;
-use crate::ui::state::{Action, Panel, Theme, ViewState};
 use crate::views::cluster::request::KEY_FIELD;
 
 /// Each key combination and its description.

@@ -3,8 +3,8 @@
 use yew::{Callback, Html, Properties, component, html, use_mut_ref};
 
 use crate::hooks::{use_dispatch, use_shared};
-use crate::ui::route::{Route, View};
-use crate::ui::state::Action;
+use crate::state::Action;
+use crate::state::route::{Route, View};
 
 #[component]
 pub(super) fn Navigation() -> Html {

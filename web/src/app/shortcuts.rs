@@ -4,7 +4,7 @@ use web_sys::HtmlDialogElement;
 use yew::{Callback, Html, Properties, component, html, use_effect_with, use_node_ref};
 
 use crate::hooks::use_dispatch;
-use crate::ui::state::Action;
+use crate::state::Action;
 use crate::ui::text as ui_text;
 
 /// Properties of [`Shortcuts`].

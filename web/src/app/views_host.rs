@@ -10,9 +10,9 @@ use wasm_bindgen_futures::spawn_local;
 use yew::prelude::*;
 
 use crate::hooks::{use_dispatch, use_engine, use_shared};
-use crate::ui::download_notice::DownloadNotice;
-use crate::ui::route::{Route, View};
-use crate::ui::state::Action;
+use crate::state::Action;
+use crate::state::route::{Route, View};
+use crate::views::download_notice::DownloadNotice;
 use crate::wire::DownloadError;
 use crate::wire::link::SharedPlan;
 use crate::wire::views::{FromViews, ToViews};

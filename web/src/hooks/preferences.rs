@@ -4,7 +4,7 @@ use gloo::events::EventListener;
 use web_sys::{Storage, window};
 use yew::{UseReducerHandle, hook, use_effect_with};
 
-use crate::ui::state::{Action, Theme, ViewState};
+use crate::state::{Action, Theme, ViewState};
 
 const DARK_QUERY: &str = "(prefers-color-scheme: dark)";
 const MOTION_QUERY: &str = "(prefers-reduced-motion: reduce)";

@@ -6,9 +6,9 @@ use std::sync::Arc;
 use ringlab_sim::engine::protocol::ClusterSpec;
 use yew::{hook, use_context};
 
+use crate::state::route::Route;
 use crate::ui::palette::ColourScheme;
-use crate::ui::route::Route;
-use crate::ui::swatch::Tags;
+use crate::ui::tags::Tags;
 use crate::wire::views::PageState;
 use crate::wire::{LoadOutcome, LoadingState};
 

@@ -12,13 +12,13 @@ mod guide;
 mod headline;
 mod held;
 mod key_form;
+mod metrics;
 mod node;
 mod node_actions;
 pub mod nodes;
 mod playback;
 pub mod request;
 pub(crate) mod ring;
-mod ring_controls;
 pub mod settings;
 pub(crate) mod story;
 pub(crate) mod summary;
@@ -42,8 +42,8 @@ use self::traffic::Traffic;
 use super::keys::KeyPicker;
 use crate::engine::state::{EngineState, Throttled};
 use crate::hooks::{use_dispatch, use_engine};
-use crate::ownership::use_player;
-use crate::ui::state::{Action, Panel, ViewState};
+use crate::request::use_player;
+use crate::state::{Action, Panel, ViewState};
 use crate::ui::widgets::Tabs;
 
 /// The element id of the side panel, and the prefix of its tabs' ids.

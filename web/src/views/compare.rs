@@ -11,7 +11,7 @@ use self::algorithms::{Algorithms, catch_of};
 use super::plan::answer::AnswerPanel;
 use super::plan::workbench;
 use crate::charts::{Axis, Bar, BarChart, Colour, LineChart, Series, Unit};
-use crate::ownership::Gallery;
+use crate::picture::Gallery;
 use crate::wire::placement::Placement;
 use crate::wire::plan::Question;
 

@@ -14,7 +14,7 @@ use ringlab_sim::engine::protocol::{Command, Fault, Request, Setting, User};
 use ringlab_sim::lab::protocol::Action as LabAction;
 
 pub(crate) use self::findings::{Facts, Finding};
-use crate::ui::state::Action;
+use crate::state::Action;
 use crate::wire::course::{Chapter, Place};
 
 pub(crate) struct Text {

@@ -20,7 +20,7 @@ use super::job::{Cancelled, Job, Jobs};
 use super::service::Service;
 use super::state::WorkerState;
 use super::{challenge, link, scope};
-use crate::ui::linked::{Course, LinkedView};
+use crate::state::linked::{Course, LinkedView};
 use crate::ui::text::reason;
 use crate::wire::challenge::{Attempt, Verdict};
 use crate::wire::marking::{Mark, Marking, MarkingChannel};

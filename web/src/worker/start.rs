@@ -9,7 +9,7 @@ use ringlab_sim::engine::protocol::{
 use ringlab_sim::lab::protocol::{Action, Link, Skew, TimedAction, Workload};
 
 use super::{challenge, course};
-use crate::ui::linked::{Course, LinkedView, Position};
+use crate::state::linked::{Course, LinkedView, Position};
 use crate::wire::challenge::Attempt;
 use crate::wire::course::Address;
 

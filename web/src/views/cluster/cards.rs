@@ -7,7 +7,7 @@ use ringlab_sim::lab::protocol::ReplicaVersions;
 
 use super::nodes::model::{name_of, present};
 use crate::engine::state::EngineState;
-use crate::ownership::{Card, CardState, NodeCards, Player};
+use crate::request::{Card, CardState, NodeCards, Player};
 use crate::ui::text::{brief, list, plural};
 
 /// With up to this many keys and nodes, the cards take the place of the columns.

@@ -6,12 +6,12 @@ use super::PanelProps;
 use super::guide::{CHALLENGE_TEXT, move_on, open};
 use super::headline::activity;
 use crate::hooks::{action, use_channel, use_dispatch, use_engine};
+use crate::state::Action;
+use crate::state::route::{Route, View};
 use crate::ui::dom::open_fragment;
-use crate::ui::field::Field;
-use crate::ui::route::{Route, View};
-use crate::ui::state::Action;
 use crate::ui::widgets::Tone;
 use crate::views::course::progress;
+use crate::views::field::Field;
 use crate::wire::challenge::{Attempt, ChallengeChannel, Status, Verdict};
 use crate::wire::course::{Address, START, clean_name};
 

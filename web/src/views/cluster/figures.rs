@@ -6,8 +6,9 @@ use ringlab::ring::NodeId;
 use ringlab::time::Instant;
 use yew::prelude::*;
 
+use super::metrics::TimeCharts;
 use crate::engine::state::EngineState;
-use crate::ownership::{RequestDiagram, TimeCharts};
+use crate::request::RequestDiagram;
 
 pub(super) fn names(state: &EngineState) -> Rc<Vec<(NodeId, String)>> {
     let rows = state.nodes.get().into_iter().flat_map(|table| &table.rows);

@@ -9,11 +9,11 @@ use super::key_form::send;
 use crate::engine::EngineHandle;
 use crate::engine::state::EngineState;
 use crate::hooks::{Dispatch, action, use_dispatch, use_engine};
-use crate::ownership::Player;
+use crate::request::Player;
+use crate::state::linked::{Course, Position};
+use crate::state::{Action, ViewState};
 use crate::ui::click::on_single_click;
 use crate::ui::dom::{focus, focus_when_shown};
-use crate::ui::linked::{Course, Position};
-use crate::ui::state::{Action, ViewState};
 use crate::views::course::{self, Deed, Facts, Finding, Step, progress};
 use crate::wire::course::{Address, Chapter, Place};
 

@@ -15,9 +15,9 @@ use super::summary::{balance, change, health};
 use crate::engine::EngineHandle;
 use crate::engine::state::EngineState;
 use crate::hooks::{Dispatch, action, use_dispatch, use_engine};
+use crate::state::{Action, ViewState};
 use crate::ui::headline::HealthHeadline;
 use crate::ui::numbers::{count, duration, percent_of, ratio};
-use crate::ui::state::{Action, ViewState};
 use crate::ui::text::plural;
 use crate::ui::widgets::{Notice, Progress, Stat, Tone};
 

@@ -10,9 +10,9 @@ use super::PanelProps;
 use super::nodes::model::name_of;
 use super::request::text;
 use crate::hooks::{action, use_dispatch, use_engine};
-use crate::ownership::Envelope;
-use crate::ownership::story::Stop;
-use crate::ui::state::{Action, ViewState};
+use crate::request::Envelope;
+use crate::request::story::Stop;
+use crate::state::{Action, ViewState};
 use crate::ui::widgets::Switch;
 
 /// Returns whether to show the controls. They stay after the last message, under the user's pointer.

@@ -10,12 +10,12 @@ use super::request::{text, users};
 use crate::engine::EngineHandle;
 use crate::engine::state::EngineState;
 use crate::hooks::{Dispatch, use_dispatch, use_engine};
-use crate::ownership::{Player, Tally};
-use crate::ui::field::event_value;
-use crate::ui::state::{Action, ViewState};
+use crate::request::{Player, Tally};
+use crate::state::{Action, ViewState};
 use crate::ui::text::brief;
 use crate::ui::text_field::{TextField, input_value};
 use crate::ui::widgets::Segments;
+use crate::views::field::event_value;
 use crate::wire::challenge::Attempt;
 use crate::wire::course::{Chapter, Place};
 

@@ -21,14 +21,14 @@ use super::traffic::{DELAYS, milliseconds};
 use crate::engine::EngineHandle;
 use crate::engine::state::EngineState;
 use crate::hooks::{action, use_dispatch, use_engine};
+use crate::state::{Action, Focus};
 use crate::ui::click::on_single_click;
-use crate::ui::field::Field;
 use crate::ui::numbers::{count, percent};
-use crate::ui::state::{Action, Focus};
-use crate::ui::swatch::Swatch;
 use crate::ui::text::{plural, reason};
 use crate::ui::text_field::inline_error;
 use crate::ui::widgets::Slider;
+use crate::views::field::Field;
+use crate::views::swatch::Swatch;
 
 /// The element id of the button that returns to the table.
 pub(super) const BACK_ID: &str = "all-nodes";

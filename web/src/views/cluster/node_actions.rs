@@ -10,9 +10,9 @@ use super::faults::{
 };
 use super::nodes::model::row_of;
 use crate::hooks::use_engine;
-use crate::ui::field::Field;
 use crate::ui::text::reason;
 use crate::ui::widgets::Segments;
+use crate::views::field::Field;
 
 /// The zones of the course's clusters.
 const ZONES: [&str; 3] = ["a", "b", "c"];

@@ -21,8 +21,8 @@ use super::PanelProps;
 use super::faults::status;
 use super::node::{BACK_ID, NodePanel};
 use crate::hooks::{use_dispatch, use_engine};
+use crate::state::{Action, Focus, Panel};
 use crate::ui::dom::{focus, has_focus_within};
-use crate::ui::state::{Action, Focus, Panel};
 use crate::ui::widgets::Segments;
 
 #[component]

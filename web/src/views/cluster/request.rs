@@ -16,10 +16,10 @@ use super::PanelProps;
 use super::held::HoldSwitch;
 use super::key_form::sending;
 use crate::hooks::{use_dispatch, use_engine};
-use crate::ui::field::event_value;
-use crate::ui::state::Action;
+use crate::state::Action;
 use crate::ui::text_field::{TextField, input_value};
 use crate::ui::widgets::Segments;
+use crate::views::field::event_value;
 
 /// The element id of the key field, which a keyboard shortcut focuses.
 pub const KEY_FIELD: &str = "request-key";

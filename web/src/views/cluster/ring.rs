@@ -1,23 +1,30 @@
 //! Connects the ring to the engine's state.
 
+mod controls;
+mod details;
+mod panel;
+mod sidebar;
+
 use ringlab::ring::NodeId;
 use ringlab::ring::hash::token;
 use ringlab_sim::engine::protocol::{Command, Condition, Inspect, Inspection, NodeState, Setting};
 use yew::prelude::*;
 
+use self::controls::Controls;
+use self::panel::Ownership;
 use super::faults::{is_dead, status};
 use super::held::{self, HeldMessages};
 use super::key_form::tally;
 use super::node_actions::NodeActions;
 use super::nodes::current::{is_planned, keys_now};
-use super::ring_controls::Controls;
 use super::{FrameProps, cards};
 use crate::engine::state::{EngineState, Throttled};
 use crate::hooks::{use_dispatch, use_engine, use_shared};
-use crate::ownership::{Animator, Node, Ownership, Pin, Player, Presence, UserKey};
+use crate::picture::{Animator, Node, Pin, Presence, UserKey};
+use crate::request::Player;
+use crate::state::{Action, Focus, Panel, ViewState};
 use crate::ui::numbers::ratio;
-use crate::ui::state::{Action, Focus, Panel, ViewState};
-use crate::ui::swatch::Tags;
+use crate::ui::tags::Tags;
 use crate::ui::text::brief;
 use crate::ui::widgets::Tone;
 use crate::wire::course::Chapter;

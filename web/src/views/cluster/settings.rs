@@ -14,9 +14,9 @@ use self::table::SettingsTable;
 use super::PanelProps;
 use crate::engine::EngineHandle;
 use crate::hooks::use_engine;
-use crate::ui::field::Field;
 use crate::ui::numbers::parse_integer;
 use crate::ui::widgets::Notice;
+use crate::views::field::Field;
 
 #[component]
 pub(super) fn Settings(PanelProps { state, .. }: &PanelProps) -> Html {

@@ -5,8 +5,8 @@ use ringlab_sim::lab::protocol::{ActionKind, OperationKind};
 use super::nodes::model::name_of;
 use super::request::text;
 use crate::engine::state::EngineState;
-use crate::ownership::story::{Order, Story, YOU};
-use crate::ui::state::{Focus, Panel, ViewState};
+use crate::request::story::{Order, Story, YOU};
+use crate::state::{Focus, Panel, ViewState};
 use crate::ui::text::brief;
 
 /// Returns the selected request of a test, or the user's own until something else happens.

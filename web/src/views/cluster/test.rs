@@ -12,9 +12,9 @@ use super::figures::names;
 use super::playback::seek;
 use crate::engine::EngineHandle;
 use crate::hooks::{use_dispatch, use_engine};
-use crate::ownership::RequestDiagram;
+use crate::request::RequestDiagram;
+use crate::state::{Action, Panel};
 use crate::ui::numbers::count;
-use crate::ui::state::{Action, Panel};
 use crate::ui::text::{key as shorten_key, plural};
 use crate::ui::widgets::{Notice, Select, Table, Tone};
 

@@ -7,8 +7,8 @@ use ringlab_sim::lab::protocol::{Skew, Workload};
 
 use super::findings::{NO_CHOICE, has_succeeded};
 use super::{Deed, Facts, Finding, Step, Text, YES_OR_NO, act, crash};
+use crate::state::Action;
 use crate::ui::numbers::{count, factor, percent, ratio};
-use crate::ui::state::Action;
 use crate::ui::text::{brief, plural};
 use crate::views::cluster::nodes::model::present;
 use crate::views::cluster::ring::compared_shares;

@@ -5,7 +5,7 @@ use ringlab_sim::engine::protocol::{Command, Condition, Fault, User};
 
 use super::findings::{NO_CHOICE, has_succeeded, holders, latest, quoted};
 use super::{Deed, Facts, Finding, Step, Text, YES_OR_NO, act, crash, get, held_put, put};
-use crate::ui::state::Action;
+use crate::state::Action;
 
 const CITY: &str = "city";
 const CART: &str = "cart";

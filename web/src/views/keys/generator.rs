@@ -9,8 +9,8 @@ use yew::{
 };
 
 use crate::hooks::{InvalidFields, use_engine, use_invalid_fields};
-use crate::ui::field::Field;
 use crate::ui::numbers::parse_integer;
+use crate::views::field::Field;
 
 /// The form's initial values.
 const DEFAULT_DATASET: DatasetSpec = DatasetSpec {

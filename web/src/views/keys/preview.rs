@@ -5,9 +5,9 @@ use yew::prelude::*;
 
 use super::Props;
 use crate::hooks::{use_channel, use_shared};
-use crate::ui::field::Field;
 use crate::ui::numbers::parse_integer;
 use crate::ui::widgets::{Select, Table};
+use crate::views::field::Field;
 use crate::wire::LoadOutcome;
 use crate::wire::keys::{KeysChannel, KeysRequest, Reading};
 

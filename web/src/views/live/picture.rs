@@ -15,9 +15,9 @@ use super::ClusterProps;
 use super::model::{Cluster, Node, SLOTS};
 use super::sample::{Keys, use_sample};
 use crate::charts::{Span, position, spans_from_points};
-use crate::ownership::{self, ClusterDrawing, ClusterFigure, Presence};
+use crate::picture::{self, ClusterDrawing, ClusterFigure, Presence};
 use crate::ui::numbers::ratio;
-use crate::ui::swatch::Tags;
+use crate::ui::tags::Tags;
 
 /// The bits of a slot's number.
 const SLOT_BITS: u32 = 14;
@@ -158,7 +158,7 @@ fn state(cluster: &Cluster, key: &SampledKey) -> KeyState {
     state
 }
 
-fn nodes(cluster: &Cluster, shares: &Shares, has_zones: bool) -> Vec<ownership::Node> {
+fn nodes(cluster: &Cluster, shares: &Shares, has_zones: bool) -> Vec<picture::Node> {
     let is_drawn = |node: &&Node| cluster.is_ringlab() || !node.slots.is_empty();
     let drawn = || cluster.nodes.iter().filter(is_drawn);
     let tags = Tags::new(drawn().map(|node| node.name.as_str()));
@@ -166,7 +166,7 @@ fn nodes(cluster: &Cluster, shares: &Shares, has_zones: bool) -> Vec<ownership::
     let nodes = drawn().map(|node| {
         let words = ["joining", "leaving", "recovering", "down", "unknown"];
         let is_serving = node.condition() == Condition::Well && node.state != "unknown";
-        ownership::Node {
+        picture::Node {
             id: NodeId(node.id),
             name: node.name.clone(),
             // Addresses often differ only in their ports, which make no short tags.

@@ -8,11 +8,11 @@ use yew::prelude::*;
 use super::IdProps;
 use super::draft::{DraftAction, DraftHandle, on, target, use_draft};
 use super::planner::{Status, use_planner};
-use crate::ui::field::{Field, event_value};
 use crate::ui::numbers::count;
 use crate::ui::text::reason;
 use crate::ui::text_field::input_value;
 use crate::ui::widgets::{Card, Notice, Table, Tone};
+use crate::views::field::{Field, event_value};
 use crate::wire::plan::{NodeRow, Outline, Problem, Staged};
 
 /// The most nodes that are listed at once.

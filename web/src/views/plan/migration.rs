@@ -8,7 +8,7 @@ use ringlab::plan::{Input, Measure, NodeLoad, Plan};
 use yew::prelude::*;
 
 use crate::charts::{Bar, BarChart, Colour, Transfer, TransferMatrix, Unit};
-use crate::ownership::PlacementFigure;
+use crate::picture::PlacementFigure;
 use crate::ui::widgets::{Notice, Stat, Tone};
 use crate::wire::placement::Placement;
 

@@ -6,7 +6,7 @@ use ringlab_sim::engine::protocol::{Command, Fault, KeySource, NewNode, Request,
 use ringlab_sim::lab::protocol::{Action, Fate, HeldMessage, Party, Watch};
 
 use super::*;
-use crate::ui::linked::{Course, LinkedView};
+use crate::state::linked::{Course, LinkedView};
 use crate::wire::marking::Mark;
 use crate::worker::marking::{Class, pasted};
 use crate::worker::start::put;

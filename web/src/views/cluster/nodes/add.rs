@@ -13,10 +13,10 @@ use yew::{
 use crate::engine::EngineHandle;
 use crate::engine::state::Refusals;
 use crate::hooks::{use_command_count, use_engine, use_invalid_fields};
-use crate::ui::field::Field;
 use crate::ui::numbers::parse_integer;
 use crate::ui::text as ui_text;
 use crate::ui::text_field::{TextField, inline_error, input_value};
+use crate::views::field::Field;
 
 /// The default number of nodes to add in bulk.
 const BULK_COUNT_DEFAULT: u32 = 10;

@@ -7,7 +7,7 @@ use ringlab::ring::NodeId;
 use ringlab::sorted;
 use ringlab_sim::engine::protocol::{Condition, NodeRow, NodeState, NodeTable};
 
-pub use crate::ui::swatch::tag;
+pub use crate::ui::tags::tag;
 
 #[cfg(test)]
 mod tests;

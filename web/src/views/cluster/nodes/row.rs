@@ -7,12 +7,12 @@ use yew::prelude::*;
 use super::current::keys_now;
 use super::model::{Column, Scale, fair_keys};
 use crate::hooks::{Dispatch, action, use_dispatch, use_engine};
+use crate::state::{Action, Focus};
 use crate::ui::numbers::{bytes, count, percent, percent_of, ratio, signed};
 use crate::ui::palette::{ColourScheme, node_colour};
-use crate::ui::state::{Action, Focus};
-use crate::ui::swatch::Swatch;
 use crate::ui::widgets::Tone;
 use crate::views::cluster::faults::{crash_or_restart, is_leaving};
+use crate::views::swatch::Swatch;
 
 #[derive(PartialEq, Properties)]
 pub(super) struct Props {

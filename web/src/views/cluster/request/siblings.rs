@@ -11,8 +11,8 @@ use yew::{
 use super::text;
 use crate::engine::state::{Refusals, Section};
 use crate::hooks::use_engine;
-use crate::ui::field::event_value;
 use crate::ui::text_field::{TextField, input_value};
+use crate::views::field::event_value;
 
 /// Properties of [`Siblings`].
 #[derive(Clone, Debug, PartialEq, Properties)]

@@ -8,10 +8,10 @@ use yew::prelude::*;
 
 use crate::engine::state::Throttled;
 use crate::hooks::{action, use_dispatch};
-use crate::ownership::RequestDiagram;
+use crate::request::RequestDiagram;
+use crate::state::Action;
 use crate::ui::dom::focus;
 use crate::ui::numbers::duration;
-use crate::ui::state::Action;
 use crate::ui::text::{CLOSE, key};
 use crate::views::cluster::figures::names;
 use crate::views::cluster::nodes::model::name_of;

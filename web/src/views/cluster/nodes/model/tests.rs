@@ -132,7 +132,7 @@ fn tags_are_distinct_within_a_cluster() {
         (&["cache-east", "cache-west"], &["cae", "caw"]),
         (&["a-x-1", "a-y-1", "b-1"], &["a1", "a1·2", "b1"]),
     ] {
-        let tags = crate::ui::swatch::Tags::new(names.iter().copied());
+        let tags = crate::ui::tags::Tags::new(names.iter().copied());
         assert_eq!(
             names.iter().map(|name| tags.of(name)).collect::<Vec<_>>(),
             expected

@@ -1,0 +1,30 @@
+//! The picture of a ring: who owns which range, and a sample of the keys.
+//!
+//! It is an SVG drawing of the ring with the keys on it, around a column of the same keys for each
+//! node. Traffic moves on a canvas behind it, so a frame touches the DOM only while keys are moving.
+
+pub(crate) mod columns;
+pub(crate) mod dots;
+mod flights;
+mod gestures;
+mod hints;
+mod layers;
+pub(crate) mod layout;
+pub(crate) mod legend;
+mod markers;
+mod named;
+mod pin;
+pub(crate) mod scene;
+pub(crate) mod side_by_side;
+pub(crate) mod stage;
+mod standalone;
+#[cfg(test)]
+mod tests;
+mod thumbnail;
+pub(crate) mod traffic;
+pub(crate) mod window;
+mod zones;
+
+pub(crate) use self::scene::{Node, Pin, Presence, UserKey};
+pub(crate) use self::standalone::{ClusterDrawing, ClusterFigure, Gallery, PlacementFigure};
+pub(crate) use self::traffic::Animator;

@@ -1,0 +1,192 @@
+//! Draws the nodes inside the ring: their wells or bars, fair shares, badges, zones and any partition.
+
+use ringlab::sorted;
+use yew::{Html, html};
+
+use super::layout::Columns;
+use super::scene::{Change, Node, Presence, Scene};
+use super::zones;
+use crate::charts::Colour;
+use crate::charts::geometry::{Path, Point, circle, polyline, rect};
+use crate::charts::labels::{label, shorten, width_of};
+use crate::ui::palette::{ColourScheme, node_colour};
+
+const BADGE_RADIUS: f64 = 11.0;
+/// The narrowest column, in pixels, that always has a badge.
+const BADGE_PITCH_MIN: f64 = 17.0;
+/// The narrowest column, in pixels, that leaves a gap beside its bar.
+const GAP_PITCH_MIN: f64 = 4.0;
+/// The least distance between the tags of narrower columns, in pixels.
+const TAG_SPACING: f64 = 30.0;
+
+pub(crate) fn draw(scene: &Scene, columns: &Columns) -> Html {
+    html! {
+        <g>
+            { zones::draw(scene, columns) }
+            if !scene.has_few_keys {
+                if scene.is_crowded() { { bars(scene, columns) } } else { { wells(scene, columns) } }
+                { fair_shares(scene, columns) }
+            }
+            { columns.cut.map(|x| cut(columns, x)) }
+            { names(scene, columns) }
+        </g>
+    }
+}
+
+fn wells(scene: &Scene, columns: &Columns) -> Html {
+    let (width, tiers) = (columns.pitch * 0.92, columns.tiers());
+    let wells = scene.nodes.iter().zip(&columns.xs).flat_map(|(node, x)| {
+        let is_selected = scene.selected == Some(node.id);
+        let class = if is_selected { "c-selected" } else { "o-well" };
+        tiers.iter().map(move |(top, bottom)| {
+            rect(
+                class,
+                (x - width / 2.0, top - 2.0),
+                width,
+                bottom - top + 4.0,
+            )
+        })
+    });
+    let key = columns.copy_floor.map(|floor| {
+        let middle = columns.xs.iter().sum::<f64>() / columns.xs.len() as f64;
+        label(
+            "o-small o-tiers c-middle",
+            (middle, floor + 7.5),
+            "↓ primaries  ·  ↑ other copies",
+        )
+    });
+    html! { <g><g>{ for wells }</g>{ key }</g> }
+}
+
+/// Draws every node's share as a bar. Those of notable nodes are widened, to be visible.
+fn bars(scene: &Scene, columns: &Columns) -> Html {
+    let fullest = scene.fullest().filter(|_| scene.change != Change::Modulo);
+    let [mut plain, mut marked, mut down] = [(); 3].map(|()| Path::default());
+    for (node, x) in scene.nodes.iter().zip(&columns.xs) {
+        let (path, width) = match node.presence {
+            Presence::Down => (&mut down, columns.pitch.max(1.5)),
+            _ if is_notable(scene, node) || Some(node) == fullest => {
+                (&mut marked, columns.pitch.max(1.5))
+            }
+            _ if columns.pitch >= GAP_PITCH_MIN => (&mut plain, columns.pitch * 0.8),
+            _ => (&mut plain, columns.pitch),
+        };
+        let top = columns.level(scene.share_of(node));
+        path.rect((x - width / 2.0, top), (x + width / 2.0, columns.baseline));
+    }
+    let fullest = fullest.and_then(|node| {
+        let (x, y) = (columns.xs[scene.index_of(node.id)?], columns.level(node.share));
+        let text = format!("Peak: {}", shorten(&node.name, 70.0));
+        let (first, last) = (columns.xs.first()?, columns.xs.last()?);
+        let middle = x.min(last - 50.0).max(first + 50.0);
+        Some(html! { <g>{ polyline("o-replica", [(x, y), (middle, y - 9.0)]) }{ label("o-small c-middle c-halo", (middle, y - 15.0), &text) }</g> })
+    });
+    html! { <g>{ plain.draw("o-load") }{ marked.draw("o-marked") }{ down.draw("o-alarm") }{ fullest }</g> }
+}
+
+fn is_notable(scene: &Scene, node: &Node) -> bool {
+    node.status.is_some() || scene.selected == Some(node.id)
+}
+
+fn fair_shares(scene: &Scene, columns: &Columns) -> Html {
+    let mut line = Path::default();
+    for (node, x) in scene.nodes.iter().zip(&columns.xs) {
+        if node.fair > 0.0 {
+            let (y, half) = (columns.level(node.fair), columns.pitch / 2.0);
+            line.line([(x - half, y), (x + half, y)]);
+        }
+    }
+    line.draw("o-fair")
+}
+
+/// Draws a jagged line between the sides of a partition.
+fn cut(columns: &Columns, x: f64) -> Html {
+    const TEETH: u32 = 22;
+    let top = columns.baseline - columns.height - 6.0;
+    let corners = (0..=TEETH).map(|tooth| {
+        let side = if tooth.is_multiple_of(2) { -4.0 } else { 4.0 };
+        let down = (columns.height + 34.0) * f64::from(tooth) / f64::from(TEETH);
+        (x + side, top + down)
+    });
+    html! { <g data-layer="cut">{ polyline("o-cut", corners) }</g> }
+}
+
+/// Gives each node a badge if there is room. Otherwise only notable nodes get one, and some of the
+/// others a tag.
+fn names(scene: &Scene, columns: &Columns) -> Html {
+    let has_badges = columns.pitch >= BADGE_PITCH_MIN;
+    let radius = if has_badges {
+        (columns.pitch * 0.46).min(BADGE_RADIUS)
+    } else {
+        BADGE_RADIUS
+    };
+    let tag_every = [2, 5, 10, 25, 50, 100]
+        .into_iter()
+        .find(|&step| step as f64 * columns.pitch >= TAG_SPACING)
+        .unwrap_or(200);
+    let mut order: Vec<_> = (0..scene.nodes.len()).collect();
+    sorted::sort_by(&mut order, |&one, &other| {
+        columns.xs[one].total_cmp(&columns.xs[other])
+    });
+    let (mut tags, mut badges) = (Vec::new(), Vec::new());
+    // Where the last badge and the last word in each of two rows end.
+    let (mut badge_end, mut word_ends) = (f64::MIN, [f64::MIN; 2]);
+    for index in order {
+        let (node, (x, y)) = (&scene.nodes[index], columns.anchor(index));
+        let is_selected = scene.selected == Some(node.id);
+        if has_badges || is_selected || (node.status.is_some() && x - radius >= badge_end) {
+            badge_end = x + radius;
+            let word = node.status.and_then(|status| {
+                let half = width_of(status) * 0.45;
+                let row = word_ends.iter().position(|&end| end <= x - half)?;
+                word_ends[row] = x + half;
+                let class = match node.presence {
+                    Presence::Down => "o-small o-alarm c-middle c-halo",
+                    _ => "o-small c-strong c-middle c-halo",
+                };
+                Some(label(
+                    class,
+                    (x, y + radius + 7.0 + 11.0 * row as f64),
+                    status,
+                ))
+            });
+            badges.push(badge(scene, node, (x, y), radius, word));
+        } else if (index + 1).is_multiple_of(tag_every) {
+            tags.push(html! { <g data-node={node.name.clone()}>{ label("o-small c-middle", (x, y), &node.tag) }</g> });
+        }
+    }
+    html! { <g><g>{ for tags }</g><g>{ for badges }</g></g> }
+}
+
+fn badge(scene: &Scene, node: &Node, at: Point, radius: f64, word: Option<Html>) -> Html {
+    html! {
+        <g style={node_style(node)} data-node={node.name.clone()} data-status={node.status.unwrap_or("up")}>
+            { disc(scene, node, at, radius) }
+            { word }
+        </g>
+    }
+}
+
+/// Draws a node's tag on a disc, which is hollow unless the node is running.
+pub(crate) fn disc(scene: &Scene, node: &Node, at: Point, radius: f64) -> Html {
+    let (disc, text) = match node.presence {
+        Presence::Up | Presence::Partitioned => ("c-fill", "o-tag c-middle"),
+        Presence::Down => ("o-hollow o-down", "c-strong c-middle"),
+        Presence::Removed => ("o-hollow", "c-middle"),
+    };
+    html! {
+        <g class={(width_of(&node.tag) > radius * 1.7).then_some("o-small")}>
+            if scene.selected == Some(node.id) { { circle("c-cursor", at, radius + 2.5) } }
+            { circle(disc, at, radius) }
+            { label(text, at, &node.tag) }
+        </g>
+    }
+}
+
+/// Sets the node's colour, and the colour of text on it.
+pub(crate) fn node_style(node: &Node) -> String {
+    let [light, dark] = [ColourScheme::Light, ColourScheme::Dark]
+        .map(|scheme| node_colour(node.id, scheme).text_colour());
+    let colour = Colour::Node(node.id).style();
+    format!("{colour}; --node-ink: light-dark({light}, {dark})")
+}

@@ -1,0 +1,298 @@
+//! The area that holds a drawing, with its pointer and keyboard handling.
+
+use std::rc::Rc;
+
+use ringlab::ring::NodeId;
+use web_sys::Element;
+use yew::prelude::*;
+
+use super::dots::Dot;
+use super::gestures::{Gesture, use_wheel};
+use super::layers::Picture;
+use super::layout::{Layout, Target};
+use super::legend::caption;
+use super::scene::{Pin, Scene};
+use super::traffic::Animator;
+use super::window::Move;
+use crate::charts::figure::{pointer_in, tip_style};
+use crate::charts::geometry::Point;
+use crate::charts::position;
+use crate::hooks::use_size;
+use crate::request::actors::Tally;
+use crate::request::cards::{self, NodeCards};
+use crate::request::envelopes::{self, Envelope};
+use crate::request::player::{Player, narration};
+use crate::request::story::HASH_STEP;
+use crate::state::Focus;
+use crate::ui::numbers::{percent, token};
+use crate::ui::text;
+
+const KEYBOARD_HELP: &str = "Ring. Plus and minus zoom, 0 resets, left and right pan, up and down go through the nodes, Enter selects.";
+const FIXED_KEYBOARD_HELP: &str = "Ring. Up and down go through the nodes, Enter selects.";
+
+/// What the pointer or the arrow keys are on, and where its tooltip goes.
+type Hover = UseStateHandle<Option<(Target, Point)>>;
+
+#[derive(Clone, PartialEq, Properties)]
+pub(crate) struct Props {
+    pub scene: Scene,
+    #[prop_or_default]
+    pub animator: Animator,
+    pub on_focus: Callback<Focus>,
+    /// `None` if the picture cannot be zoomed.
+    #[prop_or_default]
+    pub on_move: Option<Callback<Move>>,
+    /// The number of hints that each node holds.
+    #[prop_or_default]
+    pub hints: Vec<(NodeId, u64)>,
+    #[prop_or_default]
+    pub hidden: bool,
+    /// The request to animate.
+    #[prop_or_default]
+    pub player: Option<Player>,
+    #[prop_or_default]
+    pub tally: Option<Tally>,
+    #[prop_or_default]
+    pub cards: Rc<Vec<NodeCards>>,
+    #[prop_or_default]
+    pub envelopes: Vec<Envelope>,
+    #[prop_or_default]
+    pub on_pick: Callback<u32>,
+    /// Controls that take the place of the line below the picture.
+    #[prop_or_default]
+    pub strip: Option<Html>,
+}
+
+impl Props {
+    /// Selects `target`. Picking the selected node, or nothing, clears the selection.
+    fn pick(&self, target: Option<Target>) {
+        self.on_focus.emit(match target {
+            Some(Target::Node(node)) if self.scene.selected != Some(node) => Focus::Node(node),
+            Some(Target::Token(token)) => Focus::Token(token),
+            Some(Target::Dot(index)) => {
+                let dot = self.scene.dots.all.get(index);
+                dot.map_or(Focus::Ring, |dot| Focus::Token(dot.token))
+            }
+            _ => Focus::Ring,
+        });
+    }
+
+    fn shift(&self, step: Move) {
+        if let Some(on_move) = &self.on_move {
+            on_move.emit(step);
+        }
+    }
+}
+
+#[component]
+pub(crate) fn Stage(props: &Props) -> Html {
+    let (node, canvas) = (use_node_ref(), use_node_ref());
+    let size = use_visible_size(&node);
+    let hover: Hover = use_state_eq(|| None);
+    let layout = use_memo((props.scene.clone(), size), |(scene, size)| {
+        Layout::new(scene, *size)
+    });
+    let mut scene = props.scene.clone();
+    if let Some(Player { story, step, .. }) = &props.player {
+        let has_reached = |index| scene.reduced_motion || *step >= index;
+        scene.pin = has_reached(HASH_STEP).then(|| Pin {
+            token: story.token,
+            replicas: if has_reached(HASH_STEP + 1) {
+                story.replicas.clone()
+            } else {
+                Vec::new()
+            },
+            key: Some(story.key.clone()),
+        });
+    }
+    let mut traced = None;
+    match *hover {
+        // Hovering over a badge previews the node's keys and ranges.
+        Some((Target::Node(id), at)) if layout.is_below_columns(at) => scene.selected = Some(id),
+        Some((Target::Dot(index), _)) => traced = Some(index),
+        _ => {}
+    }
+    let is_whole = scene.window.is_whole();
+    use_wheel(&node, layout.projection, is_whole, props.on_move.as_ref());
+    let on_pointer = use_pointer(props, &node, &layout, &hover);
+    let stale = hover.setter();
+    use_effect_with((scene.window, props.scene.selected), move |_| {
+        stale.set(None)
+    });
+    let (animator, surface) = (props.animator.clone(), canvas.clone());
+    use_effect_with((scene.clone(), layout.clone()), move |(scene, layout)| {
+        animator.attach(&surface, scene, layout);
+        move || animator.detach()
+    });
+    let onkeydown = {
+        let (props, layout, hover) = (props.clone(), layout.clone(), hover.clone());
+        move |event: KeyboardEvent| handle_key(&event, &props, &layout, &hover)
+    };
+    let left = hover.setter();
+    html! {
+        <div class={classes!("ownership-stage", scene.has_actors.then_some("narrated"))} hidden={props.hidden}>
+            <div
+                class="ownership-surface" ref={node} tabindex="0" role="application" aria-label={if props.on_move.is_some() { KEYBOARD_HELP } else { FIXED_KEYBOARD_HELP }}
+                data-zoomed={(!is_whole).to_string()} data-hover={hover.is_some().to_string()}
+                onpointerdown={&on_pointer} onpointermove={&on_pointer} onpointerup={&on_pointer}
+                onpointercancel={&on_pointer} onpointerleave={&on_pointer}
+                onblur={move |_| left.set(None)} {onkeydown}
+            >
+                <canvas ref={canvas} aria-hidden="true" />
+                if size.0 > 0.0 && !scene.nodes.is_empty() {
+                    <Picture scene={scene.clone()} layout={layout.clone()} {traced} hints={props.hints.clone()} player={props.player.clone()} tally={props.tally} />
+                }
+                <div aria-live="polite">{ hover.and_then(|(target, at)| tooltip(&scene, target, at, size.0, props.on_move.is_some())) }</div>
+            </div>
+            <div class="ownership-overlay">
+                <div>{ cards::draw(&scene, &layout, &props.cards).filter(|_| size.0 > 0.0) }</div>
+                if !props.envelopes.is_empty() { { envelopes::draw(&scene, &layout, &props.envelopes, &props.on_pick) } }
+            </div>
+            if let Some(strip) = &props.strip {
+                { strip.clone() }
+            } else if let Some(player) = &props.player {
+                { narration(player) }
+            } else {
+                <p class="ownership-caption">{ caption(&scene) }</p>
+            }
+        </div>
+    }
+}
+
+/// Keeps the last size while the view is hidden. Unmounting the picture would replay its flights.
+#[hook]
+pub(crate) fn use_visible_size(node: &NodeRef) -> (f64, f64) {
+    let (size, last) = (use_size(node), use_mut_ref(|| (0.0, 0.0)));
+    if size.0 > 0.0 {
+        last.replace(size);
+    }
+    *last.borrow()
+}
+
+#[hook]
+fn use_pointer(
+    props: &Props,
+    node: &NodeRef,
+    layout: &Rc<Layout>,
+    hover: &Hover,
+) -> Callback<PointerEvent> {
+    let gesture = use_mut_ref(Gesture::default);
+    let (props, node, layout, hover) =
+        (props.clone(), node.clone(), layout.clone(), hover.setter());
+    Callback::from(move |event: PointerEvent| {
+        let (Some(at), Some(element)) = (pointer_in(&node, &event), node.cast::<Element>()) else {
+            return;
+        };
+        let (id, mut gesture) = (event.pointer_id(), gesture.borrow_mut());
+        match event.type_().as_str() {
+            "pointerdown" if event.button() == 0 => {
+                // Fails only if the pointer has already gone.
+                let _ = element.set_pointer_capture(id);
+                gesture.press(id, at);
+            }
+            "pointermove" => match gesture.drag(id, at, layout.projection) {
+                Some(step) => props.shift(step),
+                None => hover.set(layout.hit(&props.scene, at).map(|target| (target, at))),
+            },
+            kind => {
+                if kind == "pointerup" && element.has_pointer_capture(id) && !gesture.has_moved {
+                    props.pick(layout.hit(&props.scene, at));
+                }
+                gesture.release(id);
+                hover.set(None);
+            }
+        }
+    })
+}
+
+fn handle_key(event: &KeyboardEvent, props: &Props, layout: &Layout, hover: &Hover) {
+    let (scene, nodes) = (&props.scene, props.scene.nodes.len());
+    if event.ctrl_key() || event.meta_key() || event.alt_key() || nodes == 0 {
+        return;
+    }
+    let current = match **hover {
+        Some((Target::Node(id), _)) => scene.index_of(id),
+        _ => scene.selected.and_then(|id| scene.index_of(id)),
+    };
+    let visit = |index: usize| {
+        let columns = layout.columns.as_ref();
+        let at = columns.map_or((layout.size.0 / 2.0, 60.0), |columns| columns.anchor(index));
+        hover.set(Some((Target::Node(scene.nodes[index].id), at)));
+    };
+    match event.key().as_str() {
+        "+" | "=" => props.shift(Move::IN),
+        "-" => props.shift(Move::OUT),
+        "0" => props.shift(Move::Reset),
+        "ArrowLeft" => props.shift(Move::BACK),
+        "ArrowRight" => props.shift(Move::FORWARD),
+        "ArrowDown" => visit(current.map_or(0, |index| (index + 1) % nodes)),
+        "ArrowUp" => visit((current.unwrap_or(0) + nodes - 1) % nodes),
+        "Enter" => props.pick(Some(
+            hover.map_or(Target::Token(scene.window.token_at(0.5)), |(target, _)| {
+                target
+            }),
+        )),
+        "Escape" if hover.is_some() => hover.set(None),
+        _ => return,
+    }
+    event.prevent_default();
+    event.stop_propagation();
+}
+
+fn tooltip(
+    scene: &Scene,
+    target: Target,
+    at: Point,
+    width: f64,
+    shows_tokens: bool,
+) -> Option<Html> {
+    let (title, detail) = match target {
+        Target::Node(id) => scene
+            .node(id)
+            .map(|node| (node.title(), format!("Primary for {}", node.load())))?,
+        Target::Dot(index) => {
+            let dot = scene.dots.all.get(index)?;
+            (dot.name(), whereabouts(scene, dot))
+        }
+        Target::Token(place) => {
+            let key = scene
+                .named_keys()
+                .and_then(|keys| keys.iter().find(|key| key.token == place));
+            let title = key.map_or_else(
+                || {
+                    if shows_tokens {
+                        token(place)
+                    } else {
+                        format!("{} of the way round", percent(position(place)))
+                    }
+                },
+                |key| text::key(&String::from_utf8_lossy(&key.key)),
+            );
+            (
+                title,
+                format!("Primary: {}", scene.owner_at(place)?.title()),
+            )
+        }
+    };
+    Some(
+        html! { <div class="chart-tip" style={tip_style(at, width)}><strong>{ title }</strong><p>{ detail }</p></div> },
+    )
+}
+
+fn whereabouts(scene: &Scene, dot: &Dot) -> String {
+    let name = |&id| scene.node(id).map(|node| node.title());
+    let replicas: Vec<_> = dot.replicas.iter().filter_map(name).collect();
+    let origin = scene.node(dot.from).filter(|_| dot.moves());
+    let news = match origin {
+        _ if dot.state.lacks_quorum => "No quorum. ".to_owned(),
+        Some(node) if dot.state.is_pending => format!("Yet to leave {}. ", node.name),
+        Some(node) => format!("Its primary was {}. ", node.name),
+        None => String::new(),
+    };
+    let when = if dot.state.is_pending {
+        " after the change"
+    } else {
+        ""
+    };
+    format!("{news}Replicas{when}: {}", replicas.join(", "))
+}

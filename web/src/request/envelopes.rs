@@ -1,0 +1,61 @@
+//! Draws each held message as a numbered envelope on its way, which a pointer can pick.
+
+use yew::{Callback, Html, classes, html};
+
+use super::actors::{arrowhead, route};
+use super::story::Stop;
+use crate::charts::geometry::{Path, along, px};
+use crate::picture::layout::Layout;
+use crate::picture::scene::Scene;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Envelope {
+    pub id: u32,
+    pub from: Stop,
+    pub to: Stop,
+    pub is_reply: bool,
+    pub is_picked: bool,
+}
+
+/// Returns the envelopes above their routes. The keyboard picks one with the controls below the picture.
+pub(crate) fn draw(
+    scene: &Scene,
+    layout: &Layout,
+    envelopes: &[Envelope],
+    on_pick: &Callback<u32>,
+) -> Html {
+    let (mut routes, mut marks) = (Vec::new(), Vec::new());
+    for (index, envelope) in envelopes.iter().enumerate() {
+        let Some(curve) = route(scene, layout, None, (envelope.from, envelope.to)) else {
+            continue;
+        };
+        let shares_route =
+            |other: &&Envelope| (other.from, other.to) == (envelope.from, envelope.to);
+        let (ahead, all) = (
+            envelopes[..index].iter().filter(shares_route).count(),
+            envelopes.iter().filter(shares_route).count(),
+        );
+        let (x, y) = along(curve, 1.0 - (ahead + 1) as f64 / (all + 1) as f64);
+        let (class, id) = (
+            classes!(
+                envelope.is_reply.then_some("reply"),
+                envelope.is_picked.then_some("picked")
+            ),
+            envelope.id,
+        );
+        let mut path = Path::default();
+        path.curve(curve);
+        routes.push(html! { <g class={class.clone()}>{ path.draw("o-route") }{ arrowhead(curve).draw("o-route-head") }</g> });
+        marks.push(html! {
+            <span key={id} class={classes!("envelope", class)} style={format!("left: {}px; top: {}px", px(x), px(y))} onclick={on_pick.reform(move |_| id)}>
+                { index + 1 }
+            </span>
+        });
+    }
+    html! {
+        <div class="envelopes" aria-hidden="true">
+            <svg width={px(layout.size.0)} height={px(layout.size.1)}>{ for routes }</svg>
+            <div>{ for marks }</div>
+        </div>
+    }
+}

@@ -1,0 +1,95 @@
+//! The controls beside the ring: adding and removing a node, and the numbers of virtual nodes and copies.
+
+use ringlab_sim::engine::protocol::{Command, NewNode, NodeRow, Setting, Subject, WAITING_MAX};
+use ringlab_sim::spec::VIRTUAL_NODES_MAX;
+use yew::prelude::*;
+
+use crate::hooks::{use_dispatch, use_engine};
+use crate::state::Panel;
+use crate::ui::numbers::{count, parse_integer};
+use crate::ui::text_field::inline_error;
+use crate::ui::widgets::{Slider, Switch};
+use crate::views::cluster::PanelProps;
+use crate::views::cluster::faults::is_leaving;
+use crate::views::cluster::nodes::model::present;
+use crate::views::cluster::playback::{history_button, play_button};
+use crate::views::course::keep_copies;
+use crate::views::field::Field;
+use crate::wire::course::Chapter;
+
+/// The most nodes whose ring is rebuilt quickly enough to follow the slider while it is dragged.
+const LIVE_NODES_MAX: usize = 64;
+
+/// The stops of a slider for the number of virtual nodes.
+const VIRTUAL_NODE_STOPS: &[u32] = &[1, 2, 4, 8, 16, 32, 64, 128, 256, 512, 1_024];
+const COPIES: &[u32] = &[1, 2, 3, 4, 5];
+
+#[component]
+pub(super) fn Controls(PanelProps { state, view }: &PanelProps) -> Html {
+    let (engine, dispatch) = (use_engine(), use_dispatch());
+    let (Some(table), Some(spec)) = (state.nodes.get(), state.spec.get()) else {
+        return Html::default();
+    };
+    let is_staying = |row: &&NodeRow| {
+        let removal = Subject::Removal(vec![row.id]);
+        !is_leaving(row) && state.pending.get(&removal).is_none()
+    };
+    let staying: Vec<_> = present(table).filter(is_staying).collect();
+    let selected = staying.iter().find(|row| Some(row.id) == view.selected());
+    let leaver = selected.or(staying.last()).filter(|_| staying.len() > 1);
+    let remove = Command::Remove(leaver.map(|row| row.id).into_iter().collect());
+    let is_full = state.waiting as usize >= WAITING_MAX;
+    let pending = state.pending.get(&Subject::VirtualNodes);
+    let virtual_nodes = pending.and_then(|text| text.parse().ok());
+    let virtual_nodes = virtual_nodes.unwrap_or(spec.settings.virtual_nodes);
+    // The Nodes tab shows these refusals itself.
+    let refusals = &state.refusals;
+    let membership = (refusals
+        .reason(&Subject::NewNodes)
+        .or_else(|| refusals.departure()))
+    .filter(|_| !view.shows(Panel::Nodes));
+    let error = membership.or_else(|| refusals.reason(&Subject::VirtualNodes));
+    let on_change = engine.callback(Command::VirtualNodes);
+    let on_commit = Callback::from({
+        let on_change = on_change.clone();
+        move |text: String| {
+            on_change.emit(parse_integer(text.trim(), 1, VIRTUAL_NODES_MAX)?);
+            Ok(())
+        }
+    });
+    let add = Command::Add(vec![NewNode::default()]);
+    let can_remove = !is_full && leaver.is_some();
+    let spread = |is_on: bool| Command::Set(vec![(Setting::Spread, is_on.into())]);
+    // Released challenges charge for each stop of the slider.
+    let is_live =
+        staying.len() <= LIVE_NODES_MAX && view.attempt().is_none_or(|it| !it.is_released);
+    html! {
+        <>
+            if view.allows(add.clone()) {
+                <button class={classes!("button", view.has_details.then_some("primary"))} aria-disabled={is_full.to_string()} onclick={(!is_full).then(|| engine.callback(move |_| add.clone()))}>
+                    { "Add node" }
+                </button>
+                <button class="button" aria-disabled={(!can_remove).to_string()} title={leaver.map(|row| format!("Remove {}", row.name))} onclick={can_remove.then(|| engine.on_click(remove))}>
+                    { "Remove node" }
+                </button>
+            }
+            if !view.has_details && view.allows(Command::Undo) {
+                { history_button("Undo", state.undo.as_ref(), Command::Undo, &engine) }
+            }
+            <div class="virtual-nodes form-line" hidden={!view.allows(Command::VirtualNodes(1))}>
+                <Slider label="Virtual nodes per node" stops={VIRTUAL_NODE_STOPS} value={virtual_nodes} format={|value: u32| count(value.into())} {is_live} {on_change} />
+                if view.has_details {
+                    <Field id="virtual-nodes" label="Virtual nodes per node" hide_label=true is_number=true value={virtual_nodes.to_string()} {on_commit} />
+                }
+            </div>
+            if !view.has_details && view.attempt().is_none() {
+                <Slider label="Copies of each key" stops={COPIES} value={spec.settings.get(Setting::N) as u32} format={|value: u32| value.to_string()} on_change={engine.callback(keep_copies)} />
+            }
+            if !view.has_details && view.is_in(Chapter::Zones) {
+                <Switch label="Spread copies over zones" is_on={spec.settings.get(Setting::Spread) == 1} on_change={engine.callback(spread)} />
+            }
+            if !view.has_details && view.playback.paused { { play_button(true, &dispatch) } }
+            { inline_error("ring-error", error.as_ref()) }
+        </>
+    }
+}

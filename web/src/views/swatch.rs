@@ -1,0 +1,27 @@
+//! A node's colour swatch. It includes a text tag so that colour is never the only cue.
+
+use ringlab::ring::NodeId;
+use yew::{AttrValue, Html, Properties, component, html};
+
+use crate::hooks::use_shared;
+use crate::ui::palette::{ColourScheme, node_colour};
+
+/// Properties of [`Swatch`].
+#[derive(Clone, Debug, PartialEq, Properties)]
+pub struct Props {
+    /// The node's id, which determines the colour.
+    pub node: NodeId,
+    /// The node's name, which determines the tag.
+    pub name: AttrValue,
+    /// The active colour scheme.
+    pub scheme: ColourScheme,
+}
+
+/// Renders the node's tag on its colour.
+#[component]
+pub fn Swatch(props: &Props) -> Html {
+    let colour = node_colour(props.node, props.scheme);
+    let style = format!("--node: {colour}; --node-ink: {}", colour.text_colour());
+    let tag = use_shared().tags.of(&props.name);
+    html! { <span class="swatch" {style} aria-hidden="true">{ tag }</span> }
+}
