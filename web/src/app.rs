@@ -27,6 +27,9 @@ use self::shortcuts::Shortcuts;
 use self::stopped::Stopped;
 pub use self::views_app::start_views;
 use self::views_host::{LatestPlan, ViewsHost};
+use crate::course;
+use crate::course::address::Address;
+use crate::course::contents::LearnView;
 use crate::engine::EngineHandle;
 use crate::engine::pace::Playback;
 use crate::engine::state::{CommandCount, EngineState, EngineUpdate};
@@ -38,10 +41,8 @@ use crate::state::linked::{Course, Position};
 use crate::state::route::{Route, View};
 use crate::ui::dom::focus;
 use crate::ui::tags::Tags;
-use crate::views::cluster::{ClusterView, FrameProps, PANEL_ID};
+use crate::views::cluster::{ClusterView, FrameProps, PANEL_ID, PanelProps};
 use crate::views::download_notice::DownloadNotice;
-use crate::views::learn::LearnView;
-use crate::wire::course::Address;
 
 /// Starts the worker and renders the dashboard, or the reason that the worker stopped.
 #[component]
@@ -107,6 +108,7 @@ fn Dashboard(Props { engine, state }: &Props) -> Html {
     let props = FrameProps {
         state: state.clone(),
         view: Rc::new((*view).clone()),
+        lesson: view.course.as_ref().map(course::lesson),
     };
     html! {
         <ContextProvider<EngineHandle> context={engine.clone()}>
@@ -124,7 +126,7 @@ fn Dashboard(Props { engine, state }: &Props) -> Html {
 
 #[component]
 fn Page(props: &FrameProps) -> Html {
-    let FrameProps { state, view } = props;
+    let FrameProps { state, view, .. } = props;
     let engine = use_engine();
     // A chapter in another site's frame is a figure of that site.
     let opened_in_frame = *use_memo((), |()| is_framed() && is_link());
@@ -132,6 +134,13 @@ fn Page(props: &FrameProps) -> Html {
     let is_opening =
         view.course.is_some() && !view.is_showing(state) && state.download_error().is_none();
     let uses_keys = !matches!(view.route.view, View::Learn | View::Live);
+    let card = use_callback(
+        is_embedded,
+        |(panel, player): (PanelProps, _), &is_embedded| {
+            let copy = html! { if is_embedded { <CopyLink ..link::Props::new(panel.clone()) /> } };
+            course::card(panel, player, copy)
+        },
+    );
     let skip = use_callback(view.panel, |event: MouseEvent, &panel| {
         // Following the link would overwrite the run in the URL.
         event.prevent_default();
@@ -149,9 +158,7 @@ fn Page(props: &FrameProps) -> Html {
                     <DownloadNotice subject="The sample keys are missing." error={error.clone()} on_retry={move |()| engine.retry_download()} />
                 }
                 <ViewSlot view={View::Cluster}>
-                    <ClusterView frame={props.clone()}>
-                        if is_embedded { <CopyLink ..link::Props::new(props.throttled()) /> }
-                    </ClusterView>
+                    <ClusterView frame={props.clone()} {card} />
                 </ViewSlot>
                 <ViewSlot view={View::Learn}><LearnView /></ViewSlot>
                 <ViewsHost />

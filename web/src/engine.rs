@@ -24,8 +24,8 @@ use yew::Callback;
 use self::pace::Playback;
 use self::poller::{Poller, is_inspection};
 use self::state::EngineUpdate;
+use crate::course::attempt::Attempt;
 use crate::ui::click::on_single_click;
-use crate::wire::challenge::Attempt;
 use crate::wire::{Envelope, FromWorker, REPLY_TAG, ToWorker, decode, encode};
 
 #[wasm_bindgen]

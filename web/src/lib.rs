@@ -6,6 +6,7 @@
 //! - [`app`] is the root component, which lays out the [`views`]. Plan, Compare and Live are a second
 //!   application, which is downloaded when one of them is first opened.
 //! - `picture` draws the ring, its keys and its nodes, and `request` plays a request on it.
+//! - `course` holds the chapters, their challenges and the Learn view.
 //! - [`ui`] holds plain widgets and formatting, [`state`] the selection and the open panels, and
 //!   [`hooks`] the browser integration.
 //! - [`engine`] polls the worker and stores its latest state.
@@ -15,10 +16,12 @@
 
 pub mod app;
 pub mod charts;
+mod course;
 pub mod engine;
 pub mod hooks;
 mod picture;
 mod request;
+mod setup;
 pub mod state;
 pub mod ui;
 pub mod views;

@@ -10,11 +10,10 @@ use yew::Reducible;
 
 use self::linked::{Course, LinkedView, Position};
 use self::route::Route;
+use crate::course::attempt::Attempt;
 use crate::engine::pace::Playback;
 use crate::engine::state::EngineState;
 use crate::ui::palette::ColourScheme;
-use crate::wire::challenge::Attempt;
-use crate::wire::course::Chapter;
 
 pub mod linked;
 pub mod route;
@@ -235,15 +234,6 @@ impl ViewState {
             Some(Course::Challenge(attempt)) => Some(attempt),
             _ => None,
         }
-    }
-
-    pub(crate) fn is_in(&self, chapter: Chapter) -> bool {
-        self.course.as_ref().map(Course::chapter) == Some(chapter)
-    }
-
-    /// Returns whether requests come from Ada and Ben, and not just from the reader.
-    pub(crate) fn names_users(&self) -> bool {
-        self.has_details || self.is_in(Chapter::Siblings)
     }
 
     /// Returns `false` if the run is an attempt at a challenge whose rules forbid `action`.

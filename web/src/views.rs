@@ -6,11 +6,9 @@
 
 pub mod cluster;
 pub mod compare;
-pub(crate) mod course;
 pub(crate) mod download_notice;
 pub mod field;
 pub mod keys;
-pub mod learn;
 pub mod live;
 pub mod plan;
 pub mod swatch;

@@ -10,9 +10,7 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use wasm_bindgen::JsValue;
 
-pub(crate) mod challenge;
 mod channel;
-pub(crate) mod course;
 pub(crate) mod marking;
 pub(crate) mod link;
 pub(crate) mod live;

@@ -6,7 +6,6 @@ mod downloads;
 mod job;
 mod state;
 mod loading;
-mod course;
 mod marking;
 mod link;
 mod live;
@@ -14,9 +13,8 @@ mod plan;
 mod planner;
 mod scope;
 mod service;
-mod start;
 #[cfg(test)]
-mod tests;
+pub(crate) mod tests;
 mod transcoder;
 
 use std::rc::Rc;

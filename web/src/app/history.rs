@@ -6,8 +6,8 @@
 use gloo::utils::{history, window};
 use wasm_bindgen::JsValue;
 
+use crate::course::address::Address;
 use crate::state::route::Route;
-use crate::wire::course::Address;
 
 /// The simulation run and the view that one browser history entry refers to.
 #[derive(Clone, PartialEq)]

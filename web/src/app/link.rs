@@ -10,6 +10,7 @@ use yew::prelude::*;
 
 use super::history::{Entry, fragment, route_of, set_fragment, url_for};
 use super::views_host::LatestPlan;
+use crate::course::progress;
 use crate::engine::state::Throttled;
 use crate::hooks::{Dispatch, Sender, prefers_details, use_channel, use_dispatch};
 use crate::state::Action;
@@ -19,7 +20,6 @@ use crate::ui::session;
 use crate::ui::text::{plural, reason as sentence};
 use crate::ui::widgets::{Notice, Tone};
 use crate::views::cluster::PanelProps;
-use crate::views::course::progress;
 use crate::wire::link::{LinkChannel, LinkReply, LinkRequest};
 use crate::wire::views::ToViews;
 
@@ -37,7 +37,7 @@ pub(super) struct Props {
 }
 
 impl Props {
-    pub(super) fn new(PanelProps { state, view }: PanelProps) -> Self {
+    pub(super) fn new(PanelProps { state, view, .. }: PanelProps) -> Self {
         Self {
             state,
             view: view.linked(),

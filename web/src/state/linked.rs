@@ -6,8 +6,8 @@
 use std::fmt;
 
 use super::route::Route;
-use crate::wire::challenge::Attempt;
-use crate::wire::course::{Chapter, Place, clean_name};
+use crate::course::address::{Chapter, Place, clean_name};
+use crate::course::attempt::Attempt;
 
 /// The last option. It takes the rest of the text, so a name needs no escapes.
 const NAME: &str = "&name=";

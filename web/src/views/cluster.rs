@@ -5,13 +5,12 @@
 //! [`Throttled`], and follow it a few times a second.
 
 pub(crate) mod cards;
-mod challenge;
 pub(crate) mod faults;
 mod figures;
-mod guide;
-mod headline;
+pub(crate) mod headline;
 mod held;
-mod key_form;
+pub(crate) mod key_form;
+mod lesson;
 mod metrics;
 mod node;
 mod node_actions;
@@ -29,10 +28,9 @@ use std::rc::Rc;
 
 use yew::prelude::*;
 
-use self::challenge::ChallengeCard;
-use self::guide::{Guide, introduction};
 use self::headline::Headline;
 use self::key_form::KeyForm;
+pub(crate) use self::lesson::{Feature, Lesson};
 use self::nodes::{Nodes, use_selection};
 use self::playback::PlaybackBar;
 use self::request::Request;
@@ -42,7 +40,7 @@ use self::traffic::Traffic;
 use super::keys::KeyPicker;
 use crate::engine::state::{EngineState, Throttled};
 use crate::hooks::{use_dispatch, use_engine};
-use crate::request::use_player;
+use crate::request::{Player, use_player};
 use crate::state::{Action, Panel, ViewState};
 use crate::ui::widgets::Tabs;
 
@@ -54,6 +52,7 @@ pub(crate) const PANEL_ID: &str = "cluster-panel";
 pub(crate) struct FrameProps {
     pub state: Rc<EngineState>,
     pub view: Rc<ViewState>,
+    pub lesson: Option<Lesson>,
 }
 
 /// Properties of a component that renders a few times a second.
@@ -61,6 +60,7 @@ pub(crate) struct FrameProps {
 pub(crate) struct PanelProps {
     pub state: Throttled,
     pub view: Rc<ViewState>,
+    pub lesson: Option<Lesson>,
 }
 
 impl FrameProps {
@@ -68,7 +68,19 @@ impl FrameProps {
         PanelProps {
             state: Throttled(self.state.clone()),
             view: self.view.clone(),
+            lesson: self.lesson,
         }
+    }
+}
+
+impl PanelProps {
+    pub(crate) fn shows(&self, feature: Feature) -> bool {
+        self.lesson.unwrap_or_default().shows.contains(&feature)
+    }
+
+    /// Returns whether requests come from Ada and Ben, and not just from the reader.
+    fn names_users(&self) -> bool {
+        self.view.has_details || self.shows(Feature::Users)
     }
 }
 
@@ -81,20 +93,15 @@ impl PartialEq for FrameProps {
 #[derive(PartialEq, Properties)]
 pub(crate) struct Props {
     pub frame: FrameProps,
-    /// Further buttons for a challenge's card.
-    pub children: Html,
+    /// Renders the lesson's card, given the request that is being played.
+    pub card: Callback<(PanelProps, Option<Player>), Html>,
 }
 
 #[component]
-pub(crate) fn ClusterView(
-    Props {
-        frame: props,
-        children,
-    }: &Props,
-) -> Html {
+pub(crate) fn ClusterView(Props { frame: props, card }: &Props) -> Html {
     let view = &props.view;
     let story = use_memo(props.throttled(), |panel| {
-        story::current(&panel.state, &panel.view).map(Rc::new)
+        story::current(panel).map(Rc::new)
     });
     let player = use_player(
         (*story).clone(),
@@ -103,12 +110,7 @@ pub(crate) fn ClusterView(
     );
     html! {
         <div class={classes!("cluster", (!view.has_details).then_some("simple"))}>
-            { introduction(view) }
-            if let Some(attempt) = view.attempt() {
-                <ChallengeCard attempt={attempt.clone()} panel={props.throttled()}>{ children.clone() }</ChallengeCard>
-            } else {
-                <Guide panel={props.throttled()} player={player.clone()} />
-            }
+            { card.emit((props.throttled(), player.clone())) }
             if !view.has_details { <KeyForm panel={props.throttled()} player={player.clone()} /> }
             <Headline ..props.throttled() />
             <div class="cluster-stage">

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::Channel;
-use super::challenge::Status;
+use crate::course::attempt::Status;
 
 pub(crate) const LINKS_MAX: usize = 200;
 

@@ -12,9 +12,10 @@ use web_sys::File;
 use super::plan;
 use super::planner::ToPlanner;
 use super::service::Service;
-use super::start::{first_visit, named};
 use super::state::WorkerState;
-use crate::wire::course::Address;
+use crate::course::address::Address;
+use crate::course::named;
+use crate::setup::first_visit;
 use crate::wire::link::{LinkChannel, LinkReply, LinkRequest, SharedPlan};
 
 #[derive(Default)]

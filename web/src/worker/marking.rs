@@ -20,9 +20,10 @@ use super::job::{Cancelled, Job, Jobs};
 use super::service::Service;
 use super::state::WorkerState;
 use super::{challenge, link, scope};
+use crate::course::attempt::{Attempt, Verdict};
+use crate::course::judge;
 use crate::state::linked::{Course, LinkedView};
 use crate::ui::text::reason;
-use crate::wire::challenge::{Attempt, Verdict};
 use crate::wire::marking::{Mark, Marking, MarkingChannel};
 
 /// How long a run is replayed after its last action. Every goal is reached well within that.
@@ -118,7 +119,7 @@ impl Class {
         };
         (mark.name, mark.challenge) = (attempt.name.clone(), attempt.title().to_owned());
         mark.reason = self.remark(mark.line, &attempt, &run);
-        if let Some(verdict) = challenge::disqualify(&attempt, &run) {
+        if let Some(verdict) = judge::disqualify(&attempt, &run) {
             record(verdict, mark);
             return Ok(None);
         }
@@ -138,7 +139,7 @@ impl Class {
     fn remark(&mut self, line: usize, attempt: &Attempt, run: &Link) -> String {
         let own = run
             .actions
-            .get(challenge::start(attempt).actions.len()..)
+            .get(judge::start(attempt).actions.len()..)
             .unwrap_or_default();
         let earlier = || {
             self.0

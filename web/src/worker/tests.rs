@@ -13,24 +13,23 @@ use ringlab_sim::lab::protocol::{Control, KeyState, Link, SampledKey, Watch};
 use yew::{Callback, Reducible};
 
 use super::marking::keys_of;
-use super::start::{self, Setup, first_visit};
-use crate::engine::state::{EngineState, EngineUpdate};
+use crate::engine::state::{EngineState, EngineUpdate, Throttled};
 use crate::request::story::{HopKind, Stop, Story};
 use crate::request::{Card, CardState, Player};
+use crate::setup::{self, Setup, first_visit, keep_copies};
 use crate::state::{Action, ViewState};
 use crate::ui::numbers::count;
 use crate::views::cluster::nodes::model::{name_of, present};
 use crate::views::cluster::summary::{balance, change};
-use crate::views::cluster::{cards, story};
-use crate::views::course::keep_copies;
+use crate::views::cluster::{PanelProps, cards, story};
 
-pub(super) fn open(link: Link) -> Lab {
+pub(crate) fn open(link: Link) -> Lab {
     let keys = keys_of(&link);
     Lab::open(link, keys).expect("a valid link")
 }
 
 /// Returns a generator of numbers below a bound.
-pub(super) fn random(seed: u64) -> impl FnMut(usize) -> usize {
+pub(crate) fn random(seed: u64) -> impl FnMut(usize) -> usize {
     let mut state = seed * 7_919 + 1;
     move |bound| {
         state = state * 48_271 % 2_147_483_647;
@@ -38,7 +37,7 @@ pub(super) fn random(seed: u64) -> impl FnMut(usize) -> usize {
     }
 }
 
-pub(super) struct Page {
+pub(crate) struct Page {
     pub lab: Lab,
     pub state: Rc<EngineState>,
     pub view: Rc<ViewState>,
@@ -53,7 +52,7 @@ impl Page {
     }
 
     /// Opens a run. In place of the sample, it gets few enough keys for the picture to draw them all.
-    pub(super) fn open(mut link: Link) -> Self {
+    pub(crate) fn open(mut link: Link) -> Self {
         if link.spec.keys == KeySource::small_sample() {
             link.spec.keys = KeySource::Generated(DatasetSpec {
                 shape: Shape::Sequential,
@@ -70,7 +69,7 @@ impl Page {
         page
     }
 
-    pub(super) fn wait(&mut self, millis: u64) {
+    pub(crate) fn wait(&mut self, millis: u64) {
         self.lab.advance(Duration::from_millis(millis));
         let mut watch = Watch::default();
         watch.sample = true;
@@ -82,17 +81,17 @@ impl Page {
         });
     }
 
-    pub(super) fn show(&mut self, action: Action) {
+    pub(crate) fn show(&mut self, action: Action) {
         self.view = self.view.clone().reduce(action);
     }
 
-    pub(super) fn send(&mut self, control: impl Into<Control>, millis: u64) {
+    pub(crate) fn send(&mut self, control: impl Into<Control>, millis: u64) {
         self.lab.control(control);
         self.wait(millis);
     }
 
     /// Describes each card as the page writes it.
-    pub(super) fn cards(&self, player: Option<&Player>) -> Vec<String> {
+    pub(crate) fn cards(&self, player: Option<&Player>) -> Vec<String> {
         let describe = |card: &Card| {
             let versions = card.versions.iter().map(|(number, value)| {
                 format!(
@@ -113,7 +112,11 @@ impl Page {
     }
 
     fn story(&self) -> Option<Story> {
-        story::current(&self.state, &self.view)
+        story::current(&PanelProps {
+            state: Throttled(self.state.clone()),
+            view: self.view.clone(),
+            lesson: None,
+        })
     }
 
     fn rows(&self) -> Vec<NodeRow> {
@@ -140,7 +143,7 @@ const fn crash(node: u32) -> Command {
 fn cards_and_the_result_follow_the_story_of_a_put() {
     let mut page = Page::open(
         Setup::new(3, 1, &[])
-            .then(start::put(User::Ada, "city", "Porto"))
+            .then(setup::put(User::Ada, "city", "Porto"))
             .0,
     );
     page.send(put("city"), 100);

@@ -22,7 +22,7 @@ use crate::ui::text::plural;
 use crate::ui::widgets::{Notice, Progress, Stat, Tone};
 
 #[component]
-pub(super) fn Headline(PanelProps { state, view }: &PanelProps) -> Html {
+pub(super) fn Headline(PanelProps { state, view, .. }: &PanelProps) -> Html {
     let (engine, dispatch) = (use_engine(), use_dispatch());
     html! {
         <section class="cluster-summary" aria-label="Summary">
@@ -117,7 +117,7 @@ fn loading(state: &EngineState, engine: &EngineHandle) -> Option<Html> {
 }
 
 /// Renders the latest error, and what the cluster is busy with.
-pub(super) fn activity(state: &EngineState, engine: &EngineHandle) -> Option<Html> {
+pub(crate) fn activity(state: &EngineState, engine: &EngineHandle) -> Option<Html> {
     let refusal = [Subject::Fault, Subject::Situation]
         .iter()
         .find_map(|subject| state.refusals.reason(subject));

@@ -77,7 +77,7 @@ fn describe(message: &HeldMessage, request: Option<&UserRequest>, table: &NodeTa
 
 /// Renders the switch that makes the user's next requests wait.
 #[component]
-pub(super) fn HoldSwitch(PanelProps { state, view }: &PanelProps) -> Html {
+pub(super) fn HoldSwitch(PanelProps { state, view, .. }: &PanelProps) -> Html {
     let (engine, dispatch, has_held) = (use_engine(), use_dispatch(), !state.frame.held.is_empty());
     let on_change = move |is_on: bool| {
         dispatch.dispatch(Action::Hold(is_on));
@@ -89,13 +89,14 @@ pub(super) fn HoldSwitch(PanelProps { state, view }: &PanelProps) -> Html {
 }
 
 #[component]
-pub(super) fn HeldMessages(PanelProps { state, view }: &PanelProps) -> Html {
+pub(super) fn HeldMessages(panel: &PanelProps) -> Html {
+    let PanelProps { state, view, .. } = panel;
     let (engine, dispatch) = (use_engine(), use_dispatch());
     let (frame, index) = (&state.frame, picked(&state.frame, view));
     let (message, count) = (frame.held.get(index), frame.held.len());
     let request = request_in_view(frame, view);
     let text = match message.zip(state.nodes.get()) {
-        Some((message, table)) => describe(message, request.filter(|_| view.names_users()), table),
+        Some((message, table)) => describe(message, request.filter(|_| panel.names_users()), table),
         None if request.is_some_and(|it| it.answer.is_none()) => {
             "No message is held, so time runs until one is.".to_owned()
         }

@@ -16,11 +16,9 @@ use crate::ui::text::brief;
 use crate::ui::text_field::{TextField, input_value};
 use crate::ui::widgets::Segments;
 use crate::views::field::event_value;
-use crate::wire::challenge::Attempt;
-use crate::wire::course::{Chapter, Place};
 
 /// Sends an action, and clears whatever would hide it. Stopped time runs until the reply.
-pub(super) fn send(engine: &EngineHandle, dispatch: &Dispatch, action: LabAction, is_paused: bool) {
+pub(crate) fn send(engine: &EngineHandle, dispatch: &Dispatch, action: LabAction, is_paused: bool) {
     dispatch.dispatch(Action::Type(None));
     engine.send(action);
     if is_paused {
@@ -37,14 +35,6 @@ pub(super) const fn sending(user: User, request: Request, holds: bool) -> LabAct
     }
 }
 
-/// Returns the key and the value that the form starts with. `city` moves to the first node that joins.
-fn example(view: &ViewState) -> [&'static str; 2] {
-    match view.attempt() {
-        _ if view.is_in(Chapter::Siblings) => ["cart", "bread, milk"],
-        attempt => [attempt.map_or("city", Attempt::key), "Lisbon"],
-    }
-}
-
 #[derive(PartialEq, Properties)]
 pub(super) struct Props {
     pub panel: PanelProps,
@@ -53,9 +43,10 @@ pub(super) struct Props {
 
 #[component]
 pub(super) fn KeyForm(Props { panel, player }: &Props) -> Html {
-    let PanelProps { state, view } = panel;
+    let PanelProps { state, view, .. } = panel;
     let (engine, dispatch) = (use_engine(), use_dispatch());
-    let example = example(view);
+    let lesson = panel.lesson.unwrap_or_default();
+    let example = lesson.example;
     let (key, value) = (
         use_state_eq(|| AttrValue::from(example[0])),
         use_state_eq(|| AttrValue::from(example[1])),
@@ -74,7 +65,7 @@ pub(super) fn KeyForm(Props { panel, player }: &Props) -> Html {
     });
     let (key_input, value_input, user) =
         (use_node_ref(), use_node_ref(), use_state_eq(User::default));
-    let has_users = view.names_users();
+    let has_users = panel.names_users();
     let sender = if has_users { *user } else { User::default() };
     let holds = view.holds;
     let submit = Callback::from({
@@ -118,10 +109,7 @@ pub(super) fn KeyForm(Props { panel, player }: &Props) -> Html {
         .reform(move |event: InputEvent| {
             value_setter.set(event_value(&event).unwrap_or_default().into());
         });
-    let is_suggested = view
-        .position()
-        .is_some_and(|it| it.place == Place::default())
-        && state.frame.user_keys.is_empty();
+    let is_suggested = lesson.suggests_put && state.frame.user_keys.is_empty();
     html! {
         <form class="key-form" aria-label="Request" {onsubmit}>
             <TextField id="own-key" label="Key" value={(*key).clone()} error={state.refusals.reason(&Subject::Key)} oninput={on_key} input={key_input} />

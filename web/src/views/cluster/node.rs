@@ -38,7 +38,7 @@ const SLOW_MS: u32 = 200;
 #[component]
 pub(super) fn NodePanel(props: &PanelProps) -> Html {
     let (engine, dispatch) = (use_engine(), use_dispatch());
-    let PanelProps { state, view } = props;
+    let PanelProps { state, view, .. } = props;
     let (Some(table), Some(node)) = (state.nodes.get(), view.selected()) else {
         return Html::default();
     };

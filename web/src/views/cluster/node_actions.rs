@@ -4,11 +4,11 @@ use ringlab::ring::Weight;
 use ringlab_sim::engine::protocol::{Command, Fault, NodeRow, Subject};
 use yew::prelude::*;
 
-use super::PanelProps;
 use super::faults::{
     crash_or_restart, is_leaving, is_stopped, partition_or_reconnect, replaced_with, wipe,
 };
 use super::nodes::model::row_of;
+use super::{Feature, PanelProps};
 use crate::hooks::use_engine;
 use crate::ui::text::reason;
 use crate::ui::widgets::Segments;
@@ -19,7 +19,7 @@ const ZONES: [&str; 3] = ["a", "b", "c"];
 
 #[component]
 pub(super) fn NodeActions(props: &PanelProps) -> Html {
-    let PanelProps { state, view } = props;
+    let PanelProps { state, view, .. } = props;
     let engine = use_engine();
     let selected = state.nodes.get().zip(view.selected());
     let Some((table, row)) = selected.and_then(|(table, id)| Some((table, row_of(table, id)?)))
@@ -49,7 +49,7 @@ pub(super) fn NodeActions(props: &PanelProps) -> Html {
         <section class="strip" aria-label="Selected node">
             <div class="row">
                 <strong class="clipped">{ row.name.as_str() }</strong>
-                if view.attempt().is_some() { <Editor key={row.id.0} row={row.clone()} panel={props.clone()} /> }
+                if props.shows(Feature::NodeEditor) { <Editor key={row.id.0} row={row.clone()} panel={props.clone()} /> }
             </div>
             <div class="strip-buttons">
                 for (label, command, is_enabled) in buttons {

@@ -27,7 +27,7 @@ use crate::ui::widgets::Segments;
 
 #[component]
 pub(super) fn Nodes(props: &PanelProps) -> Html {
-    let PanelProps { state, view } = props;
+    let PanelProps { state, view, .. } = props;
     let columns = use_state_eq(|| Columns::Load);
     let Some(table) = state.nodes.get() else {
         return Html::default();

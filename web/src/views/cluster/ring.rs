@@ -17,7 +17,7 @@ use super::held::{self, HeldMessages};
 use super::key_form::tally;
 use super::node_actions::NodeActions;
 use super::nodes::current::{is_planned, keys_now};
-use super::{FrameProps, cards};
+use super::{Feature, FrameProps, cards};
 use crate::engine::state::{EngineState, Throttled};
 use crate::hooks::{use_dispatch, use_engine, use_shared};
 use crate::picture::{Animator, Node, Pin, Presence, UserKey};
@@ -27,7 +27,6 @@ use crate::ui::numbers::ratio;
 use crate::ui::tags::Tags;
 use crate::ui::text::brief;
 use crate::ui::widgets::Tone;
-use crate::wire::course::Chapter;
 
 #[derive(PartialEq, Properties)]
 pub(super) struct Props {
@@ -42,7 +41,7 @@ pub(super) fn Ring(
         player,
     }: &Props,
 ) -> Html {
-    let FrameProps { state, view } = props;
+    let FrameProps { state, view, .. } = props;
     let (engine, dispatch) = (use_engine(), use_dispatch());
     use_effect_with(engine.clone(), |engine| {
         engine.watch(|watch| watch.sample = true)
@@ -53,7 +52,7 @@ pub(super) fn Ring(
             Throttled(state.clone()),
             state.sample.clone(),
             shared,
-            view.is_in(Chapter::Zones),
+            props.throttled().shows(Feature::Zones),
         ),
         |(state, _, shared, is_about_zones)| nodes(state, &shared.tags, *is_about_zones),
     );

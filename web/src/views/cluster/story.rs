@@ -2,15 +2,20 @@
 
 use ringlab_sim::lab::protocol::{ActionKind, OperationKind};
 
+use super::PanelProps;
 use super::nodes::model::name_of;
 use super::request::text;
-use crate::engine::state::EngineState;
 use crate::request::story::{Order, Story, YOU};
-use crate::state::{Focus, Panel, ViewState};
+use crate::state::{Focus, Panel};
 use crate::ui::text::brief;
 
 /// Returns the selected request of a test, or the user's own until something else happens.
-pub(crate) fn current(state: &EngineState, view: &ViewState) -> Option<Story> {
+pub(crate) fn current(panel: &PanelProps) -> Option<Story> {
+    let PanelProps {
+        state,
+        view,
+        lesson,
+    } = panel;
     let (table, frame) = (state.nodes.get()?, &state.frame);
     let name = |node| name_of(table, node);
     if view.is_comparing || matches!(view.focus, Focus::Node(_)) {
@@ -42,7 +47,7 @@ pub(crate) fn current(state: &EngineState, view: &ViewState) -> Option<Story> {
     let trace = state.trace.get()?;
     let is_in_view = !view.has_details || view.shows(Panel::Request) && view.explained.is_none();
     // The user plays a held request, and the course sets its steps up with others.
-    let is_told = !super::held::is_shown(frame) && (state.has_acted || view.course.is_none());
+    let is_told = !super::held::is_shown(frame) && (state.has_acted || lesson.is_none());
     if frame.last_action != Some(ActionKind::Request)
         || !is_told
         || !is_in_view
@@ -50,7 +55,7 @@ pub(crate) fn current(state: &EngineState, view: &ViewState) -> Option<Story> {
     {
         return None;
     }
-    let user = if view.names_users() {
+    let user = if panel.names_users() {
         text::user(trace.user)
     } else {
         YOU

@@ -22,7 +22,7 @@ use crate::ui::widgets::{Notice, Select, Table, Tone};
 /// whether to offer it, which stays true when the run is rewound to before its first request.
 #[hook]
 pub(super) fn use_test_tab(props: &PanelProps) -> bool {
-    let PanelProps { state, view } = props;
+    let PanelProps { state, view, .. } = props;
     let (engine, dispatch) = (use_engine(), use_dispatch());
     let tested_run = use_mut_ref(|| None);
     if state.frame.test.is_some() {

@@ -2,14 +2,19 @@
 
 use std::time::Duration;
 
+use ringlab::ring::NodeId;
 use ringlab_sim::engine::protocol::{Command, Fault, KeySource, NewNode, Request, Setting, User};
 use ringlab_sim::lab::protocol::{Action, Fate, HeldMessage, Party, Watch};
+use ringlab_sim::lab::protocol::{Link, TimedAction};
 
 use super::*;
+use crate::course::address::Chapter;
+use crate::course::attempt::Status;
+use crate::course::judge::{clockwise, start};
+use crate::setup::put;
 use crate::state::linked::{Course, LinkedView};
 use crate::wire::marking::Mark;
 use crate::worker::marking::{Class, pasted};
-use crate::worker::start::put;
 use crate::worker::tests::{open, random};
 
 /// Longer than a request's deadline.

@@ -26,7 +26,7 @@ enum Tab {
 }
 
 #[component]
-pub(super) fn Internals(PanelProps { state, view }: &PanelProps) -> Html {
+pub(super) fn Internals(PanelProps { state, view, .. }: &PanelProps) -> Html {
     let engine = use_engine();
     let tab = use_state_eq(|| Tab::Peers);
     // Comparing Merkle trees reads every record, so it runs only while its tab is open.

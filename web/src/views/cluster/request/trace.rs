@@ -19,7 +19,7 @@ use crate::views::cluster::{PanelProps, figures};
 const SHORT_ANSWER_BYTES: u64 = 90;
 
 #[component]
-pub(super) fn TraceView(PanelProps { state, view }: &PanelProps) -> Html {
+pub(super) fn TraceView(PanelProps { state, view, .. }: &PanelProps) -> Html {
     let engine = use_engine();
     let resolve = use_resolve(&state.trace);
     let (Some(trace), Some(table)) = (state.trace.get(), state.nodes.get()) else {

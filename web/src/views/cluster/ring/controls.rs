@@ -5,17 +5,16 @@ use ringlab_sim::spec::VIRTUAL_NODES_MAX;
 use yew::prelude::*;
 
 use crate::hooks::{use_dispatch, use_engine};
+use crate::setup::keep_copies;
 use crate::state::Panel;
 use crate::ui::numbers::{count, parse_integer};
 use crate::ui::text_field::inline_error;
 use crate::ui::widgets::{Slider, Switch};
-use crate::views::cluster::PanelProps;
 use crate::views::cluster::faults::is_leaving;
 use crate::views::cluster::nodes::model::present;
 use crate::views::cluster::playback::{history_button, play_button};
-use crate::views::course::keep_copies;
+use crate::views::cluster::{Feature, PanelProps};
 use crate::views::field::Field;
-use crate::wire::course::Chapter;
 
 /// The most nodes whose ring is rebuilt quickly enough to follow the slider while it is dragged.
 const LIVE_NODES_MAX: usize = 64;
@@ -25,7 +24,8 @@ const VIRTUAL_NODE_STOPS: &[u32] = &[1, 2, 4, 8, 16, 32, 64, 128, 256, 512, 1_02
 const COPIES: &[u32] = &[1, 2, 3, 4, 5];
 
 #[component]
-pub(super) fn Controls(PanelProps { state, view }: &PanelProps) -> Html {
+pub(super) fn Controls(panel: &PanelProps) -> Html {
+    let PanelProps { state, view, .. } = panel;
     let (engine, dispatch) = (use_engine(), use_dispatch());
     let (Some(table), Some(spec)) = (state.nodes.get(), state.spec.get()) else {
         return Html::default();
@@ -82,10 +82,10 @@ pub(super) fn Controls(PanelProps { state, view }: &PanelProps) -> Html {
                     <Field id="virtual-nodes" label="Virtual nodes per node" hide_label=true is_number=true value={virtual_nodes.to_string()} {on_commit} />
                 }
             </div>
-            if !view.has_details && view.attempt().is_none() {
+            if !view.has_details && panel.shows(Feature::Copies) {
                 <Slider label="Copies of each key" stops={COPIES} value={spec.settings.get(Setting::N) as u32} format={|value: u32| value.to_string()} on_change={engine.callback(keep_copies)} />
             }
-            if !view.has_details && view.is_in(Chapter::Zones) {
+            if !view.has_details && panel.shows(Feature::Zones) {
                 <Switch label="Spread copies over zones" is_on={spec.settings.get(Setting::Spread) == 1} on_change={engine.callback(spread)} />
             }
             if !view.has_details && view.playback.paused { { play_button(true, &dispatch) } }

@@ -3,9 +3,10 @@
 
 use yew::prelude::*;
 
-use super::PanelProps;
-use super::headline::activity;
-use super::key_form::send;
+use super::address::{Address, Chapter, Place};
+use super::findings::{Facts, Finding};
+use super::step::{Deed, Step};
+use super::{chapters, progress};
 use crate::engine::EngineHandle;
 use crate::engine::state::EngineState;
 use crate::hooks::{Dispatch, action, use_dispatch, use_engine};
@@ -14,8 +15,9 @@ use crate::state::linked::{Course, Position};
 use crate::state::{Action, ViewState};
 use crate::ui::click::on_single_click;
 use crate::ui::dom::{focus, focus_when_shown};
-use crate::views::course::{self, Deed, Facts, Finding, Step, progress};
-use crate::wire::course::{Address, Chapter, Place};
+use crate::views::cluster::PanelProps;
+use crate::views::cluster::headline::activity;
+use crate::views::cluster::key_form::send;
 
 const FIRST_CHOICE: &str = "prediction-0";
 const STEP_TEXT: &str = "step-text";
@@ -23,7 +25,7 @@ pub(super) const CHALLENGE_TEXT: &str = "challenge-text";
 
 pub(super) fn introduction(view: &ViewState) -> Html {
     let chapter = view.course.as_ref().map(Course::chapter);
-    let text = course::text(chapter.unwrap_or_default());
+    let text = chapters::text(chapter.unwrap_or_default());
     let part = match &view.course {
         Some(Course::Step(position)) => {
             format!("step {} of {}", position.place.step + 1, text.steps.len())
@@ -52,10 +54,10 @@ type Button = (&'static str, Option<Callback<MouseEvent>>);
 
 #[component]
 pub(super) fn Guide(Props { panel, player }: &Props) -> Html {
-    let PanelProps { state, view } = panel;
+    let PanelProps { state, view, .. } = panel;
     let (engine, dispatch) = (use_engine(), use_dispatch());
     let position = view.position().unwrap_or_default();
-    let step = view.position().and_then(|it| course::step(it.place));
+    let step = view.position().and_then(|it| chapters::step(it.place));
     let playing = player.as_ref().filter(|player| !player.has_replied());
     let facts = state
         .nodes
@@ -222,7 +224,7 @@ fn onward(Place { chapter, step }: Place, state: &EngineState, dispatch: &Dispat
         chapter,
         step: step + 1,
     };
-    match course::step(place) {
+    match chapters::step(place) {
         None => (
             "Take the challenge",
             Some(move_on(progress::challenge(chapter))),

@@ -2,18 +2,18 @@
 
 use yew::prelude::*;
 
-use super::PanelProps;
+use super::address::{Address, START, clean_name};
+use super::attempt::{Attempt, ChallengeChannel, Status, Verdict};
 use super::guide::{CHALLENGE_TEXT, move_on, open};
-use super::headline::activity;
+use super::progress;
 use crate::hooks::{action, use_channel, use_dispatch, use_engine};
 use crate::state::Action;
 use crate::state::route::{Route, View};
 use crate::ui::dom::open_fragment;
 use crate::ui::widgets::Tone;
-use crate::views::course::progress;
+use crate::views::cluster::PanelProps;
+use crate::views::cluster::headline::activity;
 use crate::views::field::Field;
-use crate::wire::challenge::{Attempt, ChallengeChannel, Status, Verdict};
-use crate::wire::course::{Address, START, clean_name};
 
 #[derive(PartialEq, Properties)]
 pub(super) struct Props {
@@ -31,7 +31,7 @@ pub(super) fn ChallengeCard(
         children,
     }: &Props,
 ) -> Html {
-    let PanelProps { state, view } = panel;
+    let PanelProps { state, view, .. } = panel;
     let (engine, dispatch) = (use_engine(), use_dispatch());
     let latest = use_state_eq(|| None::<(u32, Verdict)>);
     let setter = latest.setter();

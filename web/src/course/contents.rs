@@ -1,17 +1,15 @@
 //! The Learn view: the course's contents, and the marking of homework. Chapters run in the Cluster view.
 
-mod marking;
-
 use yew::prelude::*;
 
-use self::marking::Marking;
-use super::course::{self, progress};
+use super::address::{Address, Chapter, Place};
+use super::marking::Marking;
+use super::{chapters, progress};
 use crate::hooks::use_shared;
-use crate::wire::course::{Address, Chapter, Place};
 
 /// Renders the Learn view.
 #[component]
-pub fn LearnView() -> Html {
+pub(crate) fn LearnView() -> Html {
     // A link from 0.3.0 can name a lesson.
     let named = Place::parse(&use_shared().route.detail).map(Address::Step);
     let current = named.or_else(progress::place);
@@ -32,7 +30,7 @@ pub fn LearnView() -> Html {
 }
 
 fn entry(chapter: Chapter, current: Option<&Address>) -> Html {
-    let text = course::text(chapter);
+    let text = chapters::text(chapter);
     let current = current.filter(|address| match address {
         Address::Step(place) => place.chapter == chapter,
         Address::Challenge(other, _) => *other == chapter,

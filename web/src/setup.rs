@@ -1,4 +1,4 @@
-//! Builds the runs that open by name: the first visit, and the steps and challenges of the course.
+//! Describes prepared runs: the first visit, and those that the course builds on.
 
 use std::time::Duration;
 
@@ -8,25 +8,20 @@ use ringlab_sim::engine::protocol::{
 };
 use ringlab_sim::lab::protocol::{Action, Link, Skew, TimedAction, Workload};
 
-use super::{challenge, course};
-use crate::state::linked::{Course, LinkedView, Position};
-use crate::wire::challenge::Attempt;
-use crate::wire::course::Address;
-
 const SEED: u64 = 42;
 /// Long enough for a request and its reply.
 const ACTION_MS: u64 = 100;
 
-pub(super) const ONE_COPY: &[(Setting, u64)] = &[(Setting::N, 1), (Setting::R, 1), (Setting::W, 1)];
+pub(crate) const ONE_COPY: &[(Setting, u64)] = &[(Setting::N, 1), (Setting::R, 1), (Setting::W, 1)];
 /// Without gossip, a result does not depend on how long the user takes to think.
-pub(super) const BY_HAND: (Setting, u64) = (Setting::Gossip, 0);
+pub(crate) const BY_HAND: (Setting, u64) = (Setting::Gossip, 0);
 
 /// A cluster, and the actions that prepare it for the user.
-pub(super) struct Setup(pub Link);
+pub(crate) struct Setup(pub Link);
 
 impl Setup {
     /// Starts with up to eight nodes, in zones `a`, `b` and `c` by turns, and no keys.
-    pub(super) fn new(nodes: u32, virtual_nodes: u32, settings: &[(Setting, u64)]) -> Self {
+    pub(crate) fn new(nodes: u32, virtual_nodes: u32, settings: &[(Setting, u64)]) -> Self {
         let mut spec = ClusterSpec::fresh(SEED);
         spec.nodes.truncate(nodes as usize);
         spec.next_id = nodes + 1;
@@ -43,7 +38,7 @@ impl Setup {
     }
 
     /// Adds generated keys, and `rate` requests a second of which half are writes.
-    pub(super) fn with_keys(mut self, keys: u32, rate: u32) -> Self {
+    pub(crate) fn with_keys(mut self, keys: u32, rate: u32) -> Self {
         self.0.spec.keys = KeySource::Generated(DatasetSpec {
             shape: Shape::Sequential,
             keys,
@@ -53,12 +48,12 @@ impl Setup {
         self
     }
 
-    pub(super) fn then(mut self, action: impl Into<Action>) -> Self {
+    pub(crate) fn then(mut self, action: impl Into<Action>) -> Self {
         self.0.actions.push(TimedAction::new(self.0.at, action));
         self.wait(ACTION_MS)
     }
 
-    pub(super) fn wait(mut self, millis: u64) -> Self {
+    pub(crate) fn wait(mut self, millis: u64) -> Self {
         self.0.at += Duration::from_millis(millis);
         self
     }
@@ -66,18 +61,18 @@ impl Setup {
 
 /// A name determines a node's place on the ring, and the first five of these are well apart.
 /// `node-1` and `node-3` would overlap.
-pub(super) fn node_name(id: NodeId) -> String {
+pub(crate) fn node_name(id: NodeId) -> String {
     format!("node{}", id.0)
 }
 
-pub(super) fn put(user: User, key: &str, value: &str) -> Command {
+pub(crate) fn put(user: User, key: &str, value: &str) -> Command {
     let (key, value) = (key.into(), value.into());
     Command::Request(user, Request::Put { key, value })
 }
 
 /// Returns the cluster of a first visit. It keeps one copy of each key, and its quorums are strict: a
 /// fallback would answer a get for a crashed node with "not found".
-pub(super) fn first_visit() -> Setup {
+pub(crate) fn first_visit() -> Setup {
     let fresh = Link::fresh(SEED);
     let settings = fresh.spec.settings.chosen.iter();
     let settings = settings.map(|(&setting, &value)| (setting, value));
@@ -91,32 +86,12 @@ pub(super) fn first_visit() -> Setup {
     setup
 }
 
-/// Returns the run that `address` names. A step that does not exist gives the chapter's first.
-pub(super) fn named(address: Address) -> Link {
-    let (mut link, course) = match address {
-        Address::Step(place) => {
-            let Some(Setup(link)) = course::start(place) else {
-                return named(Address::Step(place.chapter.start()));
-            };
-            let since = link.actions.len() as u32;
-            (
-                link,
-                Course::Step(Position {
-                    place,
-                    since,
-                    prediction: None,
-                }),
-            )
-        }
-        Address::Challenge(chapter, name) => {
-            let attempt = Attempt::new(chapter, name);
-            (challenge::start(&attempt), Course::Challenge(attempt))
-        }
-    };
-    let view = LinkedView {
-        course: Some(course),
-        ..LinkedView::default()
-    };
-    link.view = view.to_string();
-    link
+/// Returns the command that keeps `copies` copies of each key, with majority quorums.
+pub(crate) fn keep_copies(copies: u32) -> Command {
+    let (n, majority) = (u64::from(copies), u64::from(copies / 2 + 1));
+    Command::Set(vec![
+        (Setting::N, n),
+        (Setting::R, majority),
+        (Setting::W, majority),
+    ])
 }

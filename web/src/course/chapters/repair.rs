@@ -1,21 +1,29 @@
-//! The chapter on how a failure is noticed, and how a replica catches up with what it missed.
+//! Chapter 6: how a failure is noticed, and how a replica catches up.
 
 use ringlab::ring::NodeId;
 use ringlab_sim::engine::protocol::{Command, Condition, Fault, Setting, User};
+use ringlab_sim::lab::protocol::Action;
 
-use super::findings::{NO_CHOICE, holders, latest, quoted};
-use super::{Facts, Finding, Step, Text, YES_OR_NO, act, crash, put};
+use super::{CITY, DETECTION_MS, is_stored, lisbon, missed_by, porto, replicas};
+use crate::course::attempt::{Attempt, Brief};
+use crate::course::findings::{Facts, Finding, NO_CHOICE, holders, latest, quoted};
+use crate::course::judge::{Faults, Run, Standing, Task, failed, open, solved};
+use crate::course::step::{Step, Text, YES_OR_NO, act, crash};
+use crate::setup::{BY_HAND, Setup, node_name, put};
+use crate::views::cluster::Feature;
 
-const KEY: &str = "city";
 /// The replica that fails.
 const BEHIND: u32 = 3;
 
-pub(super) const REPAIR: Text = Text {
+pub(super) const TEXT: Text = Text {
     title: "Catching up",
     summary: "Gossip notices a failure. Hints and Merkle trees make up for it.",
+    example: [CITY, "Lisbon"],
+    challenge_shows: &[Feature::NodeEditor],
     steps: &[
         Step {
             continues: false,
+            shows: &[Feature::Copies],
             situation: "No node is in charge of watching the others. Once a second, each pings one peer and passes on what it has heard: gossip.",
             question: "How soon will a crashed node be marked down?",
             choices: &["Within 1 s", "Within 20 s", "Later"],
@@ -38,14 +46,15 @@ pub(super) const REPAIR: Text = Text {
         },
         Step {
             continues: false,
+            shows: &[Feature::Copies],
             situation: "node3, one of three replicas, is known to be down. Quorums here are sloppy: the next node on the ring may stand in.",
             question: "How many disks will a put reach?",
             choices: &["Two", "Three", "Four"],
             task: "Put “Lisbon”, and watch the card of node2.",
             button: "Put “Lisbon”",
-            deeds: |_| vec![put(User::Ada, KEY, "Lisbon")],
+            deeds: |_| vec![act(put(User::Ada, CITY, "Lisbon"))],
             finding: |facts| {
-                let (put, copies) = (facts.puts(KEY).next()?, facts.copies(KEY)?);
+                let (put, copies) = (facts.puts(CITY).next()?, facts.copies(CITY)?);
                 let disks = holders(copies, put);
                 let choice = disks.len().checked_sub(2).unwrap_or(NO_CHOICE);
                 let hints = copies
@@ -65,6 +74,7 @@ pub(super) const REPAIR: Text = Text {
         },
         Step {
             continues: false,
+            shows: &[Feature::Copies],
             situation: "node2 holds “Lisbon” as a hint. node3 still has “Porto” on its disk, and is about to return.",
             question: "Will node3 catch up if nobody reads the key?",
             choices: YES_OR_NO,
@@ -76,6 +86,7 @@ pub(super) const REPAIR: Text = Text {
         },
         Step {
             continues: false,
+            shows: &[Feature::Copies],
             situation: "node3 has missed a put again, and no hint exists. Anti-entropy would let replicas compare trees of hashes, called Merkle trees.",
             question: "Will that find one stale key, without a get?",
             choices: YES_OR_NO,
@@ -92,7 +103,7 @@ pub(super) const REPAIR: Text = Text {
 };
 
 fn caught_up(facts: &Facts<'_>) -> Option<Finding> {
-    let copies = facts.copies(KEY)?;
+    let copies = facts.copies(CITY)?;
     let copy = copies.iter().find(|copy| copy.node == NodeId(BEHIND))?;
     if copy.is_stale || copy.condition != Condition::Well {
         return None;
@@ -107,5 +118,93 @@ fn caught_up(facts: &Facts<'_>) -> Option<Finding> {
             NO_CHOICE,
             format!("node3 received {value}, but a request of yours may have brought it."),
         ),
+    }
+}
+
+pub(super) const STARTS: [fn() -> Setup; TEXT.steps.len()] = [
+    sloppy,
+    after_crash,
+    || after_crash().then(lisbon()).wait(1_000),
+    || {
+        missed_by(
+            BEHIND,
+            porto(4, &[BY_HAND, (Setting::AntiEntropyInterval, 2_000)]),
+        )
+    },
+];
+
+fn sloppy() -> Setup {
+    porto(4, &[(Setting::Strictness, 1)])
+}
+
+fn after_crash() -> Setup {
+    sloppy()
+        .then(Fault::Crash(NodeId(BEHIND)))
+        .wait(DETECTION_MS)
+}
+
+pub(super) fn challenge(attempt: &Attempt) -> Task {
+    let (key, setup) = (attempt.key(), Setup::new(5, 1, &[(Setting::Strictness, 1)]));
+    let replicas = replicas(attempt, &setup);
+    let [first, second, last] = replicas.map(node_name);
+    let brief = Brief::new(
+        format!(
+            "Put “{key}” so that {last} misses it. Then wipe the other two replicas, {first} and {second}, and still get the value onto {last}."
+        ),
+        "Breaking or repairing a node is an action. Gets are not allowed, and anti-entropy is off.",
+        "While a replica cannot be reached, the next node on the ring keeps a hint for it. Wait until you see one.",
+        4,
+    );
+    Task::new(setup, brief, move |run| saved_by_hint(run, key, replicas))
+}
+
+fn saved_by_hint(run: &Run<'_>, key: &str, [first, second, last]: [NodeId; 3]) -> Standing {
+    let name = node_name(last);
+    let requests = || {
+        run.summary
+            .requests
+            .iter()
+            .filter(|it| it.request.key() == key.as_bytes())
+    };
+    let Some(sent) = requests().next().map(|put| put.action) else {
+        return open(format!("“{key}” has not been put yet."));
+    };
+    let acknowledged = requests()
+        .filter(|put| is_stored(put))
+        .filter_map(|put| put.answered)
+        .min();
+    let (mut faults, mut wiped) = (Faults::default(), Vec::new());
+    for (index, timed) in (0..).zip(run.actions) {
+        match &timed.action {
+            Action::Command(Command::Fault(fault)) => {
+                faults.apply(fault);
+                if let Fault::Wipe(node) = fault {
+                    wiped.extend(acknowledged.filter(|&at| at <= index).map(|_| *node));
+                }
+            }
+            _ if !wiped.is_empty() => return failed("A put came after a disk was wiped."),
+            _ => {}
+        }
+        if index >= sent
+            && faults.is_reachable(last)
+            && !(wiped.contains(&first) && wiped.contains(&second))
+        {
+            return failed(format!(
+                "{name} could be reached before the put had succeeded and both disks were wiped."
+            ));
+        }
+    }
+    let copies = run
+        .summary
+        .followed
+        .iter()
+        .filter(|it| it.key == key.as_bytes());
+    let mut copies = copies.flat_map(|it| &it.replicas);
+    if copies.any(|copy| copy.node == last && !copy.is_hint && !copy.versions.is_empty()) {
+        solved(format!(
+            "{name} has the value. Only a hint can have brought it."
+        ))
+    } else {
+        open(format!("{name} does not have “{key}” yet."))
     }
 }

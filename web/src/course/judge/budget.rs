@@ -4,23 +4,23 @@ use ringlab::ring::NodeId;
 use ringlab_sim::engine::protocol::{Command, Fault};
 use ringlab_sim::lab::protocol::{Action, Fate, TimedAction};
 
-use crate::wire::challenge::{Attempt, released};
-use crate::wire::course::Chapter;
+use crate::course::address::Chapter;
+use crate::course::attempt::{Attempt, released};
 
 /// The faults that a list of actions has injected and not ended.
 #[derive(Default)]
-pub(super) struct Faults {
+pub(crate) struct Faults {
     stopped: Vec<NodeId>,
     apart: Vec<NodeId>,
 }
 
 impl Faults {
-    pub(super) fn is_reachable(&self, node: NodeId) -> bool {
+    pub(crate) fn is_reachable(&self, node: NodeId) -> bool {
         !self.stopped.contains(&node) && !self.apart.contains(&node)
     }
 
     /// Applies a fault, and returns the number of nodes that it breaks or repairs.
-    pub(super) fn apply(&mut self, fault: &Fault) -> usize {
+    pub(crate) fn apply(&mut self, fault: &Fault) -> usize {
         match fault {
             Fault::Crash(node) | Fault::Wipe(node) | Fault::Restart(node) => {
                 self.stopped.retain(|other| other != node);

@@ -1,9 +1,10 @@
 //! Follows each step of the course as its text asks, and checks what the page then says.
 
-use ringlab_sim::lab::protocol::HeldMessage;
+use ringlab_sim::lab::protocol::{Action, Fate, HeldMessage};
 
 use super::*;
-use crate::views::course::{self, Deed, Facts, Finding};
+use crate::course::findings::{Facts, Finding};
+use crate::course::step::Deed;
 use crate::worker::tests::Page;
 
 fn with_facts<T>(page: &Page, since: u32, read: impl FnOnce(&Facts<'_>) -> T) -> T {
@@ -18,7 +19,7 @@ fn with_facts<T>(page: &Page, since: u32, read: impl FnOnce(&Facts<'_>) -> T) ->
 
 /// Presses the step's button, and gives each held message the fate that `decide` chooses.
 fn follow(place: Place, decide: fn(&HeldMessage) -> Fate) -> (Finding, Page) {
-    let step = course::step(place).expect("the step exists");
+    let step = step(place).expect("the step exists");
     let Setup(link) = start(place).expect("each step has a start");
     let prepared = link.actions.len() as u32;
     let mut page = Page::open(link);
@@ -58,7 +59,7 @@ fn follow(place: Place, decide: fn(&HeldMessage) -> Fate) -> (Finding, Page) {
 fn every_step_turns_out_as_its_lesson_says() {
     let mut transcript = String::new();
     for chapter in Chapter::ALL {
-        let steps = course::text(chapter).steps;
+        let steps = text(chapter).steps;
         assert!(
             start(Place {
                 chapter,

@@ -6,11 +6,11 @@ use ringlab::plan::format::csv_field;
 use web_sys::HtmlTextAreaElement;
 use yew::prelude::*;
 
+use super::attempt::Status;
 use crate::hooks::use_channel;
 use crate::ui::download::download;
 use crate::ui::numbers::ratio;
 use crate::ui::widgets::{Card, Notice, Table, Tone};
-use crate::wire::challenge::Status;
 use crate::wire::marking::{LINKS_MAX, Mark, Marking as Reply, MarkingChannel};
 
 const HEADINGS: [&str; 7] = [

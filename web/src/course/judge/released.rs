@@ -5,12 +5,12 @@ use std::collections::BTreeSet;
 use ringlab_sim::engine::protocol::{ClusterSpec, Command, Fault, Setting};
 use ringlab_sim::lab::protocol::{Action, Link, RunSummary, Skew, TimedAction, Workload};
 
-use super::{Facts, Standing, solved_if};
+use super::{Run, Standing, solved_if};
+use crate::course::address::Chapter;
+use crate::course::attempt::{Brief, Status};
+use crate::setup::{BY_HAND, ONE_COPY, Setup};
 use crate::ui::numbers::count;
 use crate::ui::text::plural;
-use crate::wire::challenge::{Brief, Status};
-use crate::wire::course::Chapter;
-use crate::worker::start::{BY_HAND, ONE_COPY, Setup};
 
 const PEAK_MAX: f64 = 1.1;
 const POINTS_MAX: u64 = 1_000;
@@ -70,14 +70,14 @@ pub(super) fn brief(chapter: Chapter) -> Brief {
     }
 }
 
-pub(super) fn standing(chapter: Chapter, facts: &Facts<'_>) -> Standing {
-    let Facts {
+pub(super) fn standing(chapter: Chapter, run: &Run<'_>) -> Standing {
+    let Run {
         summary,
         spec,
         start,
         actions,
         is_settled,
-    } = facts;
+    } = run;
     match chapter {
         Chapter::VirtualNodes => balance(summary, spec),
         Chapter::Quorums => stale_read(summary),

@@ -1,8 +1,8 @@
 //! Remembers in `localStorage` how far the student has got, and their name.
 
+use super::address::{Address, Chapter, clean_name};
 use crate::hooks::{store, stored};
 use crate::ui::dom::open_fragment;
-use crate::wire::course::{Address, Chapter, clean_name};
 
 /// `index.html` reads this too, before the app starts.
 const PLACE_KEY: &str = "ringlab-place";

@@ -8,8 +8,8 @@ use ringlab_sim::engine::protocol::{Command, Fault, Request, Setting};
 use ringlab_sim::lab::protocol::Action;
 use serde::{Deserialize, Serialize};
 
-use super::Channel;
-use super::course::Chapter;
+use super::address::Chapter;
+use crate::wire::Channel;
 
 pub(crate) struct ChallengeChannel;
 
@@ -56,6 +56,17 @@ pub(crate) enum Status {
     Solved,
     /// No further action can solve it.
     Failed,
+}
+
+impl Brief {
+    pub(super) fn new(goal: String, rules: &str, hint: &str, budget: u32) -> Self {
+        Self {
+            goal,
+            rules: rules.to_owned(),
+            hint: hint.to_owned(),
+            budget,
+        }
+    }
 }
 
 impl Attempt {

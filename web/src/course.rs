@@ -1,0 +1,92 @@
+//! The course: eight chapters of steps, each of which ends in a challenge.
+//!
+//! A step runs in the Cluster view. The course tells that view which controls and pictures to
+//! offer, and gives it a card to show beside them.
+
+pub(crate) mod address;
+pub(crate) mod attempt;
+mod challenge_card;
+mod chapters;
+pub(crate) mod contents;
+mod findings;
+mod guide;
+pub(crate) mod judge;
+mod marking;
+pub(crate) mod progress;
+mod step;
+
+use ringlab_sim::lab::protocol::Link;
+use yew::prelude::*;
+
+use self::address::Address;
+use self::attempt::Attempt;
+use self::challenge_card::ChallengeCard;
+use self::guide::{Guide, introduction};
+use crate::request::Player;
+use crate::setup::Setup;
+use crate::state::linked::{Course, LinkedView, Position};
+use crate::views::cluster::{Lesson, PanelProps};
+
+/// Returns what a step or a challenge needs of the Cluster view.
+pub(crate) fn lesson(course: &Course) -> Lesson {
+    let text = chapters::text(course.chapter());
+    match course {
+        Course::Step(position) => {
+            let step = chapters::step(position.place).unwrap_or(&text.steps[0]);
+            Lesson {
+                shows: step.shows,
+                example: text.example,
+                suggests_put: step.button.is_empty(),
+            }
+        }
+        Course::Challenge(attempt) => Lesson {
+            shows: text.challenge_shows,
+            example: [attempt.key(), text.example[1]],
+            suggests_put: false,
+        },
+    }
+}
+
+/// Renders the title and the card of the current step or challenge. A challenge also gets `buttons`.
+pub(crate) fn card(panel: PanelProps, player: Option<Player>, buttons: Html) -> Html {
+    html! {
+        <>
+            { introduction(&panel.view) }
+            if let Some(attempt) = panel.view.attempt() {
+                <ChallengeCard attempt={attempt.clone()} panel={panel.clone()}>{ buttons }</ChallengeCard>
+            } else {
+                <Guide {panel} {player} />
+            }
+        </>
+    }
+}
+
+/// Returns the run that `address` names. A step that does not exist gives the chapter's first.
+pub(crate) fn named(address: Address) -> Link {
+    let (mut link, course) = match address {
+        Address::Step(place) => {
+            let Some(Setup(link)) = chapters::start(place) else {
+                return named(Address::Step(place.chapter.start()));
+            };
+            let since = link.actions.len() as u32;
+            (
+                link,
+                Course::Step(Position {
+                    place,
+                    since,
+                    prediction: None,
+                }),
+            )
+        }
+        Address::Challenge(chapter, name) => {
+            let attempt = Attempt::new(chapter, name);
+            (judge::start(&attempt), Course::Challenge(attempt))
+        }
+    };
+    let view = LinkedView {
+        course: Some(course),
+        ..LinkedView::default()
+    };
+    link.view = view.to_string();
+    link
+}

@@ -1,0 +1,131 @@
+//! Chapter 4: failed puts that take effect, and successful ones that are lost.
+
+use ringlab::ring::NodeId;
+use ringlab_sim::engine::protocol::{Condition, Fault, Request, User};
+use ringlab_sim::lab::protocol::{Action, Fate};
+
+use super::{CITY, VALUE_OR_ERROR, VALUES, is_stored, missed_by, porto, replicas};
+use crate::course::attempt::{Attempt, Brief};
+use crate::course::findings::{Finding, holders, latest, quoted};
+use crate::course::judge::{Run, Task, failed, open, solved};
+use crate::course::step::{Deed, Step, Text, YES_OR_NO, act, crash, get, held_put};
+use crate::setup::{BY_HAND, Setup, node_name};
+use crate::state::Action as ViewAction;
+use crate::views::cluster::Feature;
+
+pub(super) const TEXT: Text = Text {
+    title: "One message at a time",
+    summary: "A put that failed may take effect, and one that succeeded may be lost.",
+    example: [CITY, "Lisbon"],
+    challenge_shows: &[Feature::NodeEditor],
+    steps: &[
+        Step {
+            continues: false,
+            shows: &[Feature::Copies],
+            situation: "A put goes to node1 first, and then to the others. Suppose that node1 stores it, but its answer is lost.",
+            question: "Will the put succeed?",
+            choices: YES_OR_NO,
+            task: "Hold a put. Below the ring, deliver the write, drop the answer, and deliver the reply that follows.",
+            button: "Put “Lisbon”, and hold it",
+            deeds: |_| {
+                vec![
+                    Deed::Show(ViewAction::Hold(true)),
+                    held_put(User::Ada, CITY, "Lisbon"),
+                ]
+            },
+            finding: |facts| {
+                let put = facts.puts(CITY).find(|put| put.is_held)?;
+                let mut finding = facts.success(put)?;
+                finding.text += &format!(
+                    " Its value reached {}.",
+                    facts.names(holders(facts.copies(CITY)?, put))
+                );
+                Some(finding)
+            },
+            lesson: "A coordinator cannot tell a lost write from a lost answer. Either way it reports a failure, and takes nothing back.",
+        },
+        Step {
+            continues: false,
+            shows: &[Feature::Copies],
+            situation: "The user was told that the put of “Lisbon” had failed. Only node1 has it.",
+            question: "What will a get return while node2 is down?",
+            choices: VALUE_OR_ERROR,
+            task: "Crash node2, then press Get.",
+            button: "Crash node2, then get",
+            deeds: |_| vec![crash(2), get(User::Ada, CITY)],
+            finding: |facts| facts.value(facts.without(2, facts.gets(CITY))?, VALUES),
+            lesson: "A failed put has an unknown outcome. Any get that meets its version returns it, and read repair spreads it.",
+        },
+        Step {
+            continues: false,
+            shows: &[Feature::Copies],
+            situation: "This put of “Lisbon” succeeded, with W = 2. Its message to node2 was lost, and nobody has read the key since.",
+            question: "The key has three copies. Will “Lisbon” outlive two disks?",
+            choices: YES_OR_NO,
+            task: "Wipe the disks of node1 and node3.",
+            button: "Wipe node1 and node3",
+            deeds: |_| vec![act(Fault::Wipe(NodeId(1))), act(Fault::Wipe(NodeId(3)))],
+            finding: |facts| {
+                let is_wiped = [1, 3].map(|node| facts.condition(node)) == [Condition::Wiped; 2];
+                let left = quoted(&latest(facts.copies(CITY).filter(|_| is_wiped)?));
+                let health = &facts.state.frame.health;
+                let is_lost = health.lost_keys + health.lost_writes > 0;
+                let verdict = if is_lost {
+                    "That was a lost write"
+                } else {
+                    "No acknowledged write was lost"
+                };
+                Finding::new(is_lost, format!("{verdict}: the last disk held {left}."))
+            },
+            lesson: "A put promises W copies, not N. Until a repair makes the others, it outlives only W − 1 disks.",
+        },
+    ],
+};
+
+pub(super) const STARTS: [fn() -> Setup; TEXT.steps.len()] = [
+    || porto(3, &[BY_HAND]),
+    || {
+        let (key, value) = (CITY.into(), "Lisbon".into());
+        porto(3, &[BY_HAND])
+            .then(Action::Hold(User::Ada, Request::Put { key, value }))
+            .then(Action::Decide(1, Fate::Deliver))
+            .then(Action::Decide(2, Fate::Drop))
+            .then(Action::Release)
+            .wait(1_000)
+    },
+    || missed_by(2, porto(3, &[BY_HAND])),
+];
+
+pub(super) fn challenge(attempt: &Attempt) -> Task {
+    let (key, setup) = (attempt.key(), Setup::new(3, 1, &[BY_HAND]));
+    let [.., node] = replicas(attempt, &setup);
+    let name = node_name(node);
+    let brief = Brief::new(
+        format!(
+            "A put waits for 2 of 3 replicas. Make a put of “{key}” succeed, and then destroy every copy of it, without touching {name}."
+        ),
+        "Wiping a disk is an action, and so is dropping or delaying a message. No node may be crashed or cut off.",
+        "Hold the put’s messages. It can succeed although one replica never hears of it.",
+        3,
+    );
+    Task::new(setup, brief, move |run| {
+        let (health, requests) = (&run.summary.health, &run.summary.requests);
+        if has_wiped(run, node) {
+            failed(format!("The disk of {name} was wiped."))
+        } else if requests
+            .iter()
+            .any(|it| is_stored(it) && it.request.key() != key.as_bytes())
+        {
+            failed(format!("A key other than “{key}” was put."))
+        } else if health.lost_keys + health.lost_writes > 0 {
+            solved("The write is gone. A put promises W copies, not N.")
+        } else {
+            open("No acknowledged write has lost its last copy.")
+        }
+    })
+}
+
+fn has_wiped(run: &Run<'_>, node: NodeId) -> bool {
+    let wipe = Fault::Wipe(node).into();
+    run.actions.iter().any(|timed| timed.action == wipe)
+}

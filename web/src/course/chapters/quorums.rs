@@ -1,0 +1,122 @@
+//! Chapter 3: replicas, quorums and stale reads.
+
+use ringlab::ring::NodeId;
+use ringlab_sim::engine::protocol::{Fault, Setting, User};
+use ringlab_sim::lab::protocol::UserRequest;
+
+use super::{CITY, VALUE_OR_ERROR, VALUES, missed_by, porto, replicas, values};
+use crate::course::attempt::{Attempt, Brief};
+use crate::course::judge::{Run, Task, open, solved};
+use crate::course::step::{Step, Text, YES_OR_NO, act, crash, get};
+use crate::setup::{BY_HAND, ONE_COPY, Setup, node_name, put};
+use crate::views::cluster::Feature;
+
+pub(super) const TEXT: Text = Text {
+    title: "Copies and quorums",
+    summary: "How many replicas must answer, and what a get can miss.",
+    example: [CITY, "Lisbon"],
+    challenge_shows: &[Feature::NodeEditor],
+    steps: &[
+        Step {
+            continues: false,
+            shows: &[Feature::Copies],
+            situation: "Each card shows what a node’s disk holds. This cluster keeps one copy of “city”, on node1.",
+            question: "Will a get succeed after node1 has crashed?",
+            choices: YES_OR_NO,
+            task: "Select node1 and crash it. Then press Get.",
+            button: "Crash node1, then get",
+            deeds: |_| vec![crash(1), get(User::Ada, CITY)],
+            finding: |facts| facts.success(facts.without(1, facts.gets(CITY))?),
+            lesson: "A crash spares the disk, but a key with one copy is out of reach until its node is back.",
+        },
+        Step {
+            continues: false,
+            shows: &[Feature::Copies],
+            situation: "Now the key has N = 3 copies, or replicas. A put waits for W = 2 of them, called a quorum.",
+            question: "Will a put succeed while node2 is down?",
+            choices: YES_OR_NO,
+            task: "Crash node2, then put “Lisbon”. Watch the cards.",
+            button: "Crash node2, then put",
+            deeds: |_| vec![crash(2), act(put(User::Ada, CITY, "Lisbon"))],
+            finding: |facts| facts.success(facts.without(2, facts.puts(CITY))?),
+            lesson: "A quorum need not wait for every replica. The price is that one which misses a put keeps its old version: it is stale.",
+        },
+        Step {
+            continues: false,
+            shows: &[Feature::Copies],
+            situation: "node2 missed the put and is back, but node1 is down. A get waits for R = 2 replicas, and those two disagree.",
+            question: "What will a get return?",
+            choices: VALUE_OR_ERROR,
+            task: "Press Get, and watch the card of node2.",
+            button: "Get “city”",
+            deeds: |_| vec![get(User::Ada, CITY)],
+            finding: |facts| facts.value(facts.gets(CITY).next()?, VALUES),
+            lesson: "With R + W > N, a get meets a replica of every put that succeeded, and the newer version wins. A read repair sends it to a stale replica that answered.",
+        },
+        Step {
+            continues: false,
+            shows: &[Feature::Copies],
+            situation: "node2 has missed the put again. To be quicker, a get now waits for only R = 1 replica.",
+            question: "What will it return if only node2 can be reached?",
+            choices: VALUE_OR_ERROR,
+            task: "Partition node1 and node3. Then press Get.",
+            button: "Cut off the others, then get",
+            deeds: |_| {
+                vec![
+                    act(Fault::Partition(vec![NodeId(1), NodeId(3)])),
+                    get(User::Ada, CITY),
+                ]
+            },
+            finding: |facts| {
+                let get = facts
+                    .gets(CITY)
+                    .find(|get| get.counted.iter().all(|node| node.0 == 2))?;
+                let mut finding = facts.value(get, VALUES)?;
+                finding
+                    .text
+                    .extend(get.is_stale.then_some(" That was a stale read."));
+                Some(finding)
+            },
+            lesson: "One replica cannot know that it is behind. With R + W ≤ N, a get can miss every replica that took a put.",
+        },
+    ],
+};
+
+pub(super) const STARTS: [fn() -> Setup; TEXT.steps.len()] = [
+    || porto(3, &[&[BY_HAND], ONE_COPY].concat()),
+    || porto(3, &[BY_HAND]),
+    || missed_by(2, porto(3, &[BY_HAND])).then(Fault::Crash(NodeId(1))),
+    || missed_by(2, porto(3, &[BY_HAND, (Setting::R, 1)])),
+];
+
+pub(super) fn challenge(attempt: &Attempt) -> Task {
+    let (key, setup) = (attempt.key(), Setup::new(3, 1, &[BY_HAND, (Setting::R, 1)]));
+    let [.., node] = replicas(attempt, &setup);
+    let name = node_name(node);
+    let brief = Brief::new(
+        format!(
+            "A put waits for 2 of 3 replicas, but a get for only 1. Make {name} answer a get of “{key}” with an old value, after a newer put has succeeded."
+        ),
+        "Breaking or repairing a node is an action, and so is dropping or delaying a message.",
+        "Put one value. Keep the next from that node. Then make it the first, or the only one, to answer.",
+        5,
+    );
+    Task::new(setup, brief, move |Run { summary, .. }| {
+        let stale = || summary.requests.iter().filter(|get| get.is_stale);
+        let is_wanted =
+            |get: &UserRequest| get.request.key() == key.as_bytes() && get.counted == [node];
+        if stale().any(|get| is_wanted(get) && !values(get).is_empty()) {
+            solved("The get missed a put. With R + W ≤ N, the two need not share a replica.")
+        } else if stale().any(is_wanted) {
+            open(format!(
+                "{name} missed a put, but had no older value to return."
+            ))
+        } else if stale().next().is_some() {
+            open(format!(
+                "A get was stale, but it was not one of “{key}” that {name} answered."
+            ))
+        } else {
+            open("No get has missed a put yet.")
+        }
+    })
+}

@@ -1,0 +1,169 @@
+//! Chapter 1: how consistent hashing places keys, and how few a join moves.
+
+use ringlab::ring::hash::token;
+use ringlab_sim::engine::protocol::{Command, NewNode, Request, UndoAction, User};
+
+use super::{CITY, lisbon};
+use crate::course::attempt::{Attempt, Brief};
+use crate::course::findings::{Facts, Finding, NO_CHOICE, has_succeeded};
+use crate::course::judge::{Task, clockwise, failed, open, solved_if};
+use crate::course::step::{Deed, Step, Text, add_node};
+use crate::setup::{BY_HAND, ONE_COPY, Setup, first_visit, node_name, put};
+use crate::state::Action as ViewAction;
+use crate::ui::numbers::{percent, ratio};
+use crate::ui::text::brief;
+use crate::views::cluster::Feature;
+use crate::views::cluster::ring::compared_shares;
+
+const SHARES: &[&str] = &["Under a third", "About half", "Over two thirds"];
+
+pub(super) const TEXT: Text = Text {
+    title: "A key-value store on a ring",
+    summary: "The real code of a client, a coordinator and consistent hashing, running in this page.",
+    example: [CITY, "Lisbon"],
+    challenge_shows: &[Feature::NodeEditor],
+    steps: &[
+        Step {
+            continues: false,
+            shows: &[Feature::Copies],
+            situation: "When keys outgrow one server, several share them. Each key must then be easy to find, and few should move when a server joins. So the keys (dots) and the servers, or nodes, get places on a ring, and each key goes to the next node clockwise, its primary.",
+            question: "",
+            choices: &[],
+            task: "Store a value of your own: press Put, below.",
+            button: "",
+            deeds: |_| Vec::new(),
+            finding: |facts| {
+                let is_put =
+                    |it: &&_| has_succeeded(it) && matches!(it.request, Request::Put { .. });
+                let request = facts.requests().find(is_put)?;
+                let (key, nodes) = (
+                    brief(request.request.key()),
+                    facts.names(request.counted.iter().copied()),
+                );
+                Finding::new(
+                    NO_CHOICE,
+                    format!("The coordinator hashed “{key}”, and stored it on {nodes}."),
+                )
+            },
+            lesson: "Whoever knows the ring can find a key without a directory. A card shows what a node’s disk holds for your key.",
+        },
+        Step {
+            continues: true,
+            shows: &[Feature::Copies],
+            situation: "The cluster grows by one node, which gets a place on the ring too.",
+            question: "How many of the keys will get a new primary?",
+            choices: SHARES,
+            task: "Add a node, and watch which dots move.",
+            button: "Add a node",
+            deeds: |_| vec![add_node()],
+            finding: joined,
+            lesson: "A new node takes only the arc before it, from the node that comes after it. About 1 key in n moves.",
+        },
+        Step {
+            continues: true,
+            shows: &[Feature::Copies],
+            situation: "The obvious way to share out keys is hash mod n: divide a key’s hash by the number of nodes, and let the remainder pick one.",
+            question: "How many keys would that have moved?",
+            choices: SHARES,
+            task: "Put the two side by side.",
+            button: "Compare with hash mod n",
+            deeds: |facts| match compared_shares(facts.state) {
+                Some(_) => vec![Deed::Show(ViewAction::Compare(true))],
+                None => vec![add_node()],
+            },
+            finding: |facts| {
+                let [ring, modulo] = compared_shares(facts.state).filter(|_| facts.is_comparing)?;
+                let text = format!(
+                    "It would have moved {} of the keys, against {} on the ring.",
+                    percent(modulo),
+                    percent(ring)
+                );
+                Finding::new(third(modulo), text)
+            },
+            lesson: "A new n changes most remainders, so keys move even between the old nodes.",
+        },
+    ],
+};
+
+/// Returns the index in [`SHARES`].
+fn third(share: f64) -> usize {
+    ((share * 3.0) as usize).min(2)
+}
+
+fn joined(facts: &Facts<'_>) -> Option<Finding> {
+    let change = facts.change().filter(|_| facts.has_acted())?;
+    let UndoAction::Add(_, Some(name)) = &change.deed else {
+        return None;
+    };
+    let share = ratio(change.moved.keys, change.total.keys);
+    let own = facts.state.frame.user_keys.first().map(|key| {
+        let mut moved = facts
+            .state
+            .ownership
+            .get()
+            .into_iter()
+            .flat_map(|it| &it.changed);
+        let is_moved = moved.any(|(range, ..)| range.contains(token(&key.key)));
+        format!(
+            " “{}” was {}among them.",
+            brief(&key.key),
+            if is_moved { "" } else { "not " }
+        )
+    });
+    Finding::new(
+        third(share),
+        format!(
+            "{} of the keys went to {name}.{}",
+            percent(share),
+            own.unwrap_or_default()
+        ),
+    )
+}
+
+pub(super) const STARTS: [fn() -> Setup; TEXT.steps.len()] = [
+    first_visit,
+    || first_visit().then(lisbon()),
+    || {
+        let node = NewNode {
+            name: "node5".parse().ok(),
+            ..NewNode::default()
+        };
+        first_visit()
+            .then(lisbon())
+            .then(Command::Add(vec![node]))
+            .wait(1_000)
+    },
+];
+
+pub(super) fn challenge(attempt: &Attempt) -> Task {
+    const REMOVALS: u32 = 3;
+    let key = attempt.key();
+    let setup = Setup::new(6, 1, &[&[BY_HAND], ONE_COPY].concat()).with_keys(600, 0);
+    let target = clockwise(&setup.0.spec, key, REMOVALS + 1)[REMOVALS as usize];
+    let brief = Brief::new(
+        format!(
+            "Make {} the primary of “{key}”, by removing no more than {REMOVALS} nodes.",
+            node_name(target)
+        ),
+        "Select a node to remove it, which is an action.",
+        "A key belongs to the next node clockwise. Which nodes stand between the key and its goal?",
+        REMOVALS,
+    );
+    Task::new(
+        setup.then(put(User::Ada, key, "Lisbon")),
+        brief,
+        move |run| {
+            let primary = clockwise(run.spec, key, 1)[0];
+            if run.spec.nodes.iter().all(|node| node.id != target) {
+                failed(format!("{} has been removed.", node_name(target)))
+            } else if !run.is_settled {
+                open("The cluster has yet to settle.")
+            } else {
+                (
+                    solved_if(primary == target),
+                    format!("The primary of “{key}” is {}.", node_name(primary)),
+                )
+            }
+        },
+    )
+}

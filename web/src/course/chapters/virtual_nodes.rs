@@ -1,0 +1,140 @@
+//! Chapter 2: what many points per node even out, and what they do not.
+
+use ringlab::ring::NodeId;
+use ringlab_sim::engine::protocol::Command;
+use ringlab_sim::lab::protocol::{Skew, Workload};
+
+use super::{CITY, SAMPLE};
+use crate::course::attempt::{Attempt, Brief};
+use crate::course::findings::{Facts, Finding};
+use crate::course::judge::{Run, Task, solved_if};
+use crate::course::step::{Step, Text, YES_OR_NO, act};
+use crate::setup::{ONE_COPY, Setup, first_visit, node_name};
+use crate::ui::numbers::{count, factor, percent, ratio};
+use crate::views::cluster::Feature;
+use crate::views::cluster::nodes::model::present;
+
+pub(super) const TEXT: Text = Text {
+    title: "Virtual nodes",
+    summary: "Many points per node even out the keys, but not the requests.",
+    example: [CITY, "Lisbon"],
+    challenge_shows: &[Feature::NodeEditor],
+    steps: &[
+        Step {
+            continues: false,
+            shows: &[Feature::Copies],
+            situation: "A few points cut a ring unevenly, and so the columns differ. Each node can have many points instead, called virtual nodes.",
+            question: "With 64 each, will every node be within a third of its fair share?",
+            choices: YES_OR_NO,
+            task: "Move the slider to 64.",
+            button: "Use 64 virtual nodes",
+            deeds: |_| vec![act(Command::VirtualNodes(64))],
+            finding: balanced,
+            lesson: "Long and short arcs cancel out. Halving the imbalance takes about four times the points. A node with twice the weight gets twice the points.",
+        },
+        Step {
+            continues: false,
+            shows: &[Feature::Copies],
+            situation: "The keys are spread evenly. But one of them has become popular, and gets half of all requests.",
+            question: "Will 1,024 points per node even out the requests?",
+            choices: YES_OR_NO,
+            task: "Move the slider to 1,024, and let some requests arrive.",
+            button: "Use 1,024 virtual nodes",
+            // Setting the workload restarts the count of requests.
+            deeds: |_| {
+                vec![
+                    act(Command::VirtualNodes(1_024)),
+                    act(Workload::new(200, 0, Skew::HotKey(50))),
+                ]
+            },
+            finding: busiest,
+            lesson: "One key has one hash, so hashing balances keys and not requests. A hot key has to be cached, or split into several keys.",
+        },
+    ],
+};
+
+fn balanced(facts: &Facts<'_>) -> Option<Finding> {
+    let points = facts.state.spec.get()?.settings.virtual_nodes;
+    let rows = present(facts.table).filter(|row| row.fair > 0.0 && points >= 64);
+    let loads = rows.map(|row| ratio(row.primary.keys, facts.table.total.keys) / row.fair);
+    let (least, most) = loads
+        .map(|load| (load, load))
+        .reduce(|a, b| (a.0.min(b.0), a.1.max(b.1)))?;
+    let text = format!(
+        "With {} points each, the nodes held from {} to {} their fair share.",
+        count(points.into()),
+        factor(least),
+        factor(most)
+    );
+    Finding::new((most - 1.0).max(1.0 - least) > 1.0 / 3.0, text)
+}
+
+fn busiest(facts: &Facts<'_>) -> Option<Finding> {
+    let served = &facts.state.frame.served;
+    let total: u64 = served.iter().map(|&(_, requests)| requests).sum();
+    let is_due = facts.state.spec.get()?.settings.virtual_nodes >= 1_024 && total >= 3 * SAMPLE;
+    let &(node, most) = served.iter().max_by_key(|it| it.1).filter(|_| is_due)?;
+    let (share, even) = (ratio(most, total), ratio(1, served.len() as u64));
+    let text = format!(
+        "{} served {} of the requests, where {} would be even.",
+        facts.names([node]),
+        percent(share),
+        percent(even)
+    );
+    Finding::new(share > 1.5 * even, text)
+}
+
+pub(super) const STARTS: [fn() -> Setup; TEXT.steps.len()] = [first_visit, || {
+    first_visit()
+        .then(Command::VirtualNodes(64))
+        .then(Workload::new(200, 0, Skew::HotKey(50)))
+}];
+
+pub(super) fn challenge(attempt: &Attempt) -> Task {
+    const TOLERANCE: f64 = 0.03;
+    const PEAK_MAX: f64 = 1.2;
+    const POINTS_MAX: u64 = 1_300;
+    let big = NodeId(attempt.pick(1, &[2, 3, 4, 5, 1]));
+    let wanted: u32 = attempt.pick(2, &[50, 43, 56, 33]);
+    let brief = Brief::new(
+        format!(
+            "{} is a bigger machine. Give it {}% to {}% of the keys. No node may hold {PEAK_MAX}× its fair share, and the ring may have {} points.",
+            node_name(big),
+            wanted - 3,
+            wanted + 3,
+            count(POINTS_MAX),
+        ),
+        "Select a node to change its weight, which is an action. The slider is free.",
+        "A node’s points are its weight times the slider. With enough of them, its share of the keys nears its share of the points.",
+        2,
+    );
+    Task::new(
+        Setup::new(5, 1, ONE_COPY).with_keys(5_000, 0),
+        brief,
+        move |run| {
+            let Run { summary, spec, .. } = run;
+            let share = summary
+                .shares
+                .iter()
+                .find(|it| it.0 == big)
+                .map_or(0.0, |it| it.1);
+            let weights = spec
+                .nodes
+                .iter()
+                .map(|node| u64::from(node.weight.thousandths()));
+            let points = weights.sum::<u64>() * u64::from(spec.settings.virtual_nodes) / 1_000;
+            let is_met =
+                (share - f64::from(wanted) / 100.0).abs() <= TOLERANCE && summary.peak < PEAK_MAX;
+            (
+                solved_if(is_met && points <= POINTS_MAX && run.is_settled),
+                format!(
+                    "{} gets {} of the keys. The peak is {:.2}× a fair share, with {} points.",
+                    node_name(big),
+                    percent(share),
+                    summary.peak,
+                    count(points),
+                ),
+            )
+        },
+    )
+}

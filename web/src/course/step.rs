@@ -1,0 +1,70 @@
+//! What a step of the course asks, does and explains.
+//!
+//! A step's finding reports the run, whatever the student did. Its lesson holds for any run.
+
+use ringlab::ring::NodeId;
+use ringlab_sim::engine::protocol::{Command, Fault, NewNode, Request, User};
+use ringlab_sim::lab::protocol::Action as LabAction;
+
+use super::findings::{Facts, Finding};
+use crate::state::Action;
+use crate::views::cluster::Feature;
+
+pub(crate) struct Text {
+    pub title: &'static str,
+    pub summary: &'static str,
+    /// The key and the value that the request form starts with.
+    pub example: [&'static str; 2],
+    /// The controls and pictures that the challenge needs.
+    pub challenge_shows: &'static [Feature],
+    pub steps: &'static [Step],
+}
+
+pub(crate) struct Step {
+    /// Whether it goes on with the run of the step before. Otherwise it opens a run of its own.
+    pub continues: bool,
+    /// The controls and pictures that it needs.
+    pub shows: &'static [Feature],
+    pub situation: &'static str,
+    /// What to predict. Empty if there are no `choices`.
+    pub question: &'static str,
+    pub choices: &'static [&'static str],
+    /// What to do, by hand or with the button.
+    pub task: &'static str,
+    /// Empty if the task is a button of the page.
+    pub button: &'static str,
+    pub deeds: fn(&Facts<'_>) -> Vec<Deed>,
+    /// Returns what happened, once the task is done.
+    pub finding: fn(&Facts<'_>) -> Option<Finding>,
+    pub lesson: &'static str,
+}
+
+/// One thing that a step's button does.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) enum Deed {
+    Act(LabAction),
+    Show(Action),
+}
+
+pub(super) const YES_OR_NO: &[&str] = &["Yes", "No"];
+
+pub(super) fn act(action: impl Into<LabAction>) -> Deed {
+    Deed::Act(action.into())
+}
+
+pub(super) fn crash(node: u32) -> Deed {
+    act(Fault::Crash(NodeId(node)))
+}
+
+pub(super) fn get(user: User, key: &str) -> Deed {
+    act(Command::Request(user, Request::Get { key: key.into() }))
+}
+
+pub(super) fn add_node() -> Deed {
+    act(Command::Add(vec![NewNode::default()]))
+}
+
+pub(super) fn held_put(user: User, key: &str, value: &str) -> Deed {
+    let (key, value) = (key.into(), value.into());
+    act(LabAction::Hold(user, Request::Put { key, value }))
+}

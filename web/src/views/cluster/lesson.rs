@@ -1,0 +1,34 @@
+//! What a lesson can ask of the Cluster view, which knows nothing else about the course.
+
+/// A control or a part of the picture that only some lessons need.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Feature {
+    /// The slider for the number of copies.
+    Copies,
+    /// The choice between two users, and their names in a request's steps.
+    Users,
+    /// The outlines of the zones, and the switch that spreads copies over them.
+    Zones,
+    /// The selected node's weight and zone.
+    NodeEditor,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Lesson {
+    pub shows: &'static [Feature],
+    /// The key and the value that the request form starts with.
+    pub example: [&'static str; 2],
+    /// Whether Put is the next thing to press.
+    pub suggests_put: bool,
+}
+
+impl Default for Lesson {
+    /// Returns what the view offers outside the course. `city` moves to the first node that joins.
+    fn default() -> Self {
+        Self {
+            shows: &[Feature::Copies],
+            example: ["city", "Lisbon"],
+            suggests_put: false,
+        }
+    }
+}
