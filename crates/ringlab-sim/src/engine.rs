@@ -17,6 +17,7 @@ mod events;
 mod stepping;
 mod contents;
 mod faults;
+mod history;
 mod inspect;
 mod interactive;
 mod loss;
@@ -53,6 +54,7 @@ use ringlab::time::Instant;
 use self::checkpoint::Checkpoint;
 use self::contents::Contents;
 use self::faults::Faults;
+pub(crate) use self::history::{History, modulo_owners};
 pub(crate) use self::interactive::Hidden;
 use self::modulo::ModuloCounter;
 use self::picture::Bins;
@@ -117,6 +119,8 @@ pub struct Engine {
     faults: Faults,
     settings_tracker: SettingsTracker,
     change: Option<ChangeReport>,
+    /// Number of layout changes begun. One that takes over a blocked change does not count.
+    changes_begun: u32,
     /// The blocked changes that `change` took over, and whose cost it includes.
     merged: Vec<UndoAction>,
     progress: Option<Progress>,
@@ -195,6 +199,7 @@ impl Engine {
             event_buffer: Vec::new(),
             faults: Faults::default(),
             change: None,
+            changes_begun: 0,
             merged: Vec::new(),
             progress: None,
             takeover: None,

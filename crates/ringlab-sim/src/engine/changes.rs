@@ -100,7 +100,10 @@ impl Engine {
             Some(_) => self
                 .merged
                 .extend(self.change.take().map(|change| change.deed)),
-            None => self.merged.clear(),
+            None => {
+                self.merged.clear();
+                self.changes_begun += 1;
+            }
         }
         let old = std::mem::replace(&mut self.spec, Arc::new(plan.next));
         let before = self.track(plan.action, &plan.change, old.settings.quorum_config());

@@ -5,6 +5,7 @@
 mod change;
 mod command;
 mod fault;
+mod history;
 mod inspection;
 mod settings;
 mod snapshot;
@@ -18,6 +19,9 @@ pub use self::command::{
     User, WAITING_MAX,
 };
 pub use self::fault::{Condition, Fault};
+pub use self::history::{
+    Cause, Flow, HISTORY_MAX, HistoryEntry, HistoryUpdate, Member, Redistribution,
+};
 pub use self::inspection::{Inspection, KEYS_SHOWN_MAX, KeyLoad, TOKENS_SHOWN_MAX};
 pub use self::settings::{CurrentSetting, CurrentSettings};
 pub use self::snapshot::{

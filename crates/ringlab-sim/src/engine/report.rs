@@ -168,7 +168,7 @@ fn links(sent: &SortedMap<(NodeId, NodeId), Load>) -> (Vec<(NodeId, NodeId, Load
 }
 
 /// Returns the load that would move if every node owned exactly its fair share before and after.
-fn balance(before: &Ring, after: &Ring, total: Load) -> Load {
+pub(super) fn balance(before: &Ring, after: &Ring, total: Load) -> Load {
     let total_weight = |ring: &Ring| -> u128 {
         ring.nodes()
             .map(|node| u128::from(node.weight.thousandths()))

@@ -27,7 +27,7 @@ pub use self::call::{
 };
 pub use self::frame::{
     Blocker, BranchId, BranchInfo, ClusterHealth, FailedRequest, Frame, Impairments, KeyWindow,
-    MessageKind, MessageSample, Ownership, RequestSample, Seeking, SettingState,
+    MessageKind, MessageSample, Ownership, PastChange, RequestSample, Seeking, SettingState,
 };
 pub use self::link::{
     FILE_BYTES_MAX, FILE_EXTENSION, Link, LinkError, TIME_MAX, VIEW_BYTES_MAX, format_digest,

@@ -41,7 +41,7 @@ use super::protocol::{
     WrongRead,
 };
 use crate::engine::protocol::{Command, CommandError, Fault, Refusal, Request, Subject};
-use crate::engine::{COORDINATOR, Engine};
+use crate::engine::{COORDINATOR, Engine, History};
 use crate::world::cluster::tap::{Payload, Tapped};
 use crate::world::fault::Fault as WorldFault;
 use crate::world::network::{Degradation, Endpoint};
@@ -53,6 +53,7 @@ const FORGET_INTERVAL_MICROS: u64 = 30_000_000;
 #[derive(Clone, Debug)]
 pub(super) struct Run {
     pub(super) engine: Engine,
+    pub(super) history: History,
     traffic: Traffic,
     pub(super) application: Application,
     /// Kept here because a rebuild replaces the network.
@@ -92,6 +93,7 @@ impl Run {
     pub(super) fn new(engine: Engine, workload: Workload, seed: u64) -> Self {
         let mut run = Self {
             traffic: Traffic::new(workload, engine.keyspace().clone(), seed),
+            history: History::new(&engine),
             engine,
             application: Application::default(),
             degradation: Degradation::default(),
@@ -186,6 +188,9 @@ impl Run {
         if result.is_ok() {
             (self.last_action, self.recent_writes) = (Some(action.kind()), 0);
             self.actions += 1;
+            if matches!(action, Action::Command(Command::Fault(_))) {
+                self.history.record_fault(&label, &self.engine);
+            }
         }
         if let (Ok(()), Some(kind)) = (&result, kind) {
             self.metrics.mark(Marker {
@@ -282,6 +287,8 @@ impl Run {
         let rebuilds = self.engine.rebuilds();
         self.engine.execute(command.clone())?;
         if self.engine.rebuilds() != rebuilds {
+            self.history
+                .record_rebuild(*command == Command::Undo, &self.engine);
             self.traffic.abandon_requests();
             self.users.abandon_requests();
             self.application.abandon_requests(&mut self.engine);
@@ -310,6 +317,7 @@ impl Run {
     fn observe(&mut self) {
         let now = self.now();
         self.engine.cluster_mut().take_tapped(&mut self.tapped);
+        self.history.observe(&self.engine);
         self.tracer.observe(&self.tapped, &self.engine);
         for entry in &self.tapped {
             if let Tapped::Event(_, Event::DotAssigned { dot, .. }) = entry {

@@ -1,17 +1,19 @@
 //! Builds frames. Nothing here affects the history.
 
 mod health;
+mod history;
 mod merkle;
 mod node;
 mod sample;
 
 use ringlab::ring::movement::primary_moves;
-use ringlab::ring::{NodeId, TokenRange};
+use ringlab::ring::{NodeId, Ring, TokenRange};
 use ringlab::sorted;
 use ringlab::store::model::pair::Key;
 use ringlab::store::model::version::Siblings;
 
 use self::health::HealthCache;
+use self::history::SentHistory;
 use self::merkle::MerkleCache;
 use self::sample::SampleCache;
 use super::protocol::{
@@ -32,6 +34,7 @@ const FRAME_REQUESTS_MAX: usize = 8;
 pub(super) struct View {
     series: SentSeries,
     overlay: SentSeries,
+    history: SentHistory,
     health: HealthCache,
     merkle: MerkleCache,
     sample: SampleCache,
@@ -54,7 +57,10 @@ impl View {
         let (requests, messages) = timeline.run.activity.take_samples();
         // Every cached result depends on the spec, which a caller that starts afresh also lacks.
         if snapshot.situation.is_some() {
-            *self = Self::default();
+            let previous = std::mem::take(self);
+            if seen != Revisions::default() {
+                self.history = previous.history;
+            }
         }
         let (run, engine) = (&timeline.run, &timeline.run.engine);
         let mut branches: Vec<_> = timeline
@@ -100,7 +106,7 @@ impl View {
             served: members(engine)
                 .map(|node| (node, run.activity.served_by(node)))
                 .collect(),
-            ownership: snapshot.ring.is_some().then(|| ownership(engine)),
+            ownership: snapshot.ring.is_some().then(|| ownership(engine.rings())),
             series: self.series.update(Some(timeline.branch())),
             overlay: self.overlay.update(overlay),
             sequence: run.tracer.sequence().cloned(),
@@ -139,6 +145,8 @@ impl View {
             detection: run.detection,
             failed_requests: run.failures,
             recent_writes: run.recent_writes,
+            history: self.history.update(run),
+            past_change: self.history.past_change(run, watch.past_change),
             snapshot,
         }
     }
@@ -221,8 +229,7 @@ fn user_keys(run: &Run) -> Vec<KeyReplicas> {
         .collect()
 }
 
-fn ownership(engine: &Engine) -> Ownership {
-    let (before, ring) = engine.rings();
+fn ownership((before, ring): (Option<&Ring>, &Ring)) -> Ownership {
     let moves = before
         .into_iter()
         .flat_map(|before| primary_moves(before, ring));

@@ -11,7 +11,7 @@ use super::{
     Action, ActionKind, HeldMessage, KeyReplicas, KeySample, KeyState, LabError, NodeDetails,
     ReplicaVersions, Sequence, Series, TestReport, UserRequest, Workload, WrongRead,
 };
-use crate::engine::protocol::{Condition, KeyLoad, Snapshot, UndoAction};
+use crate::engine::protocol::{Condition, HistoryUpdate, KeyLoad, Snapshot, UndoAction};
 
 /// The number of a branch, starting at 1.
 pub type BranchId = u32;
@@ -120,6 +120,24 @@ pub struct Frame {
     /// Background writes that have succeeded since the latest action.
     #[serde(default)]
     pub recent_writes: u64,
+    /// The layouts and faults up to now, if they have changed.
+    #[serde(default)]
+    pub history: Option<HistoryUpdate>,
+    /// The watched entry of the history, unless the previous frame described the same one.
+    #[serde(default)]
+    pub past_change: Option<PastChange>,
+}
+
+/// What is needed to draw an earlier change on the ring.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct PastChange {
+    /// The id of its history entry.
+    pub id: u32,
+    /// The ring after it.
+    pub ownership: Ownership,
+    /// A sample of the current keys, placed as they would have been then.
+    pub sample: KeySample,
 }
 
 /// The value of one setting, in its unit.

@@ -68,6 +68,9 @@ pub struct Watch {
     /// Operations whose keys [`Frame::test`](super::Frame::test) lists beside the selected one's.
     #[serde(default)]
     pub followed: Vec<u32>,
+    /// The id of the history entry that [`Frame::past_change`](super::Frame::past_change) describes.
+    #[serde(default)]
+    pub past_change: Option<u32>,
 }
 
 impl Poll {

@@ -1,13 +1,12 @@
 //! Samples the keys, and follows them by reading them straight from the nodes.
 
 use ringlab::ring::hash::Token;
-use ringlab::ring::{NodeId, Ring, TokenRange};
-use ringlab::sorted;
+use ringlab::ring::{Ring, TokenRange};
 use ringlab::store::health::Health;
 use ringlab::store::model::pair::Key;
 
 use crate::engine::protocol::Snapshot;
-use crate::engine::{COORDINATOR, Engine};
+use crate::engine::{COORDINATOR, Engine, modulo_owners};
 use crate::lab::protocol::{KeyReplicas, KeySample, KeyState, SampledKey};
 use crate::lab::sampling::{select, stride};
 
@@ -50,9 +49,22 @@ impl SampleCache {
     }
 }
 
-/// Draws a sample. It examines a bounded number of loaded keys, and O(written keys).
+/// Draws a sample of the keys with their current replicas.
 fn draw(engine: &Engine) -> KeySample {
-    let (before, after) = engine.rings();
+    let mut sample = primaries(engine, engine.rings());
+    for key in &mut sample.keys {
+        key.replicas = engine.planned_replicas(key.token);
+        let serving = engine.layout().placement().replicas(key.token).to_vec();
+        if serving != key.replicas {
+            key.former = serving;
+        }
+    }
+    sample
+}
+
+/// Draws a sample with each key's primary on two rings, and no replicas. It examines a bounded
+/// number of loaded keys, and O(written keys).
+pub(super) fn primaries(engine: &Engine, (before, after): (Option<&Ring>, &Ring)) -> KeySample {
     let locate = |(key, token)| {
         let to = after.primary(token)?;
         let from = before.and_then(|ring| ring.primary(token));
@@ -64,23 +76,15 @@ fn draw(engine: &Engine) -> KeySample {
     // The coordinator owns no keys, so its id makes the lost ones a stratum of their own.
     let lost = engine.lost_by_stride(stride);
     candidates.extend(lost.map(|token| SampledKey::new(token, COORDINATOR, COORDINATOR)));
-    let modulo = before.and_then(|before| modulo_owners(before, after));
+    let modulo = before
+        .map(|before| modulo_owners(before, after))
+        .filter(|[old, new]| old != new);
     let divisors: Vec<_> = modulo.iter().flatten().map(Vec::len).collect();
     let chosen = select(&candidates, &divisors);
     let (stored, lost) = chosen.split_at(chosen.partition_point(|&index| index < names.len()));
-    let keys = stored.iter().map(|&index| {
-        let token = candidates[index].token;
-        let replicas = engine.planned_replicas(token);
-        let mut former = engine.layout().placement().replicas(token).to_vec();
-        if former == replicas {
-            former.clear();
-        }
-        SampledKey {
-            key: names[index].to_vec(),
-            replicas,
-            former,
-            ..candidates[index]
-        }
+    let keys = stored.iter().map(|&index| SampledKey {
+        key: names[index].to_vec(),
+        ..candidates[index].clone()
     });
     KeySample {
         total_keys: engine.load_in(TokenRange::whole(Token(0))).keys,
@@ -88,28 +92,6 @@ fn draw(engine: &Engine) -> KeySample {
         modulo,
         lost: lost.iter().map(|&index| candidates[index].token).collect(),
     }
-}
-
-/// Returns the owner of each remainder before and after a change, if they differ. A new node takes
-/// the remainder of one that it replaces.
-fn modulo_owners(before: &Ring, after: &Ring) -> Option<[Vec<NodeId>; 2]> {
-    let [old, new] = [before, after].map(|ring| {
-        let storing = ring.nodes().filter(|node| node.weight.thousandths() > 0);
-        let mut ids: Vec<_> = storing.map(|node| node.id).collect();
-        sorted::sort(&mut ids);
-        ids
-    });
-    let mut added = new.iter().filter(|id| old.binary_search(id).is_err());
-    let mut owners: Vec<_> = old
-        .iter()
-        .filter_map(|id| {
-            new.binary_search(id)
-                .map_or_else(|_| added.next(), |_| Some(id))
-        })
-        .copied()
-        .collect();
-    owners.extend(added);
-    (old != new && !old.is_empty() && !new.is_empty()).then_some([old, owners])
 }
 
 /// Returns where a key's copies are, apart from its quorum.

@@ -1,0 +1,152 @@
+//! The history of a cluster's layouts, and the keys that changed primary between them.
+
+use std::ops::Range;
+use std::sync::Arc;
+
+use ringlab::ring::{NodeId, NodeName};
+use serde::{Deserialize, Serialize};
+
+use super::UndoAction;
+
+/// The most changes that a history keeps, in addition to the layout before them.
+pub const HISTORY_MAX: usize = 100;
+
+/// A layout, and the change that led to it. The figures count every key that existed at the time.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct HistoryEntry {
+    /// Identifies the entry within its branch. Later entries have greater ids.
+    pub id: u32,
+    /// What happened.
+    pub cause: Cause,
+    /// The nodes afterwards, in id order.
+    pub members: Vec<Member>,
+    /// What the change did on the ring.
+    pub ring: Redistribution,
+    /// What it would have done under `hash mod n`, which ignores weights.
+    pub modulo: Redistribution,
+    /// The keys that would move if every node had exactly its fair share before and after.
+    pub ideal: u64,
+    /// The copies that it transfers, counting every replica. `None` for a fault or a rebuild.
+    pub copies: Option<u64>,
+}
+
+/// The event behind a [`HistoryEntry`].
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum Cause {
+    /// The run began.
+    Start,
+    /// A change of nodes or settings. There are several if the last took over blocked ones.
+    Actions(Vec<UndoAction>),
+    /// The ring was rebuilt with this many virtual nodes per unit of weight.
+    VirtualNodes(u32),
+    /// N was set to this number.
+    Copies(u32),
+    /// An undo led to a layout other than the previous one in the history.
+    Undo,
+    /// Nodes failed or returned, which moves no ownership. The text is such as `Crash node-3`.
+    Fault(String),
+}
+
+/// A node of a layout.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Member {
+    /// Its id.
+    pub id: NodeId,
+    /// Its name.
+    pub name: NodeName,
+    /// The fraction of the keys that its weight calls for.
+    pub fair: f64,
+    /// Whether it was stopped, paused or partitioned.
+    pub is_unreachable: bool,
+}
+
+/// How a change shares out the keys under one placement.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Redistribution {
+    /// The primaries of each member of the previous entry, just before the change.
+    pub before: Vec<u64>,
+    /// The primaries of each member after the change.
+    pub after: Vec<u64>,
+    /// The keys that changed primary, ordered by giver and then by receiver.
+    pub flows: Vec<Flow>,
+}
+
+/// Keys that went from one primary to another.
+///
+/// Each end is one node, unless a change has hundreds of flows and more than two for each node.
+/// Those of neighbouring members are then added up.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Flow {
+    /// The givers, as indices into the previous entry's members.
+    pub from: Range<usize>,
+    /// The receivers, as indices into this entry's members.
+    pub to: Range<usize>,
+    /// The number of keys.
+    pub keys: u64,
+}
+
+/// The difference between the history that a reader has and the current one.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct HistoryUpdate {
+    kept: Range<usize>,
+    added: Vec<Arc<HistoryEntry>>,
+}
+
+impl HistoryEntry {
+    /// Returns the number of keys.
+    #[must_use]
+    pub fn total(&self) -> u64 {
+        self.ring.after.iter().sum()
+    }
+
+    /// Returns whether the entry is a failure or a recovery, and so has the previous one's layout.
+    #[must_use]
+    pub const fn is_fault(&self) -> bool {
+        matches!(self.cause, Cause::Fault(_))
+    }
+
+    /// Returns the position of a node among the members.
+    #[must_use]
+    pub fn index_of(&self, node: NodeId) -> Option<usize> {
+        self.members.binary_search_by_key(&node, |it| it.id).ok()
+    }
+}
+
+impl Redistribution {
+    /// Returns the number of keys that changed primary.
+    #[must_use]
+    pub fn moved(&self) -> u64 {
+        self.flows.iter().map(|flow| flow.keys).sum()
+    }
+}
+
+impl HistoryUpdate {
+    /// Returns the update from `known` to `current`, unless they are the same.
+    pub(crate) fn between(
+        known: &[Arc<HistoryEntry>],
+        current: &[Arc<HistoryEntry>],
+    ) -> Option<Self> {
+        let first = current.first()?;
+        let start = known
+            .iter()
+            .take_while(|it| !Arc::ptr_eq(it, first))
+            .count();
+        let pairs = known[start..].iter().zip(current);
+        let common = pairs.take_while(|(old, new)| Arc::ptr_eq(old, new)).count();
+        (common < known.len().max(current.len())).then(|| Self {
+            kept: start..start + common,
+            added: current[common..].to_vec(),
+        })
+    }
+
+    /// Returns the current history, oldest first, given the result of the previous update.
+    #[must_use]
+    pub fn applied_to(self, known: &[Arc<HistoryEntry>]) -> Vec<Arc<HistoryEntry>> {
+        [known.get(self.kept).unwrap_or_default(), &self.added].concat()
+    }
+}

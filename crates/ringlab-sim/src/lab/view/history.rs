@@ -1,0 +1,48 @@
+//! Reports the history of layouts, and sends each entry only once.
+
+use std::sync::Arc;
+
+use super::{ownership, sample};
+use crate::engine::protocol::{HistoryEntry, HistoryUpdate};
+use crate::lab::protocol::PastChange;
+use crate::lab::run::Run;
+
+/// The entries that the caller already has.
+#[derive(Debug, Default)]
+pub(super) struct SentHistory {
+    entries: Vec<Arc<HistoryEntry>>,
+    watched: Option<Arc<HistoryEntry>>,
+}
+
+impl SentHistory {
+    pub(super) fn update(&mut self, run: &Run) -> Option<HistoryUpdate> {
+        let update = HistoryUpdate::between(&self.entries, run.history.entries())?;
+        self.entries = run.history.entries().to_vec();
+        Some(update)
+    }
+
+    pub(super) fn past_change(&mut self, run: &Run, id: Option<u32>) -> Option<PastChange> {
+        let sent = self.watched.take();
+        let entries = run.history.entries();
+        let index = entries.iter().position(|entry| Some(entry.id) == id)?;
+        let entry = self.watched.insert(entries[index].clone());
+        if sent.is_some_and(|sent| Arc::ptr_eq(&sent, entry)) {
+            return None;
+        }
+        let (before, after, spec) = run.history.layouts(index);
+        let rings = (Some(&before), &after);
+        let mut sample = sample::primaries(&run.engine, rings);
+        sample.total_keys = entry.total();
+        sample.lost.clear();
+        for key in &mut sample.keys {
+            key.replicas = after
+                .preference_list(key.token, spec.settings.replication())
+                .to_vec();
+        }
+        Some(PastChange {
+            id: entry.id,
+            ownership: ownership(rings),
+            sample,
+        })
+    }
+}
