@@ -37,9 +37,10 @@ use crate::hooks::{
     Dispatch, Shared, prefers_details, use_engine, use_focus_recovery, use_preferences,
 };
 use crate::state::ViewState;
-use crate::state::linked::{Course, Position};
+use crate::state::linked::Course;
 use crate::state::route::{Route, View};
 use crate::ui::dom::focus;
+use crate::ui::prose::NodeNames;
 use crate::ui::tags::Tags;
 use crate::views::cluster::{ClusterView, FrameProps, PANEL_ID, PanelProps};
 use crate::views::download_notice::DownloadNotice;
@@ -83,7 +84,6 @@ fn Dashboard(Props { engine, state }: &Props) -> Html {
         // A link says so itself once it is decoded, and most have details.
         has_details: Address::parse(&history::fragment()).is_none()
             && (prefers_details() || is_link()),
-        course: (!is_link()).then(|| Course::Step(Position::default())),
         ..ViewState::default()
     });
     use_preferences(&view);
@@ -97,6 +97,15 @@ fn Dashboard(Props { engine, state }: &Props) -> Html {
         let nodes = spec.get().into_iter().flat_map(|spec| &spec.nodes);
         Tags::new(nodes.map(|node| node.name.as_str()))
     });
+    let names = use_memo(state.layouts.clone(), |_| {
+        NodeNames::new(
+            state
+                .entries()
+                .iter()
+                .flat_map(|entry| &entry.members)
+                .map(|member| member.name.as_str()),
+        )
+    });
     let plan = use_memo((), |()| LatestPlan::default());
     let playback = Playback {
         paused: view.playback.paused || view.route.view != View::Cluster,
@@ -105,6 +114,10 @@ fn Dashboard(Props { engine, state }: &Props) -> Html {
     use_effect_with((engine.clone(), playback), |(engine, playback)| {
         engine.set_playback(*playback)
     });
+    use_effect_with(
+        (engine.clone(), view.has_details),
+        |(engine, has_details)| engine.set_animated(*has_details),
+    );
     let props = FrameProps {
         state: state.clone(),
         view: Rc::new((*view).clone()),
@@ -115,7 +128,12 @@ fn Dashboard(Props { engine, state }: &Props) -> Html {
             <ContextProvider<Dispatch> context={view.dispatcher()}>
                 <ContextProvider<CommandCount> context={state.sent}>
                     <ContextProvider<Rc<Shared>> context={shared(state, &view, tags)}>
-                        <ContextProvider<LatestPlan> context={(*plan).clone()}><Page ..props /><FileDrop /></ContextProvider<LatestPlan>>
+                        <ContextProvider<LatestPlan> context={(*plan).clone()}>
+                            <ContextProvider<Rc<NodeNames>> context={names}>
+                                <Page ..props />
+                            </ContextProvider<Rc<NodeNames>>>
+                            <FileDrop />
+                        </ContextProvider<LatestPlan>>
                     </ContextProvider<Rc<Shared>>>
                 </ContextProvider<CommandCount>>
                 <Shortcuts is_open={view.shortcuts_open} letters_off={view.letters_off} />
@@ -160,7 +178,7 @@ fn Page(props: &FrameProps) -> Html {
                 <ViewSlot view={View::Cluster}>
                     <ClusterView frame={props.clone()} {card} />
                 </ViewSlot>
-                <ViewSlot view={View::Learn}><LearnView /></ViewSlot>
+                <ViewSlot view={View::Learn}><LearnView lesson={view.course.as_ref().map(Course::address)} /></ViewSlot>
                 <ViewsHost />
             </main>
         </>

@@ -10,6 +10,7 @@ mod chapters;
 pub(crate) mod contents;
 mod findings;
 mod guide;
+mod heading;
 pub(crate) mod judge;
 mod marking;
 pub(crate) mod progress;
@@ -21,7 +22,8 @@ use yew::prelude::*;
 use self::address::Address;
 use self::attempt::Attempt;
 use self::challenge_card::ChallengeCard;
-use self::guide::{Guide, introduction};
+use self::guide::Guide;
+use self::heading::Welcome;
 use crate::request::Player;
 use crate::setup::Setup;
 use crate::state::linked::{Course, LinkedView, Position};
@@ -47,15 +49,21 @@ pub(crate) fn lesson(course: &Course) -> Lesson {
     }
 }
 
-/// Renders the title and the card of the current step or challenge. A challenge also gets `buttons`.
+/// Renders the title and the card of the current step or challenge, or else the invitation to the
+/// course. A challenge also gets `buttons`.
 pub(crate) fn card(panel: PanelProps, player: Option<Player>, buttons: Html) -> Html {
+    let Some(course) = &panel.view.course else {
+        return html! { if !panel.view.has_details { <Welcome /> } };
+    };
     html! {
         <>
-            { introduction(&panel.view) }
+            if !panel.view.has_details {
+                { heading::chapter(course) }
+            }
             if let Some(attempt) = panel.view.attempt() {
                 <ChallengeCard attempt={attempt.clone()} panel={panel.clone()}>{ buttons }</ChallengeCard>
             } else {
-                <Guide {panel} {player} />
+                <Guide panel={panel.clone()} {player} />
             }
         </>
     }

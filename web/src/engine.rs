@@ -1,7 +1,7 @@
 //! The main thread's connection to the engine in the worker.
 //!
-//! The dashboard polls for snapshots at most once per frame, with at most one poll in flight, and
-//! stops polling while the simulation is paused or hidden.
+//! The dashboard polls for snapshots at most once per frame, with at most one poll in flight. It
+//! polls less often while nothing on screen moves, and not at all while the simulation is paused or hidden.
 
 pub mod pace;
 mod poller;
@@ -12,6 +12,7 @@ use std::rc::{Rc, Weak};
 
 use gloo::events::EventListener;
 use gloo::render::{AnimationFrame, request_animation_frame};
+use gloo::timers::callback::Timeout;
 use js_sys::{Array, Promise, Uint8Array};
 use ringlab_sim::engine::protocol::{Command, KeySource, Subject};
 use ringlab_sim::lab::protocol::{Action, BranchId, Control, Watch};
@@ -21,7 +22,7 @@ use wasm_bindgen_futures::{JsFuture, spawn_local};
 use web_sys::{ErrorEvent, File, MessageEvent, MouseEvent, Worker};
 use yew::Callback;
 
-use self::pace::Playback;
+use self::pace::{Playback, STILL_POLL_MS};
 use self::poller::{Poller, is_inspection};
 use self::state::EngineUpdate;
 use crate::course::attempt::Attempt;
@@ -56,6 +57,8 @@ struct Connection {
     /// The challenge whose rules apply.
     attempt: Option<Attempt>,
     frame: Option<AnimationFrame>,
+    /// The wait before the next frame of a still screen.
+    wait: Option<Timeout>,
     listeners: Vec<EventListener>,
 }
 
@@ -82,6 +85,7 @@ impl EngineHandle {
             poller: Poller::default(),
             attempt: None,
             frame: None,
+            wait: None,
             listeners: Vec::new(),
         })));
         let waiting = engine.clone();
@@ -222,6 +226,12 @@ impl EngineHandle {
         self.schedule_frame();
     }
 
+    /// Says whether the page shows something that moves all the time, and so needs every frame.
+    pub(crate) fn set_animated(&self, is_animated: bool) {
+        self.0.borrow_mut().poller.set_animated(is_animated);
+        self.schedule_frame();
+    }
+
     fn post(&self, message: &ToWorker) {
         self.0.borrow_mut().post(to_js(message, None));
     }
@@ -291,7 +301,21 @@ impl EngineHandle {
         {
             return;
         }
+        if connection.poller.is_still() {
+            let engine = self.clone();
+            connection.wait.get_or_insert_with(|| {
+                Timeout::new(STILL_POLL_MS, move || {
+                    engine.request_frame(&mut engine.0.borrow_mut())
+                })
+            });
+        } else {
+            self.request_frame(&mut connection);
+        }
+    }
+
+    fn request_frame(&self, connection: &mut Connection) {
         let engine = self.clone();
+        connection.wait = None;
         connection.frame = Some(request_animation_frame(move |now_ms| {
             engine.on_frame(now_ms)
         }));

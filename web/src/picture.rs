@@ -4,6 +4,7 @@
 //! node. Traffic moves on a canvas behind it, so a frame touches the DOM only while keys are moving.
 
 pub(crate) mod columns;
+mod counts;
 pub(crate) mod dots;
 mod flights;
 mod gestures;
@@ -25,6 +26,6 @@ pub(crate) mod traffic;
 pub(crate) mod window;
 mod zones;
 
-pub(crate) use self::scene::{Node, Pin, Presence, UserKey};
+pub(crate) use self::scene::{Keys, Node, Pin, Presence, UserKey};
 pub(crate) use self::standalone::{ClusterDrawing, ClusterFigure, Gallery, PlacementFigure};
 pub(crate) use self::traffic::Animator;

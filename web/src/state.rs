@@ -101,6 +101,8 @@ pub struct ViewState {
     pub has_details: bool,
     /// Whether the last change is shown beside the same change under `hash mod n`.
     pub is_comparing: bool,
+    /// The id of the history entry that the ring shows in place of the present.
+    pub past_change: Option<u32>,
     /// Whether the shortcuts dialog is open.
     pub shortcuts_open: bool,
     /// Whether single-character shortcuts are disabled. Speech input can trigger them by accident.
@@ -150,6 +152,8 @@ pub enum Action {
     Details(bool),
     /// Starts or ends the comparison with `hash mod n`.
     Compare(bool),
+    /// Shows an entry of the history on the ring, or returns to the present.
+    ShowChange(Option<u32>),
     /// Opens or closes the shortcuts dialog.
     ToggleShortcuts,
     /// Enables or disables single-character shortcuts.
@@ -243,6 +247,20 @@ impl ViewState {
     }
 
     fn apply(&mut self, action: Action) {
+        // These are about the present.
+        if matches!(
+            action,
+            Action::Focus(_)
+                | Action::Type(_)
+                | Action::Compare(true)
+                | Action::Details(_)
+                | Action::Panel(_)
+                | Action::Explain(_)
+                | Action::Adopt(..)
+                | Action::Escape
+        ) {
+            self.past_change = None;
+        }
         match action {
             Action::Explain(_) | Action::Panel(_) => self.has_details = true,
             // The pictures of the comparison cannot show a selection.
@@ -266,6 +284,12 @@ impl ViewState {
             Action::Details(is_on) => self.has_details = is_on,
             Action::Compare(true) => (self.is_comparing, self.focus) = (true, Focus::Ring),
             Action::Compare(false) => self.is_comparing = false,
+            Action::ShowChange(None) => self.past_change = None,
+            Action::ShowChange(id) => {
+                self.past_change = id;
+                self.is_comparing = false;
+                self.focus = Focus::Ring;
+            }
             Action::ToggleShortcuts => self.shortcuts_open = !self.shortcuts_open,
             Action::ToggleLetters => self.letters_off = !self.letters_off,
             Action::Step(position) => self.course = Some(Course::Step(position)),

@@ -6,6 +6,7 @@ pub mod download;
 pub(crate) mod headline;
 pub mod numbers;
 pub mod palette;
+pub(crate) mod prose;
 pub(crate) mod session;
 pub mod settings;
 pub mod tags;

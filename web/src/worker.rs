@@ -9,6 +9,7 @@ mod loading;
 mod marking;
 mod link;
 mod live;
+mod parked;
 mod plan;
 mod planner;
 mod scope;

@@ -5,6 +5,7 @@ use yew::prelude::*;
 use super::link::{self, CopyLink};
 use super::navigation::Navigation;
 use crate::hooks::{action, remember_details, use_dispatch};
+use crate::state::linked::Course;
 use crate::state::route::View;
 use crate::state::{Action, Theme};
 use crate::ui::widgets::{Select, Switch};
@@ -30,7 +31,7 @@ pub(super) fn Header(props: &PanelProps) -> Html {
     html! {
         <header class="header">
             <h1 class="brand">{ "Ringlab" }</h1>
-            <Navigation />
+            <Navigation lesson={view.course.as_ref().map(Course::address)} />
             if view.route.view == View::Cluster {
                 <p class="tagline">{ "A real key-value store on a simulated network. Try to break it." }</p>
                 <Switch label="Details" is_on={view.has_details} on_change={on_details} />

@@ -14,8 +14,8 @@ use crate::course::progress;
 use crate::engine::state::Throttled;
 use crate::hooks::{Dispatch, Sender, prefers_details, use_channel, use_dispatch};
 use crate::state::Action;
-use crate::state::linked::{LinkedView, Position};
-use crate::state::route::{Route, View};
+use crate::state::linked::LinkedView;
+use crate::state::route::View;
 use crate::ui::session;
 use crate::ui::text::{plural, reason as sentence};
 use crate::ui::widgets::{Notice, Tone};
@@ -34,11 +34,14 @@ pub(super) struct Props {
     pub state: Throttled,
     pub view: LinkedView,
     pub paused: bool,
+    /// Whether `view` belongs to the run in `state`, and not to one that is opening.
+    pub is_showing: bool,
 }
 
 impl Props {
     pub(super) fn new(PanelProps { state, view, .. }: PanelProps) -> Self {
         Self {
+            is_showing: view.is_showing(&state),
             state,
             view: view.linked(),
             paused: view.playback.paused,
@@ -90,7 +93,7 @@ pub(super) fn AddressBar(props: &Props) -> Html {
             (problem.clone(), dispatch.clone(), props.state.generation);
         move |reply| on_reply(reply, generation, &problem, &dispatch)
     });
-    let navigations = use_navigation(&links, &props.view.route);
+    let navigations = use_navigation(&links, props);
     let state = &props.state;
     let is_idle = !state.is_busy() && state.loading.is_none();
     // Playing through the past repeats actions that the URL does not have yet.
@@ -156,7 +159,7 @@ fn on_reply(
             if kept {
                 dispatch.dispatch(Action::LinkRejected(true));
             } else {
-                dispatch.dispatch(Action::Step(Position::default()));
+                dispatch.dispatch(Action::LeaveCourse);
             }
             problem.set(Some(Problem::Rejected { reason, kept }))
         }
@@ -175,7 +178,10 @@ fn on_reply(
 /// Opens the URL's fragment, follows Back, Forward and pasted links, and adds a history entry for
 /// each view that the user visits. Returns the number of times that the user has changed the URL.
 #[hook]
-fn use_navigation(links: &Sender<LinkChannel>, route: &Route) -> u32 {
+fn use_navigation(links: &Sender<LinkChannel>, props: &Props) -> u32 {
+    let route = &props.view.route;
+    let shown = use_mut_ref(|| None);
+    shown.replace(props.is_showing.then(|| props.view.to_string()));
     let dispatch = use_dispatch();
     let navigations = use_state(|| 0);
     let (links, setter, first_route) = (links.clone(), navigations.setter(), route.clone());
@@ -188,7 +194,7 @@ fn use_navigation(links: &Sender<LinkChannel>, route: &Route) -> u32 {
         // A student who closed the tab goes on where they left off.
         let resumes =
             fragment().is_empty() && first_route.view == View::Cluster && !prefers_details();
-        let link = progress::place()
+        let link = progress::interrupted()
             .filter(|_| resumes)
             .map(|place| place.to_string())
             .or(link);
@@ -199,6 +205,7 @@ fn use_navigation(links: &Sender<LinkChannel>, route: &Route) -> u32 {
         links.send(&LinkRequest::Open {
             fragment: link.unwrap_or_default(),
             at,
+            leaving: None,
         });
         let mut count = 0;
         let listener = EventListener::new(&window(), "popstate", move |_| {
@@ -214,7 +221,12 @@ fn use_navigation(links: &Sender<LinkChannel>, route: &Route) -> u32 {
             } else {
                 current = entry.unwrap_or_else(|| Entry::start(current.route.clone()));
                 current.replace();
-                links.send(&LinkRequest::Open { fragment, at: None });
+                let leaving = shown.borrow().clone();
+                links.send(&LinkRequest::Open {
+                    fragment,
+                    at: None,
+                    leaving,
+                });
             }
             count += 1;
             setter.set(count);

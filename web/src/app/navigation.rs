@@ -2,16 +2,24 @@
 
 use yew::{Callback, Html, Properties, component, html, use_mut_ref};
 
+use crate::course::address::Address;
+use crate::course::progress;
 use crate::hooks::{use_dispatch, use_shared};
 use crate::state::Action;
 use crate::state::route::{Route, View};
 
+#[derive(PartialEq, Properties)]
+pub(super) struct Props {
+    /// The step or challenge that is running.
+    pub lesson: Option<Address>,
+}
+
 #[component]
-pub(super) fn Navigation() -> Html {
+pub(super) fn Navigation(props: &Props) -> Html {
     html! {
         <nav class="navigation" aria-label="Views">
             for &view in View::available() {
-                <ViewLink {view} />
+                <ViewLink {view} lesson={props.lesson.clone()} />
             }
         </nav>
     }
@@ -19,21 +27,31 @@ pub(super) fn Navigation() -> Html {
 
 #[derive(PartialEq, Properties)]
 struct LinkProps {
+    lesson: Option<Address>,
     view: View,
 }
 
-/// Renders a link to the place where the user left a view.
+/// Renders a link to the place where the user left a view. A lesson counts as part of Learn, so
+/// the link to Cluster leaves it.
 #[component]
-fn ViewLink(&LinkProps { view }: &LinkProps) -> Html {
+fn ViewLink(props: &LinkProps) -> Html {
+    let view = props.view;
     let (shared, dispatch) = (use_shared(), use_dispatch());
     let last_visited = use_mut_ref(|| Route::new(view, ""));
-    let is_current = shared.route.view == view;
-    if is_current {
+    let is_current = match shared.route.view {
+        View::Cluster if props.lesson.is_some() => view == View::Learn,
+        shown => view == shown,
+    };
+    if shared.route.view == view {
         last_visited.replace(shared.route.clone());
     }
     let route = last_visited.borrow().clone();
     let href = format!("#{route}");
-    let navigate = Callback::from(move |route| dispatch.dispatch(Action::Navigate(route)));
+    let left = props.lesson.clone().filter(|_| view == View::Cluster);
+    let navigate = Callback::from(move |route| match &left {
+        Some(address) => progress::leave(address),
+        None => dispatch.dispatch(Action::Navigate(route)),
+    });
     let onclick = route.on_click(navigate);
     html! { <a {href} {onclick} aria-current={is_current.then_some("page")}>{ view.title() }</a> }
 }

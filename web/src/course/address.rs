@@ -5,8 +5,12 @@
 use percent_encoding::{NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
 use serde::{Deserialize, Serialize};
 
-/// The address of the first step, and of the cluster of a first visit.
-pub(crate) const START: &str = "start";
+/// Another address of the first step.
+const START: &str = "start";
+/// The fragment that leaves the course, for the user's own cluster.
+pub(crate) const PLAY: &str = "play";
+/// Put before an address, this returns to its run if the page still has that.
+pub(crate) const RESUME: &str = "resume/";
 /// The longest name of a student, which has to fit in a link's view.
 pub(crate) const NAME_BYTES_MAX: usize = 60;
 

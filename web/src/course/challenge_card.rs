@@ -2,14 +2,14 @@
 
 use yew::prelude::*;
 
-use super::address::{Address, START, clean_name};
+use super::address::{Address, clean_name};
 use super::attempt::{Attempt, ChallengeChannel, Status, Verdict};
 use super::guide::{CHALLENGE_TEXT, move_on, open};
 use super::progress;
 use crate::hooks::{action, use_channel, use_dispatch, use_engine};
 use crate::state::Action;
 use crate::state::route::{Route, View};
-use crate::ui::dom::open_fragment;
+use crate::ui::prose::prose;
 use crate::ui::widgets::Tone;
 use crate::views::cluster::PanelProps;
 use crate::views::cluster::headline::activity;
@@ -87,7 +87,7 @@ pub(super) fn ChallengeCard(
     html! {
         <section class={classes!("guide", "challenge", tone.class())} aria-label="Challenge">
             <div id={CHALLENGE_TEXT} class="guide-text" tabindex="0">
-                <p><strong>{ attempt.title() }{ ". " }</strong>{ brief.map(|it| &it.goal) }</p>
+                <p><strong>{ attempt.title() }{ ". " }</strong>{ brief.map(|it| prose(&it.goal)) }</p>
                 <p class="muted small">{ brief.map(|it| &it.rules) }</p>
                 <details hidden={brief.is_none_or(|it| it.hint.is_empty())}><summary>{ "Hint" }</summary><p>{ brief.map(|it| &it.hint) }</p></details>
             </div>
@@ -95,7 +95,7 @@ pub(super) fn ChallengeCard(
             <p class="verdict" role="status">
                 <strong>{ word }</strong>
                 if let Some(Verdict { used, brief, reason, .. }) = verdict {
-                    { format!(" · {used} of {} actions. {reason}", brief.budget) }
+                    { prose(&format!(" · {used} of {} actions. {reason}", brief.budget)) }
                     if tone == Tone::Good { { " Copy the link to hand it in." } }
                 }
             </p>
@@ -105,7 +105,6 @@ pub(super) fn ChallengeCard(
                     <button class={classes!("button", "guide-action", (tone == Tone::Good).then_some("primary"))} {onclick}>{ onward }</button>
                     { children.clone() }
                     <button class="button quiet" onclick={open(Address::Challenge(chapter, attempt.name.clone()))}>{ "Start over" }</button>
-                    <button class="button quiet" onclick={|_| open_fragment(START)}>{ "Leave" }</button>
                 </div>
             </div>
         </section>

@@ -2,23 +2,31 @@
 
 use yew::prelude::*;
 
-use super::address::{Address, Chapter, Place};
+use super::address::{Address, Chapter, Place, RESUME};
 use super::marking::Marking;
 use super::{chapters, progress};
 use crate::hooks::use_shared;
 
+#[derive(PartialEq, Properties)]
+pub(crate) struct Props {
+    /// The step or challenge that is running.
+    pub lesson: Option<Address>,
+}
+
 /// Renders the Learn view.
 #[component]
-pub(crate) fn LearnView() -> Html {
+pub(crate) fn LearnView(props: &Props) -> Html {
     // A link from 0.3.0 can name a lesson.
     let named = Place::parse(&use_shared().route.detail).map(Address::Step);
-    let current = named.or_else(progress::place);
+    let current = named
+        .or_else(|| props.lesson.clone())
+        .or_else(progress::place);
     html! {
         <div class="view learn">
             <div>
                 <h2 class="headline">{ "A course in eight chapters" }</h2>
                 <p class="muted">
-                    { "Predict what the store will do, try it, and read what happened. Each chapter ends in a challenge. A chapter takes the place of your cluster, and Back returns to that." }
+                    { "Predict what the store will do, try it, and read what happened. Each chapter ends in a challenge. You can leave for your own cluster at any time, and continue later." }
                 </p>
             </div>
             <ol class="chapters" aria-label="Chapters">
@@ -35,10 +43,10 @@ fn entry(chapter: Chapter, current: Option<&Address>) -> Html {
         Address::Step(place) => place.chapter == chapter,
         Address::Challenge(other, _) => *other == chapter,
     });
-    let link = |label: &str, subject: &str, address: Address, is_primary: bool| {
-        let href = format!("#{address}");
+    let link = |label: &str, subject: &str, address: Address, resumes: bool| {
+        let href = format!("#{}{address}", if resumes { RESUME } else { "" });
         let onclick = move |_| progress::save_place(&address);
-        html! { <a class={classes!("button", is_primary.then_some("primary"))} {href} {onclick} aria-label={format!("{label}: {subject}")}>{ label }</a> }
+        html! { <a class={classes!("button", resumes.then_some("primary"))} {href} {onclick} aria-label={format!("{label}: {subject}")}>{ label }</a> }
     };
     html! {
         <li class="card" aria-current={current.map(|_| "step")}>

@@ -3,7 +3,7 @@
 
 use yew::prelude::*;
 
-use super::address::{Address, Chapter, Place};
+use super::address::{Address, Place};
 use super::findings::{Facts, Finding};
 use super::step::{Deed, Step};
 use super::{chapters, progress};
@@ -11,10 +11,11 @@ use crate::engine::EngineHandle;
 use crate::engine::state::EngineState;
 use crate::hooks::{Dispatch, action, use_dispatch, use_engine};
 use crate::request::Player;
-use crate::state::linked::{Course, Position};
+use crate::state::linked::Position;
 use crate::state::{Action, ViewState};
 use crate::ui::click::on_single_click;
 use crate::ui::dom::{focus, focus_when_shown};
+use crate::ui::prose::prose;
 use crate::views::cluster::PanelProps;
 use crate::views::cluster::headline::activity;
 use crate::views::cluster::key_form::send;
@@ -22,26 +23,6 @@ use crate::views::cluster::key_form::send;
 const FIRST_CHOICE: &str = "prediction-0";
 const STEP_TEXT: &str = "step-text";
 pub(super) const CHALLENGE_TEXT: &str = "challenge-text";
-
-pub(super) fn introduction(view: &ViewState) -> Html {
-    let chapter = view.course.as_ref().map(Course::chapter);
-    let text = chapters::text(chapter.unwrap_or_default());
-    let part = match &view.course {
-        Some(Course::Step(position)) => {
-            format!("step {} of {}", position.place.step + 1, text.steps.len())
-        }
-        _ => "challenge".to_owned(),
-    };
-    html! {
-        <div class="introduction" hidden={view.has_details}>
-            <h2>{ text.title }</h2>
-            if let Some(chapter) = chapter {
-                <span class="chapter-number">{ format!("Chapter {} of {}", chapter as usize + 1, Chapter::ALL.len()) }<span>{ format!(", {part}") }</span></span>
-            }
-            <p>{ text.summary }</p>
-        </div>
-    }
-}
 
 #[derive(PartialEq, Properties)]
 pub(super) struct Props {
@@ -113,8 +94,8 @@ pub(super) fn Guide(Props { panel, player }: &Props) -> Html {
     html! {
         <section class="guide" aria-label="Next step">
             <div id={STEP_TEXT} class={classes!("guide-text", finding.map(|_| "explained"))} aria-live="polite" tabindex="0">
-                <p>{ text }</p>
-                <p class="advice">{ emphasis }</p>
+                <p>{ prose(&text) }</p>
+                <p class="advice">{ prose(emphasis) }</p>
             </div>
             <div hidden={activity.is_none()}>{ activity }</div>
             <div class="row choices" role="group" aria-label="Your prediction" hidden={step.is_none_or(|it| it.choices.is_empty())}>

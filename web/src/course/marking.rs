@@ -152,8 +152,8 @@ fn row(mark: &Mark) -> Html {
     html! {
         <tr>
             <td>{ mark.line }</td>
-            <td><bdi>{ &mark.label }</bdi></td>
-            <td><bdi>{ &mark.name }</bdi></td>
+            <td><bdi translate="no">{ &mark.label }</bdi></td>
+            <td><bdi translate="no">{ &mark.name }</bdi></td>
             <td>{ &mark.challenge }</td>
             <td><span class={classes!("badge", tone.class())}>{ word }</span></td>
             <td>{ actions(mark) }</td>

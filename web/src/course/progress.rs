@@ -1,11 +1,12 @@
 //! Remembers in `localStorage` how far the student has got, and their name.
 
-use super::address::{Address, Chapter, clean_name};
+use super::address::{Address, Chapter, PLAY, clean_name};
 use crate::hooks::{store, stored};
 use crate::ui::dom::open_fragment;
 
-/// `index.html` reads this too, before the app starts.
+/// `index.html` reads these two as well, before the app starts.
 const PLACE_KEY: &str = "ringlab-place";
+const LEFT_KEY: &str = "ringlab-left";
 const NAME_KEY: &str = "ringlab-name";
 const SOLVED_KEY: &str = "ringlab-solved";
 
@@ -14,12 +15,23 @@ pub(crate) fn place() -> Option<Address> {
     Address::parse(&stored(PLACE_KEY)?)
 }
 
+/// Returns the place at which a visit opens: that of a student who closed the page during the course.
+pub(crate) fn interrupted() -> Option<Address> {
+    place().filter(|_| stored(LEFT_KEY).is_none())
+}
+
 pub(crate) fn save_place(address: &Address) {
-    let is_first = *address == Address::Step(Chapter::default().start());
-    store(
-        PLACE_KEY,
-        (!is_first).then(|| address.to_string()).as_deref(),
-    );
+    store(PLACE_KEY, Some(&address.to_string()));
+    store(LEFT_KEY, None);
+}
+
+/// Leaves the course at `address`. Someone else's solution is not a place to return to.
+pub(crate) fn leave(address: &Address) {
+    if !matches!(address, Address::Challenge(_, student) if *student != name()) {
+        save_place(address);
+    }
+    store(LEFT_KEY, Some("yes"));
+    open_fragment(PLAY);
 }
 
 /// Starts a step or a challenge, which becomes the student's place.

@@ -15,6 +15,9 @@ const CHANGE_MS: f64 = 3_000.0;
 /// The cap on a frame's duration, so that a late frame does not make the simulation jump.
 const FRAME_MS_MAX: f64 = 100.0;
 
+/// The time between polls while nothing on screen moves.
+pub(super) const STILL_POLL_MS: u32 = 400;
+
 /// The wall-clock time over which the actual speed is averaged.
 const SPEED_WINDOW_MS: f64 = 1_500.0;
 /// The fraction of the chosen speed below which the user is told.
@@ -69,6 +72,12 @@ impl Pacer {
         }
         Duration::from_micros((frame_ms.clamp(0.0, FRAME_MS_MAX) * speed * 1e3).round() as u64)
     }
+}
+
+/// Returns the simulated time to advance after `elapsed_ms` of waiting on a still screen.
+pub(super) fn catch_up(elapsed_ms: f64, speed: f64) -> Duration {
+    let elapsed_ms = elapsed_ms.clamp(0.0, f64::from(STILL_POLL_MS) + FRAME_MS_MAX);
+    Duration::from_micros((elapsed_ms * speed * 1e3).round() as u64)
 }
 
 /// Measures the speed that the simulation reaches.

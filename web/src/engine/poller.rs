@@ -1,12 +1,17 @@
 //! Decides when to poll the worker and what to ask for.
 
+#[cfg(test)]
+mod tests;
+
 use ringlab_sim::engine::protocol::{Command, Revisions};
 use ringlab_sim::lab::protocol::{Action, Control, Frame, Poll, Watch};
 
-use super::pace::{Pacer, Playback, Speedometer};
+use super::pace::{Pacer, Playback, Speedometer, catch_up};
 
 /// How often text and tables follow a running simulation. Faster updates would be unreadable.
 const REFRESH_MS: f64 = 200.0;
+/// How long polls keep up with the display after anything has happened.
+const ACTIVE_MS: f64 = 1_000.0;
 
 /// The polling state. At most one poll is in flight.
 #[derive(Default)]
@@ -25,6 +30,10 @@ pub(super) struct Poller {
     speed_reached: Option<f64>,
     last_poll_ms: Option<f64>,
     last_refresh_ms: f64,
+    /// When there last was an action, a transfer, a request or a handoff.
+    last_active_ms: f64,
+    /// Whether the page shows the clock and the traffic, which never stand still.
+    is_animated: bool,
 }
 
 impl Poller {
@@ -71,12 +80,36 @@ impl Poller {
         self.is_dirty || self.is_working || !self.playback.paused
     }
 
+    pub(super) const fn set_animated(&mut self, is_animated: bool) {
+        self.is_animated = is_animated;
+    }
+
+    /// Returns whether nothing on screen moves, so that the next poll can wait.
+    pub(super) fn is_still(&self) -> bool {
+        !self.is_dirty && self.was_still()
+    }
+
+    fn was_still(&self) -> bool {
+        let is_quiet = self
+            .last_poll_ms
+            .is_some_and(|ms| ms - self.last_active_ms > ACTIVE_MS);
+        is_quiet && !self.is_animated && self.playback.speed <= 1.0
+    }
+
     /// Returns the poll to send in this animation frame, if any.
     pub(super) fn poll(&mut self, now_ms: f64) -> Option<Poll> {
         if self.in_flight || !self.has_work() {
             return None;
         }
         self.in_flight = true;
+        let is_still = self.is_still();
+        if self.is_dirty {
+            if self.was_still() {
+                // Time passes after the controls, and a whole wait would skip a change's animation.
+                self.last_poll_ms = None;
+            }
+            self.last_active_ms = now_ms;
+        }
         self.refresh_due =
             std::mem::take(&mut self.is_dirty) || now_ms - self.last_refresh_ms >= REFRESH_MS;
         if self.refresh_due {
@@ -84,7 +117,11 @@ impl Poller {
         }
         let frame_ms = now_ms - self.last_poll_ms.replace(now_ms).unwrap_or(now_ms);
         self.next.number += 1;
-        self.next.advance = self.pacer.tick(frame_ms, self.playback);
+        self.next.advance = if is_still {
+            catch_up(frame_ms, self.playback.speed)
+        } else {
+            self.pacer.tick(frame_ms, self.playback)
+        };
         let poll = self.next.clone();
         self.next.controls.clear();
         Some(poll)
@@ -101,6 +138,12 @@ impl Poller {
             .filter(|transfer| !transfer.is_stalled);
         self.pacer
             .observe(transfer.map(|transfer| (transfer.version, transfer.remaining)));
+        let has_request =
+            frame.held.is_empty() && frame.user_requests.iter().any(|it| it.answer.is_none());
+        let has_handoff = frame.health.hints > 0 && frame.health.down.is_empty();
+        if transfer.is_some() || frame.seeking.is_some() || has_request || has_handoff {
+            self.last_active_ms = self.last_poll_ms.unwrap_or_default();
+        }
         let was_working = std::mem::replace(&mut self.is_working, frame.seeking.is_some());
         self.refresh_due || was_working != self.is_working
     }

@@ -6,10 +6,12 @@ use std::sync::Arc;
 
 use ringlab::time::Instant;
 use ringlab_sim::engine::protocol::{
-    ChangeReport, ClusterSpec, CurrentSettings, Inspection, NodeTable, Snapshot, Subject, Trace,
-    TransferProgress, UndoAction,
+    ChangeReport, ClusterSpec, CurrentSettings, HistoryEntry, Inspection, NodeTable, Snapshot,
+    Subject, Trace, TransferProgress, UndoAction,
 };
-use ringlab_sim::lab::protocol::{Action, BranchId, Control, Frame, KeySample, Ownership, Series};
+use ringlab_sim::lab::protocol::{
+    Action, BranchId, Control, Frame, KeySample, Ownership, PastChange, Series,
+};
 use yew::{AttrValue, Reducible};
 
 use crate::ui::text::reason;
@@ -80,6 +82,10 @@ pub struct EngineState {
     pub ownership: Section<Ownership>,
     /// The keys that the ring draws.
     pub sample: Section<KeySample>,
+    /// The layouts and faults up to now, oldest first.
+    pub layouts: Section<Vec<Arc<HistoryEntry>>>,
+    /// The entry of `layouts` that was last watched.
+    pub past_change: Section<PastChange>,
     /// The current branch's metrics.
     pub series: Section<Series>,
     /// The overlaid branch's metrics.
@@ -155,6 +161,11 @@ impl EngineState {
         self.number < self.awaited.max(1) || self.frame.seeking.is_some()
     }
 
+    /// Returns the entries of [`Self::layouts`].
+    pub(crate) fn entries(&self) -> &[Arc<HistoryEntry>] {
+        self.layouts.get().map_or(&[], Vec::as_slice)
+    }
+
     /// Drops the report of a failed or cancelled load once the user has moved on. A failed download
     /// stays, because it can be retried.
     fn clear_failure(&mut self) {
@@ -199,6 +210,13 @@ impl EngineState {
             .replace(generation, number, frame.ownership.take());
         self.sample.replace(generation, number, frame.sample.take());
         self.series.replace(generation, number, frame.series.take());
+        let layouts = frame
+            .history
+            .take()
+            .map(|update| update.applied_to(self.entries()));
+        self.layouts.replace(generation, number, layouts);
+        self.past_change
+            .replace(generation, number, frame.past_change.take());
         let overlay = frame
             .overlay
             .take()

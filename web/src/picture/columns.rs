@@ -1,14 +1,16 @@
 //! Draws the nodes inside the ring: their wells or bars, fair shares, badges, zones and any partition.
 
+use ringlab::ring::NodeId;
 use ringlab::sorted;
 use yew::{Html, html};
 
 use super::layout::Columns;
 use super::scene::{Change, Node, Presence, Scene};
-use super::zones;
+use super::{counts, zones};
 use crate::charts::Colour;
 use crate::charts::geometry::{Path, Point, circle, polyline, rect};
 use crate::charts::labels::{label, shorten, width_of};
+use crate::ui::numbers::short_count;
 use crate::ui::palette::{ColourScheme, node_colour};
 
 const BADGE_RADIUS: f64 = 11.0;
@@ -26,6 +28,7 @@ pub(crate) fn draw(scene: &Scene, columns: &Columns) -> Html {
             if !scene.has_few_keys {
                 if scene.is_crowded() { { bars(scene, columns) } } else { { wells(scene, columns) } }
                 { fair_shares(scene, columns) }
+                { counts::draw(scene, columns) }
             }
             { columns.cut.map(|x| cut(columns, x)) }
             { names(scene, columns) }
@@ -65,7 +68,7 @@ fn bars(scene: &Scene, columns: &Columns) -> Html {
     for (node, x) in scene.nodes.iter().zip(&columns.xs) {
         let (path, width) = match node.presence {
             Presence::Down => (&mut down, columns.pitch.max(1.5)),
-            _ if is_notable(scene, node) || Some(node) == fullest => {
+            _ if scene.is_notable(node) || Some(node) == fullest => {
                 (&mut marked, columns.pitch.max(1.5))
             }
             _ if columns.pitch >= GAP_PITCH_MIN => (&mut plain, columns.pitch * 0.8),
@@ -76,16 +79,13 @@ fn bars(scene: &Scene, columns: &Columns) -> Html {
     }
     let fullest = fullest.and_then(|node| {
         let (x, y) = (columns.xs[scene.index_of(node.id)?], columns.level(node.share));
-        let text = format!("Peak: {}", shorten(&node.name, 70.0));
+        let mut text = format!("Peak: {}", shorten(&node.name, 70.0));
+        text.extend(scene.shows_counts.then(|| format!(", {}", short_count(node.keys.count))));
         let (first, last) = (columns.xs.first()?, columns.xs.last()?);
         let middle = x.min(last - 50.0).max(first + 50.0);
         Some(html! { <g>{ polyline("o-replica", [(x, y), (middle, y - 9.0)]) }{ label("o-small c-middle c-halo", (middle, y - 15.0), &text) }</g> })
     });
     html! { <g>{ plain.draw("o-load") }{ marked.draw("o-marked") }{ down.draw("o-alarm") }{ fullest }</g> }
-}
-
-fn is_notable(scene: &Scene, node: &Node) -> bool {
-    node.status.is_some() || scene.selected == Some(node.id)
 }
 
 fn fair_shares(scene: &Scene, columns: &Columns) -> Html {
@@ -131,10 +131,15 @@ fn names(scene: &Scene, columns: &Columns) -> Html {
     let (mut tags, mut badges) = (Vec::new(), Vec::new());
     // Where the last badge and the last word in each of two rows end.
     let (mut badge_end, mut word_ends) = (f64::MIN, [f64::MIN; 2]);
+    let subject = scene.subject().and_then(|node| scene.index_of(node.id));
+    let mut badge_xs = Vec::new();
     for index in order {
         let (node, (x, y)) = (&scene.nodes[index], columns.anchor(index));
-        let is_selected = scene.selected == Some(node.id);
-        if has_badges || is_selected || (node.status.is_some() && x - radius >= badge_end) {
+        let is_subject = subject == Some(index);
+        let is_clear = x - radius >= badge_end
+            && subject.is_none_or(|other| (columns.xs[other] - x).abs() >= 2.0 * radius);
+        if has_badges || is_subject || (node.status.is_some() && is_clear) {
+            badge_xs.push(x);
             badge_end = x + radius;
             let word = node.status.and_then(|status| {
                 let half = width_of(status) * 0.45;
@@ -152,15 +157,21 @@ fn names(scene: &Scene, columns: &Columns) -> Html {
             });
             badges.push(badge(scene, node, (x, y), radius, word));
         } else if (index + 1).is_multiple_of(tag_every) {
-            tags.push(html! { <g data-node={node.name.clone()}>{ label("o-small c-middle", (x, y), &node.tag) }</g> });
+            tags.push((x, html! { <g data-node={node.name.clone()}>{ label("o-small c-middle", (x, y), &node.tag) }</g> }));
         }
     }
+    let tags = tags.into_iter().filter_map(|(x, tag)| {
+        badge_xs
+            .iter()
+            .all(|badge| (badge - x).abs() >= 2.0 * radius)
+            .then_some(tag)
+    });
     html! { <g><g>{ for tags }</g><g>{ for badges }</g></g> }
 }
 
 fn badge(scene: &Scene, node: &Node, at: Point, radius: f64, word: Option<Html>) -> Html {
     html! {
-        <g style={node_style(node)} data-node={node.name.clone()} data-status={node.status.unwrap_or("up")}>
+        <g style={node_style(node.id)} data-node={node.name.clone()} data-status={node.status.unwrap_or("up")}>
             { disc(scene, node, at, radius) }
             { word }
         </g>
@@ -175,7 +186,7 @@ pub(crate) fn disc(scene: &Scene, node: &Node, at: Point, radius: f64) -> Html {
         Presence::Removed => ("o-hollow", "c-middle"),
     };
     html! {
-        <g class={(width_of(&node.tag) > radius * 1.7).then_some("o-small")}>
+        <g translate="no" class={(width_of(&node.tag) > radius * 1.7).then_some("o-small")}>
             if scene.selected == Some(node.id) { { circle("c-cursor", at, radius + 2.5) } }
             { circle(disc, at, radius) }
             { label(text, at, &node.tag) }
@@ -184,9 +195,9 @@ pub(crate) fn disc(scene: &Scene, node: &Node, at: Point, radius: f64) -> Html {
 }
 
 /// Sets the node's colour, and the colour of text on it.
-pub(crate) fn node_style(node: &Node) -> String {
+pub(crate) fn node_style(node: NodeId) -> String {
     let [light, dark] = [ColourScheme::Light, ColourScheme::Dark]
-        .map(|scheme| node_colour(node.id, scheme).text_colour());
-    let colour = Colour::Node(node.id).style();
+        .map(|scheme| node_colour(node, scheme).text_colour());
+    let colour = Colour::Node(node).style();
     format!("{colour}; --node-ink: light-dark({light}, {dark})")
 }

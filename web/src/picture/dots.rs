@@ -43,6 +43,8 @@ pub(crate) enum Look {
     Missing,
     Faded,
     Plain,
+    /// A key of the selected node, among many nodes.
+    Selected,
     Moved,
     Flying,
     NoQuorum,
@@ -136,6 +138,7 @@ pub(crate) fn look(scene: &Scene, dot: &Dot, node: NodeId, has_subject: bool) ->
         _ if dot.is_missing() => Look::Missing,
         Some(selected) if selected != dot.primary() => Look::Faded,
         _ if dot.moves() => Look::Moved,
+        Some(_) if scene.is_crowded() => Look::Selected,
         None if has_subject => Look::Faded,
         _ => Look::Plain,
     };

@@ -245,6 +245,7 @@ impl Batches {
                 Look::Missing => ("o-dot", "missing", 1.0),
                 Look::Faded => ("o-dot o-faded", "still", self.radius * 2.0),
                 Look::Plain => ("o-dot", "still", self.radius * 2.0),
+                Look::Selected => ("o-dot", "still", self.radius * 2.0 * emphasis),
                 Look::Moved => ("o-dot", "moved", self.radius * 2.0 * emphasis),
                 Look::Flying => ("o-dot", "flying", self.radius * 2.3),
                 Look::NoQuorum => ("o-dot", "no-quorum", self.radius * 2.0 * emphasis),

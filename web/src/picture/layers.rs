@@ -8,7 +8,7 @@ use ringlab_sim::engine::protocol::KeyLoad;
 use yew::{Html, Properties, component, html};
 
 use super::flights::DotLayer;
-use super::layout::Layout;
+use super::layout::{Layout, distance};
 use super::pin::{pin, trace};
 use super::scene::{Change, Scene};
 use super::{columns, hints, legend, markers, named};
@@ -72,7 +72,7 @@ pub(super) fn Picture(props: &Props) -> Html {
             // Yew pairs children from the end, so an optional sibling would remount the layers above.
             <g>{ hints::draw(scene, layout, hints).filter(|_| !scene.has_few_keys) }</g>
             <g>{ pin(scene, layout, player.is_none()) }</g>
-            <g>{ scene.has_markers().then(|| markers::draw(scene, layout)) }</g>
+            <g>{ markers::draw(scene, layout) }</g>
             <g>{ actors::draw(scene, layout, player.as_ref(), *tally) }</g>
             <g>{ named::draw(scene, layout) }</g>
             <g>{ traced.and_then(|index| trace(scene, layout, index)) }</g>
@@ -90,19 +90,19 @@ fn Rim(Props { scene, layout, .. }: &Props) -> Html {
     let band = Band {
         projection: layout.projection,
         levels: layout.levels,
-        colour: &|owner| scene.colour(NodeId(owner as u32)),
+        colour: &|owner| scene.range_colour(NodeId(owner as u32)),
     };
-    // Ranges that all have one colour would say nothing.
-    let is_plain = scene.is_crowded() && scene.named_keys().is_none();
-    let ranges = if is_plain { &[] } else { &*visible };
     html! {
         <g>
-            { band.draw(ranges, highlight.as_deref()) }
+            { band.draw(&visible, highlight.as_deref()) }
+            if scene.is_crowded() {
+                { markers::boundaries(layout, &visible, highlight.as_deref()) }
+            }
             if scene.has_markers() {
                 { markers::arrows(layout) }
             } else if layout.has_labels() {
-                <g>{ range_tags(scene, layout, highlight.as_deref().unwrap_or(ranges)) }</g>
-                if scene.has_tokens { <g>{ ring_axis(scene, layout) }</g> }
+                <g>{ range_tags(scene, layout, highlight.as_deref().unwrap_or(&visible)) }</g>
+                if scene.has_tokens && !scene.has_actors { <g>{ ring_axis(scene, layout) }</g> }
             }
         </g>
     }
@@ -191,14 +191,16 @@ fn ring_axis(scene: &Scene, layout: &Layout) -> Html {
 fn range_tags(scene: &Scene, layout: &Layout, spans: &[Span]) -> Html {
     let level = layout.levels.0.midpoint(layout.levels.1);
     let pixels = layout.projection.length(level);
+    let marked = markers::marked(scene);
     let wide = spans
         .iter()
         .filter(|span| span.width() * pixels > TAGGED_WIDTH_MIN);
     let tags = wide.filter_map(|span| {
         let node = scene.owner_of(span)?;
         let (text, at) = (&node.tag, layout.projection.point(span.start.midpoint(span.end), level));
-        let fits = span.width() * pixels > width_of(text) + 8.0 && scene.colour(node.id) == Colour::Node(node.id);
-        fits.then(|| html! { <g style={columns::node_style(node)}>{ label("o-tag o-small c-middle", at, text) }</g> })
+        let fits = span.width() * pixels > width_of(text) + 8.0 && scene.range_colour(node.id) == Colour::Node(node.id);
+        let is_covered = marked.iter().any(|&(offset, ..)| distance(layout.on_band(offset), at) < TAGGED_WIDTH_MIN);
+        (fits && !is_covered).then(|| html! { <g style={columns::node_style(node.id)}>{ label("o-tag o-small c-middle", at, text) }</g> })
     });
     tags.collect()
 }
@@ -243,5 +245,5 @@ fn named_keys(scene: &Scene, layout: &Layout, keys: &[KeyLoad]) -> Html {
         }
     });
     let names: Html = names.collect();
-    html! { <g data-layer="keys">{ leaders.draw("c-axis") }{ dots }{ names }</g> }
+    html! { <g data-layer="keys" translate="no">{ leaders.draw("c-axis") }{ dots }{ names }</g> }
 }

@@ -6,6 +6,7 @@ use ringlab::ring::NodeId;
 use ringlab::ring::hash::Token;
 use ringlab::sorted;
 
+use super::counts::Counts;
 use super::scene::{Change, Presence, Scene};
 use crate::charts::geometry::{Point, Projection};
 use crate::charts::position;
@@ -97,6 +98,9 @@ pub(crate) struct Columns {
     pub pitch: f64,
     pub baseline: f64,
     pub height: f64,
+    pub counts: Counts,
+    /// The top of the counts, which are above the columns.
+    pub top: f64,
     /// The baseline of the upper tier, if there is one.
     pub copy_floor: Option<f64>,
     /// The middle of the gap that partitioned nodes are behind.
@@ -132,7 +136,9 @@ impl Columns {
             (false, true) => (0.55, 0.27),
             (false, false) => (0.55, 0.41),
         };
-        let (height, baseline) = (radius * (drop + rise), centre.1 + radius * drop);
+        let counts = Counts::fitting(scene, pitch, radius);
+        let baseline = centre.1 + radius * drop;
+        let height = radius * (drop + rise) - counts.height(radius);
         let room = height - if copies > 0 { TIER_GAP } else { 0.0 };
         let dots = scene.dots.all.len().max(1) as f64;
         let fairest = scene.nodes.iter().map(|node| node.fair).fold(0.0, f64::max);
@@ -168,6 +174,8 @@ impl Columns {
                 baseline - room * lower / (lower + upper) - TIER_GAP
             }),
             height,
+            counts,
+            top: centre.1 - radius * rise,
             cut: (far > 0).then_some(cut + gap / 2.0),
             across,
             spacing,
@@ -491,7 +499,7 @@ impl Layout {
 
     fn column_at(&self, (x, y): Point) -> Option<usize> {
         let columns = self.columns.as_ref()?;
-        let is_level = (-columns.height..=BADGE_STRIP).contains(&(y - columns.baseline));
+        let is_level = (columns.top..=columns.baseline + BADGE_STRIP).contains(&y);
         let is_hit = |middle: &f64| is_level && (middle - x).abs() <= columns.pitch / 2.0;
         columns.xs.iter().position(is_hit)
     }

@@ -4,42 +4,95 @@ use ringlab::sorted;
 use yew::{Html, html};
 
 use super::columns::{disc, node_style};
-use super::layout::Layout;
+use super::layout::{Layout, distance};
 use super::scene::{Change, Node, Presence, Scene};
+use crate::charts::Span;
 use crate::charts::geometry::{Path, circle};
 
 /// The distance between arrowheads, as a fraction of the ring.
 const ARROW_SPACING: f64 = 1.0 / 30.0;
+/// The most virtual nodes per node at which those of one node among many are marked.
+const SUBJECT_MARKERS_MAX: usize = 8;
+/// The least average distance between ticks on the band, in pixels.
+const TICK_SPACING: f64 = 3.0;
 
-pub(super) fn draw(scene: &Scene, layout: &Layout) -> Html {
+/// Returns the position of each virtual node to mark, its node, and whether it has been removed. On
+/// a crowded ring, that is only those of the node that is singled out.
+pub(super) fn marked(scene: &Scene) -> Vec<(f64, &Node, bool)> {
+    let subject = scene.subject().filter(|_| {
+        scene.is_crowded() && scene.has_tokens && scene.has_ring() && scene.window.is_whole()
+    });
+    let has_all = scene.has_markers();
+    if !has_all
+        && (subject.is_none()
+            || scene.ranges.all.len() > SUBJECT_MARKERS_MAX * scene.nodes.len() + 1)
+    {
+        return Vec::new();
+    }
+    let removed = scene
+        .ranges
+        .removed
+        .iter()
+        .filter(|_| scene.change == Change::Shown);
+    let points = removed
+        .map(|&point| (point, true))
+        .chain(scene.ranges.points_from(0.0).map(|point| (point, false)));
+    let points =
+        points.filter(|((_, id), _)| has_all || subject.is_some_and(|node| node.id == *id));
+    let mut marked: Vec<_> = points
+        .filter_map(|((offset, id), is_removed)| Some((offset, scene.node(id)?, is_removed)))
+        .collect();
+    // Where markers overlap, the newest node is on top.
+    sorted::sort_by_key(&mut marked, |&(_, node, is_removed)| (!is_removed, node.id));
+    marked
+}
+
+pub(super) fn draw(scene: &Scene, layout: &Layout) -> Option<Html> {
     let radius = layout.marker_radius(scene);
-    let marker = |offset: f64, node: &Node| {
+    let marked = marked(scene);
+    let markers = marked.iter().enumerate().map(|(index, &(offset, node, is_removed))| {
         let at = layout.on_band(offset);
+        let mut node = node.clone();
+        if is_removed { node.presence = Presence::Removed; }
+        if marked[index + 1..].iter().any(|above| distance(layout.on_band(above.0), at) < radius + 8.0) {
+            // Part of a tag would read as another.
+            node.tag.clear();
+        }
         html! {
-            <g class={(radius > 12.0).then_some("o-large")} style={node_style(node)} data-marker={node.name.clone()}>
+            <g class={(radius > 12.0).then_some("o-large")} style={node_style(node.id)} data-marker={node.name.clone()}>
                 { circle("o-backing", at, radius + 2.0) }
-                { disc(scene, node, at, radius) }
+                { disc(scene, &node, at, radius) }
             </g>
         }
-    };
-    let removed = scene.ranges.removed.iter().filter_map(|&(offset, id)| {
-        let node = scene.node(id).filter(|_| scene.change == Change::Shown)?;
-        let presence = Presence::Removed;
-        Some(marker(
-            offset,
-            &Node {
-                presence,
-                ..node.clone()
-            },
-        ))
     });
-    // Where markers overlap, the newest node is on top.
-    let mut points: Vec<_> = scene.ranges.points_from(0.0).collect();
-    sorted::sort_by_key(&mut points, |&(_, id)| id);
-    let current = points
-        .into_iter()
-        .filter_map(|(offset, id)| Some(marker(offset, scene.node(id)?)));
-    html! { <g data-layer="markers">{ for removed.chain(current) }</g> }
+    (!marked.is_empty()).then(|| html! { <g data-layer="markers">{ for markers }</g> })
+}
+
+/// Cuts the band where each range begins, if there is room, and points out the highlighted ranges,
+/// which may be thinner than a pixel.
+pub(super) fn boundaries(layout: &Layout, ranges: &[Span], highlight: Option<&[Span]>) -> Html {
+    let (outer, inner) = layout.levels;
+    let most = (layout.projection.length(outer) / TICK_SPACING) as usize;
+    let ticks = |spans: &[Span], step: usize, radii: [f64; 2]| {
+        let mut path = Path::default();
+        for span in spans
+            .iter()
+            .step_by(step.max(1))
+            .filter(|span| span.start > 0.0)
+        {
+            path.line(radii.map(|radius| layout.projection.point(span.start, radius)));
+        }
+        path
+    };
+    let highlight = highlight.unwrap_or_default();
+    html! {
+        <g data-layer="boundaries">
+            if ranges.len() <= most {
+                { ticks(ranges, 1, [inner, outer]).draw("o-boundary") }
+            }
+            { ticks(highlight, highlight.len().div_ceil(most.max(1)), [inner, outer + 6.0]).draw("o-pointer") }
+        </g>
+    }
 }
 
 /// Draws arrowheads that point clockwise along the band.

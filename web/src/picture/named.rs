@@ -40,7 +40,7 @@ pub(super) fn draw(scene: &Scene, layout: &Layout) -> Option<Html> {
                 </g>
             })
         });
-    Some(html! { <g data-layer="user-keys">{ for on_ring }</g> })
+    Some(html! { <g data-layer="user-keys" translate="no">{ for on_ring }</g> })
 }
 
 fn half_width(text: &str) -> f64 {

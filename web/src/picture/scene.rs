@@ -13,8 +13,8 @@ use super::window::Window;
 use crate::charts::{Colour, Span, position, spans_from_points};
 use crate::ui::numbers::percent;
 
-/// With more nodes than this, a column has too few dots to show its height, and colours are only noise.
-const COLUMNS_MAX: usize = 24;
+/// With more nodes than this, a column has too few dots to show its height.
+pub(crate) const COLUMNS_MAX: usize = 24;
 /// The most virtual nodes that are each marked on the rim.
 const MARKERS_MAX: usize = 40;
 
@@ -32,8 +32,19 @@ pub(crate) struct Node {
     pub share: f64,
     /// The fraction that its weight calls for.
     pub fair: f64,
+    pub keys: Keys,
     /// Its zone, if zones are to be drawn.
     pub zone: Option<String>,
+}
+
+/// A node's primaries, for a picture that [shows counts](Scene::shows_counts).
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Keys {
+    pub count: u64,
+    /// What the last change added to the count.
+    pub gained: i64,
+    /// Whether that change added or removed the node.
+    pub has_come_or_gone: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -182,6 +193,8 @@ pub(crate) struct Scene {
     pub has_tokens: bool,
     /// Whether to draw each key's other copies, above the primaries.
     pub shows_copies: bool,
+    /// Whether to write the number of keys above each column.
+    pub shows_counts: bool,
     /// Whether to draw the user, the client and the coordinator.
     pub has_actors: bool,
     /// Whether cards take the place of the columns.
@@ -254,6 +267,18 @@ impl Scene {
         }
     }
 
+    /// Returns whether a node is selected, has a status, or came or went in the last change.
+    pub(crate) fn is_notable(&self, node: &Node) -> bool {
+        node.status.is_some() || node.keys.has_come_or_gone || self.selected == Some(node.id)
+    }
+
+    /// Returns the one node to single out among many.
+    pub(crate) fn subject(&self) -> Option<&Node> {
+        let mut newest_first = self.nodes.iter().rev();
+        let selected = self.selected.and_then(|id| self.node(id));
+        selected.or_else(|| newest_first.find(|node| self.is_notable(node)))
+    }
+
     /// Returns the node with the most keys for its weight.
     pub(crate) fn fullest(&self) -> Option<&Node> {
         let load = |node: &Node| node.share / node.fair;
@@ -267,6 +292,15 @@ impl Scene {
         (window.total_keys <= window.keys.len() as u64).then_some(&window.keys)
     }
 
+    /// Returns the colour of a node's ranges.
+    pub(crate) fn range_colour(&self, id: NodeId) -> Colour {
+        match self.node(id) {
+            Some(node) if node.is_unreachable() => Colour::Muted,
+            _ => Colour::Node(id),
+        }
+    }
+
+    /// Returns the colour of a node's keys.
     pub(crate) fn colour(&self, id: NodeId) -> Colour {
         match self.node(id) {
             Some(node) if node.is_unreachable() => Colour::Muted,
@@ -290,7 +324,10 @@ impl Scene {
         } else if self.change == Change::Shown && !self.ranges.changed.is_empty() {
             Some(self.window.clip(&self.ranges.changed).into())
         } else if self.is_crowded() && self.named_keys().is_none() {
-            Some(owned_by(&Node::is_unreachable))
+            self.nodes
+                .iter()
+                .any(Node::is_unreachable)
+                .then(|| owned_by(&Node::is_unreachable))
         } else {
             None
         }

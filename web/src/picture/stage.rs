@@ -24,7 +24,8 @@ use crate::request::envelopes::{self, Envelope};
 use crate::request::player::{Player, narration};
 use crate::request::story::HASH_STEP;
 use crate::state::Focus;
-use crate::ui::numbers::{percent, token};
+use crate::ui::numbers::{count, percent, token};
+use crate::ui::prose::prose;
 use crate::ui::text;
 
 const KEYBOARD_HELP: &str = "Ring. Plus and minus zoom, 0 resets, left and right pan, up and down go through the nodes, Enter selects.";
@@ -153,7 +154,7 @@ pub(crate) fn Stage(props: &Props) -> Html {
             } else if let Some(player) = &props.player {
                 { narration(player) }
             } else {
-                <p class="ownership-caption">{ caption(&scene) }</p>
+                <p class="ownership-caption">{ prose(&caption(&scene)) }</p>
             }
         </div>
     }
@@ -247,9 +248,15 @@ fn tooltip(
     shows_tokens: bool,
 ) -> Option<Html> {
     let (title, detail) = match target {
-        Target::Node(id) => scene
-            .node(id)
-            .map(|node| (node.title(), format!("Primary for {}", node.load())))?,
+        Target::Node(id) => scene.node(id).map(|node| {
+            let keys = scene
+                .shows_counts
+                .then(|| format!(" ({})", count(node.keys.count)));
+            (
+                node.title(),
+                format!("Primary for {}{}", node.load(), keys.unwrap_or_default()),
+            )
+        })?,
         Target::Dot(index) => {
             let dot = scene.dots.all.get(index)?;
             (dot.name(), whereabouts(scene, dot))
@@ -275,7 +282,7 @@ fn tooltip(
         }
     };
     Some(
-        html! { <div class="chart-tip" style={tip_style(at, width)}><strong>{ title }</strong><p>{ detail }</p></div> },
+        html! { <div class="chart-tip" style={tip_style(at, width)}><strong translate="no">{ title }</strong><p>{ prose(&detail) }</p></div> },
     )
 }
 

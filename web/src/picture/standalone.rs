@@ -9,7 +9,7 @@ use yew::prelude::*;
 use super::dots::Dots;
 use super::layout::share_scale;
 use super::legend;
-use super::scene::{Change, Node, Presence, Ranges, Scene};
+use super::scene::{Change, Keys, Node, Presence, Ranges, Scene};
 use super::stage::Stage;
 use super::thumbnail::{Thumbnail, use_replay};
 use crate::charts::figure::Entry;
@@ -177,6 +177,7 @@ fn scene_of(placement: &Placement) -> Scene {
             },
             share: node.share,
             fair: node.fair,
+            keys: Keys::default(),
             zone: None,
         })
     });

@@ -43,6 +43,7 @@ fn scene(count: u32) -> Scene {
         presence: Presence::Up,
         share: f64::from(count).recip(),
         fair: f64::from(count).recip(),
+        keys: Keys::default(),
         zone: None,
     };
     Scene {
@@ -190,7 +191,7 @@ fn crowded_ring_highlights_the_selected_or_down_node() {
         spans.iter().map(|span| span.owner).collect()
     };
     let mut scene = scene(100);
-    assert!(highlighted(&scene).is_empty());
+    assert_eq!(scene.highlight(&scene.ranges.all), None);
     Rc::make_mut(&mut scene.nodes)[6].presence = Presence::Down;
     assert_eq!(highlighted(&scene), [7]);
     scene.selected = Some(NodeId(3));

@@ -21,14 +21,14 @@ pub(super) fn draw(scene: &Scene, columns: &Columns) -> Html {
     });
     let mut nodes: Vec<_> = zoned.collect();
     sorted::sort_by(&mut nodes, |one, other| one.0.total_cmp(&other.0));
-    let top = columns.baseline - columns.height - 18.0;
+    let top = columns.top - 18.0;
     let groups = nodes.chunk_by(|one, other| one.1 == other.1).map(|group| {
         let (zone, width) = (group[0].1.0, columns.pitch * group.len() as f64);
         let left = group[0].0 - columns.pitch / 2.0;
         let name = Some(format!("zone {zone}")).filter(|name| width_of(name) * 0.8 <= width);
         html! {
             <g data-zone={zone.to_owned()}>
-                { rect("o-zone", (left + 0.5, top), width - 1.0, columns.height + 48.0) }
+                { rect("o-zone", (left + 0.5, top), width - 1.0, columns.baseline - top + 30.0) }
                 { label("o-small c-strong c-middle", (left + width / 2.0, top + 8.0), &name.unwrap_or_else(|| shorten(zone, width))) }
             </g>
         }

@@ -7,6 +7,7 @@ use crate::charts::geometry::px;
 use crate::picture::columns::node_style;
 use crate::picture::layout::{Columns, Layout};
 use crate::picture::scene::{Node, Scene};
+use crate::ui::prose::prose;
 
 /// The narrowest column, in pixels, that has room for a card.
 const PITCH_MIN: f64 = 40.0;
@@ -106,8 +107,8 @@ fn item(
         .any(|version| version.1.is_some());
     html! {
         <li key={node.id.0} class={classes!(node.is_unreachable().then_some("unreachable"), is_selected.then_some("selected"))}
-            style={format!("{place}{}", node_style(node))} data-card={node.name.clone()} data-holder={has_value.then(|| node.name.clone())}>
-            <span class="card-node">{ &node.name }{ " " }</span>
+            style={format!("{place}{}", node_style(node.id))} data-card={node.name.clone()} data-holder={has_value.then(|| node.name.clone())}>
+            <span class="card-node" translate="no">{ &node.name }{ " " }</span>
             <div class="card-body">
                 if cards.is_empty() {
                     <p class="copy" data-state="none"><span class="copy-note">{ "not a replica" }</span></p>
@@ -132,7 +133,7 @@ fn card(card: &Card) -> Html {
         html! {
             // A new element announces itself with an animation.
             <span key={number.map_or(-(index as i64), i64::from)} class="version">
-                if let Some(value) = value { <bdi>{ value }</bdi> } else { <i>{ "deleted" }</i> }
+                if let Some(value) = value { <bdi translate="no">{ value }</bdi> } else { <i>{ "deleted" }</i> }
                 <small>{ number.map(|number| format!(" v{number}")) }{ " " }</small>
             </span>
         }
@@ -140,7 +141,7 @@ fn card(card: &Card) -> Html {
     html! {
         <p class="copy" data-state={state}>
             <span class="versions">{ for versions }</span>
-            <span class="copy-note">{ &card.note }</span>
+            <span class="copy-note">{ prose(&card.note) }</span>
         </p>
     }
 }

@@ -91,8 +91,8 @@ fn version_table(props: &Props, versions: &[KeyVersion]) -> Html {
                         <td>
                             if let Some(value) = &version.value { { text::key(&String::from_utf8_lossy(value)) } } else { <em>{ "deleted" }</em> }
                         </td>
-                        <td><code>{ entry(&version.dot) }</code></td>
-                        <td><code>{ format!("{{{}}}", version.context.iter().map(entry).collect::<Vec<_>>().join(", ")) }</code></td>
+                        <td><code translate="no">{ entry(&version.dot) }</code></td>
+                        <td><code translate="no">{ format!("{{{}}}", version.context.iter().map(entry).collect::<Vec<_>>().join(", ")) }</code></td>
                     </tr>
                 }
             </tbody>

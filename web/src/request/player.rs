@@ -7,11 +7,15 @@ use ringlab::ring::NodeId;
 use yew::prelude::*;
 
 use super::story::{HASH_STEP, Story};
+use crate::ui::prose::prose;
 
 /// How long a step is shown: a fixed part, and a part for each character of its sentence.
 const STEP_MS: (u32, u32) = (1_100, 24);
 /// How long a step is shown that every request has.
 const FAMILIAR_MS: u32 = 800;
+/// How long a brisk playback takes, and the fewest steps that this time is divided among.
+const BRISK_MS: u32 = 4_000;
+const BRISK_STEPS_MIN: u32 = 6;
 
 /// A story, and the step that is shown.
 #[derive(Clone, Debug, PartialEq)]
@@ -51,11 +55,13 @@ impl Player {
 }
 
 /// Starts to play whenever the story's id or `run` changes. With reduced motion, the user steps.
+/// Unless it `is_brisk`, each step stays long enough to be read.
 #[hook]
 pub(crate) fn use_player(
     story: Option<Rc<Story>>,
     run: u32,
     reduced_motion: bool,
+    is_brisk: bool,
 ) -> Option<Player> {
     let id = story.as_ref().map(|story| (run, story.id));
     let position = use_state_eq(|| None);
@@ -78,7 +84,9 @@ pub(crate) fn use_player(
         // Every request opens like the first.
         let is_familiar = story.id > 1 && *step <= HASH_STEP;
         let reading = STEP_MS.1 * story.steps[*step].text.chars().count() as u32;
-        if is_familiar {
+        if is_brisk {
+            BRISK_MS / BRISK_STEPS_MIN.max(story.steps.len() as u32 - 1)
+        } else if is_familiar {
             FAMILIAR_MS
         } else {
             STEP_MS.0 + reading
@@ -109,7 +117,7 @@ pub(crate) fn narration(player: &Player) -> Html {
                 onclick={player.go.reform(move |_| (step.saturating_sub(1), false))}>{ "‹" }</button>
             <p aria-live="polite">
                 <span class="narration-number">{ format!("{}/{steps}", step + 1) }</span>
-                { " " }{ &player.story.steps[step].text }
+                { " " }{ prose(&player.story.steps[step].text) }
             </p>
             <button type="button" class="button square" aria-label={label} title={label} onclick={player.go.reform(move |_| next)}>{ symbol }</button>
             <button type="button" class="button small skip-story" aria-label="Skip to the result" aria-disabled={(step + 1 == steps).to_string()} onclick={skip}>{ "Skip" }</button>

@@ -6,7 +6,7 @@
 use std::fmt;
 
 use super::route::Route;
-use crate::course::address::{Chapter, Place, clean_name};
+use crate::course::address::{Address, Chapter, Place, clean_name};
 use crate::course::attempt::Attempt;
 
 /// The last option. It takes the rest of the text, so a name needs no escapes.
@@ -39,6 +39,13 @@ pub struct Position {
 }
 
 impl Course {
+    pub(crate) fn address(&self) -> Address {
+        match self {
+            Self::Step(position) => Address::Step(position.place),
+            Self::Challenge(attempt) => Address::Challenge(attempt.chapter, attempt.name.clone()),
+        }
+    }
+
     pub(crate) const fn chapter(&self) -> Chapter {
         match self {
             Self::Step(position) => position.place.chapter,

@@ -6,6 +6,7 @@ use ringlab_sim::engine::protocol::Condition;
 use yew::prelude::*;
 
 use super::numbers::count;
+use super::prose::prose;
 use super::widgets::Tone;
 
 /// The effect of faults that leave every key readable and writable.
@@ -27,9 +28,9 @@ pub(crate) fn HealthHeadline(props: &Props) -> Html {
     html! {
         <div class={classes!("summary-text", props.tone.class())}>
             <h2 class="headline">
-                <span aria-live="polite">{ &props.status }</span>
+                <span aria-live="polite">{ prose(&props.status) }</span>
                 { " " }
-                <span class="summary-second">{ &props.effect }</span>
+                <span class="summary-second">{ prose(&props.effect) }</span>
             </h2>
             <p class="muted">{ props.children.clone() }</p>
         </div>

@@ -1,4 +1,4 @@
-//! The Cluster view: the headline and the ring, with either a step of the course or the
+//! The Cluster view: the headline and the ring, with the history of its changes, a lesson, or the
 //! details: a tabbed side panel and the timeline.
 //!
 //! Only the ring and the playback bar render on every frame. The other panels take the state as
@@ -9,6 +9,7 @@ pub(crate) mod faults;
 mod figures;
 pub(crate) mod headline;
 mod held;
+mod history;
 pub(crate) mod key_form;
 mod lesson;
 mod metrics;
@@ -29,6 +30,7 @@ use std::rc::Rc;
 use yew::prelude::*;
 
 use self::headline::Headline;
+use self::history::History;
 use self::key_form::KeyForm;
 pub(crate) use self::lesson::{Feature, Lesson};
 use self::nodes::{Nodes, use_selection};
@@ -78,6 +80,15 @@ impl PanelProps {
         self.lesson.unwrap_or_default().shows.contains(&feature)
     }
 
+    /// Returns whether a control of the ring is offered. The details have them all.
+    fn offers(&self, feature: Feature) -> bool {
+        self.view.has_details || self.shows(feature)
+    }
+
+    fn has_history(&self) -> bool {
+        !self.view.has_details && self.lesson.is_none()
+    }
+
     /// Returns whether requests come from Ada and Ben, and not just from the reader.
     fn names_users(&self) -> bool {
         self.view.has_details || self.shows(Feature::Users)
@@ -107,16 +118,22 @@ pub(crate) fn ClusterView(Props { frame: props, card }: &Props) -> Html {
         (*story).clone(),
         props.state.generation,
         view.reduced_motion,
+        props.lesson.is_none(),
     );
     html! {
-        <div class={classes!("cluster", (!view.has_details).then_some("simple"))}>
+        <div class={classes!("cluster", (!view.has_details).then_some("simple"), if props.lesson.is_some() { "lesson" } else { "free" })}>
             { card.emit((props.throttled(), player.clone())) }
-            if !view.has_details { <KeyForm panel={props.throttled()} player={player.clone()} /> }
             <Headline ..props.throttled() />
             <div class="cluster-stage">
-                <div class="card cluster-ring"><ring::Ring frame={props.clone()} {player} /></div>
+                <div class="card cluster-ring"><ring::Ring frame={props.clone()} player={player.clone()} /></div>
                 <SidePanel ..props.throttled() />
             </div>
+            if props.throttled().has_history() {
+                <History ..props.throttled() />
+            }
+            if !view.has_details && props.throttled().shows(Feature::Requests) {
+                <KeyForm panel={props.throttled()} {player} />
+            }
             if view.has_details {
                 <section class="card cluster-timeline" aria-label="Timeline">
                     <PlaybackBar ..props.clone() />

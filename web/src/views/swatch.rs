@@ -23,5 +23,5 @@ pub fn Swatch(props: &Props) -> Html {
     let colour = node_colour(props.node, props.scheme);
     let style = format!("--node: {colour}; --node-ink: {}", colour.text_colour());
     let tag = use_shared().tags.of(&props.name);
-    html! { <span class="swatch" {style} aria-hidden="true">{ tag }</span> }
+    html! { <span class="swatch" {style} translate="no" aria-hidden="true">{ tag }</span> }
 }

@@ -20,6 +20,8 @@ pub(crate) enum LinkRequest {
     Open {
         fragment: String,
         at: Option<Instant>,
+        /// The view of the run that is being left, if there is one.
+        leaving: Option<String>,
     },
     /// Encodes the run so far, for the address bar.
     Encode { view: String, paused: bool },

@@ -34,13 +34,23 @@ impl Service for Links {
             LinkRequest::Open { fragment, .. } if fragment.is_empty() => {
                 worker.load_and_open(first_visit().0, None);
             }
-            LinkRequest::Open { fragment, at } => match decode(&fragment) {
-                Ok((mut link, plan)) => {
-                    link.at = link.at.max(at.unwrap_or_default());
-                    open(worker, link, plan);
+            LinkRequest::Open {
+                fragment,
+                at,
+                leaving,
+            } => {
+                if let Some(view) = leaving {
+                    worker.park(&view);
                 }
-                Err(error) => reject(worker, error.to_string()),
-            },
+                let parked = worker.parked.borrow().find(&fragment);
+                match parked.map_or_else(|| decode(&fragment), |link| Ok((link, None))) {
+                    Ok((mut link, plan)) => {
+                        link.at = link.at.max(at.unwrap_or_default());
+                        open(worker, link, plan);
+                    }
+                    Err(error) => reject(worker, error.to_string()),
+                }
+            }
             LinkRequest::Encode { view, paused } => {
                 if let Some(fragment) = run(view, paused) {
                     Self::reply(&LinkReply::Encoded(fragment));

@@ -12,6 +12,7 @@ use wasm_bindgen_futures::spawn_local;
 use web_sys::File;
 
 use super::link::{self, MissingKeys};
+use super::parked::ParkedRuns;
 use super::planner::PlannerHandle;
 use super::service::Services;
 use super::{loading, scope};
@@ -44,6 +45,7 @@ pub(super) struct WorkerState {
     retry: RefCell<Option<(KeySource, Purpose)>>,
     /// Whether a task continues the seek between polls.
     is_catching_up: Cell<bool>,
+    pub(super) parked: RefCell<ParkedRuns>,
     pub(super) planner: PlannerHandle,
 }
 
@@ -121,6 +123,14 @@ impl WorkerState {
             missing.restore(&mut link);
         }
         Some(link)
+    }
+
+    /// Keeps the current run, so that leaving or resuming the course can return to it.
+    pub(super) fn park(&self, view: &str) {
+        let source = self.with_lab(|lab| lab.engine().key_source().clone());
+        if let Some((link, keys)) = self.link().zip(source.zip(self.keys())) {
+            self.parked.borrow_mut().park(link, view, keys);
+        }
     }
 
     /// Replaces the current run with `link` once its keys are loaded.
@@ -243,7 +253,9 @@ impl WorkerState {
         }
         // Undo may have restored keys other than the most recently loaded ones.
         let is_current = self.lab.borrow().as_ref()?.engine().key_source() == source;
-        self.keys().filter(|keys| is_current && !keys.is_empty())
+        self.keys()
+            .filter(|keys| is_current && !keys.is_empty())
+            .or_else(|| self.parked.borrow().keys(source))
     }
 
     /// Cancels the running load. If it has already ended, its outcome was reported then.

@@ -17,11 +17,11 @@ pub(super) const TEXT: Text = Text {
     title: "One message at a time",
     summary: "A put that failed may take effect, and one that succeeded may be lost.",
     example: [CITY, "Lisbon"],
-    challenge_shows: &[Feature::NodeEditor],
+    challenge_shows: &[Feature::Requests, Feature::Hold],
     steps: &[
         Step {
             continues: false,
-            shows: &[Feature::Copies],
+            shows: &[Feature::Requests, Feature::Hold],
             situation: "A put goes to node1 first, and then to the others. Suppose that node1 stores it, but its answer is lost.",
             question: "Will the put succeed?",
             choices: YES_OR_NO,
@@ -46,7 +46,7 @@ pub(super) const TEXT: Text = Text {
         },
         Step {
             continues: false,
-            shows: &[Feature::Copies],
+            shows: &[Feature::Requests],
             situation: "The user was told that the put of “Lisbon” had failed. Only node1 has it.",
             question: "What will a get return while node2 is down?",
             choices: VALUE_OR_ERROR,
@@ -58,7 +58,7 @@ pub(super) const TEXT: Text = Text {
         },
         Step {
             continues: false,
-            shows: &[Feature::Copies],
+            shows: &[],
             situation: "This put of “Lisbon” succeeded, with W = 2. Its message to node2 was lost, and nobody has read the key since.",
             question: "The key has three copies. Will “Lisbon” outlive two disks?",
             choices: YES_OR_NO,

@@ -15,11 +15,11 @@ pub(super) const TEXT: Text = Text {
     title: "Copies and quorums",
     summary: "How many replicas must answer, and what a get can miss.",
     example: [CITY, "Lisbon"],
-    challenge_shows: &[Feature::NodeEditor],
+    challenge_shows: &[Feature::Requests, Feature::Hold],
     steps: &[
         Step {
             continues: false,
-            shows: &[Feature::Copies],
+            shows: &[Feature::Requests],
             situation: "Each card shows what a node’s disk holds. This cluster keeps one copy of “city”, on node1.",
             question: "Will a get succeed after node1 has crashed?",
             choices: YES_OR_NO,
@@ -31,7 +31,7 @@ pub(super) const TEXT: Text = Text {
         },
         Step {
             continues: false,
-            shows: &[Feature::Copies],
+            shows: &[Feature::Requests],
             situation: "Now the key has N = 3 copies, or replicas. A put waits for W = 2 of them, called a quorum.",
             question: "Will a put succeed while node2 is down?",
             choices: YES_OR_NO,
@@ -43,7 +43,7 @@ pub(super) const TEXT: Text = Text {
         },
         Step {
             continues: false,
-            shows: &[Feature::Copies],
+            shows: &[Feature::Requests],
             situation: "node2 missed the put and is back, but node1 is down. A get waits for R = 2 replicas, and those two disagree.",
             question: "What will a get return?",
             choices: VALUE_OR_ERROR,
@@ -55,7 +55,7 @@ pub(super) const TEXT: Text = Text {
         },
         Step {
             continues: false,
-            shows: &[Feature::Copies],
+            shows: &[Feature::Requests],
             situation: "node2 has missed the put again. To be quicker, a get now waits for only R = 1 replica.",
             question: "What will it return if only node2 can be reached?",
             choices: VALUE_OR_ERROR,

@@ -19,11 +19,11 @@ pub(super) const TEXT: Text = Text {
     title: "Catching up",
     summary: "Gossip notices a failure. Hints and Merkle trees make up for it.",
     example: [CITY, "Lisbon"],
-    challenge_shows: &[Feature::NodeEditor],
+    challenge_shows: &[Feature::Requests],
     steps: &[
         Step {
             continues: false,
-            shows: &[Feature::Copies],
+            shows: &[],
             situation: "No node is in charge of watching the others. Once a second, each pings one peer and passes on what it has heard: gossip.",
             question: "How soon will a crashed node be marked down?",
             choices: &["Within 1 s", "Within 20 s", "Later"],
@@ -46,7 +46,7 @@ pub(super) const TEXT: Text = Text {
         },
         Step {
             continues: false,
-            shows: &[Feature::Copies],
+            shows: &[Feature::Requests],
             situation: "node3, one of three replicas, is known to be down. Quorums here are sloppy: the next node on the ring may stand in.",
             question: "How many disks will a put reach?",
             choices: &["Two", "Three", "Four"],
@@ -74,7 +74,7 @@ pub(super) const TEXT: Text = Text {
         },
         Step {
             continues: false,
-            shows: &[Feature::Copies],
+            shows: &[],
             situation: "node2 holds “Lisbon” as a hint. node3 still has “Porto” on its disk, and is about to return.",
             question: "Will node3 catch up if nobody reads the key?",
             choices: YES_OR_NO,
@@ -86,7 +86,7 @@ pub(super) const TEXT: Text = Text {
         },
         Step {
             continues: false,
-            shows: &[Feature::Copies],
+            shows: &[],
             situation: "node3 has missed a put again, and no hint exists. Anti-entropy would let replicas compare trees of hashes, called Merkle trees.",
             question: "Will that find one stale key, without a get?",
             choices: YES_OR_NO,

@@ -18,11 +18,11 @@ pub(super) const TEXT: Text = Text {
     title: "Replacing nodes",
     summary: "A cluster can change all its machines while it serves requests.",
     example: [CITY, "Lisbon"],
-    challenge_shows: &[Feature::NodeEditor],
+    challenge_shows: &[Feature::Membership],
     steps: &[
         Step {
             continues: false,
-            shows: &[Feature::Copies],
+            shows: &[Feature::Membership],
             situation: "Four nodes serve 100 requests a second over a slow network. The machine of node1 is due to be retired.",
             question: "Will any request fail while node1 is removed?",
             choices: YES_OR_NO,
@@ -43,7 +43,7 @@ pub(super) const TEXT: Text = Text {
         },
         Step {
             continues: false,
-            shows: &[Feature::Copies],
+            shows: &[Feature::Membership],
             situation: "This time node2 has died with its disk. An operator wants to make up for it with another node.",
             question: "Can a new node join now?",
             choices: YES_OR_NO,
@@ -63,7 +63,7 @@ pub(super) const TEXT: Text = Text {
         },
         Step {
             continues: false,
-            shows: &[Feature::Copies],
+            shows: &[],
             situation: "Only an operator can declare node2 lost. Replacing it does that, and gives its place to an empty node.",
             question: "Will any key be lost?",
             choices: YES_OR_NO,

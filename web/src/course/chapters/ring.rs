@@ -21,11 +21,11 @@ pub(super) const TEXT: Text = Text {
     title: "A key-value store on a ring",
     summary: "The real code of a client, a coordinator and consistent hashing, running in this page.",
     example: [CITY, "Lisbon"],
-    challenge_shows: &[Feature::NodeEditor],
+    challenge_shows: &[Feature::Requests],
     steps: &[
         Step {
             continues: false,
-            shows: &[Feature::Copies],
+            shows: &[Feature::Requests],
             situation: "When keys outgrow one server, several share them. Each key must then be easy to find, and few should move when a server joins. So the keys (dots) and the servers, or nodes, get places on a ring, and each key goes to the next node clockwise, its primary.",
             question: "",
             choices: &[],
@@ -49,7 +49,7 @@ pub(super) const TEXT: Text = Text {
         },
         Step {
             continues: true,
-            shows: &[Feature::Copies],
+            shows: &[Feature::Membership],
             situation: "The cluster grows by one node, which gets a place on the ring too.",
             question: "How many of the keys will get a new primary?",
             choices: SHARES,
@@ -61,7 +61,7 @@ pub(super) const TEXT: Text = Text {
         },
         Step {
             continues: true,
-            shows: &[Feature::Copies],
+            shows: &[Feature::Membership, Feature::Compare],
             situation: "The obvious way to share out keys is hash mod n: divide a key’s hash by the number of nodes, and let the remainder pick one.",
             question: "How many keys would that have moved?",
             choices: SHARES,

@@ -20,11 +20,11 @@ pub(super) const TEXT: Text = Text {
     title: "Siblings",
     summary: "Two users change one key at the same time, and neither edit is lost.",
     example: [CART, "bread, milk"],
-    challenge_shows: &[Feature::NodeEditor, Feature::Users],
+    challenge_shows: &[Feature::Requests, Feature::Hold, Feature::Users],
     steps: &[
         Step {
             continues: false,
-            shows: &[Feature::Copies, Feature::Users],
+            shows: &[Feature::Requests, Feature::Hold, Feature::Users],
             situation: "Ada and Ben share a cart, and both have seen “bread”. Ada adds milk just as Ben adds tea.",
             question: "How many values will the replicas keep?",
             choices: COUNTS,
@@ -45,7 +45,7 @@ pub(super) const TEXT: Text = Text {
         },
         Step {
             continues: false,
-            shows: &[Feature::Copies, Feature::Users],
+            shows: &[Feature::Requests, Feature::Users],
             situation: "The cart has two siblings. Ada has not looked since her own put, and now adds jam to what she remembers.",
             question: "How many values will be left?",
             choices: COUNTS,
@@ -57,7 +57,7 @@ pub(super) const TEXT: Text = Text {
         },
         Step {
             continues: false,
-            shows: &[Feature::Copies, Feature::Users],
+            shows: &[Feature::Requests, Feature::Users],
             situation: "Back to the two siblings. This time Ada gets the cart first, and puts one value with every item that she sees.",
             question: "How many values will be left?",
             choices: COUNTS,

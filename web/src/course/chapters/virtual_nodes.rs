@@ -18,11 +18,11 @@ pub(super) const TEXT: Text = Text {
     title: "Virtual nodes",
     summary: "Many points per node even out the keys, but not the requests.",
     example: [CITY, "Lisbon"],
-    challenge_shows: &[Feature::NodeEditor],
+    challenge_shows: &[Feature::VirtualNodes, Feature::NodeEditor],
     steps: &[
         Step {
             continues: false,
-            shows: &[Feature::Copies],
+            shows: &[Feature::VirtualNodes],
             situation: "A few points cut a ring unevenly, and so the columns differ. Each node can have many points instead, called virtual nodes.",
             question: "With 64 each, will every node be within a third of its fair share?",
             choices: YES_OR_NO,
@@ -34,7 +34,7 @@ pub(super) const TEXT: Text = Text {
         },
         Step {
             continues: false,
-            shows: &[Feature::Copies],
+            shows: &[Feature::VirtualNodes],
             situation: "The keys are spread evenly. But one of them has become popular, and gets half of all requests.",
             question: "Will 1,024 points per node even out the requests?",
             choices: YES_OR_NO,

@@ -17,11 +17,11 @@ pub(super) const TEXT: Text = Text {
     title: "Zones",
     summary: "Nodes that share a power supply fail together.",
     example: [CITY, "Lisbon"],
-    challenge_shows: &[Feature::NodeEditor, Feature::Zones],
+    challenge_shows: &[Feature::Zones, Feature::Spread, Feature::NodeEditor],
     steps: &[
         Step {
             continues: false,
-            shows: &[Feature::Copies, Feature::Zones],
+            shows: &[Feature::Zones],
             situation: "Six nodes stand in three zones. Each key is on the next three nodes clockwise, and a request needs two of them.",
             question: "Will every key keep its quorum if zone a loses power?",
             choices: YES_OR_NO,
@@ -33,7 +33,7 @@ pub(super) const TEXT: Text = Text {
         },
         Step {
             continues: false,
-            shows: &[Feature::Copies, Feature::Zones],
+            shows: &[Feature::Zones],
             situation: "The same cluster now spreads its copies: the walk round the ring skips a node whose zone has a copy already.",
             question: "Will every key keep its quorum this time?",
             choices: YES_OR_NO,

@@ -9,45 +9,52 @@ use yew::prelude::*;
 use super::PanelProps;
 use super::cards::has_few_keys;
 use super::faults::can_heal;
+use super::nodes::current::is_planned;
 use super::nodes::model::name_of;
 use super::playback::{Replay, replay};
 use super::summary::{balance, change, health};
 use crate::engine::EngineHandle;
 use crate::engine::state::EngineState;
 use crate::hooks::{Dispatch, action, use_dispatch, use_engine};
-use crate::state::{Action, ViewState};
+use crate::state::Action;
 use crate::ui::headline::HealthHeadline;
 use crate::ui::numbers::{count, duration, percent_of, ratio};
+use crate::ui::prose::prose;
 use crate::ui::text::plural;
 use crate::ui::widgets::{Notice, Progress, Stat, Tone};
 
 #[component]
-pub(super) fn Headline(PanelProps { state, view, .. }: &PanelProps) -> Html {
+pub(super) fn Headline(panel: &PanelProps) -> Html {
+    let PanelProps { state, view, .. } = panel;
     let (engine, dispatch) = (use_engine(), use_dispatch());
     html! {
         <section class="cluster-summary" aria-label="Summary">
             if let Some(table) = state.nodes.get() {
-                { sentences(state, table, view, &engine, &dispatch) }
+                { sentences(panel, table, &engine, &dispatch) }
             } else {
                 <h2 class="headline muted">{ "Starting the cluster…" }</h2>
                 { loading(state, &engine) }
             }
-            // Otherwise the guide shows the activity.
+            // A lesson's card shows the activity itself.
             if view.has_details && state.nodes.get().is_some() {
                 { activity(state, &engine).unwrap_or_else(|| vitals(state, &engine)) }
+            } else if panel.has_history() && !needs_attention(state) {
+                { activity(state, &engine) }
             }
         </section>
     }
 }
 
 fn sentences(
-    state: &EngineState,
+    panel: &PanelProps,
     table: &NodeTable,
-    view: &ViewState,
     engine: &EngineHandle,
     dispatch: &Dispatch,
 ) -> Html {
-    let (frame, change) = (&state.frame, state.change.get());
+    let PanelProps { state, view, .. } = panel;
+    let frame = &state.frame;
+    // The history states the cost of a change, which leaves this line to the balance.
+    let change = state.change.get().filter(|_| !panel.has_history());
     let tone = health::tone(&frame.health, &frame.impairments);
     let has_failed_test = frame
         .test
@@ -57,13 +64,14 @@ fn sentences(
         _ if tone != Tone::Good => health::impact(&frame.health),
         Some(change) => change::cost(change, &frame.merged),
         None if has_failed_test => "The application's test failed: see the Test tab.".to_owned(),
-        None if has_few_keys(state) && (table.total.keys > 0 || view.course.is_some()) => {
+        None if has_few_keys(state) && (table.total.keys > 0 || panel.lesson.is_some()) => {
             let (n, r, w) = table.effective;
             format!(
                 "Each key has {}, with R\u{a0}=\u{a0}{r} and W\u{a0}=\u{a0}{w}.",
                 plural(n.into(), "replica", "replicas")
             )
         }
+        None if is_planned(state) => "A change is in progress.".to_owned(),
         None => balance::fullest(table),
     };
     let mut details = health::details(&frame.health);
@@ -77,7 +85,7 @@ fn sentences(
         }
         _ => {}
     }
-    details.extend(change.and_then(change::data_loss));
+    details.extend(state.change.get().and_then(change::data_loss));
     if view.has_details && frame.health.down.is_empty() && !has_few_keys(state) {
         details.extend(match frame.workload.skew {
             Skew::Dataset => {
@@ -100,7 +108,7 @@ fn sentences(
                 <button class="link" onclick={action(dispatch, Action::Explain(Some(read)))}>{ "Explain the last wrong read" }</button>
                 if !details.is_empty() { { " · " } }
             }
-            { details.join(" ") }
+            { prose(&details.join(" ")) }
         </HealthHeadline>
     }
 }
@@ -116,12 +124,21 @@ fn loading(state: &EngineState, engine: &EngineHandle) -> Option<Html> {
     })
 }
 
-/// Renders the latest error, and what the cluster is busy with.
-pub(crate) fn activity(state: &EngineState, engine: &EngineHandle) -> Option<Html> {
+fn error(state: &EngineState) -> Option<AttrValue> {
     let refusal = [Subject::Fault, Subject::Situation]
         .iter()
         .find_map(|subject| state.refusals.reason(subject));
-    let error = state.error.clone().or(refusal);
+    state.error.clone().or(refusal)
+}
+
+/// Returns whether the activity is more than the progress of a change.
+pub(super) fn needs_attention(state: &EngineState) -> bool {
+    error(state).is_some() || replay(state).is_some() || !state.frame.blockers.is_empty()
+}
+
+/// Renders the latest error, and what the cluster is busy with.
+pub(crate) fn activity(state: &EngineState, engine: &EngineHandle) -> Option<Html> {
+    let error = error(state);
     let work = work(state, engine);
     (error.is_some() || work.is_some()).then(|| {
         html! {
@@ -148,7 +165,7 @@ fn work(state: &EngineState, engine: &EngineHandle) -> Option<Html> {
     Some(html! {
         <Notice tone={Tone::Warn}>
             <div class="row">
-                <strong>{ format!("The change is waiting for {names}.") }</strong>
+                <strong>{ prose(&format!("The change is waiting for {names}.")) }</strong>
                 if let Some(queue) = queue(state) { <span>{ queue }</span> }
                 <button class="button primary push" onclick={engine.on_click(first.remedy.clone())}>
                     { &first.remedy_label }

@@ -13,6 +13,7 @@ use crate::hooks::{action, use_dispatch, use_engine};
 use crate::request::Envelope;
 use crate::request::story::Stop;
 use crate::state::{Action, ViewState};
+use crate::ui::prose::prose;
 use crate::ui::widgets::Switch;
 
 /// Returns whether to show the controls. They stay after the last message, under the user's pointer.
@@ -148,7 +149,7 @@ pub(super) fn HeldMessages(panel: &PanelProps) -> Html {
                 { turn("Previous message", "‹", count.saturating_sub(1)) }
                 <p aria-live="polite">
                     if count > 0 { <span class="narration-number">{ format!("{}/{count} ", index + 1) }</span> }
-                    { text }
+                    { prose(&text) }
                 </p>
                 { turn("Next message", "›", 1) }
             </div>

@@ -1,12 +1,12 @@
 //! The form beside the picture that puts and gets a key.
 
-use ringlab_sim::engine::protocol::{Command, Request, Subject, User};
+use ringlab_sim::engine::protocol::{Answer, Command, Request, Subject, User};
 use ringlab_sim::lab::protocol::{Action as LabAction, ActionKind};
 use yew::prelude::*;
 
-use super::PanelProps;
 use super::held::{self, HoldSwitch};
 use super::request::{text, users};
+use super::{Feature, PanelProps};
 use crate::engine::EngineHandle;
 use crate::engine::state::EngineState;
 use crate::hooks::{Dispatch, use_dispatch, use_engine};
@@ -120,8 +120,10 @@ pub(super) fn KeyForm(Props { panel, player }: &Props) -> Html {
                 if has_users {
                     <Segments<User> label="User" options={users()} value={sender} on_change={move |next| user.set(next)} />
                 }
-                <HoldSwitch ..panel.clone() />
-                <p class="key-result clipped" role="status">{ result(state, view, player.as_ref()) }</p>
+                if panel.shows(Feature::Hold) {
+                    <HoldSwitch ..panel.clone() />
+                }
+                <p class="key-result" role="status">{ result(state, view, player.as_ref()) }</p>
             </div>
         </form>
     }
@@ -164,10 +166,13 @@ fn result(state: &EngineState, view: &ViewState, player: Option<&Player>) -> Opt
         (None, Some(tally)) => format!("waiting, {tally}"),
         (None, None) => "waiting…".to_owned(),
     };
+    let is_value = matches!(answer, Some(Answer::Values(values)) if !values.is_empty());
     Some(html! {
         <>
-            { format!("{} {} → ", text::verb(&sent.request), brief(sent.request.key())) }
-            <strong>{ text }</strong>
+            { text::verb(&sent.request) }
+            <bdi translate="no">{ format!(" {} ", brief(sent.request.key())) }</bdi>
+            { "→ " }
+            <strong translate={is_value.then_some("no")}>{ text }</strong>
         </>
     })
 }

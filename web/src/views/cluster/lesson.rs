@@ -3,12 +3,24 @@
 /// A control or a part of the picture that only some lessons need.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Feature {
+    /// Add node and Remove node.
+    Membership,
+    /// The slider for the number of virtual nodes.
+    VirtualNodes,
+    /// The switch that shows the last change under `hash mod n`.
+    Compare,
+    /// The form with Put and Get.
+    Requests,
+    /// Its switch that holds messages.
+    Hold,
     /// The slider for the number of copies.
     Copies,
     /// The choice between two users, and their names in a request's steps.
     Users,
-    /// The outlines of the zones, and the switch that spreads copies over them.
+    /// The outlines of the zones.
     Zones,
+    /// The switch that spreads copies over zones.
+    Spread,
     /// The selected node's weight and zone.
     NodeEditor,
 }
@@ -26,7 +38,14 @@ impl Default for Lesson {
     /// Returns what the view offers outside the course. `city` moves to the first node that joins.
     fn default() -> Self {
         Self {
-            shows: &[Feature::Copies],
+            shows: &[
+                Feature::Membership,
+                Feature::VirtualNodes,
+                Feature::Compare,
+                Feature::Requests,
+                Feature::Hold,
+                Feature::Copies,
+            ],
             example: ["city", "Lisbon"],
             suggests_put: false,
         }

@@ -48,7 +48,7 @@ pub(super) fn NodeActions(props: &PanelProps) -> Html {
     html! {
         <section class="strip" aria-label="Selected node">
             <div class="row">
-                <strong class="clipped">{ row.name.as_str() }</strong>
+                <strong class="clipped" translate="no">{ row.name.as_str() }</strong>
                 if props.shows(Feature::NodeEditor) { <Editor key={row.id.0} row={row.clone()} panel={props.clone()} /> }
             </div>
             <div class="strip-buttons">

@@ -1,9 +1,12 @@
 //! Connects the ring to the engine's state.
 
+mod churn;
 mod controls;
 mod details;
 mod panel;
 mod sidebar;
+
+use std::rc::Rc;
 
 use ringlab::ring::NodeId;
 use ringlab::ring::hash::token;
@@ -14,13 +17,14 @@ use self::controls::Controls;
 use self::panel::Ownership;
 use super::faults::{is_dead, status};
 use super::held::{self, HeldMessages};
+use super::history::{Change, use_past_change};
 use super::key_form::tally;
 use super::node_actions::NodeActions;
 use super::nodes::current::{is_planned, keys_now};
 use super::{Feature, FrameProps, cards};
 use crate::engine::state::{EngineState, Throttled};
 use crate::hooks::{use_dispatch, use_engine, use_shared};
-use crate::picture::{Animator, Node, Pin, Presence, UserKey};
+use crate::picture::{Animator, Keys, Node, Pin, Presence, UserKey};
 use crate::request::Player;
 use crate::state::{Action, Focus, Panel, ViewState};
 use crate::ui::numbers::ratio;
@@ -71,14 +75,19 @@ pub(super) fn Ring(
     let on_window = use_callback(engine.clone(), |window, engine| {
         engine.watch(|watch| watch.window = window)
     });
-    let on_compare = use_callback(dispatch.clone(), |is_on, dispatch| {
-        dispatch.dispatch(Action::Compare(is_on))
-    });
-    // The comparison would hide the next change or fault.
-    use_effect_with((state.sent, on_compare.clone()), |(_, on_compare)| {
-        let on_compare = on_compare.clone();
-        move || on_compare.emit(false)
-    });
+    // The comparison, or an earlier change, would hide the next change or fault.
+    use_effect_with(
+        (state.sent, state.load_count, dispatch.clone()),
+        |(.., dispatch)| {
+            let dispatch = dispatch.clone();
+            move || {
+                dispatch.dispatch(Action::Compare(false));
+                dispatch.dispatch(Action::ShowChange(None));
+            }
+        },
+    );
+    let (past, past_strip) = use_past_change(props).unzip();
+    let is_present = past.is_none();
     let user_keys = use_memo(Throttled(state.clone()), |state| user_keys(state));
     let cards = use_memo(
         (Throttled(state.clone()), player.clone()),
@@ -92,7 +101,9 @@ pub(super) fn Ring(
     });
     let is_holding = held::is_shown(&state.frame);
     let is_told = is_holding || player.is_some() && !view.shows(Panel::Test);
-    let strip = if !view.has_details && view.selected().is_some() {
+    let strip = if !is_present {
+        past_strip
+    } else if !view.has_details && view.selected().is_some() {
         Some(html! { <NodeActions ..props.throttled() /> })
     } else {
         is_holding.then(|| html! { <HeldMessages ..props.throttled() /> })
@@ -116,15 +127,15 @@ pub(super) fn Ring(
             ring={state.ownership.clone()}
             sample={state.sample.clone()}
             key_states={state.frame.key_states.clone()}
-            hints={state.frame.hints.clone()}
+            hints={if is_present { state.frame.hints.clone() } else { Vec::new() }}
             is_changing={state.transfer.is_some()}
             change_began={moving.map(|change| change.began)}
             typed={view.typed.clone()}
             player={player.clone()}
             has_few_keys={cards::has_few_keys(state)}
             followed={state.frame.followed.as_ref().map(|key| brief(&key.key))}
-            envelopes={held::envelopes(&state.frame, view)}
-            tally={tally(state, view, player.as_ref()).filter(|_| is_told)}
+            envelopes={if is_present { held::envelopes(&state.frame, view) } else { Vec::new() }}
+            tally={tally(state, view, player.as_ref()).filter(|_| is_told && is_present)}
             moved={compared_shares(state)}
             is_comparing={view.is_comparing}
             has_details={view.has_details}
@@ -134,7 +145,8 @@ pub(super) fn Ring(
             focus={view.focus}
             scheme={view.scheme()}
             reduced_motion={view.reduced_motion}
-            {nodes} {user_keys} {animator} {on_focus} {on_window} {on_compare} {on_pick} {cards} {strip}
+            cards={if is_present { cards } else { Rc::default() }}
+            {nodes} {user_keys} {animator} {on_focus} {on_window} {on_pick} {past} {strip}
         >
             <Controls ..props.throttled() />
         </Ownership>
@@ -144,12 +156,11 @@ pub(super) fn Ring(
 /// Returns the fraction of the keys that the last change moved, and that `hash mod n` would have,
 /// if that change is over and altered the number of nodes.
 pub(crate) fn compared_shares(state: &EngineState) -> Option<[f64; 2]> {
-    let change = state.change.get().filter(|_| state.transfer.is_none())?;
-    let has_owners = state.sample.get()?.modulo.is_some();
-    let modulo = change
-        .modulo
-        .filter(|modulo| has_owners && modulo.keys > 0)?;
-    Some([change.moved, modulo].map(|load| ratio(load.keys, change.total.keys)))
+    let has_owners = state.sample.get()?.modulo.is_some() && state.transfer.is_none();
+    let entry = state.entries().iter().rfind(|entry| !entry.is_fault())?;
+    let has_resized = entry.modulo.before.len() != entry.modulo.after.len();
+    (has_owners && has_resized && entry.modulo.moved() > 0)
+        .then(|| [&entry.ring, &entry.modulo].map(|it| ratio(it.moved(), entry.total())))
 }
 
 fn nodes(state: &EngineState, tags: &Tags, is_about_zones: bool) -> Vec<Node> {
@@ -161,6 +172,7 @@ fn nodes(state: &EngineState, tags: &Tags, is_about_zones: bool) -> Vec<Node> {
             .spec
             .get()
             .is_some_and(|spec| spec.settings.get(Setting::Spread) == 1);
+    let last_change = Change::last(state.entries()).filter(|_| !is_planned(state));
     let nodes = table.rows.iter().map(|row| {
         let (word, tone) = status(row, &state.frame);
         Node {
@@ -177,6 +189,12 @@ fn nodes(state: &EngineState, tags: &Tags, is_about_zones: bool) -> Vec<Node> {
             },
             share: ratio(keys_now(row, is_planned(state)), table.total.keys),
             fair: row.fair,
+            keys: Keys {
+                count: keys_now(row, is_planned(state)),
+                ..last_change
+                    .map(|change| change.keys_of(row.id))
+                    .unwrap_or_default()
+            },
             zone: has_zones.then(|| row.zone.to_string()),
         }
     });
@@ -209,6 +227,7 @@ fn replaced_node(id: NodeId, is_dead: bool) -> Node {
         presence,
         share: 0.0,
         fair: 0.0,
+        keys: Keys::default(),
         zone: None,
     }
 }

@@ -18,7 +18,7 @@ pub(crate) fn current(panel: &PanelProps) -> Option<Story> {
     } = panel;
     let (table, frame) = (state.nodes.get()?, &state.frame);
     let name = |node| name_of(table, node);
-    if view.is_comparing || matches!(view.focus, Focus::Node(_)) {
+    if view.is_comparing || view.past_change.is_some() || matches!(view.focus, Focus::Node(_)) {
         return None;
     }
     if view.shows(Panel::Test) {

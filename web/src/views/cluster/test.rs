@@ -174,7 +174,8 @@ fn operations(report: &TestReport, select: &Callback<u32>) -> Html {
     let all = &report.operations;
     let has_several_keys = all.iter().any(|operation| operation.key != all[0].key);
     let key = |operation: &OperationSummary| {
-        has_several_keys.then(|| html! { <><code>{ &operation.key }</code>{ ": " }</> })
+        has_several_keys
+            .then(|| html! { <><code translate="no">{ &operation.key }</code>{ ": " }</> })
     };
     let requests = all.iter().map(|operation| {
         let number = operation.number;

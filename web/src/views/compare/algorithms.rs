@@ -94,7 +94,7 @@ pub(super) fn Algorithms(props: &Props) -> Html {
         html! {
             <figure class="algorithm-code" aria-label={title.clone()}>
                 <figcaption class="chart-title">{ title }</figcaption>
-                <pre tabindex="0"><code>{ template.replace("ALGORITHM", chosen) }</code></pre>
+                <pre tabindex="0"><code translate="no">{ template.replace("ALGORITHM", chosen) }</code></pre>
             </figure>
         }
     };

@@ -167,6 +167,7 @@ fn nodes(cluster: &Cluster, shares: &Shares, has_zones: bool) -> Vec<picture::No
         let words = ["joining", "leaving", "recovering", "down", "unknown"];
         let is_serving = node.condition() == Condition::Well && node.state != "unknown";
         picture::Node {
+            keys: picture::Keys::default(),
             id: NodeId(node.id),
             name: node.name.clone(),
             // Addresses often differ only in their ports, which make no short tags.

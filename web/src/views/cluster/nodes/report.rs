@@ -8,7 +8,7 @@ use super::model::present;
 use crate::ui::numbers::{bytes, count, percent, percent_of};
 use crate::ui::text::plural;
 use crate::ui::widgets::{Stat, Tone};
-use crate::views::cluster::summary::change::{baselines, describe, extra_traffic};
+use crate::views::cluster::summary::change::{describe, extra_traffic};
 
 /// With more nodes than this, the report starts collapsed to leave room for the table.
 const EXPANDED_NODES_MAX: usize = 12;
@@ -58,13 +58,6 @@ fn cost(change: &ChangeReport, measured: Option<&Imbalance>) -> Html {
     };
     html! {
         <>
-            <div class="baselines">
-                for (label, fraction) in baselines(change) {
-                    <span class="muted">{ label }</span>
-                    <span class="baseline-bar" style={format!("--part: {fraction:.4}")} />
-                    <span>{ percent(fraction) }</span>
-                }
-            </div>
             <dl class="stats">
                 <Stat label="Change primary" value={count(change.moved.keys)} note={traffic} />
                 <Stat label={if change.ended.is_some() { "Copies transferred" } else { "Copies to transfer" }} value={count(change.to_copy.keys)} note={bytes(change.to_copy.bytes)} />

@@ -79,7 +79,7 @@ fn cell(column: Column, props: &Props, dispatch: &Dispatch) -> Html {
                     onclick={(!is_removed).then(|| action(dispatch, Action::Focus(Focus::Node(row.id))))}
                 >
                     <Swatch node={row.id} name={row.name.to_string()} scheme={props.scheme} />
-                    <span class="clipped" title={row.name.to_string()}>{ row.name.as_str() }</span>
+                    <span class="clipped" translate="no" title={row.name.to_string()}>{ row.name.as_str() }</span>
                 </button>
             </th>
         },
@@ -87,7 +87,9 @@ fn cell(column: Column, props: &Props, dispatch: &Dispatch) -> Html {
             let (label, tone) = props.status;
             html! { <td><span class={classes!("badge", tone.class())}>{ label }</span></td> }
         }
-        Column::Zone => html! { <td><span class="clipped">{ row.zone.as_str() }</span></td> },
+        Column::Zone => {
+            html! { <td><span class="clipped" translate="no">{ row.zone.as_str() }</span></td> }
+        }
         Column::Keys => keys_cell(row, keys_now(row, props.is_planned), scale),
         Column::Delta => number(signed(
             row.before.map_or(0, |before| before.keys),

@@ -76,7 +76,7 @@ fn sibling(value: &[u8], resolve: &Callback<Vec<u8>>) -> Html {
     let onclick = resolve.reform(move |_: MouseEvent| kept.clone());
     html! {
         <li>
-            <code>{ &shown }</code>
+            <code translate="no">{ &shown }</code>
             <button class="button small" aria-label={text::keep(&shown)} {onclick}>
                 { "Keep" }
             </button>

@@ -39,7 +39,7 @@ pub(super) fn TraceView(PanelProps { state, view, .. }: &PanelProps) -> Html {
             <div class="divided">
                 <p class="trace-answer" aria-live="polite">
                     { text::verb(&trace.request) }{ " " }
-                    <code>{ key(&String::from_utf8_lossy(trace.request.key())) }</code>
+                    <code translate="no">{ key(&String::from_utf8_lossy(trace.request.key())) }</code>
                     { " → " }
                     <strong>{ answer.as_deref().unwrap_or("waiting…") }</strong>
                 </p>

@@ -60,7 +60,7 @@ pub(super) fn Explanation(Props { read, state }: &Props) -> Html {
     html! {
         <section class="stack" aria-label="Wrong read">
             <div class="row">
-                <h3>{ title }<code>{ key(&String::from_utf8_lossy(&read.key)) }</code></h3>
+                <h3>{ title }<code translate="no">{ key(&String::from_utf8_lossy(&read.key)) }</code></h3>
                 <button id={CLOSE_ID} class="button push" onclick={action(&dispatch, Action::Explain(None))}>{ CLOSE }</button>
             </div>
             <p>

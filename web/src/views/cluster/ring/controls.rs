@@ -4,9 +4,11 @@ use ringlab_sim::engine::protocol::{Command, NewNode, NodeRow, Setting, Subject,
 use ringlab_sim::spec::VIRTUAL_NODES_MAX;
 use yew::prelude::*;
 
+use super::churn::Churn;
+use super::compared_shares;
 use crate::hooks::{use_dispatch, use_engine};
 use crate::setup::keep_copies;
-use crate::state::Panel;
+use crate::state::{Action, Panel};
 use crate::ui::numbers::{count, parse_integer};
 use crate::ui::text_field::inline_error;
 use crate::ui::widgets::{Slider, Switch};
@@ -63,33 +65,54 @@ pub(super) fn Controls(panel: &PanelProps) -> Html {
     // Released challenges charge for each stop of the slider.
     let is_live =
         staying.len() <= LIVE_NODES_MAX && view.attempt().is_none_or(|it| !it.is_released);
+    let has_membership = panel.offers(Feature::Membership) && view.allows(add.clone());
+    let on_compare = Callback::from({
+        let dispatch = dispatch.clone();
+        move |is_on| dispatch.dispatch(Action::Compare(is_on))
+    });
     html! {
         <>
-            if view.allows(add.clone()) {
-                <button class={classes!("button", view.has_details.then_some("primary"))} aria-disabled={is_full.to_string()} onclick={(!is_full).then(|| engine.callback(move |_| add.clone()))}>
-                    { "Add node" }
-                </button>
-                <button class="button" aria-disabled={(!can_remove).to_string()} title={leaver.map(|row| format!("Remove {}", row.name))} onclick={can_remove.then(|| engine.on_click(remove))}>
-                    { "Remove node" }
-                </button>
-            }
-            if !view.has_details && view.allows(Command::Undo) {
-                { history_button("Undo", state.undo.as_ref(), Command::Undo, &engine) }
-            }
-            <div class="virtual-nodes form-line" hidden={!view.allows(Command::VirtualNodes(1))}>
-                <Slider label="Virtual nodes per node" stops={VIRTUAL_NODE_STOPS} value={virtual_nodes} format={|value: u32| count(value.into())} {is_live} {on_change} />
-                if view.has_details {
-                    <Field id="virtual-nodes" label="Virtual nodes per node" hide_label=true is_number=true value={virtual_nodes.to_string()} {on_commit} />
+            <div class="membership">
+                if has_membership {
+                    <button class={classes!("button", panel.lesson.is_none().then_some("primary"))} aria-disabled={is_full.to_string()} onclick={(!is_full).then(|| engine.callback(move |_| add.clone()))}>
+                        { "Add node" }
+                    </button>
+                    <button class="button" aria-disabled={(!can_remove).to_string()} title={leaver.map(|row| format!("Remove {}", row.name))} onclick={can_remove.then(|| engine.on_click(remove))}>
+                        { "Remove node" }
+                    </button>
+                }
+                if panel.has_history() {
+                    { history_button("Undo", state.undo.as_ref(), Command::Undo, &engine) }
+                    <Churn ..panel.clone() />
+                }
+                if !view.has_details && view.playback.paused {
+                    { play_button(true, &dispatch) }
+                }
+                { inline_error("ring-error", error.as_ref()) }
+            </div>
+            <div class="ring-settings">
+                if panel.offers(Feature::VirtualNodes) && view.allows(Command::VirtualNodes(1)) {
+                    <div class="virtual-nodes form-line">
+                        <Slider label="Virtual nodes per node" stops={VIRTUAL_NODE_STOPS} value={virtual_nodes} format={|value: u32| count(value.into())} {is_live} {on_change} />
+                        if view.has_details {
+                            <Field id="virtual-nodes" label="Virtual nodes per node" hide_label=true is_number=true value={virtual_nodes.to_string()} {on_commit} />
+                        }
+                    </div>
+                }
+                if !view.has_details && panel.shows(Feature::Copies) {
+                    <Slider label="Copies of each key" stops={COPIES} value={spec.settings.get(Setting::N) as u32} format={|value: u32| value.to_string()} on_change={engine.callback(keep_copies)} />
+                }
+                if !view.has_details && panel.shows(Feature::Spread) {
+                    <Switch label="Spread copies over zones" is_on={spec.settings.get(Setting::Spread) == 1} on_change={engine.callback(spread)} />
+                }
+                if panel.offers(Feature::Compare) || view.is_comparing {
+                    <div class="compare-switch">
+                        if compared_shares(state).is_some() {
+                            <Switch label="Compare with hash mod n" is_on={view.is_comparing} on_change={on_compare} />
+                        }
+                    </div>
                 }
             </div>
-            if !view.has_details && panel.shows(Feature::Copies) {
-                <Slider label="Copies of each key" stops={COPIES} value={spec.settings.get(Setting::N) as u32} format={|value: u32| value.to_string()} on_change={engine.callback(keep_copies)} />
-            }
-            if !view.has_details && panel.shows(Feature::Zones) {
-                <Switch label="Spread copies over zones" is_on={spec.settings.get(Setting::Spread) == 1} on_change={engine.callback(spread)} />
-            }
-            if !view.has_details && view.playback.paused { { play_button(true, &dispatch) } }
-            { inline_error("ring-error", error.as_ref()) }
         </>
     }
 }

@@ -69,7 +69,7 @@ pub(super) fn details(
         ) => html! {
             if let Some(node) = scene.node(*node) {
                 <div>
-                    <strong>{ node.title() }</strong>
+                    <strong translate="no">{ node.title() }</strong>
                     <p>{ format!("Primary for {}, in {}.", node.load(), plural(tokens.len() as u64 + u64::from(*tokens_left_out), "range", "ranges")) }</p>
                 </div>
                 if props.has_details { { key_list(hottest, on_find) } }
@@ -97,13 +97,13 @@ fn heading(scene: &Scene, at: Token, has_key: bool, found: Option<&[u8]>, is_exa
     html! {
         <p role="status">
             if let Some(key) = key {
-                <strong>{ text::key(&String::from_utf8_lossy(key)) }</strong>
+                <strong translate="no">{ text::key(&String::from_utf8_lossy(key)) }</strong>
                 { if has_key { " hashes to " } else { " is not stored. It hashes to " } }
             } else {
                 { if is_exact { "Token " } else { "The position " } }
             }
             if is_exact {
-                <code>{ token(at) }</code>
+                <code translate="no">{ token(at) }</code>
             } else {
                 { format!("{} of the way round.", percent(position(at))) }
             }
@@ -122,7 +122,7 @@ fn range_bounds(range: TokenRange, on_focus: &Callback<Focus>, on_move: &Callbac
     };
     html! {
         <div class="ownership-range">
-            <code>{ text::range(&token(range.after), &token(range.to)) }</code>
+            <code translate="no">{ text::range(&token(range.after), &token(range.to)) }</code>
             { neighbour("Previous range", "‹", range.after) }
             { neighbour("Next range", "›", Token(range.to.0.wrapping_add(1))) }
         </div>
@@ -144,7 +144,7 @@ fn node_row(props: &Props, node: &Node) -> Html {
         <li>
             <button type="button" class="ownership-row" onclick={props.on_focus.reform(move |_| Focus::Node(id))}>
                 <Swatch node={id} name={node.name.clone()} scheme={props.scheme} />
-                <bdi>{ node.title() }</bdi>
+                <bdi translate="no">{ node.title() }</bdi>
             </button>
         </li>
     }
@@ -156,7 +156,7 @@ fn key_list(keys: &[KeyLoad], on_find: &Find) -> Html {
         html! {
             <li>
                 <button type="button" class="ownership-row" title={name.clone()} onclick={on_find.reform(move |_| target.clone())}>
-                    <bdi>{ name }</bdi>
+                    <bdi translate="no">{ name }</bdi>
                     <span class="muted">{ short_count(key.requests) }</span>
                 </button>
             </li>

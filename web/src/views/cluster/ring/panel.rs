@@ -62,6 +62,8 @@ pub(super) struct Props {
     pub moved: Option<[f64; 2]>,
     /// Whether to show those two side by side.
     pub is_comparing: bool,
+    /// An earlier change to draw in place of the present.
+    pub past: Option<Scene>,
     /// Whether to offer zooming, and the figures of ranges and keys.
     pub has_details: bool,
     /// The keys in the range that was last passed to `on_window`.
@@ -75,7 +77,6 @@ pub(super) struct Props {
     pub on_focus: Callback<Focus>,
     /// Called with the range in view, or `None` for the whole ring.
     pub on_window: Callback<Option<TokenRange>>,
-    pub on_compare: Callback<bool>,
     /// Called with the id of an envelope.
     pub on_pick: Callback<u32>,
     /// Controls that take the place of the line below the picture.
@@ -103,6 +104,7 @@ pub(super) fn Ownership(props: &Props) -> Html {
         props.typed.as_deref()
     };
     let scene = use_scene(props, *window, change, named);
+    let scene = props.past.clone().unwrap_or(scene);
     let close_up = (KEYS_IN_CLOSE_UP / scene.dots.total_keys.unwrap_or(0) as f64).min(0.5);
     let on_type = props.on_focus.reform({
         let found = found.setter();
@@ -131,9 +133,6 @@ pub(super) fn Ownership(props: &Props) -> Html {
                 { props.children.clone() }
                 if props.has_details && props.change_began.is_some() && compared.is_none() {
                     <Switch label="Show the last change" is_on={change == Change::Shown} on_change={on_show} />
-                }
-                if props.moved.is_some() {
-                    <Switch label="Compare with hash mod n" is_on={props.is_comparing} on_change={&props.on_compare} />
                 }
             </div>
             <Stage
@@ -243,6 +242,7 @@ fn use_scene(props: &Props, window: Window, change: Change, found: Option<&[u8]>
         reduced_motion: props.reduced_motion,
         has_tokens: true,
         shows_copies: true,
+        shows_counts: true,
         has_actors: !props.has_details || props.player.is_some() || props.strip.is_some(),
         has_few_keys: props.has_few_keys,
         followed: props.followed.clone(),

@@ -2,7 +2,7 @@
 
 use ringlab_sim::engine::protocol::{ChangeReport, UndoAction};
 
-use crate::ui::numbers::{bytes, count, percent, percent_of, ratio};
+use crate::ui::numbers::{bytes, count, percent, percent_of};
 use crate::ui::settings::value_text;
 use crate::ui::text::{key, list, plural};
 
@@ -32,18 +32,23 @@ pub(crate) fn describe(action: &UndoAction) -> String {
     }
 }
 
+/// Describes several actions as the subject of one sentence.
+pub(crate) fn describe_all<'a>(actions: impl Iterator<Item = &'a UndoAction>) -> String {
+    list(
+        actions
+            .map(describe)
+            .enumerate()
+            .map(|(index, mut action)| {
+                action[..usize::from(index > 0)].make_ascii_lowercase();
+                action
+            }),
+    )
+}
+
 /// States what the change has cost, or will cost if it has not finished.
 /// `merged` are the blocked changes that it includes.
 pub(crate) fn cost(change: &ChangeReport, merged: &[UndoAction]) -> String {
-    let actions = merged
-        .iter()
-        .chain([&change.deed])
-        .map(describe)
-        .enumerate();
-    let action = list(actions.map(|(index, mut action)| {
-        action[..usize::from(index > 0)].make_ascii_lowercase();
-        action
-    }));
+    let action = describe_all(merged.iter().chain([&change.deed]));
     let is_done = change.ended.is_some();
     let copies = plural(change.to_copy.keys, "copy", "copies");
     let (keys, share) = (
@@ -71,25 +76,6 @@ pub(crate) fn copies(change: &ChangeReport) -> String {
         "Counting every replica, it {verb} {}.",
         plural(change.to_copy.keys, "copy", "copies")
     )
-}
-
-/// Returns the fraction of keys that change primary, and the baselines that apply to the change.
-pub(crate) fn baselines(change: &ChangeReport) -> Vec<(&'static str, f64)> {
-    if change.moved.keys == 0 {
-        return Vec::new();
-    }
-    // Modulo hashing ignores weights, so it has no answer to a change that keeps the node count.
-    let modulo = change.modulo.filter(|modulo| modulo.keys > 0);
-    let loads = [
-        ("Change primary", change.moved),
-        ("With perfect balance", change.balance),
-    ];
-    let loads = loads
-        .into_iter()
-        .chain(modulo.map(|load| ("With hash mod n", load)));
-    loads
-        .map(|(label, load)| (label, ratio(load.keys, change.total.keys)))
-        .collect()
 }
 
 /// Describes the data that was, or may have been, lost with replaced nodes, once the change has ended.

@@ -220,16 +220,6 @@ fn cost_distinguishes_primaries_from_copies_and_planned_from_done() {
         change::cost(&report, &[]),
         "Setting n to 4 will transfer 9,000 copies."
     );
-    assert_eq!(change::baselines(&report), []);
-}
-
-#[test]
-fn modulo_baseline_appears_only_when_it_applies() {
-    let bars = |modulo| change::baselines(&ChangeReport { modulo, ..report() }).len();
-    assert_eq!(
-        [None, Some(Load::default()), Some(load(9, 0, 0))].map(bars),
-        [2, 2, 3]
-    );
 }
 
 #[test]

@@ -1,0 +1,128 @@
+//! Writes each node's number of keys above its column, and what the last change did to it.
+
+use yew::{Html, html};
+
+use super::layout::Columns;
+use super::scene::{Node, Scene};
+use crate::charts::geometry::px;
+use crate::charts::labels::{label, shorten};
+use crate::ui::numbers::{count, short_count};
+use crate::ui::text::plural;
+
+/// The width of a digit and the height of a line, relative to the font size.
+const DIGIT_WIDTH: f64 = 0.63;
+const LINE_HEIGHT: f64 = 1.2;
+const FONT_SIZE_MIN: f64 = 9.0;
+
+/// How the counts are written, which depends on the width of a column.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(crate) enum Counts {
+    Hidden,
+    /// In two lines, at this font size.
+    Level(f64),
+    /// In one line that reads upwards, of this length.
+    Upright(f64),
+    /// Only for the node that is singled out.
+    Subject,
+}
+
+impl Counts {
+    /// Chooses for columns that are `pitch` apart, in a circle of this `radius`.
+    pub(super) fn fitting(scene: &Scene, pitch: f64, radius: f64) -> Self {
+        if !scene.shows_counts || scene.has_few_keys {
+            return Self::Hidden;
+        }
+        if scene.is_crowded() || pitch < FONT_SIZE_MIN {
+            return Self::Subject;
+        }
+        let lengths = scene
+            .nodes
+            .iter()
+            .map(|node| texts(node).map(|it| it.chars().count()));
+        let longest = lengths.clone().flatten().max().unwrap_or(1);
+        let size = (pitch - 1.0) / (longest as f64 * DIGIT_WIDTH);
+        if size >= FONT_SIZE_MIN {
+            return Self::Level(size.min(font_size_max(radius)));
+        }
+        let line = lengths
+            .map(|[count, gained]| count + gained)
+            .max()
+            .unwrap_or(0);
+        Self::Upright(line as f64 * DIGIT_WIDTH * FONT_SIZE_MIN + 6.0)
+    }
+
+    /// Returns the height that the counts take from the columns. New figures seldom change it.
+    pub(super) fn height(self, radius: f64) -> f64 {
+        match self {
+            Self::Hidden => 0.0,
+            Self::Level(_) | Self::Subject => 2.0 * LINE_HEIGHT * font_size_max(radius),
+            Self::Upright(length) => length.min(radius * 0.45),
+        }
+    }
+}
+
+fn font_size_max(radius: f64) -> f64 {
+    (radius / 15.0).clamp(10.0, 16.0)
+}
+
+/// Returns the count, and the signed difference unless that is zero.
+fn texts(node: &Node) -> [String; 2] {
+    let format = |keys| {
+        if keys < 100_000 {
+            count(keys)
+        } else {
+            short_count(keys)
+        }
+    };
+    let gained = match node.keys.gained {
+        0 => String::new(),
+        keys @ 1.. => format!("+{}", format(keys.unsigned_abs())),
+        keys => format!("\u{2212}{}", format(keys.unsigned_abs())),
+    };
+    [format(node.keys.count), gained]
+}
+
+pub(super) fn draw(scene: &Scene, columns: &Columns) -> Html {
+    let floor = columns.baseline - columns.height - 6.0;
+    let labels = scene.nodes.iter().zip(&columns.xs).filter_map(|(node, &x)| {
+        let (size, angle) = match columns.counts {
+            Counts::Level(size) => (size, 0),
+            Counts::Upright(_) => (FONT_SIZE_MIN, -90),
+            Counts::Hidden | Counts::Subject => return None,
+        };
+        let [count, gained] = texts(node);
+        let is_level = angle == 0;
+        let x = if is_level { x } else { x + size * 0.35 };
+        Some(html! {
+            <text class={if is_level { "o-count c-middle" } else { "o-count" }} data-count={node.name.clone()} font-size={px(size)}
+                transform={format!("translate({} {}) rotate({angle})", px(x), px(floor))}>
+                <tspan>{ count }</tspan>
+                <tspan class={if node.keys.gained > 0 { "o-gained" } else { "o-given" }} x={is_level.then_some("0")} y={is_level.then(|| px(-size * LINE_HEIGHT))} dx={(!is_level).then_some("3")}>{ gained }</tspan>
+            </text>
+        })
+    });
+    let subject = scene
+        .subject()
+        .filter(|_| columns.counts == Counts::Subject)
+        .map(|node| {
+            let [_, gained] = texts(node);
+            let gained = if gained.is_empty() {
+                gained
+            } else {
+                format!(" ({gained})")
+            };
+            let text = format!(
+                "{}: {}{gained}",
+                shorten(&node.name, 80.0),
+                plural(node.keys.count, "key", "keys")
+            );
+            let middle = columns.xs.iter().sum::<f64>() / columns.xs.len() as f64;
+            label("o-callout c-middle c-halo", (middle, floor - 23.0), &text)
+        });
+    html! {
+        <g data-layer="counts">
+            <g>{ for labels }</g>
+            { subject }
+        </g>
+    }
+}

@@ -1,0 +1,66 @@
+//! What the changes so far have moved: the result of one, and all of them as a picture or a table.
+
+mod change;
+mod chart;
+mod past;
+mod result;
+mod ribbons;
+mod table;
+
+use std::sync::Arc;
+
+use ringlab_sim::engine::protocol::HistoryEntry;
+use yew::prelude::*;
+
+pub(super) use self::change::Change;
+use self::change::Placement;
+use self::chart::Chart;
+pub(super) use self::past::use_past_change;
+use self::table::ChangeTable;
+use super::PanelProps;
+use super::headline::{activity, needs_attention};
+use crate::engine::state::Section;
+use crate::hooks::use_engine;
+use crate::ui::widgets::Segments;
+
+type Entries = Section<Vec<Arc<HistoryEntry>>>;
+
+#[component]
+pub(super) fn History(PanelProps { state, view, .. }: &PanelProps) -> Html {
+    let engine = use_engine();
+    // `None` stands for the table, which has both placements.
+    let placement = use_state_eq(|| Some(Placement::Ring));
+    let options = vec![
+        (Some(Placement::Ring), "Ring".into()),
+        (Some(Placement::Modulo), "hash mod n".into()),
+        (None, "Table".into()),
+    ];
+    let entries = state.entries();
+    let latest = entries.iter().rfind(|entry| !entry.is_fault());
+    let pending = latest
+        .filter(|_| state.transfer.is_some())
+        .map(|entry| entry.id);
+    let shown = Change::find(entries, view.past_change).or_else(|| Change::last(entries));
+    let notice = needs_attention(state)
+        .then(|| activity(state, &engine))
+        .flatten();
+    let setter = placement.setter();
+    html! {
+        <>
+            { result::draw(shown, pending, notice) }
+            <section class="history" aria-label="History">
+                <header>
+                    <h3>{ "Who gave keys to whom" }</h3>
+                    if shown.is_some() {
+                        <Segments<Option<Placement>> label="Show the history for" {options} value={*placement} on_change={move |next| setter.set(next)} />
+                    }
+                </header>
+                if let Some(placement) = shown.map_or(Some(Placement::Ring), |_| *placement) {
+                    <Chart entries={state.layouts.clone()} {placement} selected={view.past_change} {pending} />
+                } else {
+                    <ChangeTable entries={state.layouts.clone()} {pending} />
+                }
+            </section>
+        </>
+    }
+}

@@ -1,0 +1,241 @@
+//! Draws the history: a stacked bar for each layout, and ribbons for the keys that moved between.
+//!
+//! Each change is a component, which is drawn once. Its SVG stretches to its box, so the text is HTML.
+
+use std::fmt::Write;
+use std::sync::Arc;
+
+use ringlab_sim::engine::protocol::{Cause, HistoryEntry};
+use wasm_bindgen::JsCast;
+use web_sys::{Element, HtmlElement};
+use yew::prelude::*;
+
+use super::Entries;
+use super::change::{Change, Placement};
+use super::ribbons::{self, Ribbon};
+use crate::charts::Colour;
+use crate::charts::geometry::px;
+use crate::charts::labels::{shorten, width_of};
+use crate::hooks::{action, use_dispatch};
+use crate::picture::columns::node_style;
+use crate::picture::scene::COLUMNS_MAX;
+use crate::state::Action;
+use crate::ui::numbers::{count, short_count};
+use crate::ui::prose::prose;
+use crate::ui::tags::Tags;
+
+/// The smallest share that has room for its node's tag.
+const TAGGED_SHARE_MIN: f64 = 0.115;
+/// The room for a tag on a bar, and for a word of a label, in pixels.
+const TAG_WIDTH: f64 = 20.0;
+const WORD_WIDTH: f64 = 60.0;
+/// The most parts of a bar that get a colour each. Beyond that, neighbours share one.
+const STRIPES_MAX: usize = 128;
+
+#[derive(PartialEq, Properties)]
+pub(super) struct Props {
+    pub entries: Entries,
+    pub placement: Placement,
+    /// The ids of the change that the ring shows, and of the one in progress.
+    pub selected: Option<u32>,
+    pub pending: Option<u32>,
+}
+
+#[component]
+pub(super) fn Chart(props: &Props) -> Html {
+    let Props {
+        placement,
+        selected,
+        pending,
+        ..
+    } = *props;
+    let dispatch = use_dispatch();
+    let list = use_node_ref();
+    let entries = props.entries.get().map_or(&[][..], Vec::as_slice);
+    let ids: Vec<_> = Change::all(entries).map(|change| change.after.id).collect();
+    use_effect_with(
+        (list.clone(), selected.or(ids.last().copied())),
+        |(list, id)| {
+            if let Some((list, id)) = list.cast().zip(*id) {
+                reveal(&list, id);
+            }
+        },
+    );
+    let Some(first) = entries.first() else {
+        return Html::default();
+    };
+    let has_changes = !ids.is_empty();
+    let onkeydown = move |event: KeyboardEvent| {
+        let index = ids
+            .iter()
+            .position(|&id| Some(id) == selected)
+            .unwrap_or(ids.len());
+        let next = match event.key().as_str() {
+            "ArrowLeft" => ids.get(index.saturating_sub(1)),
+            "ArrowRight" => ids.get(index + 1),
+            "Home" => ids.first(),
+            "End" => ids.last(),
+            _ => return,
+        };
+        event.prevent_default();
+        dispatch.dispatch(Action::ShowChange(next.copied()));
+    };
+    let steps = Change::all(entries).map(|Change { before, after }| {
+        let id = Some(after.id);
+        html! { <Step key={after.id} entries={Pair(before.clone(), after.clone())} {placement} is_selected={id == selected} is_pending={id == pending} /> }
+    });
+    html! {
+        <div class="history-chart">
+            <div class="history-axis" aria-hidden="true">
+                <span />
+                <span>{ "Moved" }</span>
+                <span>{ "Each node’s share of the keys" }</span>
+                <span title="The fullest node, as a multiple of its fair share">{ "Fullest" }</span>
+            </div>
+            <div class="history-steps" ref={list} role={if has_changes { "listbox" } else { "group" }} aria-label="Changes" tabindex={has_changes.then_some("0")}
+                aria-orientation={has_changes.then_some("horizontal")} aria-activedescendant={selected.map(element_id)} {onkeydown}>
+                <div class="history-step history-start" aria-hidden="true">
+                    <span class="history-label">{ if first.cause == Cause::Start { "Start" } else { "…" } }</span>
+                    { bar(first, placement) }
+                </div>
+                <>{ for steps }</>
+                if !has_changes {
+                    <p class="history-empty">{ "Each change adds a bar here, with ribbons for the keys that moved." }</p>
+                }
+            </div>
+        </div>
+    }
+}
+
+fn element_id(id: u32) -> String {
+    format!("change-{id}")
+}
+
+/// Scrolls the list, but not the page, until a change is in view.
+fn reveal(list: &Element, id: u32) {
+    if let Some(step) = gloo::utils::document().get_element_by_id(&element_id(id)) {
+        let step: HtmlElement = step.unchecked_into();
+        let right = step.offset_left() + step.offset_width();
+        list.set_scroll_left(
+            list.scroll_left()
+                .max(right - list.client_width())
+                .min(step.offset_left()),
+        );
+    }
+}
+
+/// The entries before and after a change, compared by identity.
+struct Pair(Arc<HistoryEntry>, Arc<HistoryEntry>);
+
+impl PartialEq for Pair {
+    fn eq(&self, other: &Self) -> bool {
+        Arc::ptr_eq(&self.0, &other.0) && Arc::ptr_eq(&self.1, &other.1)
+    }
+}
+
+#[derive(PartialEq, Properties)]
+struct StepProps {
+    entries: Pair,
+    placement: Placement,
+    is_selected: bool,
+    is_pending: bool,
+}
+
+#[component]
+fn Step(props: &StepProps) -> Html {
+    let Pair(before, after) = &props.entries;
+    let change = Change { before, after };
+    let moved = props.placement.of(after).moved();
+    let onclick = action(
+        &use_dispatch(),
+        Action::ShowChange((!props.is_selected).then_some(after.id)),
+    );
+    let label = Vec::from_iter(
+        change
+            .label()
+            .split(' ')
+            .take(3)
+            .map(|word| shorten(word, WORD_WIDTH)),
+    )
+    .join(" ");
+    let class = classes!(
+        "history-step",
+        change.is_failure().then_some("failure"),
+        props.is_pending.then_some("pending")
+    );
+    let name = format!(
+        "{}. Keys that move: {}. Fullest node: {} its fair share.",
+        change.label(),
+        count(moved),
+        props.placement.peak(after)
+    );
+    html! {
+        <div id={element_id(after.id)} {class} role="option" aria-selected={props.is_selected.to_string()} aria-label={name} {onclick}>
+            <span class="history-label">{ prose(&label) }</span>
+            <strong class="history-moved">{ if moved < 1_000_000 { count(moved) } else { short_count(moved) } }</strong>
+            <svg class="history-ribbons" viewBox="0 0 10 1000" preserveAspectRatio="none">{ draw_ribbons(change, props.placement) }</svg>
+            { bar(after, props.placement) }
+        </div>
+    }
+}
+
+fn outline(ribbon: &Ribbon<'_>) -> String {
+    let [[top, bottom], [end_top, end_bottom]] = ribbon
+        .spans
+        .map(|(top, bottom)| [top, bottom].map(|y| px(y * 1e3)));
+    format!(
+        "M0 {top}C5 {top} 5 {end_top} 10 {end_top}V{end_bottom}C5 {end_bottom} 5 {bottom} 0 {bottom}Z"
+    )
+}
+
+/// Draws each ribbon in its giver's colour. Among many nodes they are hairlines of one colour.
+fn draw_ribbons(change: Change<'_>, placement: Placement) -> Html {
+    let ribbons = ribbons::of(change, placement);
+    let (moved, kept): (Vec<_>, Vec<_>) = ribbons.iter().partition(|it| it.flow.is_some());
+    if change.before.members.len().max(change.after.members.len()) > COLUMNS_MAX {
+        return html! { <path class="ribbons-many" d={moved.into_iter().map(outline).collect::<String>()} /> };
+    }
+    let paths = kept.into_iter().chain(moved).map(|ribbon| {
+        let giver = &change.before.members[ribbon.ends[0].start];
+        html! {
+            <path class={if ribbon.flow.is_some() { "ribbon" } else { "ribbon-kept" }} style={Colour::Node(giver.id).style()} d={outline(ribbon)}>
+                if let Some(flow) = ribbon.flow {
+                    <title>{ change.describe(flow) }</title>
+                }
+            </path>
+        }
+    });
+    paths.collect()
+}
+
+/// Draws a layout's bar and its peak. The bar is one gradient, under the nodes that are marked.
+fn bar(entry: &HistoryEntry, placement: Placement) -> Html {
+    let edges = ribbons::edges(&placement.of(entry).after);
+    let members = &entry.members;
+    let stride = members.len().div_ceil(STRIPES_MAX);
+    let mut stops = String::new();
+    for (index, member) in members.iter().enumerate().step_by(stride) {
+        let end = edges[members.len().min(index + stride)];
+        let _ = write!(
+            stops,
+            "{} 0 {}%,",
+            Colour::Node(member.id).css(),
+            px(end * 100.0)
+        );
+    }
+    let tags = Tags::new(members.iter().map(|member| member.name.as_str()));
+    let marks = members.iter().zip(edges.windows(2)).filter_map(|(member, edges)| {
+        let share = edges[1] - edges[0];
+        let tag = (share >= TAGGED_SHARE_MIN).then(|| tags.of(member.name.as_str())).filter(|tag| width_of(tag) <= TAG_WIDTH);
+        (tag.is_some() || member.is_unreachable).then(|| {
+            let style = format!("{}; top: {}%; height: {}%", node_style(member.id), px(edges[0] * 100.0), px(share * 100.0));
+            html! { <span class={member.is_unreachable.then_some("unreachable")} {style}>{ tag }</span> }
+        })
+    });
+    html! {
+        <>
+            <div class="history-bar" translate="no" style={format!("background: linear-gradient({stops} var(--line) 0)")}>{ for marks }</div>
+            <span class="history-peak">{ placement.peak(entry) }</span>
+        </>
+    }
+}

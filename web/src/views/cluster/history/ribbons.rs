@@ -1,0 +1,86 @@
+//! Lays out the stacked bars of the history, and the ribbons between them. Heights run from 0 at the
+//! top to 1.
+
+use std::ops::Range;
+
+use ringlab::sorted;
+use ringlab_sim::engine::protocol::Flow;
+
+use super::change::{Change, Placement};
+use crate::ui::numbers::ratio;
+
+/// Keys on their way from one bar to the next.
+#[derive(Debug)]
+pub(super) struct Ribbon<'a> {
+    /// `None` for the keys that stay on their node.
+    pub flow: Option<&'a Flow>,
+    /// The members at its left and its right end.
+    pub ends: [Range<usize>; 2],
+    /// Its top and bottom at each end.
+    pub spans: [(f64, f64); 2],
+    keys: u64,
+}
+
+/// Returns the top of each node's part of a bar, and then the bottom of the last.
+pub(super) fn edges(keys: &[u64]) -> Vec<f64> {
+    let total = keys.iter().sum();
+    let sums = keys.iter().scan(0, |sum, keys| {
+        *sum += keys;
+        Some(ratio(*sum, total))
+    });
+    [0.0].into_iter().chain(sums).collect()
+}
+
+pub(super) fn of(change: Change<'_>, placement: Placement) -> Vec<Ribbon<'_>> {
+    let moves = placement.of(change.after);
+    let ribbon = |flow, ends, keys| Ribbon {
+        flow,
+        ends,
+        keys,
+        spans: Default::default(),
+    };
+    let mut kept = moves.before.clone();
+    let mut ribbons = Vec::new();
+    for flow in &moves.flows {
+        kept[flow.from.start] = kept[flow.from.start].saturating_sub(flow.keys);
+        ribbons.push(ribbon(
+            Some(flow),
+            [flow.from.clone(), flow.to.clone()],
+            flow.keys,
+        ));
+    }
+    // Flows between groups of nodes do not say what each node kept.
+    if moves
+        .flows
+        .iter()
+        .all(|flow| flow.from.len() == 1 && flow.to.len() == 1)
+    {
+        for (from, member) in change.before.members.iter().enumerate() {
+            if let Some(to) = change.after.index_of(member.id) {
+                ribbons.push(ribbon(None, [from..from + 1, to..to + 1], kept[from]));
+            }
+        }
+    }
+    // Keys may have been put since the left bar was counted, so each end is scaled to its bar.
+    stack(
+        &mut ribbons,
+        0,
+        &moves.before,
+        &edges(&placement.of(change.before).after),
+    );
+    stack(&mut ribbons, 1, &moves.after, &edges(&moves.after));
+    ribbons
+}
+
+/// Stacks one end of each ribbon on its node, in the order of the other ends, so that few cross.
+fn stack(ribbons: &mut [Ribbon<'_>], side: usize, keys: &[u64], edges: &[f64]) {
+    sorted::sort_by_key(ribbons, |it| (it.ends[side].start, it.ends[1 - side].start));
+    let mut tops = edges.to_vec();
+    for ribbon in ribbons {
+        let Range { start, end } = ribbon.ends[side];
+        let height =
+            (edges[end] - edges[start]) * ratio(ribbon.keys, keys[start..end].iter().sum());
+        ribbon.spans[side] = (tops[start], tops[start] + height);
+        tops[start] += height;
+    }
+}

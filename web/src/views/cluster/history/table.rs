@@ -1,0 +1,62 @@
+//! The history as a table, with the latest change first.
+
+use yew::prelude::*;
+
+use super::Entries;
+use super::change::{Change, Placement};
+use crate::ui::numbers::count;
+use crate::ui::prose::prose;
+use crate::ui::widgets::Table;
+
+#[derive(PartialEq, Properties)]
+pub(super) struct Props {
+    pub entries: Entries,
+    /// The id of the change in progress.
+    pub pending: Option<u32>,
+}
+
+#[component]
+pub(super) fn ChangeTable(props: &Props) -> Html {
+    let entries = props.entries.get().map_or(&[][..], Vec::as_slice);
+    html! {
+        <Table label="Changes">
+            <thead>
+                <tr>
+                    <th scope="col">{ "Change" }</th>
+                    for heading in ["Moved", "Ideal", "hash mod n", "Fullest"] {
+                        <th scope="col" class="number">{ heading }</th>
+                    }
+                    <th scope="col">{ "From → to: keys" }</th>
+                </tr>
+            </thead>
+            <tbody>{ for Change::all(entries).rev().map(|change| row(change, props.pending)) }</tbody>
+        </Table>
+    }
+}
+
+fn row(change: Change<'_>, pending: Option<u32>) -> Html {
+    let entry = change.after;
+    let flows = Vec::from_iter(entry.ring.flows.iter().map(|flow| change.describe(flow)));
+    html! {
+        <tr key={entry.id}>
+            <th scope="row">
+                { prose(&change.label()) }
+                { (pending == Some(entry.id)).then_some(" (in progress)") }
+            </th>
+            for keys in [entry.ring.moved(), entry.ideal, entry.modulo.moved()] {
+                <td class="number">{ count(keys) }</td>
+            }
+            <td class="number">{ Placement::Ring.peak(entry) }</td>
+            <td>
+                if flows.len() > 1 {
+                    <details>
+                        <summary>{ format!("{} pairs", flows.len()) }</summary>
+                        <p translate="no">{ flows.join("\n") }</p>
+                    </details>
+                } else {
+                    <p translate="no">{ flows.concat() }</p>
+                }
+            </td>
+        </tr>
+    }
+}

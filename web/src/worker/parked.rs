@@ -1,0 +1,64 @@
+//! Keeps the user's own run while the course is open, and the reverse.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use ringlab::keyspace::Keyspace;
+use ringlab_sim::engine::protocol::KeySource;
+use ringlab_sim::lab::protocol::Link;
+
+use crate::course::address::{Address, PLAY, RESUME};
+use crate::course::named;
+use crate::setup::first_visit;
+use crate::state::linked::LinkedView;
+use crate::state::route::Route;
+
+/// How much of the time after a run's last action is replayed on returning to it.
+const IDLE_MAX: Duration = Duration::from_secs(120);
+
+#[derive(Default)]
+pub(super) struct ParkedRuns {
+    own: Option<Link>,
+    /// The keys of that run, which may have come from a file.
+    own_keys: Option<(KeySource, Arc<Keyspace>)>,
+    course: Option<(Address, Link)>,
+}
+
+impl ParkedRuns {
+    pub(super) fn park(&mut self, mut link: Link, view: &str, keys: (KeySource, Arc<Keyspace>)) {
+        let view = LinkedView {
+            route: Route::default(),
+            ..LinkedView::parse(view)
+        };
+        let last_action = link.actions.last().map(|it| it.at).unwrap_or_default();
+        link.at = link.at.min(last_action + IDLE_MAX);
+        link.view = view.to_string();
+        match view.course {
+            Some(course) => self.course = Some((course.address(), link)),
+            None => {
+                self.own = Some(link);
+                self.own_keys = Some(keys);
+            }
+        }
+    }
+
+    /// Returns the run that `fragment` returns to, if it leaves or resumes the course.
+    pub(super) fn find(&self, fragment: &str) -> Option<Link> {
+        if fragment == PLAY {
+            let mut fresh = first_visit().0;
+            fresh.view = LinkedView::default().to_string();
+            return Some(self.own.clone().unwrap_or(fresh));
+        }
+        let address = Address::parse(fragment.strip_prefix(RESUME)?)?;
+        let parked = self
+            .course
+            .as_ref()
+            .filter(|(parked, _)| *parked == address);
+        Some(parked.map_or_else(|| named(address), |(_, link)| link.clone()))
+    }
+
+    pub(super) fn keys(&self, source: &KeySource) -> Option<Arc<Keyspace>> {
+        let (parked, keys) = self.own_keys.as_ref()?;
+        (parked == source && !keys.is_empty()).then(|| keys.clone())
+    }
+}
