@@ -186,7 +186,7 @@ impl Engine {
     }
 
     /// Returns whether `node` can answer the coordinator.
-    pub(super) fn is_reachable(&self, node: NodeId) -> bool {
+    pub(crate) fn is_reachable(&self, node: NodeId) -> bool {
         self.cluster.is_up(node) && !self.cluster.is_paused(node) && !self.is_partitioned(node)
     }
 

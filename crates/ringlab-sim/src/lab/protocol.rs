@@ -7,6 +7,7 @@ mod action;
 mod call;
 mod frame;
 mod link;
+mod mechanisms;
 mod metrics;
 mod node;
 mod poll;
@@ -31,6 +32,9 @@ pub use self::frame::{
 };
 pub use self::link::{
     FILE_BYTES_MAX, FILE_EXTENSION, Link, LinkError, TIME_MAX, VIEW_BYTES_MAX, format_digest,
+};
+pub use self::mechanisms::{
+    Belief, GossipLane, GossipTrace, KeyWrite, MerkleComparison, MerkleLevel, MerkleRepair, Ping,
 };
 pub use self::metrics::{Marker, MarkerKind, Sample, Series};
 pub use self::node::{

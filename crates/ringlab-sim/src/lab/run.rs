@@ -4,12 +4,14 @@ mod activity;
 mod application;
 mod content;
 mod copies;
+mod gossip_log;
 mod histogram;
 mod key_chooser;
 mod labels;
 mod metrics;
 mod node_log;
 mod read_checker;
+mod repairs;
 mod rounds;
 mod tracer;
 mod traffic;
@@ -20,24 +22,28 @@ use std::time::Duration;
 
 use ringlab::ring::NodeId;
 use ringlab::store::model::pair::Key;
+use ringlab::store::protocol::contents::{Message, Probe};
 use ringlab::store::{Event, Outcome, Parameter, RequestId};
 use ringlab::time::Instant;
 
 use self::activity::Activity;
 use self::application::Application;
 use self::copies::Copies;
+use self::gossip_log::GossipLog;
 pub(super) use self::labels::{command_label, count, describe, shorten};
 use self::metrics::Metrics;
 pub(super) use self::metrics::Recording;
 pub(super) use self::node_log::Append;
 use self::node_log::NodeLogs;
 use self::read_checker::ReadChecker;
+use self::repairs::Repairs;
+pub(super) use self::repairs::{compare_trees, trees};
 use self::tracer::Tracer;
 pub(super) use self::tracer::to_message;
 use self::traffic::Traffic;
 use self::users::Users;
 use super::protocol::{
-    Action, ActionKind, FailedRequest, Fate, HELD_DELAY_SECONDS, LabError, Marker, Workload,
+    Action, ActionKind, FailedRequest, Fate, HELD_DELAY_SECONDS, LabError, Marker, Ping, Workload,
     WrongRead,
 };
 use crate::engine::protocol::{Command, CommandError, Fault, Refusal, Request, Subject};
@@ -61,6 +67,8 @@ pub(super) struct Run {
     pub(super) metrics: Metrics,
     pub(super) activity: Activity,
     pub(super) logs: NodeLogs,
+    pub(super) gossip: GossipLog,
+    pub(super) repairs: Repairs,
     pub(super) tracer: Tracer,
     reads: ReadChecker,
     /// The latest background read that was stale or missing.
@@ -100,6 +108,8 @@ impl Run {
             metrics: Metrics::default(),
             activity: Activity::default(),
             logs: NodeLogs::default(),
+            gossip: GossipLog::default(),
+            repairs: Repairs::default(),
             tracer: Tracer::default(),
             reads: ReadChecker::default(),
             wrong_read: None,
@@ -135,6 +145,7 @@ impl Run {
     pub(super) fn memory_bytes(&self) -> u64 {
         self.engine.cluster().memory_bytes()
             + self.logs.memory_bytes()
+            + self.gossip.memory_bytes()
             + self.reads.memory_bytes()
             + self.application.memory_bytes()
     }
@@ -190,6 +201,7 @@ impl Run {
             self.actions += 1;
             if matches!(action, Action::Command(Command::Fault(_))) {
                 self.history.record_fault(&label, &self.engine);
+                self.gossip.record_faults(&self.engine);
             }
         }
         if let (Ok(()), Some(kind)) = (&result, kind) {
@@ -294,6 +306,8 @@ impl Run {
             self.application.abandon_requests(&mut self.engine);
             // The rebuild gave every replica all that remained, so no earlier write can be missed.
             (self.logs, self.tracer, self.reads) = Default::default();
+            (self.gossip, self.repairs) = Default::default();
+            self.gossip.record_faults(&self.engine);
             // A later node may reuse the id of one that the rebuild removed.
             let cluster = self.engine.cluster();
             self.degradation
@@ -304,6 +318,7 @@ impl Run {
             Command::Fault(Fault::Heal) | Command::Open(_) => {
                 self.degradation = Degradation::default()
             }
+            Command::VirtualNodes(_) => self.activity.reset_served(),
             Command::Fault(Fault::Wipe(node)) => self.logs.retain(|other| other != *node),
             Command::Fault(Fault::Crash(node)) => {
                 (self.crash, self.detection) = (Some((*node, self.now())), None)
@@ -320,8 +335,9 @@ impl Run {
         self.history.observe(&self.engine);
         self.tracer.observe(&self.tapped, &self.engine);
         for entry in &self.tapped {
-            if let Tapped::Event(_, Event::DotAssigned { dot, .. }) = entry {
-                self.copies.record_write(*dot, &self.tapped);
+            if let Tapped::Event(_, Event::DotAssigned { dot, request }) = entry {
+                let user = self.users.request(request.number).map(|it| it.user);
+                self.copies.record_write(*dot, user, &self.tapped);
             }
         }
         let has_finished = self.application.observe(&self.tapped, &mut self.engine);
@@ -334,6 +350,23 @@ impl Run {
                     {
                         self.metrics.count_message(message);
                         self.activity.record_message(from, to, message);
+                        self.repairs.record_message(from, to, message, &self.engine);
+                        if let Message::Gossip {
+                            probe: Probe::Ping { .. },
+                            ..
+                        } = message
+                        {
+                            let cluster = self.engine.cluster();
+                            let is_unanswered = packet.arrives.is_none()
+                                || !cluster.is_up(to)
+                                || cluster.is_paused(to);
+                            self.gossip.record_ping(Ping {
+                                at: now,
+                                from,
+                                to,
+                                is_unanswered,
+                            });
+                        }
                     }
                     self.reads.record_packet(now, packet);
                 }
@@ -357,6 +390,8 @@ impl Run {
                         self.detection = Some((node, now.since(at)));
                     }
                     self.users.record_event(&event);
+                    self.gossip.record_event(node, now, &event);
+                    self.repairs.record_event(node, now, &event);
                     self.logs.record_event(node, now, event);
                 }
             }

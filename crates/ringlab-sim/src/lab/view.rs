@@ -17,8 +17,8 @@ use self::history::SentHistory;
 use self::merkle::MerkleCache;
 use self::sample::SampleCache;
 use super::protocol::{
-    BranchId, Frame, HeldMessage, Impairments, KeyReplicas, KeyWindow, Ownership, RunSummary,
-    Series, SettingState, UserRequest, Watch,
+    Action, BranchId, Frame, HeldMessage, Impairments, KeyReplicas, KeyWindow, Ownership,
+    RunSummary, Series, SettingState, UserRequest, Watch,
 };
 use super::run::{Recording, Run, command_label, to_message};
 use super::timeline::{Branch, Timeline};
@@ -28,6 +28,7 @@ use crate::world::cluster::Node;
 
 const WINDOW_KEYS_MAX: usize = 64;
 const FRAME_REQUESTS_MAX: usize = 8;
+const FRAME_ACTIONS_MAX: usize = 64;
 
 /// What earlier frames contained, and results that are too slow to compute for every frame.
 #[derive(Debug, Default)]
@@ -147,6 +148,20 @@ impl View {
             recent_writes: run.recent_writes,
             history: self.history.update(run),
             past_change: self.history.past_change(run, watch.past_change),
+            trees: watch
+                .trees
+                .and_then(|node| self.merkle.comparison(run, node)),
+            gossip: watch.gossip.and_then(|node| run.gossip.trace(engine, node)),
+            writes: if watch.sample {
+                run.copies.writes()
+            } else {
+                Vec::new()
+            },
+            recent_actions: if watch.actions {
+                recent_actions(timeline)
+            } else {
+                Vec::new()
+            },
             snapshot,
         }
     }
@@ -194,6 +209,17 @@ pub(super) fn summary(run: &Run) -> RunSummary {
         followed: run.copies.followed(&run.engine),
         shares: run.engine.shares(),
     }
+}
+
+fn recent_actions(timeline: &Timeline) -> Vec<Action> {
+    let applied = timeline.run.actions as usize;
+    let actions = timeline
+        .branch()
+        .actions()
+        .iter()
+        .take(applied)
+        .skip(applied.saturating_sub(FRAME_ACTIONS_MAX));
+    actions.map(|timed| timed.action.clone()).collect()
 }
 
 fn requests_since(first: usize, run: &Run) -> Vec<UserRequest> {

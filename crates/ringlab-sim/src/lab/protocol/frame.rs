@@ -8,8 +8,9 @@ use ringlab::time::Instant;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    Action, ActionKind, HeldMessage, KeyReplicas, KeySample, KeyState, LabError, NodeDetails,
-    ReplicaVersions, Sequence, Series, TestReport, UserRequest, Workload, WrongRead,
+    Action, ActionKind, GossipTrace, HeldMessage, KeyReplicas, KeySample, KeyState, KeyWrite,
+    LabError, MerkleComparison, NodeDetails, ReplicaVersions, Sequence, Series, TestReport,
+    UserRequest, Workload, WrongRead,
 };
 use crate::engine::protocol::{Condition, HistoryUpdate, KeyLoad, Snapshot, UndoAction};
 
@@ -45,7 +46,8 @@ pub struct Frame {
     pub requests: Vec<RequestSample>,
     /// Up to 32 of the background messages sent since the previous frame.
     pub messages: Vec<MessageSample>,
-    /// Reads and writes sent to each replica since the workload last changed, in id order.
+    /// Reads and writes sent to each replica since the workload or the virtual nodes last changed,
+    /// in id order.
     pub served: Vec<(NodeId, u64)>,
     /// The ring's points, if they changed.
     pub ownership: Option<Ownership>,
@@ -126,6 +128,18 @@ pub struct Frame {
     /// The watched entry of the history, unless the previous frame described the same one.
     #[serde(default)]
     pub past_change: Option<PastChange>,
+    /// The watched node's last Merkle repair, or else its trees and those of the peer that differs most.
+    #[serde(default)]
+    pub trees: Option<MerkleComparison>,
+    /// The gossip about the watched node.
+    #[serde(default)]
+    pub gossip: Option<GossipTrace>,
+    /// The latest writes to the `followed` key, oldest first.
+    #[serde(default)]
+    pub writes: Vec<KeyWrite>,
+    /// The last 64 actions, oldest first, if they are watched.
+    #[serde(default)]
+    pub recent_actions: Vec<Action>,
 }
 
 /// What is needed to draw an earlier change on the ring.

@@ -71,6 +71,15 @@ pub struct Watch {
     /// The id of the history entry that [`Frame::past_change`](super::Frame::past_change) describes.
     #[serde(default)]
     pub past_change: Option<u32>,
+    /// The node that [`Frame::trees`](super::Frame::trees) describes.
+    #[serde(default)]
+    pub trees: Option<NodeId>,
+    /// The node that [`Frame::gossip`](super::Frame::gossip) describes.
+    #[serde(default)]
+    pub gossip: Option<NodeId>,
+    /// Whether to report [`Frame::recent_actions`](super::Frame::recent_actions).
+    #[serde(default)]
+    pub actions: bool,
 }
 
 impl Poll {

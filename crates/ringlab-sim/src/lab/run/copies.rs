@@ -8,9 +8,11 @@ use ringlab::store::model::pair::Key;
 use ringlab::store::model::version::{Dot, Siblings};
 use ringlab::store::protocol::Record;
 
+use super::activity::push_bounded;
 use super::tracer::versions;
 use crate::engine::Engine;
-use crate::lab::protocol::{KeyReplicas, ReplicaVersions};
+use crate::engine::protocol::User;
+use crate::lab::protocol::{KeyReplicas, KeyWrite, ReplicaVersions};
 use crate::world::cluster::tap::Tapped;
 
 /// The number of keys whose writes are numbered.
@@ -30,21 +32,48 @@ pub(crate) struct Copies {
 #[derive(Clone, Debug)]
 struct Writes {
     key: Key,
-    dots: VecDeque<(Dot, u32)>,
+    recent: VecDeque<(Dot, KeyWrite)>,
 }
 
 impl Writes {
     fn number_of(&self, dot: Dot) -> Option<u32> {
-        Some(self.dots.iter().find(|known| known.0 == dot)?.1)
+        self.recent
+            .iter()
+            .find(|known| known.0 == dot)?
+            .1
+            .version
+            .number
     }
 
-    fn add(&mut self, dot: Dot) {
-        if self.number_of(dot).is_none() {
-            let last = self.dots.back().map_or(0, |&(_, number)| number);
-            self.dots.push_back((dot, last + 1));
-            if self.dots.len() > WRITES_MAX {
-                self.dots.pop_front();
-            }
+    /// Adds the write of `record` that has `dot`, if there is one and it is new.
+    fn add(&mut self, record: &Siblings, dot: Dot, user: Option<User>) {
+        let mut all = record.versions().iter().zip(versions(record));
+        if let Some((stored, mut version)) = all.find(|(stored, _)| stored.dot == dot)
+            && self.number_of(dot).is_none()
+        {
+            let last = self
+                .recent
+                .back()
+                .and_then(|(_, write)| write.version.number);
+            version.number = Some(last.unwrap_or(0) + 1);
+            let superseded = stored.superseded();
+            let seen = self
+                .recent
+                .iter()
+                .filter(|(earlier, _)| superseded.includes(*earlier));
+            let seen = seen.filter_map(|(_, write)| write.version.number).collect();
+            push_bounded(
+                &mut self.recent,
+                (
+                    dot,
+                    KeyWrite {
+                        version,
+                        user,
+                        seen,
+                    },
+                ),
+                WRITES_MAX,
+            );
         }
     }
 }
@@ -55,10 +84,13 @@ impl Copies {
         let known = self.keys.iter().position(|writes| writes.key == key);
         let writes = known.and_then(|index| self.keys.remove(index));
         let writes = writes.unwrap_or_else(|| {
-            let (copies, dots) = (read(engine, &key), VecDeque::new());
-            let mut writes = Writes { key, dots };
-            for version in merge(&copies).versions() {
-                writes.add(version.dot);
+            let record = merge(&read(engine, &key));
+            let mut writes = Writes {
+                key,
+                recent: VecDeque::new(),
+            };
+            for version in record.versions() {
+                writes.add(&record, version.dot, None);
             }
             writes
         });
@@ -68,14 +100,13 @@ impl Copies {
     }
 
     /// Numbers the write that has just been given `dot`, if `tapped` shows it to be for a known key.
-    pub(super) fn record_write(&mut self, dot: Dot, tapped: &[Tapped]) {
+    pub(super) fn record_write(&mut self, dot: Dot, user: Option<User>, tapped: &[Tapped]) {
         for entry in tapped {
             if let Tapped::Appended(_, Record::Cell(key, record) | Record::Hint((key, _), record)) =
                 entry
                 && let Some(writes) = self.keys.iter_mut().find(|writes| writes.key == *key)
-                && record.versions().iter().any(|version| version.dot == dot)
             {
-                writes.add(dot);
+                writes.add(record, dot, user);
             }
         }
     }
@@ -83,6 +114,12 @@ impl Copies {
     /// Returns the copies of the key of the users' latest request.
     pub(crate) fn followed(&self, engine: &Engine) -> Option<KeyReplicas> {
         Some(self.of(&self.keys.front()?.key, engine))
+    }
+
+    /// Returns the latest writes to that key, oldest first.
+    pub(crate) fn writes(&self) -> Vec<KeyWrite> {
+        let recent = self.keys.front().into_iter().flat_map(|it| &it.recent);
+        recent.map(|(_, write)| write.clone()).collect()
     }
 
     pub(crate) fn of(&self, key: &Key, engine: &Engine) -> KeyReplicas {

@@ -119,7 +119,7 @@ impl Users {
         }
     }
 
-    fn request(&mut self, number: u64) -> Option<&mut UserRequest> {
+    pub(super) fn request(&mut self, number: u64) -> Option<&mut UserRequest> {
         // Users' requests are numbered consecutively.
         let index = number.checked_sub(self.requests.front()?.id)?;
         self.requests.get_mut(usize::try_from(index).ok()?)

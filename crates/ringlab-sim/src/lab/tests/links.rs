@@ -64,7 +64,11 @@ fn invalid_contents_are_explained() {
         ("node-2", "node-1", "two nodes are named node-1"),
         ("node-2", "", "missing or changed"),
         (r#""BucketCount":64"#, r#""BucketCount":63"#, "63"),
-        ("quorums", &"q".repeat(128), "the length of the view"),
+        (
+            "quorums",
+            &"q".repeat(VIEW_BYTES_MAX),
+            "the length of the view",
+        ),
     ] {
         let error = decode_json(&json.replace(valid, invalid))
             .unwrap_err()

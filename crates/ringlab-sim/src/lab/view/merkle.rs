@@ -4,12 +4,12 @@ use std::cmp::Reverse;
 
 use ringlab::ring::NodeId;
 use ringlab::sorted::{self, SortedMap};
-use ringlab::store::protocol::merkle::Tree;
 use ringlab::time::Instant;
 
 use crate::engine::Engine;
 use crate::engine::protocol::Condition;
-use crate::lab::protocol::MerkleDifference;
+use crate::lab::protocol::{MerkleComparison, MerkleDifference};
+use crate::lab::run::{Run, compare_trees, trees};
 
 const PEERS_MAX: usize = 12;
 /// Number of frames for which a comparison is reused while time runs.
@@ -23,9 +23,41 @@ pub(super) struct MerkleCache {
     compared_at: (Instant, u64),
     previous_frame: Instant,
     age: u32,
+    /// The last comparison, with its node, its second and the number of actions before it.
+    comparison: Option<((NodeId, u64, u32), Option<MerkleComparison>)>,
 }
 
 impl MerkleCache {
+    /// Returns the node's last repair. Without one, or while it cannot be repaired, compares it with the
+    /// peer that differs most, at most once per simulated second.
+    pub(super) fn comparison(&mut self, run: &Run, node: NodeId) -> Option<MerkleComparison> {
+        let engine = &run.engine;
+        if let Some(repair) = run
+            .repairs
+            .latest(node)
+            .filter(|_| engine.is_reachable(node))
+        {
+            return Some(repair.clone());
+        }
+        let moment = (
+            node,
+            engine.now().since(Instant::ZERO).as_secs(),
+            run.actions,
+        );
+        self.comparison.take_if(|(cached, _)| *cached != moment);
+        let (_, comparison) = self.comparison.get_or_insert_with(|| {
+            let all = closest_peers(engine, node)
+                .into_iter()
+                .rev()
+                .filter_map(|peer| compare_trees(engine, node, peer));
+            (
+                moment,
+                all.max_by_key(|it| it.levels.last().map(|level| level.differing)),
+            )
+        });
+        comparison.clone()
+    }
+
     pub(super) fn differences(&mut self, engine: &Engine, node: NodeId) -> Vec<MerkleDifference> {
         let subject = Some((node, engine.condition(node)));
         let state = (engine.now(), engine.history().digest());
@@ -69,19 +101,7 @@ fn closest_peers(engine: &Engine, node: NodeId) -> Vec<NodeId> {
 
 /// Returns `None` if the nodes disagree on the layout or the tree size.
 fn compare(engine: &Engine, node: NodeId, peer: NodeId) -> Option<MerkleDifference> {
-    let tree = |of, with| engine.intact_node(of)?.merkle_tree(with);
-    let (one, other) = match (tree(node, peer), tree(peer, node)) {
-        (Some(one), Some(other)) => (one, other),
-        // A wiped node differs wherever the other has a record.
-        (Some(tree), None) | (None, Some(tree)) => {
-            let scope = tree.scope();
-            (
-                Tree::empty(scope.version, tree.ranges().clone(), scope.buckets),
-                tree,
-            )
-        }
-        (None, None) => return None,
-    };
+    let [one, other] = trees(engine, [node, peer])?;
     Some(MerkleDifference {
         peer,
         buckets: one.scope().buckets.get(),
