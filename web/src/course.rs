@@ -14,7 +14,9 @@ mod heading;
 pub(crate) mod judge;
 mod marking;
 pub(crate) mod progress;
+mod solutions;
 mod step;
+mod task;
 
 use ringlab_sim::lab::protocol::Link;
 use yew::prelude::*;

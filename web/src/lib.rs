@@ -6,6 +6,7 @@
 //! - [`app`] is the root component, which lays out the [`views`]. Plan, Compare and Live are a second
 //!   application, which is downloaded when one of them is first opened.
 //! - `picture` draws the ring, its keys and its nodes, and `request` plays a request on it.
+//! - `mechanisms` draws Merkle trees, gossip, version vectors and the load of each node.
 //! - `course` holds the chapters, their challenges and the Learn view.
 //! - [`ui`] holds plain widgets and formatting, [`state`] the selection and the open panels, and
 //!   [`hooks`] the browser integration.
@@ -19,6 +20,7 @@ pub mod charts;
 mod course;
 pub mod engine;
 pub mod hooks;
+mod mechanisms;
 mod picture;
 mod request;
 mod setup;

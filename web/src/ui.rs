@@ -1,6 +1,7 @@
 //! Widgets, colours and formatting. Nothing here knows the engine or the state of the page.
 
 pub(crate) mod click;
+pub(crate) mod clipboard;
 pub mod dom;
 pub mod download;
 pub(crate) mod headline;

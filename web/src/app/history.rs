@@ -8,6 +8,7 @@ use wasm_bindgen::JsValue;
 
 use crate::course::address::Address;
 use crate::state::route::Route;
+use crate::ui::dom::url_for;
 
 /// The simulation run and the view that one browser history entry refers to.
 #[derive(Clone, PartialEq)]
@@ -55,11 +56,6 @@ impl Entry {
 pub(super) fn set_fragment(fragment: &str) {
     let state = history().state().unwrap_or_default();
     let _ = history().replace_state_with_url(&state, "", Some(&url_for(fragment)));
-}
-
-pub(super) fn url_for(fragment: &str) -> String {
-    let href = window().location().href().unwrap_or_default();
-    format!("{}#{fragment}", href.split('#').next().unwrap_or_default())
 }
 
 /// Returns the view that a fragment names, unless it opens a run.

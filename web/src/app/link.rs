@@ -5,10 +5,9 @@ use gloo::timers::callback::Timeout;
 use gloo::utils::window;
 use ringlab::time::Instant;
 use ringlab_sim::engine::protocol::KeySource;
-use wasm_bindgen_futures::{JsFuture, spawn_local};
 use yew::prelude::*;
 
-use super::history::{Entry, fragment, route_of, set_fragment, url_for};
+use super::history::{Entry, fragment, route_of, set_fragment};
 use super::views_host::LatestPlan;
 use crate::course::progress;
 use crate::engine::state::Throttled;
@@ -16,6 +15,8 @@ use crate::hooks::{Dispatch, Sender, prefers_details, use_channel, use_dispatch}
 use crate::state::Action;
 use crate::state::linked::LinkedView;
 use crate::state::route::View;
+use crate::ui::clipboard::{Clipboard, use_clipboard};
+use crate::ui::dom::url_for;
 use crate::ui::session;
 use crate::ui::text::{plural, reason as sentence};
 use crate::ui::widgets::{Notice, Tone};
@@ -25,8 +26,6 @@ use crate::wire::views::ToViews;
 
 /// The delay between a change and the URL update, which browsers rate-limit.
 const WRITE_DELAY_MS: u32 = 250;
-/// How long the button shows the result of copying.
-const COPIED_SHOWN_MS: u32 = 2_000;
 const TIME_KEY: &str = "ringlab-time";
 
 #[derive(Clone, PartialEq, Properties)]
@@ -262,24 +261,16 @@ fn use_saved_time(now: Option<Instant>) {
 /// Renders the button that copies a link to this moment of the run, and to the plan if one is shown.
 #[component]
 pub(super) fn CopyLink(props: &Props) -> Html {
-    let outcome = use_state_eq(|| None);
-    let setter = outcome.setter();
+    let Clipboard {
+        copy,
+        is_copied,
+        fallback,
+    } = use_clipboard();
+    // The address bar reports a run that has no link.
     let links = use_channel::<LinkChannel>(move |reply| {
-        let LinkReply::Shared(fragment) = reply else {
-            return;
-        };
-        let setter = setter.clone();
-        spawn_local(async move {
-            setter.set(Some(match fragment {
-                Ok(fragment) if copy(&url_for(&fragment)).await => "Link copied",
-                Ok(fragment) => {
-                    set_fragment(&fragment);
-                    "Copy it from the address bar"
-                }
-                Err(_) => "Not copied",
-            }));
-            Timeout::new(COPIED_SHOWN_MS, move || setter.set(None)).forget();
-        });
+        if let LinkReply::Shared(Ok(fragment)) = reply {
+            copy.emit(url_for(&fragment));
+        }
     });
     let latest = use_context::<LatestPlan>().expect("App provides the plan");
     let (route, paused) = (&props.view.route, props.paused);
@@ -296,14 +287,11 @@ pub(super) fn CopyLink(props: &Props) -> Html {
     let title = has_plan
         .then_some("Includes the nodes, hash settings and changes, but not the text you pasted");
     html! {
-        <button class="button" {onclick} {title} aria-live="polite">
-            { outcome.unwrap_or("Copy link") }
-        </button>
+        <>
+            <button class="button" {onclick} {title} aria-live="polite">
+                { if is_copied { "Link copied" } else { "Copy link" } }
+            </button>
+            { fallback }
+        </>
     }
-}
-
-async fn copy(text: &str) -> bool {
-    let clipboard = window().navigator().clipboard();
-    // The clipboard API is unavailable over plain HTTP.
-    !clipboard.is_undefined() && JsFuture::from(clipboard.write_text(text)).await.is_ok()
 }

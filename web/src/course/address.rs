@@ -11,8 +11,8 @@ const START: &str = "start";
 pub(crate) const PLAY: &str = "play";
 /// Put before an address, this returns to its run if the page still has that.
 pub(crate) const RESUME: &str = "resume/";
-/// The longest name of a student, which has to fit in a link's view.
-pub(crate) const NAME_BYTES_MAX: usize = 60;
+/// The longest name of a student, in characters. In any script, it fits in a link's view.
+const NAME_LENGTH_MAX: usize = 100;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum Chapter {
@@ -159,10 +159,10 @@ impl std::fmt::Display for Address {
 pub(crate) fn clean_name(text: &str) -> Result<String, String> {
     let words = text.split(|it: char| it.is_whitespace() || it.is_control());
     let name = Vec::from_iter(words.filter(|word| !word.is_empty())).join(" ");
-    if name.len() > NAME_BYTES_MAX {
+    if name.chars().count() > NAME_LENGTH_MAX {
         return Err(format!(
-            "Shorten this: it has {} bytes, and a link holds {NAME_BYTES_MAX}.",
-            name.len()
+            "Shorten this: it has {} characters, and a link holds {NAME_LENGTH_MAX}.",
+            name.chars().count()
         ));
     }
     Ok(name)

@@ -17,7 +17,8 @@ pub(crate) struct ChallengeChannel;
 impl Channel for ChallengeChannel {
     const NAME: &str = "challenge";
     type Request = (u32, Attempt);
-    type Reply = (u32, Verdict);
+    /// A solution comes with its link's fragment.
+    type Reply = (u32, Verdict, Option<String>);
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

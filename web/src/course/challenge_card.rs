@@ -2,10 +2,11 @@
 
 use yew::prelude::*;
 
-use super::address::{Address, clean_name};
+use super::address::{Address, Place, clean_name};
 use super::attempt::{Attempt, ChallengeChannel, Status, Verdict};
-use super::guide::{CHALLENGE_TEXT, move_on, open};
+use super::guide::{CHALLENGE_TEXT, back, move_on, open};
 use super::progress;
+use super::solutions::{self, CopySolutions};
 use crate::hooks::{action, use_channel, use_dispatch, use_engine};
 use crate::state::Action;
 use crate::state::route::{Route, View};
@@ -35,7 +36,19 @@ pub(super) fn ChallengeCard(
     let (engine, dispatch) = (use_engine(), use_dispatch());
     let latest = use_state_eq(|| None::<(u32, Verdict)>);
     let setter = latest.setter();
-    let judge = use_channel::<ChallengeChannel>(move |reply| setter.set(Some(reply)));
+    let has_acted = state.has_acted;
+    let judge = use_channel::<ChallengeChannel>(
+        move |(run, verdict, solution): (u32, Verdict, Option<String>)| {
+            let address = Address::Challenge(verdict.attempt.chapter, verdict.attempt.name.clone());
+            // Opening someone else's solution is no progress.
+            if let Some(fragment) =
+                solution.filter(|_| has_acted || progress::place().as_ref() == Some(&address))
+            {
+                solutions::save(&address, &fragment);
+            }
+            setter.set(Some((run, verdict)));
+        },
+    );
     // While a link is replayed, a verdict would be about a part of its run.
     let is_ready =
         view.is_showing(state) && state.nodes.get().is_some() && state.frame.seeking.is_none();
@@ -63,13 +76,6 @@ pub(super) fn ChallengeCard(
         Some(Status::Failed) => ("Failed", Tone::Bad),
     };
     let chapter = attempt.chapter;
-    // Opening someone else's solution is no progress.
-    use_effect_with(tone == Tone::Good && state.has_acted, move |&is_solved| {
-        if is_solved {
-            progress::save_solved(chapter);
-        }
-    });
-
     let rename = Callback::from(move |text: String| {
         let name = clean_name(&text)?;
         progress::save_name(&name);
@@ -86,7 +92,7 @@ pub(super) fn ChallengeCard(
     let activity = activity(state, &engine).filter(|_| !view.has_details);
     html! {
         <section class={classes!("guide", "challenge", tone.class())} aria-label="Challenge">
-            <div id={CHALLENGE_TEXT} class="guide-text" tabindex="0">
+            <div id={CHALLENGE_TEXT} class="guide-text" tabindex="-1">
                 <p><strong>{ attempt.title() }{ ". " }</strong>{ brief.map(|it| prose(&it.goal)) }</p>
                 <p class="muted small">{ brief.map(|it| &it.rules) }</p>
                 <details hidden={brief.is_none_or(|it| it.hint.is_empty())}><summary>{ "Hint" }</summary><p>{ brief.map(|it| &it.hint) }</p></details>
@@ -96,15 +102,21 @@ pub(super) fn ChallengeCard(
                 <strong>{ word }</strong>
                 if let Some(Verdict { used, brief, reason, .. }) = verdict {
                     { prose(&format!(" · {used} of {} actions. {reason}", brief.budget)) }
-                    if tone == Tone::Good { { " Copy the link to hand it in." } }
+                    if tone == Tone::Good && !solutions::are_stored() {
+                        { " This browser will not keep your solutions, so copy them before you close the page." }
+                    }
                 }
             </p>
             <div class="challenge-actions">
                 <Field id="student" class="inline grow" label="Your name or number" note="starts your variant" value={attempt.name.clone()} on_commit={rename} />
                 <div class="row">
                     <button class={classes!("button", "guide-action", (tone == Tone::Good).then_some("primary"))} {onclick}>{ onward }</button>
-                    { children.clone() }
+                    { back(Place { chapter, step: usize::MAX }) }
                     <button class="button quiet" onclick={open(Address::Challenge(chapter, attempt.name.clone()))}>{ "Start over" }</button>
+                </div>
+                <div class="row">
+                    <CopySolutions count={solutions::count()} />
+                    { children.clone() }
                 </div>
             </div>
         </section>

@@ -4,6 +4,7 @@ use yew::prelude::*;
 
 use super::address::{Address, Chapter, Place, RESUME};
 use super::marking::Marking;
+use super::solutions::{self, CopySolutions};
 use super::{chapters, progress};
 use crate::hooks::use_shared;
 
@@ -32,6 +33,9 @@ pub(crate) fn LearnView(props: &Props) -> Html {
             <ol class="chapters" aria-label="Chapters">
                 for chapter in Chapter::ALL { { entry(chapter, current.as_ref()) } }
             </ol>
+            <div>
+                <CopySolutions count={solutions::count()} />
+            </div>
             <Marking />
         </div>
     }
@@ -56,8 +60,23 @@ fn entry(chapter: Chapter, current: Option<&Address>) -> Html {
                 if let Some(address) = current { { link("Continue", text.title, address.clone(), true) } }
                 { link("Start", text.title, Address::Step(chapter.start()), false) }
                 { link("Challenge", chapter.challenge_title(), progress::challenge(chapter), false) }
-                if progress::is_solved(chapter) { <span class="badge good push">{ "Solved" }</span> }
             </div>
+            if let Some((name, fragment)) = solutions::of(chapter) {
+                <div class="row">
+                    <span class="badge good">{ "Solved" }</span>
+                    <a href={format!("#{fragment}")} aria-label={format!("Open the solution: {}", chapter.challenge_title())}>{ "Open the solution" }</a>
+                    if name.is_empty() {
+                        <span class="muted">{ "It has no name." }</span>
+                    } else {
+                        <bdi class="muted student" translate="no">{ name }</bdi>
+                    }
+                </div>
+            } else if progress::was_solved(chapter) {
+                <div class="row">
+                    <span class="badge good">{ "Solved" }</span>
+                    <span class="muted">{ "Solve it again to get a link." }</span>
+                </div>
+            }
         </li>
     }
 }

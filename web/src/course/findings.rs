@@ -27,6 +27,8 @@ pub(crate) struct Finding {
     pub choice: usize,
     /// In the past tense, because it stays in view while the student goes on.
     pub text: String,
+    /// Whether the run did something other than the task, and so says nothing about a prediction.
+    pub is_off_task: bool,
 }
 
 /// The choice of a finding that no prediction offered.
@@ -37,6 +39,15 @@ impl Finding {
         Some(Self {
             choice: choice.into(),
             text,
+            is_off_task: false,
+        })
+    }
+
+    pub(super) const fn off_task(text: String) -> Option<Self> {
+        Some(Self {
+            choice: NO_CHOICE,
+            text,
+            is_off_task: true,
         })
     }
 }

@@ -1,9 +1,11 @@
 //! The card beside the picture that leads through a step of the course: a prediction, a task, and
 //! what came of it.
 
+use std::cell::RefCell;
+
 use yew::prelude::*;
 
-use super::address::{Address, Place};
+use super::address::{Address, Chapter, Place};
 use super::findings::{Facts, Finding};
 use super::step::{Deed, Step};
 use super::{chapters, progress};
@@ -36,103 +38,172 @@ type Button = (&'static str, Option<Callback<MouseEvent>>);
 #[component]
 pub(super) fn Guide(Props { panel, player }: &Props) -> Html {
     let PanelProps { state, view, .. } = panel;
-    let (engine, dispatch) = (use_engine(), use_dispatch());
-    let position = view.position().unwrap_or_default();
-    let step = view.position().and_then(|it| chapters::step(it.place));
-    let playing = player.as_ref().filter(|player| !player.has_replied());
-    let facts = state
-        .nodes
-        .get()
-        .filter(|_| view.is_showing(state) && !state.is_busy())
-        .map(|table| Facts {
-            state,
-            table,
-            since: position.since,
-            is_comparing: view.is_comparing,
-        });
-
-    // The first finding stands, whatever the student goes on to do.
-    let found = use_memo((state.generation, position.place), |_| {
-        std::cell::OnceCell::new()
+    let engine = use_engine();
+    let dispatch = use_dispatch();
+    use_effect_with(engine.clone(), |engine| {
+        let engine = engine.clone();
+        engine.watch(|watch| watch.actions = true);
+        move || engine.watch(|watch| watch.actions = false)
     });
-    if let (Some(step), Some(facts), None) = (step, &facts, playing)
-        && let Some(finding) = (step.finding)(facts)
-    {
-        found.get_or_init(|| finding);
-    }
-    let finding: Option<&Finding> = found.get();
+    let position = view.position().unwrap_or_default();
+    let place = position.place;
+    let chapter = chapters::text(place.chapter);
+    let step = chapters::step(place).unwrap_or(&chapter.steps[0]);
+    let is_playing = player.as_ref().is_some_and(|player| !player.has_replied());
+    let has_actions = state.frame.actions == 0 || !state.frame.recent_actions.is_empty();
+    let is_ready = view.is_showing(state) && !state.is_busy() && has_actions && !is_playing;
+    let facts = state.nodes.get().filter(|_| is_ready).map(|table| Facts {
+        state,
+        table,
+        since: position.since,
+        is_comparing: view.is_comparing,
+    });
+    let (finding, is_outdated) = use_finding((state.generation, place), step, facts.as_ref());
+    let recapped = use_state_eq(|| None);
     if view.has_details {
         return Html::default();
     }
 
-    let (label, onclick): Button = match (step, playing) {
-        (None, _) => (
-            "Start the course",
-            Some(open(Address::Step(Place::default()))),
+    let visit = Some((state.generation, place));
+    let is_recap = *recapped == visit;
+    let is_off_task = finding.as_ref().is_some_and(|it| it.is_off_task) && !is_recap;
+    let again: Button = ("Start over", Some(open(Address::Step(place))));
+    let next: Button = match onward(place, is_off_task, state, &dispatch) {
+        Some(go_on) => ("Next", Some(go_on)),
+        None if is_recap => (
+            "Take the challenge",
+            Some(move_on(progress::challenge(place.chapter))),
         ),
-        _ if finding.is_some() => onward(position.place, state, &dispatch),
-        (Some(step), Some(_)) => (step.button, None),
-        (Some(step), _) if !step.choices.is_empty() && position.prediction.is_none() => {
-            (step.button, None)
-        }
-        (Some(step), _) => {
+        None => ("Sum up", Some(on_single_click(move || recapped.set(visit)))),
+    };
+    let [(label, onclick), other] = match finding {
+        Some(_) if is_off_task => [again, next],
+        Some(_) => [next, again],
+        None => {
+            let may_act =
+                (step.choices.is_empty() || position.prediction.is_some()) && !is_working(state);
             let deeds = facts
-                .filter(|_| !is_working(state))
-                .map(|facts| (step.deeds)(&facts));
-            (
-                step.button,
-                deeds.map(|deeds| perform(deeds, view, &engine, &dispatch)),
-            )
+                .map(|facts| step.remaining(&facts))
+                .filter(|deeds| may_act && !deeds.is_empty());
+            [
+                (
+                    step.button,
+                    deeds.map(|deeds| perform(deeds, view, &engine, &dispatch)),
+                ),
+                again,
+            ]
         }
     };
-    let (text, mut emphasis) = paragraphs(step, position.prediction, finding);
-    if playing.is_some() && finding.is_none() {
-        emphasis =
-            "Follow the request on the picture. The line below it says what happens at each step.";
-    }
+    let text = match &finding {
+        _ if is_recap => recap(chapter.recap),
+        Some(finding) => explanation(step, position.prediction, finding, is_outdated),
+        None => instructions(step, position.prediction, is_playing),
+    };
     let activity = activity(state, &engine);
     html! {
         <section class="guide" aria-label="Next step">
-            <div id={STEP_TEXT} class={classes!("guide-text", finding.map(|_| "explained"))} aria-live="polite" tabindex="0">
-                <p>{ prose(&text) }</p>
-                <p class="advice">{ prose(emphasis) }</p>
-            </div>
+            <div id={STEP_TEXT} class="guide-text" aria-live="polite" tabindex="-1">{ text }</div>
             <div hidden={activity.is_none()}>{ activity }</div>
-            <div class="row choices" role="group" aria-label="Your prediction" hidden={step.is_none_or(|it| it.choices.is_empty())}>
-                { step.map(|step| choices(step, position, finding, &dispatch)) }
+            <div class="row choices" role="group" aria-label="Your prediction" hidden={step.choices.is_empty() || is_recap}>
+                { choices(step, position, finding.as_ref(), &dispatch) }
             </div>
             <div class="row">
                 <button class="button primary guide-action" aria-disabled={onclick.is_none().to_string()}
                     onclick={onclick.unwrap_or_else(|| Callback::from(|_| focus(FIRST_CHOICE)))}>{ (!label.is_empty()).then_some(label) }</button>
-                if step.is_some() && (state.frame.actions > 0 || position.place != Place::default()) {
-                    <button class="button quiet" onclick={open(Address::Step(position.place))}>{ "Start over" }</button>
-                }
+                { back(place) }
+                <button class="button quiet guide-other" onclick={other.1}>{ other.0 }</button>
             </div>
         </section>
     }
 }
 
-/// Returns the card's first paragraph and the one below it.
-fn paragraphs(
-    step: Option<&Step>,
-    prediction: Option<usize>,
-    finding: Option<&Finding>,
-) -> (String, &'static str) {
-    let Some(step) = step else {
-        let text = "This cluster is not part of the course. Put a key, select a node to break it, or turn on Details for every control.";
-        return (text.to_owned(), "");
-    };
-    match (finding, prediction) {
-        (Some(Finding { choice, text }), _) => {
-            let verdict = match prediction.filter(|_| *choice < step.choices.len()) {
-                Some(predicted) if predicted == *choice => "As you predicted. ",
-                Some(_) => "Not what you predicted. ",
-                None => "",
-            };
-            (format!("{verdict}{text}"), step.lesson)
+/// Returns the step's finding, and whether the student has acted since. The first that answers the
+/// question stands, unless the run is rewound to before it.
+#[hook]
+fn use_finding(
+    visit: (u32, Place),
+    step: &Step,
+    facts: Option<&Facts<'_>>,
+) -> (Option<Finding>, bool) {
+    // The finding, and the numbers of actions then and now.
+    let memory = use_memo(visit, |_| RefCell::new((None::<Finding>, 0, 0)));
+    let (finding, then, now) = &mut *memory.borrow_mut();
+    if let Some(facts) = facts {
+        *now = facts.state.frame.actions;
+        if finding.as_ref().is_none_or(|it| it.is_off_task) || *now < *then {
+            *finding = step.outcome(facts);
+            *then = *now;
         }
-        (None, None) if !step.choices.is_empty() => (step.situation.to_owned(), step.question),
-        (None, _) => (step.situation.to_owned(), step.task),
+    }
+    (finding.clone(), *now > *then)
+}
+
+fn instructions(step: &Step, prediction: Option<usize>, is_playing: bool) -> Html {
+    let (question, advice) = match prediction {
+        _ if is_playing => (
+            step.question,
+            "Follow the request on the picture. The line below it says what happens at each step.",
+        ),
+        None if !step.choices.is_empty() => ("", step.question),
+        _ => (step.question, step.task),
+    };
+    html! {
+        <>
+            <p>{ prose(&format!("{} {question}", step.situation)) }</p>
+            <p class="advice">{ prose(advice) }</p>
+        </>
+    }
+}
+
+fn explanation(
+    step: &Step,
+    prediction: Option<usize>,
+    finding: &Finding,
+    is_outdated: bool,
+) -> Html {
+    let verdict = match prediction.filter(|_| finding.choice < step.choices.len()) {
+        _ if finding.is_off_task => "This run did not follow the task, so it tests no prediction. ",
+        Some(predicted) if predicted == finding.choice => "As you predicted. ",
+        Some(_) => "Not what you predicted. ",
+        None => "",
+    };
+    let when = if is_outdated {
+        "Before your last action: "
+    } else {
+        ""
+    };
+    html! {
+        <>
+            <p>{ prose(step.question) }</p>
+            <p class="advice">{ prose(&format!("{verdict}{when}{}", finding.text)) }</p>
+            <p>{ prose(&if finding.is_off_task { format!("The task: {}", step.task) } else { step.lesson.to_owned() }) }</p>
+        </>
+    }
+}
+
+fn recap(lines: &[&'static str]) -> Html {
+    html! {
+        <>
+            <p class="advice">{ "What this chapter showed" }</p>
+            <ul class="recap">
+                for &line in lines {
+                    <li>{ line }</li>
+                }
+            </ul>
+        </>
+    }
+}
+
+/// Renders the button that opens the step before `place`, which may be the last of a chapter.
+pub(super) fn back(place: Place) -> Html {
+    let all = Chapter::ALL.into_iter().flat_map(|chapter| {
+        (0..chapters::text(chapter).steps.len()).map(move |step| Place { chapter, step })
+    });
+    let previous = all
+        .take_while(|it| (it.chapter as usize, it.step) < (place.chapter as usize, place.step))
+        .last();
+    html! {
+        <button class="button quiet" aria-disabled={previous.is_none().to_string()} onclick={previous.map(|place| move_on(Address::Step(place)))}>{ "Back" }</button>
     }
 }
 
@@ -180,6 +251,7 @@ fn perform(
             match deed {
                 Deed::Act(action) => send(&engine, &dispatch, action, false),
                 Deed::Show(action) => dispatch.dispatch(action),
+                Deed::ByHand(_) => {}
             }
         }
     })
@@ -200,28 +272,28 @@ pub(super) fn move_on(address: Address) -> Callback<MouseEvent> {
     })
 }
 
-fn onward(Place { chapter, step }: Place, state: &EngineState, dispatch: &Dispatch) -> Button {
+/// Returns the handler that goes on to the chapter's next step, if it has one.
+fn onward(
+    current: Place,
+    is_off_task: bool,
+    state: &EngineState,
+    dispatch: &Dispatch,
+) -> Option<Callback<MouseEvent>> {
     let place = Place {
-        chapter,
-        step: step + 1,
+        step: current.step + 1,
+        ..current
     };
-    match chapters::step(place) {
-        None => (
-            "Take the challenge",
-            Some(move_on(progress::challenge(chapter))),
-        ),
-        Some(next) if !next.continues => ("Next", Some(open(Address::Step(place)))),
-        Some(_) => {
-            let (dispatch, since) = (dispatch.clone(), state.frame.actions);
-            let go_on = move || {
-                progress::save_place(&Address::Step(place));
-                dispatch.dispatch(Action::Step(Position {
-                    place,
-                    since,
-                    prediction: None,
-                }));
-            };
-            ("Next", Some(on_single_click(go_on)))
-        }
+    if !chapters::step(place)?.continues || is_off_task {
+        return Some(open(Address::Step(place)));
     }
+    let dispatch = dispatch.clone();
+    let since = state.frame.actions;
+    Some(on_single_click(move || {
+        progress::save_place(&Address::Step(place));
+        dispatch.dispatch(Action::Step(Position {
+            place,
+            since,
+            prediction: None,
+        }));
+    }))
 }

@@ -103,6 +103,11 @@ pub(crate) fn start(attempt: &Attempt) -> Link {
     Task::of(attempt).start
 }
 
+#[cfg(test)]
+pub(crate) fn goal(attempt: &Attempt) -> String {
+    Task::of(attempt).brief.goal
+}
+
 /// Returns the verdict on a run that fails whatever a replay would show.
 pub(crate) fn disqualify(attempt: &Attempt, run: &Link) -> Option<Verdict> {
     Task::of(attempt)

@@ -8,19 +8,20 @@ use yew::prelude::*;
 
 use super::attempt::Status;
 use crate::hooks::use_channel;
+use crate::ui::dom::url_for;
 use crate::ui::download::download;
 use crate::ui::numbers::ratio;
 use crate::ui::widgets::{Card, Notice, Table, Tone};
 use crate::wire::marking::{LINKS_MAX, Mark, Marking as Reply, MarkingChannel};
 
-const HEADINGS: [&str; 7] = [
-    "Line",
-    "Pasted with",
+/// The columns that follow those of the pasted rows.
+const HEADINGS: [&str; 6] = [
     "Name in the link",
     "Challenge",
     "Verdict",
     "Actions",
     "Reason",
+    "Link",
 ];
 
 #[derive(Clone, Default)]
@@ -59,6 +60,13 @@ impl Reducible for Sheet {
             }
             Update::Reply(_, Reply::Started(rows)) => sheet.expected = rows,
             Update::Reply(_, Reply::Row(mark)) => {
+                // Nothing tells which of two equal runs is the copy.
+                let is_original = |row: &&mut Mark| {
+                    Some(row.line) == mark.same_as && row.challenge == mark.challenge
+                };
+                if let Some(original) = sheet.rows.iter_mut().find(is_original) {
+                    original.same_as.get_or_insert(mark.line);
+                }
                 sheet.rows.push(mark);
                 sheet.is_running = sheet.rows.len() < sheet.expected;
             }
@@ -90,15 +98,22 @@ pub(super) fn Marking() -> Html {
     let can_save = !sheet.is_running && !sheet.rows.is_empty();
     let save = can_save.then(|| {
         let sheet = sheet.clone();
-        move |_| download("ringlab-marks.csv", "text/csv", csv(&sheet.rows).as_bytes())
+        move |_| {
+            download(
+                "ringlab-marks.csv",
+                "text/csv",
+                csv(&sheet.rows, &url_for("")).as_bytes(),
+            )
+        }
     });
+    let columns = pasted_columns(&sheet.rows);
     html! {
         <Card title="Mark homework">
             <p class="muted">
-                { format!("A student types their name into a challenge, which gives them a variant of their own, and hands in its link. Paste up to {LINKS_MAX} links here. Each is replayed and judged in this browser.") }
+                { format!("A student types their name into a challenge, which gives them a variant of their own, and hands in what Copy my solutions gives. Paste up to {LINKS_MAX} links here. Each is replayed and judged in this browser.") }
             </p>
             <textarea ref={&links} class="input pasted" rows="5" spellcheck="false" aria-label="Links to mark"
-                placeholder="One link on each line. Other text on the line, such as a name from your class list, is kept." />
+                placeholder="Links, or rows from a spreadsheet or a CSV file. The other columns are kept." />
             <div class="row">
                 <button class="button primary" onclick={ask(true)}>{ "Mark links" }</button>
                 <button class="button" aria-disabled={(!sheet.is_running).to_string()} onclick={ask(false)}>{ "Stop" }</button>
@@ -111,8 +126,8 @@ pub(super) fn Marking() -> Html {
             if let Some(refusal) = &sheet.refusal { <Notice tone={Tone::Bad}>{ refusal }</Notice> }
             if !sheet.rows.is_empty() {
                 <Table label="Verdicts">
-                    <thead><tr>for heading in HEADINGS { <th>{ heading }</th> }</tr></thead>
-                    <tbody>{ for sheet.rows.iter().map(row) }</tbody>
+                    <thead><tr>for heading in headings(&columns) { <th>{ heading }</th> }</tr></thead>
+                    <tbody>{ for sheet.rows.iter().map(|mark| row(mark, &columns)) }</tbody>
                 </Table>
             }
         </Card>
@@ -134,50 +149,89 @@ fn tally(sheet: &Sheet) -> String {
     }
 }
 
-const fn verdict(mark: &Mark) -> (&'static str, Tone) {
-    match mark.status {
+fn verdict(mark: &Mark) -> (String, Tone) {
+    let (word, tone) = match mark.status {
         Some(Status::Solved) => ("Solved", Tone::Good),
         Some(Status::Open) => ("Not solved", Tone::Neutral),
         Some(Status::Failed) => ("Failed", Tone::Bad),
         None => ("Not judged", Tone::Warn),
+    };
+    match mark.same_as.filter(|_| tone == Tone::Good) {
+        Some(line) => (format!("{word}: same run as line {line}"), Tone::Warn),
+        None => (word.to_owned(), tone),
     }
+}
+
+fn cell(mark: &Mark, column: usize) -> &str {
+    mark.cells.get(column).map_or("", String::as_str)
+}
+
+/// Returns the pasted columns that hold more than links.
+fn pasted_columns(rows: &[Mark]) -> Vec<usize> {
+    let columns = rows.iter().map(|row| row.cells.len()).max().unwrap_or(0);
+    (0..columns)
+        .filter(|&column| rows.iter().any(|row| !cell(row, column).is_empty()))
+        .collect()
+}
+
+fn headings(columns: &[usize]) -> Vec<String> {
+    let pasted = columns
+        .iter()
+        .map(|column| format!("Column {}", column + 1));
+    ["Line".to_owned()]
+        .into_iter()
+        .chain(pasted)
+        .chain(HEADINGS.map(str::to_owned))
+        .collect()
 }
 
 fn actions(mark: &Mark) -> String {
     (mark.actions).map_or_else(String::new, |(used, budget)| format!("{used} of {budget}"))
 }
 
-fn row(mark: &Mark) -> Html {
+fn row(mark: &Mark, columns: &[usize]) -> Html {
     let (word, tone) = verdict(mark);
     html! {
         <tr>
             <td>{ mark.line }</td>
-            <td><bdi translate="no">{ &mark.label }</bdi></td>
-            <td><bdi translate="no">{ &mark.name }</bdi></td>
+            for &column in columns {
+                <td><bdi class="student" translate="no">{ cell(mark, column) }</bdi></td>
+            }
+            <td><bdi class="student" translate="no">{ &mark.name }</bdi></td>
             <td>{ &mark.challenge }</td>
             <td><span class={classes!("badge", tone.class())}>{ word }</span></td>
             <td>{ actions(mark) }</td>
             <td class="mark-reason">{ &mark.reason }</td>
+            <td>
+                if let Some(fragment) = &mark.fragment {
+                    <a href={format!("#{fragment}")} target="_blank" aria-label={format!("Open the run of line {}", mark.line)}>{ "Open" }</a>
+                }
+            </td>
         </tr>
     }
 }
 
-fn csv(rows: &[Mark]) -> String {
+/// `page` is the URL to which a link's fragment is added.
+fn csv(rows: &[Mark], page: &str) -> String {
+    let columns = pasted_columns(rows);
     // Without the byte order mark, Excel misreads names that are not ASCII.
-    let mut csv = format!("\u{feff}{}\r\n", HEADINGS.join(","));
+    let mut csv = format!("\u{feff}{}\r\n", headings(&columns).join(","));
     for mark in rows {
-        let (line, actions) = (mark.line.to_string(), actions(mark));
-        let (label, name) = (as_text(&mark.label), as_text(&mark.name));
-        let cells = [
-            &*line,
-            &label,
-            &name,
-            &mark.challenge,
+        let mut cells = vec![mark.line.to_string()];
+        cells.extend(columns.iter().map(|&column| as_text(cell(mark, column))));
+        let link = mark
+            .fragment
+            .as_ref()
+            .map(|fragment| format!("{page}{fragment}"));
+        cells.extend([
+            as_text(&mark.name),
+            mark.challenge.clone(),
             verdict(mark).0,
-            &actions,
-            &mark.reason,
-        ];
-        csv += &(cells.map(csv_field).join(",") + "\r\n");
+            actions(mark),
+            mark.reason.clone(),
+            link.unwrap_or_default(),
+        ]);
+        csv += &(Vec::from_iter(cells.iter().map(|cell| csv_field(cell))).join(",") + "\r\n");
     }
     csv
 }
@@ -205,10 +259,10 @@ mod tests {
         });
         let expected = ["'=1+1", "'00123", "4711", "'1-2", "\"Li, \"\"Ada\"\"\""];
         assert!(
-            csv(&rows)
+            csv(&rows, "")
                 .lines()
                 .skip(1)
-                .eq(expected.map(|name| format!("0,,{name},,Not judged,,")))
+                .eq(expected.map(|name| format!("0,{name},,Not judged,,,")))
         );
     }
 }

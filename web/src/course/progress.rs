@@ -55,16 +55,7 @@ pub(crate) fn challenge(chapter: Chapter) -> Address {
     Address::Challenge(chapter, name())
 }
 
-pub(crate) fn is_solved(chapter: Chapter) -> bool {
+/// Returns whether 0.4.0, which kept no links, recorded the challenge as solved.
+pub(crate) fn was_solved(chapter: Chapter) -> bool {
     stored(SOLVED_KEY).is_some_and(|slugs| slugs.split(' ').any(|slug| slug == chapter.slug()))
-}
-
-pub(crate) fn save_solved(chapter: Chapter) {
-    let solved = Chapter::ALL
-        .into_iter()
-        .filter(|&other| other == chapter || is_solved(other));
-    store(
-        SOLVED_KEY,
-        Some(&Vec::from_iter(solved.map(Chapter::slug)).join(" ")),
-    );
 }

@@ -13,6 +13,8 @@ use crate::views::cluster::Feature;
 pub(crate) struct Text {
     pub title: &'static str,
     pub summary: &'static str,
+    /// What the chapter has shown.
+    pub recap: &'static [&'static str],
     /// The key and the value that the request form starts with.
     pub example: [&'static str; 2],
     /// The controls and pictures that the challenge needs.
@@ -39,11 +41,13 @@ pub(crate) struct Step {
     pub lesson: &'static str,
 }
 
-/// One thing that a step's button does.
+/// One part of a step's task, which its button does.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum Deed {
     Act(LabAction),
     Show(Action),
+    /// A part of the task that the button leaves to the student.
+    ByHand(LabAction),
 }
 
 pub(super) const YES_OR_NO: &[&str] = &["Yes", "No"];

@@ -1,5 +1,8 @@
 //! Applies the theme and persists the theme, the Details switch and the shortcuts in `localStorage`.
 
+use std::cell::RefCell;
+use std::collections::BTreeMap;
+
 use gloo::events::EventListener;
 use web_sys::{Storage, window};
 use yew::{UseReducerHandle, hook, use_effect_with};
@@ -14,6 +17,11 @@ const LETTERS_KEY: &str = "ringlab-letters";
 const DETAILS_KEY: &str = "ringlab-details";
 const ON: &str = "on";
 const OFF: &str = "off";
+
+thread_local! {
+    /// The values that the browser has refused to store, as some do in a frame.
+    static UNSTORED: RefCell<BTreeMap<String, String>> = const { RefCell::new(BTreeMap::new()) };
+}
 
 /// Keeps the view state, the document, the system colour scheme and the stored preferences in sync.
 #[hook]
@@ -85,7 +93,9 @@ fn storage() -> Option<Storage> {
 }
 
 pub(crate) fn stored(name: &str) -> Option<String> {
-    storage()?.get_item(name).ok()?
+    UNSTORED
+        .with_borrow(|values| values.get(name).cloned())
+        .or_else(|| storage()?.get_item(name).ok()?)
 }
 
 fn stored_theme() -> Option<Theme> {
@@ -96,13 +106,19 @@ fn stored_theme() -> Option<Theme> {
     }
 }
 
-/// Stores or removes a preference. If the browser blocks storage, it is simply not saved.
+/// Stores or removes a value. If the browser refuses it, it lasts only as long as the page.
 pub(crate) fn store(name: &str, value: Option<&str>) {
-    let Some(storage) = storage() else {
-        return;
-    };
-    let _ = match value {
-        Some(value) => storage.set_item(name, value),
-        None => storage.remove_item(name),
-    };
+    let is_stored = storage().is_some_and(|storage| match value {
+        Some(value) => storage.set_item(name, value).is_ok(),
+        None => storage.remove_item(name).is_ok(),
+    });
+    UNSTORED.with_borrow_mut(|values| match value.filter(|_| !is_stored) {
+        Some(value) => values.insert(name.to_owned(), value.to_owned()),
+        None => values.remove(name),
+    });
+}
+
+/// Returns `false` if the browser has refused to store the value.
+pub(crate) fn is_persistent(name: &str) -> bool {
+    UNSTORED.with_borrow(|values| !values.contains_key(name))
 }

@@ -25,8 +25,8 @@ pub(crate) struct NodeCards {
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Card {
     pub state: CardState,
-    /// Each version's number, if it is known, and its value or `None` for a deletion.
-    pub versions: Vec<(Option<u32>, Option<String>)>,
+    /// Each version's number, if it is known, its value or `None` for a deletion, and its label.
+    pub versions: Vec<(Option<u32>, Option<String>, String)>,
     pub note: String,
 }
 
@@ -129,12 +129,12 @@ fn card(card: &Card) -> Html {
         CardState::Empty => "empty",
         CardState::Hint => "hint",
     };
-    let versions = card.versions.iter().take(VERSIONS_MAX).enumerate().map(|(index, (number, value))| {
+    let versions = card.versions.iter().take(VERSIONS_MAX).enumerate().map(|(index, (number, value, label))| {
         html! {
             // A new element announces itself with an animation.
             <span key={number.map_or(-(index as i64), i64::from)} class="version">
                 if let Some(value) = value { <bdi translate="no">{ value }</bdi> } else { <i>{ "deleted" }</i> }
-                <small>{ number.map(|number| format!(" v{number}")) }{ " " }</small>
+                <small>{ format!(" {label} ") }</small>
             </span>
         }
     });

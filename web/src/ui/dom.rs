@@ -53,3 +53,9 @@ pub fn now_ms() -> f64 {
     let clock = gloo::utils::window().performance();
     clock.map_or(0.0, |clock| clock.now())
 }
+
+/// Returns this page's URL with another fragment.
+pub(crate) fn url_for(fragment: &str) -> String {
+    let href = gloo::utils::window().location().href().unwrap_or_default();
+    format!("{}#{fragment}", href.split('#').next().unwrap_or_default())
+}

@@ -10,6 +10,7 @@ mod figures;
 pub(crate) mod headline;
 mod held;
 mod history;
+mod inside;
 pub(crate) mod key_form;
 mod lesson;
 mod metrics;
@@ -130,6 +131,8 @@ pub(crate) fn ClusterView(Props { frame: props, card }: &Props) -> Html {
             </div>
             if props.throttled().has_history() {
                 <History ..props.throttled() />
+            } else if let Some(mechanism) = props.lesson.and_then(Lesson::picture).filter(|_| !view.has_details) {
+                { inside::figure(&props.throttled(), mechanism) }
             }
             if !view.has_details && props.throttled().shows(Feature::Requests) {
                 <KeyForm panel={props.throttled()} {player} />

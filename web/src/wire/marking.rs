@@ -31,8 +31,12 @@ pub(crate) enum Marking {
 pub(crate) struct Mark {
     /// The line of the pasted text, counted from 1.
     pub line: usize,
-    /// The other text on that line.
-    pub label: String,
+    /// The cells of that row, without their links.
+    pub cells: Vec<String>,
+    /// The link, if the row has one.
+    pub fragment: Option<String>,
+    /// The line of another link with the same actions at the same times.
+    pub same_as: Option<usize>,
     /// The name in the link.
     pub name: String,
     pub challenge: String,

@@ -11,7 +11,8 @@ use web_sys::File;
 use super::service::Service;
 use super::state::WorkerState;
 use crate::course;
-use crate::course::attempt::{Attempt, ChallengeChannel, Verdict};
+use crate::course::attempt::{Attempt, ChallengeChannel, Status, Verdict};
+use crate::state::linked::{Course, LinkedView};
 
 #[derive(Default)]
 pub(super) struct Challenges;
@@ -26,7 +27,16 @@ impl Service for Challenges {
         _: Option<File>,
     ) {
         if let Some(verdict) = worker.with_lab(|lab| judge(&attempt, lab)) {
-            Self::reply(&(run, verdict));
+            let solution = (verdict.status == Status::Solved).then(|| {
+                let mut link = worker.link()?;
+                link.view = LinkedView {
+                    course: Some(Course::Challenge(attempt)),
+                    ..LinkedView::default()
+                }
+                .to_string();
+                link.to_fragment().ok()
+            });
+            Self::reply(&(run, verdict, solution.flatten()));
         }
     }
 }

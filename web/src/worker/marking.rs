@@ -89,13 +89,14 @@ impl Class {
         &mut self,
         Entry {
             line,
-            label,
+            cells,
             fragment,
         }: Entry,
     ) -> Replay {
         let mut mark = Mark {
             line,
-            label,
+            cells,
+            fragment: fragment.clone(),
             ..Mark::default()
         };
         let run = self.start(fragment.as_deref(), &mut mark);
@@ -118,7 +119,7 @@ impl Class {
             return Err("This link is not an attempt at a challenge.".to_owned());
         };
         (mark.name, mark.challenge) = (attempt.name.clone(), attempt.title().to_owned());
-        mark.reason = self.remark(mark.line, &attempt, &run);
+        mark.reason = self.remark(mark, &attempt, &run);
         if let Some(verdict) = judge::disqualify(&attempt, &run) {
             record(verdict, mark);
             return Ok(None);
@@ -136,7 +137,7 @@ impl Class {
     }
 
     /// Returns a sentence, after a space, if the attempt may not be the student's own.
-    fn remark(&mut self, line: usize, attempt: &Attempt, run: &Link) -> String {
+    fn remark(&mut self, mark: &mut Mark, attempt: &Attempt, run: &Link) -> String {
         let own = run
             .actions
             .get(judge::start(attempt).actions.len()..)
@@ -157,7 +158,8 @@ impl Class {
             (None, Some((line, ..))) => format!(" Line {line} has the same name."),
             (None, None) => String::new(),
         };
-        self.0.push((line, attempt.clone(), own.to_vec()));
+        mark.same_as = same_run.map(|other| other.0);
+        self.0.push((mark.line, attempt.clone(), own.to_vec()));
         remark
     }
 }

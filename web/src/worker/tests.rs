@@ -73,6 +73,7 @@ impl Page {
         self.lab.advance(Duration::from_millis(millis));
         let mut watch = Watch::default();
         watch.sample = true;
+        watch.actions = true;
         let mut frame = Box::new(self.lab.frame(&watch));
         frame.snapshot.number = 1;
         self.state = Rc::<EngineState>::default().reduce(EngineUpdate::Frame {
@@ -93,12 +94,8 @@ impl Page {
     /// Describes each card as the page writes it.
     pub(crate) fn cards(&self, player: Option<&Player>) -> Vec<String> {
         let describe = |card: &Card| {
-            let versions = card.versions.iter().map(|(number, value)| {
-                format!(
-                    "{} v{} ",
-                    value.as_deref().unwrap_or("deleted"),
-                    number.unwrap_or(0)
-                )
+            let versions = card.versions.iter().map(|(_, value, label)| {
+                format!("{} {label} ", value.as_deref().unwrap_or("deleted"))
             });
             (versions.collect::<String>() + &card.note)
                 .trim()
@@ -305,6 +302,31 @@ fn check(page: &Page, context: &str) {
         balance::most_copies(table)
     );
     let context = format!("{context}: {text}");
+
+    let latest = state.entries().last().expect("a history has a start");
+    let planned = rows.iter().filter(|row| row.fair > 0.0);
+    assert!(
+        latest
+            .members
+            .iter()
+            .map(|it| &it.name)
+            .eq(planned.clone().map(|row| &row.name)),
+        "{context}"
+    );
+    if latest.total() == table.total.keys && sample.lost.is_empty() {
+        assert_eq!(
+            latest.ring.after,
+            Vec::from_iter(planned.map(|row| row.primary.keys)),
+            "{context}"
+        );
+    }
+    for pair in state.entries().windows(2) {
+        assert_eq!(
+            [pair[1].ring.before.len(), pair[1].modulo.before.len()],
+            [pair[0].members.len(); 2],
+            "{context}"
+        );
+    }
 
     for row in &rows {
         let is_primary = |&(key, state): &(&SampledKey, &KeyState)| {

@@ -1,4 +1,5 @@
 //! Checks that only the dashboard's worker uses the engine. The UI sees commands and snapshots.
+//! Also checks that its widgets know no state, and that its Cluster view knows no chapter.
 
 use super::Violation;
 use super::paths::{is_within, references};
@@ -24,6 +25,20 @@ const SHARED: &[&str] = &[
     "ringlab_sim::spec",
 ];
 
+/// Each part of the dashboard, and the modules that it must not use.
+const APART: [(&str, &[&str]); 2] = [
+    (
+        "web/src/ui",
+        &[
+            "crate::engine",
+            "crate::hooks",
+            "crate::state",
+            "crate::views",
+        ],
+    ),
+    ("web/src/views/cluster", &["crate::course"]),
+];
+
 pub(super) fn check(repository: &Repository) -> Vec<Violation> {
     let mut violations = Vec::new();
     for file in &repository.files {
@@ -32,6 +47,12 @@ pub(super) fn check(repository: &Repository) -> Vec<Violation> {
         }
         for reference in references(&file.text) {
             let within = |module: &&str| is_within(&reference.path, module);
+            for (part, banned) in APART {
+                if file.path.starts_with(part) && banned.iter().any(within) {
+                    let message = format!("{part} must not use `{}`", reference.path);
+                    violations.push(Violation::new(&file.path, reference.line, message));
+                }
+            }
             if ["ringlab", "ringlab_sim"].iter().any(within) && !SHARED.iter().any(within) {
                 let message = format!("only the worker may use `{}`", reference.path);
                 violations.push(Violation::new(&file.path, reference.line, message));
@@ -59,6 +80,13 @@ mod tests {
             assert!(!allows("web/src/app.rs", text), "{text}");
             assert!(allows("web/src/worker/state.rs", text), "{text}");
         }
+    }
+
+    #[test]
+    fn cluster_view_may_not_use_the_course() {
+        let text = "use crate::course::address::Chapter;";
+        assert!(!allows("web/src/views/cluster/ring.rs", text));
+        assert!(allows("web/src/app.rs", text));
     }
 
     #[test]

@@ -13,9 +13,16 @@ use crate::setup::{BY_HAND, Setup, node_name};
 use crate::state::Action as ViewAction;
 use crate::views::cluster::Feature;
 
+/// The second message of a held put is its primary's answer.
+const DROP_ANSWER: Action = Action::Decide(2, Fate::Drop);
+
 pub(super) const TEXT: Text = Text {
     title: "One message at a time",
-    summary: "A put that failed may take effect, and one that succeeded may be lost.",
+    summary: "What the reply to a put says about the disks.",
+    recap: &[
+        "A put that failed may still take effect: its outcome is unknown.",
+        "A put that succeeded is certain to be on only W disks, and is lost with them.",
+    ],
     example: [CITY, "Lisbon"],
     challenge_shows: &[Feature::Requests, Feature::Hold],
     steps: &[
@@ -31,10 +38,11 @@ pub(super) const TEXT: Text = Text {
                 vec![
                     Deed::Show(ViewAction::Hold(true)),
                     held_put(User::Ada, CITY, "Lisbon"),
+                    Deed::ByHand(DROP_ANSWER),
                 ]
             },
             finding: |facts| {
-                let put = facts.puts(CITY).find(|put| put.is_held)?;
+                let put = facts.puts(CITY).next()?;
                 let mut finding = facts.success(put)?;
                 finding.text += &format!(
                     " Its value reached {}.",
@@ -89,7 +97,7 @@ pub(super) const STARTS: [fn() -> Setup; TEXT.steps.len()] = [
         porto(3, &[BY_HAND])
             .then(Action::Hold(User::Ada, Request::Put { key, value }))
             .then(Action::Decide(1, Fate::Deliver))
-            .then(Action::Decide(2, Fate::Drop))
+            .then(DROP_ANSWER)
             .then(Action::Release)
             .wait(1_000)
     },

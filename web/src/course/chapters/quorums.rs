@@ -14,6 +14,11 @@ use crate::views::cluster::Feature;
 pub(super) const TEXT: Text = Text {
     title: "Copies and quorums",
     summary: "How many replicas must answer, and what a get can miss.",
+    recap: &[
+        "With N copies, a put waits for W replicas and a get for R, so some can be down.",
+        "If R + W > N, every get meets a replica of each successful put.",
+        "Otherwise a get can return a stale value.",
+    ],
     example: [CITY, "Lisbon"],
     challenge_shows: &[Feature::Requests, Feature::Hold],
     steps: &[

@@ -2,13 +2,14 @@
 
 use ringlab::ring::NodeId;
 use ringlab_sim::engine::protocol::{Command, Condition, Fault, Setting, User};
-use ringlab_sim::lab::protocol::Action;
+use ringlab_sim::lab::protocol::{Action, Skew, Workload};
 
 use super::{CITY, DETECTION_MS, is_stored, lisbon, missed_by, porto, replicas};
 use crate::course::attempt::{Attempt, Brief};
 use crate::course::findings::{Facts, Finding, NO_CHOICE, holders, latest, quoted};
 use crate::course::judge::{Faults, Run, Standing, Task, failed, open, solved};
 use crate::course::step::{Step, Text, YES_OR_NO, act, crash};
+use crate::mechanisms::Mechanism;
 use crate::setup::{BY_HAND, Setup, node_name, put};
 use crate::views::cluster::Feature;
 
@@ -17,17 +18,22 @@ const BEHIND: u32 = 3;
 
 pub(super) const TEXT: Text = Text {
     title: "Catching up",
-    summary: "Gossip notices a failure. Hints and Merkle trees make up for it.",
+    summary: "Gossip, hints and Merkle trees, for a node that was away.",
+    recap: &[
+        "Nodes ping each other, and pass on their suspicions.",
+        "A hint carries a write to a replica that was briefly away.",
+        "Merkle trees find whatever else differs, at the cost of a few hashes.",
+    ],
     example: [CITY, "Lisbon"],
     challenge_shows: &[Feature::Requests],
     steps: &[
         Step {
             continues: false,
-            shows: &[],
+            shows: &[Feature::Picture(Mechanism::Gossip(NodeId(BEHIND)))],
             situation: "No node is in charge of watching the others. Once a second, each pings one peer and passes on what it has heard: gossip.",
             question: "How soon will a crashed node be marked down?",
             choices: &["Within 1 s", "Within 20 s", "Later"],
-            task: "Crash node3, and watch the foot of its card.",
+            task: "Crash node3, and watch what the others believe.",
             button: "Crash node3",
             deeds: |_| vec![crash(BEHIND)],
             finding: |facts| {
@@ -86,11 +92,11 @@ pub(super) const TEXT: Text = Text {
         },
         Step {
             continues: false,
-            shows: &[],
-            situation: "node3 has missed a put again, and no hint exists. Anti-entropy would let replicas compare trees of hashes, called Merkle trees.",
+            shows: &[Feature::Picture(Mechanism::Merkle(NodeId(BEHIND)))],
+            situation: "Among a thousand keys, node3 has missed one put, and no hint exists. Anti-entropy would let replicas compare trees of hashes, called Merkle trees.",
             question: "Will that find one stale key, without a get?",
             choices: YES_OR_NO,
-            task: "Turn it on, and watch the card of node3.",
+            task: "Turn it on, and watch the comparison go down the trees.",
             button: "Turn on anti-entropy",
             deeds: |_| vec![act(Command::Set(vec![(Setting::AntiEntropy, 1)]))],
             finding: |facts| {
@@ -125,13 +131,24 @@ pub(super) const STARTS: [fn() -> Setup; TEXT.steps.len()] = [
     sloppy,
     after_crash,
     || after_crash().then(lisbon()).wait(1_000),
-    || {
-        missed_by(
-            BEHIND,
-            porto(4, &[BY_HAND, (Setting::AntiEntropyInterval, 2_000)]),
-        )
-    },
+    one_stale_key,
 ];
+
+/// Returns three replicas of many keys, one of which is stale on one node.
+fn one_stale_key() -> Setup {
+    let settings = [
+        BY_HAND,
+        (Setting::AntiEntropyInterval, 2_000),
+        (Setting::BucketCount, 256),
+    ];
+    // A loaded key enters the hashes once it is written.
+    let setup = porto(3, &settings)
+        .with_keys(999, 0)
+        .then(Workload::new(1_000, 100, Skew::Uniform))
+        .wait(400)
+        .then(Workload::OFF);
+    missed_by(BEHIND, setup)
+}
 
 fn sloppy() -> Setup {
     porto(4, &[(Setting::Strictness, 1)])

@@ -16,7 +16,12 @@ use crate::views::cluster::Feature;
 
 pub(super) const TEXT: Text = Text {
     title: "Replacing nodes",
-    summary: "A cluster can change all its machines while it serves requests.",
+    summary: "Retiring a running machine, and making up for a dead one.",
+    recap: &[
+        "A running node hands over its keys while requests go on.",
+        "A dead node blocks every change until an operator replaces it.",
+        "Its replacement is filled from the other replicas.",
+    ],
     example: [CITY, "Lisbon"],
     challenge_shows: &[Feature::Membership],
     steps: &[

@@ -6,7 +6,7 @@ use ringlab_sim::engine::protocol::{Command, NewNode, Request, UndoAction, User}
 use super::{CITY, lisbon};
 use crate::course::attempt::{Attempt, Brief};
 use crate::course::findings::{Facts, Finding, NO_CHOICE, has_succeeded};
-use crate::course::judge::{Task, clockwise, failed, open, solved_if};
+use crate::course::judge::{Task, clockwise, failed, open, solved};
 use crate::course::step::{Deed, Step, Text, add_node};
 use crate::setup::{BY_HAND, ONE_COPY, Setup, first_visit, node_name, put};
 use crate::state::Action as ViewAction;
@@ -20,6 +20,11 @@ const SHARES: &[&str] = &["Under a third", "About half", "Over two thirds"];
 pub(super) const TEXT: Text = Text {
     title: "A key-value store on a ring",
     summary: "The real code of a client, a coordinator and consistent hashing, running in this page.",
+    recap: &[
+        "A key belongs to the next node clockwise, so no directory is needed.",
+        "A join moves about 1 key in n, and only to the new node.",
+        "Under hash mod n, the same join moves most of the keys.",
+    ],
     example: [CITY, "Lisbon"],
     challenge_shows: &[Feature::Requests],
     steps: &[
@@ -158,11 +163,14 @@ pub(super) fn challenge(attempt: &Attempt) -> Task {
                 failed(format!("{} has been removed.", node_name(target)))
             } else if !run.is_settled {
                 open("The cluster has yet to settle.")
+            } else if primary == target {
+                solved(format!("The primary of “{key}” is {}.", node_name(target)))
             } else {
-                (
-                    solved_if(primary == target),
-                    format!("The primary of “{key}” is {}.", node_name(primary)),
-                )
+                // Naming the primary would give away the node to remove.
+                open(format!(
+                    "The primary of “{key}” is not {} yet.",
+                    node_name(target)
+                ))
             }
         },
     )

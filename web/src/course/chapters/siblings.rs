@@ -8,6 +8,7 @@ use crate::course::attempt::{Attempt, Brief};
 use crate::course::findings::{Facts, Finding, NO_CHOICE, has_succeeded, latest, quoted};
 use crate::course::judge::{Run, Task, open, solved};
 use crate::course::step::{Deed, Step, Text, act, get, held_put};
+use crate::mechanisms::Mechanism;
 use crate::setup::{BY_HAND, Setup, put};
 use crate::state::Action as ViewAction;
 use crate::views::cluster::Feature;
@@ -18,13 +19,23 @@ const COUNTS: &[&str] = &["One", "Two", "Three"];
 
 pub(super) const TEXT: Text = Text {
     title: "Siblings",
-    summary: "Two users change one key at the same time, and neither edit is lost.",
+    summary: "Two users change one key at the same time.",
+    recap: &[
+        "A put replaces exactly the versions that its writer had seen.",
+        "Concurrent puts are all kept, as siblings, and neither is newer.",
+        "The application merges them: it gets them all, and puts one value.",
+    ],
     example: [CART, "bread, milk"],
     challenge_shows: &[Feature::Requests, Feature::Hold, Feature::Users],
     steps: &[
         Step {
             continues: false,
-            shows: &[Feature::Requests, Feature::Hold, Feature::Users],
+            shows: &[
+                Feature::Requests,
+                Feature::Hold,
+                Feature::Users,
+                Feature::Picture(Mechanism::Versions),
+            ],
             situation: "Ada and Ben share a cart, and both have seen “bread”. Ada adds milk just as Ben adds tea.",
             question: "How many values will the replicas keep?",
             choices: COUNTS,
@@ -45,7 +56,11 @@ pub(super) const TEXT: Text = Text {
         },
         Step {
             continues: false,
-            shows: &[Feature::Requests, Feature::Users],
+            shows: &[
+                Feature::Requests,
+                Feature::Users,
+                Feature::Picture(Mechanism::Versions),
+            ],
             situation: "The cart has two siblings. Ada has not looked since her own put, and now adds jam to what she remembers.",
             question: "How many values will be left?",
             choices: COUNTS,
@@ -57,7 +72,11 @@ pub(super) const TEXT: Text = Text {
         },
         Step {
             continues: false,
-            shows: &[Feature::Requests, Feature::Users],
+            shows: &[
+                Feature::Requests,
+                Feature::Users,
+                Feature::Picture(Mechanism::Versions),
+            ],
             situation: "Back to the two siblings. This time Ada gets the cart first, and puts one value with every item that she sees.",
             question: "How many values will be left?",
             choices: COUNTS,

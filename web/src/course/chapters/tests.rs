@@ -1,9 +1,10 @@
 //! Follows each step of the course as its text asks, and checks what the page then says.
 
+use ringlab_sim::engine::protocol::Request;
 use ringlab_sim::lab::protocol::{Action, Fate, HeldMessage};
 
 use super::*;
-use crate::course::findings::{Facts, Finding};
+use crate::course::findings::{Facts, Finding, NO_CHOICE};
 use crate::course::step::Deed;
 use crate::worker::tests::Page;
 
@@ -29,17 +30,18 @@ fn follow(place: Place, decide: fn(&HeldMessage) -> Fate) -> (Finding, Page) {
     );
     page.wait(3_000);
     assert_eq!(
-        with_facts(&page, prepared, step.finding),
+        with_facts(&page, prepared, |facts| step.outcome(facts)),
         None,
         "{place} is done before it began"
     );
     if step.button.is_empty() {
         page.send(put(User::Ada, "city", "Lisbon"), 0);
     }
-    for deed in with_facts(&page, prepared, step.deeds) {
+    for deed in with_facts(&page, prepared, |facts| step.remaining(facts)) {
         match deed {
             Deed::Act(action) => page.send(action, 0),
             Deed::Show(action) => page.show(action),
+            Deed::ByHand(_) => panic!("the button leaves that to the student"),
         }
     }
     for _ in 0..100 {
@@ -47,7 +49,7 @@ fn follow(place: Place, decide: fn(&HeldMessage) -> Fate) -> (Finding, Page) {
             Some(message) => page.send(Action::Decide(message.id, decide(message)), 0),
             None => page.wait(200),
         }
-        if let Some(finding) = with_facts(&page, prepared, step.finding) {
+        if let Some(finding) = with_facts(&page, prepared, |facts| step.outcome(facts)) {
             page.wait(2_000);
             return (finding, page);
         }
@@ -83,6 +85,7 @@ fn every_step_turns_out_as_its_lesson_says() {
                 _ => |_: &HeldMessage| Fate::Deliver,
             };
             let (finding, page) = follow(place, decide);
+            assert!(!finding.is_off_task, "{place}: {finding:?}");
             let choice = step.choices.get(finding.choice).unwrap_or(&"-");
             transcript += &format!("{place}: {choice}. {}\n", finding.text);
             if page.state.frame.loaded_keys == 0 {
@@ -109,7 +112,7 @@ fn every_step_turns_out_as_its_lesson_says() {
 fn a_finding_follows_the_run_and_not_the_task() {
     let (finding, _) = follow(Chapter::LostWrites.start(), |_| Fate::Deliver);
     assert!(
-        finding.choice == 0 && finding.text.starts_with("The put was confirmed"),
+        finding.is_off_task && finding.text.starts_with("The put was confirmed"),
         "{finding:?}"
     );
     let (finding, _) = follow(Chapter::LostWrites.start(), |_| Fate::Drop);
@@ -117,4 +120,82 @@ fn a_finding_follows_the_run_and_not_the_task() {
         finding.text,
         "No reply to the put reached the client. Its value reached no node."
     );
+}
+
+/// Takes actions by hand, and returns the step's first outcome.
+fn outcome_of(place: Place, actions: Vec<Action>) -> Option<Finding> {
+    let step = step(place).expect("the step exists");
+    let Setup(link) = start(place).expect("each step has a start");
+    let since = link.actions.len() as u32;
+    let mut page = Page::open(link);
+    actions.into_iter().find_map(|action| {
+        page.send(action, 2_000);
+        with_facts(&page, since, |facts| step.outcome(facts))
+    })
+}
+
+#[test]
+fn a_run_that_leaves_the_task_judges_no_prediction() {
+    for chapter in Chapter::ALL {
+        let steps = text(chapter).steps.iter().enumerate();
+        for (step, _) in steps.filter(|(_, step)| !step.choices.is_empty()) {
+            let place = Place { chapter, step };
+            let finding = outcome_of(place, vec![put(User::Ben, CITY, "Faro").into()]);
+            assert!(
+                finding.is_some_and(|it| it.is_off_task && it.choice == NO_CHOICE),
+                "{place}"
+            );
+        }
+    }
+}
+
+#[test]
+fn a_task_can_be_done_by_hand_but_not_in_any_order() {
+    let is_off_task =
+        |address, actions| Some(outcome_of(Place::parse(address)?, actions)?.is_off_task);
+    let crash = |node| Action::from(Fault::Crash(NodeId(node)));
+    let cut = |nodes: &[u32]| {
+        Action::from(Fault::Partition(
+            nodes.iter().copied().map(NodeId).collect(),
+        ))
+    };
+    let get = || {
+        Action::from(Command::Request(
+            User::Ada,
+            Request::Get { key: CITY.into() },
+        ))
+    };
+    let slide = |stop| Action::from(Command::VirtualNodes(stop));
+    let cart = |user, items| Action::from(put(user, "cart", items));
+    for (address, actions, expected) in [
+        ("zones", vec![crash(4)], None),
+        ("zones", vec![crash(4), crash(1)], Some(false)),
+        ("zones", vec![crash(4), crash(2)], Some(true)),
+        (
+            "quorums/4",
+            vec![cut(&[3]), cut(&[1, 3]), get()],
+            Some(false),
+        ),
+        ("quorums/4", vec![cut(&[3]), get()], Some(true)),
+        ("quorums/4", vec![cut(&[3]), cut(&[1]), get()], Some(true)),
+        ("virtual-nodes", vec![slide(32), slide(64)], Some(false)),
+        ("virtual-nodes", vec![slide(256)], Some(true)),
+        ("lost-writes", vec![lisbon().into()], Some(true)),
+        (
+            "siblings",
+            vec![cart(User::Ben, "Bread,tea"), cart(User::Ada, "bread milk")],
+            Some(false),
+        ),
+        (
+            "siblings/3",
+            vec![cart(User::Ada, "bread, milk, tea")],
+            Some(true),
+        ),
+    ] {
+        assert_eq!(
+            is_off_task(address, actions.clone()),
+            expected,
+            "{address}: {actions:?}"
+        );
+    }
 }

@@ -9,6 +9,7 @@ use crate::course::attempt::{Attempt, Brief};
 use crate::course::findings::{Facts, Finding};
 use crate::course::judge::{Run, Task, solved_if};
 use crate::course::step::{Step, Text, YES_OR_NO, act};
+use crate::mechanisms::Mechanism;
 use crate::setup::{ONE_COPY, Setup, first_visit, node_name};
 use crate::ui::numbers::{count, factor, percent, ratio};
 use crate::views::cluster::Feature;
@@ -16,7 +17,11 @@ use crate::views::cluster::nodes::model::present;
 
 pub(super) const TEXT: Text = Text {
     title: "Virtual nodes",
-    summary: "Many points per node even out the keys, but not the requests.",
+    summary: "What changes when each node has many places on the ring.",
+    recap: &[
+        "Many points per node even out the keys, and a weight scales a node’s points.",
+        "No number of points evens out the requests for one hot key.",
+    ],
     example: [CITY, "Lisbon"],
     challenge_shows: &[Feature::VirtualNodes, Feature::NodeEditor],
     steps: &[
@@ -34,19 +39,13 @@ pub(super) const TEXT: Text = Text {
         },
         Step {
             continues: false,
-            shows: &[Feature::VirtualNodes],
+            shows: &[Feature::VirtualNodes, Feature::Picture(Mechanism::Load)],
             situation: "The keys are spread evenly. But one of them has become popular, and gets half of all requests.",
             question: "Will 1,024 points per node even out the requests?",
             choices: YES_OR_NO,
             task: "Move the slider to 1,024, and let some requests arrive.",
             button: "Use 1,024 virtual nodes",
-            // Setting the workload restarts the count of requests.
-            deeds: |_| {
-                vec![
-                    act(Command::VirtualNodes(1_024)),
-                    act(Workload::new(200, 0, Skew::HotKey(50))),
-                ]
-            },
+            deeds: |_| vec![act(Command::VirtualNodes(1_024))],
             finding: busiest,
             lesson: "One key has one hash, so hashing balances keys and not requests. A hot key has to be cached, or split into several keys.",
         },
@@ -66,6 +65,9 @@ fn balanced(facts: &Facts<'_>) -> Option<Finding> {
         factor(least),
         factor(most)
     );
+    if points != 64 {
+        return Finding::off_task(text);
+    }
     Finding::new((most - 1.0).max(1.0 - least) > 1.0 / 3.0, text)
 }
 
@@ -76,7 +78,7 @@ fn busiest(facts: &Facts<'_>) -> Option<Finding> {
     let &(node, most) = served.iter().max_by_key(|it| it.1).filter(|_| is_due)?;
     let (share, even) = (ratio(most, total), ratio(1, served.len() as u64));
     let text = format!(
-        "{} served {} of the requests, where {} would be even.",
+        "Of the first {total} requests, {} served {}. An even share is {}.",
         facts.names([node]),
         percent(share),
         percent(even)

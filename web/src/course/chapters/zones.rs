@@ -16,6 +16,10 @@ use crate::views::cluster::nodes::model::present;
 pub(super) const TEXT: Text = Text {
     title: "Zones",
     summary: "Nodes that share a power supply fail together.",
+    recap: &[
+        "Copies in one zone fail together, so they count as one.",
+        "With a copy in each of three zones, any one zone can fail.",
+    ],
     example: [CITY, "Lisbon"],
     challenge_shows: &[Feature::Zones, Feature::Spread, Feature::NodeEditor],
     steps: &[
@@ -53,7 +57,7 @@ fn outage(facts: &Facts<'_>) -> Option<Finding> {
     zone.all(|row| is_down(row.id)).then_some(())?;
     let text = match health.unavailable {
         0 => format!(
-            "All {} keys could still be read and written.",
+            "All {} keys kept a quorum. Until gossip has detected the crashes, some writes still try those nodes, and fail.",
             count(health.keys)
         ),
         keys => format!(

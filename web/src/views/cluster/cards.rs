@@ -3,10 +3,12 @@
 use ringlab::ring::NodeId;
 use ringlab::sorted;
 use ringlab_sim::engine::protocol::{Health, NodeRow, NodeTable};
-use ringlab_sim::lab::protocol::ReplicaVersions;
+use ringlab_sim::lab::protocol::{KeyWrite, ReplicaVersions};
 
 use super::nodes::model::{name_of, present};
+use super::request::text::user;
 use crate::engine::state::EngineState;
+use crate::mechanisms::versions::has_forked;
 use crate::request::{Card, CardState, NodeCards, Player};
 use crate::ui::text::{brief, list, plural};
 
@@ -31,7 +33,9 @@ pub(crate) fn of(state: &EngineState, player: Option<&Player>) -> Vec<NodeCards>
     let has_few_keys = has_few_keys(state);
     let nodes = present(table).filter_map(|row| {
         let own = copies.iter().filter(|copy| copy.node == row.id);
-        let mut cards: Vec<_> = own.map(|copy| card(copy, is_stored, table)).collect();
+        let mut cards: Vec<_> = own
+            .map(|copy| card(copy, is_stored, table, &state.frame.writes))
+            .collect();
         if has_few_keys && state.frame.followed.is_none() {
             cards.push(Card {
                 state: CardState::Empty,
@@ -69,7 +73,7 @@ fn shown_copies(state: &EngineState, player: Option<&Player>) -> Vec<ReplicaVers
     copies
 }
 
-fn card(copy: &ReplicaVersions, is_stored: bool, table: &NodeTable) -> Card {
+fn card(copy: &ReplicaVersions, is_stored: bool, table: &NodeTable, writes: &[KeyWrite]) -> Card {
     let name = |&node: &NodeId| name_of(table, node);
     let (state, note) = match copy.versions.len() {
         0 if is_stored => (CardState::Missing, "missing".to_owned()),
@@ -85,7 +89,13 @@ fn card(copy: &ReplicaVersions, is_stored: bool, table: &NodeTable) -> Card {
     };
     let versions = copy.versions.iter();
     let mut versions: Vec<_> = versions
-        .map(|it| (it.number, it.value.as_deref().map(brief)))
+        .map(|it| {
+            (
+                it.number,
+                it.value.as_deref().map(brief),
+                label(it.number, writes),
+            )
+        })
         .collect();
     sorted::sort(&mut versions);
     Card {
@@ -93,6 +103,18 @@ fn card(copy: &ReplicaVersions, is_stored: bool, table: &NodeTable) -> Card {
         versions,
         note,
     }
+}
+
+/// Numbers a version. Once writes have been concurrent, numbers would suggest that one sibling is
+/// newer, so this names its writer instead.
+fn label(number: Option<u32>, writes: &[KeyWrite]) -> String {
+    let label = if has_forked(writes) {
+        let write = writes.iter().find(|write| write.version.number == number);
+        write.and_then(|write| Some(format!("by {}", user(write.user?))))
+    } else {
+        number.map(|number| format!("v{number}"))
+    };
+    label.unwrap_or_default()
 }
 
 /// Gives the failure detector's opinion of a node, or else counts the keys that its cards leave out.

@@ -1,5 +1,7 @@
 //! What a lesson can ask of the Cluster view, which knows nothing else about the course.
 
+use crate::mechanisms::Mechanism;
+
 /// A control or a part of the picture that only some lessons need.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Feature {
@@ -23,6 +25,8 @@ pub(crate) enum Feature {
     Spread,
     /// The selected node's weight and zone.
     NodeEditor,
+    /// A picture beside the ring.
+    Picture(Mechanism),
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -32,6 +36,15 @@ pub(crate) struct Lesson {
     pub example: [&'static str; 2],
     /// Whether Put is the next thing to press.
     pub suggests_put: bool,
+}
+
+impl Lesson {
+    pub(super) fn picture(self) -> Option<Mechanism> {
+        self.shows.iter().find_map(|feature| match *feature {
+            Feature::Picture(mechanism) => Some(mechanism),
+            _ => None,
+        })
+    }
 }
 
 impl Default for Lesson {

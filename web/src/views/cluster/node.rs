@@ -15,12 +15,14 @@ use super::faults::{
     advice, crash_or_restart, delay_of, is_leaving, is_stopped, partition_or_reconnect,
     replaced_with, status,
 };
+use super::inside::Inside;
 use super::nodes::current::{is_planned, keys_now};
 use super::nodes::model::row_of;
 use super::traffic::{DELAYS, milliseconds};
 use crate::engine::EngineHandle;
 use crate::engine::state::EngineState;
 use crate::hooks::{action, use_dispatch, use_engine};
+use crate::mechanisms::Mechanism;
 use crate::state::{Action, Focus};
 use crate::ui::click::on_single_click;
 use crate::ui::numbers::{count, percent};
@@ -57,7 +59,7 @@ pub(super) fn NodePanel(props: &PanelProps) -> Html {
         <section class="stack" aria-label="Selected node">
             <div class="row">
                 <Swatch {node} name={row.name.to_string()} scheme={view.scheme()} />
-                <h3>{ row.name.as_str() }</h3>
+                <h3 translate="no">{ row.name.as_str() }</h3>
                 <span class={classes!("badge", tone.class())}>{ label }</span>
                 <span class="muted small">{ load }</span>
                 <button id={BACK_ID} class="button push" onclick={action(&dispatch, Action::Focus(Focus::Ring))}>
@@ -78,6 +80,7 @@ pub(super) fn NodePanel(props: &PanelProps) -> Html {
             if !is_leaving(row) {
                 { membership(row, table, state, &engine) }
             }
+            <Inside offered={Mechanism::of_node(node).to_vec()} panel={props.clone()} />
             <Internals ..props.clone() />
         </section>
     }

@@ -2,7 +2,7 @@
 
 pub mod model;
 mod siblings;
-pub(super) mod text;
+pub(crate) mod text;
 mod trace;
 mod wrong_read;
 
@@ -14,8 +14,10 @@ use self::trace::TraceView;
 use self::wrong_read::Explanation;
 use super::PanelProps;
 use super::held::HoldSwitch;
+use super::inside::Inside;
 use super::key_form::sending;
 use crate::hooks::{use_dispatch, use_engine};
+use crate::mechanisms::Mechanism;
 use crate::state::Action;
 use crate::ui::text_field::{TextField, input_value};
 use crate::ui::widgets::Segments;
@@ -104,6 +106,9 @@ pub(super) fn Request(props: &PanelProps) -> Html {
             </form>
             <HoldSwitch ..props.clone() />
             <TraceView ..props.clone() />
+            if props.state.frame.followed.is_some() {
+                <Inside offered={vec![Mechanism::Versions]} panel={props.clone()} />
+            }
         </>
     }
 }

@@ -10,7 +10,7 @@ use ringlab_sim::lab::protocol::{Link, TimedAction};
 use super::*;
 use crate::course::address::Chapter;
 use crate::course::attempt::Status;
-use crate::course::judge::{clockwise, start};
+use crate::course::judge::{clockwise, goal, start};
 use crate::setup::put;
 use crate::state::linked::{Course, LinkedView};
 use crate::wire::marking::Mark;
@@ -275,7 +275,7 @@ fn fragment(link: &Link) -> String {
 #[test]
 fn each_challenge_has_a_solution_and_a_near_miss() {
     for chapter in Chapter::ALL {
-        for name in ["", "Zoë 李", "4711"] {
+        for name in ["", &"𠮷".repeat(100), "4711"] {
             for is_right in [true, false] {
                 let mut student = Student::new(chapter, name);
                 let reason = student.play(is_right);
@@ -297,7 +297,7 @@ fn every_variant_can_be_solved() {
     for chapter in Chapter::ALL {
         let mut goals = Vec::new();
         for name in (0..150).map(|number| number.to_string()) {
-            let goal = Task::of(&Attempt::new(chapter, name.clone())).brief.goal;
+            let goal = goal(&Attempt::new(chapter, name.clone()));
             if !goals.contains(&goal) {
                 let mut student = Student::new(chapter, &name);
                 student.play(true);
@@ -443,6 +443,7 @@ fn a_class_is_marked_whatever_it_hands_in() {
     ];
     let marks = mark(&Vec::from_iter(rows.iter().map(|row| &*row.0)).join("\n"));
     assert_eq!(marks.len(), rows.len());
+    assert_eq!([marks[0].same_as, marks[1].same_as], [None, Some(1)]);
     for (mark, (_, status, reason)) in marks.iter().zip(rows) {
         assert!(
             mark.status == status && mark.reason.contains(reason),

@@ -25,7 +25,7 @@ use crate::ui::prose::prose;
 use crate::ui::tags::Tags;
 
 /// The smallest share that has room for its node's tag.
-const TAGGED_SHARE_MIN: f64 = 0.115;
+const TAGGED_SHARE_MIN: f64 = 0.095;
 /// The room for a tag on a bar, and for a word of a label, in pixels.
 const TAG_WIDTH: f64 = 20.0;
 const WORD_WIDTH: f64 = 60.0;
