@@ -12,7 +12,7 @@ for (const [width, height] of [[1440, 900], [390, 844]]) {
       }
     };
     await page.setViewportSize({ width, height });
-    await cluster.open('');
+    await cluster.open('#learn/ring');
     for (const chapter of CHAPTERS) {
       for (let step = 1; await course.guide.isVisible(); step += 1) {
         await capture(`${chapter}-${step}a`);

@@ -2,6 +2,7 @@
 
 import { BASE } from './support/address.mjs';
 import { CHAPTERS, expect, test } from './support/course.mjs';
+import { expectLegible } from './support/legible.mjs';
 import { runLink } from './support/run-link.mjs';
 import { expectAccessible } from './support/test.mjs';
 
@@ -13,11 +14,11 @@ const boxes = (locator) => locator.evaluateAll((all) => all.map((one) => {
 for (const [colorScheme, width, height] of [['light', 1440, 900], ['dark', 390, 844]]) {
   test(`the whole course can be followed, ${colorScheme} at ${width} px`, { tag: '@long' }, async ({ cluster, course, page }) => {
     test.slow();
-    const fixed = page.locator('#app :is(.guide-action, .key-form .button, .ownership-tools > .button)');
+    const fixed = page.locator('#app :is(.guide-action, .key-form .button, .membership > .button)');
     const explained = [];
     await page.setViewportSize({ width, height });
     await page.emulateMedia({ colorScheme });
-    await cluster.open('');
+    await cluster.open('#start');
     for (const chapter of CHAPTERS) {
       while (await course.guide.isVisible()) {
         const before = await boxes(fixed);
@@ -27,6 +28,7 @@ for (const [colorScheme, width, height] of [['light', 1440, 900], ['dark', 390, 
         const text = await course.guide.locator('.guide-text').innerText();
         const headline = await cluster.summary.innerText();
         expect(text.split(/(?<=\.)\s+/).filter((sentence) => headline.includes(sentence))).toEqual([]);
+        await expectLegible(page, chapter);
         explained.push(text);
         if ((await course.action.textContent()) !== 'Next') await expectAccessible(page);
         await course.next();
@@ -114,7 +116,7 @@ test.describe('on a phone', () => {
     await expectWhole(course.held);
     await cluster.role('button', 'Deliver all').tap();
     await expect(course.guide).toContainText('As you predicted.');
-    await expect(course.cards).toHaveText(Array(3).fill(/bread, \w+ v2 bread, \w+ v3 2 siblings/));
+    await expect(course.cards).toHaveText(Array(3).fill(/bread, \w+ by \w+ bread, \w+ by \w+ 2 siblings/));
     await course.act('node1', 'Partition');
     await expectWhole(cluster.selected);
   });
@@ -129,6 +131,57 @@ test('progress survives closing the tab', { tag: '@long' }, async ({ cluster, co
   await expect(course.heading).toHaveText('Chapter 3 of 8, step 2 of 4');
 });
 
+test('the course can be left for one’s own cluster, resumed, and gone back in', { tag: '@long' }, async ({ cluster, course }) => {
+  await cluster.open('');
+  await cluster.click('Add node');
+  await cluster.paste('learn/lost-writes');
+  await expect(cluster.role('link', 'Learn')).toHaveAttribute('aria-current', 'page');
+  await cluster.click('No');
+  await course.action.click();
+  await cluster.click('Deliver all');
+  await expect(course.guide).toContainText('Will the put succeed?This run did not follow the task');
+  await cluster.click('Leave the course');
+  await expect(cluster.result).toContainText('Adding node5');
+  await cluster.role('link', 'Continue the course').click();
+  await expect(course.action).toHaveText('Start over');
+  await cluster.click('Back');
+  await expect(course.heading).toHaveText('Chapter 3 of 8, step 4 of 4');
+  await cluster.role('link', 'Cluster').click();
+  await cluster.open('');
+  await expect(cluster.role('link', 'Continue the course')).toHaveAttribute('href', '#resume/learn/quorums/4');
+});
+
+test('four steps draw their mechanisms, and a picture follows rewinding', { tag: '@long' }, async ({ cluster, course, page }) => {
+  const figure = page.locator('.mechanism');
+  const follow = async (place) => {
+    await cluster.open(`#learn/${place}`);
+    await course.doStep();
+    await expect(figure).toBeInViewport({ ratio: 1 });
+  };
+  await page.setViewportSize({ width: 1366, height: 650 });
+  await page.emulateMedia({ reducedMotion: 'reduce' });
+  await follow('virtual-nodes/2');
+  const [, busiest] = /(node\d) served/.exec(await course.guide.textContent());
+  await expect(figure.getByRole('row', { name: busiest }).getByRole('cell')).toHaveText([/^2\d\./, /^[5-7]\d\./]);
+  await follow('siblings/3');
+  await expect(figure.locator('li > span')).toHaveText(['Ada had seen nothing', 'Ada had seen “bread”', 'Ben had seen “bread”', 'Ada had seen 2 siblings']);
+  await expect(figure.locator('.current strong')).toHaveText('“bread, milk, tea”');
+  await follow('repair/4');
+  await expect(figure).toContainText(/sent 4\d hashes and [1-9] keys?, of 1,000 keys held/);
+  await expect(figure.locator('.m-differs')).toHaveCount(8);
+  await cluster.click('Up the trees');
+  await expect(figure.locator('.m-differs')).toHaveCount(6);
+  await follow('repair');
+  await expect(figure.locator('[data-belief=down]')).toHaveCount(4);
+
+  await cluster.role('switch', 'Details').check();
+  await cluster.select('node3');
+  await cluster.choose('Picture', 'Gossip');
+  await expect(figure).toContainText('0 up, 0 suspect, 4 down');
+  await cluster.slide('Time', 'Home');
+  await expect(figure).toContainText('4 up, 0 suspect, 0 down');
+});
+
 test('released addresses lead to their subject', { tag: '@long' }, async ({ cluster, course, page }) => {
   await cluster.open('#learn/merkle-repair');
   await expect(course.guide).toContainText('Merkle trees');
@@ -138,7 +191,7 @@ test('released addresses lead to their subject', { tag: '@long' }, async ({ clus
   }
   await expect(page.locator('[data-zone]')).toHaveText(['zone a', 'zone b']);
   await cluster.open(runLink({ view: 'learn/hinted-handoff?steps=1' }));
-  await expect(cluster.role('link', 'Continue: Catching up')).toHaveAttribute('href', '#learn/repair/2');
+  await expect(cluster.role('link', 'Continue: Catching up')).toHaveAttribute('href', '#resume/learn/repair/2');
 });
 
 test('a chapter in a frame has no header', { tag: '@long' }, async ({ page }) => {

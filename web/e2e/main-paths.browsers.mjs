@@ -66,6 +66,12 @@ for (const name of Object.keys(BROWSERS)) {
       await tab.shows('#app .guide', result);
     };
     await tab.open(ADDRESS);
+    await tab.press('Add node');
+    await tab.shows('#app .result', 'keys moved');
+    await tab.picture('first-screen');
+    await tab.press('Take the course');
+    await tab.shows('#app .guide', 'press Put');
+    await tab.shows('#app .headline', 'All 4 nodes');
     await tab.press('Put');
     await tab.shows('#app .narration', '3/8');
     await tab.picture('put');

@@ -121,10 +121,9 @@ test('a replay shows its progress on the first screen, and can be cancelled', { 
   await page.goto(`./${runLink({ rate: 1_000, seconds: 30_000, actions })}`);
   await cluster.role('progressbar', 'Replaying the link').waitFor();
   await cluster.role('switch', 'Details').uncheck();
-  const guide = cluster.role('region', 'Next step');
-  await expect(guide).toContainText(/Replaying [\d.,]+\ss of 30,000/);
-  await cluster.click('Cancel', guide);
-  await expect(guide).not.toContainText('Replaying');
+  await expect(cluster.result).toContainText(/Replaying [\d.,]+\ss of 30,000/);
+  await cluster.click('Cancel', cluster.result);
+  await expect(cluster.result).not.toContainText('Replaying');
   await expect(cluster.summary).toContainText('All 8 nodes are up.');
 });
 

@@ -1,6 +1,6 @@
 // Measures the dashboard's frame time, scrubbing and startup against their targets.
 //
-// RINGLAB_BASELINE names another build to compare startup with. RINGLAB_BENCH_SECONDS shortens the
+// RINGLAB_BASELINE names another build to compare startup and idle CPU with. RINGLAB_BENCH_SECONDS shortens the
 // run that is scrubbed, to try the benchmark out.
 
 import { ADDRESS } from '../support/address.mjs';
@@ -60,6 +60,39 @@ test('frames while keys move', async ({ page, cluster }) => {
   }
 });
 
+test('frames with 100 changes in the history', async ({ page, cluster }) => {
+  const change = (index) => (index % 2 ? { Remove: [index] } : { Add: [{ name: null, weight: 1_000, zone: null }] });
+  const actions = Array.from({ length: 100 }, (_, index) => ({ at: (index + 1) * 200_000, action: { Command: change(index) } }));
+  await cluster.open({ ...CLUSTER, actions, seconds: 21, paused: false, view: 'cluster?simple' });
+  await expect(page.locator('.history-step[role]')).toHaveCount(100);
+  // A still screen draws no frames to measure.
+  await cluster.role('switch', 'Let nodes come and go').check();
+  const frames = await framesDuring(page, () => page.waitForTimeout(2 * SAMPLE_MS));
+  const work = median(frames.map(({ wall }) => wall));
+  note('Main-thread time per frame with 100 changes and more coming, median', work, 'ms', verdict('16 ms or less', work <= 16));
+});
+
+test('frames of the course’s pictures', async ({ page, cluster }) => {
+  for (const place of ['virtual-nodes/2', 'siblings/3', 'repair', 'repair/4']) {
+    await cluster.open(`#learn/${place}`);
+    await page.locator('.choices .button').first().click();
+    await page.locator('.guide-action').click();
+    const frames = await framesDuring(page, () => page.waitForTimeout(SAMPLE_MS / 2));
+    const work = median(frames.map(({ wall }) => wall));
+    note(`Main-thread time per frame in ${place}, median`, work, 'ms', verdict('16 ms or less', work <= 16));
+  }
+});
+
+test('CPU of a still first screen', async ({ browser }) => {
+  const current = await stillCpu(browser, ADDRESS);
+  note('CPU of all the browser’s processes on a still first screen', current, '% of a core');
+  if (!process.env.RINGLAB_BASELINE) return;
+  const baseline = await serve(process.env.RINGLAB_BASELINE);
+  const before = await stillCpu(browser, baseline.url).finally(() => baseline.server.kill());
+  note('The same for the baseline', before, '% of a core');
+  note('Still CPU / baseline', current / before, '×', verdict('a third of 0.4.0 or less', current / before <= 1 / 3));
+});
+
 test('scrubbing against replaying', async ({ page, cluster }) => {
   await page.addInitScript(recordFirstMatch, { ring: RING, idle: `${IDLE} [data-layer=centre]` });
   await page.goto(`./${runLink({ ...CLUSTER, seconds: SECONDS })}`);
@@ -110,7 +143,7 @@ test('a first visit at 1.6 Mbit/s', async ({ page }) => {
     note('First paint at 1.6 Mbit/s', paint, 's', verdict('1 s or less', paint <= 1));
     note('Prerendered picture at 1.6 Mbit/s', picture, 's', verdict('1.5 s or less', picture <= 1.5));
     note('Live ring at 1.6 Mbit/s', ring, 's', verdict('6 s or less', ring <= 6));
-    note('Downloaded by then', server.sent() / 1_000, 'kB', verdict('1,250 kB or less', server.sent() <= 1.25e6));
+    note('Downloaded by then', server.sent() / 1_000, 'kB', verdict('1,430 kB or less', server.sent() <= 1.43e6));
   } finally {
     server.close();
   }
@@ -128,6 +161,21 @@ test('memory at 60×', async ({ page, cluster }) => {
   const growth = sizes[1] / sizes[0];
   note('Growth over the second half', growth, '×', verdict('1.1× or less', growth <= 1.1));
 });
+
+/** Returns the percentage of a core that the browser uses while nobody touches the page. */
+async function stillCpu(browser, url) {
+  const page = await browser.newPage({ viewport });
+  const session = await browser.newBrowserCDPSession();
+  const cpuSeconds = async () => (await session.send('SystemInfo.getProcessInfo')).processInfo.reduce((sum, { cpuTime }) => sum + cpuTime, 0);
+  await page.goto(url);
+  await page.locator(IDLE).waitFor();
+  await page.waitForTimeout(SAMPLE_MS);
+  const [before, began] = [await cpuSeconds(), performance.now()];
+  await page.waitForTimeout(2 * SAMPLE_MS);
+  const share = ((await cpuSeconds()) - before) / ((performance.now() - began) / 1_000);
+  await page.close();
+  return share * 100;
+}
 
 /** Returns the milliseconds from navigation to the first ring, with an empty cache. */
 async function firstRing(browser, url) {

@@ -32,7 +32,7 @@ test('a first visit shows one large picture and few controls, and a put travels 
   await expect(page.locator('[data-actor]')).toHaveText(['You', 'Client', 'Coordinator']);
   const { width, height } = await page.locator('[data-layer=ranges]').boundingBox();
   expect(Math.min(width, height)).toBeGreaterThanOrEqual(640);
-  expect(await page.locator(':is(a, button, input, select, [tabindex="0"]):visible').count()).toBeLessThanOrEqual(20);
+  expect(await page.locator(':is(a, button, input, select, [tabindex="0"]):visible').count()).toBeLessThanOrEqual(21);
 
   await cluster.role('textbox', 'Key').fill('alice');
   await expect(cluster.role('list', 'Replicas').locator('bdi')).toHaveText([primary]);
@@ -60,6 +60,9 @@ test('the first chapter’s figures agree with its pictures and with Compare', {
   const compared = cluster.role('region', 'The change under each algorithm').locator('figcaption strong').first();
   const promised = await compared.textContent();
   await cluster.role('link', 'Cluster').click();
+  await cluster.role('link', 'Take the course').click();
+  await expect(guide).toBeVisible();
+  await cluster.idle();
 
   await course.doStep();
   await course.next();
@@ -86,9 +89,16 @@ test('the first chapter’s figures agree with its pictures and with Compare', {
   await expect(page).toHaveURL(/#v3\./);
   await cluster.open(await cluster.copyLink());
   await expect(cluster.role('figure', 'hash mod n')).toBeVisible();
+});
 
+test('more copies fill an upper tier', { tag: '@long' }, async ({ cluster, page }) => {
+  const picture = pictureOf(page);
+  await cluster.open('');
+  await cluster.click('Put');
+  await expect(page.locator('.key-result')).toContainText('Stored');
   await cluster.role('slider', 'Copies of each key').fill('2');
-  await expect.poll(() => holders(page)).toEqual(['node1', 'node4', 'node5']);
+  await expect(cluster.result).toContainText('10,002 copies made');
+  await expect.poll(() => holders(page)).toEqual(['node1', 'node3', 'node4']);
   // The copies arrive in batches, and no dot need be in flight between two of them.
   await expect.poll(() => dots(picture, 'copy')).toHaveLength(2 * DOTS);
   await landed(picture);
@@ -99,7 +109,7 @@ test('a phone held sideways shows the ring and a control', { tag: '@long' }, asy
   await page.setViewportSize({ width: 844, height: 390 });
   await cluster.open('');
   await expect(page.locator('[data-layer=ranges]')).toBeInViewport({ ratio: 1 });
-  await expect(cluster.role('button', 'Put')).toBeInViewport({ ratio: 1 });
+  await expect(cluster.role('button', 'Add node')).toBeInViewport({ ratio: 1 });
 });
 
 test('a node is broken on the picture, and lost keys stay until the loss is dismissed', { tag: '@long' }, async ({ cluster, page }) => {
@@ -126,16 +136,16 @@ test('a node is broken on the picture, and lost keys stay until the loss is dism
 });
 
 test('a refusal does not hide a blocked change, its queue or its remedy', { tag: '@long' }, async ({ cluster, page }) => {
-  const guide = guideOf(cluster);
+  const { result } = cluster;
   await cluster.open('');
   await clickMarker(page, 'node3');
   await cluster.click('Crash', cluster.selected);
   await cluster.click('Add node');
   await cluster.click('Add node');
   await cluster.slide('Virtual nodes per node', 'ArrowRight');
-  await expect(guide.getByRole('alert')).toContainText('must wait until the current change has finished');
-  await expect(guide).toContainText('Queued: Add node6.');
-  await expect(cluster.role('button', 'Restart node3', guide)).toBeVisible();
+  await expect(result.getByRole('alert')).toContainText('must wait until the current change has finished');
+  await expect(result).toContainText('Queued: Add node6.');
+  await expect(cluster.role('button', 'Restart node3', result)).toBeVisible();
 });
 
 test('the Details switch is remembered, kept by a reload, and on for other links', { tag: '@long' }, async ({ cluster, page }) => {
@@ -147,7 +157,7 @@ test('the Details switch is remembered, kept by a reload, and on for other links
   await expect(page).toHaveURL(/#v3\./);
   await page.reload();
   await cluster.idle();
-  await expect(guideOf(cluster)).toBeVisible();
+  await expect(cluster.result).toBeVisible();
   await details.check();
   await cluster.open('');
   await expect(cluster.table).toBeVisible();

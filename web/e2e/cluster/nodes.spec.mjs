@@ -29,7 +29,6 @@ test('keys, copies and moves match an independent count', async ({ cluster }) =>
   const moved = countKeys(after, ([primary], index) => primary !== before[index].replicas[0]);
   await expect(cluster.summary).toContainText(`Adding big changed the primary of ${moved} keys`);
   await expect(cluster.report).toContainText(`Copies transferred${countKeys(after, (nodes) => nodes.includes('big'))}`);
-  await expect(cluster.report).toContainText(/With hash mod n8[89]\./);
   expect(await cluster.total('Change')).toBe(0);
 
   await cluster.click('Remove node-3');

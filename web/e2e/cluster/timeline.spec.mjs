@@ -1,6 +1,7 @@
 // Playback, rewinding and branches.
 
 import { expect, test } from '../support/cluster.mjs';
+import { expectLegible } from '../support/legible.mjs';
 import { expectDrawn, expectTruthful } from '../support/truth.mjs';
 
 test('acting in the past starts a branch and keeps the original', async ({ cluster }) => {
@@ -111,6 +112,7 @@ test('seeded random actions keep the drawing true, and leave a run that its link
     if (step % 30 === 0) await cluster.slide('Time', 'PageDown');
     if (step % 4 === 0) await showKeys();
     await expectTruthful(cluster);
+    await expectLegible(page, `step ${step}`);
     if (await expectDrawn(cluster)) checked += 1;
   }
   expect(checked).toBeGreaterThan(15);

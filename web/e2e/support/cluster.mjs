@@ -31,6 +31,7 @@ export class Cluster {
   constructor(page) {
     this.page = page;
     this.summary = this.role('region', 'Summary');
+    this.result = this.role('region', 'Result');
     this.controls = this.role('region', 'Controls');
     this.timeline = this.role('region', 'Timeline');
     this.selected = this.role('region', 'Selected node');

@@ -8,7 +8,7 @@ export const CHAPTERS = ['ring', 'virtual-nodes', 'quorums', 'lost-writes', 'sib
 
 export const test = base.extend({ course: ({ cluster }, use) => use(new Course(cluster)) });
 
-class Course {
+export class Course {
   constructor(cluster) {
     this.cluster = cluster;
     this.page = cluster.page;
@@ -60,13 +60,17 @@ class Course {
     }
     await expect(async () => {
       await this.cluster.role('button', 'Skip to the result').evaluateAll((all) => all[0]?.click());
-      expect(await this.action.textContent()).toMatch(/^(Next|Take the challenge)$/);
+      expect(await this.action.textContent()).toMatch(/^(Next|Sum up)$/);
     }).toPass({ intervals: [200], timeout: 60_000 });
   }
 
   /** Goes on to the next step, challenge or chapter. */
   async next() {
     const before = await this.heading.textContent();
+    if ((await this.action.textContent()) === 'Sum up') {
+      await this.action.click();
+      await expect(this.guide).toContainText('What this chapter showed');
+    }
     await this.action.click();
     await expect(this.heading).not.toHaveText(before);
     await this.cluster.idle();

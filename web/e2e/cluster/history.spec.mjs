@@ -1,0 +1,123 @@
+// The result of a change, the counts above the columns and the history, on the first screen.
+
+import { WINDOWS, expectLegible } from '../support/legible.mjs';
+import { countKeys, equalNodes, place } from '../support/oracle.mjs';
+import { expect, test } from '../support/plan.mjs';
+import { expectAccessible } from '../support/test.mjs';
+
+const view = 'cluster?simple';
+const stepsOf = (cluster) => cluster.role('listbox', 'Changes').getByRole('option');
+const namesOf = (steps) => steps.evaluateAll((all) => all.map((one) => one.ariaLabel));
+
+test('a change’s figures are those of an independent ring and of Plan, and stay in the history', async ({ plan: cluster, page }) => {
+  const placed = place(equalNodes(5));
+  const moved = countKeys(placed, ([primary]) => primary === 'node-5');
+  const steps = stepsOf(cluster);
+  await cluster.open({ nodes: 4, keys: 'sample', settings: { N: 1, R: 1, W: 1 }, view: 'plan?simple' });
+  await cluster.addNode('node-5');
+  await expect(cluster.results).toContainText(moved);
+  await cluster.role('link', 'Cluster').click();
+  await cluster.click('Add node');
+  await expect(cluster.result).toContainText(`${moved} keys to move`);
+  await cluster.finish();
+  await expect(cluster.result).toContainText(`${moved} keys moved`);
+  await expect(cluster.result).toContainText(/Ideal10,000hash mod n(39|40),\d{3}/);
+  await expect(page.locator('[data-count=node-5]')).toHaveText(`${moved}+${moved}`);
+  await expect(page.locator('[data-count=node-1]')).toContainText(`${countKeys(placed, ([primary]) => primary === 'node-1')}−`);
+  await expect(steps.locator('.ribbon')).toHaveCount(4);
+  await cluster.click('hash mod n');
+  await expect(steps.locator('.ribbon')).toHaveCount(16);
+  await cluster.click('Table');
+  await expect(cluster.role('table', 'Changes')).toContainText(`Add node-5${moved}10,000`);
+  await cluster.click('Ring');
+
+  await cluster.click('Remove node');
+  await cluster.finish();
+  await page.locator('#view-cluster [data-node=node-2] circle').click({ force: true });
+  await cluster.click('Crash', cluster.selected);
+  await expect(cluster.result).toContainText('No keys moved');
+  await expect(steps.last().locator('.unreachable')).toHaveText('2');
+  await expect(steps.last().locator('.ribbon')).toHaveCount(0);
+
+  await cluster.role('listbox', 'Changes').press('Home');
+  await expect(page.locator('[data-count=node-5]')).toHaveText(`${moved}+${moved}`);
+  await expect(page.locator('#view-cluster [data-layer=highlight] [data-owner]')).toHaveAttribute('data-owner', '5');
+  await expectAccessible(page);
+  await cluster.click('Back to now');
+  await cluster.click('Undo');
+  await expect(steps.locator('.history-label')).toHaveText(['Add node-5', 'Crash node-2']);
+});
+
+test('nodes come and go until Undo stops them, and a link repeats it', { tag: '@long' }, async ({ cluster }) => {
+  const [steps, churn] = [stepsOf(cluster), cluster.role('switch', 'Let nodes come and go')];
+  await cluster.open('');
+  await churn.check();
+  await expect(steps.filter({ hasText: 'Remove' }).first()).toBeVisible();
+  await expect(steps.filter({ hasText: 'Add' }).first()).toBeVisible();
+  await cluster.click('Undo');
+  await expect(churn).not.toBeChecked();
+  const names = await namesOf(steps);
+  await cluster.open(await cluster.copyLink());
+  expect(await namesOf(steps)).toEqual(names);
+});
+
+test('among 100 nodes, the ranges and a joiner can be seen', { tag: '@long' }, async ({ cluster, page }) => {
+  await cluster.open({ nodes: 100, virtualNodes: 1, view });
+  expect((await page.locator('.o-boundary').getAttribute('d')).match(/M/g)).toHaveLength(100);
+  await cluster.click('Add node');
+  await cluster.finish();
+  await expect(page.locator('[data-marker]')).toHaveText(['101']);
+  await expect(page.locator('[data-layer=counts]')).toHaveText(/^node-101: (\d+) keys \(\+\1\)$/);
+  await expectLegible(page);
+});
+
+test('the ring, Add node and its result are in view together, and no control moves', { tag: '@long' }, async ({ cluster, page }) => {
+  const places = () => page.locator('.cluster :is(.membership > *, .slider, .key-form .button)').evaluateAll((all) => all.map((one) => [one.offsetLeft, one.offsetTop]));
+  await page.emulateMedia({ reducedMotion: 'reduce' });
+  await cluster.open('');
+  for (const window of WINDOWS.slice(0, 4)) {
+    await page.setViewportSize(window);
+    const before = await places();
+    await cluster.click('Add node');
+    expect(await places()).toEqual(before);
+    await page.keyboard.press('f');
+    await expect(cluster.result).toContainText('keys moved');
+    expect(await places()).toEqual(before);
+    for (const part of [page.locator('[data-layer=ranges]'), cluster.role('button', 'Add node'), cluster.result]) await expect(part).toBeInViewport({ ratio: 1 });
+  }
+});
+
+test('seeded random actions leave all text legible in every window', { tag: '@long' }, async ({ cluster, page }) => {
+  test.slow();
+  let seed = Number(process.env.RINGLAB_SEED ?? 7);
+  const random = (bound) => (seed = (seed * 48_271) % 2_147_483_647) % bound;
+  const clickAny = (selector) => page.locator(selector).evaluateAll((all, pick) => all[pick % all.length]?.click(), random(1e6));
+  const actions = [
+    () => cluster.click('Add node'),
+    () => cluster.role('slider', 'Virtual nodes per node').fill(String(random(8))),
+    () => cluster.role('slider', 'Copies of each key').fill(String(random(3))),
+    () => clickAny('.cluster :is(button:not(.play), [role=option], .compare-switch input):visible'),
+    () => clickAny('.result button, .key-form button'),
+    async () => {
+      await page.keyboard.press('Escape');
+      await cluster.idle();
+      for (const key of [...Array(1 + random(3)).fill('ArrowDown'), 'Enter']) await page.locator('.ownership-surface').press(key);
+      await cluster.idle();
+      await clickAny('.strip button');
+      const menu = cluster.role('combobox', 'Picture');
+      await cluster.idle();
+      if (await cluster.selected.isVisible()) await menu.selectOption({ index: random(4) });
+    },
+  ];
+  await page.emulateMedia({ reducedMotion: 'reduce' });
+  await cluster.open({ nodes: 4, virtualNodes: 1, keys: 5_000, rate: 5, seconds: 3, view });
+  for (let step = 0; step < 10 * WINDOWS.length; step += 1) {
+    await page.setViewportSize(WINDOWS[step % WINDOWS.length]);
+    await actions[random(actions.length)]();
+    await cluster.idle();
+    await expectLegible(page, `step ${step}`);
+    await clickAny('.transfer button');
+    await cluster.idle();
+    await expectLegible(page, `after step ${step}`);
+  }
+});
