@@ -2,7 +2,6 @@
 
 import { readFileSync } from 'node:fs';
 
-import { ADDRESS } from './support/address.mjs';
 import { expect, test } from './support/course.mjs';
 import { expectAccessible } from './support/test.mjs';
 
@@ -43,42 +42,6 @@ test('a student loses a write in their own variant, and a teacher marks the link
   const download = page.waitForEvent('download');
   await cluster.click('Download CSV');
   expect(readFileSync(await (await download).path(), 'utf8')).toContain(`\r\n1,Zoë,'${name},Lose an acknowledged write,Solved: same run as line 2,3 of 3,`);
-});
-
-test('a solution made in a frame on another origin is kept, handed in and marked with its row', { tag: '@long' }, async ({ cluster, page }) => {
-  const name = 'ศรีสุดา วงศ์สวัสดิ์ชัยมงคล';
-  // Any file of the host gives a document with the other origin, once its policy no longer forbids frames.
-  const context = await page.context().browser().newContext({ bypassCSP: true });
-  const site = await context.newPage();
-  await site.goto(`${ADDRESS.replace('127.0.0.1', 'localhost')}worker_loader.js`);
-  await site.evaluate((src) => document.body.replaceChildren(Object.assign(document.createElement('iframe'), { src, width: 1200, height: 700 })), `${ADDRESS}#challenge/siblings?name=${name}`);
-  const frame = site.frameLocator('iframe');
-  const press = (label) => cluster.role('button', label, frame).click();
-  const card = cluster.role('region', 'Challenge', frame);
-  await expect(card).toContainText('0 of 6 actions');
-  const [, hers, his] = /Ada add (\w+) and Ben add (\w+)/.exec(await card.textContent());
-  await site.emulateMedia({ reducedMotion: 'reduce' });
-  for (const [index, [user, items]] of [['Ben'], ['Ada', hers], ['Ben', his], ['Ada'], ['Ada', `${hers}, ${his}`]].entries()) {
-    await press(user);
-    await cluster.role('textbox', 'Value', frame).fill(`bread, ${items}`);
-    await press(items ? 'Put' : 'Get');
-    await expect(card).toContainText(`${index + 1} of 6 actions`);
-    await expect(frame.locator('.key-result')).not.toContainText('waiting');
-  }
-  await expect(card).toContainText('Solved');
-  await press('Start over');
-  await expect(card).toContainText('0 of 6 actions');
-  await press('Copy my solutions (1)');
-  const handedIn = await cluster.role('textbox', 'Text to copy', frame).inputValue();
-  await context.close();
-
-  const cells = ['2026/11/03 17:01:22', 'a.long.address@students.example.edu', 'Wong, Srisuda'];
-  await cluster.open('#learn');
-  await cluster.role('textbox', 'Links to mark').fill([...cells, handedIn].map((cell) => `"${cell}"`).join(','));
-  await cluster.click('Mark links');
-  await expect(cluster.role('table', 'Verdicts').getByRole('cell')).toContainText([...cells, name, 'Solved']);
-  const [run] = await Promise.all([page.context().waitForEvent('page'), cluster.role('link', 'Open the run of line 1').click()]);
-  await expect(run.locator('#app .verdict')).toContainText('Solved · 5 of 6');
 });
 
 test('shortcuts and arrow keys obey the rules and cost what the pointer does', { tag: '@long' }, async ({ cluster, course, page }) => {

@@ -21,11 +21,21 @@ export class Course {
     this.cards = this.page.locator('#app [data-card] .card-body');
   }
 
-  /** Selects a node by its marker on the ring, and presses one of its buttons. */
+  /** Returns the names of the nodes in the picture. */
+  nodes() {
+    return this.page.locator('#app [data-node]').evaluateAll((all) => [...new Set(all.map((it) => it.dataset.node))]);
+  }
+
+  /** Selects a node by its marker on the ring. */
+  async select(node) {
+    if (await this.cluster.selected.getByText(node).isVisible()) return;
+    await this.page.locator(`#app [data-node=${node}] circle`).last().click({ force: true });
+    await expect(this.cluster.selected).toContainText(node);
+  }
+
+  /** Selects a node and presses one of its buttons. */
   async act(node, button) {
-    if (!(await this.cluster.selected.getByText(node).isVisible())) {
-      await this.page.locator(`#app [data-node=${node}] circle`).last().click({ force: true });
-    }
+    await this.select(node);
     await this.cluster.click(button, this.cluster.selected);
   }
 

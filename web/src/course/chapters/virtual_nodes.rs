@@ -78,7 +78,7 @@ fn busiest(facts: &Facts<'_>) -> Option<Finding> {
     let &(node, most) = served.iter().max_by_key(|it| it.1).filter(|_| is_due)?;
     let (share, even) = (ratio(most, total), ratio(1, served.len() as u64));
     let text = format!(
-        "Of the first {total} requests, {} served {}. An even share is {}.",
+        "Of the first {total} requests, {} served {}, where {} would be even.",
         facts.names([node]),
         percent(share),
         percent(even)
