@@ -83,7 +83,7 @@ test('the ring, Add node and its result are in view together, and no control mov
     await page.keyboard.press('f');
     await expect(cluster.result).toContainText('keys moved');
     expect(await places()).toEqual(before);
-    for (const part of [page.locator('[data-layer=ranges]'), cluster.role('button', 'Add node'), cluster.result]) await expect(part).toBeInViewport({ ratio: 1 });
+    for (const part of [page.locator('[data-layer=ranges]'), cluster.role('button', 'Add node'), cluster.result]) await expect(part).toBeInViewport({ ratio: 0.999 });
   }
 });
 

@@ -76,16 +76,16 @@ pub(super) fn Ring(
         engine.watch(|watch| watch.window = window)
     });
     // The comparison, or an earlier change, would hide the next change or fault.
-    use_effect_with(
-        (state.sent, state.load_count, dispatch.clone()),
-        |(.., dispatch)| {
-            let dispatch = dispatch.clone();
-            move || {
-                dispatch.dispatch(Action::Compare(false));
-                dispatch.dispatch(Action::ShowChange(None));
-            }
-        },
+    let close = |action: Action| {
+        let dispatch = dispatch.clone();
+        move || dispatch.dispatch(action)
+    };
+    let (close_comparison, close_change) = (
+        close(Action::Compare(false)),
+        close(Action::ShowChange(None)),
     );
+    use_effect_with(state.sent, |_| close_comparison);
+    use_effect_with((state.sent, state.load_count), |_| close_change);
     let (past, past_strip) = use_past_change(props).unzip();
     let is_present = past.is_none();
     let user_keys = use_memo(Throttled(state.clone()), |state| user_keys(state));

@@ -54,6 +54,10 @@ fn watch_everything(node: NodeId) -> Watch {
         overlay: Some(1),
         sample: true,
         followed: Vec::new(),
+        past_change: Some(1),
+        trees: Some(node),
+        gossip: Some(node),
+        actions: true,
     }
 }
 
