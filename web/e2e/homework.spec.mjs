@@ -95,17 +95,22 @@ test('eight solutions made in a frame are kept, handed in and marked with their 
   const site = await browser.newPage({ bypassCSP: true, reducedMotion: 'reduce' });
   site.setDefaultTimeout(40_000);
   await site.goto(`${ADDRESS.replace('127.0.0.1', 'localhost')}worker_loader.js`);
-  let cluster;
-  for (const [challenge, solve] of Object.entries(SOLUTIONS)) {
+  const frame = { src: `${ADDRESS}#learn/ring`, width: 1200, height: 700 };
+  await site.evaluate((frame) => document.body.replaceChildren(Object.assign(document.createElement('iframe'), frame)), frame);
+  await expect(site.frameLocator('iframe').locator('#app .guide')).toBeVisible();
+  const cluster = new Cluster(site.frames()[1]);
+  const course = new Course(cluster);
+  await cluster.idle();
+  for (const [index, [challenge, solve]] of Object.entries(SOLUTIONS).entries()) {
     await test.step(challenge, async () => {
-      const frame = { src: `${ADDRESS}#challenge/${challenge}?name=${NAME}`, width: 1200, height: 700 };
-      await site.evaluate((frame) => document.body.replaceChildren(Object.assign(document.createElement('iframe'), frame)), frame);
-      await expect(site.frameLocator('iframe').locator('#app .verdict')).toContainText('Not solved yet');
-      cluster = new Cluster(site.frames()[1]);
-      const course = new Course(cluster);
+      await cluster.paste(`#challenge/${challenge}?name=${NAME}`);
+      await expect(course.heading).toHaveText(`Chapter ${index + 1} of 8, challenge`);
+      await expect(course.challenge).toContainText('Not solved yet');
+      await cluster.idle();
       const goal = await course.challenge.textContent();
       await solve({ cluster, course, goal, nodes: goal.match(/node\d/g) });
-      await expect(course.challenge).toContainText('Solved');
+      // With the tests' settings, Chromium gives such a frame no storage.
+      await expect(course.challenge).toContainText(/Solved.*copy them before you close the page/);
       await cluster.click('Start over');
       await expect(course.challenge).toContainText('Not solved yet');
     });

@@ -103,7 +103,7 @@ pub(crate) fn caption(scene: &Scene) -> String {
         }
         Change::Hidden if !scene.has_ring() => format!("{scale} Each is in its primary’s column."),
         Change::Hidden if scene.has_copies() => {
-            format!("{scale} Each is on the ring and in the column of every node with a copy.")
+            format!("{scale} Each is on the ring and in its replicas’ columns.")
         }
         Change::Hidden => format!("{scale} Each is on the ring and in its primary’s column."),
         _ if arrived < moving => {

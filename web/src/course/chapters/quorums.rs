@@ -62,7 +62,7 @@ pub(super) const TEXT: Text = Text {
             continues: false,
             shows: &[Feature::Requests],
             situation: "node2 has missed the put again. To be quicker, a get now waits for only R = 1 replica.",
-            question: "What will it return if only node2 can be reached?",
+            question: "What will a get return if only node2 can be reached?",
             choices: VALUE_OR_ERROR,
             task: "Partition node1 and node3. Then press Get.",
             button: "Cut off the others, then get",

@@ -94,7 +94,7 @@ pub(super) const TEXT: Text = Text {
             continues: false,
             shows: &[Feature::Picture(Mechanism::Merkle(NodeId(BEHIND)))],
             situation: "Among a thousand keys, node3 has missed one put, and no hint exists. Anti-entropy would let replicas compare trees of hashes, called Merkle trees.",
-            question: "Will that find one stale key, without a get?",
+            question: "Will the trees find one stale key, without a get?",
             choices: YES_OR_NO,
             task: "Turn it on, and watch the comparison go down the trees.",
             button: "Turn on anti-entropy",

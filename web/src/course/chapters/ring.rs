@@ -68,7 +68,7 @@ pub(super) const TEXT: Text = Text {
             continues: true,
             shows: &[Feature::Membership, Feature::Compare],
             situation: "The obvious way to share out keys is hash mod n: divide a key’s hash by the number of nodes, and let the remainder pick one.",
-            question: "How many keys would that have moved?",
+            question: "How many keys would hash mod n have moved?",
             choices: SHARES,
             task: "Put the two side by side.",
             button: "Compare with hash mod n",
