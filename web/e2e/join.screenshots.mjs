@@ -6,7 +6,7 @@
 import { execFileSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 
-import { expect, test } from './support/cluster.mjs';
+import { test } from './support/cluster.mjs';
 
 const OUTPUT = fileURLToPath(new URL('../../docs/join.gif', import.meta.url));
 const FRAME_MS = 100;

@@ -173,7 +173,7 @@ test('a small change paints its own share of the rim', { tag: '@long' }, async (
     const corners = [...path.getAttribute('d').matchAll(/M([\d.]+) ([\d.]+)L([\d.]+) ([\d.]+)/g)];
     return corners.reduce((sum, [, x, y, nextX, nextY]) => sum + Math.hypot(nextX - x, nextY - y), 0);
   });
-  const { width } = await pictureOf(page).locator('.c-well').boundingBox();
+  const { width } = await pictureOf(page).locator('[data-layer=ranges]').boundingBox();
   expect((await lengthOf('[data-layer=highlight] path')) / (Math.PI * width)).toBeLessThan(0.003);
 });
 

@@ -49,7 +49,9 @@ fn follow(place: Place, decide: fn(&HeldMessage) -> Fate) -> (Finding, Page) {
             Some(message) => page.send(Action::Decide(message.id, decide(message)), 0),
             None => page.wait(200),
         }
-        if let Some(finding) = with_facts(&page, prepared, |facts| step.outcome(facts)) {
+        // A run can leave its task before there is anything to report.
+        let outcome = with_facts(&page, prepared, |facts| step.outcome(facts));
+        if let Some(finding) = outcome.filter(|it| !it.text.is_empty()) {
             page.wait(2_000);
             return (finding, page);
         }
