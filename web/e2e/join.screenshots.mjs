@@ -32,7 +32,7 @@ test('the animation of five changes', async ({ cluster, page }, testInfo) => {
   /** @param {number} shownMs */
   const capture = async (shownMs) => {
     const path = testInfo.outputPath(`${frames.length}.png`);
-    await page.screenshot({ path, clip: { x: 0, y: 48, width: 1200, height: 604 } });
+    await page.screenshot({ path, clip: { x: 0, y: 48, width: 1200, height: 592 } });
     frames.push('-delay', String(shownMs / 10), path);
   };
   await page.addInitScript(stopClock);
