@@ -27,7 +27,7 @@ pub(crate) enum Counts {
 }
 
 impl Counts {
-    /// Chooses for columns that are `pitch` apart, in a circle of this `radius`.
+    /// Chooses how to show the key counts of columns that are `pitch` apart, in a circle of this `radius`.
     pub(super) fn fitting(scene: &Scene, pitch: f64, radius: f64) -> Self {
         if !scene.shows_counts || scene.has_few_keys {
             return Self::Hidden;

@@ -43,7 +43,7 @@ pub(crate) enum Look {
     Missing,
     Faded,
     Plain,
-    /// A key of the selected node, among many nodes.
+    /// A key of the selected node, highlighted when there are too many nodes to colour keys by owner.
     Selected,
     Moved,
     Flying,

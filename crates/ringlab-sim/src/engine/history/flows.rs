@@ -20,7 +20,7 @@ pub(super) struct Change<'a> {
     pub(super) contents: &'a Contents,
 }
 
-/// A number of keys for each old member and each new member.
+/// A matrix of key counts, by the node that owns them before a change and the one after it.
 type Matrix = Vec<Vec<u64>>;
 
 impl Change<'_> {

@@ -27,7 +27,7 @@ pub struct HistoryEntry {
     pub modulo: Redistribution,
     /// The keys that would move if every node had exactly its fair share before and after.
     pub ideal: u64,
-    /// The copies that it transfers, counting every replica. `None` for a fault or a rebuild.
+    /// The number of copies that the change transfers, counting every replica. `None` for a fault or a rebuild.
     pub copies: Option<u64>,
 }
 

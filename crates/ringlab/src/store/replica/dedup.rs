@@ -39,7 +39,7 @@ impl WriteDedup {
             .retain(|&coordinator, _| is_member(coordinator));
     }
 
-    /// Records a write and returns whether it is new among the coordinator's last `limit`.
+    /// Records a write and returns `false` if it repeats one of its coordinator's last `limit` writes.
     /// O(log writes).
     pub(super) fn insert(&mut self, coordinator: NodeId, request: RequestId, limit: usize) -> bool {
         let windows = &mut self.windows;
