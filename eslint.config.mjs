@@ -9,8 +9,8 @@ import globals from 'globals';
 /** @type {{ exclude: string[] }} */
 const tsconfig = JSON.parse(readFileSync(new URL('tsconfig.json', import.meta.url), 'utf8'));
 
-// Files that tsconfig.json excludes by name predate both checks. Do not add to that list.
-const legacyFiles = tsconfig.exclude.filter((pattern) => !pattern.includes('*'));
+// Files that tsconfig.json excludes by name predate the lint, type and format checks. Do not add to that list.
+export const legacyFiles = tsconfig.exclude.filter((pattern) => !pattern.includes('*'));
 
 export default defineConfig([
   globalIgnores(['**/target', '**/dist', ...legacyFiles]),

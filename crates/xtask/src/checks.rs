@@ -77,6 +77,12 @@ pub(crate) fn lint_js(checkout: &Checkout) -> Result<Tally, Failure> {
     ] {
         tally += check(checkout.command("node").arg(script));
     }
+    let prettier = ["node_modules/prettier/bin/prettier.cjs", "--check", "."];
+    let formatting = check(checkout.command("node").args(prettier));
+    if formatting.failed > 0 {
+        output::print("run `npm run format`");
+    }
+    tally += formatting;
     Ok(tally)
 }
 

@@ -130,7 +130,7 @@ pub(crate) const STEPS: &[Step] = &[
     },
     Step {
         name: "lint-js",
-        about: "ESLint and tsc on JavaScript",
+        about: "ESLint, tsc and Prettier on JavaScript",
         suite: Suite::Extended,
         lane: Lane::Wasm,
         run: checks::lint_js,
