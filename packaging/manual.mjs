@@ -11,7 +11,9 @@ import { root } from '../crates/ringlab-wasm/npm/paths.mjs';
 const LINK = /(!?)\[([^[\]]*)\]\(([\w./-]+)(#[^)]*)?\)/g;
 
 /** The manual's pages. Like every path here, they are relative to the repository. */
-export const PAGES = readdirSync(join(root, 'docs')).filter((name) => name.endsWith('.md')).map((name) => `docs/${name}`);
+export const PAGES = readdirSync(join(root, 'docs'))
+  .filter((name) => name.endsWith('.md'))
+  .map((name) => `docs/${name}`);
 
 /**
  * Copies files into `folder`. A link to a file that the folder lacks is replaced by its path in the repository.
@@ -26,7 +28,8 @@ export function copyManual(folder, readme, files) {
   for (const page of [readme, ...files].filter((file) => file.endsWith('.md'))) {
     const text = readFileSync(join(root, page), 'utf8').replace(LINK, (_, image, label, path, fragment = '') => {
       const target = posix.join(dirname(page), path);
-      if (!existsSync(join(root, target))) throw new Error(`${page} links to ${path}, which does not exist: correct the link`);
+      if (!existsSync(join(root, target)))
+        throw new Error(`${page} links to ${path}, which does not exist: correct the link`);
       if (existsSync(join(folder, placeOf(target)))) {
         return `${image}[${label}](${posix.relative(dirname(placeOf(page)), placeOf(target))}${fragment})`;
       }

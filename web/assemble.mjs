@@ -24,7 +24,9 @@ function bind({ 'data-bin': name, 'data-type': type }) {
  * @param {string} element
  */
 function expand(element) {
-  const link = Object.fromEntries(Array.from(element.matchAll(/([\w-]+)="([^"]*)"/g), ([, name, value]) => [name, value]));
+  const link = Object.fromEntries(
+    Array.from(element.matchAll(/([\w-]+)="([^"]*)"/g), ([, name, value]) => [name, value]),
+  );
   switch (link.rel) {
     case 'inline': {
       const tag = link.href.endsWith('.css') ? 'style' : 'script';
@@ -43,4 +45,7 @@ function expand(element) {
 
 rmSync(folder, { recursive: true, force: true });
 mkdirSync(folder, { recursive: true });
-writeFileSync(join(folder, 'index.html'), readFileSync('index.html', 'utf8').replace(/<link data-trunk [^>]*>/g, expand));
+writeFileSync(
+  join(folder, 'index.html'),
+  readFileSync('index.html', 'utf8').replace(/<link data-trunk [^>]*>/g, expand),
+);

@@ -8,7 +8,10 @@ import { promisify } from 'node:util';
 import { brotliCompress, constants } from 'node:zlib';
 
 const [folder, quality] = process.argv.slice(2);
-const params = { [constants.BROTLI_PARAM_QUALITY]: Number(quality), [constants.BROTLI_PARAM_LGWIN]: constants.BROTLI_MAX_WINDOW_BITS };
+const params = {
+  [constants.BROTLI_PARAM_QUALITY]: Number(quality),
+  [constants.BROTLI_PARAM_LGWIN]: constants.BROTLI_MAX_WINDOW_BITS,
+};
 
 const names = (await readdir(folder, { recursive: true })).filter((name) => /\.(html|js|wasm|csv)$/.test(name));
 await Promise.all(

@@ -9,13 +9,21 @@ import { join, sep } from 'node:path';
 const ELEMENT = /(<script id="manifest" type="application\/json">)\{.*?(<\/script>)/;
 
 const folder = process.argv[2];
-const names = readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter((name) => /\.(js|wasm|csv)$/.test(name));
+const names = readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter((name) =>
+  /\.(js|wasm|csv)$/.test(name),
+);
 const entries = names.sort().map((name) => {
   const contents = readFileSync(join(folder, name));
-  return [name.replaceAll(sep, '/'), { bytes: contents.length, sha256: createHash('sha256').update(contents).digest('hex') }];
+  return [
+    name.replaceAll(sep, '/'),
+    { bytes: contents.length, sha256: createHash('sha256').update(contents).digest('hex') },
+  ];
 });
 
 const index = join(folder, 'index.html');
 const html = readFileSync(index, 'utf8');
 if (!ELEMENT.test(html)) throw new Error(`${index} has no element for the manifest`);
-writeFileSync(index, html.replace(ELEMENT, (_, open, close) => open + JSON.stringify(Object.fromEntries(entries)) + close));
+writeFileSync(
+  index,
+  html.replace(ELEMENT, (_, open, close) => open + JSON.stringify(Object.fromEntries(entries)) + close),
+);

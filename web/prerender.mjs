@@ -37,7 +37,8 @@ function copyScreen(pictures) {
   screen.innerHTML = document.getElementById('app')?.innerHTML ?? '';
   const part = (/** @type {string} */ selector) => /** @type {HTMLElement} */ (screen.querySelector(selector));
   part('.ownership-surface').innerHTML = pictures;
-  part('.summary-text').outerHTML = '<div class="summary-text neutral"><p class="headline">Loading the simulator…</p></div>';
+  part('.summary-text').outerHTML =
+    '<div class="summary-text neutral"><p class="headline">Loading the simulator…</p></div>';
   part('main').replaceWith(...part('main').children);
   // The app is laid out behind this copy, and ids must stay unique.
   for (const element of screen.querySelectorAll('[id]')) element.removeAttribute('id');
@@ -56,7 +57,9 @@ writeFileSync(index, blank);
 const server = createServer((request, response) => {
   const path = join(folder, new URL(request.url ?? '', 'http://127.0.0.1').pathname);
   if (!existsSync(path)) return void response.writeHead(404).end();
-  response.writeHead(200, { 'content-type': TYPES[extname(path)] ?? 'application/octet-stream' }).end(readFileSync(path));
+  response
+    .writeHead(200, { 'content-type': TYPES[extname(path)] ?? 'application/octet-stream' })
+    .end(readFileSync(path));
 }).listen(0, '127.0.0.1');
 await once(server, 'listening');
 const { port } = /** @type {import('node:net').AddressInfo} */ (server.address());
@@ -69,10 +72,16 @@ try {
   await page.locator('[data-layer=column-dots] path').first().waitFor({ state: 'attached' });
   const narrow = await page.evaluate(copyPicture, 'prerendered-narrow');
   await page.setViewportSize(WIDE);
-  await page.waitForFunction((width) => Number(document.querySelector('.ownership-surface svg')?.getAttribute('width')) > width, NARROW.width);
+  await page.waitForFunction(
+    (width) => Number(document.querySelector('.ownership-surface svg')?.getAttribute('width')) > width,
+    NARROW.width,
+  );
   const wide = await page.evaluate(copyPicture, 'prerendered-wide');
   const screen = await page.evaluate(copyScreen, wide + narrow);
-  writeFileSync(index, blank.replace(TEMPLATE, () => `<template id="first-screen">${screen}</template>`));
+  writeFileSync(
+    index,
+    blank.replace(TEMPLATE, () => `<template id="first-screen">${screen}</template>`),
+  );
 } finally {
   await browser.close();
   server.close();

@@ -38,9 +38,14 @@ export function archive(release) {
 
   check('archive: the manual links only to files in the archive', () => {
     const pages = readdirSync(folder, { recursive: true }).filter((name) => name.endsWith('.md'));
-    const links = pages.flatMap((page) => Array.from(read(page).matchAll(/\]\((?!https?:|#)([^)#\s]+)/g), ([, file]) => join(dirname(page), file)));
+    const links = pages.flatMap((page) =>
+      Array.from(read(page).matchAll(/\]\((?!https?:|#)([^)#\s]+)/g), ([, file]) => join(dirname(page), file)),
+    );
     for (const file of ['CHANGELOG.md', 'docs/examples', 'docs/operations.md']) assert.ok(links.includes(file), file);
-    assert.deepEqual(links.filter((file) => !existsSync(join(folder, file))), []);
+    assert.deepEqual(
+      links.filter((file) => !existsSync(join(folder, file))),
+      [],
+    );
   });
 
   check('archive: the image gets an empty data directory, and only public certificate authorities', () => {
@@ -52,7 +57,11 @@ export function archive(release) {
     assert.match(await run(folder, 'man', '-M', 'man', '-w', 'ringlab-serve'), /man1\/ringlab-serve\.1$/);
   });
 
-  for (const [shell, file] of [['bash', 'ringlab.bash'], ['fish', 'ringlab.fish'], ['zsh', '_ringlab']]) {
+  for (const [shell, file] of [
+    ['bash', 'ringlab.bash'],
+    ['fish', 'ringlab.fish'],
+    ['zsh', '_ringlab'],
+  ]) {
     checkWith(shell, `archive: ${shell} parses its completions`, () => {
       assert.match(read(`completions/${file}`), /dashboard/);
       return run(folder, shell, '-n', `completions/${file}`);
@@ -62,7 +71,10 @@ export function archive(release) {
   checkWith('systemd-analyze', 'archive: systemd accepts the unit', () => {
     writeFileSync(join(folder, 'here.service'), read('ringlab.service').replace('/usr/local/bin', folder));
     // An unknown setting is only a warning.
-    const { status, stderr } = spawnSync('systemd-analyze', ['verify', './here.service'], { cwd: folder, encoding: 'utf8' });
+    const { status, stderr } = spawnSync('systemd-analyze', ['verify', './here.service'], {
+      cwd: folder,
+      encoding: 'utf8',
+    });
     assert.ok(status === 0 && !stderr.includes('here.service'), stderr);
   });
 
@@ -70,7 +82,8 @@ export function archive(release) {
 
   check('archive: the notices cover the command and the dashboard', () => {
     const notices = read('THIRD-PARTY-NOTICES.txt');
-    for (const name of ['tokio', 'libmimalloc-sys', 'yew', 'Inter Project', 'Mozilla']) assert.ok(notices.includes(name), name);
+    for (const name of ['tokio', 'libmimalloc-sys', 'yew', 'Inter Project', 'Mozilla'])
+      assert.ok(notices.includes(name), name);
   });
 
   check("archive: the binary and its dashboard contain none of the builder's paths", () => {

@@ -14,23 +14,47 @@ import { User, filesOf } from './user.mjs';
 const here = (path) => fileURLToPath(new URL(path, import.meta.url));
 
 const NPM = {
-  name: 'npm', add: 'npm install', restore: 'npm ci', command: 'npx ringlab', node: 'node',
+  name: 'npm',
+  add: 'npm install',
+  restore: 'npm ci',
+  command: 'npx ringlab',
+  node: 'node',
   settings: (url) => ({ npm_config_registry: url, npm_config_audit: 'false' }),
 };
 const OTHERS = [
   {
-    name: 'Yarn 1', add: 'yarn add', restore: 'yarn install --frozen-lockfile', command: 'yarn --silent ringlab', node: 'node',
+    name: 'Yarn 1',
+    add: 'yarn add',
+    restore: 'yarn install --frozen-lockfile',
+    command: 'yarn --silent ringlab',
+    node: 'node',
     script: 'yarn/bin/yarn.js',
     // For root, Yarn 1 ignores HOME. Its cache would then supply an earlier tarball of the same name.
-    settings: (url) => ({ YARN_REGISTRY: url, YARN_CACHE_FOLDER: temporaryFolder(), YARN_DISABLE_SELF_UPDATE_CHECK: 'true' }),
+    settings: (url) => ({
+      YARN_REGISTRY: url,
+      YARN_CACHE_FOLDER: temporaryFolder(),
+      YARN_DISABLE_SELF_UPDATE_CHECK: 'true',
+    }),
   },
   {
-    name: 'Yarn 4', add: 'yarn add', restore: 'yarn install --immutable', command: 'yarn ringlab', node: 'yarn node',
+    name: 'Yarn 4',
+    add: 'yarn add',
+    restore: 'yarn install --immutable',
+    command: 'yarn ringlab',
+    node: 'yarn node',
     script: '@yarnpkg/cli-dist/bin/yarn.js',
-    settings: (url) => ({ YARN_NPM_REGISTRY_SERVER: url, YARN_UNSAFE_HTTP_WHITELIST: '127.0.0.1', YARN_ENABLE_TELEMETRY: '0' }),
+    settings: (url) => ({
+      YARN_NPM_REGISTRY_SERVER: url,
+      YARN_UNSAFE_HTTP_WHITELIST: '127.0.0.1',
+      YARN_ENABLE_TELEMETRY: '0',
+    }),
   },
   {
-    name: 'pnpm', add: 'pnpm add', restore: 'pnpm install --frozen-lockfile', command: 'pnpm exec ringlab', node: 'node',
+    name: 'pnpm',
+    add: 'pnpm add',
+    restore: 'pnpm install --frozen-lockfile',
+    command: 'pnpm exec ringlab',
+    node: 'node',
     script: 'pnpm/bin/pnpm.cjs',
     settings: (url) => ({ npm_config_registry: url }),
   },
@@ -43,8 +67,13 @@ class Project extends User {
   constructor(manager, registry) {
     super();
     Object.assign(this, { manager, registry });
-    Object.assign(this.env, { HOME: temporaryFolder(), TMPDIR: temporaryFolder(), npm_config_offline: 'false' }, manager.settings(registry));
-    if (manager.script) this.addProgram(manager.add.split(' ')[0], `exec node '${here(`node_modules/${manager.script}`)}' "$@"`);
+    Object.assign(
+      this.env,
+      { HOME: temporaryFolder(), TMPDIR: temporaryFolder(), npm_config_offline: 'false' },
+      manager.settings(registry),
+    );
+    if (manager.script)
+      this.addProgram(manager.add.split(' ')[0], `exec node '${here(`node_modules/${manager.script}`)}' "$@"`);
     writeFileSync(join(this.folder, 'package.json'), '{ "name": "app", "private": true }\n');
     writeFileSync(join(this.folder, 'ring.mjs'), RING);
   }
@@ -57,7 +86,11 @@ class Project extends User {
   share({ toMac = false } = {}) {
     const copy = new Project(this.manager, this.registry);
     if (toMac) copy.env.NODE_OPTIONS = `--require ${JSON.stringify(here('as-mac.cjs'))}`;
-    copy.download(readdirSync(this.folder).filter((name) => COMMITTED.test(name)).map((name) => join(this.folder, name)));
+    copy.download(
+      readdirSync(this.folder)
+        .filter((name) => COMMITTED.test(name))
+        .map((name) => join(this.folder, name)),
+    );
     copy.ok(this.manager.restore.split(' '));
     return copy;
   }
@@ -86,7 +119,10 @@ async function withRegistry(manager, tarballs, trial) {
   } finally {
     await registry.stop();
   }
-  return registry.log().split('\n').filter((path) => path.includes('ringlab'));
+  return registry
+    .log()
+    .split('\n')
+    .filter((path) => path.includes('ringlab'));
 }
 
 /** @param {string} release */
@@ -99,20 +135,24 @@ export function managers(release) {
 }
 
 function downloaded(manager, release) {
-  const checkOffline = (name, trial) => check(`${manager.name}: ${name}, and no registry is asked for Ringlab`, async () => {
-    assert.deepEqual(await withRegistry(manager, [], trial), []);
-  });
+  const checkOffline = (name, trial) =>
+    check(`${manager.name}: ${name}, and no registry is asked for Ringlab`, async () => {
+      assert.deepEqual(await withRegistry(manager, [], trial), []);
+    });
 
-  checkOffline('the library installs alone and from a lock file, and the command says how to get its binary', (project) => {
-    project.add(...project.download([join(release, `ringlab-${version}.tgz`)]));
-    const copy = project.share();
-    copy.assertLibraryWorks();
-    const error = copy.commandError();
-    const [, tarball, advice] = /Copy (\S+) from the release .* run `(.+)`/.exec(error) ?? assert.fail(error);
-    copy.download([join(release, tarball)]);
-    copy.ok(advice.split(' '));
-    copy.assertCommandWorks();
-  });
+  checkOffline(
+    'the library installs alone and from a lock file, and the command says how to get its binary',
+    (project) => {
+      project.add(...project.download([join(release, `ringlab-${version}.tgz`)]));
+      const copy = project.share();
+      copy.assertLibraryWorks();
+      const error = copy.commandError();
+      const [, tarball, advice] = /Copy (\S+) from the release .* run `(.+)`/.exec(error) ?? assert.fail(error);
+      copy.download([join(release, tarball)]);
+      copy.ok(advice.split(' '));
+      copy.assertCommandWorks();
+    },
+  );
 
   checkOffline('a project with both tarballs installs on a Mac', (project) => {
     project.add(...project.download(filesOf(release, '.tgz')));
@@ -125,16 +165,23 @@ function downloaded(manager, release) {
 }
 
 function fromRegistry(manager, tarballs) {
-  check(`${manager.name}: from a registry, the library brings the binary, and its project installs on a Mac`, async () => {
-    const requested = await withRegistry(manager, tarballs, (project) => {
-      project.add('ringlab');
-      project.assertCommandWorks();
-      project.share({ toMac: true }).assertLibraryWorks();
-      if (manager !== NPM) return;
-      const manifest = (name) => JSON.parse(readFileSync(join(project.folder, 'node_modules', name, 'package.json'), 'utf8'));
-      const [library, binary] = ['ringlab', `@ringlab/${process.platform}-${process.arch}`].map(manifest);
-      assert.deepEqual([library.private, binary.private, binary.os, binary.cpu], [undefined, undefined, [process.platform], [process.arch]]);
-    });
-    assert.ok(requested.includes(`/@ringlab/${process.platform}-${process.arch}`), requested.join('\n'));
-  });
+  check(
+    `${manager.name}: from a registry, the library brings the binary, and its project installs on a Mac`,
+    async () => {
+      const requested = await withRegistry(manager, tarballs, (project) => {
+        project.add('ringlab');
+        project.assertCommandWorks();
+        project.share({ toMac: true }).assertLibraryWorks();
+        if (manager !== NPM) return;
+        const manifest = (name) =>
+          JSON.parse(readFileSync(join(project.folder, 'node_modules', name, 'package.json'), 'utf8'));
+        const [library, binary] = ['ringlab', `@ringlab/${process.platform}-${process.arch}`].map(manifest);
+        assert.deepEqual(
+          [library.private, binary.private, binary.os, binary.cpu],
+          [undefined, undefined, [process.platform], [process.arch]],
+        );
+      });
+      assert.ok(requested.includes(`/@ringlab/${process.platform}-${process.arch}`), requested.join('\n'));
+    },
+  );
 }

@@ -53,7 +53,10 @@ function commands(user) {
     const before = readdirSync(user.folder);
     const dashboard = await user.start([...command.split(' '), ANY_PORT]);
     await atUrl(`${dashboard.url}/${hash}`, async (page) => {
-      await page.getByRole('region', { name: 'Failure' }).getByText('the cart lacks milk').waitFor({ timeout: 120_000 });
+      await page
+        .getByRole('region', { name: 'Failure' })
+        .getByText('the cart lacks milk')
+        .waitFor({ timeout: 120_000 });
       assert.equal(await page.locator('meta[name=ringlab-live]').count(), 0);
     });
     const { headers } = await fetch(dashboard.url, { method: 'HEAD' });
@@ -87,7 +90,10 @@ function staticSite(user) {
     assert.equal(status, 0, stderr);
     const [hash] = /#\S+/.exec(runModule(user, FAILING_TEST).stderr.split('and open:')[1]);
     const course = join(user.folder, 'course');
-    writeFileSync(join(course, 'index.html'), `<!doctype html><iframe src="week-1/ringlab/${hash}" width="1240" height="680"></iframe>`);
+    writeFileSync(
+      join(course, 'index.html'),
+      `<!doctype html><iframe src="week-1/ringlab/${hash}" width="1240" height="680"></iframe>`,
+    );
     await onPage(course, (page) => {
       const failure = page.frameLocator('iframe').getByRole('region', { name: 'Failure' });
       return failure.getByText('the cart lacks milk').waitFor({ timeout: 120_000 });
@@ -98,7 +104,10 @@ function staticSite(user) {
     const file = join(user.folder, 'index.html');
     writeFileSync(file, 'mine');
     const before = readdirSync(user.folder);
-    for (const [directory, message] of [['.', /not empty, so nothing was written/], ['index.html', /cannot use index\.html/]]) {
+    for (const [directory, message] of [
+      ['.', /not empty, so nothing was written/],
+      ['index.html', /cannot use index\.html/],
+    ]) {
       const { status, stderr } = write(directory);
       assert.equal(status, 1, stderr);
       assert.match(stderr, message);

@@ -26,14 +26,28 @@ const urlOf = (line) => SERVERS.get(line.replace(/\s+#.*/, ''));
 
 /** Returns the sections of a page that have code. Each line of a shell block is a step, and so is each other block. */
 function sectionsOf(page) {
-  return readFileSync(join(root, page), 'utf8').split(/^(?=## )/m).map((text) => {
-    const steps = [...text.matchAll(BLOCK)].flatMap(([, language = 'sh', fenced, indented]) => {
-      const code = fenced ?? indented;
-      return language === 'sh' ? code.trim().split('\n').map((line) => ({ language, code: line.trim() })) : [{ language, code }];
-    });
-    const runs = (start) => steps.some(({ code }) => code.startsWith(start));
-    return { name: `${page}: ${/^#+ (.*)/.exec(text)[1]}`, text, steps, needsRust: runs('cargo '), needsClone: runs('cargo xtask ') };
-  }).filter(({ steps }) => steps.length > 0);
+  return readFileSync(join(root, page), 'utf8')
+    .split(/^(?=## )/m)
+    .map((text) => {
+      const steps = [...text.matchAll(BLOCK)].flatMap(([, language = 'sh', fenced, indented]) => {
+        const code = fenced ?? indented;
+        return language === 'sh'
+          ? code
+              .trim()
+              .split('\n')
+              .map((line) => ({ language, code: line.trim() }))
+          : [{ language, code }];
+      });
+      const runs = (start) => steps.some(({ code }) => code.startsWith(start));
+      return {
+        name: `${page}: ${/^#+ (.*)/.exec(text)[1]}`,
+        text,
+        steps,
+        needsRust: runs('cargo '),
+        needsClone: runs('cargo xtask '),
+      };
+    })
+    .filter(({ steps }) => steps.length > 0);
 }
 
 /** Registers the sections that need no clone. The npm package's tests run the rest of its own README. */
@@ -54,14 +68,17 @@ export async function clone() {
 
 async function checkSection(section, createUser) {
   for (const { port } of section.steps.map(({ code }) => urlOf(code)).filter(Boolean)) {
-    if (!await isFree(port)) return console.log(`UNTRIED ${section.name} (stop the program on port ${port})`);
+    if (!(await isFree(port))) return console.log(`UNTRIED ${section.name} (stop the program on port ${port})`);
   }
   check(section.name, () => follow(section, createUser()));
 }
 
 async function isFree(port) {
   const server = createServer().listen(port, '127.0.0.1');
-  return once(server, 'listening').then(() => once(server.close(), 'close').then(() => true), () => false);
+  return once(server, 'listening').then(
+    () => once(server.close(), 'close').then(() => true),
+    () => false,
+  );
 }
 
 function downloader(release) {
@@ -136,7 +153,10 @@ function runJavaScript(user, code, text) {
 async function dashboardAppears(server, url, timeoutMs) {
   const deadline = Date.now() + timeoutMs;
   for (;;) {
-    const page = await fetch(url).then((response) => response.text(), () => undefined);
+    const page = await fetch(url).then(
+      (response) => response.text(),
+      () => undefined,
+    );
     if (page !== undefined) return assert.match(page, /\.wasm/, server.log());
     assert.ok(server.isRunning() && Date.now() < deadline, `nothing answers at ${url}\n${server.log()}`);
     await setTimeout(200);

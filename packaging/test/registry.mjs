@@ -25,6 +25,9 @@ for (const tarball of process.argv.slice(2)) {
   files.set(path, bytes);
   // Yarn 4 refuses a version that is new or has no date.
   const time = { [version]: '2020-01-01T00:00:00Z' };
-  files.set(`/${name}`, JSON.stringify({ name, time, 'dist-tags': { latest: version }, versions: { [version]: { ...manifest, dist } } }));
+  files.set(
+    `/${name}`,
+    JSON.stringify({ name, time, 'dist-tags': { latest: version }, versions: { [version]: { ...manifest, dist } } }),
+  );
 }
 console.log(`listening on ${url}`);

@@ -16,11 +16,13 @@ import { clone, readme } from './readme.mjs';
 const [folder, ...selected] = process.argv.slice(2);
 const release = resolve(folder);
 // A test build has no crates, and its binary is not static.
-const trials = testProfile ? { archive, npm, managers, readme } : { archive, npm, managers, readme, container, crates, clone };
+const trials = testProfile
+  ? { archive, npm, managers, readme }
+  : { archive, npm, managers, readme, container, crates, clone };
 
 check('the checksums match', () => run(release, 'sha256sum', '--check', '--strict', 'SHA256SUMS'));
 for (const [name, register] of Object.entries(trials)) {
   if (selected.length === 0 || selected.includes(name)) await register(release);
 }
 
-process.exit(await report() ? 0 : 1);
+process.exit((await report()) ? 0 : 1);

@@ -18,7 +18,12 @@ for (const name of ['node', 'npm', 'npx', 'sh', 'dirname', 'gzip', 'install', 's
   symlinkSync(execFileSync('sh', ['-c', `command -v ${name}`], { encoding: 'utf8' }).trim(), join(bin, name));
 }
 // Offline, npm cannot fall back to a registry's package of the same name.
-const ENVIRONMENT = { PATH: bin, HOME: temporaryFolder(), npm_config_offline: 'true', npm_config_update_notifier: 'false' };
+const ENVIRONMENT = {
+  PATH: bin,
+  HOME: temporaryFolder(),
+  npm_config_offline: 'true',
+  npm_config_update_notifier: 'false',
+};
 
 /** @type {Set<number>} The process groups that may still run. */
 const groups = new Set();
@@ -54,7 +59,14 @@ export class User {
 
   /** Runs a command to its end, and returns its `status`, `stdout` and `stderr`. */
   run([program, ...args], input = '') {
-    const options = { cwd: this.folder, env: this.env, input, encoding: 'utf8', timeout: this.timeoutMs, maxBuffer: 1 << 26 };
+    const options = {
+      cwd: this.folder,
+      env: this.env,
+      input,
+      encoding: 'utf8',
+      timeout: this.timeoutMs,
+      maxBuffer: 1 << 26,
+    };
     const result = spawnSync(program, args, options);
     if (result.error) throw result.error;
     return result;
@@ -69,16 +81,22 @@ export class User {
 
   /** Starts a command in its own process group, as a shell does, and waits for its first line of output. */
   async start([program, ...args]) {
-    const child = spawn(program, args, { cwd: this.folder, env: this.env, detached: true, stdio: ['ignore', 'pipe', 'pipe'] });
+    const child = spawn(program, args, {
+      cwd: this.folder,
+      env: this.env,
+      detached: true,
+      stdio: ['ignore', 'pipe', 'pipe'],
+    });
     groups.add(child.pid);
     let log = '';
     child.stderr.on('data', (chunk) => (log += chunk));
     // `close` also waits for descendants, because they hold the pipes open.
     const closed = once(child, 'close').finally(() => groups.delete(child.pid));
-    const inTime = (promise) => Promise.race([
-      promise,
-      setTimeout(this.timeoutMs, undefined, { ref: false }).then(() => assert.fail(`${program} timed out\n${log}`)),
-    ]);
+    const inTime = (promise) =>
+      Promise.race([
+        promise,
+        setTimeout(this.timeoutMs, undefined, { ref: false }).then(() => assert.fail(`${program} timed out\n${log}`)),
+      ]);
     const [line] = await inTime(Promise.race([once(createInterface(child.stdout), 'line'), closed.then(() => [])]));
     assert.ok(line, `${program} printed nothing\n${log}`);
     return {
@@ -103,7 +121,9 @@ export class User {
 
 /** Returns the paths of the release's files whose names end with `suffix`. */
 export function filesOf(release, suffix) {
-  return readdirSync(release).filter((name) => name.endsWith(suffix)).map((name) => join(release, name));
+  return readdirSync(release)
+    .filter((name) => name.endsWith(suffix))
+    .map((name) => join(release, name));
 }
 
 /** Unpacks the release's archive into `folder`. */

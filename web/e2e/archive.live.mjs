@@ -26,7 +26,10 @@ async function keysShown(ui, name) {
 
 async function review(page, name) {
   for (const colorScheme of ['dark', 'light']) {
-    for (const [width, height] of [[390, 844], [1440, 900]]) {
+    for (const [width, height] of [
+      [390, 844],
+      [1440, 900],
+    ]) {
       await page.emulateMedia({ colorScheme });
       await page.setViewportSize({ width, height });
       await expect.poll(() => page.evaluate(() => document.documentElement.scrollWidth)).toBe(width);
@@ -78,14 +81,25 @@ test('reads and writes real keys, and says when the server is gone', async ({ se
   await expect(ui.role('table', 'Live nodes').locator('.badge')).toHaveText(['unknown', 'unknown', 'unknown']);
 });
 
-for (const [name, options] of [['with conditions', []], ['without conditions', ['--set=strictness=sloppy']]]) {
-  test(`an edit keeps the type and the deadline, and overwrites no other change, ${name}`, async ({ servers, ui, page }) => {
+for (const [name, options] of [
+  ['with conditions', []],
+  ['without conditions', ['--set=strictness=sloppy']],
+]) {
+  test(`an edit keeps the type and the deadline, and overwrites no other change, ${name}`, async ({
+    servers,
+    ui,
+    page,
+  }) => {
     const { url } = await servers.ringlab(...options);
     const address = `${url}/v1/keys/user:ada`;
-    const put = (body) => fetch(`${address}?ttl=3600`, { method: 'PUT', headers: { 'content-type': 'application/json' }, body });
+    const put = (body) =>
+      fetch(`${address}?ttl=3600`, { method: 'PUT', headers: { 'content-type': 'application/json' }, body });
     const stored = async () => {
       const response = await fetch(address);
-      return [await response.text(), ...['content-type', 'ringlab-expires-at'].map((header) => response.headers.get(header))];
+      return [
+        await response.text(),
+        ...['content-type', 'ringlab-expires-at'].map((header) => response.headers.get(header)),
+      ];
     };
     await put('{"age":36}');
     await fetch(`${url}/v1/keys/other`, { method: 'PUT', body: 'line\r\n' });
@@ -154,14 +168,18 @@ test('shows a standby, and replaces a dead node with it', async ({ servers, ui, 
   kill();
   await expect(health(ui)).toHaveText('node-3 is down. Every key still has a quorum.');
   await expect(ringOf(ui).locator('[data-node=node-3]')).toHaveAttribute('data-status', 'down');
-  await expect(ui.role('table', 'Live nodes').getByRole('row', { name: 'node-3' })).toContainText(/when last seen|unknown/);
+  await expect(ui.role('table', 'Live nodes').getByRole('row', { name: 'node-3' })).toContainText(
+    /when last seen|unknown/,
+  );
   await ui.click('Remove node-1');
   await expect(ui.role('dialog', 'Remove node-1')).toContainText('cannot finish until node-3');
   await page.keyboard.press('Escape');
   await ui.click('Replace node-3');
   await expect(ui.role('dialog', 'Replace node-3')).toContainText('Afterwards, each key has 3 copies.');
   await ui.click('Replace node-3', ui.role('dialog', 'Replace node-3'));
-  await expect.poll(async () => (await status(url)).nodes.map(({ id, keys }) => [id, keys])).toEqual([1, 2, 4].map((id) => [id, KEYS]));
+  await expect
+    .poll(async () => (await status(url)).nodes.map(({ id, keys }) => [id, keys]))
+    .toEqual([1, 2, 4].map((id) => [id, KEYS]));
   await expect(health(ui)).toHaveText('All 3 nodes are up.');
 });
 
@@ -255,7 +273,9 @@ test('each token grants only its own access, and is not saved', async ({ servers
 
   await signIn(admin);
   await expect(health(ui)).toHaveText('All 3 nodes are up.');
-  expect(await page.evaluate(() => JSON.stringify([localStorage, sessionStorage, document.cookie]))).not.toContain(admin);
+  expect(await page.evaluate(() => JSON.stringify([localStorage, sessionStorage, document.cookie]))).not.toContain(
+    admin,
+  );
   await page.reload();
   await expect(ui.role('region', 'Sign in')).toBeVisible();
 });
@@ -278,5 +298,7 @@ test('shows a Valkey cluster, and plans with its slots', async ({ servers, ui, p
   await ui.click('Plan a change');
   await expect(ui.results).toContainText('the live cluster');
   const planned = (await ui.json()).nodes.map((node) => [node.name, node.before.keys]);
-  expect(Object.fromEntries(planned)).toEqual(Object.fromEntries(addresses.map((address) => [address, keysOn(address)])));
+  expect(Object.fromEntries(planned)).toEqual(
+    Object.fromEntries(addresses.map((address) => [address, keysOn(address)])),
+  );
 });

@@ -5,9 +5,18 @@ import { readFileSync } from 'node:fs';
 import { expect, test } from './support/course.mjs';
 import { expectAccessible } from './support/test.mjs';
 
-const RELEASED = readFileSync(new URL('../../crates/ringlab-compat/fixtures/link-challenges/links.txt', import.meta.url), 'utf8').trim().split('\n');
+const RELEASED = readFileSync(
+  new URL('../../crates/ringlab-compat/fixtures/link-challenges/links.txt', import.meta.url),
+  'utf8',
+)
+  .trim()
+  .split('\n');
 
-test('a student loses a write in their own variant, and a teacher marks the link', async ({ cluster, course, page }) => {
+test('a student loses a write in their own variant, and a teacher marks the link', async ({
+  cluster,
+  course,
+  page,
+}) => {
   const name = '=Zoë <i>Li</i>';
   await cluster.open('#challenge/lost-write');
   const field = course.challenge.getByRole('textbox');
@@ -19,7 +28,8 @@ test('a student loses a write in their own variant, and a teacher marks the link
   await cluster.role('switch', 'Hold messages').check();
   await course.send('Put');
   await course.decide((text) => (text.includes(`→ ${spared}`) ? 'Drop' : 'Deliver'));
-  for (const node of ['node1', 'node2', 'node3'].filter((other) => other !== spared)) await course.act(node, 'Wipe disk');
+  for (const node of ['node1', 'node2', 'node3'].filter((other) => other !== spared))
+    await course.act(node, 'Wipe disk');
   await expect(course.challenge).toContainText('Solved · 3 of 3 actions');
   await expect(cluster.summary).toContainText('1 key was lost.');
   await expect(cluster.role('button', 'Dismiss the loss')).toHaveCount(0);
@@ -35,27 +45,38 @@ test('a student loses a write in their own variant, and a teacher marks the link
   await cluster.role('textbox', 'Links to mark').fill(lines.join('\r\n'));
   await cluster.click('Mark links');
   const table = cluster.role('table', 'Verdicts');
-  await expect(table.locator('.badge')).toHaveText(['Solved: same run as line 2', 'Solved: same run as line 1', 'Not judged', ...RELEASED.map(() => 'Solved')]);
+  await expect(table.locator('.badge')).toHaveText([
+    'Solved: same run as line 2',
+    'Solved: same run as line 1',
+    'Not judged',
+    ...RELEASED.map(() => 'Solved'),
+  ]);
   await expect(table.getByRole('row').nth(2)).toContainText(`Ben${name}`);
   await expect(table.getByRole('row').nth(2)).toContainText('are those of line 1');
   await expectAccessible(page);
   const download = page.waitForEvent('download');
   await cluster.click('Download CSV');
-  expect(readFileSync(await (await download).path(), 'utf8')).toContain(`\r\n1,Zoë,'${name},Lose an acknowledged write,Solved: same run as line 2,3 of 3,`);
+  expect(readFileSync(await (await download).path(), 'utf8')).toContain(
+    `\r\n1,Zoë,'${name},Lose an acknowledged write,Solved: same run as line 2,3 of 3,`,
+  );
 });
 
-test('shortcuts and arrow keys obey the rules and cost what the pointer does', { tag: '@long' }, async ({ cluster, course, page }) => {
-  await cluster.open('#challenge/balance');
-  await page.keyboard.press('a');
-  await expect(course.challenge.getByRole('alert')).toContainText('do not allow that');
-  for (let stop = 0; stop < 7; stop += 1) await cluster.slide('Virtual nodes per node', 'ArrowRight');
-  await expect(course.challenge).toContainText('0 of 2 actions');
-  await page.locator('#app [data-node=node2] circle').last().click({ force: true });
-  const weight = cluster.role('textbox', 'Weight');
-  await weight.fill('4');
-  await weight.press('Enter');
-  await expect(course.challenge).toContainText('Solved · 1 of 2 actions');
-});
+test(
+  'shortcuts and arrow keys obey the rules and cost what the pointer does',
+  { tag: '@long' },
+  async ({ cluster, course, page }) => {
+    await cluster.open('#challenge/balance');
+    await page.keyboard.press('a');
+    await expect(course.challenge.getByRole('alert')).toContainText('do not allow that');
+    for (let stop = 0; stop < 7; stop += 1) await cluster.slide('Virtual nodes per node', 'ArrowRight');
+    await expect(course.challenge).toContainText('0 of 2 actions');
+    await page.locator('#app [data-node=node2] circle').last().click({ force: true });
+    const weight = cluster.role('textbox', 'Weight');
+    await weight.fill('4');
+    await weight.press('Enter');
+    await expect(course.challenge).toContainText('Solved · 1 of 2 actions');
+  },
+);
 
 test('a released solution is judged by its own rules', { tag: '@long' }, async ({ cluster, course }) => {
   await cluster.open(`#${RELEASED[0]}`);
@@ -63,4 +84,16 @@ test('a released solution is judged by its own rules', { tag: '@long' }, async (
   await expect(course.challenge).toContainText('Solved');
   await cluster.click('Start over');
   await expect(course.challenge).toContainText('Not solved yet · 0 of');
+});
+
+test('Start over works before the address has caught up with the run', async ({ cluster, course }) => {
+  const fragment = '#challenge/lost-write';
+  await cluster.open(fragment);
+  await course.act('node1', 'Crash');
+  await expect(course.challenge).toContainText('1 of 3 actions');
+  await cluster.role('button', 'Start over').evaluate((button, fragment) => {
+    history.replaceState(history.state, '', fragment);
+    button.click();
+  }, fragment);
+  await expect(course.challenge).toContainText('Not solved yet · 0 of 3 actions');
 });

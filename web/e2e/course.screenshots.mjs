@@ -3,7 +3,10 @@
 import { CHAPTERS, expect, test } from './support/course.mjs';
 import { picture } from './support/test.mjs';
 
-for (const [width, height] of [[1440, 900], [390, 844]]) {
+for (const [width, height] of [
+  [1440, 900],
+  [390, 844],
+]) {
   test(`the course at ${width} px`, async ({ cluster, course, page }) => {
     const capture = async (name) => {
       for (const colorScheme of ['light', 'dark']) {

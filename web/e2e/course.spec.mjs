@@ -6,45 +6,59 @@ import { expectLegible } from './support/legible.mjs';
 import { runLink } from './support/run-link.mjs';
 import { expectAccessible } from './support/test.mjs';
 
-const boxes = (locator) => locator.evaluateAll((all) => all.map((one) => {
-  const { x, y, width } = one.getBoundingClientRect();
-  return [x + scrollX, y + scrollY, width].map(Math.round);
-}));
+const boxes = (locator) =>
+  locator.evaluateAll((all) =>
+    all.map((one) => {
+      const { x, y, width } = one.getBoundingClientRect();
+      return [x + scrollX, y + scrollY, width].map(Math.round);
+    }),
+  );
 
-for (const [colorScheme, width, height] of [['light', 1440, 900], ['dark', 390, 844]]) {
-  test(`the whole course can be followed, ${colorScheme} at ${width} px`, { tag: '@long' }, async ({ cluster, course, page }) => {
-    test.slow();
-    const fixed = page.locator('#app :is(.guide-action, .key-form .button, .membership > .button)');
-    const explained = [];
-    await page.setViewportSize({ width, height });
-    await page.emulateMedia({ colorScheme });
-    await cluster.open('#start');
-    for (const chapter of CHAPTERS) {
-      while (await course.guide.isVisible()) {
-        const before = await boxes(fixed);
-        await course.doStep();
-        expect(await boxes(fixed), `the controls stay put in ${chapter}`).toEqual(before);
-        expect(await page.evaluate(() => document.documentElement.scrollWidth)).toBe(width);
-        const text = await course.guide.locator('.guide-text').innerText();
-        const headline = await cluster.summary.innerText();
-        expect(text.split(/(?<=\.)\s+/).filter((sentence) => headline.includes(sentence))).toEqual([]);
-        await expectLegible(page, chapter);
-        explained.push(text);
-        if ((await course.action.textContent()) !== 'Next') await expectAccessible(page);
-        await course.next();
+for (const [colorScheme, width, height] of [
+  ['light', 1440, 900],
+  ['dark', 390, 844],
+]) {
+  test(
+    `the whole course can be followed, ${colorScheme} at ${width} px`,
+    { tag: '@long' },
+    async ({ cluster, course, page }) => {
+      test.slow();
+      const fixed = page.locator('#app :is(.guide-action, .key-form .button, .membership > .button)');
+      const explained = [];
+      await page.setViewportSize({ width, height });
+      await page.emulateMedia({ colorScheme });
+      await cluster.open('#start');
+      for (const chapter of CHAPTERS) {
+        while (await course.guide.isVisible()) {
+          const before = await boxes(fixed);
+          await course.doStep();
+          expect(await boxes(fixed), `the controls stay put in ${chapter}`).toEqual(before);
+          expect(await page.evaluate(() => document.documentElement.scrollWidth)).toBe(width);
+          const text = await course.guide.locator('.guide-text').innerText();
+          const headline = await cluster.summary.innerText();
+          expect(text.split(/(?<=\.)\s+/).filter((sentence) => headline.includes(sentence))).toEqual([]);
+          await expectLegible(page, chapter);
+          explained.push(text);
+          if ((await course.action.textContent()) !== 'Next') await expectAccessible(page);
+          await course.next();
+        }
+        await expect(course.challenge).toContainText('Not solved yet · 0 of');
+        if (chapter !== CHAPTERS.at(-1)) await course.next();
       }
-      await expect(course.challenge).toContainText('Not solved yet · 0 of');
-      if (chapter !== CHAPTERS.at(-1)) await course.next();
-    }
-    for (const fact of ['That was a stale read.', 'That was a lost write', '“bread, milk” and “bread, tea”']) {
-      expect(explained.join('\n')).toContain(fact);
-    }
-    await cluster.click('All chapters');
-    await expect(cluster.role('link', 'Continue: Replacing nodes')).toBeVisible();
-  });
+      for (const fact of ['That was a stale read.', 'That was a lost write', '“bread, milk” and “bread, tea”']) {
+        expect(explained.join('\n')).toContain(fact);
+      }
+      await cluster.click('All chapters');
+      await expect(cluster.role('link', 'Continue: Replacing nodes')).toBeVisible();
+    },
+  );
 }
 
-test('a put shows its result, its count and its copies only as its messages arrive', async ({ cluster, course, page }) => {
+test('a put shows its result, its count and its copies only as its messages arrive', async ({
+  cluster,
+  course,
+  page,
+}) => {
   const step = () => cluster.click('Next step of the request');
   await cluster.open('#learn/quorums/2');
   await course.act('node2', 'Crash');
@@ -99,27 +113,36 @@ test('the keyboard makes a put fail and still take effect, and its link repeats 
 test.describe('on a phone', () => {
   test.use({ viewport: { width: 390, height: 844 }, hasTouch: true });
 
-  test('a tap picks a message, and the controls below the ring are whole', { tag: '@long' }, async ({ cluster, course, page }) => {
-    const expectWhole = async (strip) => {
-      const coordinator = await page.locator('[data-actor=Coordinator]').boundingBox();
-      expect((await strip.boundingBox()).y).toBeGreaterThan(coordinator.y + coordinator.height);
-      const cut = await strip.locator('.button').evaluateAll((all) =>
-        all.filter((one) => one.scrollWidth > one.clientWidth || one.getBoundingClientRect().right > innerWidth).map((one) => one.textContent));
-      expect(cut).toEqual([]);
-    };
-    await cluster.open('#learn/siblings');
-    await cluster.role('button', 'Two').tap();
-    await course.action.tap();
-    await page.locator('.envelope', { hasText: '2' }).tap();
-    await expect(course.held).toContainText('2/2');
-    await expect(course.held).toContainText('Ben’s put');
-    await expectWhole(course.held);
-    await cluster.role('button', 'Deliver all').tap();
-    await expect(course.guide).toContainText('As you predicted.');
-    await expect(course.cards).toHaveText(Array(3).fill(/bread, \w+ by \w+ bread, \w+ by \w+ 2 siblings/));
-    await course.act('node1', 'Partition');
-    await expectWhole(cluster.selected);
-  });
+  test(
+    'a tap picks a message, and the controls below the ring are whole',
+    { tag: '@long' },
+    async ({ cluster, course, page }) => {
+      const expectWhole = async (strip) => {
+        const coordinator = await page.locator('[data-actor=Coordinator]').boundingBox();
+        expect((await strip.boundingBox()).y).toBeGreaterThan(coordinator.y + coordinator.height);
+        const cut = await strip
+          .locator('.button')
+          .evaluateAll((all) =>
+            all
+              .filter((one) => one.scrollWidth > one.clientWidth || one.getBoundingClientRect().right > innerWidth)
+              .map((one) => one.textContent),
+          );
+        expect(cut).toEqual([]);
+      };
+      await cluster.open('#learn/siblings');
+      await cluster.role('button', 'Two').tap();
+      await course.action.tap();
+      await page.locator('.envelope', { hasText: '2' }).tap();
+      await expect(course.held).toContainText('2/2');
+      await expect(course.held).toContainText('Ben’s put');
+      await expectWhole(course.held);
+      await cluster.role('button', 'Deliver all').tap();
+      await expect(course.guide).toContainText('As you predicted.');
+      await expect(course.cards).toHaveText(Array(3).fill(/bread, \w+ by \w+ bread, \w+ by \w+ 2 siblings/));
+      await course.act('node1', 'Partition');
+      await expectWhole(cluster.selected);
+    },
+  );
 });
 
 test('progress survives closing the tab', { tag: '@long' }, async ({ cluster, course }) => {
@@ -131,61 +154,78 @@ test('progress survives closing the tab', { tag: '@long' }, async ({ cluster, co
   await expect(course.heading).toHaveText('Chapter 3 of 8, step 2 of 4');
 });
 
-test('the course can be left for one’s own cluster, resumed, and gone back in', { tag: '@long' }, async ({ cluster, course }) => {
-  await cluster.open('');
-  await cluster.click('Add node');
-  await cluster.paste('learn/lost-writes');
-  await expect(cluster.role('link', 'Learn')).toHaveAttribute('aria-current', 'page');
-  await cluster.click('No');
-  await course.action.click();
-  await cluster.click('Deliver all');
-  await expect(course.guide).toContainText('Will the put succeed?This run did not follow the task');
-  await cluster.click('Leave the course');
-  await expect(cluster.result).toContainText('Adding node5');
-  await cluster.role('link', 'Continue the course').click();
-  await expect(course.action).toHaveText('Start over');
-  await cluster.click('Back');
-  await expect(course.heading).toHaveText('Chapter 3 of 8, step 4 of 4');
-  await cluster.role('link', 'Cluster').click();
-  await cluster.open('');
-  await expect(cluster.role('link', 'Continue the course')).toHaveAttribute('href', '#resume/learn/quorums/4');
-});
+test(
+  'the course can be left for one’s own cluster, resumed, and gone back in',
+  { tag: '@long' },
+  async ({ cluster, course }) => {
+    await cluster.open('');
+    await cluster.click('Add node');
+    await cluster.paste('learn/lost-writes');
+    await expect(cluster.role('link', 'Learn')).toHaveAttribute('aria-current', 'page');
+    await cluster.click('No');
+    await course.action.click();
+    await cluster.click('Deliver all');
+    await expect(course.guide).toContainText('Will the put succeed?This run did not follow the task');
+    await cluster.click('Leave the course');
+    await expect(cluster.result).toContainText('Adding node5');
+    await cluster.role('link', 'Continue the course').click();
+    await expect(course.action).toHaveText('Start over');
+    await cluster.click('Back');
+    await expect(course.heading).toHaveText('Chapter 3 of 8, step 4 of 4');
+    await cluster.role('link', 'Cluster').click();
+    await cluster.open('');
+    await expect(cluster.role('link', 'Continue the course')).toHaveAttribute('href', '#resume/learn/quorums/4');
+  },
+);
 
-test('four steps draw their mechanisms, and a picture follows rewinding', { tag: '@long' }, async ({ cluster, course, page }) => {
-  const figure = page.locator('.mechanism');
-  const follow = async (place) => {
-    await cluster.open(`#learn/${place}`);
-    await course.doStep();
-    await expect(figure).toBeInViewport({ ratio: 1 });
-  };
-  await page.setViewportSize({ width: 1366, height: 650 });
-  await page.emulateMedia({ reducedMotion: 'reduce' });
-  await follow('virtual-nodes/2');
-  const [, busiest] = /(node\d) served/.exec(await course.guide.textContent());
-  await expect(figure.getByRole('row', { name: busiest }).getByRole('cell')).toHaveText([/^2\d\./, /^[5-7]\d\./]);
-  await follow('siblings/3');
-  await expect(figure.locator('li > span')).toHaveText(['Ada had seen nothing', 'Ada had seen “bread”', 'Ben had seen “bread”', 'Ada had seen 2 siblings']);
-  await expect(figure.locator('.current strong')).toHaveText('“bread, milk, tea”');
-  await follow('repair/4');
-  await expect(figure).toContainText(/sent 4\d hashes and [1-9] keys?, of 1,000 keys held/);
-  await expect(figure.locator('.m-differs')).toHaveCount(8);
-  await cluster.click('Up the trees');
-  await expect(figure.locator('.m-differs')).toHaveCount(6);
-  await follow('repair');
-  await expect(figure.locator('[data-belief=down]')).toHaveCount(4);
+test(
+  'four steps draw their mechanisms, and a picture follows rewinding',
+  { tag: '@long' },
+  async ({ cluster, course, page }) => {
+    const figure = page.locator('.mechanism');
+    const follow = async (place) => {
+      await cluster.open(`#learn/${place}`);
+      await course.doStep();
+      await expect(figure).toBeInViewport({ ratio: 1 });
+    };
+    await page.setViewportSize({ width: 1366, height: 650 });
+    await page.emulateMedia({ reducedMotion: 'reduce' });
+    await follow('virtual-nodes/2');
+    const [, busiest] = /(node\d) served/.exec(await course.guide.textContent());
+    await expect(figure.getByRole('row', { name: busiest }).getByRole('cell')).toHaveText([/^2\d\./, /^[5-7]\d\./]);
+    await follow('siblings/3');
+    await expect(figure.locator('li > span')).toHaveText([
+      'Ada had seen nothing',
+      'Ada had seen “bread”',
+      'Ben had seen “bread”',
+      'Ada had seen 2 siblings',
+    ]);
+    await expect(figure.locator('.current strong')).toHaveText('“bread, milk, tea”');
+    await follow('repair/4');
+    await expect(figure).toContainText(/sent 4\d hashes and [1-9] keys?, of 1,000 keys held/);
+    await expect(figure.locator('.m-differs')).toHaveCount(8);
+    await cluster.click('Up the trees');
+    await expect(figure.locator('.m-differs')).toHaveCount(6);
+    await follow('repair');
+    await expect(figure.locator('[data-belief=down]')).toHaveCount(4);
 
-  await cluster.role('switch', 'Details').check();
-  await cluster.select('node3');
-  await cluster.choose('Picture', 'Gossip');
-  await expect(figure).toContainText('0 up, 0 suspect, 4 down');
-  await cluster.slide('Time', 'Home');
-  await expect(figure).toContainText('4 up, 0 suspect, 0 down');
-});
+    await cluster.role('switch', 'Details').check();
+    await cluster.select('node3');
+    await cluster.choose('Picture', 'Gossip');
+    await expect(figure).toContainText('0 up, 0 suspect, 4 down');
+    await cluster.slide('Time', 'Home');
+    await expect(figure).toContainText('4 up, 0 suspect, 0 down');
+  },
+);
 
 test('released addresses lead to their subject', { tag: '@long' }, async ({ cluster, course, page }) => {
   await cluster.open('#learn/merkle-repair');
   await expect(course.guide).toContainText('Merkle trees');
-  for (const [address, subject] of [['learn/hot-key', 'half of all requests'], ['learn/gossip', 'gossip'], ['challenge/zone', 'Outlive a zone']]) {
+  for (const [address, subject] of [
+    ['learn/hot-key', 'half of all requests'],
+    ['learn/gossip', 'gossip'],
+    ['challenge/zone', 'Outlive a zone'],
+  ]) {
     await cluster.paste(address);
     await expect(page.locator('.guide')).toContainText(subject);
   }
@@ -195,8 +235,12 @@ test('released addresses lead to their subject', { tag: '@long' }, async ({ clus
 });
 
 test('a chapter in a frame has no header', { tag: '@long' }, async ({ page }) => {
-  const frames = ['#challenge/siblings', '#plan'].map((address) => `<iframe src="${BASE}${address}" width="1000" height="700"></iframe>`);
-  await page.route('**/course-site.html', (route) => route.fulfill({ contentType: 'text/html', body: frames.join('') }));
+  const frames = ['#challenge/siblings', '#plan'].map(
+    (address) => `<iframe src="${BASE}${address}" width="1000" height="700"></iframe>`,
+  );
+  await page.route('**/course-site.html', (route) =>
+    route.fulfill({ contentType: 'text/html', body: frames.join('') }),
+  );
   await page.goto('./course-site.html');
   const [chapter, plan] = [0, 1].map((index) => page.locator('iframe').nth(index).contentFrame());
   await expect(chapter.getByRole('status').filter({ hasText: 'Not solved yet' })).toBeVisible();

@@ -89,43 +89,50 @@ const SOLUTIONS = {
   },
 };
 
-test('eight solutions made in a frame are kept, handed in and marked with their rows', { tag: '@long' }, async ({ browser, cluster: teacher, page }) => {
-  test.slow();
-  // Any file of the host gives a document with the other origin, once its policy no longer forbids frames.
-  const site = await browser.newPage({ bypassCSP: true, reducedMotion: 'reduce' });
-  site.setDefaultTimeout(40_000);
-  await site.goto(`${ADDRESS.replace('127.0.0.1', 'localhost')}worker_loader.js`);
-  const frame = { src: `${ADDRESS}#learn/ring`, width: 1200, height: 700 };
-  await site.evaluate((frame) => document.body.replaceChildren(Object.assign(document.createElement('iframe'), frame)), frame);
-  await expect(site.frameLocator('iframe').locator('#app .guide')).toBeVisible();
-  const cluster = new Cluster(site.frames()[1]);
-  const course = new Course(cluster);
-  await cluster.idle();
-  for (const [index, [challenge, solve]] of Object.entries(SOLUTIONS).entries()) {
-    await test.step(challenge, async () => {
-      await cluster.paste(`#challenge/${challenge}?name=${NAME}`);
-      await expect(course.heading).toHaveText(`Chapter ${index + 1} of 8, challenge`);
-      await expect(course.challenge).toContainText('Not solved yet');
-      await cluster.idle();
-      const goal = await course.challenge.textContent();
-      await solve({ cluster, course, goal, nodes: goal.match(/node\d/g) });
-      // With the tests' settings, Chromium gives such a frame no storage.
-      await expect(course.challenge).toContainText(/Solved.*copy them before you close the page/);
-      await cluster.click('Start over');
-      await expect(course.challenge).toContainText('Not solved yet');
-    });
-  }
-  await cluster.click('Copy my solutions (8)');
-  const handedIn = await cluster.role('textbox', 'Text to copy').inputValue();
-  await site.close();
+test(
+  'eight solutions made in a frame are kept, handed in and marked with their rows',
+  { tag: '@long' },
+  async ({ browser, cluster: teacher, page }) => {
+    test.slow();
+    // Any file of the host gives a document with the other origin, once its policy no longer forbids frames.
+    const site = await browser.newPage({ bypassCSP: true, reducedMotion: 'reduce' });
+    site.setDefaultTimeout(40_000);
+    await site.goto(`${ADDRESS.replace('127.0.0.1', 'localhost')}worker_loader.js`);
+    const frame = { src: `${ADDRESS}#learn/ring`, width: 1200, height: 700 };
+    await site.evaluate(
+      (frame) => document.body.replaceChildren(Object.assign(document.createElement('iframe'), frame)),
+      frame,
+    );
+    await expect(site.frameLocator('iframe').locator('#app .guide')).toBeVisible();
+    const cluster = new Cluster(site.frames()[1]);
+    const course = new Course(cluster);
+    await cluster.idle();
+    for (const [index, [challenge, solve]] of Object.entries(SOLUTIONS).entries()) {
+      await test.step(challenge, async () => {
+        await cluster.paste(`#challenge/${challenge}?name=${NAME}`);
+        await expect(course.heading).toHaveText(`Chapter ${index + 1} of 8, challenge`);
+        await expect(course.challenge).toContainText('Not solved yet');
+        await cluster.idle();
+        const goal = await course.challenge.textContent();
+        await solve({ cluster, course, goal, nodes: goal.match(/node\d/g) });
+        // With the tests' settings, Chromium gives such a frame no storage.
+        await expect(course.challenge).toContainText(/Solved.*copy them before you close the page/);
+        await cluster.click('Start over');
+        await expect(course.challenge).toContainText('Not solved yet');
+      });
+    }
+    await cluster.click('Copy my solutions (8)');
+    const handedIn = await cluster.role('textbox', 'Text to copy').inputValue();
+    await site.close();
 
-  const cells = ['2026/11/03 17:01:22', 'a.long.address@students.example.edu', 'Wong, Srisuda'];
-  await teacher.open('#learn');
-  await teacher.role('textbox', 'Links to mark').fill([...cells, handedIn].map((cell) => `"${cell}"`).join(','));
-  await teacher.click('Mark links');
-  const table = teacher.role('table', 'Verdicts');
-  await expect(table.locator('.badge')).toHaveText(Array(8).fill('Solved'));
-  await expect(table.getByRole('row').last().getByRole('cell')).toContainText([...cells, NAME, 'Solved']);
-  const [run] = await Promise.all([page.context().waitForEvent('page'), table.getByRole('link').nth(4).click()]);
-  await expect(run.locator('#app .verdict')).toContainText('Solved · 5 of 6');
-});
+    const cells = ['2026/11/03 17:01:22', 'a.long.address@students.example.edu', 'Wong, Srisuda'];
+    await teacher.open('#learn');
+    await teacher.role('textbox', 'Links to mark').fill([...cells, handedIn].map((cell) => `"${cell}"`).join(','));
+    await teacher.click('Mark links');
+    const table = teacher.role('table', 'Verdicts');
+    await expect(table.locator('.badge')).toHaveText(Array(8).fill('Solved'));
+    await expect(table.getByRole('row').last().getByRole('cell')).toContainText([...cells, NAME, 'Solved']);
+    const [run] = await Promise.all([page.context().waitForEvent('page'), table.getByRole('link').nth(4).click()]);
+    await expect(run.locator('#app .verdict')).toContainText('Solved · 5 of 6');
+  },
+);

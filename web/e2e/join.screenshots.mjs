@@ -38,9 +38,16 @@ test('the animation of five changes', async ({ cluster, page }, testInfo) => {
   await page.addInitScript(stopClock);
   await cluster.open('');
   await capture(2_000);
-  const isOver = async () => (await cluster.result.textContent()).includes('moved') && !(await picture.locator('[data-moving=true]').count());
+  const isOver = async () =>
+    (await cluster.result.textContent()).includes('moved') && !(await picture.locator('[data-moving=true]').count());
   const add = () => cluster.click('Add node');
-  for (const change of [add, add, () => cluster.role('slider', 'Virtual nodes per node').fill('7'), add, () => cluster.click('Remove node')]) {
+  for (const change of [
+    add,
+    add,
+    () => cluster.role('slider', 'Virtual nodes per node').fill('7'),
+    add,
+    () => cluster.click('Remove node'),
+  ]) {
     await change();
     await cluster.idle();
     for (let frame = 0; frame < FRAMES_MAX && !(await isOver()); frame += 1) {

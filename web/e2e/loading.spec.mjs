@@ -20,13 +20,18 @@ const test = base.extend({
 
 const LONG = { tag: '@long' };
 const read = (name) => readFileSync(join(BUILD, name));
-const FILES = readdirSync(BUILD, { recursive: true }).filter((name) => /\.\w+$/.test(name) && !/\.(br|html|txt)$/.test(name));
+const FILES = readdirSync(BUILD, { recursive: true }).filter(
+  (name) => /\.\w+$/.test(name) && !/\.(br|html|txt)$/.test(name),
+);
 
 /** The ways in which a file fails, by the cause that the page must give. */
 const FAILURES = {
   'the server answered with status 404': () => ({ status: 404 }),
   'it was cut short': (name) => ({ body: read(name).subarray(0, 100) }),
-  'the server sent a web page in its place': () => ({ contentType: 'text/html', body: '<!doctype html><h1>Sign in</h1>' }),
+  'the server sent a web page in its place': () => ({
+    contentType: 'text/html',
+    body: '<!doctype html><h1>Sign in</h1>',
+  }),
 };
 
 const alertOf = (plan) => plan.page.getByRole('alert');
@@ -56,58 +61,95 @@ const expectRunKept = async (plan) => {
 
 /** What each file is needed for. The first pattern that matches its name applies. */
 const USES = [
-  [/^(planner|views)/, async (plan, name) => {
-    await plan.page.goto(`./${runLink(CRASHED)}`);
-    await plan.idle();
-    await failInTurn(plan, name, () => plan.role('link', 'Plan').click(), async () => {
-      await expect(plan.results.getByRole('progressbar')).toHaveCount(0);
-      await expectRunKept(plan);
-      await plan.role('link', 'Plan').click();
-      await expect(alertOf(plan)).toBeVisible();
-    });
-    await plan.answered();
-    await expectRunKept(plan);
-  }],
-  [/-5k\.csv$/, async (plan, name) => {
-    await plan.page.emulateMedia({ reducedMotion: 'reduce' });
-    await failInTurn(plan, name, () => plan.page.goto('./'), async () => {
-      await plan.click('Put');
-      await expect(plan.page.locator('.key-result')).toContainText('Stored');
-      await expectAccessible(plan.page);
-    });
-    await plan.role('link', 'Plan').click();
-    await expect(plan.results).toContainText('Using 5,000 keys from the sample');
-    await plan.role('link', 'Cluster').click();
-    await plan.click('Get');
-    await expect(plan.page.locator('.key-result')).toContainText('Lisbon');
-  }],
-  [/\.csv$/, async (plan, name) => {
-    await plan.page.goto(`./${runLink(CRASHED)}`);
-    await plan.idle();
-    await failInTurn(plan, name, () => plan.paste(runLink({ nodes: 3, keys: 'sample' })), () => expectRunKept(plan));
-    await expect(plan.summary).toContainText('All 3 nodes are up.');
-    expect(await plan.total('Keys')).toBe(50_000);
-  }],
-  [/^fonts/, async (plan, name) => {
-    for (const response of Object.values(FAILURES)) {
-      await plan.page.route(`**/${name}`, (route) => route.fulfill(response(name)));
-      await plan.page.goto('./');
+  [
+    /^(planner|views)/,
+    async (plan, name) => {
+      await plan.page.goto(`./${runLink(CRASHED)}`);
       await plan.idle();
-      await expect(alertOf(plan)).toHaveCount(0);
-    }
-  }],
-  [/./, async (plan, name) => {
-    await failInTurn(plan, name, () => plan.page.goto(`./${runLink(CRASHED)}`), async () => {
-      await expect(plan.page.getByText(/Loading|Starting/).filter({ visible: true })).toHaveCount(0);
-    });
-    await expectRunKept(plan);
-  }],
+      await failInTurn(
+        plan,
+        name,
+        () => plan.role('link', 'Plan').click(),
+        async () => {
+          await expect(plan.results.getByRole('progressbar')).toHaveCount(0);
+          await expectRunKept(plan);
+          await plan.role('link', 'Plan').click();
+          await expect(alertOf(plan)).toBeVisible();
+        },
+      );
+      await plan.answered();
+      await expectRunKept(plan);
+    },
+  ],
+  [
+    /-5k\.csv$/,
+    async (plan, name) => {
+      await plan.page.emulateMedia({ reducedMotion: 'reduce' });
+      await failInTurn(
+        plan,
+        name,
+        () => plan.page.goto('./'),
+        async () => {
+          await plan.click('Put');
+          await expect(plan.page.locator('.key-result')).toContainText('Stored');
+          await expectAccessible(plan.page);
+        },
+      );
+      await plan.role('link', 'Plan').click();
+      await expect(plan.results).toContainText('Using 5,000 keys from the sample');
+      await plan.role('link', 'Cluster').click();
+      await plan.click('Get');
+      await expect(plan.page.locator('.key-result')).toContainText('Lisbon');
+    },
+  ],
+  [
+    /\.csv$/,
+    async (plan, name) => {
+      await plan.page.goto(`./${runLink(CRASHED)}`);
+      await plan.idle();
+      await failInTurn(
+        plan,
+        name,
+        () => plan.paste(runLink({ nodes: 3, keys: 'sample' })),
+        () => expectRunKept(plan),
+      );
+      await expect(plan.summary).toContainText('All 3 nodes are up.');
+      expect(await plan.total('Keys')).toBe(50_000);
+    },
+  ],
+  [
+    /^fonts/,
+    async (plan, name) => {
+      for (const response of Object.values(FAILURES)) {
+        await plan.page.route(`**/${name}`, (route) => route.fulfill(response(name)));
+        await plan.page.goto('./');
+        await plan.idle();
+        await expect(alertOf(plan)).toHaveCount(0);
+      }
+    },
+  ],
+  [
+    /./,
+    async (plan, name) => {
+      await failInTurn(
+        plan,
+        name,
+        () => plan.page.goto(`./${runLink(CRASHED)}`),
+        async () => {
+          await expect(plan.page.getByText(/Loading|Starting/).filter({ visible: true })).toHaveCount(0);
+        },
+      );
+      await expectRunKept(plan);
+    },
+  ],
 ];
 
 for (const name of FILES) {
   const [, check] = USES.find(([pattern]) => pattern.test(name));
   const title = name.replace(/-[\da-f]{8,}/, '');
-  test(`the page copes when ${title} is missing, cut short or replaced by a web page`, LONG, ({ plan }) => check(plan, name));
+  test(`the page copes when ${title} is missing, cut short or replaced by a web page`, LONG, ({ plan }) =>
+    check(plan, name),
+  );
 }
 
 test('a tab that outlives its release says so, and a reload keeps the run', LONG, async ({ plan }) => {
@@ -120,7 +162,9 @@ test('a tab that outlives its release says so, and a reload keeps the run', LONG
   await plan.role('link', 'Plan').click();
   await expect(alertOf(plan)).toContainText('it differs from the file that this page was built with');
 
-  const newer = read('index.html').toString().replace(/"sha256":"\w+"/, '"sha256":"0"');
+  const newer = read('index.html')
+    .toString()
+    .replace(/"sha256":"\w+"/, '"sha256":"0"');
   await page.route('**/ringlab/', (route) => route.fulfill({ body: newer }));
   await retry(plan);
   await expect(alertOf(plan)).toContainText('the server now has another release of Ringlab');

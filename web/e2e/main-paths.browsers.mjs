@@ -37,7 +37,9 @@ class Tab {
 
   /** Waits for a visible, enabled button or link with this text, and clicks it. */
   press(text, scope = '//*[@id="app"]') {
-    const locator = By.xpath(`${scope}//*[self::button or self::a][normalize-space()="${text}"][not(@aria-disabled="true" or ancestor::*[@hidden])]`);
+    const locator = By.xpath(
+      `${scope}//*[self::button or self::a][normalize-space()="${text}"][not(@aria-disabled="true" or ancestor::*[@hidden])]`,
+    );
     return expect(() => this.driver.findElement(locator).click()).toPass({ timeout: 60_000, intervals: [200] });
   }
 
@@ -78,9 +80,17 @@ for (const name of Object.keys(BROWSERS)) {
     await tab.shows('#app .guide', 'stored it on node4');
 
     // From the total to below the columns, across their labels.
-    const total = await tab.driver.executeScript(() => document.querySelector('#app [data-layer=centre]').getBoundingClientRect().toJSON());
+    const total = await tab.driver.executeScript(() =>
+      document.querySelector('#app [data-layer=centre]').getBoundingClientRect().toJSON(),
+    );
     const [x, y] = [Math.round(total.left), Math.round(total.top + 5)];
-    await tab.driver.actions().move({ x, y }).press().move({ x: x + 200, y: y + 420 }).release().perform();
+    await tab.driver
+      .actions()
+      .move({ x, y })
+      .press()
+      .move({ x: x + 200, y: y + 420 })
+      .release()
+      .perform();
     expect(await tab.driver.executeScript(() => String(getSelection())), 'what a drag on the ring selects').toBe('');
     await tab.driver.actions().move({ x: 5, y: 5 }).perform();
 
@@ -122,7 +132,10 @@ for (const name of Object.keys(BROWSERS)) {
 
   test(`${name} plans from files, as Chromium does`, async ({ plan, tab }, testInfo) => {
     const keys = testInfo.outputPath('keys.csv');
-    writeFileSync(keys, `key,requests\n${Array.from({ length: 3_000 }, (_, index) => `user:${index},${1 + (index % 7)}\n`).join('')}`);
+    writeFileSync(
+      keys,
+      `key,requests\n${Array.from({ length: 3_000 }, (_, index) => `user:${index},${1 + (index % 7)}\n`).join('')}`,
+    );
     await plan.open();
     await plan.topology.locator('input[type=file]').setInputFiles(TOPOLOGY);
     await plan.load(keys);
@@ -153,7 +166,10 @@ for (const name of Object.keys(BROWSERS)) {
       ]) {
         renameSync(join(folder, file), join(folder, 'absent'));
         await open();
-        await tab.shows('[role=alert]:not([hidden])', `${file} could not be downloaded: the server answered with status 404.`);
+        await tab.shows(
+          '[role=alert]:not([hidden])',
+          `${file} could not be downloaded: the server answered with status 404.`,
+        );
         await tab.picture(`without-${file}`);
         renameSync(join(folder, 'absent'), join(folder, file));
         await tab.press('Retry', '');

@@ -66,23 +66,27 @@ test('a reload keeps the time', { tag: '@long' }, async ({ cluster, page }) => {
   expect(await seconds()).toBeGreaterThan(100);
 });
 
-test('a link to a plan holds the topology and the changes, but not the pasted text', { tag: '@long' }, async ({ plan, page }) => {
-  await plan.open();
-  await plan.text.fill(TWEMPROXY);
-  await plan.addNode();
-  await plan.click('Remove two');
-  const before = await plan.json();
-  const link = await plan.copyLink();
-  const [, shared, , run] = link.split('.');
-  for (const part of [shared, run]) {
-    expect(inflateSync(Buffer.from(part, 'base64url')).toString()).not.toMatch(/hunter2|alice/);
-  }
-  await plan.choose('Example', 'nginx');
-  await page.goto('about:blank');
-  await page.goto(`./${link}`);
-  await expect(plan.text).toHaveValue(/murmur/);
-  expect(await plan.json()).toEqual(before);
-});
+test(
+  'a link to a plan holds the topology and the changes, but not the pasted text',
+  { tag: '@long' },
+  async ({ plan, page }) => {
+    await plan.open();
+    await plan.text.fill(TWEMPROXY);
+    await plan.addNode();
+    await plan.click('Remove two');
+    const before = await plan.json();
+    const link = await plan.copyLink();
+    const [, shared, , run] = link.split('.');
+    for (const part of [shared, run]) {
+      expect(inflateSync(Buffer.from(part, 'base64url')).toString()).not.toMatch(/hunter2|alice/);
+    }
+    await plan.choose('Example', 'nginx');
+    await page.goto('about:blank');
+    await page.goto(`./${link}`);
+    await expect(plan.text).toHaveValue(/murmur/);
+    expect(await plan.json()).toEqual(before);
+  },
+);
 
 test('a topology dropped on Cluster opens in Plan', { tag: '@long' }, async ({ plan }) => {
   await plan.open();
@@ -116,16 +120,20 @@ test('a long replay can stop at the last action', { tag: '@long' }, async ({ clu
   await expect(cluster.summary).toContainText('node-3 is down.');
 });
 
-test('a replay shows its progress on the first screen, and can be cancelled', { tag: '@long' }, async ({ cluster, page }) => {
-  const actions = [{ at: 29_999e6, action: { Command: { Fault: { Crash: 3 } } } }];
-  await page.goto(`./${runLink({ rate: 1_000, seconds: 30_000, actions })}`);
-  await cluster.role('progressbar', 'Replaying the link').waitFor();
-  await cluster.role('switch', 'Details').uncheck();
-  await expect(cluster.result).toContainText(/Replaying [\d.,]+\ss of 30,000/);
-  await cluster.click('Cancel', cluster.result);
-  await expect(cluster.result).not.toContainText('Replaying');
-  await expect(cluster.summary).toContainText('All 8 nodes are up.');
-});
+test(
+  'a replay shows its progress on the first screen, and can be cancelled',
+  { tag: '@long' },
+  async ({ cluster, page }) => {
+    const actions = [{ at: 29_999e6, action: { Command: { Fault: { Crash: 3 } } } }];
+    await page.goto(`./${runLink({ rate: 1_000, seconds: 30_000, actions })}`);
+    await cluster.role('progressbar', 'Replaying the link').waitFor();
+    await cluster.role('switch', 'Details').uncheck();
+    await expect(cluster.result).toContainText(/Replaying [\d.,]+\ss of 30,000/);
+    await cluster.click('Cancel', cluster.result);
+    await expect(cluster.result).not.toContainText('Replaying');
+    await expect(cluster.summary).toContainText('All 8 nodes are up.');
+  },
+);
 
 test('the other views, the planner and the large sample are downloaded on demand', async ({ plan, page }) => {
   /** @type {string[]} */

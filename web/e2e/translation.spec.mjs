@@ -17,10 +17,11 @@ function translate(isInPlace) {
 }
 
 test('translated text stays current, and keys, values and names stay as they are', async ({ cluster, page }) => {
-  const expectTranslated = (locator, text, isInPlace) => expect(async () => {
-    await page.evaluate(translate, isInPlace);
-    expect(await locator.textContent()).toMatch(text);
-  }).toPass({ intervals: [200], timeout: 30_000 });
+  const expectTranslated = (locator, text, isInPlace) =>
+    expect(async () => {
+      await page.evaluate(translate, isInPlace);
+      expect(await locator.textContent()).toMatch(text);
+    }).toPass({ intervals: [200], timeout: 30_000 });
   await cluster.open('');
   await expectTranslated(cluster.summary, /^ALL 4 NODES ARE UP\. THE FULLEST, node1,/, true);
   await cluster.click('ADD NODE');

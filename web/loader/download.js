@@ -31,7 +31,7 @@
       // Revalidating keeps a cached error page or an earlier release from outliving a retry.
       response = await fetch(url, { cache: 'no-cache', signal });
       const reader = response.ok ? response.body?.getReader() : undefined;
-      for (let chunk; (chunk = (await reader?.read())?.value); ) {
+      for (let chunk; (chunk = (await reader?.read())?.value);) {
         restartTimeout();
         chunks.push(chunk);
         onBytes?.(chunk.length);
@@ -63,7 +63,10 @@
 
   /** Returns whether the server's page now has another manifest than this one. */
   const isOutdated = async () => {
-    const html = await fetchBlob(location.href).then((blob) => blob.text(), () => '');
+    const html = await fetchBlob(location.href).then(
+      (blob) => blob.text(),
+      () => '',
+    );
     const current = /<script id="manifest" type="application\/json">(\{.*?)<\/script>/.exec(html)?.[1];
     return current !== undefined && current !== JSON.stringify(ringlabLoader.manifest);
   };
@@ -77,7 +80,10 @@
       const { message, cause } = /** @type {Error} */ (error);
       // Only a server that has answered is asked for its page.
       if (!cause && (await isOutdated())) {
-        throw { message: `the file ${name} is gone, because the server now has another release of Ringlab`, isOutdated: true };
+        throw {
+          message: `the file ${name} is gone, because the server now has another release of Ringlab`,
+          isOutdated: true,
+        };
       }
       throw { message: `the file ${name} could not be downloaded: ${message}` };
     }

@@ -10,7 +10,8 @@
   const used = new Set();
 
   const nameOf = (/** @type {Element} */ control) =>
-    control.getAttribute('aria-label') ?? (control.closest('label')?.querySelector('span') ?? control.closest('label') ?? control).textContent;
+    control.getAttribute('aria-label') ??
+    (control.closest('label')?.querySelector('span') ?? control.closest('label') ?? control).textContent;
   const isField = (/** @type {Element} */ control) => control.matches('input[type=text]');
 
   const keep = (/** @type {HTMLElement} */ control) => {

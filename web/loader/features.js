@@ -31,7 +31,9 @@
     'the dialog element': 'HTMLDialogElement' in window,
     'AbortSignal.timeout': !isLive || ('AbortSignal' in window && 'timeout' in AbortSignal),
   };
-  const missing = Object.entries(features).filter((feature) => !feature[1]).map((feature) => feature[0]);
+  const missing = Object.entries(features)
+    .filter((feature) => !feature[1])
+    .map((feature) => feature[0]);
   ringlabLoader.isSupported = missing.length === 0;
   if (missing.length > 0) {
     const remedy = 'Check its settings, or use a recent version of Chrome, Edge, Firefox or Safari';

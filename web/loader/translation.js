@@ -5,7 +5,9 @@
 // and reverts that just before the app changes them. The translator then translates the new text.
 {
   const { insertBefore, removeChild } = Node.prototype;
-  const nodeValue = /** @type {Required<PropertyDescriptor>} */ (Object.getOwnPropertyDescriptor(Node.prototype, 'nodeValue'));
+  const nodeValue = /** @type {Required<PropertyDescriptor>} */ (
+    Object.getOwnPropertyDescriptor(Node.prototype, 'nodeValue')
+  );
   /**
    * The changes that others have made to each element's children, oldest first.
    * @type {WeakMap<Node, MutationRecord[]>}
@@ -77,5 +79,9 @@
       apply(this, () => nodeValue.set.call(this, text));
     },
   });
-  observer.observe(/** @type {HTMLElement} */ (document.getElementById('app')), { subtree: true, childList: true, characterDataOldValue: true });
+  observer.observe(/** @type {HTMLElement} */ (document.getElementById('app')), {
+    subtree: true,
+    childList: true,
+    characterDataOldValue: true,
+  });
 }

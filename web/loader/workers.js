@@ -28,7 +28,8 @@
     let worker;
     /** @type {Promise<Worker>} */
     const started = new Promise((resolve, reject) => {
-      const fail = (/** @type {unknown} */ cause) => reject({ message: `the script ${name}.js could not be started: ${cause}` });
+      const fail = (/** @type {unknown} */ cause) =>
+        reject({ message: `the script ${name}.js could not be started: ${cause}` });
       const module = download(`${name}_bg.wasm`).then(async (blob) => WebAssembly.compile(await blob.arrayBuffer()));
       // The browser fetches the scripts again to run them, but would not say why that fails.
       const scripts = Promise.all([download('worker_loader.js'), download(`${name}.js`)]);
@@ -39,7 +40,13 @@
         created.postMessage(null, [port2]);
         port1.onmessage = (/** @type {MessageEvent<import('./loader.js').Question>} */ { data, ports: [port] }) => {
           // A worker that gets no module is terminated below.
-          if (data.kind === 'module') module.then((value) => port.postMessage({ value }), () => {}).catch(fail);
+          if (data.kind === 'module')
+            module
+              .then(
+                (value) => port.postMessage({ value }),
+                () => {},
+              )
+              .catch(fail);
           if (data.kind === 'file') answer(port, download(data.name));
           if (data.kind === 'planner') answer(port, connectPlanner());
           if (data.kind === 'started') resolve(created);

@@ -13,7 +13,10 @@ const INPUTS = [
   'rust-toolchain.toml',
   'crates/ringlab-sim/data',
   'crates/ringlab-wasm/npm/build.mjs',
-  ...['ringlab', 'ringlab-keyfile', 'ringlab-sim', 'ringlab-wasm'].flatMap((name) => [`crates/${name}/Cargo.toml`, `crates/${name}/src`]),
+  ...['ringlab', 'ringlab-keyfile', 'ringlab-sim', 'ringlab-wasm'].flatMap((name) => [
+    `crates/${name}/Cargo.toml`,
+    `crates/${name}/src`,
+  ]),
 ];
 
 /** @param {string} root The repository. */

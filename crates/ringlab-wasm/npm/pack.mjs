@@ -7,9 +7,22 @@ import { parseArgs } from 'node:util';
 
 import { pack, stageBinary, stageLibrary } from './stage.mjs';
 
-const { destination, notices, archive, 'for-registry': forRegistry } = parseArgs({
-  options: { destination: { type: 'string' }, notices: { type: 'string' }, archive: { type: 'string' }, 'for-registry': { type: 'boolean' } },
+const {
+  destination,
+  notices,
+  archive,
+  'for-registry': forRegistry,
+} = parseArgs({
+  options: {
+    destination: { type: 'string' },
+    notices: { type: 'string' },
+    archive: { type: 'string' },
+    'for-registry': { type: 'boolean' },
+  },
 }).values;
 
-const folders = [await stageLibrary({ notices, forRegistry }), ...(archive ? [stageBinary(archive, { forRegistry })] : [])];
+const folders = [
+  await stageLibrary({ notices, forRegistry }),
+  ...(archive ? [stageBinary(archive, { forRegistry })] : []),
+];
 for (const folder of folders) console.log(`Wrote ${destination ? pack(folder, resolve(destination)) : folder}`);

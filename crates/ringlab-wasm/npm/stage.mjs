@@ -48,8 +48,15 @@ export function stageBinary(archive, { forRegistry = false } = {}) {
   // The static Linux binary contains glibc.
   const license = platform === 'linux' ? `(${manifest.license}) AND LGPL-2.1-or-later` : manifest.license;
   // `preferUnplugged` makes Yarn keep the binary out of its zip files, so that it can be run.
-  startPackage(folder, { name, description, license, preferUnplugged: true }, forRegistry && { os: [platform], cpu: [arch] });
-  writeFileSync(join(folder, 'README.md'), `# ${name}\n\n${description} Install the package \`ringlab\`, which runs it.\n`);
+  startPackage(
+    folder,
+    { name, description, license, preferUnplugged: true },
+    forRegistry && { os: [platform], cpu: [arch] },
+  );
+  writeFileSync(
+    join(folder, 'README.md'),
+    `# ${name}\n\n${description} Install the package \`ringlab\`, which runs it.\n`,
+  );
   cpSync(join(archive, 'ringlab'), join(folder, 'bin/ringlab'));
   if (!testProfile) cpSync(join(archive, NOTICES), join(folder, NOTICES));
   return folder;
@@ -63,7 +70,10 @@ export function stageBinary(archive, { forRegistry = false } = {}) {
 export function pack(folder, destination) {
   mkdirSync(destination, { recursive: true });
   const npm = process.platform === 'win32' ? 'npm.cmd' : 'npm';
-  const report = execFileSync(npm, ['pack', '--json', '--pack-destination', destination], { cwd: folder, encoding: 'utf8' });
+  const report = execFileSync(npm, ['pack', '--json', '--pack-destination', destination], {
+    cwd: folder,
+    encoding: 'utf8',
+  });
   return join(destination, JSON.parse(report)[0].filename);
 }
 
@@ -77,7 +87,13 @@ function startPackage(folder, { name, ...fields }, registryFields) {
   rmSync(folder, { recursive: true, force: true });
   mkdirSync(folder, { recursive: true });
   // npm refuses to publish a private package, so neither a test build nor the other form can be published by mistake.
-  const published = { name, version, ...fields, ...registryFields, private: registryFields && !testProfile ? undefined : true };
+  const published = {
+    name,
+    version,
+    ...fields,
+    ...registryFields,
+    private: registryFields && !testProfile ? undefined : true,
+  };
   writeFileSync(join(folder, 'package.json'), `${JSON.stringify(published, null, 2)}\n`);
   for (const licence of LICENCES) cpSync(join(root, licence), join(folder, licence));
 }

@@ -26,7 +26,9 @@ export async function serveSlowly(folder) {
   const files = names.filter((name) => statSync(join(folder, name)).isFile());
   const read = (/** @type {string} */ name) => readFileSync(join(folder, name));
   const hasBrotli = (/** @type {string} */ name) => files.includes(`${name}.br`);
-  const bodies = new Map(files.map((name) => [name, hasBrotli(name) ? read(`${name}.br`) : gzipSync(read(name), { level: 9 })]));
+  const bodies = new Map(
+    files.map((name) => [name, hasBrotli(name) ? read(`${name}.br`) : gzipSync(read(name), { level: 9 })]),
+  );
   let [sent, freeAt] = [0, 0];
   const server = createServer(async (request, response) => {
     const name = request.url?.slice(1) || 'index.html';

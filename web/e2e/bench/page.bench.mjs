@@ -62,14 +62,22 @@ test('frames while keys move', async ({ page, cluster }) => {
 
 test('frames with 100 changes in the history', async ({ page, cluster }) => {
   const change = (index) => (index % 2 ? { Remove: [index] } : { Add: [{ name: null, weight: 1_000, zone: null }] });
-  const actions = Array.from({ length: 100 }, (_, index) => ({ at: (index + 1) * 200_000, action: { Command: change(index) } }));
+  const actions = Array.from({ length: 100 }, (_, index) => ({
+    at: (index + 1) * 200_000,
+    action: { Command: change(index) },
+  }));
   await cluster.open({ ...CLUSTER, actions, seconds: 21, paused: false, view: 'cluster?simple' });
   await expect(page.locator('.history-step[role]')).toHaveCount(100);
   // A still screen draws no frames to measure.
   await cluster.role('switch', 'Let nodes come and go').check();
   const frames = await framesDuring(page, () => page.waitForTimeout(2 * SAMPLE_MS));
   const work = median(frames.map(({ wall }) => wall));
-  note('Main-thread time per frame with 100 changes and more coming, median', work, 'ms', verdict('16 ms or less', work <= 16));
+  note(
+    'Main-thread time per frame with 100 changes and more coming, median',
+    work,
+    'ms',
+    verdict('16 ms or less', work <= 16),
+  );
 });
 
 test('frames of the course’s pictures', async ({ page, cluster }) => {
@@ -139,7 +147,8 @@ test('a first visit at 1.6 Mbit/s', async ({ page }) => {
     await page.waitForFunction(() => window.firstMatch);
     const ring = (await page.evaluate(() => window.firstMatch.ring)) / 1_000;
     const picture = (await page.evaluate(() => window.firstMatch.picture)) / 1_000;
-    const paint = (await page.evaluate(() => performance.getEntriesByName('first-contentful-paint')[0].startTime)) / 1_000;
+    const paint =
+      (await page.evaluate(() => performance.getEntriesByName('first-contentful-paint')[0].startTime)) / 1_000;
     note('First paint at 1.6 Mbit/s', paint, 's', verdict('1 s or less', paint <= 1));
     note('Prerendered picture at 1.6 Mbit/s', picture, 's', verdict('1.5 s or less', picture <= 1.5));
     note('Live ring at 1.6 Mbit/s', ring, 's', verdict('6 s or less', ring <= 6));
@@ -166,7 +175,8 @@ test('memory at 60×', async ({ page, cluster }) => {
 async function stillCpu(browser, url) {
   const page = await browser.newPage({ viewport });
   const session = await browser.newBrowserCDPSession();
-  const cpuSeconds = async () => (await session.send('SystemInfo.getProcessInfo')).processInfo.reduce((sum, { cpuTime }) => sum + cpuTime, 0);
+  const cpuSeconds = async () =>
+    (await session.send('SystemInfo.getProcessInfo')).processInfo.reduce((sum, { cpuTime }) => sum + cpuTime, 0);
   await page.goto(url);
   await page.locator(IDLE).waitFor();
   await page.waitForTimeout(SAMPLE_MS);

@@ -40,7 +40,10 @@ test('the version vectors of siblings name the write that both replaced', { tag:
   await cluster.request('Put', 'cart', 'eggs');
   await cluster.request('Get', 'cart');
   const ancestor = await column(2).textContent();
-  for (const [client, value] of [['Ben', 'milk'], ['Ada', 'bread']]) {
+  for (const [client, value] of [
+    ['Ben', 'milk'],
+    ['Ada', 'bread'],
+  ]) {
     await cluster.click(client);
     await cluster.request('Put', 'cart', value);
   }
@@ -56,7 +59,10 @@ test('exported images stand alone and keep names as text', { tag: '@long' }, asy
   await cluster.finish();
   await cluster.role('link', 'Plan').click();
   const save = async (format) => {
-    const [file] = await Promise.all([page.waitForEvent('download'), cluster.click(`Save Keys by primary as ${format}`)]);
+    const [file] = await Promise.all([
+      page.waitForEvent('download'),
+      cluster.click(`Save Keys by primary as ${format}`),
+    ]);
     return readFile(await file.path());
   };
 

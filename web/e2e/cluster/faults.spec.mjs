@@ -59,42 +59,54 @@ test('a blocked change names the node and offers the remedy', { tag: '@long' }, 
   await cluster.click('Add node');
   await cluster.playUntil(cluster.summary, 'The change is waiting for node-3.');
   await expect(cluster.summary).toContainText('node-3 is down.');
-  expect((await cluster.rows()).at(-1)).toMatchObject({ Node: 'node-9', Keys: '0', Planned: expect.stringMatching(/^\+1\d\d$/) });
+  expect((await cluster.rows()).at(-1)).toMatchObject({
+    Node: 'node-9',
+    Keys: '0',
+    Planned: expect.stringMatching(/^\+1\d\d$/),
+  });
   await expect(cluster.report).toContainText('Copies to transfer');
   await cluster.click('Restart node-3', cluster.summary);
   await cluster.playUntil(cluster.summary, 'All 9 nodes are up. Adding node-9 changed the primary');
 });
 
-test('a node that is removed while down is dead until the blocked change commits', { tag: '@long' }, async ({ cluster, page }) => {
-  await cluster.open();
-  for (const button of ['Crash node-3', 'Crash node-5', 'Remove node-5']) await cluster.click(button);
-  await cluster.playUntil(cluster.summary, 'The change is waiting for node-3.');
-  await expect(cluster.summary).toContainText('2 of 8 nodes are down.');
-  await expect(cluster.row('node-5')).toContainText('dead');
-  await expect(page.locator('[data-node=node-5]')).toHaveAttribute('data-status', 'dead');
-  await cluster.click('Restart node-3', cluster.summary);
-  await cluster.playUntil(cluster.summary, 'All 7 nodes are up. Removing node-5 changed');
-  await expect(cluster.row('node-5')).toContainText('removed');
-});
+test(
+  'a node that is removed while down is dead until the blocked change commits',
+  { tag: '@long' },
+  async ({ cluster, page }) => {
+    await cluster.open();
+    for (const button of ['Crash node-3', 'Crash node-5', 'Remove node-5']) await cluster.click(button);
+    await cluster.playUntil(cluster.summary, 'The change is waiting for node-3.');
+    await expect(cluster.summary).toContainText('2 of 8 nodes are down.');
+    await expect(cluster.row('node-5')).toContainText('dead');
+    await expect(page.locator('[data-node=node-5]')).toHaveAttribute('data-status', 'dead');
+    await cluster.click('Restart node-3', cluster.summary);
+    await cluster.playUntil(cluster.summary, 'All 7 nodes are up. Removing node-5 changed');
+    await expect(cluster.row('node-5')).toContainText('removed');
+  },
+);
 
-test('the virtual nodes can neither refill a wiped disk nor complete a blocked join', { tag: '@long' }, async ({ cluster }) => {
-  const slider = cluster.role('slider', 'Virtual nodes per node');
-  const actions = [1, 2, 3].map((node) => ({ at: 0, action: { Command: { Fault: { Wipe: node } } } }));
-  await cluster.open({ actions });
-  await cluster.slide('Virtual nodes per node', 'ArrowLeft');
-  await expect(cluster.summary).toContainText('restart or replace the wiped nodes first');
-  await expect(slider).toHaveAttribute('aria-valuetext', '256');
-  expect((await cluster.column('Copies')).slice(0, 3)).toEqual([0, 0, 0]);
+test(
+  'the virtual nodes can neither refill a wiped disk nor complete a blocked join',
+  { tag: '@long' },
+  async ({ cluster }) => {
+    const slider = cluster.role('slider', 'Virtual nodes per node');
+    const actions = [1, 2, 3].map((node) => ({ at: 0, action: { Command: { Fault: { Wipe: node } } } }));
+    await cluster.open({ actions });
+    await cluster.slide('Virtual nodes per node', 'ArrowLeft');
+    await expect(cluster.summary).toContainText('restart or replace the wiped nodes first');
+    await expect(slider).toHaveAttribute('aria-valuetext', '256');
+    expect((await cluster.column('Copies')).slice(0, 3)).toEqual([0, 0, 0]);
 
-  await cluster.open();
-  await cluster.click('Crash node-3');
-  await cluster.click('Add node');
-  await cluster.click('Add node');
-  await expect(cluster.summary).toContainText('Queued: Add 1 node.');
-  await cluster.slide('Virtual nodes per node', 'ArrowLeft');
-  await expect(cluster.summary).toContainText('must wait until the current change has finished');
-  await expect(cluster.row('node-9')).toContainText('joining');
-});
+    await cluster.open();
+    await cluster.click('Crash node-3');
+    await cluster.click('Add node');
+    await cluster.click('Add node');
+    await expect(cluster.summary).toContainText('Queued: Add 1 node.');
+    await cluster.slide('Virtual nodes per node', 'ArrowLeft');
+    await expect(cluster.summary).toContainText('must wait until the current change has finished');
+    await expect(cluster.row('node-9')).toContainText('joining');
+  },
+);
 
 test('replacement refills a wiped node, and reports possible loss', { tag: '@long' }, async ({ cluster }) => {
   await cluster.open();

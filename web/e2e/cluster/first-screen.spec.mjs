@@ -23,7 +23,10 @@ function clockwiseFrom(key) {
 
 const holders = (page) => page.locator('[data-holder]').evaluateAll((all) => all.map((one) => one.dataset.holder));
 
-test('a first visit shows one large picture and few controls, and a put travels to its node step by step', async ({ cluster, page }) => {
+test('a first visit shows one large picture and few controls, and a put travels to its node step by step', async ({
+  cluster,
+  page,
+}) => {
   const [primary] = clockwiseFrom('alice');
   await page.setViewportSize({ width: 1440, height: 900 });
   await page.emulateMedia({ reducedMotion: 'reduce' });
@@ -40,7 +43,15 @@ test('a first visit shows one large picture and few controls, and a put travels 
   await cluster.click('Put');
   const narration = page.locator('.narration p');
   await expect(narration).toContainText('1/8 You ask the client');
-  for (const text of ['coordinator', 'hashes “alice”', `next node, ${primary}`, 'read first', `write to ${primary}`, 'its disk', 'is stored']) {
+  for (const text of [
+    'coordinator',
+    'hashes “alice”',
+    `next node, ${primary}`,
+    'read first',
+    `write to ${primary}`,
+    'its disk',
+    'is stored',
+  ]) {
     await cluster.click('Next step of the request');
     await expect(narration).toContainText(text);
   }
@@ -51,45 +62,49 @@ test('a first visit shows one large picture and few controls, and a put travels 
   await expectAccessible(page);
 });
 
-test('the first chapter’s figures agree with its pictures and with Compare', { tag: '@long' }, async ({ cluster, course, page }) => {
-  const [picture, guide] = [pictureOf(page), guideOf(cluster)];
-  await page.setViewportSize({ width: 390, height: 844 });
-  await cluster.open('');
-  await expect(picture.getByRole('img')).toBeInViewport({ ratio: 1 });
-  await cluster.role('link', 'Compare').click();
-  const compared = cluster.role('region', 'The change under each algorithm').locator('figcaption strong').first();
-  const promised = await compared.textContent();
-  await cluster.role('link', 'Cluster').click();
-  await cluster.role('link', 'Take the course').click();
-  await expect(guide).toBeVisible();
-  await cluster.idle();
+test(
+  'the first chapter’s figures agree with its pictures and with Compare',
+  { tag: '@long' },
+  async ({ cluster, course, page }) => {
+    const [picture, guide] = [pictureOf(page), guideOf(cluster)];
+    await page.setViewportSize({ width: 390, height: 844 });
+    await cluster.open('');
+    await expect(picture.getByRole('img')).toBeInViewport({ ratio: 1 });
+    await cluster.role('link', 'Compare').click();
+    const compared = cluster.role('region', 'The change under each algorithm').locator('figcaption strong').first();
+    const promised = await compared.textContent();
+    await cluster.role('link', 'Cluster').click();
+    await cluster.role('link', 'Take the course').click();
+    await expect(guide).toBeVisible();
+    await cluster.idle();
 
-  await course.doStep();
-  await course.next();
-  await course.doStep();
-  expect(await holders(page)).toEqual(['node5']);
-  const [share] = /[\d.]+%/.exec(await guide.textContent());
-  expect(Number.parseFloat(share)).toBeCloseTo(Number.parseFloat(promised), 0);
-  await expect(cluster.summary).toContainText(share);
+    await course.doStep();
+    await course.next();
+    await course.doStep();
+    expect(await holders(page)).toEqual(['node5']);
+    const [share] = /[\d.]+%/.exec(await guide.textContent());
+    expect(Number.parseFloat(share)).toBeCloseTo(Number.parseFloat(promised), 0);
+    await expect(cluster.summary).toContainText(share);
 
-  await course.next();
-  await course.doStep();
-  await expect(cluster.role('figure', 'Consistent hashing')).toContainText(`${share} of the keys move`);
-  const sizes = [];
-  for (const name of ['Consistent hashing', 'hash mod n']) {
-    const figure = cluster.role('figure', name);
-    await landed(figure);
-    const heading = await figure.locator('strong').textContent();
-    await expect(guide).toContainText(heading);
-    expect((await dots(figure, 'column', 'moved')).length / DOTS).toBeCloseTo(Number.parseFloat(heading) / 100, 1);
-    sizes.push(await figure.locator('.o-fair').getAttribute('d'));
-  }
-  expect(sizes[0], 'both sides have one scale').toBe(sizes[1]);
-  await expect(cluster.role('figure', 'hash mod n').locator('[data-layer=ranges]')).toHaveCount(0);
-  await expect(page).toHaveURL(/#v3\./);
-  await cluster.open(await cluster.copyLink());
-  await expect(cluster.role('figure', 'hash mod n')).toBeVisible();
-});
+    await course.next();
+    await course.doStep();
+    await expect(cluster.role('figure', 'Consistent hashing')).toContainText(`${share} of the keys move`);
+    const sizes = [];
+    for (const name of ['Consistent hashing', 'hash mod n']) {
+      const figure = cluster.role('figure', name);
+      await landed(figure);
+      const heading = await figure.locator('strong').textContent();
+      await expect(guide).toContainText(heading);
+      expect((await dots(figure, 'column', 'moved')).length / DOTS).toBeCloseTo(Number.parseFloat(heading) / 100, 1);
+      sizes.push(await figure.locator('.o-fair').getAttribute('d'));
+    }
+    expect(sizes[0], 'both sides have one scale').toBe(sizes[1]);
+    await expect(cluster.role('figure', 'hash mod n').locator('[data-layer=ranges]')).toHaveCount(0);
+    await expect(page).toHaveURL(/#v3\./);
+    await cluster.open(await cluster.copyLink());
+    await expect(cluster.role('figure', 'hash mod n')).toBeVisible();
+  },
+);
 
 test('more copies fill an upper tier', { tag: '@long' }, async ({ cluster, page }) => {
   const picture = pictureOf(page);
@@ -112,71 +127,90 @@ test('a phone held sideways shows the ring and a control', { tag: '@long' }, asy
   await expect(cluster.role('button', 'Add node')).toBeInViewport({ ratio: 1 });
 });
 
-test('a node is broken on the picture, and lost keys stay until the loss is dismissed', { tag: '@long' }, async ({ cluster, page }) => {
-  const picture = pictureOf(page);
-  await cluster.open('');
-  await page.keyboard.press('p');
-  await clickMarker(page, 'node4');
-  for (const [fault, status, remedy] of [['Partition', 'partitioned', 'Reconnect'], ['Crash', 'crashed', 'Restart']]) {
-    await cluster.click(fault, cluster.selected);
-    await expect(picture.locator('[data-node=node4]')).toHaveAttribute('data-status', status);
-    await cluster.click(remedy, cluster.selected);
-  }
-  const owned = await inColumn(picture, 'node1');
-  await clickMarker(page, 'node1');
-  await expect(cluster.selected).toContainText('node1');
-  await cluster.click('Wipe disk', cluster.selected);
-  await expect.poll(() => inColumn(picture, 'node1')).toBe(0);
-  const crosses = (await picture.locator('[data-layer=lost] path').getAttribute('d')).split('M').length - 1;
-  expect(Math.abs(crosses / 2 - owned)).toBeLessThanOrEqual(1);
-  await cluster.click('Dismiss the loss');
-  await expect(picture.locator('[data-layer=lost] path')).toHaveCount(0);
-  await cluster.click('Remove', cluster.selected);
-  await expect(picture.locator('[data-node=node1]')).toHaveAttribute('data-status', 'dead');
-});
+test(
+  'a node is broken on the picture, and lost keys stay until the loss is dismissed',
+  { tag: '@long' },
+  async ({ cluster, page }) => {
+    const picture = pictureOf(page);
+    await cluster.open('');
+    await page.keyboard.press('p');
+    await clickMarker(page, 'node4');
+    for (const [fault, status, remedy] of [
+      ['Partition', 'partitioned', 'Reconnect'],
+      ['Crash', 'crashed', 'Restart'],
+    ]) {
+      await cluster.click(fault, cluster.selected);
+      await expect(picture.locator('[data-node=node4]')).toHaveAttribute('data-status', status);
+      await cluster.click(remedy, cluster.selected);
+    }
+    const owned = await inColumn(picture, 'node1');
+    await clickMarker(page, 'node1');
+    await expect(cluster.selected).toContainText('node1');
+    await cluster.click('Wipe disk', cluster.selected);
+    await expect.poll(() => inColumn(picture, 'node1')).toBe(0);
+    const crosses = (await picture.locator('[data-layer=lost] path').getAttribute('d')).split('M').length - 1;
+    expect(Math.abs(crosses / 2 - owned)).toBeLessThanOrEqual(1);
+    await cluster.click('Dismiss the loss');
+    await expect(picture.locator('[data-layer=lost] path')).toHaveCount(0);
+    await cluster.click('Remove', cluster.selected);
+    await expect(picture.locator('[data-node=node1]')).toHaveAttribute('data-status', 'dead');
+  },
+);
 
-test('a refusal does not hide a blocked change, its queue or its remedy', { tag: '@long' }, async ({ cluster, page }) => {
-  const { result } = cluster;
-  await cluster.open('');
-  await clickMarker(page, 'node3');
-  await cluster.click('Crash', cluster.selected);
-  await cluster.click('Add node');
-  await cluster.click('Add node');
-  await cluster.slide('Virtual nodes per node', 'ArrowRight');
-  await expect(result.getByRole('alert')).toContainText('must wait until the current change has finished');
-  await expect(result).toContainText('Queued: Add node6.');
-  await expect(cluster.role('button', 'Restart node3', result)).toBeVisible();
-});
+test(
+  'a refusal does not hide a blocked change, its queue or its remedy',
+  { tag: '@long' },
+  async ({ cluster, page }) => {
+    const { result } = cluster;
+    await cluster.open('');
+    await clickMarker(page, 'node3');
+    await cluster.click('Crash', cluster.selected);
+    await cluster.click('Add node');
+    await cluster.click('Add node');
+    await cluster.slide('Virtual nodes per node', 'ArrowRight');
+    await expect(result.getByRole('alert')).toContainText('must wait until the current change has finished');
+    await expect(result).toContainText('Queued: Add node6.');
+    await expect(cluster.role('button', 'Restart node3', result)).toBeVisible();
+  },
+);
 
-test('the Details switch is remembered, kept by a reload, and on for other links', { tag: '@long' }, async ({ cluster, page }) => {
-  const details = cluster.role('switch', 'Details');
-  await cluster.open();
-  await expect(cluster.table).toBeVisible();
-  await cluster.open('');
-  await expect(details).not.toBeChecked();
-  await expect(page).toHaveURL(/#v3\./);
-  await page.reload();
-  await cluster.idle();
-  await expect(cluster.result).toBeVisible();
-  await details.check();
-  await cluster.open('');
-  await expect(cluster.table).toBeVisible();
-});
+test(
+  'the Details switch is remembered, kept by a reload, and on for other links',
+  { tag: '@long' },
+  async ({ cluster, page }) => {
+    const details = cluster.role('switch', 'Details');
+    await cluster.open();
+    await expect(cluster.table).toBeVisible();
+    await cluster.open('');
+    await expect(details).not.toBeChecked();
+    await expect(page).toHaveURL(/#v3\./);
+    await page.reload();
+    await cluster.idle();
+    await expect(cluster.result).toBeVisible();
+    await details.check();
+    await cluster.open('');
+    await expect(cluster.table).toBeVisible();
+  },
+);
 
-test('the picture is shown, marked as loading, before any WebAssembly arrives', { tag: '@long' }, async ({ cluster, page }) => {
-  let release;
-  const held = new Promise((resolve) => (release = resolve));
-  await page.context().route('**/*.wasm', (route) => held.then(() => route.continue()));
-  await page.setViewportSize({ width: 1440, height: 900 });
-  await page.goto('./', { waitUntil: 'commit' });
-  const prerendered = page.locator('#starting .prerendered-wide');
-  await expect(prerendered).toBeVisible();
-  await expect(page.locator('#starting .headline')).toHaveText('Loading the simulator…');
-  const before = await dots(prerendered, 'column');
-  expect(before).toHaveLength(DOTS);
+test(
+  'the picture is shown, marked as loading, before any WebAssembly arrives',
+  { tag: '@long' },
+  async ({ cluster, page }) => {
+    let release;
+    const held = new Promise((resolve) => (release = resolve));
+    await page.context().route('**/*.wasm', (route) => held.then(() => route.continue()));
+    await page.setViewportSize({ width: 1440, height: 900 });
+    await page.goto('./', { waitUntil: 'commit' });
+    const prerendered = page.locator('#starting .prerendered-wide');
+    await expect(prerendered).toBeVisible();
+    await expect(page.locator('#starting .headline')).toHaveText('Loading the simulator…');
+    const before = await dots(prerendered, 'column');
+    expect(before).toHaveLength(DOTS);
 
-  release();
-  await cluster.idle();
-  await expect(page.locator('#starting')).toHaveCount(0);
-  await expect.poll(() => dots(pictureOf(page), 'column')).toEqual(before);
-});
+    release();
+    await cluster.idle();
+    await expect(page.locator('#starting')).toHaveCount(0);
+    await expect.poll(() => dots(pictureOf(page), 'column')).toEqual(before);
+  },
+);

@@ -9,7 +9,10 @@ const view = 'cluster?simple';
 const stepsOf = (cluster) => cluster.role('listbox', 'Changes').getByRole('option');
 const namesOf = (steps) => steps.evaluateAll((all) => all.map((one) => one.ariaLabel));
 
-test('a change’s figures are those of an independent ring and of Plan, and stay in the history', async ({ plan: cluster, page }) => {
+test('a change’s figures are those of an independent ring and of Plan, and stay in the history', async ({
+  plan: cluster,
+  page,
+}) => {
   const placed = place(equalNodes(5));
   const moved = countKeys(placed, ([primary]) => primary === 'node-5');
   const steps = stepsOf(cluster);
@@ -23,7 +26,9 @@ test('a change’s figures are those of an independent ring and of Plan, and sta
   await expect(cluster.result).toContainText(`${moved} keys moved`);
   await expect(cluster.result).toContainText(/Ideal10,000hash mod n(39|40),\d{3}/);
   await expect(page.locator('[data-count=node-5]')).toHaveText(`${moved}+${moved}`);
-  await expect(page.locator('[data-count=node-1]')).toContainText(`${countKeys(placed, ([primary]) => primary === 'node-1')}−`);
+  await expect(page.locator('[data-count=node-1]')).toContainText(
+    `${countKeys(placed, ([primary]) => primary === 'node-1')}−`,
+  );
   await expect(steps.locator('.ribbon')).toHaveCount(4);
   await cluster.click('hash mod n');
   await expect(steps.locator('.ribbon')).toHaveCount(16);
@@ -71,27 +76,36 @@ test('among 100 nodes, the ranges and a joiner can be seen', { tag: '@long' }, a
   await expectLegible(page);
 });
 
-test('the ring, Add node and its result are in view together, and no control moves', { tag: '@long' }, async ({ cluster, page }) => {
-  const places = () => page.locator('.cluster :is(.membership > *, .slider, .key-form .button)').evaluateAll((all) => all.map((one) => [one.offsetLeft, one.offsetTop]));
-  await page.emulateMedia({ reducedMotion: 'reduce' });
-  await cluster.open('');
-  for (const window of WINDOWS.slice(0, 4)) {
-    await page.setViewportSize(window);
-    const before = await places();
-    await cluster.click('Add node');
-    expect(await places()).toEqual(before);
-    await page.keyboard.press('f');
-    await expect(cluster.result).toContainText('keys moved');
-    expect(await places()).toEqual(before);
-    for (const part of [page.locator('[data-layer=ranges]'), cluster.role('button', 'Add node'), cluster.result]) await expect(part).toBeInViewport({ ratio: 0.999 });
-  }
-});
+test(
+  'the ring, Add node and its result are in view together, and no control moves',
+  { tag: '@long' },
+  async ({ cluster, page }) => {
+    const places = () =>
+      page
+        .locator('.cluster :is(.membership > *, .slider, .key-form .button)')
+        .evaluateAll((all) => all.map((one) => [one.offsetLeft, one.offsetTop]));
+    await page.emulateMedia({ reducedMotion: 'reduce' });
+    await cluster.open('');
+    for (const window of WINDOWS.slice(0, 4)) {
+      await page.setViewportSize(window);
+      const before = await places();
+      await cluster.click('Add node');
+      expect(await places()).toEqual(before);
+      await page.keyboard.press('f');
+      await expect(cluster.result).toContainText('keys moved');
+      expect(await places()).toEqual(before);
+      for (const part of [page.locator('[data-layer=ranges]'), cluster.role('button', 'Add node'), cluster.result])
+        await expect(part).toBeInViewport({ ratio: 0.999 });
+    }
+  },
+);
 
 test('seeded random actions leave all text legible in every window', { tag: '@long' }, async ({ cluster, page }) => {
   test.slow();
   let seed = Number(process.env.RINGLAB_SEED ?? 7);
   const random = (bound) => (seed = (seed * 48_271) % 2_147_483_647) % bound;
-  const clickAny = (selector) => page.locator(selector).evaluateAll((all, pick) => all[pick % all.length]?.click(), random(1e6));
+  const clickAny = (selector) =>
+    page.locator(selector).evaluateAll((all, pick) => all[pick % all.length]?.click(), random(1e6));
   const actions = [
     () => cluster.click('Add node'),
     () => cluster.role('slider', 'Virtual nodes per node').fill(String(random(8))),
@@ -101,7 +115,8 @@ test('seeded random actions leave all text legible in every window', { tag: '@lo
     async () => {
       await page.keyboard.press('Escape');
       await cluster.idle();
-      for (const key of [...Array(1 + random(3)).fill('ArrowDown'), 'Enter']) await page.locator('.ownership-surface').press(key);
+      for (const key of [...Array(1 + random(3)).fill('ArrowDown'), 'Enter'])
+        await page.locator('.ownership-surface').press(key);
       await cluster.idle();
       await clickAny('.strip button');
       const menu = cluster.role('combobox', 'Picture');

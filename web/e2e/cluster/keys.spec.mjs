@@ -27,58 +27,66 @@ async function keepLastChange(cluster) {
   await cluster.finish();
 }
 
-test('the share of dots that move is the share of keys, and the others keep their columns', { tag: '@long' }, async ({ page, cluster }) => {
-  const [before, after] = [8, 9].map((nodes) => place(equalNodes(nodes)));
-  const moving = Math.round(deserved(after, ([primary]) => primary === 'node-9'));
-  const picture = pictureOf(page);
-  await cluster.open({ keys: 'sample' });
-  await cluster.click('Add node');
-  // Time stands still, so nothing has been transferred.
-  await expect(picture).toContainText(`${moving} of ${DOTS} dots, 0 so far`);
-  await landed(picture);
-  expect(await inColumn(picture, 'node-9')).toBe(0);
-  const still = await dots(picture, 'column', 'still');
-  expect(still).toHaveLength(DOTS - moving);
-  // The columns are scaled again when the old copies are dropped, so positions are not compared.
-  const staying = () => Promise.all(Object.keys(equalNodes(9)).map((node) => inColumn(picture, node, 'still')));
-  const stayed = await staying();
+test(
+  'the share of dots that move is the share of keys, and the others keep their columns',
+  { tag: '@long' },
+  async ({ page, cluster }) => {
+    const [before, after] = [8, 9].map((nodes) => place(equalNodes(nodes)));
+    const moving = Math.round(deserved(after, ([primary]) => primary === 'node-9'));
+    const picture = pictureOf(page);
+    await cluster.open({ keys: 'sample' });
+    await cluster.click('Add node');
+    // Time stands still, so nothing has been transferred.
+    await expect(picture).toContainText(`${moving} of ${DOTS} dots, 0 so far`);
+    await landed(picture);
+    expect(await inColumn(picture, 'node-9')).toBe(0);
+    const still = await dots(picture, 'column', 'still');
+    expect(still).toHaveLength(DOTS - moving);
+    // The columns are scaled again when the old copies are dropped, so positions are not compared.
+    const staying = () => Promise.all(Object.keys(equalNodes(9)).map((node) => inColumn(picture, node, 'still')));
+    const stayed = await staying();
 
-  await keepLastChange(cluster);
-  await expect(picture).toContainText(`With a new primary: ${moving} of`);
-  await landed(picture);
-  expect(await inColumn(picture, 'node-9')).toBe(moving);
-  expect(await staying()).toEqual(stayed);
-  for (const node of Object.keys(equalNodes(8))) {
-    const kept = deserved(after, ([primary]) => primary === node);
-    const left = deserved(before, ([primary]) => primary === node) - kept;
-    expect(Math.abs((await inColumn(picture, node)) - kept)).toBeLessThan(1.5);
-    expect(Math.abs((await inColumn(picture, node, 'vacated')) - left)).toBeLessThan(1.5);
-  }
+    await keepLastChange(cluster);
+    await expect(picture).toContainText(`With a new primary: ${moving} of`);
+    await landed(picture);
+    expect(await inColumn(picture, 'node-9')).toBe(moving);
+    expect(await staying()).toEqual(stayed);
+    for (const node of Object.keys(equalNodes(8))) {
+      const kept = deserved(after, ([primary]) => primary === node);
+      const left = deserved(before, ([primary]) => primary === node) - kept;
+      expect(Math.abs((await inColumn(picture, node)) - kept)).toBeLessThan(1.5);
+      expect(Math.abs((await inColumn(picture, node, 'vacated')) - left)).toBeLessThan(1.5);
+    }
 
-  await cluster.role('switch', 'Compare with hash mod n').check();
-  const [ring, modulo] = ['Consistent hashing', 'hash mod n'].map((name) => cluster.role('figure', name));
-  await Promise.all([landed(ring), landed(modulo)]);
-  expect(await dots(ring, 'column', 'moved')).toHaveLength(moving);
-  expect((await dots(modulo, 'column', 'moved')).length / DOTS).toBeCloseTo(8 / 9, 1);
-  await expect(modulo).toContainText(/8[89]\.\d% of the keys move/);
-  await expectAccessible(page);
-});
+    await cluster.role('switch', 'Compare with hash mod n').check();
+    const [ring, modulo] = ['Consistent hashing', 'hash mod n'].map((name) => cluster.role('figure', name));
+    await Promise.all([landed(ring), landed(modulo)]);
+    expect(await dots(ring, 'column', 'moved')).toHaveLength(moving);
+    expect((await dots(modulo, 'column', 'moved')).length / DOTS).toBeCloseTo(8 / 9, 1);
+    await expect(modulo).toContainText(/8[89]\.\d% of the keys move/);
+    await expectAccessible(page);
+  },
+);
 
-test('dots that have landed stay put when the user points at one or visits another view', { tag: '@long' }, async ({ page, cluster }) => {
-  const picture = pictureOf(page);
-  await cluster.open({ keys: 'sample' });
-  await cluster.click('Add node');
-  await keepLastChange(cluster);
-  await landed(picture);
-  const settled = await dots(picture, 'column');
-  const layer = await picture.locator('[data-layer=dots]').elementHandle();
-  await page.mouse.move(...settled.at(-1));
-  await expect(picture.locator('[data-layer=trace]')).toHaveCount(1);
-  await cluster.role('link', 'Learn').click();
-  await cluster.role('link', 'Cluster').click();
-  await expect(picture.first()).toBeVisible();
-  expect(await layer.evaluate((element) => [element.isConnected, element.dataset.moving])).toEqual([true, 'false']);
-});
+test(
+  'dots that have landed stay put when the user points at one or visits another view',
+  { tag: '@long' },
+  async ({ page, cluster }) => {
+    const picture = pictureOf(page);
+    await cluster.open({ keys: 'sample' });
+    await cluster.click('Add node');
+    await keepLastChange(cluster);
+    await landed(picture);
+    const settled = await dots(picture, 'column');
+    const layer = await picture.locator('[data-layer=dots]').elementHandle();
+    await page.mouse.move(...settled.at(-1));
+    await expect(picture.locator('[data-layer=trace]')).toHaveCount(1);
+    await cluster.role('link', 'Learn').click();
+    await cluster.role('link', 'Cluster').click();
+    await expect(picture.first()).toBeVisible();
+    expect(await layer.evaluate((element) => [element.isConnected, element.dataset.moving])).toEqual([true, 'false']);
+  },
+);
 
 test('the keys of a replaced node move to its replacement', { tag: '@long' }, async ({ page, cluster }) => {
   const picture = pictureOf(page);
@@ -111,21 +119,25 @@ test('a dot names its key and traces it to its replicas', async ({ page, cluster
   }
 });
 
-test('more virtual nodes level the columns while the slider is dragged', { tag: '@long' }, async ({ page, cluster }) => {
-  const picture = pictureOf(page);
-  const spread = async () => {
-    const heights = await Promise.all(Object.keys(equalNodes(3)).map((node) => inColumn(picture, node)));
-    return Math.max(...heights) - Math.min(...heights);
-  };
-  await cluster.open({ nodes: 3, virtualNodes: 1, keys: 'sample' });
-  await landed(picture);
-  expect(await spread()).toBeGreaterThan(60);
-  const { x, y, width, height } = await cluster.role('slider', 'Virtual nodes per node').boundingBox();
-  await page.mouse.move(x + 8, y + height / 2);
-  await page.mouse.down();
-  await page.mouse.move(x + width, y + height / 2);
-  await expect.poll(spread).toBeLessThan(25);
-});
+test(
+  'more virtual nodes level the columns while the slider is dragged',
+  { tag: '@long' },
+  async ({ page, cluster }) => {
+    const picture = pictureOf(page);
+    const spread = async () => {
+      const heights = await Promise.all(Object.keys(equalNodes(3)).map((node) => inColumn(picture, node)));
+      return Math.max(...heights) - Math.min(...heights);
+    };
+    await cluster.open({ nodes: 3, virtualNodes: 1, keys: 'sample' });
+    await landed(picture);
+    expect(await spread()).toBeGreaterThan(60);
+    const { x, y, width, height } = await cluster.role('slider', 'Virtual nodes per node').boundingBox();
+    await page.mouse.move(x + 8, y + height / 2);
+    await page.mouse.down();
+    await page.mouse.move(x + width, y + height / 2);
+    await expect.poll(spread).toBeLessThan(25);
+  },
+);
 
 test('a fault replaces the last change, and keys without a quorum are red', async ({ page, cluster }) => {
   const picture = pictureOf(page);
@@ -158,34 +170,47 @@ test('lost keys leave the columns', { tag: '@long' }, async ({ page, cluster }) 
   await expect.poll(drawn).toBe(0);
 });
 
-test('with 48 nodes, the node with the most primaries is named and has the tallest bar', { tag: '@long' }, async ({ page, cluster }) => {
-  await cluster.open({ nodes: 48, keys: 'sample' });
-  const [, fullest] = /(\S+) has \S+ more primaries/.exec(await cluster.summary.textContent());
-  await expect(pictureOf(page)).toContainText(`Peak: ${fullest}`);
-  const [marked, others] = await Promise.all(['.o-marked', '.o-load'].map((bars) => pictureOf(page).locator(bars).boundingBox()));
-  expect(marked.y).toBeLessThan(others.y);
-});
+test(
+  'with 48 nodes, the node with the most primaries is named and has the tallest bar',
+  { tag: '@long' },
+  async ({ page, cluster }) => {
+    await cluster.open({ nodes: 48, keys: 'sample' });
+    const [, fullest] = /(\S+) has \S+ more primaries/.exec(await cluster.summary.textContent());
+    await expect(pictureOf(page)).toContainText(`Peak: ${fullest}`);
+    const [marked, others] = await Promise.all(
+      ['.o-marked', '.o-load'].map((bars) => pictureOf(page).locator(bars).boundingBox()),
+    );
+    expect(marked.y).toBeLessThan(others.y);
+  },
+);
 
 test('a small change paints its own share of the rim', { tag: '@long' }, async ({ page, cluster }) => {
   await cluster.open({ nodes: 999, virtualNodes: 16 });
   await cluster.click('Add node');
-  const lengthOf = (selector) => pictureOf(page).locator(selector).evaluate((path) => {
-    const corners = [...path.getAttribute('d').matchAll(/M([\d.]+) ([\d.]+)L([\d.]+) ([\d.]+)/g)];
-    return corners.reduce((sum, [, x, y, nextX, nextY]) => sum + Math.hypot(nextX - x, nextY - y), 0);
-  });
+  const lengthOf = (selector) =>
+    pictureOf(page)
+      .locator(selector)
+      .evaluate((path) => {
+        const corners = [...path.getAttribute('d').matchAll(/M([\d.]+) ([\d.]+)L([\d.]+) ([\d.]+)/g)];
+        return corners.reduce((sum, [, x, y, nextX, nextY]) => sum + Math.hypot(nextX - x, nextY - y), 0);
+      });
   const { width } = await pictureOf(page).locator('[data-layer=ranges]').boundingBox();
   expect((await lengthOf('[data-layer=highlight] path')) / (Math.PI * width)).toBeLessThan(0.003);
 });
 
-test('on a phone with reduced motion, the ring stays in view and nothing flies', { tag: '@long' }, async ({ page, cluster }) => {
-  const picture = pictureOf(page);
-  await page.setViewportSize({ width: 390, height: 844 });
-  await page.emulateMedia({ reducedMotion: 'reduce' });
-  await cluster.open();
-  await cluster.click('Add node');
-  await expect(picture.getByRole('img')).toBeInViewport({ ratio: 1 });
-  await keepLastChange(cluster);
-  await expect(picture).toContainText('With a new primary');
-  expect(await picture.locator('[data-layer=dots]').getAttribute('data-moving')).toBe('false');
-  expect(await inColumn(picture, 'node-9')).toBeGreaterThan(0);
-});
+test(
+  'on a phone with reduced motion, the ring stays in view and nothing flies',
+  { tag: '@long' },
+  async ({ page, cluster }) => {
+    const picture = pictureOf(page);
+    await page.setViewportSize({ width: 390, height: 844 });
+    await page.emulateMedia({ reducedMotion: 'reduce' });
+    await cluster.open();
+    await cluster.click('Add node');
+    await expect(picture.getByRole('img')).toBeInViewport({ ratio: 1 });
+    await keepLastChange(cluster);
+    await expect(picture).toContainText('With a new primary');
+    expect(await picture.locator('[data-layer=dots]').getAttribute('data-moving')).toBe('false');
+    expect(await inColumn(picture, 'node-9')).toBeGreaterThan(0);
+  },
+);

@@ -73,32 +73,36 @@ test('a broken link is explained and keeps the open cluster', { tag: '@long' }, 
   await expect(cluster.summary).toContainText('All 3 nodes');
 });
 
-test('a link omits a key file, and is restored when the file is loaded', { tag: '@long' }, async ({ cluster, page }) => {
-  const dropKeys = async () => {
-    await page.evaluate(() => {
-      const dataTransfer = new DataTransfer();
-      dataTransfer.items.add(new File(['alpha\nbeta\n'], 'mine.txt'));
-      window.dispatchEvent(new DragEvent('drop', { dataTransfer }));
-    });
-    // The page opens this tab once it has identified the file, which would hide the node table mid-read.
-    await expect(cluster.role('tab', 'Keys')).toHaveAttribute('aria-selected', 'true');
-  };
-  await cluster.open();
-  await dropKeys();
-  await expect.poll(() => cluster.total('Keys')).toBe(2);
-  await cluster.click('Undo');
-  expect(await cluster.total('Keys')).toBe(1_000);
-  await cluster.click('Redo');
-  await cluster.request('Put', 'gamma', 'mine too');
-  const digest = await cluster.digest();
-  const link = await cluster.copyLink();
-  expect(linkText(link)).not.toContain('alpha');
+test(
+  'a link omits a key file, and is restored when the file is loaded',
+  { tag: '@long' },
+  async ({ cluster, page }) => {
+    const dropKeys = async () => {
+      await page.evaluate(() => {
+        const dataTransfer = new DataTransfer();
+        dataTransfer.items.add(new File(['alpha\nbeta\n'], 'mine.txt'));
+        window.dispatchEvent(new DragEvent('drop', { dataTransfer }));
+      });
+      // The page opens this tab once it has identified the file, which would hide the node table mid-read.
+      await expect(cluster.role('tab', 'Keys')).toHaveAttribute('aria-selected', 'true');
+    };
+    await cluster.open();
+    await dropKeys();
+    await expect.poll(() => cluster.total('Keys')).toBe(2);
+    await cluster.click('Undo');
+    expect(await cluster.total('Keys')).toBe(1_000);
+    await cluster.click('Redo');
+    await cluster.request('Put', 'gamma', 'mine too');
+    const digest = await cluster.digest();
+    const link = await cluster.copyLink();
+    expect(linkText(link)).not.toContain('alpha');
 
-  await cluster.open(link);
-  await expect(page.getByRole('alert')).toContainText('2 keys from mine.txt');
-  expect(linkText(await cluster.copyLink())).toContain('mine.txt');
-  await dropKeys();
-  await expect.poll(() => cluster.total('Keys')).toBe(3);
-  await expect(page.getByRole('alert')).toBeHidden();
-  expect(await cluster.digest()).toBe(digest);
-});
+    await cluster.open(link);
+    await expect(page.getByRole('alert')).toContainText('2 keys from mine.txt');
+    expect(linkText(await cluster.copyLink())).toContain('mine.txt');
+    await dropKeys();
+    await expect.poll(() => cluster.total('Keys')).toBe(3);
+    await expect(page.getByRole('alert')).toBeHidden();
+    expect(await cluster.digest()).toBe(digest);
+  },
+);

@@ -52,14 +52,21 @@ test('a change highlights only the ranges that moved', { tag: '@long' }, async (
   await expect(highlighted).toHaveCount(0);
 });
 
-for (const [nodes, name] of [[3, 'node-2'], [50, 'node-10']]) {
-  test(`one of ${nodes} nodes can be selected, and shows its fault in words`, { tag: '@long' }, async ({ page, cluster }) => {
-    await cluster.open({ nodes });
-    const node = part(page, `[data-node=${name}]`);
-    await page.mouse.click(...(await centreOf(node)));
-    await cluster.click('Crash', cluster.selected);
-    await expect(node).toContainText('crashed');
-  });
+for (const [nodes, name] of [
+  [3, 'node-2'],
+  [50, 'node-10'],
+]) {
+  test(
+    `one of ${nodes} nodes can be selected, and shows its fault in words`,
+    { tag: '@long' },
+    async ({ page, cluster }) => {
+      await cluster.open({ nodes });
+      const node = part(page, `[data-node=${name}]`);
+      await page.mouse.click(...(await centreOf(node)));
+      await cluster.click('Crash', cluster.selected);
+      await expect(node).toContainText('crashed');
+    },
+  );
 }
 
 test('the keyboard zooms, pans and selects', { tag: '@long' }, async ({ page, cluster }) => {
@@ -79,26 +86,34 @@ test('the keyboard zooms, pans and selects', { tag: '@long' }, async ({ page, cl
   await expect(cluster.selected).toContainText('node-2');
 });
 
-test('the wheel zooms at the pointer, dragging pans and pinching zooms', { tag: '@long' }, async ({ page, cluster }) => {
-  await cluster.open();
-  const [x, y] = await centreOf(surface(page));
-  await page.mouse.move(x + 170, y);
-  await page.mouse.wheel(0, -240);
-  await expect(zoom(page)).toHaveText(/Zoom 4× at 0x(4f|50)/);
-  await page.mouse.down();
-  await page.mouse.move(x, y + 170, { steps: 3 });
-  await page.mouse.up();
-  await expect(zoom(page)).toHaveText(/Zoom 4× at 0x3[ef]/);
-  await expect(part(page, '[data-layer=pin]')).toHaveCount(0);
+test(
+  'the wheel zooms at the pointer, dragging pans and pinching zooms',
+  { tag: '@long' },
+  async ({ page, cluster }) => {
+    await cluster.open();
+    const [x, y] = await centreOf(surface(page));
+    await page.mouse.move(x + 170, y);
+    await page.mouse.wheel(0, -240);
+    await expect(zoom(page)).toHaveText(/Zoom 4× at 0x(4f|50)/);
+    await page.mouse.down();
+    await page.mouse.move(x, y + 170, { steps: 3 });
+    await page.mouse.up();
+    await expect(zoom(page)).toHaveText(/Zoom 4× at 0x3[ef]/);
+    await expect(part(page, '[data-layer=pin]')).toHaveCount(0);
 
-  await cluster.click('Whole ring');
-  const session = await page.context().newCDPSession(page);
-  for (const [type, reach] of [['touchStart', 40], ['touchMove', 80], ['touchMove', 120]]) {
-    const touchPoints = [x - reach, x + reach].map((x, id) => ({ x, y: y + 100, id }));
-    await session.send('Input.dispatchTouchEvent', { type, touchPoints });
-  }
-  await expect(zoom(page)).toContainText('Zoom 3×');
-});
+    await cluster.click('Whole ring');
+    const session = await page.context().newCDPSession(page);
+    for (const [type, reach] of [
+      ['touchStart', 40],
+      ['touchMove', 80],
+      ['touchMove', 120],
+    ]) {
+      const touchPoints = [x - reach, x + reach].map((x, id) => ({ x, y: y + 100, id }));
+      await session.send('Input.dispatchTouchEvent', { type, touchPoints });
+    }
+    await expect(zoom(page)).toContainText('Zoom 3×');
+  },
+);
 
 test('traffic moves unless motion is reduced', { tag: '@long' }, async ({ page, cluster }) => {
   const isPainted = () =>

@@ -35,7 +35,12 @@ test('a link opens at the failing request and explains the lost update', async (
     'phone wrote ‘tea’ (#2), which that read did not include.',
     'laptop wrote ‘milk’ (#3), which replaced #2.',
   ]);
-  await expect(rows(cluster)).toHaveText([/laptop get/, /phone put ‘tea’/, /replacing #2 without having read it/, /Read ‘milk’ from #3/]);
+  await expect(rows(cluster)).toHaveText([
+    /laptop get/,
+    /phone put ‘tea’/,
+    /replacing #2 without having read it/,
+    /Read ‘milk’ from #3/,
+  ]);
   await expect(cluster.role('button', '#5')).toHaveAttribute('aria-pressed', 'true');
   await expect(cluster.controls).not.toContainText('differs');
   await expectAccessible(page);
@@ -57,36 +62,51 @@ test('a link opens at the failing request and explains the lost update', async (
   await expect(cluster.table).toBeVisible();
 });
 
-test('an expired lease is shown as such, beside the other keys that are followed', { tag: '@long' }, async ({ cluster, page }) => {
-  const { link } = await failure(async (sim) => {
-    const [ada, ben] = [sim.connect({ name: 'ada' }), sim.connect({ name: 'ben' })];
-    const { etag } = await ada.put('lease', 'ada', { ifAbsent: true, ttl: 1 });
-    await ada.put('report', 'draft');
-    await sim.sleep(2_000);
-    await ben.put('lease', 'ben', { ifAbsent: true });
-    await ada.put('lease', 'ada', { ifMatch: etag });
-  });
-  await cluster.open(new URL(link).hash);
-  const lease = [/ada put ‘ada’ with ifAbsent and ttl 1.s.*deadline/, /‘ada’ from #1 expired/, /ben put ‘ben’ with ifAbsent/, /with ifMatch.*412/];
-  await expect(rows(cluster)).toHaveText(lease);
-  await cluster.choose('Follow another key', '"report"');
-  await expect(rows(cluster)).toHaveText(lease.toSpliced(1, 0, /report: ada put ‘draft’/));
-  await expectAccessible(page);
-  await cluster.click('Stop following report');
-  await expect(rows(cluster)).toHaveText(lease);
-});
+test(
+  'an expired lease is shown as such, beside the other keys that are followed',
+  { tag: '@long' },
+  async ({ cluster, page }) => {
+    const { link } = await failure(async (sim) => {
+      const [ada, ben] = [sim.connect({ name: 'ada' }), sim.connect({ name: 'ben' })];
+      const { etag } = await ada.put('lease', 'ada', { ifAbsent: true, ttl: 1 });
+      await ada.put('report', 'draft');
+      await sim.sleep(2_000);
+      await ben.put('lease', 'ben', { ifAbsent: true });
+      await ada.put('lease', 'ada', { ifMatch: etag });
+    });
+    await cluster.open(new URL(link).hash);
+    const lease = [
+      /ada put ‘ada’ with ifAbsent and ttl 1.s.*deadline/,
+      /‘ada’ from #1 expired/,
+      /ben put ‘ben’ with ifAbsent/,
+      /with ifMatch.*412/,
+    ];
+    await expect(rows(cluster)).toHaveText(lease);
+    await cluster.choose('Follow another key', '"report"');
+    await expect(rows(cluster)).toHaveText(lease.toSpliced(1, 0, /report: ada put ‘draft’/));
+    await expectAccessible(page);
+    await cluster.click('Stop following report');
+    await expect(rows(cluster)).toHaveText(lease);
+  },
+);
 
 test('a file replays what the clients saw under faults', { tag: '@long' }, async ({ cluster }, testInfo) => {
   const seen = [];
-  const { file, digest } = await failure(async (sim) => {
-    const db = sim.connect({ retries: 0 });
-    for (let count = 0; count < 80; count += 1) {
-      const noise = Uint8Array.from({ length: 1_000 }, () => 256 * sim.random());
-      const outcome = db.put('noise', noise).then(() => /Stored[^.]*\.$/, (error) => new RegExp(error.status ? error.code : 'lost|refused'));
-      seen.push(await outcome);
-    }
-    throw new Error('the end');
-  }, { faults: 'all', directory: testInfo.outputPath() });
+  const { file, digest } = await failure(
+    async (sim) => {
+      const db = sim.connect({ retries: 0 });
+      for (let count = 0; count < 80; count += 1) {
+        const noise = Uint8Array.from({ length: 1_000 }, () => 256 * sim.random());
+        const outcome = db.put('noise', noise).then(
+          () => /Stored[^.]*\.$/,
+          (error) => new RegExp(error.status ? error.code : 'lost|refused'),
+        );
+        seen.push(await outcome);
+      }
+      throw new Error('the end');
+    },
+    { faults: 'all', directory: testInfo.outputPath() },
+  );
   expect(new Set(seen.map(String)).size).toBeGreaterThan(1);
 
   await cluster.open();
@@ -113,5 +133,7 @@ test('a replay that differs says so, and a damaged file is refused', { tag: '@lo
   await cluster.tab('Keys');
   const damaged = { name: 'cut.ringlab', mimeType: 'text/plain', buffer: Buffer.from(recording.slice(0, -9)) };
   await cluster.controls.locator('input[type=file]').setInputFiles(damaged);
-  await expect(page.getByRole('alert')).toContainText('cut.ringlab is incomplete or has been changed. Nothing has changed.');
+  await expect(page.getByRole('alert')).toContainText(
+    'cut.ringlab is incomplete or has been changed. Nothing has changed.',
+  );
 });

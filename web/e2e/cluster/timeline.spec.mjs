@@ -68,55 +68,63 @@ test('time stands still in another view and without animation frames', { tag: '@
   await expectStill();
 });
 
-test('seeded random actions keep the drawing true, and leave a run that its link reproduces', { tag: '@long' }, async ({ cluster, page }) => {
-  test.slow();
-  let seed = Number(process.env.RINGLAB_SEED ?? 31);
-  const random = (bound) => (seed = (seed * 48_271) % 2_147_483_647) % bound;
-  const pointAt = async (locator) => {
-    const { x, y, width, height } = await locator.boundingBox();
-    await page.mouse.move(x + (width * random(100)) / 100, y + (height * random(100)) / 100);
-  };
-  const drag = async (locator) => {
-    await pointAt(locator);
-    await page.mouse.down();
-    await cluster.idle();
-    await pointAt(locator);
-    await cluster.idle();
-    await page.mouse.up();
-  };
-  // Few enough keys for a dot each, and no flights to wait for.
-  await page.emulateMedia({ reducedMotion: 'reduce' });
-  await cluster.open({ keys: 500, rate: 5, seconds: 2, virtualNodes: 8 });
-  const surface = page.locator('.ownership-surface');
-  // Loading other keys takes too long, and so may playing.
-  const buttons = page
-    .locator('.cluster button:visible:enabled:not([role=tab]:text-is("Keys"), .play)')
-    .filter({ hasNotText: /^(SVG|PNG)$/ });
-  // The check needs the whole ring, and the table's key counts.
-  const showKeys = async () => {
-    await surface.press('0');
-    await cluster.tab('Nodes');
-    await cluster.idle();
-    if (await cluster.selected.isVisible()) await cluster.click('All nodes');
-    await cluster.click('Load');
-  };
-  const inTable = cluster.table.locator('tbody button:visible');
-  let checked = 0;
-  for (let step = 1; step <= 100; step += 1) {
-    const kind = random(12);
-    if (kind === 0) await pointAt(surface);
-    else if (kind === 1) await drag(surface);
-    else if (kind === 2) await drag(cluster.role('slider', 'Virtual nodes per node'));
-    else await (kind < 5 && (await inTable.count()) ? inTable : buttons).evaluateAll((all, pick) => all[pick % all.length].click(), random(1e6));
-    await cluster.idle();
-    if (step % 30 === 0) await cluster.slide('Time', 'PageDown');
-    if (step % 4 === 0) await showKeys();
-    await expectTruthful(cluster);
-    await expectLegible(page, `step ${step}`);
-    if (await expectDrawn(cluster)) checked += 1;
-  }
-  expect(checked).toBeGreaterThan(15);
-  const digest = await cluster.digest();
-  await cluster.open(await cluster.copyLink());
-  expect(await cluster.digest()).toBe(digest);
-});
+test(
+  'seeded random actions keep the drawing true, and leave a run that its link reproduces',
+  { tag: '@long' },
+  async ({ cluster, page }) => {
+    test.slow();
+    let seed = Number(process.env.RINGLAB_SEED ?? 31);
+    const random = (bound) => (seed = (seed * 48_271) % 2_147_483_647) % bound;
+    const pointAt = async (locator) => {
+      const { x, y, width, height } = await locator.boundingBox();
+      await page.mouse.move(x + (width * random(100)) / 100, y + (height * random(100)) / 100);
+    };
+    const drag = async (locator) => {
+      await pointAt(locator);
+      await page.mouse.down();
+      await cluster.idle();
+      await pointAt(locator);
+      await cluster.idle();
+      await page.mouse.up();
+    };
+    // Few enough keys for a dot each, and no flights to wait for.
+    await page.emulateMedia({ reducedMotion: 'reduce' });
+    await cluster.open({ keys: 500, rate: 5, seconds: 2, virtualNodes: 8 });
+    const surface = page.locator('.ownership-surface');
+    // Loading other keys takes too long, and so may playing.
+    const buttons = page
+      .locator('.cluster button:visible:enabled:not([role=tab]:text-is("Keys"), .play)')
+      .filter({ hasNotText: /^(SVG|PNG)$/ });
+    // The check needs the whole ring, and the table's key counts.
+    const showKeys = async () => {
+      await surface.press('0');
+      await cluster.tab('Nodes');
+      await cluster.idle();
+      if (await cluster.selected.isVisible()) await cluster.click('All nodes');
+      await cluster.click('Load');
+    };
+    const inTable = cluster.table.locator('tbody button:visible');
+    let checked = 0;
+    for (let step = 1; step <= 100; step += 1) {
+      const kind = random(12);
+      if (kind === 0) await pointAt(surface);
+      else if (kind === 1) await drag(surface);
+      else if (kind === 2) await drag(cluster.role('slider', 'Virtual nodes per node'));
+      else
+        await (kind < 5 && (await inTable.count()) ? inTable : buttons).evaluateAll(
+          (all, pick) => all[pick % all.length].click(),
+          random(1e6),
+        );
+      await cluster.idle();
+      if (step % 30 === 0) await cluster.slide('Time', 'PageDown');
+      if (step % 4 === 0) await showKeys();
+      await expectTruthful(cluster);
+      await expectLegible(page, `step ${step}`);
+      if (await expectDrawn(cluster)) checked += 1;
+    }
+    expect(checked).toBeGreaterThan(15);
+    const digest = await cluster.digest();
+    await cluster.open(await cluster.copyLink());
+    expect(await cluster.digest()).toBe(digest);
+  },
+);

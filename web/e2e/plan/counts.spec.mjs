@@ -18,10 +18,12 @@ function recording(name) {
 
 const KEYS = vector('keys').trimEnd().split('\n');
 const lines = (nodes, line) => nodes.map(({ node, weight }) => `${line(node, weight)}\n`).join('');
-const nginx = (nodes) => `upstream a {\nhash $http_x_key consistent;\n${lines(nodes, (n, w) => `server ${n} weight=${w};`)}}`;
+const nginx = (nodes) =>
+  `upstream a {\nhash $http_x_key consistent;\n${lines(nodes, (n, w) => `server ${n} weight=${w};`)}}`;
 const haproxy = (nodes) =>
   `backend a\n balance hdr(key)\n hash-type consistent\n${lines(nodes, (n, w) => ` server ${n} ${n} weight ${w}`)}`;
-const twemproxy = (nodes) => `a:\n hash: md5\n distribution: ketama\n servers:\n${lines(nodes, (n, w) => ` - ${n}:${w}`)}`;
+const twemproxy = (nodes) =>
+  `a:\n hash: md5\n distribution: ketama\n servers:\n${lines(nodes, (n, w) => ` - ${n}:${w}`)}`;
 
 test('each node holds the keys that the real system gave it', async ({ plan }) => {
   await plan.open();
@@ -75,28 +77,36 @@ test('keys without sizes count as the size that the user gives', { tag: '@long' 
   await expect(plan.results).toContainText(/assuming 4.*kB a key/);
 });
 
-test('the simulated cluster gets the plan, failures and comparison of an independent ring', { tag: '@long' }, async ({ plan }) => {
-  test.slow();
-  const after = place(equalNodes(9));
-  const count = (predicate) => Number(countKeys(after, predicate).replaceAll(',', ''));
-  await plan.open({ keys: 'sample' });
-  await plan.addNode();
-  await plan.enter('MB/s per node', '2');
-  const copies = count((replicas) => replicas.includes('node-9'));
-  const { copied, seconds } = await plan.json();
-  expect([copied.keys, seconds]).toEqual([copies, copied.bytes / 2e6]);
-  await expect(plan.results).toContainText(`changes the primary of ${countKeys(after, ([primary]) => primary === 'node-9')} of`);
+test(
+  'the simulated cluster gets the plan, failures and comparison of an independent ring',
+  { tag: '@long' },
+  async ({ plan }) => {
+    test.slow();
+    const after = place(equalNodes(9));
+    const count = (predicate) => Number(countKeys(after, predicate).replaceAll(',', ''));
+    await plan.open({ keys: 'sample' });
+    await plan.addNode();
+    await plan.enter('MB/s per node', '2');
+    const copies = count((replicas) => replicas.includes('node-9'));
+    const { copied, seconds } = await plan.json();
+    expect([copied.keys, seconds]).toEqual([copies, copied.bytes / 2e6]);
+    await expect(plan.results).toContainText(
+      `changes the primary of ${countKeys(after, ([primary]) => primary === 'node-9')} of`,
+    );
 
-  await plan.tab('Failure impact');
-  const [worst] = (await plan.json()).pairs;
-  expect(worst.noWriteQuorum).toBe(count((replicas) => worst.nodes.every((node) => replicas.includes(node))) / 50_000);
+    await plan.tab('Failure impact');
+    const [worst] = (await plan.json()).pairs;
+    expect(worst.noWriteQuorum).toBe(
+      count((replicas) => worst.nodes.every((node) => replicas.includes(node))) / 50_000,
+    );
 
-  await plan.role('link', 'Compare').click();
-  await expect(plan.role('figure', 'How many virtual nodes?')).toBeVisible({ timeout: 90_000 });
-  const { contenders } = await plan.json();
-  expect(contenders[0].movedShare).toBe(count(([primary]) => primary === 'node-9') / 50_000);
-  expect(contenders.find(({ name }) => name === 'modulo').movedShare).toBeCloseTo(8 / 9, 1);
-});
+    await plan.role('link', 'Compare').click();
+    await expect(plan.role('figure', 'How many virtual nodes?')).toBeVisible({ timeout: 90_000 });
+    const { contenders } = await plan.json();
+    expect(contenders[0].movedShare).toBe(count(([primary]) => primary === 'node-9') / 50_000);
+    expect(contenders.find(({ name }) => name === 'modulo').movedShare).toBeCloseTo(8 / 9, 1);
+  },
+);
 
 test('staging the suggested weights gives the promised loads', { tag: '@long' }, async ({ plan }) => {
   await plan.open({ virtualNodes: 16 });

@@ -133,16 +133,20 @@ test('Compare draws each algorithm’s change under the share that it moves', { 
   }
 });
 
-test('Plan calls a node’s replicas copies, and shows no earlier answer under an error', { tag: '@long' }, async ({ plan }) => {
-  await plan.open();
-  await expect(plan.results).toContainText(/with a copy of [\d.]+% of the keys/);
-  await expect(plan.role('figure', 'Copies per node')).toBeVisible();
-  await expect(plan.role('columnheader', 'Copies')).toBeVisible();
+test(
+  'Plan calls a node’s replicas copies, and shows no earlier answer under an error',
+  { tag: '@long' },
+  async ({ plan }) => {
+    await plan.open();
+    await expect(plan.results).toContainText(/with a copy of [\d.]+% of the keys/);
+    await expect(plan.role('figure', 'Copies per node')).toBeVisible();
+    await expect(plan.role('columnheader', 'Copies')).toBeVisible();
 
-  await plan.tab('Failure impact');
-  await plan.answered();
-  await plan.choose('Example', 'Kafka');
-  await plan.addNode();
-  await expect(plan.changes.getByRole('alert')).toContainText('The brokers of partition 8 are unknown');
-  await expect(plan.results.locator('.plan-answer')).toHaveCount(0);
-});
+    await plan.tab('Failure impact');
+    await plan.answered();
+    await plan.choose('Example', 'Kafka');
+    await plan.addNode();
+    await expect(plan.changes.getByRole('alert')).toContainText('The brokers of partition 8 are unknown');
+    await expect(plan.results.locator('.plan-answer')).toHaveCount(0);
+  },
+);

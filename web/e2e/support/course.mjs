@@ -4,7 +4,16 @@ import { expect, test as base } from './cluster.mjs';
 
 export { expect };
 
-export const CHAPTERS = ['ring', 'virtual-nodes', 'quorums', 'lost-writes', 'siblings', 'repair', 'zones', 'replacement'];
+export const CHAPTERS = [
+  'ring',
+  'virtual-nodes',
+  'quorums',
+  'lost-writes',
+  'siblings',
+  'repair',
+  'zones',
+  'replacement',
+];
 
 export const test = base.extend({ course: ({ cluster }, use) => use(new Course(cluster)) });
 

@@ -27,6 +27,8 @@ export async function serve(folder) {
   const server = spawn(process.execPath, [script, folder], { env: { ...process.env, RINGLAB_PORT: port } });
   process.once('exit', () => server.kill());
   const url = `http://127.0.0.1:${port}${BASE}`;
-  await expect(async () => expect((await fetch(url)).ok, `${folder} has an index.html`).toBe(true)).toPass({ timeout: 10_000 });
+  await expect(async () => expect((await fetch(url)).ok, `${folder} has an index.html`).toBe(true)).toPass({
+    timeout: 10_000,
+  });
   return { url, server };
 }

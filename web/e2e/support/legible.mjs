@@ -3,13 +3,26 @@
 import { expect } from './test.mjs';
 
 /** Laptops, a phone, and the laptops at 200% zoom. */
-export const WINDOWS = [[1366, 650], [1280, 600], [1440, 900], [390, 844], [683, 325], [640, 300], [720, 450]].map(([width, height]) => ({ width, height }));
+export const WINDOWS = [
+  [1366, 650],
+  [1280, 600],
+  [1440, 900],
+  [390, 844],
+  [683, 325],
+  [640, 300],
+  [720, 450],
+].map(([width, height]) => ({ width, height }));
 
 /** Runs in the page. Text that can be scrolled to, or that ends in an ellipsis, is not clipped. */
 export async function illegible() {
   // The picture follows a new size a frame later.
   for (let frame = 0; frame < 3; frame += 1) await new Promise(requestAnimationFrame);
-  const meet = (a, b) => ({ left: Math.max(a.left, b.left), right: Math.min(a.right, b.right), top: Math.max(a.top, b.top), bottom: Math.min(a.bottom, b.bottom) });
+  const meet = (a, b) => ({
+    left: Math.max(a.left, b.left),
+    right: Math.min(a.right, b.right),
+    top: Math.max(a.top, b.top),
+    bottom: Math.min(a.bottom, b.bottom),
+  });
   const isSolid = (box) => box.right - box.left > 1.5 && box.bottom - box.top > 1.5;
   const problems = [];
   const lines = [];
@@ -17,24 +30,46 @@ export async function illegible() {
   const range = document.createRange();
   while (walker.nextNode()) {
     const { data, parentElement: element } = walker.currentNode;
-    if (!data.trim() || !element.checkVisibility({ opacityProperty: true, visibilityProperty: true, contentVisibilityAuto: true })) continue;
+    if (
+      !data.trim() ||
+      !element.checkVisibility({ opacityProperty: true, visibilityProperty: true, contentVisibilityAuto: true })
+    )
+      continue;
     // Slanted names have boxes much larger than themselves.
     if (element.closest('.hidden, .skip, textarea, [data-layer=keys]')) continue;
     // These float above the page on an opaque background.
-    const layer = element.closest('.chart-tip, .scrubber-note, dialog, thead, .cluster:not(.simple) .summary-text, .cards, .envelope, .o-pill, .o-hop');
+    const layer = element.closest(
+      '.chart-tip, .scrubber-note, dialog, thead, .cluster:not(.simple) .summary-text, .cards, .envelope, .o-pill, .o-hop',
+    );
     range.selectNodeContents(walker.currentNode);
     for (const { left, right, top, bottom } of range.getClientRects()) {
       // A line's box includes the space above and below its letters.
       const margin = Number.parseFloat(getComputedStyle(element).fontSize) * 0.2;
       const isUpright = element.closest('[transform*="rotate(-90"]');
-      let box = isUpright ? { left: left + margin, right: right - margin, top, bottom } : { left, right, top: top + margin, bottom: bottom - margin };
+      let box = isUpright
+        ? { left: left + margin, right: right - margin, top, bottom }
+        : { left, right, top: top + margin, bottom: bottom - margin };
       for (let outer = element; outer && isSolid(box); outer = outer.parentElement) {
         const style = getComputedStyle(outer);
         const isPage = outer === document.documentElement;
-        if (style.display === 'contents' || (style.overflow === 'visible' && style.contentVisibility === 'visible' && !isPage && !outer.matches('.button'))) continue;
+        if (
+          style.display === 'contents' ||
+          (style.overflow === 'visible' &&
+            style.contentVisibility === 'visible' &&
+            !isPage &&
+            !outer.matches('.button'))
+        )
+          continue;
         const seen = meet(box, outer.getBoundingClientRect());
-        const isCutX = seen.right - seen.left < box.right - box.left - 1.5 && style.overflowX !== 'auto' && style.textOverflow !== 'ellipsis';
-        const isCutY = seen.bottom - seen.top < box.bottom - box.top - 1.5 && style.overflowY !== 'auto' && style.webkitLineClamp === 'none' && !isPage;
+        const isCutX =
+          seen.right - seen.left < box.right - box.left - 1.5 &&
+          style.overflowX !== 'auto' &&
+          style.textOverflow !== 'ellipsis';
+        const isCutY =
+          seen.bottom - seen.top < box.bottom - box.top - 1.5 &&
+          style.overflowY !== 'auto' &&
+          style.webkitLineClamp === 'none' &&
+          !isPage;
         if (isCutX || isCutY) problems.push(`"${data}" is clipped`);
         if (!isPage) box = seen;
       }
@@ -43,7 +78,8 @@ export async function illegible() {
   }
   lines.forEach((line, index) => {
     for (const other of lines.slice(index + 1)) {
-      if (line.layer === other.layer && isSolid(meet(line.box, other.box))) problems.push(`"${line.data}" overprints "${other.data}"`);
+      if (line.layer === other.layer && isSolid(meet(line.box, other.box)))
+        problems.push(`"${line.data}" overprints "${other.data}"`);
     }
   });
   return problems;
@@ -51,5 +87,10 @@ export async function illegible() {
 
 /** Fails unless all text is legible once the page has rendered. */
 export function expectLegible(page, context = '') {
-  return expect.poll(() => page.evaluate(illegible), { message: `${context} at ${JSON.stringify(page.viewportSize())}`, timeout: 10_000 }).toEqual([]);
+  return expect
+    .poll(() => page.evaluate(illegible), {
+      message: `${context} at ${JSON.stringify(page.viewportSize())}`,
+      timeout: 10_000,
+    })
+    .toEqual([]);
 }

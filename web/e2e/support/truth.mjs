@@ -6,7 +6,14 @@ import { expect } from './test.mjs';
 /** @typedef {import('./cluster.mjs').Cluster} Cluster */
 
 /** The headline's word for each faulty status of the node table. */
-const STATES = { crashed: 'down', dead: 'down', wiped: 'down', partitioned: 'partitioned', paused: 'paused', refilling: 'refilling' };
+const STATES = {
+  crashed: 'down',
+  dead: 'down',
+  wiped: 'down',
+  partitioned: 'partitioned',
+  paused: 'paused',
+  refilling: 'refilling',
+};
 
 /** @param {string | undefined} text */
 const number = (text) => Number(text?.replaceAll(',', '') ?? 0);
@@ -42,7 +49,11 @@ export async function expectTruthful(cluster) {
     expect(row.Copies, row.Node).toBe('0');
   }
   const fullest = /(\S+) holds the most copies, ([\d,]+)\./.exec((await summary.locator('p').textContent()) ?? '');
-  if (fullest) expect(rows.filter((row) => number(row.Copies) >= number(fullest[2])).map((row) => row.Node), text).toEqual([fullest[1]]);
+  if (fullest)
+    expect(
+      rows.filter((row) => number(row.Copies) >= number(fullest[2])).map((row) => row.Node),
+      text,
+    ).toEqual([fullest[1]]);
   if (isPlanned) return undefined;
   const all = /All ([\d,]+) nodes are up/.exec(status);
   if (all) expect(number(all[1]), status).toBe(rows.length);
@@ -70,12 +81,16 @@ export async function expectDrawn(cluster) {
   const caption = (await picture.locator('.ownership-caption').textContent()) ?? '';
   const isMoving = 'Planned' in rows[0] && !caption.includes(', 0 so far');
   const total = await picture.locator('[data-layer=centre]').textContent();
-  if (!total?.includes('in view')) expect(await dots(picture, 'column'), caption).toHaveLength(number(/[\d,]+/.exec(total ?? '')?.[0]));
-  for (const { Node, Keys } of isMoving ? [] : rows) expect(await inColumn(picture, Node), `${Node}: ${caption}`).toBe(number(Keys));
+  if (!total?.includes('in view'))
+    expect(await dots(picture, 'column'), caption).toHaveLength(number(/[\d,]+/.exec(total ?? '')?.[0]));
+  for (const { Node, Keys } of isMoving ? [] : rows)
+    expect(await inColumn(picture, Node), `${Node}: ${caption}`).toBe(number(Keys));
   const isSettled = !('Planned' in rows[0]) && rows.every((row) => row.Status === 'up' || row.Status === 'removed');
   for (const { Node, Keys, Copies } of isSettled ? rows.filter((row) => row.Status === 'up') : []) {
     // A node deletes the copies that it gave up only at the end of a change.
-    expect(await inColumn(picture, Node, undefined, 'copy'), `copies on ${Node}`).toBeLessThanOrEqual(number(Copies) - number(Keys));
+    expect(await inColumn(picture, Node, undefined, 'copy'), `copies on ${Node}`).toBeLessThanOrEqual(
+      number(Copies) - number(Keys),
+    );
   }
   return true;
 }

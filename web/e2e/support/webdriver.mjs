@@ -23,7 +23,12 @@ const FIREFOX_PREFERENCES = {
 export const BROWSERS = {
   async Firefox(listen) {
     const socket = await freePort();
-    const port = await listen((port) => [process.env.GECKODRIVER, '--host=127.0.0.1', `--port=${port}`, `--websocket-port=${socket}`]);
+    const port = await listen((port) => [
+      process.env.GECKODRIVER,
+      '--host=127.0.0.1',
+      `--port=${port}`,
+      `--websocket-port=${socket}`,
+    ]);
     const options = { binary: process.env.FIREFOX, prefs: FIREFOX_PREFERENCES };
     return { port, capabilities: { browserName: 'firefox', 'moz:firefoxOptions': options } };
   },
@@ -32,7 +37,12 @@ export const BROWSERS = {
       ...['env', `WEBKIT_INSPECTOR_SERVER=127.0.0.1:${port}`],
       ...['dbus-run-session', process.env.MINIBROWSER, '--automation'],
     ]);
-    const port = await listen((port) => ['WebKitWebDriver', '--host=127.0.0.1', `--port=${port}`, `--target=127.0.0.1:${target}`]);
+    const port = await listen((port) => [
+      'WebKitWebDriver',
+      '--host=127.0.0.1',
+      `--port=${port}`,
+      `--target=127.0.0.1:${target}`,
+    ]);
     return { port, capabilities: { browserName: 'MiniBrowser' } };
   },
 };
@@ -47,20 +57,28 @@ export async function withBrowser(name, use) {
     const child = spawn(program, args, { detached: true, stdio: 'ignore' });
     await once(child, 'spawn');
     children.push(child);
-    await expect(async () => {
-      const socket = connect(port, '127.0.0.1');
-      await once(socket, 'connect');
-      socket.destroy();
-    }, `${program} ${args.join(' ')} listens`).toPass({ timeout: 60_000 });
+    await expect(
+      async () => {
+        const socket = connect(port, '127.0.0.1');
+        await once(socket, 'connect');
+        socket.destroy();
+      },
+      `${program} ${args.join(' ')} listens`,
+    ).toPass({ timeout: 60_000 });
     return port;
   };
   let driver;
   try {
     const { port, capabilities } = await BROWSERS[name](listen);
-    driver = await new Builder().disableEnvironmentOverrides().usingServer(`http://127.0.0.1:${port}`).withCapabilities(capabilities).build();
+    driver = await new Builder()
+      .disableEnvironmentOverrides()
+      .usingServer(`http://127.0.0.1:${port}`)
+      .withCapabilities(capabilities)
+      .build();
     await use(driver);
   } finally {
     await driver?.quit().catch(() => {});
-    for (const child of children.filter(({ exitCode, signalCode }) => exitCode === null && !signalCode)) process.kill(-child.pid, 'SIGKILL');
+    for (const child of children.filter(({ exitCode, signalCode }) => exitCode === null && !signalCode))
+      process.kill(-child.pid, 'SIGKILL');
   }
 }

@@ -22,7 +22,10 @@ const WATCHES = 10_000;
 /** How many watches connect at once. */
 const WATCH_GROUP = 250;
 
-const { values, positionals: [binary, folder] } = parseArgs({ options: { keys: { type: 'string', default: '1000000' } }, allowPositionals: true });
+const {
+  values,
+  positionals: [binary, folder],
+} = parseArgs({ options: { keys: { type: 'string', default: '1000000' } }, allowPositionals: true });
 const keys = Number(values.keys);
 
 /**
@@ -82,14 +85,17 @@ async function listing(servers) {
 async function watches(servers) {
   const url = await servers.ringlab('--nodes=3');
   const db = connect(url, { timeout: 120_000 });
-  const memoryBytes = () => 1024 * Number(/VmRSS:\s*(\d+)/.exec(readFileSync(`/proc/${servers.lastPid}/status`, 'utf8'))?.[1]);
+  const memoryBytes = () =>
+    1024 * Number(/VmRSS:\s*(\d+)/.exec(readFileSync(`/proc/${servers.lastPid}/status`, 'utf8'))?.[1]);
   await db.put('warm-up', VALUE);
   const before = memoryBytes();
   const requests = [];
   let answered = 0;
   for (let index = 0; index < WATCHES; index += 1) {
     const body = JSON.stringify({ keys: [{ key: `watched:${index}`, after: 'none' }], wait_ms: 55_000 });
-    const watch = request(`${url}/v1/watch`, { method: 'POST', agent: false }, () => { answered += 1; }).end(body);
+    const watch = request(`${url}/v1/watch`, { method: 'POST', agent: false }, () => {
+      answered += 1;
+    }).end(body);
     requests.push(watch);
     if (requests.length % WATCH_GROUP === 0) await once(watch, 'finish').then(() => sleep(250));
   }

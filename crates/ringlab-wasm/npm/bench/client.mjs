@@ -26,9 +26,11 @@ const [binary, folder, rounds = '15'] = process.argv.slice(2);
 async function rate(call, concurrency) {
   const start = performance.now();
   let count = 0;
-  await Promise.all(Array.from({ length: concurrency }, async () => {
-    while (performance.now() - start < ROUND_MS) await call(`key-${count++ % KEYS}`);
-  }));
+  await Promise.all(
+    Array.from({ length: concurrency }, async () => {
+      while (performance.now() - start < ROUND_MS) await call(`key-${count++ % KEYS}`);
+    }),
+  );
   return (1000 * count) / (performance.now() - start);
 }
 
@@ -47,7 +49,12 @@ async function compare(calls, concurrency) {
     if (round > 0) samples.push(sample);
   }
   const ratio = median(samples.map(({ bare, client }) => client / bare));
-  return { bare: median(samples.map(({ bare }) => bare)), client: median(samples.map(({ client }) => client)), ratio, met: ratio >= TARGET };
+  return {
+    bare: median(samples.map(({ bare }) => bare)),
+    client: median(samples.map(({ client }) => client)),
+    ratio,
+    met: ratio >= TARGET,
+  };
 }
 
 await Servers.with(resolve(binary), async (servers) => {
@@ -61,16 +68,21 @@ await Servers.with(resolve(binary), async (servers) => {
       client: async (key) => assert.equal((await db.get(key))?.text(), VALUE),
     },
     put: {
-      bare: async (key) => assert.equal((await fetch(`${url}/v1/keys/${key}`, { method: 'PUT', body: VALUE })).status, 204),
+      bare: async (key) =>
+        assert.equal((await fetch(`${url}/v1/keys/${key}`, { method: 'PUT', body: VALUE })).status, 204),
       client: (key) => db.put(key, VALUE),
     },
   };
-  console.log(`| Operation | Callers | fetch, per second | Client, per second | Ratio | At least ${TARGET} |\n|---|--:|--:|--:|--:|---|`);
+  console.log(
+    `| Operation | Callers | fetch, per second | Client, per second | Ratio | At least ${TARGET} |\n|---|--:|--:|--:|--:|---|`,
+  );
   const results = [];
   for (const [operation, calls] of Object.entries(operations)) {
     for (const concurrency of [1, 32]) {
       const { bare, client, ratio, met } = await compare(calls, concurrency);
-      console.log(`| ${operation} | ${concurrency} | ${bare.toFixed(0)} | ${client.toFixed(0)} | ${ratio.toFixed(2)} | ${met ? 'yes' : '**no**'} |`);
+      console.log(
+        `| ${operation} | ${concurrency} | ${bare.toFixed(0)} | ${client.toFixed(0)} | ${ratio.toFixed(2)} | ${met ? 'yes' : '**no**'} |`,
+      );
       results.push({ operation, concurrency, bare, client, ratio, met });
     }
   }

@@ -31,7 +31,9 @@ function growTo(total) {
 
 /** Returns the CPU time of all finished child processes, which Linux counts in hundredths of a second. */
 function childSeconds() {
-  const fields = readFileSync('/proc/self/stat', 'utf8').replace(/^.*\) /s, '').split(' ');
+  const fields = readFileSync('/proc/self/stat', 'utf8')
+    .replace(/^.*\) /s, '')
+    .split(' ');
   return (Number(fields[13]) + Number(fields[14])) / 100;
 }
 
@@ -57,8 +59,7 @@ async function measure(label, program, args) {
 }
 
 /** @type {(label: string, command: string) => ReturnType<typeof measure>} */
-const ringlab = (label, command) =>
-  measure(label, binary, [...command.split(' '), '--keys', file, '--json']);
+const ringlab = (label, command) => measure(label, binary, [...command.split(' '), '--keys', file, '--json']);
 const join = `plan --nodes ${NODES.join()} --add ${ADDED}`;
 
 console.log('| Job | Rows | CPU seconds | Peak MB |\n|---|--:|--:|--:|');

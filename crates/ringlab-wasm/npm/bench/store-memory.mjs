@@ -28,12 +28,16 @@ const store = new Store({ nodes: Array.from({ length: nodes }, (_, number) => `n
 if (hasCrash) store.crash('node-0');
 const value = new Uint8Array(bytes).fill(1);
 let written = 0;
-console.log(JSON.stringify(writes.map((count) => {
-  try {
-    for (; written < count; written += 1) store.put(`key:${written % keys}`, value);
-    return memory.buffer.byteLength;
-  } catch (error) {
-    if (error instanceof RingError && error.code === 'TRAPPED') return null;
-    throw error;
-  }
-})));
+console.log(
+  JSON.stringify(
+    writes.map((count) => {
+      try {
+        for (; written < count; written += 1) store.put(`key:${written % keys}`, value);
+        return memory.buffer.byteLength;
+      } catch (error) {
+        if (error instanceof RingError && error.code === 'TRAPPED') return null;
+        throw error;
+      }
+    }),
+  ),
+);

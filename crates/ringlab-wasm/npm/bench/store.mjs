@@ -25,7 +25,10 @@ const WORKLOADS = [
 ];
 
 const text = /** @type {const} */ ({ type: 'string' });
-const { values: { native, baseline, rounds = '7', only }, positionals: [folder] } = parseArgs({
+const {
+  values: { native, baseline, rounds = '7', only },
+  positionals: [folder],
+} = parseArgs({
   options: { native: text, baseline: text, rounds: text, only: text },
   allowPositionals: true,
 });
@@ -75,7 +78,8 @@ async function speed() {
   /** @type {[string, () => Promise<Seconds>][]} */
   const contenders = [['ringlab/store', () => ringlab(DIST)]];
   if (baseline) contenders.push(['The baseline', () => ringlab(baseline)]);
-  if (native) contenders.push(['Native Cluster', () => JSON.parse(execFileSync(native, [String(KEYS)], { encoding: 'utf8' }))]);
+  if (native)
+    contenders.push(['Native Cluster', () => JSON.parse(execFileSync(native, [String(KEYS)], { encoding: 'utf8' }))]);
   contenders.push(['@deno/kv in memory', denoKv]);
   // The engine optimizes each contender during its first run.
   for (const [, run] of contenders) await run();
@@ -84,13 +88,17 @@ async function speed() {
   for (let round = 0; round < Number(rounds); round += 1) {
     for (const [index, [, run]] of contenders.entries()) samples[index].push(await run());
   }
-  console.log('\n| Store | Puts per second | Gets per second | Our puts, as a multiple | Our gets, as a multiple |\n|---|--:|--:|--:|--:|');
+  console.log(
+    '\n| Store | Puts per second | Gets per second | Our puts, as a multiple | Our gets, as a multiple |\n|---|--:|--:|--:|--:|',
+  );
   return contenders.map(([name], index) => {
     const [put, get] = /** @type {const} */ (['put', 'get']).map((operation) => ({
       rate: KEYS / median(samples[index].map((sample) => sample[operation])),
       ratio: median(samples[index].map((sample, round) => sample[operation] / samples[0][round][operation])),
     }));
-    console.log(`| ${name} | ${put.rate.toFixed(0)} | ${get.rate.toFixed(0)} | ${put.ratio.toFixed(2)} | ${get.ratio.toFixed(2)} |`);
+    console.log(
+      `| ${name} | ${put.rate.toFixed(0)} | ${get.rate.toFixed(0)} | ${put.ratio.toFixed(2)} | ${get.ratio.toFixed(2)} |`,
+    );
     return { name, put, get };
   });
 }
@@ -101,24 +109,42 @@ async function speed() {
  * @returns {(number | null)[]}
  */
 function memoryBytes(dist, workload) {
-  return JSON.parse(execFileSync(process.execPath, [join(here, 'bench/store-memory.mjs'), dist, JSON.stringify(workload)], { encoding: 'utf8' }));
+  return JSON.parse(
+    execFileSync(process.execPath, [join(here, 'bench/store-memory.mjs'), dist, JSON.stringify(workload)], {
+      encoding: 'utf8',
+    }),
+  );
 }
 
 function memory() {
   /** @param {number | null | undefined} bytes */
   const show = (bytes) => (bytes === null ? 'traps' : bytes ? (bytes / 2 ** 20).toFixed(1) : '');
-  console.log('\n| WebAssembly memory, MiB | Writes | The baseline | After a tenth of the writes | After all | Target | Met |\n|---|--:|--:|--:|--:|--:|---|');
+  console.log(
+    '\n| WebAssembly memory, MiB | Writes | The baseline | After a tenth of the writes | After all | Target | Met |\n|---|--:|--:|--:|--:|--:|---|',
+  );
   return WORKLOADS.map(({ name, writes, target, ...shape }) => {
     const [earlyBytes, bytes] = memoryBytes(DIST, { ...shape, writes: [writes / 10, writes] });
     const [baselineBytes] = baseline ? memoryBytes(baseline, { ...shape, writes: [writes] }) : [];
     const met = bytes !== null && bytes <= target * 2 ** 20;
-    console.log(`| ${name} | ${writes} | ${[baselineBytes, earlyBytes, bytes].map(show).join(' | ')} | ${target} | ${verdict(met)} |`);
+    console.log(
+      `| ${name} | ${writes} | ${[baselineBytes, earlyBytes, bytes].map(show).join(' | ')} | ${target} | ${verdict(met)} |`,
+    );
     return { name, writes, baselineBytes, earlyBytes, bytes, met };
   });
 }
 
-const gzipBytes = ['store.wasm', 'store.js'].reduce((sum, file) => sum + gzipSync(readFileSync(join(DIST, file)), { level: 9 }).length, 0);
-const results = { keys: KEYS, speed: only === 'memory' ? [] : await speed(), memory: only === 'speed' ? [] : memory(), gzipBytes };
-console.log(`\nstore.wasm and store.js are ${gzipBytes} bytes gzipped. At most ${GZIP_BYTES_TARGET}: ${verdict(gzipBytes <= GZIP_BYTES_TARGET)}`);
+const gzipBytes = ['store.wasm', 'store.js'].reduce(
+  (sum, file) => sum + gzipSync(readFileSync(join(DIST, file)), { level: 9 }).length,
+  0,
+);
+const results = {
+  keys: KEYS,
+  speed: only === 'memory' ? [] : await speed(),
+  memory: only === 'speed' ? [] : memory(),
+  gzipBytes,
+};
+console.log(
+  `\nstore.wasm and store.js are ${gzipBytes} bytes gzipped. At most ${GZIP_BYTES_TARGET}: ${verdict(gzipBytes <= GZIP_BYTES_TARGET)}`,
+);
 mkdirSync(folder, { recursive: true });
 writeFileSync(join(folder, 'npm-store.json'), `${JSON.stringify(results, null, 2)}\n`);

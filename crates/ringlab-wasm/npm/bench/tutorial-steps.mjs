@@ -19,7 +19,10 @@ export function tutorialSteps() {
       const [command, outcome] = text.trim().split(/ +# /);
       steps.push({ files, command, passes: outcome === 'passes', printed: /** @type {string[]} */ ([]) });
     } else {
-      steps[steps.length - 1].printed = text.split('\n').map((line) => line.replace(/\.\.\.$/, '')).filter(Boolean);
+      steps[steps.length - 1].printed = text
+        .split('\n')
+        .map((line) => line.replace(/\.\.\.$/, ''))
+        .filter(Boolean);
     }
   }
   return steps;

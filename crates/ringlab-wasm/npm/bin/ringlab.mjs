@@ -14,7 +14,8 @@ import { PLATFORMS } from './platforms.mjs';
 const FORWARDED = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT'];
 const PARENT_POLL_MS = 100;
 const PLATFORM = `${process.platform}-${process.arch}`;
-const BUILD_IT = 'run `cargo xtask dist` in a clone of the repository, and use the binary in the archive that it writes to target/dist/';
+const BUILD_IT =
+  'run `cargo xtask dist` in a clone of the repository, and use the binary in the archive that it writes to target/dist/';
 
 /**
  * @param {string} message
@@ -62,17 +63,25 @@ function findBinary() {
   const name = `@ringlab/${PLATFORM}`;
   const library = JSON.parse(readFileSync(new URL('../package.json', import.meta.url), 'utf8'));
   const manifest = findManifest(name);
-  if (!manifest) fail(`the ringlab command needs the package ${name}, which is not installed. The library works without it.\n${remedy(library)}`);
+  if (!manifest)
+    fail(
+      `the ringlab command needs the package ${name}, which is not installed. The library works without it.\n${remedy(library)}`,
+    );
   const { version } = JSON.parse(readFileSync(manifest, 'utf8'));
   if (library.version && version !== library.version) {
-    fail(`ringlab is version ${library.version}, but ${name} in ${dirname(manifest)} is ${version}.\n${remedy(library)}`);
+    fail(
+      `ringlab is version ${library.version}, but ${name} in ${dirname(manifest)} is ${version}.\n${remedy(library)}`,
+    );
   }
   return join(dirname(manifest), 'bin/ringlab');
 }
 
 const binary = findBinary();
 // The variable tells a server that one Ctrl-C may reach it twice: from the terminal and from here.
-const child = spawn(binary, process.argv.slice(2), { stdio: 'inherit', env: { ...process.env, RINGLAB_SIGNALS_FORWARDED: '1' } });
+const child = spawn(binary, process.argv.slice(2), {
+  stdio: 'inherit',
+  env: { ...process.env, RINGLAB_SIGNALS_FORWARDED: '1' },
+});
 let isStopping = false;
 
 for (const signal of FORWARDED) {

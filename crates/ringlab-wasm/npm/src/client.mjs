@@ -13,7 +13,10 @@ export function connect(address, options = {}) {
   const { token, fetch, ...defaults } = options;
   // This message and the one about passwords do not quote the value, which is a secret.
   if (token !== undefined && (typeof token !== 'string' || !/^[!-~]([ -~]*[!-~])?$/.test(token))) {
-    throw new ClientError('invalid_argument', 'token must be a non-empty string of printable ASCII, without surrounding whitespace');
+    throw new ClientError(
+      'invalid_argument',
+      'token must be a non-empty string of printable ASCII, without surrounding whitespace',
+    );
   }
   const urls = (Array.isArray(address) ? address : [address]).map(baseUrl);
   if (urls.length === 0) throw new ClientError('invalid_argument', 'the list of addresses is empty');
@@ -27,10 +30,17 @@ export function connect(address, options = {}) {
 function baseUrl(address) {
   const url = parseUrl(address);
   if (url?.username || url?.password) {
-    throw new ClientError('invalid_argument', 'an address must not contain a user or a password; use the option `token`');
+    throw new ClientError(
+      'invalid_argument',
+      'an address must not contain a user or a password; use the option `token`',
+    );
   }
   if (!url || !['http:', 'https:'].includes(url.protocol) || url.search || url.hash) {
-    throw invalidArgument('an address', 'an http or https URL without a query, such as "http://127.0.0.1:3000"', url?.href ?? address);
+    throw invalidArgument(
+      'an address',
+      'an http or https URL without a query, such as "http://127.0.0.1:3000"',
+      url?.href ?? address,
+    );
   }
   return url.origin + url.pathname.replace(/\/+$/, '');
 }

@@ -4,7 +4,8 @@
  * Gives a built-in module in Node 20.16 or later, Deno and Bun.
  * @type {NodeJS.Process['getBuiltinModule']}
  */
-export const builtin = (/** @type {string} */ name) => /** @type {any} */ (globalThis.process?.getBuiltinModule?.(name));
+export const builtin = (/** @type {string} */ name) =>
+  /** @type {any} */ (globalThis.process?.getBuiltinModule?.(name));
 
 // Taken when the module loads, so that a test runner's fake timers cannot hold up a task.
 const setImmediate = builtin('node:timers')?.setImmediate ?? globalThis.setImmediate;

@@ -11,7 +11,15 @@ import { checkOptions } from './options.mjs';
 /** @import { FileContents, KeyFileOptions } from './keyfile.js' */
 
 export const FILE_OPTIONS = [
-  'format', 'encoding', 'skipLines', 'header', 'keyColumn', 'requestsColumn', 'bytesColumn', 'decimal', 'keepTotals',
+  'format',
+  'encoding',
+  'skipLines',
+  'header',
+  'keyColumn',
+  'requestsColumn',
+  'bytesColumn',
+  'decimal',
+  'keepTotals',
 ];
 
 /**

@@ -68,7 +68,9 @@ export class KeyvRinglab {
   /** @type {api.KeyvRinglab['setMany']} */
   async setMany(entries) {
     const base = this.#base();
-    await this.#scope.put(entries.map(({ key, value, ttl }) => ({ key: base + key, value, seconds: ttl && ttl / 1000 })));
+    await this.#scope.put(
+      entries.map(({ key, value, ttl }) => ({ key: base + key, value, seconds: ttl && ttl / 1000 })),
+    );
     return entries.map(() => true);
   }
 

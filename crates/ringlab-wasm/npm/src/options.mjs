@@ -67,11 +67,14 @@ export function checkFields(kind, record, known) {
  */
 export function closest(name, known) {
   const given = normalize(name);
-  const alias = Object.entries(ALIASES)
-    .find(([option, aliases]) => known.includes(option) && aliases.split(' ').includes(given));
-  return known.find((option) => normalize(option) === given)
-    ?? alias?.[0]
-    ?? known.find((option) => option.length > 3 && isOneTypoApart(given, normalize(option)));
+  const alias = Object.entries(ALIASES).find(
+    ([option, aliases]) => known.includes(option) && aliases.split(' ').includes(given),
+  );
+  return (
+    known.find((option) => normalize(option) === given) ??
+    alias?.[0] ??
+    known.find((option) => option.length > 3 && isOneTypoApart(given, normalize(option)))
+  );
 }
 
 /** @param {string} name */

@@ -34,14 +34,18 @@ export function guard(exports, onTrap) {
   }
 
   /** @type {(call: Function) => (...args: unknown[]) => unknown} */
-  const wrap = (call) => (...args) => {
-    try {
-      return call(...args);
-    } catch (error) {
-      throw explain(error);
-    }
-  };
-  const guarded = Object.fromEntries(entries.map(([name, value]) => [name, typeof value !== 'function' || UNGUARDED.test(name) ? value : wrap(value)]));
+  const wrap =
+    (call) =>
+    (...args) => {
+      try {
+        return call(...args);
+      } catch (error) {
+        throw explain(error);
+      }
+    };
+  const guarded = Object.fromEntries(
+    entries.map(([name, value]) => [name, typeof value !== 'function' || UNGUARDED.test(name) ? value : wrap(value)]),
+  );
   return guarded;
 }
 
@@ -51,8 +55,9 @@ export function guard(exports, onTrap) {
  */
 function trapError(cause, memory) {
   const mebibytes = Math.round(memory.buffer.byteLength / 2 ** 20);
-  const message = `the WebAssembly of '${ENTRY}' has stopped with ${mebibytes} MiB in use, and all objects of that entry are lost. `
-    + 'It has probably run out of memory, of which it gets at most 4,096 MiB. Restart the process, worker or page, and then hold '
-    + 'less data at once, or call free() on objects that you no longer need. If memory was not short, report this as a bug';
+  const message =
+    `the WebAssembly of '${ENTRY}' has stopped with ${mebibytes} MiB in use, and all objects of that entry are lost. ` +
+    'It has probably run out of memory, of which it gets at most 4,096 MiB. Restart the process, worker or page, and then hold ' +
+    'less data at once, or call free() on objects that you no longer need. If memory was not short, report this as a bug';
   return new RingError('TRAPPED', message, { cause });
 }

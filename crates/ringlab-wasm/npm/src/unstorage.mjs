@@ -43,7 +43,8 @@ export function ringlabDriver(options) {
     /** @type {(key: string, value: any, options?: ItemOptions) => Promise<void>} */
     setItemRaw: (key, value, itemOptions) => put(key, rawBytes(value), itemOptions),
     /** @param {{ key: string, value: string, options?: ItemOptions }[]} items */
-    setItems: (items) => scope.put(items.map(({ key, value, options: item }) => ({ key, value, seconds: item?.ttl ?? defaultTtl }))),
+    setItems: (items) =>
+      scope.put(items.map(({ key, value, options: item }) => ({ key, value, seconds: item?.ttl ?? defaultTtl }))),
     /** @param {string} key */
     removeItem: (key) => scope.delete([key]),
     async getKeys(base = '') {

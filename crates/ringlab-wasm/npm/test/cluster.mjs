@@ -49,8 +49,13 @@ export function recovery(folder) {
   });
   check('replacing wiped nodes reports the written keys that were lost', () => {
     const names = ['node-1', 'node-2', 'node-3'];
-    const cluster = filled(200).wipe(...names).replace(...names).settle();
-    const gone = Array.from({ length: 200 }, (_, key) => cluster.get(`key-${key}`)).filter(({ texts }) => texts.length === 0);
+    const cluster = filled(200)
+      .wipe(...names)
+      .replace(...names)
+      .settle();
+    const gone = Array.from({ length: 200 }, (_, key) => cluster.get(`key-${key}`)).filter(
+      ({ texts }) => texts.length === 0,
+    );
     assert.ok(gone.length > 0);
     assert.equal(cluster.snapshot().change.lost.keys, gone.length);
   });
@@ -73,7 +78,10 @@ export function recovery(folder) {
       assert.deepEqual(cluster.snapshot().transfer.waitsFor, ['node-2']);
       assert.ok(cluster[giveUp]('node-2').settle().isSettled);
       assert.equal(nodeOf(cluster, 'new').state, 'live');
-      assert.equal(cluster.snapshot().nodes.reduce((sum, { held }) => sum + held.keys, 0), 150);
+      assert.equal(
+        cluster.snapshot().nodes.reduce((sum, { held }) => sum + held.keys, 0),
+        150,
+      );
     });
   }
 }
@@ -107,25 +115,32 @@ export function warnings(folder) {
     ['`loadFactor`', () => new Placement('bounded-loads', ['a'], { factor: 2 })],
   ]) {
     check(`an unknown option warns once and names ${advice}`, () => {
-      assert.deepEqual(warningsOf(call).map((message) => message.includes(advice)), [true]);
+      assert.deepEqual(
+        warningsOf(call).map((message) => message.includes(advice)),
+        [true],
+      );
       assert.deepEqual(warningsOf(call), []);
     });
   }
   check('`fromText` warns of unassigned slots, and `parse` refuses them', () => {
     const { Placement: Imported } = installed('ringlab/import');
     const half = '07c3 127.0.0.1:7001@17001 myself,master - 0 0 1 connected 0-8191\n';
-    const locate = (options) => () => assert.equal(Imported.fromText('redis', half, options).primary('bar'), '127.0.0.1:7001');
+    const locate = (options) => () =>
+      assert.equal(Imported.fromText('redis', half, options).primary('bar'), '127.0.0.1:7001');
     assert.match(warningsOf(locate()).join(), /only 8192 of 16384 slots/);
     assert.deepEqual(warningsOf(locate({ allowUnassignedSlots: true })), []);
     assert.throws(locate({ allowUnassignedSlots: false }), { code: 'BAD_TOPOLOGY' });
     assert.throws(() => Imported.parse(half, { system: 'redis' }), { code: 'BAD_TOPOLOGY' });
   });
-  check('saved options and a program\'s own node fields cause no warning', () => {
+  check("saved options and a program's own node fields cause no warning", () => {
     const saved = new Placement('bounded-loads', ['a'], { loadFactor: 2 }).toJSON();
-    assert.deepEqual(warningsOf(() => [
-      new HashRing(ring.toJSON()),
-      new HashRing({ nodes: [...ring.nodes, { name: 'c', port: 80 }] }),
-      new Placement(saved.algorithm, saved.nodes, saved),
-    ]), []);
+    assert.deepEqual(
+      warningsOf(() => [
+        new HashRing(ring.toJSON()),
+        new HashRing({ nodes: [...ring.nodes, { name: 'c', port: 80 }] }),
+        new Placement(saved.algorithm, saved.nodes, saved),
+      ]),
+      [],
+    );
   });
 }

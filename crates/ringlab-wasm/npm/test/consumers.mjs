@@ -28,11 +28,22 @@ check('publint finds nothing', async () => {
   const script = 'publint/src/cli.js';
   await tool(home, script, 'run', tarball, '--strict');
 });
-check('the types resolve everywhere', () => tool(
-  home, '@arethetypeswrong/cli/dist/index.js', tarball,
-  '--exclude-entrypoints', 'ring.wasm', 'store.wasm', 'cluster.wasm', 'placement.wasm', 'import.wasm', 'plan.wasm',
-  '--profile', 'node16',
-));
+check('the types resolve everywhere', () =>
+  tool(
+    home,
+    '@arethetypeswrong/cli/dist/index.js',
+    tarball,
+    '--exclude-entrypoints',
+    'ring.wasm',
+    'store.wasm',
+    'cluster.wasm',
+    'placement.wasm',
+    'import.wasm',
+    'plan.wasm',
+    '--profile',
+    'node16',
+  ),
+);
 
 const plain = await install('node', 'consumers/node');
 gitInstall(project('git', 'consumers/node', 'consumers/typescript'), plain, isExpected);
@@ -45,10 +56,13 @@ testingWithLibraries(libraries);
 reactive(libraries);
 
 const typescript = await install('typescript', 'consumers/typescript');
-for (const [module, resolution] of [['nodenext', 'nodenext'], ['esnext', 'bundler']]) {
-  check(`TypeScript, ${resolution}`, () => tool(
-    typescript, 'typescript/bin/tsc', '--module', module, '--moduleResolution', resolution,
-  ));
+for (const [module, resolution] of [
+  ['nodenext', 'nodenext'],
+  ['esnext', 'bundler'],
+]) {
+  check(`TypeScript, ${resolution}`, () =>
+    tool(typescript, 'typescript/bin/tsc', '--module', module, '--moduleResolution', resolution),
+  );
 }
 
 const vite = await install('vite', 'consumers/vite');
@@ -66,7 +80,15 @@ check('webpack, opened in Chromium', async () => {
 
 const esbuild = await install('esbuild', 'consumers/esbuild');
 check('esbuild, opened in Chromium: the error, and its remedies', async () => {
-  await build({ absWorkingDir: esbuild, entryPoints: ['main.mjs'], outdir: 'dist', bundle: true, format: 'esm', loader: { '.wasm': 'file' }, publicPath: '/dist' });
+  await build({
+    absWorkingDir: esbuild,
+    entryPoints: ['main.mjs'],
+    outdir: 'dist',
+    bundle: true,
+    format: 'esm',
+    loader: { '.wasm': 'file' },
+    publicPath: '/dist',
+  });
   const { code, message, results } = await told(esbuild);
   assert.equal(code, 'LOAD_FAILED');
   assert.match(message, /ring\.wasm: HTTP 404.* 'ringlab\/inline' .* 'ringlab\/ring\.wasm'/);
@@ -124,4 +146,4 @@ check('workerd', async () => {
 
 await examples(await install('examples', 'examples'));
 
-process.exit(await report() ? 0 : 1);
+process.exit((await report()) ? 0 : 1);

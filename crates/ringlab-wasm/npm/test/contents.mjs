@@ -17,7 +17,10 @@ export function contents(project) {
       return Array.from(targets, ([, file]) => join(dirname(page), file));
     });
     assert.ok(links.includes('docs/client.md'));
-    assert.deepEqual(links.filter((file) => !existsSync(join(folder, file))), []);
+    assert.deepEqual(
+      links.filter((file) => !existsSync(join(folder, file))),
+      [],
+    );
   });
 
   check('the tarball for download cannot be published, and the source folder cannot be packed', async () => {

@@ -22,8 +22,12 @@ export function loading(folder) {
   const files = readdirSync(installed, { recursive: true }).map((name) => join(installed, name));
 
   check('each module is in the package twice: as a file, and embedded', () => {
-    const large = files.filter((file) => statSync(file).size > SCRIPT_BYTES_MAX || /\.wasm$|embedded.*\.js$/.test(file));
-    const expected = MODULES.flatMap((name) => [`${name}.wasm`, `embedded/${name}.js`]).map((file) => join(installed, 'dist', file));
+    const large = files.filter(
+      (file) => statSync(file).size > SCRIPT_BYTES_MAX || /\.wasm$|embedded.*\.js$/.test(file),
+    );
+    const expected = MODULES.flatMap((name) => [`${name}.wasm`, `embedded/${name}.js`]).map((file) =>
+      join(installed, 'dist', file),
+    );
     assert.deepEqual(large.filter((file) => !file.endsWith('.txt')).sort(), expected.sort());
   });
 
@@ -39,7 +43,10 @@ export function loading(folder) {
     const [{ HashRing }, { Store }, { simulate }] = await Promise.all(['ring.js', 'store.js', 'testing.js'].map(load));
     assert.throws(() => new HashRing(), { code: 'NOT_READY', message: /import `init` from 'ringlab' / });
     assert.throws(() => new Store({ nodes: ['a'] }), { code: 'NOT_READY', message: /'ringlab\/store'/ });
-    await assert.rejects(simulate(() => {}), { code: 'NOT_READY', message: /'ringlab\/testing'/ });
+    await assert.rejects(
+      simulate(() => {}),
+      { code: 'NOT_READY', message: /'ringlab\/testing'/ },
+    );
   });
 
   cpSync(join(home, 'consumers/out-of-memory.mjs'), join(folder, 'out-of-memory.mjs'));

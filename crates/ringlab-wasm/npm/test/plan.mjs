@@ -28,11 +28,17 @@ export function planning(folder) {
   check('an imported placement detects its system and encoding', () => {
     const placement = installed('ringlab/import').Placement.parse(Buffer.from(`\ufeff${POOL}`, 'utf16le'));
     const located = entry.locate(entry.Topology.parse(POOL), KEYS).keys;
-    assert.deepEqual(KEYS.map((key) => [placement.owner(key)]), located.map(({ owners }) => owners));
+    assert.deepEqual(
+      KEYS.map((key) => [placement.owner(key)]),
+      located.map(({ owners }) => owners),
+    );
   });
-  check('Envoy\'s sizes are options of a placement', () => {
+  check("Envoy's sizes are options of a placement", () => {
     const { Placement } = installed('ringlab/placement');
-    for (const [algorithm, option, usual] of [['envoy-ring-hash', 'minimumRingSize', 1024], ['envoy-maglev', 'tableSize', 65_537]]) {
+    for (const [algorithm, option, usual] of [
+      ['envoy-ring-hash', 'minimumRingSize', 1024],
+      ['envoy-maglev', 'tableSize', 65_537],
+    ]) {
       const owners = (size) => new Placement(algorithm, NODES, { [option]: size }).primaryMany(KEYS);
       assert.deepEqual(owners(usual), owners(undefined));
       assert.notDeepEqual(owners(101), owners(usual));
@@ -68,7 +74,11 @@ function kafka({ Topology, failures, locate, plan }) {
 }
 
 function changes({ HashRing, Keyspace, Topology, keysToMove, locate, plan }) {
-  for (const [source, keys] of [['rows', ROWS], ['a keyspace', Keyspace.from(ROWS)], ['a file', { file: gzipSync(CSV) }]]) {
+  for (const [source, keys] of [
+    ['rows', ROWS],
+    ['a keyspace', Keyspace.from(ROWS)],
+    ['a file', { file: gzipSync(CSV) }],
+  ]) {
     check(`plan and keysToMove agree with two rings, given ${source}`, async () => {
       const before = new HashRing({ nodes: NODES });
       const after = before.clone().add({ name: 'elm', weight: 2 }).remove('birch');
@@ -108,11 +118,16 @@ function analyses({ Topology, balance, compare, failures, locate, plan }) {
     const result = await balance(topology, ROWS, { budget: 0.3 });
     assert.ok(result.peakAfter < result.peakBefore);
     const { nodes } = await plan(result.apply(), ROWS);
-    assert.deepEqual(nodes.map(({ before }) => before), result.nodes.map(({ after }) => after));
+    assert.deepEqual(
+      nodes.map(({ before }) => before),
+      result.nodes.map(({ after }) => after),
+    );
   });
   check('failures counts the keys that lose a quorum', async () => {
     const topology = new Topology({ nodes: NODES, replicas: 3 });
-    const { pairs: [worst, ...others] } = await failures(topology, KEYS, { pairs: 2 });
+    const {
+      pairs: [worst, ...others],
+    } = await failures(topology, KEYS, { pairs: 2 });
     const lost = locate(topology, KEYS).keys.filter(({ owners }) => worst.nodes.every((node) => owners.includes(node)));
     assert.deepEqual([worst.noReadQuorum, others.length], [lost.length / KEYS.length, 1]);
   });
@@ -134,7 +149,11 @@ function keyFiles({ Keyspace, readKeyFile }) {
   });
   check('fromLines splits at CR only in a text without LF', async () => {
     const many = Array.from({ length: 10_000 }, (_, index) => `user:${index}\r`);
-    for (const [chunks, size] of [[['a\rb\r', 'c'], 3], [many, 10_000], [['a\rb', '\r', '\nc\n'], 2]]) {
+    for (const [chunks, size] of [
+      [['a\rb\r', 'c'], 3],
+      [many, 10_000],
+      [['a\rb', '\r', '\nc\n'], 2],
+    ]) {
       assert.equal((await Keyspace.fromLines(chunks)).size, size);
     }
   });

@@ -7,13 +7,17 @@ export const NODES = ['amber', 'birch', 'cedar'];
 /** A client has no such steps. They change no other answer, because a quorum is always running. */
 const NODE_STEPS = ['replicas', 'keys', 'route', 'add', 'remove', 'crash', 'restart'];
 
-export const programs = readFileSync(new URL('programs.txt', import.meta.url), 'utf8').trim().split('\n\n').map((text) => {
-  const [name, ...lines] = text.split('\n');
-  return { name, lines };
-});
+export const programs = readFileSync(new URL('programs.txt', import.meta.url), 'utf8')
+  .trim()
+  .split('\n\n')
+  .map((text) => {
+    const [name, ...lines] = text.split('\n');
+    return { name, lines };
+  });
 
 const list = (items) => `[${items.join(' ')}]`;
-const movesOf = ({ moves }) => list(moves.map(({ key, from, to, changesPrimary }) => `${key}:${from}>${to}${changesPrimary ? '+primary' : ''}`));
+const movesOf = ({ moves }) =>
+  list(moves.map(({ key, from, to, changesPrimary }) => `${key}:${from}>${to}${changesPrimary ? '+primary' : ''}`));
 
 async function collect(keys) {
   const all = [];
@@ -26,12 +30,22 @@ function stepsOn(db) {
   const reads = new Map();
   const guarded = (key, guard) => {
     const { context, etag } = reads.get(key);
-    return { context: { context }, matches: { ifMatch: etag, ifAbsent: !etag }, exists: { ifMatch: '*' }, absent: { ifAbsent: true } }[guard];
+    return {
+      context: { context },
+      matches: { ifMatch: etag, ifAbsent: !etag },
+      exists: { ifMatch: '*' },
+      absent: { ifAbsent: true },
+    }[guard];
   };
   return {
     async read(key) {
       reads.set(key, await db.siblings(key));
-      return list(reads.get(key).values.map((value) => value.text() + (value.expiresAt ? '+ttl' : '')).sort());
+      return list(
+        reads
+          .get(key)
+          .values.map((value) => value.text() + (value.expiresAt ? '+ttl' : ''))
+          .sort(),
+      );
     },
     async put(key, guard, value, ttl) {
       const { etag } = await db.put(key, value, { ...guarded(key, guard), ttl: Number(ttl) || undefined });
@@ -60,7 +74,7 @@ export async function replay({ name, lines }, db) {
     if (NODE_STEPS.includes(verb) && !db.nodes) continue;
     let answer;
     try {
-      answer = String(await steps[verb](...words) ?? 'ok');
+      answer = String((await steps[verb](...words)) ?? 'ok');
     } catch (error) {
       if (error.name !== 'ClientError') throw error;
       answer = error.code;

@@ -39,12 +39,18 @@ export function reactive(folder) {
 
   check('Vue: clients and adapters', async () => {
     await held(require('ringlab/client').connect('http://127.0.0.1:3000')).close();
-    await require('ringlab/testing').simulate(async (sim) => {
-      const client = held(held(sim).connect());
-      const keyv = held(new (require('ringlab/keyv').KeyvRinglab)({ client }));
-      const driver = held(require('ringlab/unstorage').ringlabDriver({ client }));
-      await Promise.all([client.put('k', 'a'), keyv.set('k', 'b'), driver.setItem('k', 'c')]);
-      assert.deepEqual([(await client.get('k')).text(), await keyv.get('k'), await driver.getItem('k')], ['a', 'b', 'c']);
-    }, { seeds: 1, faults: [] });
+    await require('ringlab/testing').simulate(
+      async (sim) => {
+        const client = held(held(sim).connect());
+        const keyv = held(new (require('ringlab/keyv').KeyvRinglab)({ client }));
+        const driver = held(require('ringlab/unstorage').ringlabDriver({ client }));
+        await Promise.all([client.put('k', 'a'), keyv.set('k', 'b'), driver.setItem('k', 'c')]);
+        assert.deepEqual(
+          [(await client.get('k')).text(), await keyv.get('k'), await driver.getItem('k')],
+          ['a', 'b', 'c'],
+        );
+      },
+      { seeds: 1, faults: [] },
+    );
   });
 }

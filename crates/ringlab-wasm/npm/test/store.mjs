@@ -22,14 +22,16 @@ export function store(folder) {
     for (const key of KEYS) db.put(key, key);
     return db;
   };
-  const fails = (call, code, message = /./) => assert.throws(call, (error) => {
-    assert.ok(error instanceof ClientError, error.stack);
-    assert.deepEqual([error.code, error.mayBeStored], [code, false], error.message);
-    assert.match(error.message, message);
-    return true;
-  });
+  const fails = (call, code, message = /./) =>
+    assert.throws(call, (error) => {
+      assert.ok(error instanceof ClientError, error.stack);
+      assert.deepEqual([error.code, error.mayBeStored], [code, false], error.message);
+      assert.match(error.message, message);
+      return true;
+    });
 
-  for (const program of programs) check(`store: ${program.name} has the answers of Rust`, () => replay(program, new Store({ nodes: NODES })));
+  for (const program of programs)
+    check(`store: ${program.name} has the answers of Rust`, () => replay(program, new Store({ nodes: NODES })));
   values(create, fails);
   listings(create, filled, fails);
   nodes(filled, fails, HashRing);
@@ -62,9 +64,15 @@ function values(create, fails) {
     const startTime = Date.UTC(2030, 0);
     const db = create({ startTime });
     db.put('session', 'ada', { ttl: 60 });
-    assert.deepEqual(db.increment('visits', { by: 5, ttl: 30, withExpiry: true }), { value: 5, expiresAt: startTime + 30_000 });
+    assert.deepEqual(db.increment('visits', { by: 5, ttl: 30, withExpiry: true }), {
+      value: 5,
+      expiresAt: startTime + 30_000,
+    });
     db.advance(59_999);
-    assert.deepEqual([db.now, db.get('session').expiresAt, db.increment('visits')], [startTime + 59_999, startTime + 60_000, 1]);
+    assert.deepEqual(
+      [db.now, db.get('session').expiresAt, db.increment('visits')],
+      [startTime + 59_999, startTime + 60_000, 1],
+    );
     db.advance(1);
     assert.deepEqual(db.list(), ['visits']);
   });
@@ -79,7 +87,10 @@ function values(create, fails) {
     fails(() => plain.get('cart'), 'siblings', /pass the option `merge`/);
     fails(() => plain.get('cart', { merge: async () => 'late' }), 'invalid_argument', /Promise/);
     const merged = plain.get('cart', { merge: join });
-    assert.deepEqual([merged, merging.get('cart'), ...merging.entries()].map((entry) => entry.text()), Array(3).fill('cart: jam,tea'));
+    assert.deepEqual(
+      [merged, merging.get('cart'), ...merging.entries()].map((entry) => entry.text()),
+      Array(3).fill('cart: jam,tea'),
+    );
     plain.put('cart', 'both', { context: merged.context });
     assert.equal(plain.get('cart').text(), 'both');
   });
@@ -89,12 +100,22 @@ function listings(create, filled, fails) {
   check('store: listings take ranges, limits and cursors', () => {
     const db = filled();
     assert.deepEqual([db.list(), db.list('', { pageSize: 7, r: 3 }), db.list('', { limit: 0 })], [KEYS, KEYS, []]);
-    assert.deepEqual(db.list('key-1', { start: 'key-110', end: 'key-113', reverse: true }), ['key-112', 'key-111', 'key-110']);
-    assert.deepEqual(db.entries('key-0', { limit: 20, pageSize: 7 }).map((entry) => [entry.key, entry.text()]), KEYS.slice(0, 20).map((key) => [key, key]));
+    assert.deepEqual(db.list('key-1', { start: 'key-110', end: 'key-113', reverse: true }), [
+      'key-112',
+      'key-111',
+      'key-110',
+    ]);
+    assert.deepEqual(
+      db.entries('key-0', { limit: 20, pageSize: 7 }).map((entry) => [entry.key, entry.text()]),
+      KEYS.slice(0, 20).map((key) => [key, key]),
+    );
     const first = db.page('key', { limit: 150 });
     const last = db.page('key', { cursor: first.cursor, values: true });
     assert.deepEqual([[...first.keys, ...last.keys], first.entries, last.cursor], [KEYS, [], undefined]);
-    assert.deepEqual(last.entries.map(({ etag }) => etag), last.keys.map((key) => db.get(key).etag));
+    assert.deepEqual(
+      last.entries.map(({ etag }) => etag),
+      last.keys.map((key) => db.get(key).etag),
+    );
     fails(() => db.page('other', { cursor: first.cursor }), 'invalid_argument', /another prefix/);
   });
 
@@ -109,7 +130,12 @@ function nodes(filled, fails, HashRing) {
   check('store: the moves are the difference between the keys of each node', () => {
     const db = filled();
     const copies = () => db.nodes.flatMap(({ name }) => db.keysOn(name).map((key) => `${key} ${name}`));
-    const changes = [() => db.add({ name: 'd', weight: 2 }), () => db.remove('a'), () => db.remove('b'), () => db.add('e')];
+    const changes = [
+      () => db.add({ name: 'd', weight: 2 }),
+      () => db.remove('a'),
+      () => db.remove('b'),
+      () => db.add('e'),
+    ];
     for (const change of changes) {
       const [held, ring] = [new Set(copies()), db.ring()];
       const moved = change();
@@ -127,21 +153,35 @@ function nodes(filled, fails, HashRing) {
   });
 
   check('store: its ring is a copy that places keys as the store does', () => {
-    const zoned = ['a', 'b', 'c', 'd'].map((name, index) => ({ name, weight: 1 + index / 2, zone: `zone-${index % 2}` }));
+    const zoned = ['a', 'b', 'c', 'd'].map((name, index) => ({
+      name,
+      weight: 1 + index / 2,
+      zone: `zone-${index % 2}`,
+    }));
     const db = filled({ nodes: zoned, virtualNodes: 16, n: 2, settings: { spread: 'zones', gossip: true } });
     db.remove('b');
     const ring = db.ring();
     for (const key of KEYS) assert.deepEqual(ring.preferenceList(key, 2, { spread: 'zones' }), db.replicas(key));
     ring.remove('a');
-    assert.deepEqual(db.nodes, zoned.toSpliced(1, 1).map((node) => ({ ...node, isRunning: true })));
+    assert.deepEqual(
+      db.nodes,
+      zoned.toSpliced(1, 1).map((node) => ({ ...node, isRunning: true })),
+    );
     assert.deepEqual(filled().ring().ranges(), new HashRing({ nodes: ['a', 'b', 'c'] }).ranges());
   });
 
   check('store: a lost quorum gives remedies that work', () => {
     const db = filled();
     db.crash('a', 'b');
-    assert.deepEqual(db.nodes.map(({ isRunning }) => isRunning), [false, false, true]);
-    fails(() => db.get('k'), 'quorum_unreachable', /"[ab]", "[ab]" have crashed; restart them.* pass the option \{ r: 1 \}/);
+    assert.deepEqual(
+      db.nodes.map(({ isRunning }) => isRunning),
+      [false, false, true],
+    );
+    fails(
+      () => db.get('k'),
+      'quorum_unreachable',
+      /"[ab]", "[ab]" have crashed; restart them.* pass the option \{ r: 1 \}/,
+    );
     fails(() => db.put('k', 'v'), 'quorum_unreachable', /pass the options \{ r: 1, w: 1 \}/);
     fails(() => db.add('d'), 'change_blocked', /restart them/);
     db.put('k', 'v', { r: 1, w: 1 });
@@ -170,7 +210,10 @@ function clients(create, folder) {
     assert.equal((await after(() => db.touch('k', { ttl: 5 }))).expiresAt, db.now + 5000);
     assert.equal(await after(() => db.advance(5000)), undefined);
     assert.equal((await after(() => db.import(backup))).text(), 'saved');
-    await assert.rejects(after(() => db.free()), { code: 'FREED' });
+    await assert.rejects(
+      after(() => db.free()),
+      { code: 'FREED' },
+    );
   });
 
   check('store: a client reports an outage, and its calls and watches outlast one', async () => {
@@ -179,7 +222,10 @@ function clients(create, folder) {
     db.crash('a', 'b');
     await assert.rejects(db.connect({ retries: 0 }).get('k'), { code: 'quorum_unreachable', status: 503 });
     const read = db.connect().get('k');
-    const { value } = await db.connect().watch('k', { onError: () => db.restart('a') }).next();
+    const { value } = await db
+      .connect()
+      .watch('k', { onError: () => db.restart('a') })
+      .next();
     assert.deepEqual([value.text(), (await read).text()], ['v', 'v']);
   });
 

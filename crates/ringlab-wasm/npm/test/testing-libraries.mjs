@@ -14,20 +14,38 @@ export function testingWithLibraries(folder) {
   const require = createRequire(join(folder, 'main.cjs'));
   const [{ simulate }, { ringlabDriver }] = [require('ringlab/testing'), require('ringlab/unstorage')];
   for (const virtualTimers of [false, true]) {
-    check(`simulation: unstorage reads back a ttl, with virtualTimers: ${virtualTimers}`, () => simulate(async (sim) => {
-      const storage = createStorage({ driver: ringlabDriver({ client: sim.connect() }) });
-      await storage.setItem('session', 'ada', { ttl: 600 });
-      assert.equal((await storage.getMeta('session')).ttl, 600);
-      await sim.sleep(100_000);
-      assert.equal((await storage.getMeta('session')).ttl, 500);
-    }, { seeds: 3, faults: [], virtualTimers }));
+    check(`simulation: unstorage reads back a ttl, with virtualTimers: ${virtualTimers}`, () =>
+      simulate(
+        async (sim) => {
+          const storage = createStorage({ driver: ringlabDriver({ client: sim.connect() }) });
+          await storage.setItem('session', 'ada', { ttl: 600 });
+          assert.equal((await storage.getMeta('session')).ttl, 600);
+          await sim.sleep(100_000);
+          assert.equal((await storage.getMeta('session')).ttl, 500);
+        },
+        { seeds: 3, faults: [], virtualTimers },
+      ),
+    );
   }
 
   // This environment lacks some of Node's globals, and has a realm of its own.
   check('Jest with jsdom: each entry, and the simulation', async () => {
     cpSync(join(home, 'consumers/jest'), join(folder, 'jest'), { recursive: true });
-    const config = JSON.stringify({ roots: ['jest'], transform: {}, cacheDirectory: join(folder, 'jest-cache'), testTimeout: 120_000 });
-    const printed = await tool(folder, 'jest/bin/jest.js', '--config', config, '--runInBand', '--no-watchman', '--json');
+    const config = JSON.stringify({
+      roots: ['jest'],
+      transform: {},
+      cacheDirectory: join(folder, 'jest-cache'),
+      testTimeout: 120_000,
+    });
+    const printed = await tool(
+      folder,
+      'jest/bin/jest.js',
+      '--config',
+      config,
+      '--runInBand',
+      '--no-watchman',
+      '--json',
+    );
     const { numPassedTests, numTotalTests } = JSON.parse(printed);
     assert.deepEqual([numPassedTests, numTotalTests], [17, 17]);
   });

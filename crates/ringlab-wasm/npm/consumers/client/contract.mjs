@@ -47,7 +47,10 @@ const cases = {
     const large = Uint8Array.from(range(100_000));
     for (const value of [new Uint8Array(), large, large.subarray(250, 260)]) {
       await db.put('bytes', value);
-      const [{ entry }] = await db.batch([{ op: 'get', key: 'bytes' }, { op: 'put', key: 'bytes:batch', value }]);
+      const [{ entry }] = await db.batch([
+        { op: 'get', key: 'bytes' },
+        { op: 'put', key: 'bytes:batch', value },
+      ]);
       equal([entry.bytes, entry.contentType], [value, 'application/octet-stream']);
       equal((await db.get('bytes:batch')).bytes, value);
     }
@@ -67,8 +70,25 @@ const cases = {
   async 'any key can be written, listed, read and deleted'({ connect }) {
     const db = connect();
     const keys = [
-      '.', '..', '...', './a', '../a', '.a/../b', '.a/.', '.a//b/', '.a/b/', '.b', '.%2E', '.%', '. +?#&=\\', '.\0\n', '.ключ🔑', `.${'é'.repeat(8000)}`,
-      Uint8Array.of(0x2e, 0xff), Uint8Array.of(0x2e, 0xed, 0xa0, 0x80), Uint8Array.of(0x2e, ...range(256)),
+      '.',
+      '..',
+      '...',
+      './a',
+      '../a',
+      '.a/../b',
+      '.a/.',
+      '.a//b/',
+      '.a/b/',
+      '.b',
+      '.%2E',
+      '.%',
+      '. +?#&=\\',
+      '.\0\n',
+      '.ключ🔑',
+      `.${'é'.repeat(8000)}`,
+      Uint8Array.of(0x2e, 0xff),
+      Uint8Array.of(0x2e, 0xed, 0xa0, 0x80),
+      Uint8Array.of(0x2e, ...range(256)),
     ];
     for (const [index, key] of keys.entries()) await db.put(key, `value ${index}`);
     for (const [index, key] of keys.entries()) equal(await textOf(db, key), `value ${index}`);
@@ -86,17 +106,34 @@ const cases = {
   async 'invalid arguments are refused'({ connect }) {
     const db = connect();
     for (const key of ['', 'lone \uD800', 7, undefined]) await fails(db.put(key, 'x'), 'invalid_argument');
-    for (const options of [{ ttl: 0 }, { ttl: 1.5 }, { tll: 5 }, { ifMatch: 'bare' }, { ifMatch: '*', ifAbsent: true }, { contentType: 'a\nb' }, 60]) {
+    for (const options of [
+      { ttl: 0 },
+      { ttl: 1.5 },
+      { tll: 5 },
+      { ifMatch: 'bare' },
+      { ifMatch: '*', ifAbsent: true },
+      { contentType: 'a\nb' },
+      60,
+    ]) {
       await fails(db.put('invalid', 'x', options), 'invalid_argument');
     }
     // Encoding would alter each of these.
     for (const value of ['lone \uD800', new Map([[1, 2]]), { count: NaN }, [new Set()], new Uint16Array(1), null]) {
       await fails(db.put('invalid', value), 'invalid_argument');
     }
-    await fails(db.update('invalid', () => 1), 'invalid_argument');
+    await fails(
+      db.update('invalid', () => 1),
+      'invalid_argument',
+    );
     await fails(db.get('k'.repeat(16_385)), 'key_too_long');
     await fails(db.put('invalid', new Uint8Array(2 ** 20 + 1)), 'too_large');
-    await fails(db.batch([{ op: 'put', key: 'invalid', value: 'x' }, { op: 'set', key: 'invalid' }]), 'invalid_argument');
+    await fails(
+      db.batch([
+        { op: 'put', key: 'invalid', value: 'x' },
+        { op: 'set', key: 'invalid' },
+      ]),
+      'invalid_argument',
+    );
     equal(await db.get('invalid'), undefined);
   },
 
@@ -118,7 +155,10 @@ const cases = {
     const db = connect();
     await db.batch(range(5).map((index) => ({ op: 'put', key: `entry:${index}`, value: { index } })));
     const entries = await collect(db.entries('entry:', { pageSize: 2 }));
-    equalSets(entries.map((entry) => [entry.key, entry.json().index]), range(5).map((index) => [`entry:${index}`, index]));
+    equalSets(
+      entries.map((entry) => [entry.key, entry.json().index]),
+      range(5).map((index) => [`entry:${index}`, index]),
+    );
     equal(entries[0].etag, (await db.get(entries[0].key)).etag);
   },
 
@@ -147,7 +187,16 @@ const cases = {
     const first = await connect().page('paged:', { limit: 3 });
     equal([first.keys, first.entries], [['paged:0', 'paged:1', 'paged:2'], []]);
     const { entries, cursor } = await connect().page('paged:', { limit: 3, cursor: first.cursor, values: true });
-    equal([entries.map((entry) => [entry.key, entry.json()]), cursor], [[['paged:3', [3]], ['paged:4', [4]]], undefined]);
+    equal(
+      [entries.map((entry) => [entry.key, entry.json()]), cursor],
+      [
+        [
+          ['paged:3', [3]],
+          ['paged:4', [4]],
+        ],
+        undefined,
+      ],
+    );
     await fails(connect().page('pages:', { cursor: first.cursor }), 'invalid_argument');
     await fails(connect().page('paged:', { cursor: 'x&limit=1' }), 'invalid_argument');
   },
@@ -163,7 +212,10 @@ const cases = {
     const before = await db.get('touched');
     equal(await Promise.all(range(3).map(() => db.touch('touched', { ttl: 2 * HOUR }))), [true, true, true]);
     const after = await db.get('touched');
-    equal([after.json(), after.contentType, after.expiresAt > before.expiresAt], [{ user: 'ada' }, before.contentType, true]);
+    equal(
+      [after.json(), after.contentType, after.expiresAt > before.expiresAt],
+      [{ user: 'ada' }, before.contentType, true],
+    );
     await db.delete('touched');
     equal([await db.touch('touched', { ttl: HOUR }), await db.get('touched')], [false, undefined]);
   },
@@ -228,7 +280,10 @@ const cases = {
     await Promise.all(watches.map((watch) => watch.next()));
     const changes = Promise.all(watches.map((watch) => watch.next()));
     for (const index of range(20)) await db.put(`crowd:${index}`, [index]);
-    equal((await changes).map(({ value }) => value.json()[0]), range(20));
+    equal(
+      (await changes).map(({ value }) => value.json()[0]),
+      range(20),
+    );
     await Promise.all(watches.map((watch) => watch.return()));
   },
 
@@ -238,7 +293,7 @@ const cases = {
     await db.put('ttl:cleared', 'x', { ttl: 1 });
     await db.put('ttl:cleared', 'y');
     await db.put('ttl:short', 'x', { ttl: 1 });
-    for (let waits = 0; waits < 600 && await db.get('ttl:short'); waits += 1) await sleep(200);
+    for (let waits = 0; waits < 600 && (await db.get('ttl:short')); waits += 1) await sleep(200);
     equal(await db.get('ttl:short'), undefined);
     equalSets(await collect(db.list('ttl:')), ['ttl:long', 'ttl:cleared']);
     equal(typeof (await db.get('ttl:long')).expiresAt, 'number');
@@ -254,9 +309,18 @@ const cases = {
       { op: 'delete', key: 'batch' },
       { op: 'get', key: 'batch' },
     ]);
-    equal(results.map(({ ok }) => ok), [true, true, false, true, true, true]);
-    equal(results.map(({ entry }) => entry?.text()), [undefined, undefined, undefined, 'one', undefined, undefined]);
-    equal([results[2].error.mayBeStored, results[3].entry.contentType, typeof results[3].entry.expiresAt], [false, 'text/x-one', 'number']);
+    equal(
+      results.map(({ ok }) => ok),
+      [true, true, false, true, true, true],
+    );
+    equal(
+      results.map(({ entry }) => entry?.text()),
+      [undefined, undefined, undefined, 'one', undefined, undefined],
+    );
+    equal(
+      [results[2].error.mayBeStored, results[3].entry.contentType, typeof results[3].entry.expiresAt],
+      [false, 'text/x-one', 'number'],
+    );
     equal(await connect().batch([]), []);
   },
 
@@ -265,7 +329,10 @@ const cases = {
     operations[999] = { op: 'put', key: 'many:1000', value: 'found' };
     const results = await connect({ timeout: 120_000 }).batch(operations);
     equal(results.filter(({ ok }) => ok).length, 1002);
-    equal(results.flatMap(({ entry }, index) => (entry ? [[index, entry.text()]] : [])), [[1000, 'found']]);
+    equal(
+      results.flatMap(({ entry }, index) => (entry ? [[index, entry.text()]] : [])),
+      [[1000, 'found']],
+    );
   },
 
   async 'siblings are merged, or raise an error'({ connect, contexts }) {
@@ -276,10 +343,19 @@ const cases = {
     }
     await writeSiblings(db, 'cart', ['tea,jam', 'tea,milk']);
     const { siblings } = await fails(db.get('cart'), 'siblings');
-    equalSets(siblings.values.map((value) => value.text()), ['tea,jam', 'tea,milk']);
-    await fails(db.update('cart', () => 'lost'), 'siblings');
+    equalSets(
+      siblings.values.map((value) => value.text()),
+      ['tea,jam', 'tea,milk'],
+    );
+    await fails(
+      db.update('cart', () => 'lost'),
+      'siblings',
+    );
     equal((await db.batch([{ op: 'get', key: 'cart' }]))[0].error.code, 'siblings');
-    equal(await textOf(db, 'cart', { merge: (values) => values.find((value) => value.text() === 'tea,jam') }), 'tea,jam');
+    equal(
+      await textOf(db, 'cart', { merge: (values) => values.find((value) => value.text() === 'tea,jam') }),
+      'tea,jam',
+    );
     const merged = await connect({ merge: union }).get('cart');
     equal(merged.text(), 'jam,milk,tea');
     await db.put('cart', merged.bytes, { context: merged.context });
@@ -289,7 +365,10 @@ const cases = {
     await writeSiblings(db, 'lasting', ['a', 'b'], [{ ttl: HOUR }, { ttl: 2 * HOUR }]);
     const latest = (await db.siblings('lasting')).values.find((value) => value.text() === 'b').expiresAt;
     await db.update('lasting', (old) => `${old.text()},c`, { merge: union });
-    equal((await db.siblings('lasting')).values.map((value) => [value.text(), value.expiresAt]), [['a,b,c', latest]]);
+    equal(
+      (await db.siblings('lasting')).values.map((value) => [value.text(), value.expiresAt]),
+      [['a,b,c', latest]],
+    );
   },
 
   async 'a conditional write needs the current ETag'({ connect, conditions }) {
@@ -306,8 +385,14 @@ const cases = {
     const second = await db.put('lock', 'ada', { ifMatch: first.etag });
     await fails(db.put('lock', 'ben', { ifMatch: first.etag }), 'precondition_failed');
     await fails(db.delete('lock', { ifMatch: first.etag }), 'precondition_failed');
-    const results = await db.batch([{ op: 'put', key: 'lock', value: 'ben', ifAbsent: true }, { op: 'delete', key: 'lock', ifMatch: second.etag }]);
-    equal(results.map(({ error }) => error?.code), ['precondition_failed', undefined]);
+    const results = await db.batch([
+      { op: 'put', key: 'lock', value: 'ben', ifAbsent: true },
+      { op: 'delete', key: 'lock', ifMatch: second.etag },
+    ]);
+    equal(
+      results.map(({ error }) => error?.code),
+      ['precondition_failed', undefined],
+    );
     equal(await db.get('lock'), undefined);
   },
 
@@ -341,10 +426,12 @@ const cases = {
       equal(error.message.includes('`merge` would lose'), true);
       return;
     }
-    await Promise.all(range(8).map(async () => {
-      const db = connect();
-      for (let count = 0; count < 25; count += 1) await db.update('counter', increment);
-    }));
+    await Promise.all(
+      range(8).map(async () => {
+        const db = connect();
+        for (let count = 0; count < 25; count += 1) await db.update('counter', increment);
+      }),
+    );
     equal(await textOf(connect(), 'counter'), '200');
   },
 
@@ -373,7 +460,9 @@ const cases = {
 
   async 'concurrent updates with merge lose nothing'({ connect }) {
     const items = range(6).map((index) => `item-${index}`);
-    await Promise.all(items.map((item) => connect({ merge: union }).update('set', (old) => (old ? `${old.text()},${item}` : item))));
+    await Promise.all(
+      items.map((item) => connect({ merge: union }).update('set', (old) => (old ? `${old.text()},${item}` : item))),
+    );
     equalSets((await textOf(connect(), 'set', { merge: union })).split(','), items);
   },
 };

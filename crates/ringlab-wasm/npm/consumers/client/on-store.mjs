@@ -14,7 +14,8 @@ const CALLS_PER_CHANGE = 3;
 
 /** A timer can fire a moment before `Date.now()` has got that far. */
 async function sleep(ms) {
-  for (const end = Date.now() + ms; Date.now() < end;) await new Promise((resolve) => setTimeout(resolve, end - Date.now()));
+  for (const end = Date.now() + ms; Date.now() < end;)
+    await new Promise((resolve) => setTimeout(resolve, end - Date.now()));
 }
 
 /** Changes the nodes at each step, but always leaves a quorum. */
@@ -34,13 +35,22 @@ function environment() {
   const changes = churn(store);
   let calls = 0;
   let draws = 0;
-  const connect = (options) => new Proxy(store.connect({ timeout: 120_000, ...options }), {
-    get(client, name) {
-      if (calls++ % CALLS_PER_CHANGE === 0) changes.next();
-      return client[name]?.bind?.(client);
-    },
-  });
-  return { connect, sleep, now: Date.now, random: () => (draws++ * Math.SQRT2) % 1, heal() {}, contexts: true, conditions: true };
+  const connect = (options) =>
+    new Proxy(store.connect({ timeout: 120_000, ...options }), {
+      get(client, name) {
+        if (calls++ % CALLS_PER_CHANGE === 0) changes.next();
+        return client[name]?.bind?.(client);
+      },
+    });
+  return {
+    connect,
+    sleep,
+    now: Date.now,
+    random: () => (draws++ * Math.SQRT2) % 1,
+    heal() {},
+    contexts: true,
+    conditions: true,
+  };
 }
 
 const ADAPTERS = {
@@ -56,7 +66,10 @@ const ADAPTERS = {
     const storage = createStorage({ driver: ringlabDriver({ client: connect() }) });
     for (let id = 0; id < 10; id += 1) await storage.setItem(`user:${id}`, { id }, { ttl: id === 1 ? 1 : 3600 });
     await sleep(1000);
-    equal([await storage.getItem('user:1'), await storage.getItem('user:2'), (await storage.getKeys()).length], [null, { id: 2 }, 9]);
+    equal(
+      [await storage.getItem('user:1'), await storage.getItem('user:2'), (await storage.getKeys()).length],
+      [null, { id: 2 }, 9],
+    );
     await storage.clear();
     equal(await storage.getKeys(), []);
   },
@@ -66,10 +79,15 @@ const ADAPTERS = {
 export async function runOnStore() {
   const cases = [
     ...CONTRACT.map(({ name, run }) => [name, run]),
-    ...Object.entries(RECIPE_TESTS).map(([name, test]) => [name, async (given) => test(given, await import(new URL(`${name}.mjs`, import.meta.url)))]),
+    ...Object.entries(RECIPE_TESTS).map(([name, test]) => [
+      name,
+      async (given) => test(given, await import(new URL(`${name}.mjs`, import.meta.url))),
+    ]),
     ...Object.entries(ADAPTERS),
   ];
   const failures = [];
-  await Promise.all(cases.map(([name, run]) => run(environment()).catch((error) => failures.push(`${name}: ${error.stack}`))));
+  await Promise.all(
+    cases.map(([name, run]) => run(environment()).catch((error) => failures.push(`${name}: ${error.stack}`))),
+  );
   return { ran: cases.length, failures };
 }

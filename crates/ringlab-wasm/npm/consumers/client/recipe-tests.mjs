@@ -7,10 +7,11 @@ const FAILED = Symbol('failed');
 const times = (count, task) => Promise.all(Array.from({ length: count }, (_, index) => task(index)));
 
 /** Gives `FAILED` in place of an error of the client. */
-const attempt = (promise) => promise.catch((error) => {
-  if (error.name !== 'ClientError') throw error;
-  return FAILED;
-});
+const attempt = (promise) =>
+  promise.catch((error) => {
+    if (error.name !== 'ClientError') throw error;
+    return FAILED;
+  });
 
 export const RECIPE_TESTS = {
   async sessions(sim, { logIn, currentUser, renew, logOut }) {
@@ -23,7 +24,7 @@ export const RECIPE_TESTS = {
       ok([true, FAILED].includes(await attempt(renew(other, id))));
       ok([user, FAILED].includes(await attempt(currentUser(other, id))));
       const renewal = user === 0 && attempt(renew(other, id));
-      while (await attempt(logOut(db, id)) === FAILED) await sim.sleep(100);
+      while ((await attempt(logOut(db, id))) === FAILED) await sim.sleep(100);
       await renewal;
       ok([false, FAILED].includes(await attempt(renew(other, id))));
       ok([undefined, FAILED].includes(await attempt(currentUser(other, id))));
@@ -40,7 +41,7 @@ export const RECIPE_TESTS = {
     await times(3, async () => {
       const db = sim.connect();
       for (let request = 0; request < 4; request += 1) {
-        if (await attempt(isAllowed(db, 'ada', rule)) === true) allowed += 1;
+        if ((await attempt(isAllowed(db, 'ada', rule))) === true) allowed += 1;
         const windows = Math.floor((sim.now() - started) / (1000 * rule.seconds)) + 1;
         ok(allowed <= windows * rule.limit, `${allowed} requests passed in ${windows} windows`);
       }
@@ -68,7 +69,10 @@ export const RECIPE_TESTS = {
         const next = await attempt(acquire(db, 'leader', 1, lease));
         lease = next === FAILED ? undefined : next;
         if (lease?.validUntil > Date.now()) {
-          ok(heldUntil.every((end, other) => other === holder || end <= Date.now()), 'two holders');
+          ok(
+            heldUntil.every((end, other) => other === holder || end <= Date.now()),
+            'two holders',
+          );
           heldUntil[holder] = lease.validUntil;
         }
         await sim.sleep(500 * sim.random());
@@ -96,14 +100,17 @@ export const RECIPE_TESTS = {
     const work = (db) => runNext(db, ({ id }) => done.add(id), 1);
     await times(2, async (worker) => {
       const db = sim.connect();
-      for (const id of [worker, worker + 2]) if (await attempt(enqueue(db, { id })) !== FAILED) accepted.push(id);
-      while (await attempt(work(db)) === true);
+      for (const id of [worker, worker + 2]) if ((await attempt(enqueue(db, { id }))) !== FAILED) accepted.push(id);
+      while ((await attempt(work(db))) === true);
     });
     await sim.heal();
     await sim.sleep(1000);
     const db = sim.connect();
     while (await work(db));
-    equal(accepted.filter((id) => !done.has(id)), []);
+    equal(
+      accepted.filter((id) => !done.has(id)),
+      [],
+    );
     equal((await db.list('job:').next()).done, true);
 
     // Jobs run oldest first, and one whose worker fails runs again after its lease.
@@ -118,10 +125,16 @@ export const RECIPE_TESTS = {
   async configuration(sim, { publish, follow }) {
     const stop = new AbortController();
     const latest = [{ version: 0 }, { version: 0 }];
-    const following = times(2, (follower) => follow(sim.connect(), (config) => {
-      ok(config.version >= latest[follower].version, 'the version went backwards');
-      latest[follower] = config;
-    }, stop.signal));
+    const following = times(2, (follower) =>
+      follow(
+        sim.connect(),
+        (config) => {
+          ok(config.version >= latest[follower].version, 'the version went backwards');
+          latest[follower] = config;
+        },
+        stop.signal,
+      ),
+    );
     const publishing = async () => {
       await times(2, async (author) => {
         const db = sim.connect();

@@ -20,7 +20,13 @@ const NETWORK = {
   async 'a write whose connection breaks is sent once'(connect, { dropping, resends }) {
     const db = connect(dropping);
     const received = async () => (await db.get('count')).json();
-    for (const write of [() => db.put('k', 'x'), () => db.put('k', ''), () => db.delete('k'), () => db.put('..', 'x'), () => db.increment('k')]) {
+    for (const write of [
+      () => db.put('k', 'x'),
+      () => db.put('k', ''),
+      () => db.delete('k'),
+      () => db.put('..', 'x'),
+      () => db.increment('k'),
+    ]) {
       // The read leaves a connection to reuse, which is when runtimes resend.
       const before = await received();
       await sleep(50);
@@ -30,7 +36,9 @@ const NETWORK = {
   },
 
   async 'an update whose response is lost is applied once'(connect, { url, lossy, token }) {
-    const failure = await connect(lossy, { token }).update('lost', (old) => `${old?.text() ?? ''}x`).catch((error) => error);
+    const failure = await connect(lossy, { token })
+      .update('lost', (old) => `${old?.text() ?? ''}x`)
+      .catch((error) => error);
     equal(failure.mayBeStored, true);
     equal((await connect(url, { token }).get('lost')).text(), 'x');
   },
@@ -47,7 +55,12 @@ const NETWORK = {
 /** Gives a line for each case that fails, and how many ran. */
 export async function runSuite(connect, setup) {
   const { url, token } = setup;
-  const environment = { connect: (options) => connect(url, { token, timeout: 120_000, ...options }), sleep, contexts: true, conditions: true };
+  const environment = {
+    connect: (options) => connect(url, { token, timeout: 120_000, ...options }),
+    sleep,
+    contexts: true,
+    conditions: true,
+  };
   const runs = [
     ...CONTRACT.map(({ name, run }) => [name, () => run(environment)]),
     ...Object.entries(NETWORK).map(([name, run]) => [name, () => run(connect, setup)]),

@@ -13,7 +13,12 @@ test.each(['', '/store', '/cluster', '/placement', '/import', '/plan'])('ringlab
   expect(new HashRing({ nodes: [{ name: 'é', zone: 'ü' }] }).nodes[0].zone).toBe('ü');
 });
 
-test.each([['testing', 'simulate'], ['client', 'connect'], ['keyv', 'KeyvRinglab'], ['unstorage', 'ringlabDriver']])('ringlab/%s loads on its own', (entry, name) => {
+test.each([
+  ['testing', 'simulate'],
+  ['client', 'connect'],
+  ['keyv', 'KeyvRinglab'],
+  ['unstorage', 'ringlabDriver'],
+])('ringlab/%s loads on its own', (entry, name) => {
   expect(require(`ringlab/${entry}`)[name]).toBeInstanceOf(Function);
 });
 

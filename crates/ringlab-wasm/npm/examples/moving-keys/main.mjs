@@ -42,7 +42,10 @@ function draw(moves) {
     copy?.classList.add('moved');
     if (!copy || !start || matchMedia('(prefers-reduced-motion)').matches) continue;
     const end = copy.getBoundingClientRect();
-    copy.animate({ translate: [`${start.x - end.x}px ${start.y - end.y}px`, '0 0'] }, { duration: 800, easing: 'ease-in-out' });
+    copy.animate(
+      { translate: [`${start.x - end.x}px ${start.y - end.y}px`, '0 0'] },
+      { duration: 800, easing: 'ease-in-out' },
+    );
   }
 }
 

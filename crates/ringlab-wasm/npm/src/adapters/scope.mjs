@@ -21,10 +21,14 @@ export class Scope {
   constructor(options, defaultPrefix) {
     const { client, url, prefix = defaultPrefix, merge = greatest, ...rest } = /** @type {any} */ (options ?? {});
     if ((client === undefined) === (url === undefined)) {
-      throw new ClientError('invalid_argument', "the adapter needs either `url` or `client`, as in { url: 'http://127.0.0.1:3000' }");
+      throw new ClientError(
+        'invalid_argument',
+        "the adapter needs either `url` or `client`, as in { url: 'http://127.0.0.1:3000' }",
+      );
     }
     const [unused] = Object.keys(rest);
-    if (client && unused) throw new ClientError('invalid_argument', `the adapter has no option "${unused}" when it is given a client`);
+    if (client && unused)
+      throw new ClientError('invalid_argument', `the adapter has no option "${unused}" when it is given a client`);
     if (typeof prefix !== 'string') throw invalidArgument('prefix', 'a string', prefix);
     /** @type {Client} */
     this.client = client ?? connect(url, rest);
@@ -39,13 +43,15 @@ export class Scope {
 
   /** @param {{ key: string, value: Data, seconds?: number }[]} items A value never expires before its `seconds`. */
   async put(items) {
-    await this.#run(items.map(({ key, value, seconds }) => {
-      // An object would come back as the text of its JSON.
-      if (typeof value !== 'string') toBytes('the value', value);
-      // A value that should outlast the longest ttl gets none. Keyv still hides it at its own deadline.
-      const ttl = !seconds || seconds > TTL_MAX ? undefined : Math.max(Math.ceil(seconds), 1);
-      return { op: 'put', key: this.#prefix + key, value, ttl };
-    }));
+    await this.#run(
+      items.map(({ key, value, seconds }) => {
+        // An object would come back as the text of its JSON.
+        if (typeof value !== 'string') toBytes('the value', value);
+        // A value that should outlast the longest ttl gets none. Keyv still hides it at its own deadline.
+        const ttl = !seconds || seconds > TTL_MAX ? undefined : Math.max(Math.ceil(seconds), 1);
+        return { op: 'put', key: this.#prefix + key, value, ttl };
+      }),
+    );
   }
 
   /** @param {string[]} keys */

@@ -21,7 +21,10 @@ export const integer = (least, most = Infinity, what = 'an integer') => ({
 });
 
 /** @type {(pattern: RegExp, expected: string) => Rule} */
-const text = (pattern, expected) => ({ expected, accepts: (value) => typeof value === 'string' && pattern.test(value) });
+const text = (pattern, expected) => ({
+  expected,
+  accepts: (value) => typeof value === 'string' && pattern.test(value),
+});
 
 /** @type {Rule} */
 export const callback = { expected: 'a function', accepts: (value) => typeof value === 'function' };
@@ -77,7 +80,13 @@ const OPTIONS = {
   touch: { ...CALL, ttl },
   list: LIST,
   entries: { ...LIST, merge: callback },
-  page: { ...RANGE, limit: LIST.pageSize, cursor: text(/^[0-9a-f]{8}\.[\w.~-]+$/, 'the cursor of an earlier page'), values: flag, merge: callback },
+  page: {
+    ...RANGE,
+    limit: LIST.pageSize,
+    cursor: text(/^[0-9a-f]{8}\.[\w.~-]+$/, 'the cursor of an earlier page'),
+    values: flag,
+    merge: callback,
+  },
   watch: { signal: CALL.signal, merge: callback, onError: callback },
   batch: { ...CALL, merge: callback },
   'a get in a batch': OPERATION,
@@ -107,7 +116,10 @@ export function checkRules(method, rules, options) {
     const value = options[name];
     if (value === undefined) continue;
     if (!Object.hasOwn(rules, name)) {
-      throw new ClientError('invalid_argument', `${method} has no option "${name}"; it takes ${Object.keys(rules).join(', ')}`);
+      throw new ClientError(
+        'invalid_argument',
+        `${method} has no option "${name}"; it takes ${Object.keys(rules).join(', ')}`,
+      );
     }
     if (!rules[name].accepts(value)) throw invalidArgument(name, rules[name].expected, value);
   }
@@ -174,7 +186,16 @@ export function putOperation(key, data, options) {
   }
   // Spreading the object instead takes V8 as long as a whole put in `ringlab/store`.
   const { key: bytes, context, ifMatch, ifAbsent } = deleteOperation(key, options);
-  return { op: 'put', key: bytes, context, ifMatch, ifAbsent, value, contentType: options.contentType ?? contentType, ttl: options.ttl };
+  return {
+    op: 'put',
+    key: bytes,
+    context,
+    ifMatch,
+    ifAbsent,
+    value,
+    contentType: options.contentType ?? contentType,
+    ttl: options.ttl,
+  };
 }
 
 /**
@@ -199,7 +220,9 @@ export function batchOperation(operation, index) {
     if (!['get', 'put', 'delete'].includes(op)) throw invalidArgument('op', '"get", "put" or "delete"', op);
     checkOptions(`a ${op} in a batch`, operation);
     if (op === 'get') return getOperation(operation.key);
-    return op === 'put' ? putOperation(operation.key, operation.value, operation) : deleteOperation(operation.key, operation);
+    return op === 'put'
+      ? putOperation(operation.key, operation.value, operation)
+      : deleteOperation(operation.key, operation);
   } catch (error) {
     if (!(error instanceof ClientError)) throw error;
     throw new ClientError(error.code, `operation ${index} of the batch: ${error.message}`);

@@ -1,7 +1,16 @@
 // The client's methods. This code uses only promises and its transport, and no clock, timer or random
 // number of its own, so that a simulation can replay it exactly.
 
-import { batchOperation, checkOptions, deleteOperation, getOperation, keyBytes, listQuery, putOperation, touchOperation } from './arguments.mjs';
+import {
+  batchOperation,
+  checkOptions,
+  deleteOperation,
+  getOperation,
+  keyBytes,
+  listQuery,
+  putOperation,
+  touchOperation,
+} from './arguments.mjs';
 import { NOW } from './clock.mjs';
 import { keptType, mergedEntry, siblingsError, toSiblings } from './entries.mjs';
 import { ClientError, invalidArgument, quoteKey, requestError } from './errors.mjs';
@@ -102,7 +111,11 @@ export class Client {
    */
   async increment(key, options = {}) {
     checkOptions('increment', options);
-    const { count, expiresAt } = await this.#send('increment', { op: 'increment', key: keyBytes('key', key), by: options.by, ttl: options.ttl }, options);
+    const { count, expiresAt } = await this.#send(
+      'increment',
+      { op: 'increment', key: keyBytes('key', key), by: options.by, ttl: options.ttl },
+      options,
+    );
     return options.withExpiry ? { value: count, expiresAt } : count;
   }
 
@@ -185,7 +198,8 @@ export class Client {
       const outcomes = [];
       for (const part of split(Array.from(operations, batchOperation))) {
         const results = await this.#sender.execute(part, options);
-        for (const [index, operation] of part.entries()) outcomes.push(await this.#toOutcome(operation, results[index], options));
+        for (const [index, operation] of part.entries())
+          outcomes.push(await this.#toOutcome(operation, results[index], options));
       }
       return outcomes;
     });
@@ -245,7 +259,10 @@ export class Client {
   async #execute(action, operation, options) {
     const [result] = await this.#sender.execute([operation], options);
     if (!result.error) return result;
-    throw requestError(action, operation.key, { ...result.error, mayBeStored: operation.op !== 'get' && result.error.mayBeStored });
+    throw requestError(action, operation.key, {
+      ...result.error,
+      mayBeStored: operation.op !== 'get' && result.error.mayBeStored,
+    });
   }
 
   /**
@@ -330,11 +347,15 @@ export class Client {
       const message = 'the response had no ETag; upgrade the server, or let your proxy pass that header';
       return { error: { code: 'bad_response', message, mayBeStored: false } };
     }
-    const [result] = await this.#sender.execute([exists ? { ...write, ifMatch: etag } : { ...write, ifAbsent: true }], options);
+    const [result] = await this.#sender.execute(
+      [exists ? { ...write, ifMatch: etag } : { ...write, ifAbsent: true }],
+      options,
+    );
     if (result.error?.code !== 'unsupported') return result;
     if (options.merge ?? this.#merge) return (await this.#sender.execute([{ ...write, context }], options))[0];
-    const message = `${result.error.message}. A counter cannot work here: \`merge\` would lose its increments. `
-      + 'That option suits only a value whose concurrent versions combine without loss, such as a set';
+    const message =
+      `${result.error.message}. A counter cannot work here: \`merge\` would lose its increments. ` +
+      'That option suits only a value whose concurrent versions combine without loss, such as a set';
     return { error: { ...result.error, message } };
   }
 
@@ -379,7 +400,11 @@ export class Client {
  */
 function replacement(key, data, old, { ttl, contentType }) {
   const put = putOperation(key, data, { ttl: ttl ?? undefined });
-  return { ...put, contentType: contentType ?? keptType(old?.contentType, put.contentType), expiresAt: ttl === undefined ? old?.expiresAt : undefined };
+  return {
+    ...put,
+    contentType: contentType ?? keptType(old?.contentType, put.contentType),
+    expiresAt: ttl === undefined ? old?.expiresAt : undefined,
+  };
 }
 
 /**
@@ -390,7 +415,13 @@ function* split(operations) {
   let [start, bytes] = [0, 0];
   for (const [index, { key, value, contentType = '', context = '', ifMatch = '' }] of operations.entries()) {
     // Percent-encoding can triple a key, and base64 adds a third to a value.
-    const size = 3 * key.length + (4 / 3) * (value?.length ?? 0) + contentType.length + context.length + ifMatch.length + OPERATION_OVERHEAD_BYTES;
+    const size =
+      3 * key.length +
+      (4 / 3) * (value?.length ?? 0) +
+      contentType.length +
+      context.length +
+      ifMatch.length +
+      OPERATION_OVERHEAD_BYTES;
     if (index - start === BATCH_OPERATIONS_MAX || (index > start && bytes + size > BATCH_BYTES_MAX)) {
       yield operations.slice(start, index);
       [start, bytes] = [index, 0];

@@ -28,7 +28,8 @@ export function toBytes(name, data) {
   const ascii = shortAscii(data);
   if (ascii) return ascii;
   // The encoder would replace it with U+FFFD.
-  if (LONE_SURROGATE.test(data)) throw invalidArgument(name, 'bytes or a string without lone surrogates, which UTF-8 cannot encode', data);
+  if (LONE_SURROGATE.test(data))
+    throw invalidArgument(name, 'bytes or a string without lone surrogates, which UTF-8 cannot encode', data);
   return encoder.encode(data);
 }
 
@@ -41,7 +42,10 @@ export function encodeData(name, data) {
   if (typeof data === 'string') return { value: toBytes(name, data), contentType: 'text/plain; charset=utf-8' };
   if (isContainer(data)) return { value: toBytes(name, toJson(name, data)), contentType: JSON_TYPE };
   if (typeOf(data) === 'Uint8Array') return { value: toBytes(name, data), contentType: 'application/octet-stream' };
-  throw new ClientError('invalid_argument', `${name} must be a string, a Uint8Array, an object or an array, but its type is ${typeOf(data)}`);
+  throw new ClientError(
+    'invalid_argument',
+    `${name} must be a string, a Uint8Array, an object or an array, but its type is ${typeOf(data)}`,
+  );
 }
 
 /**
@@ -52,8 +56,12 @@ function toJson(name, data) {
   try {
     return JSON.stringify(data, (property, value) => {
       // JSON would turn the first kind into null, and a Map, a Set or a promise into {}.
-      const isLost = typeof value === 'number' ? !Number.isFinite(value) : typeof value === 'object' && value !== null && !isContainer(value);
-      if (isLost) throw new TypeError(`"${property}" is ${typeof value === 'number' ? value : `of type ${typeOf(value)}`}`);
+      const isLost =
+        typeof value === 'number'
+          ? !Number.isFinite(value)
+          : typeof value === 'object' && value !== null && !isContainer(value);
+      if (isLost)
+        throw new TypeError(`"${property}" is ${typeof value === 'number' ? value : `of type ${typeOf(value)}`}`);
       return value;
     });
   } catch (cause) {

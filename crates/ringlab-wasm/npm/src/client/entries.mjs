@@ -21,8 +21,9 @@ export function toSiblings({ siblings = [], context, etag }) {
  */
 export function siblingsError(key, found) {
   const siblings = toSiblings(found);
-  const message = `the key ${quoteKey(key)} has ${siblings.values.length} concurrent values (siblings); `
-    + 'pass the option `merge`, a function that combines them, or read them with siblings()';
+  const message =
+    `the key ${quoteKey(key)} has ${siblings.values.length} concurrent values (siblings); ` +
+    'pass the option `merge`, a function that combines them, or read them with siblings()';
   return new ClientError('siblings', message, { siblings });
 }
 

@@ -2,9 +2,27 @@
 
 import { aborted } from './errors.mjs';
 import {
-  IS_BROWSER, IS_WORKERD, NO_CACHE, NO_REDIRECTS, STREAMS_WRITES, networkFailure, readBody, redirected, requestId, streamed, withSpareConnection,
+  IS_BROWSER,
+  IS_WORKERD,
+  NO_CACHE,
+  NO_REDIRECTS,
+  STREAMS_WRITES,
+  networkFailure,
+  readBody,
+  redirected,
+  requestId,
+  streamed,
+  withSpareConnection,
 } from './network.mjs';
-import { batchExchange, incrementExchange, keyExchange, listExchange, parseError, touchExchange, watchExchange } from './wire.mjs';
+import {
+  batchExchange,
+  incrementExchange,
+  keyExchange,
+  listExchange,
+  parseError,
+  touchExchange,
+  watchExchange,
+} from './wire.mjs';
 
 /** @import { ConnectOptions } from '../client.js' */
 /** @import { Failed, Failure, Request, Result, Transport } from './transport.js' */
@@ -68,7 +86,8 @@ export class HttpTransport {
   async watch(keys, waitMs, request) {
     const { address, signal } = request;
     /** @param {number} ms */
-    const poll = async (ms) => (signal?.aborted ? { error: aborted(signal, false) } : this.#send(watchExchange(keys, ms), request));
+    const poll = async (ms) =>
+      signal?.aborted ? { error: aborted(signal, false) } : this.#send(watchExchange(keys, ms), request);
     if (!IS_BROWSER || waitMs <= SHORT_POLL_INTERVAL_MS) return poll(waitMs);
     const held = await withSpareConnection(this.#urls[address], () => poll(waitMs));
     if (held) return held;
@@ -129,7 +148,13 @@ export class HttpTransport {
     } catch (error) {
       if (signal?.aborted) return { error: aborted(signal, true) };
       if (!controller.signal.aborted) return { error: networkFailure(url, error) };
-      return { error: { code: 'timeout', message: `${url} did not answer within ${Math.round(timeout)} ms`, mayBeStored: true } };
+      return {
+        error: {
+          code: 'timeout',
+          message: `${url} did not answer within ${Math.round(timeout)} ms`,
+          mayBeStored: true,
+        },
+      };
     } finally {
       clearTimeout(timer);
       signal?.removeEventListener('abort', abort);

@@ -30,7 +30,8 @@ export async function* pages(method, query, { limit: remaining = Infinity, pageS
   while (remaining > 0) {
     const page = await send({ ...query, ordered, limit: Math.min(pageSize, remaining), cursor });
     if (page.error) {
-      if (needsOrder || !ordered || !NO_ORDER_CODES.includes(page.error.code)) throw requestError(method, query.prefix, page.error);
+      if (needsOrder || !ordered || !NO_ORDER_CODES.includes(page.error.code))
+        throw requestError(method, query.prefix, page.error);
       [ordered, cursor] = [false, undefined];
       continue;
     }
@@ -58,7 +59,10 @@ export function sealCursor(cursor, prefix) {
 export function openCursor(sealed, prefix) {
   const seal = `${checksum(prefix)}.`;
   if (sealed === undefined || sealed.startsWith(seal)) return sealed?.slice(seal.length);
-  throw new ClientError('invalid_argument', 'the cursor belongs to another prefix; repeat that prefix, or omit the cursor');
+  throw new ClientError(
+    'invalid_argument',
+    'the cursor belongs to another prefix; repeat that prefix, or omit the cursor',
+  );
 }
 
 /**

@@ -33,7 +33,9 @@ export const NO_CACHE = acceptsCacheMode() ? { cache: 'no-store' } : {};
 function acceptsCacheMode() {
   try {
     // Under an old compatibility date, workerd throws. The polyfill in React Native would add a parameter to the URL.
-    return IS_WORKERD ? Boolean(new Request('http://localhost', { cache: 'no-store' })) : globalThis.navigator?.product !== 'ReactNative';
+    return IS_WORKERD
+      ? Boolean(new Request('http://localhost', { cache: 'no-store' }))
+      : globalThis.navigator?.product !== 'ReactNative';
   } catch {
     return false;
   }
@@ -54,14 +56,17 @@ export async function withSpareConnection(url, poll) {
   for (let index = 0; index < BROWSER_POLLS_MAX; index += 1) {
     const name = `ringlab watch ${index} ${new URL(url).origin}`;
     // A sandboxed frame may not take locks.
-    const outcome = await navigator.locks?.request(name, { ifAvailable: true }, (lock) => lock && poll()).catch(() => undefined);
+    const outcome = await navigator.locks
+      ?.request(name, { ifAvailable: true }, (lock) => lock && poll())
+      .catch(() => undefined);
     if (outcome) return outcome;
   }
   return undefined;
 }
 
 /** Codes of Node and Bun for failures to resolve a name, to connect, or to verify a certificate. */
-const NOT_CONNECTED = /^(ECONNREFUSED|ConnectionRefused|ENOTFOUND|UND_ERR_CONNECT_TIMEOUT|CERT_\w+|\w*SELF_SIGNED_CERT\w*|UNABLE_TO_VERIFY_LEAF_SIGNATURE|ERR_TLS_CERT_ALTNAME_INVALID)$/;
+const NOT_CONNECTED =
+  /^(ECONNREFUSED|ConnectionRefused|ENOTFOUND|UND_ERR_CONNECT_TIMEOUT|CERT_\w+|\w*SELF_SIGNED_CERT\w*|UNABLE_TO_VERIFY_LEAF_SIGNATURE|ERR_TLS_CERT_ALTNAME_INVALID)$/;
 
 /**
  * Gives the options of `fetch` for a body that must be sent at most once.
@@ -85,7 +90,9 @@ export async function readBody(response) {
   const reader = response.body.getReader();
   const chunks = [];
   for (let next = await reader.read(); !next.done; next = await reader.read()) chunks.push(next.value);
-  return chunks.length === 1 && chunks[0].length === chunks[0].buffer.byteLength ? chunks[0] : new Uint8Array(globalThis.Buffer.concat(chunks));
+  return chunks.length === 1 && chunks[0].length === chunks[0].buffer.byteLength
+    ? chunks[0]
+    : new Uint8Array(globalThis.Buffer.concat(chunks));
 }
 
 /**
@@ -107,12 +114,26 @@ export function networkFailure(url, error) {
   const reason = error?.cause ?? error;
   if (reason?.message === 'unexpected redirect') return redirected(url);
   // Deno's message starts with the request's URL, which may hold a long key.
-  const detail = String(reason?.message || reason?.code || reason).replace(/^error sending request .*?: client error /, '').trim();
+  const detail = String(reason?.message || reason?.code || reason)
+    .replace(/^error sending request .*?: client error /, '')
+    .trim();
   if (isNotConnected(reason)) {
-    return { code: 'network', message: `could not connect to ${url} (${detail}); check the address, and that the server is running`, mayBeStored: false, cause: error };
+    return {
+      code: 'network',
+      message: `could not connect to ${url} (${detail}); check the address, and that the server is running`,
+      mayBeStored: false,
+      cause: error,
+    };
   }
-  const advice = IS_BROWSER ? "; check that the server is running, and that its --cors-origin names this page's origin" : '';
-  return { code: 'network', message: `the request to ${url} got no complete response (${detail})${advice}`, mayBeStored: true, cause: error };
+  const advice = IS_BROWSER
+    ? "; check that the server is running, and that its --cors-origin names this page's origin"
+    : '';
+  return {
+    code: 'network',
+    message: `the request to ${url} got no complete response (${detail})${advice}`,
+    mayBeStored: true,
+    cause: error,
+  };
 }
 
 /**
@@ -124,5 +145,8 @@ function isNotConnected(error) {
   // Node tries every address of a name.
   if (error?.errors?.length > 0) return error.errors.every(isNotConnected);
   if (error?.syscall === 'connect' || error?.syscall === 'getaddrinfo') return true;
-  return NOT_CONNECTED.test(error?.code) || /^error sending request for url \(\S*\): client error \(Connect\)/.test(error?.message);
+  return (
+    NOT_CONNECTED.test(error?.code) ||
+    /^error sending request for url \(\S*\): client error \(Connect\)/.test(error?.message)
+  );
 }

@@ -37,23 +37,26 @@ export class Semaphore {
    */
   async acquire(signal) {
     if (signal?.aborted) return false;
-    return this.tryAcquire() || new Promise((resolve) => {
-      const giveUp = () => {
-        waiter.start = undefined;
-        resolve(false);
-      };
-      /** @type {Waiter} */
-      const waiter = {
-        start() {
-          signal?.removeEventListener('abort', giveUp);
-          resolve(true);
-        },
-      };
-      signal?.addEventListener('abort', giveUp, { once: true });
-      if (this.#first && this.#last) this.#last.next = waiter;
-      else this.#first = waiter;
-      this.#last = waiter;
-    });
+    return (
+      this.tryAcquire() ||
+      new Promise((resolve) => {
+        const giveUp = () => {
+          waiter.start = undefined;
+          resolve(false);
+        };
+        /** @type {Waiter} */
+        const waiter = {
+          start() {
+            signal?.removeEventListener('abort', giveUp);
+            resolve(true);
+          },
+        };
+        signal?.addEventListener('abort', giveUp, { once: true });
+        if (this.#first && this.#last) this.#last.next = waiter;
+        else this.#first = waiter;
+        this.#last = waiter;
+      })
+    );
   }
 
   /** Passes a permit to the next waiter, or frees it. */
@@ -113,7 +116,11 @@ export async function acquireWithin(semaphore, transport, { timeout, signal }) {
   controller.abort();
   if (isAcquired) return Math.min(Math.max(timeout - (transport.now() - started), 1), timeout);
   if (signal?.aborted) return aborted(signal, false);
-  return { code: 'timeout', message: "the timeout passed while the call waited behind this client's earlier calls", mayBeStored: false };
+  return {
+    code: 'timeout',
+    message: "the timeout passed while the call waited behind this client's earlier calls",
+    mayBeStored: false,
+  };
 }
 
 /**

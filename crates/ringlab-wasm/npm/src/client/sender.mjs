@@ -88,11 +88,17 @@ export class Sender {
     const isSafe = (index) => {
       const { error } = results[index];
       // A deferred get has to come along, or a later write of its key would run without it.
-      return isDeferred(operations[index], results[index]) || (isTransient(error) && hadNoEffect(operations[index], results[index]));
+      return (
+        isDeferred(operations[index], results[index]) ||
+        (isTransient(error) && hadNoEffect(operations[index], results[index]))
+      );
     };
     const lane = operations.length === 1 ? operations[0].key.join() : 'batch';
     const abort = await this.#repeat(lane, options, async (request) => {
-      const outcome = await this.#transport.execute(pending.map((index) => operations[index]), request);
+      const outcome = await this.#transport.execute(
+        pending.map((index) => operations[index]),
+        request,
+      );
       pending.forEach((index, position) => {
         results[index] = Array.isArray(outcome) ? outcome[position] : outcome;
       });
@@ -143,7 +149,10 @@ export class Sender {
    */
   backOff({ round, firstMs, extraMs = 0, signal }) {
     const bound = Math.min(firstMs * 2 ** round, BACKOFF_MAX_MS);
-    return this.#transport.sleep(Math.ceil(Math.min(extraMs, RETRY_AFTER_MAX_MS) + bound * this.#transport.random()), signal);
+    return this.#transport.sleep(
+      Math.ceil(Math.min(extraMs, RETRY_AFTER_MAX_MS) + bound * this.#transport.random()),
+      signal,
+    );
   }
 
   /**
@@ -151,7 +160,8 @@ export class Sender {
    * @type {Transport['watch']}
    */
   async #watchUntilFailover(keys, waitMs, request) {
-    if (this.#transport.addresses === 1 || this.#transport.isolatesCalls) return this.#transport.watch(keys, waitMs, request);
+    if (this.#transport.addresses === 1 || this.#transport.isolatesCalls)
+      return this.#transport.watch(keys, waitMs, request);
     const controller = new AbortController();
     const unlink = link(request.signal, controller);
     let isLeaving = false;
@@ -185,7 +195,8 @@ export class Sender {
     let left = inLane.tryAcquire() ? timeout : await acquireWithin(inLane, this.#transport, { timeout, signal });
     if (typeof left !== 'number') return { error: left };
     try {
-      if (!this.#requests.tryAcquire()) left = await acquireWithin(this.#requests, this.#transport, { timeout: left, signal });
+      if (!this.#requests.tryAcquire())
+        left = await acquireWithin(this.#requests, this.#transport, { timeout: left, signal });
       if (typeof left !== 'number') return { error: left };
       try {
         return await this.#tryAddresses(options, attempt, left);
@@ -239,7 +250,10 @@ export class Sender {
  * @param {Failure | undefined} failure
  */
 export function isTransient(failure) {
-  return failure !== undefined && (TRANSIENT_CODES.includes(failure.code) || TRANSIENT_STATUSES.includes(failure.status ?? 0));
+  return (
+    failure !== undefined &&
+    (TRANSIENT_CODES.includes(failure.code) || TRANSIENT_STATUSES.includes(failure.status ?? 0))
+  );
 }
 
 /**

@@ -50,7 +50,7 @@ export class Turns {
    * @param {() => void} onSlow
    */
   async #waitFor(result, onSlow) {
-    if (typeof (/** @type {any} */ (result))?.then !== 'function') return result;
+    if (typeof (/** @type {any} */ (result)?.then) !== 'function') return result;
     const timer = new AbortController();
     this.#transport.sleep(CALLBACK_MS_MAX, timer.signal).then(() => timer.signal.aborted || onSlow());
     try {

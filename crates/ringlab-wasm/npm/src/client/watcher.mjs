@@ -47,7 +47,8 @@ export class Watcher {
     if (watchKeysMax === 1) return { next: (after, signal) => this.#pollAlone({ key, after }, signal), close() {} };
     // Percent-encoding can triple a key.
     const bytes = 3 * key.length + KEY_OVERHEAD_BYTES;
-    const hasRoom = (/** @type {SharedPoll} */ poll) => poll.members < watchKeysMax && poll.bytes + bytes <= POLL_BYTES_MAX;
+    const hasRoom = (/** @type {SharedPoll} */ poll) =>
+      poll.members < watchKeysMax && poll.bytes + bytes <= POLL_BYTES_MAX;
     const poll = [...this.#polls].find(hasRoom) ?? new SharedPoll(this.#transport, this.#sender);
     this.#polls.add(poll);
     poll.members += 1;
@@ -147,7 +148,11 @@ class SharedPoll {
     // The server answers at once for a key without a state.
     const isBrief = this.#isOutdated || waiters.some(({ after }) => after === undefined);
     [this.#request, this.#isOutdated] = [{ controller, isBrief }, false];
-    const outcome = await this.#sender.watch(waiters, isBrief ? BRIEF_WAIT_MS : this.#transport.watchWaitMs, controller.signal);
+    const outcome = await this.#sender.watch(
+      waiters,
+      isBrief ? BRIEF_WAIT_MS : this.#transport.watchWaitMs,
+      controller.signal,
+    );
     this.#request = undefined;
     if (!outcome.error) {
       for (const { index, result } of outcome.changes) waiters[index].settle(result);

@@ -41,8 +41,11 @@ export function keyExchange(operation, { r, w }) {
   const key = escape(operation.key);
   if (key.length > URL_KEY_MAX) return undefined;
   const { op, ttl, expiresAt } = operation;
-  if (op !== 'get') return writeExchange(operation, `/v1/keys${query({ op, key, r, w, ttl, expires_at_ms: expiresAt })}`);
-  return PLAIN_PATH.test(key) ? { method: 'GET', path: `/v1/keys/${key.replaceAll('%2F', '/')}${query({ r, w })}`, parse: parseRead } : undefined;
+  if (op !== 'get')
+    return writeExchange(operation, `/v1/keys${query({ op, key, r, w, ttl, expires_at_ms: expiresAt })}`);
+  return PLAIN_PATH.test(key)
+    ? { method: 'GET', path: `/v1/keys/${key.replaceAll('%2F', '/')}${query({ r, w })}`, parse: parseRead }
+    : undefined;
 }
 
 /**
@@ -57,7 +60,8 @@ export function incrementExchange({ key, by, ttl }, { r, w }) {
     headers: JSON_BODY,
     body: JSON.stringify({ key: escape(key), by, ttl }),
     parse(response, body) {
-      const { value: count, expires_at_ms: expiresAt } = response.status === 200 ? parseJson(body) : /** @type {any} */ ({});
+      const { value: count, expires_at_ms: expiresAt } =
+        response.status === 200 ? parseJson(body) : /** @type {any} */ ({});
       return Number.isInteger(count) ? [{ count, expiresAt }] : undefined;
     },
   };
@@ -96,7 +100,9 @@ export function watchExchange(keys, waitMs) {
       if (response.status !== 200) return undefined;
       /** @type {{ index: number }[]} */
       const changes = parseJson(body).changes;
-      return changes.every(({ index }) => index in keys) ? { changes: changes.map((change) => ({ index: change.index, result: toResult(change) })) } : undefined;
+      return changes.every(({ index }) => index in keys)
+        ? { changes: changes.map((change) => ({ index: change.index, result: toResult(change) })) }
+        : undefined;
     },
   };
 }
@@ -108,7 +114,13 @@ export function watchExchange(keys, waitMs) {
  */
 export function listExchange({ prefix, start, end, reverse, ordered, values, limit, cursor }, { r }) {
   // A server of an older release refuses these parameters, so only those in use are sent.
-  const options = { start: start && escape(start), end: end && escape(end), reverse: reverse || undefined, ordered: ordered || undefined, values: values || undefined };
+  const options = {
+    start: start && escape(start),
+    end: end && escape(end),
+    reverse: reverse || undefined,
+    ordered: ordered || undefined,
+    values: values || undefined,
+  };
   return {
     method: 'GET',
     // The server takes a cursor exactly as it gave it.
@@ -130,7 +142,9 @@ export function listExchange({ prefix, start, end, reverse, ordered, values, lim
 export function parseError({ status }, body) {
   try {
     const { error } = parseJson(body);
-    return typeof error.code === 'string' && typeof error.may_be_stored === 'boolean' ? toFailed(status, error) : undefined;
+    return typeof error.code === 'string' && typeof error.may_be_stored === 'boolean'
+      ? toFailed(status, error)
+      : undefined;
   } catch {
     return undefined;
   }
@@ -166,7 +180,13 @@ function parseRead({ status, headers }, body) {
   if (status !== 200) return undefined;
   const deadline = headers.get('ringlab-expires-at');
   const contentType = headers.get('content-type') ?? 'application/octet-stream';
-  return [{ siblings: [{ value: body, contentType, expiresAt: deadline === null ? undefined : Number(deadline) }], context, etag }];
+  return [
+    {
+      siblings: [{ value: body, contentType, expiresAt: deadline === null ? undefined : Number(deadline) }],
+      context,
+      etag,
+    },
+  ];
 }
 
 /** @param {Headers} headers */

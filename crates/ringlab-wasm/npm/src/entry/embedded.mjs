@@ -8,7 +8,9 @@ export function embeddedBytes(key) {
   /** @type {string | undefined} */
   const text = /** @type {any} */ (globalThis)[Symbol.for(key)];
   if (text === undefined) {
-    throw new Error(`'${ENTRY}' needs its script in dist/embedded/; configure the bundler to keep that import for its side effects`);
+    throw new Error(
+      `'${ENTRY}' needs its script in dist/embedded/; configure the bundler to keep that import for its side effects`,
+    );
   }
   // Node's own code is ten times as fast. It is reached without an import, for which a bundler would add a polyfill.
   const zlib = globalThis.process?.getBuiltinModule?.('node:zlib');

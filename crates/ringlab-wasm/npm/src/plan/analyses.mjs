@@ -53,7 +53,8 @@ export async function* keysToMove(before, after, keys) {
   /** @type {[Uint8Array, string, string][]} */
   const moves = [];
   const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
-  const drain = () => moves.splice(0).map(([keyBytes, from, to]) => ({ key: decoder.decode(keyBytes), keyBytes, from, to }));
+  const drain = () =>
+    moves.splice(0).map(([keyBytes, from, to]) => ({ key: decoder.decode(keyBytes), keyBytes, from, to }));
   const job = attempt(() => Job.migration(rawOf(before, Topology), rawOf(after, Topology), moves));
   for await (const report of feed(job, keys)) {
     yield* drain();

@@ -54,10 +54,11 @@ function* feedRows(job, rows) {
   let count = 0;
   for (const row of listed(rows, 'BAD_KEY', 'a list of keys, `{ file }` or a Keyspace from the same entry point')) {
     /** @type {Partial<KeyRow>} */
-    const fields = typeof row === 'string' || isBytes(row) ? { key: row } : row ?? {};
+    const fields = typeof row === 'string' || isBytes(row) ? { key: row } : (row ?? {});
     if (count === 0) checkFields('a row of keys', fields, ROW_FIELDS);
     const { key, requests = 1, bytes } = fields;
-    for (const load of [requests, bytes ?? 0]) whole(load, 'BAD_LOAD', 'requests and bytes to be integers from 0 to 2^53', 2 ** 53);
+    for (const load of [requests, bytes ?? 0])
+      whole(load, 'BAD_LOAD', 'requests and bytes to be integers from 0 to 2^53', 2 ** 53);
     attempt(() => job.push(bytesOf(key), requests, bytes));
     count += 1;
     if (count % ROWS_PER_BATCH === 0) yield;

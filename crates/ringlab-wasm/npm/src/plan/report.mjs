@@ -19,7 +19,7 @@ export class Report {
    */
   constructor([result, document], keyFile) {
     Object.assign(this, result, keyFile && { keyFile });
-    document.notes.push(...keyFile?.sentences ?? []);
+    document.notes.push(...(keyFile?.sentences ?? []));
     this.#document = document;
   }
 
@@ -44,7 +44,8 @@ export class Report {
 
   /** @param {string} [table] */
   toCsv(table) {
-    if (table !== undefined && typeof table !== 'string') throw wrong('BAD_OPTION', 'the table name to be a string', table);
+    if (table !== undefined && typeof table !== 'string')
+      throw wrong('BAD_OPTION', 'the table name to be a string', table);
     return attempt(() => renderCsv(this.#document, table));
   }
 

@@ -32,11 +32,16 @@ export class Topology extends Handle {
    */
   static parse(text, options) {
     ready();
-    if (typeof text !== 'string' && !isBytes(text)) throw wrong('BAD_TOPOLOGY', 'the topology to be a string or a Uint8Array', text);
+    if (typeof text !== 'string' && !isBytes(text))
+      throw wrong('BAD_TOPOLOGY', 'the topology to be a string or a Uint8Array', text);
     const { datacenters, ...others } = named(options);
     checkOptions('Topology.parse', options, PARSE_OPTIONS);
     const factors = Object.entries(named(datacenters, 'an object that maps datacenters to replication factors'));
-    return new Topology(attempt(() => new RawTopology(bytesOf(text), { ...others, datacenters: factors, allTopics: others.pool === undefined })));
+    return new Topology(
+      attempt(
+        () => new RawTopology(bytesOf(text), { ...others, datacenters: factors, allTopics: others.pool === undefined }),
+      ),
+    );
   }
 }
 
@@ -66,7 +71,11 @@ function fromNodes(options) {
   const { nodes, algorithm, replicas, virtualNodes } = options;
   const list = Array.from(listed(nodes, 'BAD_ARGUMENT', 'a list of nodes'), (node) => {
     checkFields('a node', node, ['name', 'weight', 'zone']);
-    const { name, weight = 1, zone } = typeof node === 'string' ? { name: node } : named(node, 'a node name or an object that describes a node');
+    const {
+      name,
+      weight = 1,
+      zone,
+    } = typeof node === 'string' ? { name: node } : named(node, 'a node name or an object that describes a node');
     if (!Number.isFinite(weight)) throw wrong('BAD_WEIGHT', 'the weight to be a finite number', weight);
     return { name, weight, zone };
   });
@@ -80,7 +89,16 @@ function fromNodes(options) {
  */
 function nodeText(node) {
   if (typeof node === 'string') return node;
-  const { name, address, weight, zone, datacenter, id, replicaOf, tokens = [] } = named(node, 'an object that describes a node');
+  const {
+    name,
+    address,
+    weight,
+    zone,
+    datacenter,
+    id,
+    replicaOf,
+    tokens = [],
+  } = named(node, 'an object that describes a node');
   checkOptions('a new node', node, ['name', 'address', 'weight', 'zone', 'datacenter', 'id', 'replicaOf', 'tokens']);
   const rounded = tokens.find((token) => typeof token === 'number' && !Number.isSafeInteger(token));
   if (rounded !== undefined) throw wrong('BAD_OPTION', 'the token to be a bigint or a string', rounded);

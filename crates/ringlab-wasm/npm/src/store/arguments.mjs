@@ -10,14 +10,23 @@ import { settingsOf } from '../settings.mjs';
 
 const NODES = 'a list of nodes, such as ["a", "b", "c"]';
 const STORE = {
-  nodes: { expected: NODES, accepts: (/** @type {any} */ value) => typeof value === 'object' && Boolean(value?.[Symbol.iterator]) },
+  nodes: {
+    expected: NODES,
+    accepts: (/** @type {any} */ value) => typeof value === 'object' && Boolean(value?.[Symbol.iterator]),
+  },
   virtualNodes: integer(1, 0xffff_ffff),
   n: integer(1),
   r: integer(1),
   w: integer(1),
-  settings: { expected: 'an object', accepts: (/** @type {any} */ value) => typeof value === 'object' && value !== null && !value[Symbol.iterator] },
+  settings: {
+    expected: 'an object',
+    accepts: (/** @type {any} */ value) => typeof value === 'object' && value !== null && !value[Symbol.iterator],
+  },
   merge: callback,
-  clock: { expected: '"virtual" or "system"', accepts: (/** @type {unknown} */ value) => value === 'virtual' || value === 'system' },
+  clock: {
+    expected: '"virtual" or "system"',
+    accepts: (/** @type {unknown} */ value) => value === 'virtual' || value === 'system',
+  },
   startTime: integer(0, Infinity, 'a whole number of Unix milliseconds'),
 };
 const MOVES = { limit: integer(0) };
@@ -30,16 +39,32 @@ const EXPORT = { prefix: checkedElsewhere, r: integer(1) };
  */
 export function storeArguments(options) {
   checkRules('Store', STORE, options);
-  const { nodes, virtualNodes, settings = {}, n = settings.n, r = settings.r, w = settings.w, clock, startTime } = options;
+  const {
+    nodes,
+    virtualNodes,
+    settings = {},
+    n = settings.n,
+    r = settings.r,
+    w = settings.w,
+    clock,
+    startTime,
+  } = options;
   if (nodes === undefined) throw invalidArgument('nodes', NODES, nodes);
   if (clock === 'system' && startTime !== undefined) {
     throw new ClientError('invalid_argument', "the system's clock has no start time; omit `startTime` or `clock`");
   }
   const specs = Array.from(nodes, nodeOf);
-  const words = Object.entries({ ...settings, n, r, w }).map(([name, value]) => [name, value === true ? 'on' : value === false ? 'off' : value]);
+  const words = Object.entries({ ...settings, n, r, w }).map(([name, value]) => [
+    name,
+    value === true ? 'on' : value === false ? 'off' : value,
+  ]);
   return [
-    specs.map(({ name }) => name), Float64Array.from(specs, ({ weight }) => weight), specs.map(({ zone }) => zone),
-    ...settingsOf(Object.fromEntries(words)), virtualNodes, clock === 'system' ? Date.now() : startTime,
+    specs.map(({ name }) => name),
+    Float64Array.from(specs, ({ weight }) => weight),
+    specs.map(({ zone }) => zone),
+    ...settingsOf(Object.fromEntries(words)),
+    virtualNodes,
+    clock === 'system' ? Date.now() : startTime,
   ];
 }
 

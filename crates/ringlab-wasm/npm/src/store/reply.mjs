@@ -35,11 +35,19 @@ export function decodeVersions(address) {
     const expiresAt = view.getFloat64(offset, true) || undefined;
     const typeEnd = typeStart + view.getUint32(offset + 8, true);
     const end = offset + VALUE_HEADER_BYTES + view.getUint32(offset + 12, true);
-    siblings.push({ value: bytes.slice(offset + VALUE_HEADER_BYTES, end), contentType: text.slice(typeStart, typeEnd), expiresAt });
+    siblings.push({
+      value: bytes.slice(offset + VALUE_HEADER_BYTES, end),
+      contentType: text.slice(typeStart, typeEnd),
+      expiresAt,
+    });
     typeStart = typeEnd;
     offset = end;
   }
-  return { siblings, context: text.slice(0, contextEnd) || undefined, etag: text.slice(contextEnd, etagEnd) || undefined };
+  return {
+    siblings,
+    context: text.slice(0, contextEnd) || undefined,
+    etag: text.slice(contextEnd, etagEnd) || undefined,
+  };
 }
 
 /**
@@ -97,7 +105,9 @@ export function isFailure(thrown) {
 export function toError(thrown, action, key) {
   if (!isFailure(thrown)) return thrown;
   const failure = { ...thrown, status: undefined };
-  return key ? requestError(action, key, failure) : new ClientError(failure.code, `${action} failed: ${failure.message}`, failure);
+  return key
+    ? requestError(action, key, failure)
+    : new ClientError(failure.code, `${action} failed: ${failure.message}`, failure);
 }
 
 /** @param {Uint8Array} borrowed */

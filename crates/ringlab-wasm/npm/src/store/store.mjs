@@ -2,7 +2,15 @@
 
 import { Store as RawStore } from '#wasm';
 
-import { checkOptions, deleteOperation, getOperation, keyBytes, listQuery, putOperation, touchOperation } from '../client/arguments.mjs';
+import {
+  checkOptions,
+  deleteOperation,
+  getOperation,
+  keyBytes,
+  listQuery,
+  putOperation,
+  touchOperation,
+} from '../client/arguments.mjs';
 import { Client } from '../client/client.mjs';
 import { toBytes } from '../client/data.mjs';
 import { mergedEntry, siblingsError, toSiblings } from '../client/entries.mjs';
@@ -102,7 +110,11 @@ export class Store extends Handle {
   increment(key, options = {}) {
     checkOptions('increment', options);
     const { by, ttl, withExpiry } = options;
-    const { count, expiresAt } = this.#execute('increment', { op: 'increment', key: keyBytes('key', key), by, ttl }, options);
+    const { count, expiresAt } = this.#execute(
+      'increment',
+      { op: 'increment', key: keyBytes('key', key), by, ttl },
+      options,
+    );
     return withExpiry ? { value: count, expiresAt } : count;
   }
 
@@ -117,7 +129,8 @@ export class Store extends Handle {
     checkOptions('list', options);
     const range = listQuery(prefix, options);
     const { limit, r } = options;
-    if ((range.start ?? range.end ?? limit ?? r) !== undefined || range.reverse) return this.#pages('list', range, false, options).keys;
+    if ((range.start ?? range.end ?? limit ?? r) !== undefined || range.reverse)
+      return this.#pages('list', range, false, options).keys;
     const reply = new ListReply(copyKey);
     call('list', range.prefix, () => this.#backend.cluster().list(range.prefix, reply));
     return reply.keys;
@@ -134,7 +147,13 @@ export class Store extends Handle {
     checkOptions('page', options);
     const { limit = PAGE_LIMIT, values = false, r } = options;
     const range = listQuery(prefix, options);
-    const page = this.#pages('page', range, values, { limit, pageSize: limit, r }, openCursor(options.cursor, range.prefix));
+    const page = this.#pages(
+      'page',
+      range,
+      values,
+      { limit, pageSize: limit, r },
+      openCursor(options.cursor, range.prefix),
+    );
     return { keys: page.keys, entries: this.#toEntries(page, options), cursor: sealCursor(page.cursor, range.prefix) };
   }
 
@@ -204,7 +223,8 @@ export class Store extends Handle {
 
   /** @type {api.Store['advance']} */
   advance(ms) {
-    if (!Number.isFinite(ms) || ms < 0) throw invalidArgument('the argument of advance', 'a number of milliseconds, at least 0', ms);
+    if (!Number.isFinite(ms) || ms < 0)
+      throw invalidArgument('the argument of advance', 'a number of milliseconds, at least 0', ms);
     this.#backend.advance(ms);
   }
 
@@ -245,7 +265,9 @@ export class Store extends Handle {
     const reply = new ListReply(copyKey);
     while (reply.keys.length < limit) {
       const size = Math.min(pageSize, limit - reply.keys.length);
-      cursor = call(action, prefix, () => this.#backend.cluster().page(prefix, start, end, reverse, size, cursor, r, withValues, reply));
+      cursor = call(action, prefix, () =>
+        this.#backend.cluster().page(prefix, start, end, reverse, size, cursor, r, withValues, reply),
+      );
       if (cursor === undefined) break;
     }
     return { keys: reply.keys, found: reply.found, cursor };

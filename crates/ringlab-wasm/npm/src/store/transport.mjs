@@ -14,7 +14,7 @@ import { ListReply, decodeVersions, isFailure } from './reply.mjs';
 /** After this many requests the event loop gets a turn, so that a program that polls cannot starve the timer it is waiting for. */
 const REQUESTS_PER_TASK = 256;
 /** @type {Timers} Copied when the module loads, before a test installs fake ones. */
-const REAL_TIMERS = { ...builtin('node:timers') ?? { setTimeout, clearTimeout } };
+const REAL_TIMERS = { ...(builtin('node:timers') ?? { setTimeout, clearTimeout }) };
 
 /** @implements {Transport} */
 export class StoreTransport {
@@ -36,11 +36,13 @@ export class StoreTransport {
 
   /** @type {Transport['list']} */
   async list({ prefix, start, end, reverse, values, limit, cursor }, { r }) {
-    return this.#respond(attempt(() => {
-      const reply = new ListReply((key) => key.slice());
-      const next = this.#backend.cluster().page(prefix, start, end, reverse, limit, cursor, r, values, reply);
-      return { keys: reply.keys, values: reply.found, cursor: next };
-    }));
+    return this.#respond(
+      attempt(() => {
+        const reply = new ListReply((key) => key.slice());
+        const next = this.#backend.cluster().page(prefix, start, end, reverse, limit, cursor, r, values, reply);
+        return { keys: reply.keys, values: reply.found, cursor: next };
+      }),
+    );
   }
 
   /** @type {Transport['watch']} */
@@ -83,7 +85,12 @@ export class StoreTransport {
   #respond(response) {
     this.#requests += 1;
     if (this.#requests % REQUESTS_PER_TASK !== 0) return response;
-    return new Promise((resolve) => inAdjacentTasks(() => resolve(response), () => {}));
+    return new Promise((resolve) =>
+      inAdjacentTasks(
+        () => resolve(response),
+        () => {},
+      ),
+    );
   }
 }
 

@@ -65,7 +65,11 @@ export function describe(failure) {
  *   was not checked. `caller` has the stack of the call of `simulate`.
  * @param {Options} options
  */
-export function simulationError({ failure, realTimeUses, recording }, { seed, replays, caller }, { dashboard, directory }) {
+export function simulationError(
+  { failure, realTimeUses, recording },
+  { seed, replays, caller },
+  { dashboard, directory },
+) {
   const link = recording.fragment && `${dashboard}#${recording.fragment}`;
   const isShort = link !== undefined && link.length <= PRINTED_LINK_MAX;
   const { file, problem } = isShort ? {} : save(recording, seed, directory);
@@ -73,18 +77,26 @@ export function simulationError({ failure, realTimeUses, recording }, { seed, re
   if (replays) {
     lines.push(`To replay it, set RINGLAB_SEED=${seed} or pass { seed: ${seed} } to simulate().`);
   } else if (replays === false) {
-    lines.push('A second run of this seed behaved differently, so the test depends on more than the seed. '
-      + 'Look for Math.random, Date.now, and state that is shared between runs.');
+    lines.push(
+      'A second run of this seed behaved differently, so the test depends on more than the seed. ' +
+        'Look for Math.random, Date.now, and state that is shared between runs.',
+    );
   }
   if (file) {
-    lines.push(`To see the failed run, start the dashboard (npx ringlab dashboard), open ${dashboard} and drop this file on it:`, file);
+    lines.push(
+      `To see the failed run, start the dashboard (npx ringlab dashboard), open ${dashboard} and drop this file on it:`,
+      file,
+    );
   } else if (link) {
     lines.push('To see the failed run, start the dashboard (npx ringlab dashboard) and open:', link);
   } else {
     lines.push(`The run is too long for a dashboard link, and ${problem}.`);
   }
   const error = new SimulationError(lines.join('\n'), { failure, seed, recording, link, file });
-  const frames = [...(failure.code === 'test_failed' ? applicationFrames(failure.cause, error) : []), ...framesOf(caller)];
+  const frames = [
+    ...(failure.code === 'test_failed' ? applicationFrames(failure.cause, error) : []),
+    ...framesOf(caller),
+  ];
   if (frames.length > 0) error.stack = [`${error.name}: ${error.message}`, ...frames].join('\n');
   return error;
 }
@@ -96,19 +108,23 @@ export function simulationError({ failure, realTimeUses, recording }, { seed, re
  */
 function applicationFrames(thrown, own) {
   const ownFile = /([^\s(]+):\d+:\d+\)?$/.exec(framesOf(own)[0] ?? '')?.[1];
-  return framesOf(thrown).filter((frame) => /:\d+:\d+\)?$/.test(frame) && !/[ (]node:/.test(frame) && !(ownFile && frame.includes(ownFile)));
+  return framesOf(thrown).filter(
+    (frame) => /:\d+:\d+\)?$/.test(frame) && !/[ (]node:/.test(frame) && !(ownFile && frame.includes(ownFile)),
+  );
 }
 
 /** @param {any} error */
 function framesOf(error) {
-  return typeof error?.stack === 'string' ? /** @type {string} */ (error.stack).split('\n').filter((line) => FRAME.test(line)) : [];
+  return typeof error?.stack === 'string'
+    ? /** @type {string} */ (error.stack).split('\n').filter((line) => FRAME.test(line))
+    : [];
 }
 
 /** @param {RealTimeUses} uses */
 function describeRealTime(uses) {
   if (uses.size === 0) return [];
   return [
-    'This may be the cause: the test used timers or clocks that ignore the simulation\'s virtual time.',
+    "This may be the cause: the test used timers or clocks that ignore the simulation's virtual time.",
     ...Array.from(uses, ([name, { stack = '' }]) => `  ${name} ${/^\s*(at .*)/m.exec(stack)?.[1] ?? ''}`.trimEnd()),
     'To make them follow it, pass { virtualTimers: true } to simulate().',
     '',
@@ -123,7 +139,7 @@ function describeRealTime(uses) {
  */
 function save({ file: text, digest }, seed, directory) {
   if (text === undefined) return { problem: 'for a file; make the test smaller' };
-  const remedy = 'Save this error\'s `recording` as NAME.ringlab, and drop that on the dashboard';
+  const remedy = "Save this error's `recording` as NAME.ringlab, and drop that on the dashboard";
   const [fs, os, path] = [builtin('node:fs'), builtin('node:os'), builtin('node:path')];
   if (!fs) return { problem: `this runtime cannot save it. ${remedy}` };
   try {

@@ -63,7 +63,8 @@ function createReplacement(name, original) {
     apply(target, self, args) {
       if (!active) return Reflect.apply(target, self, args);
       // Without `new`, Date ignores its arguments and gives the current time as text.
-      if (name === 'Date') return active({ name, args: [], real: (given) => String(new target(...given)), entry: entries.apply });
+      if (name === 'Date')
+        return active({ name, args: [], real: (given) => String(new target(...given)), entry: entries.apply });
       return active({ name, args, real: (given) => Reflect.apply(target, self, given), entry: entries.apply });
     },
     construct(target, args, subclass) {

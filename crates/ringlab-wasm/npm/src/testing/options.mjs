@@ -8,7 +8,18 @@ import { environmentVariable } from '../host.mjs';
 /** @import { SimulateOptions } from '../testing.js' */
 /** @typedef {ReturnType<typeof parseOptions>} Options */
 
-const OPTIONS = ['seeds', 'seed', 'faults', 'nodes', 'settings', 'processes', 'virtualTimers', 'timeLimit', 'dashboard', 'directory'];
+const OPTIONS = [
+  'seeds',
+  'seed',
+  'faults',
+  'nodes',
+  'settings',
+  'processes',
+  'virtualTimers',
+  'timeLimit',
+  'dashboard',
+  'directory',
+];
 const FAULTS = ['delay', 'loss', 'partition', 'crash', 'disconnect'];
 const U32_MAX = 0xffff_ffff;
 const NODES_MAX = 100;
@@ -19,15 +30,24 @@ const TIME_LIMIT_MAX = 30 * DAY_MS;
 /** @param {SimulateOptions | undefined} options */
 export function parseOptions(options) {
   const {
-    seeds = 100, seed = seedFromEnvironment(), faults = ['delay'], nodes = 5, settings, processes = false,
-    virtualTimers = false, timeLimit = DAY_MS, dashboard = 'http://127.0.0.1:8080/', directory,
+    seeds = 100,
+    seed = seedFromEnvironment(),
+    faults = ['delay'],
+    nodes = 5,
+    settings,
+    processes = false,
+    virtualTimers = false,
+    timeLimit = DAY_MS,
+    dashboard = 'http://127.0.0.1:8080/',
+    directory,
   } = named(options);
   checkOptions('simulate', options, OPTIONS);
   if (seed !== undefined) whole(seed, 'BAD_OPTION', `\`seed\` to be an integer from 0 to ${U32_MAX}`);
   if (typeof processes !== 'boolean') throw wrong('BAD_OPTION', '`processes` to be a boolean', processes);
   if (typeof virtualTimers !== 'boolean') throw wrong('BAD_OPTION', '`virtualTimers` to be a boolean', virtualTimers);
   if (typeof dashboard !== 'string') throw wrong('BAD_OPTION', '`dashboard` to be a string', dashboard);
-  if (directory !== undefined && typeof directory !== 'string') throw wrong('BAD_OPTION', '`directory` to be a string', directory);
+  if (directory !== undefined && typeof directory !== 'string')
+    throw wrong('BAD_OPTION', '`directory` to be a string', directory);
   return {
     seed,
     seeds: whole(seeds, 'BAD_OPTION', `\`seeds\` to be an integer from 1 to ${U32_MAX}`, U32_MAX, 1),
@@ -36,7 +56,13 @@ export function parseOptions(options) {
     settings: settingsOf(settings),
     processes,
     virtualTimers,
-    timeLimit: whole(timeLimit, 'BAD_OPTION', `\`timeLimit\` to be an integer from 1 to ${TIME_LIMIT_MAX}`, TIME_LIMIT_MAX, 1),
+    timeLimit: whole(
+      timeLimit,
+      'BAD_OPTION',
+      `\`timeLimit\` to be an integer from 1 to ${TIME_LIMIT_MAX}`,
+      TIME_LIMIT_MAX,
+      1,
+    ),
     dashboard: dashboard.replace(/#.*/s, ''),
     directory,
   };

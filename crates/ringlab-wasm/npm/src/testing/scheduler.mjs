@@ -18,13 +18,16 @@ import { inAdjacentTasks } from '../host.mjs';
 /** Ends a loop that sleeps without a request. The cluster limits the number of requests. */
 const TIMERS_FIRED_MAX = 100_000;
 
-const ADVICE = 'Wait with the simulation\'s sleep(), or with the global timers under the option `virtualTimers`, '
-  + 'and do file and network I/O before simulate()';
-const STUCK = 'The test waits for a promise that no request or sleep of the simulation will settle. '
-  + `It is either deadlocked or waiting for something outside the simulation. ${ADVICE}`;
+const ADVICE =
+  "Wait with the simulation's sleep(), or with the global timers under the option `virtualTimers`, " +
+  'and do file and network I/O before simulate()';
+const STUCK =
+  'The test waits for a promise that no request or sleep of the simulation will settle. ' +
+  `It is either deadlocked or waiting for something outside the simulation. ${ADVICE}`;
 const OUTSIDE = `The test was resumed by something outside the simulation, which a seed cannot replay. ${ADVICE}`;
-const FULL = 'The run exceeded its limit of 10,000 requests and faults, or 32 MiB of keys and values. '
-  + 'Look for a loop that never ends, or make the test smaller';
+const FULL =
+  'The run exceeded its limit of 10,000 requests and faults, or 32 MiB of keys and values. ' +
+  'Look for a loop that never ends, or make the test smaller';
 
 export class Scheduler {
   #cluster;
@@ -60,7 +63,10 @@ export class Scheduler {
   async run(test, interceptor) {
     /** @type {(() => void) | undefined} */
     let next = () => {
-      (async () => test())().then(() => this.#finish(undefined), (cause) => this.#finish({ code: 'test_failed', cause }));
+      (async () => test())().then(
+        () => this.#finish(undefined),
+        (cause) => this.#finish({ code: 'test_failed', cause }),
+      );
     };
     while (next) {
       await this.#turn(next, interceptor);
@@ -78,7 +84,10 @@ export class Scheduler {
    */
   use(action) {
     if (this.#isClosed) {
-      throw new RingError('FREED', 'this run of the simulation has ended; create clients inside the test, and await all that it starts');
+      throw new RingError(
+        'FREED',
+        'this run of the simulation has ended; create clients inside the test, and await all that it starts',
+      );
     }
     this.checkTurn();
     return action(this.#cluster);
@@ -118,7 +127,9 @@ export class Scheduler {
    * @param {(response: RawResponse) => void} onResponse
    */
   send(client, operations, onResponse) {
-    const number = this.#failure ? undefined : this.#guard(() => this.use((cluster) => cluster.send(client, operations)));
+    const number = this.#failure
+      ? undefined
+      : this.#guard(() => this.use((cluster) => cluster.send(client, operations)));
     if (number === undefined) return 0;
     this.#awaited.set(number, onResponse);
     return number;
@@ -146,20 +157,23 @@ export class Scheduler {
   #turn(event, interceptor) {
     return new Promise((resolve) => {
       let restoreGlobals = () => {};
-      inAdjacentTasks(() => {
-        this.#isInTurn = true;
-        restoreGlobals = intercept(interceptor);
-        try {
-          if (!this.#hasEnded) event();
-        } catch (cause) {
-          // The callback of a timer threw.
-          this.#finish({ code: 'test_failed', cause });
-        }
-      }, () => {
-        restoreGlobals();
-        this.#isInTurn = false;
-        resolve();
-      });
+      inAdjacentTasks(
+        () => {
+          this.#isInTurn = true;
+          restoreGlobals = intercept(interceptor);
+          try {
+            if (!this.#hasEnded) event();
+          } catch (cause) {
+            // The callback of a timer threw.
+            this.#finish({ code: 'test_failed', cause });
+          }
+        },
+        () => {
+          restoreGlobals();
+          this.#isInTurn = false;
+          resolve();
+        },
+      );
     });
   }
 
@@ -182,7 +196,8 @@ export class Scheduler {
     }
     this.#timersFired += 1;
     if (this.#timersFired > TIMERS_FIRED_MAX) {
-      const reason = 'The test slept more than 100,000 times, counting its timers. Look for a loop or an interval that never ends, or sleep for longer';
+      const reason =
+        'The test slept more than 100,000 times, counting its timers. Look for a loop or an interval that never ends, or sleep for longer';
       return this.#end({ code: 'limit_exceeded', reason });
     }
     return this.#timers.pop()?.fire;

@@ -35,7 +35,9 @@ export async function simulate(test, given) {
     if (!failed) continue;
     // Whoever chose the seed is debugging, and wants each breakpoint and log line once.
     const checksReplay = options.seed === undefined && failed.failure.code === 'test_failed';
-    const replays = checksReplay ? (await runSeed(test, seed, options))?.recording.file === failed.recording.file : undefined;
+    const replays = checksReplay
+      ? (await runSeed(test, seed, options))?.recording.file === failed.recording.file
+      : undefined;
     throw simulationError(failed, { seed, replays, caller }, options);
   }
 }
@@ -60,9 +62,15 @@ async function runSeed(test, seed, { nodes, faults, processes, settings, virtual
     });
     /** @type {RealTimeUses} */
     const realTimeUses = new Map();
-    const failure = await scheduler.run(() => test(simulation), virtualTimers ? virtualTime(scheduler) : realTime(realTimeUses));
+    const failure = await scheduler.run(
+      () => test(simulation),
+      virtualTimers ? virtualTime(scheduler) : realTime(realTimeUses),
+    );
     if (!failure) return undefined;
-    const thrown = failure.code === 'test_failed' && failure.cause instanceof ClientError ? failures.get(failure.cause.code) : undefined;
+    const thrown =
+      failure.code === 'test_failed' && failure.cause instanceof ClientError
+        ? failures.get(failure.cause.code)
+        : undefined;
     return { failure, realTimeUses, recording: cluster.record(thrown ?? latest, describe(failure)) };
   } finally {
     cluster.free();
@@ -78,10 +86,12 @@ async function runSeed(test, seed, { nodes, faults, processes, settings, virtual
 function createSimulation(scheduler, seed, onRequestEnd) {
   let clients = 0;
   /** @type {api.Simulation['sleep']} */
-  const sleep = (ms) => new Promise((resolve) => {
-    if (!Number.isFinite(ms) || ms < 0) throw invalidArgument('the argument of sleep', 'a number of milliseconds, at least 0', ms);
-    scheduler.setTimer(ms, resolve);
-  });
+  const sleep = (ms) =>
+    new Promise((resolve) => {
+      if (!Number.isFinite(ms) || ms < 0)
+        throw invalidArgument('the argument of sleep', 'a number of milliseconds, at least 0', ms);
+      scheduler.setTimer(ms, resolve);
+    });
   return {
     seed,
     sleep,
@@ -93,7 +103,11 @@ function createSimulation(scheduler, seed, onRequestEnd) {
      */
     connect(given = {}) {
       if (typeof given !== 'object' || given === null) {
-        throw invalidArgument('the argument of a simulation\'s connect', 'an object of options, such as { name: "phone" }', given);
+        throw invalidArgument(
+          "the argument of a simulation's connect",
+          'an object of options, such as { name: "phone" }',
+          given,
+        );
       }
       clients += 1;
       const { name = `client-${clients}`, ...options } = given;
@@ -104,7 +118,11 @@ function createSimulation(scheduler, seed, onRequestEnd) {
     },
     async heal() {
       scheduler.heal();
-      for (let waited = 0; waited < SETTLE_MAX_MS && !scheduler.use((cluster) => cluster.isSettled()); waited += SETTLE_POLL_MS) {
+      for (
+        let waited = 0;
+        waited < SETTLE_MAX_MS && !scheduler.use((cluster) => cluster.isSettled());
+        waited += SETTLE_POLL_MS
+      ) {
         await sleep(SETTLE_POLL_MS);
       }
     },

@@ -84,7 +84,11 @@ export function virtualTime(scheduler) {
       case 'setTimeout':
       case 'setInterval':
         if (typeof first !== 'function') return real(args);
-        return new Timer(scheduler, pending, { fire: () => first(...rest), ms: clampDelay(delay), repeats: name === 'setInterval' });
+        return new Timer(scheduler, pending, {
+          fire: () => first(...rest),
+          ms: clampDelay(delay),
+          repeats: name === 'setInterval',
+        });
       case 'clearTimeout':
       case 'clearInterval': {
         const timer = first instanceof Timer ? first : pending.get(first);
@@ -94,7 +98,9 @@ export function virtualTime(scheduler) {
         // The real one reports an invalid delay.
         if (!Number.isFinite(first) || first < 0) return real(args);
         const controller = new AbortController();
-        scheduler.setTimer(first, () => controller.abort(new DOMException('The operation was aborted due to timeout', 'TimeoutError')));
+        scheduler.setTimer(first, () =>
+          controller.abort(new DOMException('The operation was aborted due to timeout', 'TimeoutError')),
+        );
         return controller.signal;
       }
       case 'Date':

@@ -37,18 +37,30 @@ export class SimulatedTransport {
   /** @type {Transport['execute']} */
   async execute(operations, request) {
     const { startTime } = this.#scheduler;
-    const results = await this.#call(operations.map((operation) => toRawOperation(operation, startTime)), request);
-    return Array.isArray(results) ? results.map((result, index) => toResult(operations[index], result, startTime)) : results;
+    const results = await this.#call(
+      operations.map((operation) => toRawOperation(operation, startTime)),
+      request,
+    );
+    return Array.isArray(results)
+      ? results.map((result, index) => toResult(operations[index], result, startTime))
+      : results;
   }
 
   /** @type {Transport['list']} */
   async list({ prefix, start, end, reverse, values, limit, cursor }, request) {
     const bounds = { start: start && new Uint8Array(start), end: end && new Uint8Array(end), reverse };
-    const results = await this.#call([{ op: 'list', key: new Uint8Array(prefix), ...bounds, values, limit, cursor }], request);
+    const results = await this.#call(
+      [{ op: 'list', key: new Uint8Array(prefix), ...bounds, values, limit, cursor }],
+      request,
+    );
     if (!Array.isArray(results)) return results;
     const [page] = results;
     if (page.error) return { error: toFailure(page.error) };
-    return { keys: page.keys, values: page.entries.map((entry) => toFound(entry, this.#scheduler.startTime)), cursor: page.cursor };
+    return {
+      keys: page.keys,
+      values: page.entries.map((entry) => toFound(entry, this.#scheduler.startTime)),
+      cursor: page.cursor,
+    };
   }
 
   /** @type {Transport['watch']} */
@@ -90,14 +102,21 @@ export class SimulatedTransport {
       const number = this.#scheduler.send(this.#client, sent, ({ disconnect, results }) => {
         cancel();
         if (disconnect) return fail(disconnected(disconnect));
-        const index = Math.max(0, results.findIndex(({ error }) => error));
+        const index = Math.max(
+          0,
+          results.findIndex(({ error }) => error),
+        );
         const { error } = results[index];
         this.#onEnd(number + index, error && toFailure(error));
         return resolve(results);
       });
       const cancel = this.#expire(timeout, signal, () => {
         this.#scheduler.abandon(number);
-        fail(signal?.aborted ? aborted(signal, true) : { code: 'timeout', message: `no response within ${timeout} ms`, mayBeStored: true });
+        fail(
+          signal?.aborted
+            ? aborted(signal, true)
+            : { code: 'timeout', message: `no response within ${timeout} ms`, mayBeStored: true },
+        );
       });
     });
   }
@@ -155,9 +174,11 @@ function toResult({ op }, result, startTime) {
  * @returns {Success}
  */
 function toFound({ siblings, context, etag }, startTime) {
-  const values = siblings.map(({ value, content_type, expires_at_ms }) => (
-    { value, contentType: content_type, expiresAt: shift(expires_at_ms, startTime) }
-  ));
+  const values = siblings.map(({ value, content_type, expires_at_ms }) => ({
+    value,
+    contentType: content_type,
+    expiresAt: shift(expires_at_ms, startTime),
+  }));
   return { siblings: values, context, etag };
 }
 
@@ -184,5 +205,9 @@ function toFailure({ status, code, message, may_be_stored }) {
  */
 function disconnected(disconnect) {
   const isRefused = disconnect === 'refused';
-  return { code: 'network', message: `the simulated connection was ${isRefused ? 'refused' : 'reset'}`, mayBeStored: !isRefused };
+  return {
+    code: 'network',
+    message: `the simulated connection was ${isRefused ? 'refused' : 'reset'}`,
+    mayBeStored: !isRefused,
+  };
 }

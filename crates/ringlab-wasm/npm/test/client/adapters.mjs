@@ -35,33 +35,79 @@ export function adapters(check, { connect, ClientError, KeyvRinglab, ringlabDriv
     await assertVitestPasses(folder, ['keyv.spec.mjs'], 42);
   });
 
-  for (const [name, Keyv] of [['Keyv 5', Keyv5], ['Keyv 6', Keyv6]]) {
+  for (const [name, Keyv] of [
+    ['Keyv 5', Keyv5],
+    ['Keyv 6', Keyv6],
+  ]) {
     check(`${name}: clear and iterator stay within their namespace`, async (servers) => {
       const client = connect(await servers.ringlab());
       await client.put('other', 'data');
-      const caches = ['a', 'a:b', undefined].map((namespace) => new Keyv({ store: new KeyvRinglab({ client }), namespace }));
-      for (const [index, keyv] of caches.entries()) await keyv.setMany([{ key: 'b:c', value: index }, { key: '..', value: { index } }]);
+      const caches = ['a', 'a:b', undefined].map(
+        (namespace) => new Keyv({ store: new KeyvRinglab({ client }), namespace }),
+      );
+      for (const [index, keyv] of caches.entries())
+        await keyv.setMany([
+          { key: 'b:c', value: index },
+          { key: '..', value: { index } },
+        ]);
       for (const [index, keyv] of caches.entries()) {
         const entries = await collect(keyv.iterator());
-        assert.deepEqual(entries.map(([, value]) => value), [{ index }, index]);
+        assert.deepEqual(
+          entries.map(([, value]) => value),
+          [{ index }, index],
+        );
         // Keyv 5 cuts each key at its first colon, which is right only for a namespace without one.
-        if (Keyv === Keyv6 || index === 0) assert.deepEqual(entries.map(([key]) => key), ['..', 'b:c']);
+        if (Keyv === Keyv6 || index === 0)
+          assert.deepEqual(
+            entries.map(([key]) => key),
+            ['..', 'b:c'],
+          );
         assert.deepEqual(await keyv.getMany(['b:c', 'none']), [index, undefined]);
-        assert.deepEqual([await keyv.delete('..'), await keyv.delete('..'), await keyv.has('b:c')], [true, false, true]);
+        assert.deepEqual(
+          [await keyv.delete('..'), await keyv.delete('..'), await keyv.has('b:c')],
+          [true, false, true],
+        );
         await keyv.clear();
       }
       assert.deepEqual(await collect(client.list()), ['other']);
     });
 
     check(`${name}: the adapter answers like Keyv's own store`, async (servers) => {
-      await assertSameResults(new Keyv(), new Keyv({ store: new KeyvRinglab({ url: await servers.ringlab('--nodes=1') }) }), [
-        ...VALUES.flatMap((value) => [['set', 'k', value], ['get', 'k'], ['has', 'k']]),
-        ['set', 'lasting', 'x', 100_000 * HOUR_MS], ['get', 'lasting'], ['has', 'lasting'],
-        ['set', 'bytes', Buffer.of(0, 255)], ['get', 'bytes'], ['get', 'none'], ['has', 'none'],
-        ['setMany', [{ key: 'a', value: 1 }, { key: 'b', value: 2, ttl: HOUR_MS }]], ['getMany', ['a', 'none', 'b']], ['getMany', []],
-        ['hasMany', ['a', 'none']], ['delete', 'k'], ['delete', 'k'], ['deleteMany', ['a', 'none']], ['deleteMany', ['bytes']],
-        ['iterator'], ['clear'], ['get', 'b'],
-      ]);
+      await assertSameResults(
+        new Keyv(),
+        new Keyv({ store: new KeyvRinglab({ url: await servers.ringlab('--nodes=1') }) }),
+        [
+          ...VALUES.flatMap((value) => [
+            ['set', 'k', value],
+            ['get', 'k'],
+            ['has', 'k'],
+          ]),
+          ['set', 'lasting', 'x', 100_000 * HOUR_MS],
+          ['get', 'lasting'],
+          ['has', 'lasting'],
+          ['set', 'bytes', Buffer.of(0, 255)],
+          ['get', 'bytes'],
+          ['get', 'none'],
+          ['has', 'none'],
+          [
+            'setMany',
+            [
+              { key: 'a', value: 1 },
+              { key: 'b', value: 2, ttl: HOUR_MS },
+            ],
+          ],
+          ['getMany', ['a', 'none', 'b']],
+          ['getMany', []],
+          ['hasMany', ['a', 'none']],
+          ['delete', 'k'],
+          ['delete', 'k'],
+          ['deleteMany', ['a', 'none']],
+          ['deleteMany', ['bytes']],
+          ['iterator'],
+          ['clear'],
+          ['get', 'b'],
+        ],
+      );
     });
 
     check(`${name}: each call during an outage emits one error`, async () => {
@@ -92,10 +138,16 @@ export function adapters(check, { connect, ClientError, KeyvRinglab, ringlabDriv
     await db.put('other', 'data');
     const storage = createStorage().mount('db', ringlabDriver({ url, prefix: 'app:' }));
     await storage.setItem('db:users/ada', { age: 36 });
-    await storage.setItems([{ key: 'db:users:ben', value: 'text' }, { key: 'db:usersx', value: 0 }]);
+    await storage.setItems([
+      { key: 'db:users:ben', value: 'text' },
+      { key: 'db:usersx', value: 0 },
+    ]);
     await storage.setItemRaw('db:raw', Uint8Array.of(0, 255).buffer);
     assert.deepEqual([await storage.getItem('db:users:ada'), await storage.getItem('db:none')], [{ age: 36 }, null]);
-    assert.deepEqual(await storage.getItems(['db:usersx', 'db:none']), [{ key: 'db:usersx', value: 0 }, { key: 'db:none', value: null }]);
+    assert.deepEqual(await storage.getItems(['db:usersx', 'db:none']), [
+      { key: 'db:usersx', value: 0 },
+      { key: 'db:none', value: null },
+    ]);
     assert.deepEqual(await storage.getItemRaw('db:raw'), Uint8Array.of(0, 255));
     assert.deepEqual((await storage.getKeys('db:users')).sort(), ['db:users:ada', 'db:users:ben']);
     await storage.removeItem('db:raw');
@@ -108,10 +160,30 @@ export function adapters(check, { connect, ClientError, KeyvRinglab, ringlabDriv
   check("unstorage: the driver, mounted as Nitro does it, answers like unstorage's own", async (servers) => {
     const mount = { driver: 'ringlab/unstorage', url: await servers.ringlab('--nodes=1') };
     await assertSameResults(createStorage(), createStorage({ driver: ringlabDriver(mount) }), [
-      ...VALUES.filter((value) => value !== 'lone \uD800').flatMap((value) => [['setItem', 'k', value], ['getItem', 'k'], ['hasItem', 'k']]),
-      ['setItemRaw', 'raw', Uint8Array.of(0, 255)], ['getItemRaw', 'raw'], ['getItemRaw', 'none'],
-      ['setItems', [{ key: 'a/b', value: 1 }, { key: 'a:c:d', value: 2 }, { key: 'ab', value: 3 }]], ['getItems', ['a:b', 'none']],
-      ['getKeys'], ['getKeys', 'a'], ['getKeys', '', { maxDepth: 1 }], ['removeItem', 'k'], ['hasItem', 'k'], ['clear'], ['getKeys'],
+      ...VALUES.filter((value) => value !== 'lone \uD800').flatMap((value) => [
+        ['setItem', 'k', value],
+        ['getItem', 'k'],
+        ['hasItem', 'k'],
+      ]),
+      ['setItemRaw', 'raw', Uint8Array.of(0, 255)],
+      ['getItemRaw', 'raw'],
+      ['getItemRaw', 'none'],
+      [
+        'setItems',
+        [
+          { key: 'a/b', value: 1 },
+          { key: 'a:c:d', value: 2 },
+          { key: 'ab', value: 3 },
+        ],
+      ],
+      ['getItems', ['a:b', 'none']],
+      ['getKeys'],
+      ['getKeys', 'a'],
+      ['getKeys', '', { maxDepth: 1 }],
+      ['removeItem', 'k'],
+      ['hasItem', 'k'],
+      ['clear'],
+      ['getKeys'],
     ]);
   });
 
@@ -120,7 +192,9 @@ export function adapters(check, { connect, ClientError, KeyvRinglab, ringlabDriv
     await storage.setItem('default', 'x');
     await storage.setItem('never', 'x', { ttl: 0 });
     await storage.setItems([{ key: 'own', value: 'x' }], { ttl: 7200 });
-    const hours = await Promise.all(['default', 'never', 'own'].map(async (key) => Math.round((await storage.getMeta(key)).ttl / 3600)));
+    const hours = await Promise.all(
+      ['default', 'never', 'own'].map(async (key) => Math.round((await storage.getMeta(key)).ttl / 3600)),
+    );
     assert.deepEqual(hours, [1, NaN, 2]);
   });
 

@@ -25,8 +25,16 @@ export function inMemory(check, { Store, connect }, folder) {
   });
 
   check('in memory: the contract, the recipes and the adapters in Chromium', async () => {
-    await build({ absWorkingDir: folder, entryPoints: ['on-store.mjs'], outfile: 'on-store.js', bundle: true, format: 'esm' });
-    assertPassed(await onPage(folder, (page) => page.evaluate(async () => (await import('/on-store.js')).runOnStore())));
+    await build({
+      absWorkingDir: folder,
+      entryPoints: ['on-store.mjs'],
+      outfile: 'on-store.js',
+      bundle: true,
+      format: 'esm',
+    });
+    assertPassed(
+      await onPage(folder, (page) => page.evaluate(async () => (await import('/on-store.js')).runOnStore())),
+    );
   });
 
   check("in memory: Keyv's published test suite, and Vitest's fake timers", () => {

@@ -14,7 +14,10 @@ export function nestjs(check, folder) {
     await node(example, '--test', `dist/test/${name}.test.js`);
   };
   check('NestJS example: in the simulation', () => test('simulation'));
-  for (const [store, start] of [['one process', (servers) => servers.ringlab()], ['Valkey Cluster', (servers) => servers.clusterGateway()]]) {
+  for (const [store, start] of [
+    ['one process', (servers) => servers.ringlab()],
+    ['Valkey Cluster', (servers) => servers.clusterGateway()],
+  ]) {
     check(`NestJS example: on ${store}`, async (servers) => {
       process.env.RINGLAB_URL = await start(servers);
       await test('http');

@@ -27,16 +27,25 @@ export async function recipes(check, { simulate, connect }, modules, folder) {
       check(`recipe on ${processes ? 'processes' : 'the server'}: ${name}`, async () => {
         // Keys decide placement, so they must follow the seed for a failure to replay.
         const randomUUID = mock.method(crypto, 'randomUUID');
-        await simulate((sim) => {
-          randomUUID.mock.mockImplementation(() => String(sim.random()));
-          return tests[name](sim, recipe);
-        }, { seeds: SEEDS, faults: 'all', virtualTimers: true, processes }).finally(() => randomUUID.mock.restore());
+        await simulate(
+          (sim) => {
+            randomUUID.mock.mockImplementation(() => String(sim.random()));
+            return tests[name](sim, recipe);
+          },
+          { seeds: SEEDS, faults: 'all', virtualTimers: true, processes },
+        ).finally(() => randomUUID.mock.restore());
       });
     }
   }
   check('recipes on Valkey Cluster', async (servers) => {
     const url = await servers.clusterGateway();
-    const store = { connect: () => connect(url, { timeout: 120_000 }), sleep, now: Date.now, random: Math.random, heal() {} };
+    const store = {
+      connect: () => connect(url, { timeout: 120_000 }),
+      sleep,
+      now: Date.now,
+      random: Math.random,
+      heal() {},
+    };
     await Promise.all(runs.map((run) => run(store)));
   });
 }

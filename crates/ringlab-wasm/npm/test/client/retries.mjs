@@ -8,7 +8,8 @@ import { fails } from '../../consumers/client/assert.mjs';
 import { Client } from '../../src/client/client.mjs';
 import { unusedUrl } from './servers.mjs';
 
-const reply = (status, body, headers) => (response) => response.writeHead(status, headers).end(typeof body === 'object' ? JSON.stringify(body) : body);
+const reply = (status, body, headers) => (response) =>
+  response.writeHead(status, headers).end(typeof body === 'object' ? JSON.stringify(body) : body);
 const error = (code, may_be_stored) => ({ error: { code, message: 'scripted', may_be_stored } });
 const found = (text, etag) => reply(200, text, { 'ringlab-context': 'AA', ...(etag && { etag }) });
 const stored = reply(204);
@@ -43,14 +44,25 @@ export function retries(check, { connect }) {
   check('a write is repeated while it is certainly not stored', async (servers) => {
     const { url, requests } = await scripted(servers, refused, reply(429, 'slow down'), stored);
     await connect(url).put('k', 'x');
-    assert.deepEqual(requests.map(({ body }) => body), ['x', 'x', 'x']);
+    assert.deepEqual(
+      requests.map(({ body }) => body),
+      ['x', 'x', 'x'],
+    );
     const busy = await scripted(servers, refused);
-    assert.match((await fails(connect(busy.url, { retries: 1 }).put('k', 'x'), 'overloaded')).message, /^put "k" failed: scripted\. It had no effect/);
+    assert.match(
+      (await fails(connect(busy.url, { retries: 1 }).put('k', 'x'), 'overloaded')).message,
+      /^put "k" failed: scripted\. It had no effect/,
+    );
     assert.equal(busy.requests.length, 2);
   });
 
   check('a write that may be stored is not repeated, and the next call goes elsewhere', async (servers) => {
-    for (const [answer, code] of [[uncertain, 'quorum_unreachable'], [dropped, 'network'], [reply(502, 'Bad Gateway'), 'bad_response'], [reply(503, ''), 'bad_response']]) {
+    for (const [answer, code] of [
+      [uncertain, 'quorum_unreachable'],
+      [dropped, 'network'],
+      [reply(502, 'Bad Gateway'), 'bad_response'],
+      [reply(503, ''), 'bad_response'],
+    ]) {
       const [first, second] = [await scripted(servers, answer), await scripted(servers, stored)];
       const db = connect([first.url, second.url]);
       assert.match((await fails(db.put('k', 'x'), code, true)).message, /may have taken effect/);
@@ -61,8 +73,17 @@ export function retries(check, { connect }) {
   });
 
   check('a read is repeated after any transient failure', async (servers) => {
-    const truncated = (response) => response.writeHead(200, { 'ringlab-context': 'AA', 'content-length': 9 }).write('par', () => dropped(response));
-    const { url } = await scripted(servers, uncertain, dropped, truncated, found('x'), reply(504, ''), reply(200, { keys: ['a'], cursor: null }));
+    const truncated = (response) =>
+      response.writeHead(200, { 'ringlab-context': 'AA', 'content-length': 9 }).write('par', () => dropped(response));
+    const { url } = await scripted(
+      servers,
+      uncertain,
+      dropped,
+      truncated,
+      found('x'),
+      reply(504, ''),
+      reply(200, { keys: ['a'], cursor: null }),
+    );
     assert.equal((await connect(url).get('k')).text(), 'x');
     assert.equal((await connect(url).list().next()).value, 'a');
   });
@@ -74,7 +95,10 @@ export function retries(check, { connect }) {
   });
 
   check('no address accepts a connection', async () => {
-    const { message } = await fails(connect([await unusedUrl(), await unusedUrl()], { retries: 0 }).put('k', 'x'), 'network');
+    const { message } = await fails(
+      connect([await unusedUrl(), await unusedUrl()], { retries: 0 }).put('k', 'x'),
+      'network',
+    );
     assert.match(message, /could not connect to http:\/\/127\.0\.0\.1/);
   });
 
@@ -83,7 +107,10 @@ export function retries(check, { connect }) {
     assert.deepEqual(await pauses({ random: 0.25, retries: 2, addresses: 3, retryAfter: 1000 }), [1025, 1050]);
     const inAnHour = new Date(Date.now() + 3_600_000).toUTCString();
     for (const header of ['3600', inAnHour]) {
-      const { url, requests } = await scripted(servers, reply(503, error('unavailable', false), { 'retry-after': header }));
+      const { url, requests } = await scripted(
+        servers,
+        reply(503, error('unavailable', false), { 'retry-after': header }),
+      );
       const { retryAfter } = await fails(connect(url).get('k'), 'unavailable');
       assert.ok(retryAfter > 1_800_000 && retryAfter <= 3_600_000, `${retryAfter}`);
       assert.equal(requests.length, 1);
@@ -97,7 +124,10 @@ export function retries(check, { connect }) {
     const between = new AbortController();
     const abortSoon = async () => {
       setTimeout(() => between.abort());
-      return new Response(JSON.stringify(error('overloaded', false)), { status: 503, headers: { 'retry-after': '30' } });
+      return new Response(JSON.stringify(error('overloaded', false)), {
+        status: 503,
+        headers: { 'retry-after': '30' },
+      });
     };
     await fails(connect(silent.url, { fetch: abortSoon }).put('k', 'x', { signal: between.signal }), 'aborted');
     const { signal } = new AbortController();
@@ -107,7 +137,12 @@ export function retries(check, { connect }) {
 
   check("another site's answers are not results", async (servers) => {
     const target = await scripted(servers, stored);
-    for (const answer of [reply(404, 'Not Found'), reply(200, '<html>'), reply(200, {}), reply(307, '', { location: target.url })]) {
+    for (const answer of [
+      reply(404, 'Not Found'),
+      reply(200, '<html>'),
+      reply(200, {}),
+      reply(307, '', { location: target.url }),
+    ]) {
       const db = connect((await scripted(servers, answer)).url);
       await fails(db.get('k'), 'bad_response');
       await fails(db.list().next(), 'bad_response');
@@ -119,40 +154,89 @@ export function retries(check, { connect }) {
 
   check('update writes only conditionally, and never after an unknown outcome', async (servers) => {
     const weak = await scripted(servers, found('1', 'W/"one"'), uncertain);
-    await fails(connect(weak.url).update('k', () => '2'), 'quorum_unreachable', true);
-    assert.deepEqual(weak.requests.map(({ headers }) => headers['if-match']), [undefined, '"one"']);
+    await fails(
+      connect(weak.url).update('k', () => '2'),
+      'quorum_unreachable',
+      true,
+    );
+    assert.deepEqual(
+      weak.requests.map(({ headers }) => headers['if-match']),
+      [undefined, '"one"'],
+    );
     const untagged = await scripted(servers, found('1'));
-    await fails(connect(untagged.url).update('k', () => '2'), 'bad_response');
+    await fails(
+      connect(untagged.url).update('k', () => '2'),
+      'bad_response',
+    );
     assert.equal(untagged.requests.length, 1);
-    await fails(connect((await scripted(servers, dropped)).url, { retries: 0 }).update('k', () => '2'), 'network');
+    await fails(
+      connect((await scripted(servers, dropped)).url, { retries: 0 }).update('k', () => '2'),
+      'network',
+    );
   });
 
   check('a server without POST /v1/keys gets each write as a batch', async (servers) => {
-    const { url, requests } = await scripted(servers, reply(405, error('method_not_allowed', false)), reply(200, { results: [{ status: 204 }] }));
+    const { url, requests } = await scripted(
+      servers,
+      reply(405, error('method_not_allowed', false)),
+      reply(200, { results: [{ status: 204 }] }),
+    );
     const db = connect(url);
     await db.put('k', 'x');
     await db.delete('k');
-    assert.deepEqual(requests.map(({ method, target }) => `${method} ${target}`), ['POST /v1/keys?op=put&key=k', 'POST /v1/batch', 'POST /v1/batch']);
+    assert.deepEqual(
+      requests.map(({ method, target }) => `${method} ${target}`),
+      ['POST /v1/keys?op=put&key=k', 'POST /v1/batch', 'POST /v1/batch'],
+    );
   });
 
   check('a watch reports each failure, and resumes from the state that it gave last', async (servers) => {
-    const changed = (value, etag) => reply(200, { changes: [{ index: 0, status: 200, context: 'AA', etag, siblings: [{ content_type: 'text/plain', value: btoa(value) }] }] });
-    const { url, requests } = await scripted(servers, changed('a', '"1"'), dropped, reply(504, ''), reply(200, { changes: [] }), changed('b', '"2"'), reply(401, error('unauthorized', false)));
+    const changed = (value, etag) =>
+      reply(200, {
+        changes: [
+          {
+            index: 0,
+            status: 200,
+            context: 'AA',
+            etag,
+            siblings: [{ content_type: 'text/plain', value: btoa(value) }],
+          },
+        ],
+      });
+    const { url, requests } = await scripted(
+      servers,
+      changed('a', '"1"'),
+      dropped,
+      reply(504, ''),
+      reply(200, { changes: [] }),
+      changed('b', '"2"'),
+      reply(401, error('unauthorized', false)),
+    );
     const codes = [];
     const watch = connect(url, { retries: 0 }).watch('k', { onError: ({ code }) => codes.push(code) });
     assert.deepEqual([(await watch.next()).value.text(), (await watch.next()).value.text()], ['a', 'b']);
     await fails(watch.next(), 'unauthorized');
     assert.deepEqual(codes, ['network', 'bad_response']);
-    assert.deepEqual(requests.map(({ body }) => JSON.parse(body).keys[0].after), [undefined, '"1"', '"1"', '"1"', '"1"', '"2"']);
+    assert.deepEqual(
+      requests.map(({ body }) => JSON.parse(body).keys[0].after),
+      [undefined, '"1"', '"1"', '"1"', '"1"', '"2"'],
+    );
   });
 
-  check('a listing by prefix goes on in any order where the server has none, without its earlier keys', async (servers) => {
-    const answers = [reply(200, { keys: ['a', 'b'], cursor: 'kYw' }), reply(501, error('unsupported', false)), reply(200, { keys: ['d', 'b', 'ba', 'a'], cursor: null })];
-    const keys = [];
-    for await (const key of connect((await scripted(servers, ...answers)).url).list()) keys.push(key);
-    assert.deepEqual(keys, ['a', 'b', 'd', 'ba']);
-    await fails(connect((await scripted(servers, ...answers)).url).page(), 'unsupported');
-  });
+  check(
+    'a listing by prefix goes on in any order where the server has none, without its earlier keys',
+    async (servers) => {
+      const answers = [
+        reply(200, { keys: ['a', 'b'], cursor: 'kYw' }),
+        reply(501, error('unsupported', false)),
+        reply(200, { keys: ['d', 'b', 'ba', 'a'], cursor: null }),
+      ];
+      const keys = [];
+      for await (const key of connect((await scripted(servers, ...answers)).url).list()) keys.push(key);
+      assert.deepEqual(keys, ['a', 'b', 'd', 'ba']);
+      await fails(connect((await scripted(servers, ...answers)).url).page(), 'unsupported');
+    },
+  );
 
   check("a read bypasses the runtime's cache", async (servers) => {
     const spy = mock.fn(fetch);
@@ -161,18 +245,43 @@ export function retries(check, { connect }) {
   });
 
   check('a batch repeats only what is safe and stays in order', async (servers) => {
-    const [no, maybe, yes] = [{ status: 503, ...error('overloaded', false) }, { status: 504, ...error('timeout', true) }, { status: 204 }];
-    const { url, requests } = await scripted(servers, reply(200, { results: [no, maybe, no, yes, no, no] }), reply(200, { results: [yes, yes, yes] }));
+    const [no, maybe, yes] = [
+      { status: 503, ...error('overloaded', false) },
+      { status: 504, ...error('timeout', true) },
+      { status: 204 },
+    ];
+    const { url, requests } = await scripted(
+      servers,
+      reply(200, { results: [no, maybe, no, yes, no, no] }),
+      reply(200, { results: [yes, yes, yes] }),
+    );
     const keys = ['refused', 'uncertain', 'overtaken', 'overtaken', 'twice', 'twice'];
     const results = await connect(url).batch(keys.map((key) => ({ op: 'put', key, value: 'x' })));
-    assert.deepEqual(JSON.parse(requests[1].body).operations.map(({ key }) => key), ['refused', 'twice', 'twice']);
-    assert.deepEqual(results.map((result) => result.error?.mayBeStored), [undefined, true, false, undefined, undefined, undefined]);
+    assert.deepEqual(
+      JSON.parse(requests[1].body).operations.map(({ key }) => key),
+      ['refused', 'twice', 'twice'],
+    );
+    assert.deepEqual(
+      results.map((result) => result.error?.mayBeStored),
+      [undefined, true, false, undefined, undefined, undefined],
+    );
   });
 
   check('connect refuses invalid addresses and tokens without quoting secrets', () => {
     const url = 'http://127.0.0.1:3000';
-    for (const args of [['localhost:3000'], [[]], [undefined], [`${url}?a`], ['http://ada:secret@127.0.0.1'], [url, { token: 'secret\n' }], [url, { timout: 1 }]]) {
-      assert.throws(() => connect(...args), ({ code, message }) => code === 'invalid_argument' && !message.includes('secret'));
+    for (const args of [
+      ['localhost:3000'],
+      [[]],
+      [undefined],
+      [`${url}?a`],
+      ['http://ada:secret@127.0.0.1'],
+      [url, { token: 'secret\n' }],
+      [url, { timout: 1 }],
+    ]) {
+      assert.throws(
+        () => connect(...args),
+        ({ code, message }) => code === 'invalid_argument' && !message.includes('secret'),
+      );
     }
   });
 }

@@ -22,10 +22,16 @@ import { stores } from './stores.mjs';
 
 const root = resolve(home, '../../..');
 const options = { only: { type: 'string', default: '' } };
-const { values: { only }, positionals: [binary] } = parseArgs({ options, allowPositionals: true });
+const {
+  values: { only },
+  positionals: [binary],
+} = parseArgs({ options, allowPositionals: true });
 
 const folder = await (await packed()).install('client', 'consumers/client');
-const linked = ['keyv', 'keyv6', 'unstorage', '@keyv/test-suite', 'timekeeper', 'vitest', '@nestjs'].map((name) => [home, name]);
+const linked = ['keyv', 'keyv6', 'unstorage', '@keyv/test-suite', 'timekeeper', 'vitest', '@nestjs'].map((name) => [
+  home,
+  name,
+]);
 for (const [owner, name] of [...linked, [root, '@types/node']]) {
   const link = join(folder, 'node_modules', name);
   mkdirSync(dirname(link), { recursive: true });
@@ -48,7 +54,9 @@ const entries = { ...require('ringlab/client'), ...require('ringlab/keyv'), ...r
 retries(checkWithServers, entries);
 stores(checkWithServers, entries);
 for (const program of programs) {
-  checkWithServers(`${program.name} has the answers of Rust`, async (servers) => replay(program, entries.connect(await servers.ringlab())));
+  checkWithServers(`${program.name} has the answers of Rust`, async (servers) =>
+    replay(program, entries.connect(await servers.ringlab())),
+  );
 }
 runtimes(checkWithServers, folder);
 isolation(checkWithServers, entries, folder);
@@ -66,8 +74,20 @@ checkWithServers("the types of the client, the adapters and the READMEs' example
     return `example-${index}.mts`;
   });
   return tool(
-    folder, 'typescript/bin/tsc', '--noEmit', '--strict', '--exactOptionalPropertyTypes', '--skipLibCheck',
-    '--target', 'es2022', '--module', 'nodenext', '--types', 'node', 'types.ts', ...examples,
+    folder,
+    'typescript/bin/tsc',
+    '--noEmit',
+    '--strict',
+    '--exactOptionalPropertyTypes',
+    '--skipLibCheck',
+    '--target',
+    'es2022',
+    '--module',
+    'nodenext',
+    '--types',
+    'node',
+    'types.ts',
+    ...examples,
   );
 });
 
@@ -77,7 +97,10 @@ for (const page of [...READMES, 'docs/client.md']) {
     const examples = examplesIn(page).filter((code) => code.includes(SERVER) || code.includes("'ringlab/store'"));
     assert.ok(examples.length > 0);
     for (const code of examples) {
-      writeFileSync(join(folder, 'example.mjs'), code.includes(SERVER) ? code.replaceAll(SERVER, await servers.ringlab()) : code);
+      writeFileSync(
+        join(folder, 'example.mjs'),
+        code.includes(SERVER) ? code.replaceAll(SERVER, await servers.ringlab()) : code,
+      );
       // A comment after `console.log` gives its output.
       const expected = [...code.matchAll(/console\.log\(.*\); +\/\/ (.*)/g)].map(([, line]) => line);
       assert.equal(await node(folder, 'example.mjs'), expected.join('\n'));
@@ -85,4 +108,4 @@ for (const page of [...READMES, 'docs/client.md']) {
   });
 }
 
-process.exit(await report() ? 0 : 1);
+process.exit((await report()) ? 0 : 1);

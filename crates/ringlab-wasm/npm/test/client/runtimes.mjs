@@ -20,7 +20,14 @@ async function prepare(servers, ...options) {
     return request.socket.destroy();
   });
   const [url, silent] = [await servers.ringlab(`--token=${TOKEN}`, ...options), await servers.mock(() => {})];
-  return { url, token: TOKEN, dropping, lossy: await servers.losingFirstWriteResponse(url), silent, closed: await unusedUrl() };
+  return {
+    url,
+    token: TOKEN,
+    dropping,
+    lossy: await servers.losingFirstWriteResponse(url),
+    silent,
+    closed: await unusedUrl(),
+  };
 }
 
 function assertPassed({ ran, failures }) {
@@ -29,9 +36,12 @@ function assertPassed({ ran, failures }) {
 }
 
 export function runtimes(check, folder) {
-  for (const { name, command } of [{ name: 'Node', command: [process.execPath] }, ...otherRuntimes('--allow-net=127.0.0.1')]) {
+  for (const { name, command } of [
+    { name: 'Node', command: [process.execPath] },
+    ...otherRuntimes('--allow-net=127.0.0.1'),
+  ]) {
     check(name, async (servers) => {
-      const setup = { ...await prepare(servers), provesRefusal: true };
+      const setup = { ...(await prepare(servers)), provesRefusal: true };
       assertPassed(JSON.parse(await run(folder, ...command, 'main.mjs', JSON.stringify(setup))));
     });
   }
@@ -53,12 +63,17 @@ export function runtimes(check, folder) {
     }
   });
 
-  check('Chromium, from another origin', (servers) => onPage(folder, async (page) => {
-    await page.waitForFunction(() => window.runSuite);
-    const setup = { ...await prepare(servers, `--cors-origin=${new URL(page.url()).origin}`), resends: true };
-    assertPassed(await page.evaluate((given) => window.runSuite(window.connect, given), setup));
-    const withoutCors = await servers.ringlab();
-    const message = await page.evaluate((url) => window.connect(url, { retries: 0 }).get('k').catch(String), withoutCors);
-    assert.match(message, /--cors-origin/);
-  }));
+  check('Chromium, from another origin', (servers) =>
+    onPage(folder, async (page) => {
+      await page.waitForFunction(() => window.runSuite);
+      const setup = { ...(await prepare(servers, `--cors-origin=${new URL(page.url()).origin}`)), resends: true };
+      assertPassed(await page.evaluate((given) => window.runSuite(window.connect, given), setup));
+      const withoutCors = await servers.ringlab();
+      const message = await page.evaluate(
+        (url) => window.connect(url, { retries: 0 }).get('k').catch(String),
+        withoutCors,
+      );
+      assert.match(message, /--cors-origin/);
+    }),
+  );
 }

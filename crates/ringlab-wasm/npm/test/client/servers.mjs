@@ -73,8 +73,12 @@ export class Servers {
   async nginx(url) {
     const { host } = new URL(await unusedUrl());
     const folder = mkdtempSync(join(this.#folder, 'nginx-'));
-    const temporaryPaths = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map((name) => `${name}_temp_path ${name};`);
-    writeFileSync(join(folder, 'nginx.conf'), `
+    const temporaryPaths = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map(
+      (name) => `${name}_temp_path ${name};`,
+    );
+    writeFileSync(
+      join(folder, 'nginx.conf'),
+      `
       daemon off; master_process off; pid nginx.pid; error_log stderr notice;
       events {}
       http {
@@ -90,8 +94,13 @@ export class Servers {
             proxy_set_header Host $host;
           }
         }
-      }`);
-    await this.#start('sh', ['-c', 'exec nginx -p "$0" -c nginx.conf -e stderr 2>&1', folder], /using the .* event method/);
+      }`,
+    );
+    await this.#start(
+      'sh',
+      ['-c', 'exec nginx -p "$0" -c nginx.conf -e stderr 2>&1', folder],
+      /using the .* event method/,
+    );
     return `http://${host}/store`;
   }
 
@@ -101,17 +110,26 @@ export class Servers {
    */
   async valkey(...options) {
     const { port } = new URL(await unusedUrl());
-    await this.#start(valkeyProgram('server'), ['--bind', '127.0.0.1', '--port', port, '--save', '', ...options], /ready to accept connections/i);
+    await this.#start(
+      valkeyProgram('server'),
+      ['--bind', '127.0.0.1', '--port', port, '--save', '', ...options],
+      /ready to accept connections/i,
+    );
     return `redis://127.0.0.1:${port}`;
   }
 
   /** Starts a cluster of three primaries, and gives the URL of a gateway to it. */
   async clusterGateway() {
     /** @type {(url: string, ...args: (string | number)[]) => Promise<string>} */
-    const cluster = async (url, ...args) => (await promisify(execFile)(valkeyProgram('cli'), ['-u', url, 'cluster', ...args.map(String)])).stdout;
+    const cluster = async (url, ...args) =>
+      (await promisify(execFile)(valkeyProgram('cli'), ['-u', url, 'cluster', ...args.map(String)])).stdout;
     /** @type {string[]} */
     const nodes = [];
-    for (const slots of [[0, 5460], [5461, 10_922], [10_923, 16_383]]) {
+    for (const slots of [
+      [0, 5460],
+      [5461, 10_922],
+      [10_923, 16_383],
+    ]) {
       const bus = new URL(await unusedUrl()).port;
       const node = await this.valkey('--cluster-enabled', 'yes', '--cluster-port', bus);
       await cluster(node, 'addslotsrange', ...slots);
@@ -137,13 +155,21 @@ export class Servers {
     const server = createTcpServer({ noDelay: true }, (near) => {
       const far = connect({ host: target.hostname, port: Number(target.port), noDelay: true });
       this.#stops.push(() => near.destroy());
-      near.on('data', (data) => far.write(data)).on('close', () => far.destroy()).on('error', () => {});
+      near
+        .on('data', (data) => far.write(data))
+        .on('close', () => far.destroy())
+        .on('error', () => {});
       far.on('data', (data) => setTimeout(() => isFrozen || near.write(data), ms)).on('error', () => {});
       far.on('close', () => setTimeout(() => near.destroy(), ms));
     });
     this.#stops.push(() => server.close());
     const { host } = new URL(await listen(server));
-    return { url: `${target.protocol}//${host}`, freeze: () => { isFrozen = true; } };
+    return {
+      url: `${target.protocol}//${host}`,
+      freeze: () => {
+        isFrozen = true;
+      },
+    };
   }
 
   /**
@@ -152,7 +178,8 @@ export class Servers {
    */
   async mock(handle) {
     const server = createServer(async (request, response) => {
-      for (const name of ['allow-origin', 'allow-methods', 'allow-headers', 'expose-headers']) response.setHeader(`access-control-${name}`, '*');
+      for (const name of ['allow-origin', 'allow-methods', 'allow-headers', 'expose-headers'])
+        response.setHeader(`access-control-${name}`, '*');
       const body = await buffer(request).catch(() => undefined);
       if (request.method === 'OPTIONS' || !body) response.end();
       else handle(request, response, body);
@@ -186,7 +213,10 @@ export class Servers {
    * @returns {Promise<RegExpExecArray>}
    */
   #start(program, args, ready) {
-    const child = spawn(program, args, { cwd: mkdtempSync(join(this.#folder, 'run-')), stdio: ['ignore', 'pipe', 'inherit'] });
+    const child = spawn(program, args, {
+      cwd: mkdtempSync(join(this.#folder, 'run-')),
+      stdio: ['ignore', 'pipe', 'inherit'],
+    });
     this.lastPid = child.pid;
     const closed = new Promise((resolve) => child.on('close', resolve));
     this.#stops.push(() => child.kill('SIGKILL') && closed);

@@ -13,7 +13,11 @@ const STORES = {
   'the server behind nginx': { ...RINGLAB, start: async (servers) => servers.nginx(await servers.ringlab()) },
   // Sloppy quorums need not overlap, so this server refuses conditional writes.
   'sloppy quorums': { ...RINGLAB, conditions: false, start: (servers) => servers.ringlab('--set=strictness=sloppy') },
-  'the Valkey gateway': { contexts: false, conditions: true, start: async (servers) => servers.ringlab(`--backend=${await servers.valkey()}`) },
+  'the Valkey gateway': {
+    contexts: false,
+    conditions: true,
+    start: async (servers) => servers.ringlab(`--backend=${await servers.valkey()}`),
+  },
 };
 
 export function stores(check, { connect }) {
@@ -28,13 +32,21 @@ export function stores(check, { connect }) {
 
   check('a gateway to Valkey Cluster: the whole contract', async (servers) => {
     const url = await servers.clusterGateway();
-    for (const { run } of CONTRACT) await run({ contexts: false, conditions: true, sleep, connect: (options) => connect(url, { timeout: 120_000, ...options }) });
+    for (const { run } of CONTRACT)
+      await run({
+        contexts: false,
+        conditions: true,
+        sleep,
+        connect: (options) => connect(url, { timeout: 120_000, ...options }),
+      });
   });
 
   check('a hundred updates at once all count, with two requests each', async (servers) => {
     const spy = mock.fn(fetch);
     const db = connect(await servers.ringlab(), { timeout: 120_000, fetch: spy });
-    await Promise.all(Array.from({ length: 100 }, () => db.update('visits', (old) => String(Number(old?.text() ?? 0) + 1))));
+    await Promise.all(
+      Array.from({ length: 100 }, () => db.update('visits', (old) => String(Number(old?.text() ?? 0) + 1))),
+    );
     assert.equal(spy.mock.callCount(), 200);
     assert.equal((await db.get('visits')).text(), '100');
   });
@@ -54,10 +66,16 @@ export function stores(check, { connect }) {
       await connect(url).get('k');
       return url;
     };
-    await fails(connect(await behindNginx()).update('k', (old) => `${old?.text() ?? ''}x`), 'bad_response', true);
+    await fails(
+      connect(await behindNginx()).update('k', (old) => `${old?.text() ?? ''}x`),
+      'bad_response',
+      true,
+    );
     await fails(connect(await behindNginx()).increment('n'), 'bad_response', true);
     assert.deepEqual([(await connect(direct).get('k')).text(), (await connect(direct).get('n')).text()], ['x', '1']);
-    await assert.rejects(servers.command(await behindNginx(), 'put', 'lock', 'x', '--if-absent', '--json'), { stderr: /"may_be_stored":true/ });
+    await assert.rejects(servers.command(await behindNginx(), 'put', 'lock', 'x', '--if-absent', '--json'), {
+      stderr: /"may_be_stored":true/,
+    });
   });
 
   check("nginx changes none of the command's keys", async (servers) => {
@@ -73,8 +91,13 @@ export function stores(check, { connect }) {
     const db = connect(await servers.ringlab('--nodes=1'), { timeout: 120_000 });
     const values = Array.from({ length: 14 }, (_, index) => new Uint8Array(1_000_000).fill(index));
     const puts = await db.batch(values.map((value, index) => ({ op: 'put', key: `large:${index}`, value })));
-    assert.deepEqual(puts.filter(({ ok }) => !ok), []);
-    const results = await db.batch(['get', 'delete'].flatMap((op) => values.map((_, index) => ({ op, key: `large:${index}` }))));
+    assert.deepEqual(
+      puts.filter(({ ok }) => !ok),
+      [],
+    );
+    const results = await db.batch(
+      ['get', 'delete'].flatMap((op) => values.map((_, index) => ({ op, key: `large:${index}` }))),
+    );
     for (const [index, value] of values.entries()) assert.ok(Buffer.compare(results[index].entry.bytes, value) === 0);
     assert.equal((await db.list().next()).done, true);
   });
@@ -82,8 +105,13 @@ export function stores(check, { connect }) {
   check("batches stay within nginx's limit on a body", async (servers) => {
     const db = connect(await servers.nginx(await servers.ringlab('--nodes=1')), { timeout: 120_000 });
     const sizes = [...Array(30).fill(100_000), 1_000_000];
-    const puts = await db.batch(sizes.map((size, index) => ({ op: 'put', key: `k${index}`, value: new Uint8Array(size) })));
-    assert.deepEqual(puts.filter(({ ok }) => !ok), []);
+    const puts = await db.batch(
+      sizes.map((size, index) => ({ op: 'put', key: `k${index}`, value: new Uint8Array(size) })),
+    );
+    assert.deepEqual(
+      puts.filter(({ ok }) => !ok),
+      [],
+    );
   });
 
   check('tokens and quorums reach the server', async (servers) => {
@@ -103,7 +131,12 @@ export function stores(check, { connect }) {
     for (const path of ['/store', '/v1']) {
       await fails(connect(url + path).get('k'), 'bad_response');
       await fails(connect(url + path).delete('k'), 'bad_response');
-      await fails(connect(url + path).list().next(), 'bad_response');
+      await fails(
+        connect(url + path)
+          .list()
+          .next(),
+        'bad_response',
+      );
     }
   });
 }
