@@ -23,6 +23,7 @@ export function planning(folder) {
   changes(entry);
   analyses(entry);
   keyFiles(entry);
+  documentedColumns(entry);
   kafka(entry);
   badInput(entry);
   check('an imported placement detects its system and encoding', () => {
@@ -173,4 +174,30 @@ function badInput({ Topology, failures, plan, readKeyFile }) {
   ]) {
     check(`the planner refuses ${what}`, () => assert.rejects(call, { name: 'RingError', code, message }));
   }
+}
+
+function documentedColumns({ Topology, locate, plan, balance, failures, compare }) {
+  check('docs/reports.md defines the columns of the reports on the example topologies', async () => {
+    const read = (file) => readFileSync(new URL(`../../../../docs/${file}`, import.meta.url), 'utf8');
+    const reports = [
+      await balance(Topology.parse(POOL), ROWS, { budget: 1 }),
+      await balance(Topology.parse(REDIS), ROWS),
+    ];
+    for (const file of ['nutcracker.yml', 'cluster-nodes.txt', 'orders.txt']) {
+      const topology = Topology.parse(read(`examples/${file}`));
+      reports.push(locate(topology, KEYS));
+      for (const analyse of [plan, failures]) reports.push(await analyse(topology, ROWS));
+    }
+    reports.push(await compare(new Topology({ nodes: NODES }), ROWS, { algorithms: ['modulo'] }));
+    const headers = reports.flatMap((report) => report.toMarkdown().match(/(?<=^\| ).*(?= \|\n\|[ :]*-)/gm));
+    const columns = headers
+      .flatMap((header) => header.split('|'))
+      .map((name) => name.trim().replace(/ (before|after)$/, ''));
+    assert.ok(columns.includes('Main heir'));
+    const page = read('reports.md');
+    assert.deepEqual(
+      columns.filter((name) => !page.includes(`\`${name}\``)),
+      [],
+    );
+  });
 }
