@@ -1,9 +1,12 @@
 // Failed runs of `ringlab/testing`, opened from their link or file. They are made with the built npm package.
 
+import { spawnSync } from 'node:child_process';
+import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { deflateSync, inflateSync } from 'node:zlib';
 
-import { staged } from '../../../crates/ringlab-wasm/npm/paths.mjs';
+import { tutorialSteps } from '../../../crates/ringlab-wasm/npm/bench/tutorial-steps.mjs';
+import { root, staged } from '../../../crates/ringlab-wasm/npm/paths.mjs';
 import { expect, test } from '../support/cluster.mjs';
 import { runLink } from '../support/run-link.mjs';
 import { expectAccessible } from '../support/test.mjs';
@@ -24,6 +27,24 @@ async function lostUpdate(sim) {
 }
 
 const rows = (cluster) => cluster.role('table', 'Requests on the key').locator('tbody tr');
+
+test("the tutorial's failing test gets the explanation that the tutorial quotes", async ({ cluster }, info) => {
+  const { files, command } = tutorialSteps().find(({ passes }) => !passes);
+  mkdirSync(info.outputPath('node_modules'));
+  symlinkSync(staged, info.outputPath('node_modules/ringlab'));
+  // Without a manifest of its own, the folder would resolve `ringlab` to the repository's root package.
+  for (const [name, text] of Object.entries({ ...files, 'package.json': '{}' }))
+    writeFileSync(info.outputPath(name), text);
+  const { stdout } = spawnSync(process.execPath, command.split(' ').slice(1), {
+    cwd: info.outputDir,
+    encoding: 'utf8',
+  });
+  await cluster.open(/#v\d+\.[\w-]+/.exec(stdout)[0]);
+  const quoted = readFileSync(`${root}/docs/tutorial.md`, 'utf8').match(/(?<=^> \d\. ).*/gm);
+  await expect(cluster.role('region', 'Probable lost update').getByRole('listitem')).toHaveText(
+    quoted.map((line) => line.replace(/`(.*?)`/g, '‘$1’')),
+  );
+});
 
 test('a link opens at the failing request and explains the lost update', async ({ cluster, page }) => {
   const { link, digest } = await failure(lostUpdate);

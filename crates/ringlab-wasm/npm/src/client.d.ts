@@ -65,7 +65,10 @@ export interface RequestOptions {
 export interface ClientOptions<K extends Key = Key> extends RequestOptions {
   /** The default for every call that reads. */
   merge?: Merge<K> | undefined;
-  /** How many requests may be in progress at once, apart from watches. One key gets three quarters. Further calls wait. Default: 64. */
+  /**
+   * How many requests may be in progress at once, apart from watches. Further calls wait.
+   * Requests for one key may use at most three quarters of this limit. Default: 64.
+   */
   concurrency?: number | undefined;
 }
 

@@ -63,8 +63,10 @@ function snippets(folder) {
     const file = `snippet-${number + 1}.mjs`;
     check(`README: ${code.split('\n', 1)[0]}`, async () => {
       writeFileSync(join(folder, file), code);
-      writeFileSync(join(folder, 'keys.txt'), 'cart-1\ncart-2\ncart-3\n');
-      await node(folder, file);
+      writeFileSync(join(folder, 'keys.txt'), Array.from({ length: 1000 }, (_, index) => `cart-${index + 1}\n`).join(''));
+      // A comment after `console.log` gives its output.
+      const expected = Array.from(code.matchAll(/console\.log\(.*\); +\/\/ (.*)/g), ([, line]) => line);
+      assert.equal(await node(folder, file), expected.join('\n'));
     });
   });
 }
