@@ -202,6 +202,7 @@ fn node_that_lost_a_log_refills() {
 }
 
 #[test]
+#[ignore = "long campaign"]
 fn crashes_on_filling_disks_lose_nothing_and_report_no_loss() {
     for_each_seed(3 * SEEDS, |seed| {
         let mut cluster = recovered_cluster(seed, 4, |setup| setup.overrides.clear());

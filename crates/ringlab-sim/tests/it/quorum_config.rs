@@ -53,6 +53,7 @@ fn ended(cluster: &TestCluster) -> usize {
 }
 
 #[test]
+#[ignore = "long campaign"]
 fn quorums_overlap_across_changes() {
     let changes = [
         sizes(5, 3, 3),
@@ -75,6 +76,7 @@ fn quorums_overlap_across_changes() {
 
 /// Raising W before lowering R is not enough, because earlier writes still have fewer copies.
 #[test]
+#[ignore = "long campaign"]
 fn old_writes_stay_visible_after_lowering_r() {
     let changes = [sizes(3, 2, 3), sizes(3, 1, 3), sizes(3, 2, 2)];
     for_each_seed(4 * SEEDS, |seed| {

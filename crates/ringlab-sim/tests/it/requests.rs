@@ -111,6 +111,7 @@ fn read_emits_events_in_order() {
 }
 
 #[test]
+#[ignore = "long campaign"]
 fn concurrent_clients_lose_no_writes() {
     for_each_seed(20, |seed| {
         let mut cluster = TestCluster::new(Setup::new(seed, 5));

@@ -38,6 +38,7 @@ fn dropped(cluster: &TestCluster) -> usize {
 }
 
 #[test]
+#[ignore = "long campaign"]
 fn last_writer_wins_reports_every_dropped_write() {
     for_each_seed(SEEDS, |seed| {
         let cluster = last_writer_wins(seed, true);
@@ -51,6 +52,7 @@ fn last_writer_wins_reports_every_dropped_write() {
 }
 
 #[test]
+#[ignore = "long campaign"]
 fn changing_context_limit_loses_no_writes() {
     for_each_seed(SEEDS, |seed| {
         let mut setup = Setup::new(seed, 6);

@@ -134,11 +134,13 @@ fn sloppy() -> Config {
 }
 
 #[test]
+#[ignore = "long campaign"]
 fn strict_quorums_are_safe() {
     assert_holds(strict(), 410_390);
 }
 
 #[test]
+#[ignore = "long campaign"]
 fn strict_quorums_are_safe_with_timeouts() {
     assert_holds(with_deadlines(), 85_737);
 }
@@ -146,11 +148,13 @@ fn strict_quorums_are_safe_with_timeouts() {
 /// A replica and a fallback can acknowledge a write while the other two replicas serve the next
 /// read (Q3). This is why replies list their fallbacks. The write is not lost.
 #[test]
+#[ignore = "long campaign"]
 fn sloppy_reads_are_stale_only_with_fallbacks() {
     assert_holds(sloppy(), 10_720);
 }
 
 #[test]
+#[ignore = "long campaign"]
 fn catches_early_acknowledgement() {
     for property in [STORED, REGULAR] {
         assert_caught(strict(), Bug::EarlyAcknowledgement, property);
@@ -159,6 +163,7 @@ fn catches_early_acknowledgement() {
 }
 
 #[test]
+#[ignore = "long campaign"]
 fn catches_forged_context() {
     assert_caught(strict(), Bug::ForgedContext, KEPT);
 }

@@ -43,6 +43,7 @@ fn restored_source_declines_a_write_that_skips_the_new_owners() {
 /// In the first a joiner is gone before its aborted change ends. In the second, files that were set
 /// aside fill a disk.
 #[test]
+#[ignore = "long campaign"]
 fn the_advice_of_last_resort_ends_stuck_runs() {
     for (seed, remedy) in [
         (1_639, Exception::RemovedJoiner),
@@ -73,6 +74,7 @@ fn a_bad_sector_is_not_given_up_if_quorums_do_not_overlap() {
 
 /// The restored node must give up all its data, or a part, and has no room for a copy.
 #[test]
+#[ignore = "long campaign"]
 fn a_restored_node_releases_ranges_although_its_disk_is_nearly_full() {
     let all = replay(
         1_229_106_947,

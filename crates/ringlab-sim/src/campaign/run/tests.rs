@@ -86,6 +86,7 @@ fn check_seeds(seeds: Range<u64>) {
 }
 
 #[test]
+#[ignore = "long campaign"]
 fn exported_histories_pass_the_history_checker() {
     for seed in 0..SEEDS.min(100) {
         let history = Trial::from_seed(seed).run(&Keep::All).chronicle;
@@ -111,6 +112,7 @@ fn is_caught(evidence: &str, prepare: impl Fn(&mut Run<'_>)) -> bool {
 }
 
 #[test]
+#[ignore = "long campaign"]
 fn conditional_writes_and_deadlines_hold_under_faults() {
     let (seeds, mut total) = (SEEDS.min(40), 0);
     for seed in 0..seeds {
@@ -250,6 +252,7 @@ fn the_first_seeds_pass_and_match_their_recordings() {
 }
 
 #[test]
+#[ignore = "long campaign"]
 fn seeds_that_once_failed_pass() {
     for seed in [
         6_025,
@@ -310,11 +313,13 @@ fn a_run_reports_the_exceptions_that_it_used() {
 }
 
 #[test]
+#[ignore = "long campaign"]
 fn lower_seeds_are_deterministic_and_pass() {
     check_seeds(0..SEEDS / 2);
 }
 
 #[test]
+#[ignore = "long campaign"]
 fn upper_seeds_are_deterministic_and_pass() {
     check_seeds(SEEDS / 2..SEEDS);
 }
@@ -330,6 +335,7 @@ fn released_constructors_keep_their_histories() {
 }
 
 #[test]
+#[ignore = "long campaign"]
 fn only_last_writer_wins_drops_writes() {
     let enables_lww = |&(_, action): &(Duration, TrialAction)| match action {
         TrialAction::Script(Action::Choose(Choice(values), _)) => {

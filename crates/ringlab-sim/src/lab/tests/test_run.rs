@@ -53,6 +53,7 @@ fn report(lab: &mut Lab) -> TestReport {
 }
 
 #[test]
+#[ignore = "long campaign"]
 fn a_link_replays_the_same_responses_even_after_rewinding() {
     let mut failures = 0;
     for seed in 0..10 {

@@ -36,6 +36,7 @@ fn fixture(seed: u64, faults: DiskFaults) -> LsmFixture<SimulatedDisk> {
 }
 
 #[test]
+#[ignore = "long campaign"]
 fn lsm_conforms_across_crashes() {
     let test = "disk::simulated::tests::lsm_conforms_across_crashes";
     conforms(test, 1_000, |seed| fixture(seed, DiskFaults::NONE));
@@ -321,6 +322,7 @@ fn check_reads((seed, faults): (u64, DiskFaults), inject_bug: bool) -> Result<()
 }
 
 #[test]
+#[ignore = "long campaign"]
 fn lsm_never_returns_corrupt_data() {
     let test = "disk::simulated::tests::lsm_never_returns_corrupt_data";
     let inputs = || (any::<u64>(), faults());

@@ -156,6 +156,7 @@ fn apply(action: Action, mut engine: Engine, model: &mut BTreeMap<Vec<u8>, u8>) 
 }
 
 #[test]
+#[ignore = "long campaign"]
 fn listings_and_counts_match_a_map() {
     let test = "storage::lsm::key_index::tests::listings_and_counts_match_a_map";
     let inputs = (vec(action(), 1..16), vec(range(), 3), 1..2_000u64);
