@@ -20,6 +20,8 @@ export class Servers {
   #folder;
   /** @type {(() => unknown)[]} */
   #stops = [];
+  /** @type {import('node:child_process').ChildProcess[]} */
+  #children = [];
   /** @type {number | undefined} The process that was started last. */
   lastPid;
 
@@ -46,6 +48,14 @@ export class Servers {
   constructor(binary) {
     this.#binary = binary;
     this.#folder = mkdtempSync(join(tmpdir(), 'ringlab-client-'));
+  }
+
+  /** Stops the processes gracefully, newest first, and rejects unless each exits successfully. */
+  async shutDown() {
+    for (const child of this.#children.splice(0).reverse()) {
+      if (child.kill('SIGTERM')) await once(child, 'exit');
+      if (child.exitCode !== 0) throw new Error(`${child.spawnfile} ended with ${child.signalCode ?? child.exitCode}`);
+    }
   }
 
   /**
@@ -218,6 +228,7 @@ export class Servers {
       stdio: ['ignore', 'pipe', 'inherit'],
     });
     this.lastPid = child.pid;
+    this.#children.push(child);
     const closed = new Promise((resolve) => child.on('close', resolve));
     this.#stops.push(() => child.kill('SIGKILL') && closed);
     return new Promise((resolve, reject) => {
