@@ -32,7 +32,7 @@ pub fn holds<S: Strategy>(
     if let Err(error) = run(seed, cases, inputs, property) {
         let package = std::env::var("CARGO_PKG_NAME").unwrap_or_else(|_| "ringlab".into());
         panic!(
-            "{error}\nseed {seed}; replay: {SEED_VARIABLE}={seed} cargo test -p {package} {test}"
+            "{error}\nseed {seed}; replay: {SEED_VARIABLE}={seed} cargo test -p {package} {test} -- --include-ignored"
         );
     }
 }

@@ -5,8 +5,8 @@ use std::thread;
 
 use crate::checkout::Checkout;
 use crate::process::{self, Failure};
-use crate::services;
 use crate::tally::Tally;
+use crate::{rehearsals, services};
 
 /// The packages whose quick tests the `native` step runs. A workspace build enables no further tests in them.
 const MAIN_PACKAGES: [&str; 4] = [
@@ -46,15 +46,9 @@ const SLOW_TESTS: &[&str] = &[
     "reshard::",
     "timeouts::",
     // These take more than about ten seconds each.
-    "accepts_simulated_histories",
-    "changes_all_settings_under_load",
     "damage_to_any_file",
-    "every_bug_is_caught",
     "model_checker::",
-    "seeds_are_deterministic",
-    "stops_at_run_limit",
     "swaps::",
-    "toggling_any_setting",
 ];
 
 /// Name filters for tests that are slow in an unoptimized build. The `native` step skips them as well
@@ -68,8 +62,20 @@ const SLOW_UNOPTIMIZED_TESTS: &[&str] = &[
     "injected_bugs",
     "listings_and_counts_match_a_map",
     "proposals_lower_the_real_peak",
+    "restarts_a_cluster_of_killed_processes",
+    "ringlab_meets_the_contract",
     "topology::limits::",
     "version::tests::truncated::",
+];
+
+/// Options that add the long campaigns, which are marked `#[ignore]` to keep plain `cargo test` quick.
+/// The release checks are marked too, and stay out.
+const WITH_CAMPAIGNS: &[&str] = &[
+    "--include-ignored",
+    "--skip",
+    rehearsals::UPGRADE_TESTS,
+    "--skip",
+    rehearsals::POWER_CUT_TESTS,
 ];
 
 /// Creates the command that builds a binary in `target/debug` from the libraries that the native
@@ -98,7 +104,7 @@ pub(crate) fn main_tests(checkout: &Checkout) -> Result<Tally, Failure> {
     let mut cargo = checkout.cargo();
     run_tests(
         select_main_build(cargo.args(["test", "--tests"])),
-        &skipping(&skipped),
+        &[WITH_CAMPAIGNS, &skipping(&skipped)].concat(),
     )
 }
 
@@ -147,7 +153,10 @@ pub(crate) fn rest(checkout: &Checkout) -> Result<Tally, Failure> {
     let left_out = [SLOW_TESTS, SLOW_UNOPTIMIZED_TESTS].concat();
     // Optimizing the core's unit tests takes several times as long as running these unoptimized.
     let mut cargo = checkout.cargo();
-    let mut tally = run_tests(select_main_build(cargo.args(["test", "--lib"])), &left_out)?;
+    let mut tally = run_tests(
+        select_main_build(cargo.args(["test", "--lib"])),
+        &[WITH_CAMPAIGNS, &left_out].concat(),
+    )?;
 
     // Cargo passes the same filters to every package, and selecting fewer packages would rebuild them
     // with other features. So a runner adds the filters.
@@ -159,7 +168,10 @@ pub(crate) fn rest(checkout: &Checkout) -> Result<Tally, Failure> {
     let runner = format!("--config=target.'cfg(unix)'.runner=['sh', '-c', '{script}']");
     for selection in [CORE_INTEGRATION_TESTS, TESTS_OUTSIDE_CORE] {
         let mut cargo = checkout.cargo();
-        tally += run_tests(cargo.args(["test", &runner]).args(selection), &[])?;
+        tally += run_tests(
+            cargo.args(["test", &runner]).args(selection),
+            WITH_CAMPAIGNS,
+        )?;
     }
     Ok(tally)
 }

@@ -1,7 +1,7 @@
 //! The release checks on real processes: upgrades from released binaries, and power cuts.
 
-use std::fs;
 use std::path::PathBuf;
+use std::{env, fs};
 
 use crate::checkout::Checkout;
 use crate::process::{self, Failure};
@@ -9,15 +9,24 @@ use crate::tally::Tally;
 use crate::{apt, files, services};
 
 /// The releases that have a server.
-const RELEASES: [&str; 4] = ["b63fe00", "83ff498e", "f2e16b7a", "fe354259"];
+const RELEASES: [&str; 5] = ["b63fe00", "83ff498e", "f2e16b7a", "fe354259", "7486511d"];
 const RELEASES_FOLDER: &str = "target/releases";
 
+/// Name filters for the tests that only these checks run.
+pub(crate) const UPGRADE_TESTS: &str = "peers::upgrade::";
+pub(crate) const POWER_CUT_TESTS: &str = "peers::power_cut::";
+
+/// Upgrades from every release, or only from the revision in `RINGLAB_UPGRADE_FROM`.
 pub(crate) fn upgrades(checkout: &Checkout) -> Result<Tally, Failure> {
     services::install(checkout)?;
     let mut tally = Tally::default();
-    for revision in RELEASES {
+    let selected = env::var("RINGLAB_UPGRADE_FROM");
+    let revisions = selected
+        .as_deref()
+        .map_or(RELEASES.to_vec(), |revision| vec![revision]);
+    for revision in revisions {
         let binary = released_binary(checkout, revision)?;
-        let mut test = ignored_test(checkout, "peers::upgrade::");
+        let mut test = ignored_test(checkout, UPGRADE_TESTS);
         tally += process::count(test.env("RINGLAB_RELEASED_BINARY", binary))?;
     }
     Ok(tally)
@@ -36,7 +45,7 @@ pub(crate) fn power_cuts(checkout: &Checkout) -> Result<Tally, Failure> {
             Failure::Missing("power cuts need mkfs.ext4 and xfs_io; install them".into())
         })?;
     }
-    process::count(&mut ignored_test(checkout, "peers::power_cut::"))
+    process::count(&mut ignored_test(checkout, POWER_CUT_TESTS))
 }
 
 fn ignored_test(checkout: &Checkout, filter: &str) -> std::process::Command {

@@ -101,13 +101,6 @@ pub(crate) const STEPS: &[Step] = &[
         run: checks::tidy,
     },
     Step {
-        name: "lint",
-        about: "clippy on every crate",
-        suite: Suite::Extended,
-        lane: Lane::Native,
-        run: checks::lint,
-    },
-    Step {
         name: "native-build",
         about: "the build for `native-rest`",
         suite: Suite::Extended,
@@ -207,10 +200,17 @@ pub(crate) const STEPS: &[Step] = &[
     },
     Step {
         name: "wasm",
-        about: "library tests as wasm32 in Node",
+        about: "library tests as wasm32 in Node, without the long campaigns",
         suite: Suite::Extended,
         lane: Lane::Idle,
         run: checks::wasm,
+    },
+    Step {
+        name: "lint",
+        about: "clippy on every crate",
+        suite: Suite::Extended,
+        lane: Lane::Idle,
+        run: checks::lint,
     },
     Step {
         name: "package",
