@@ -84,7 +84,7 @@ async function bind({ name, features, profile, lto }) {
   // Cargo ignores the profile's `lto` for a crate that it also builds as an rlib.
   const command = lto ? ['rustc', '--crate-type', 'cdylib'] : ['build'];
   await run(
-    'cargo', ...command, '--quiet', '--target-dir', target, '--profile', profile, '--package', 'ringlab-wasm', '--target', triple,
+    'cargo', ...command, '--target-dir', target, '--profile', profile, '--package', 'ringlab-wasm', '--target', triple,
     '--no-default-features', '--features', features,
   );
   await run(
@@ -97,6 +97,7 @@ async function bind({ name, features, profile, lto }) {
 // The bound wasm as it is published.
 async function shrink({ name, optimise: levels }) {
   const out = join(made, name);
+  console.error(`Optimizing ${name}.wasm`);
   const silent = join(out, `${name}_silent.wasm`);
   await silence(join(out, `${name}_bg.wasm`), silent);
   const optimiser = join(root, 'node_modules/binaryen/bin/wasm-opt');

@@ -1,6 +1,7 @@
 //! Runs test steps, two at a time where they are independent, and totals their results.
 
 use std::fs::{self, File};
+use std::io::{self, Read};
 use std::panic::resume_unwind;
 use std::thread;
 use std::time::{Duration, Instant};
@@ -10,6 +11,8 @@ use crate::output;
 use crate::process::Failure;
 use crate::steps::{Lane, Step};
 use crate::tally::Tally;
+
+const FOLLOW_INTERVAL: Duration = Duration::from_millis(200);
 
 /// Two lanes that run at the same time. The one in the foreground has the terminal.
 struct Stage {
@@ -90,23 +93,31 @@ fn run_stage(checkout: &Checkout, stage: &Stage, steps: &[&Step]) -> Result<Vec<
     let names: Vec<_> = background.iter().map(|step| step.name).collect();
     let names = names.join(", ");
     println!("Running in the background, with output in {log_name}: {names}");
-    let outcomes = thread::scope(|scope| {
+    let mut unprinted = File::open(&path).map_err(failed)?;
+    thread::scope(|scope| {
         let worker = scope.spawn(|| {
             output::redirect(log);
             run_in_turn(&checkout.with_niceness(stage.niceness), &background)
         });
         let mut outcomes = run_in_turn(checkout, &foreground);
-        if !worker.is_finished() {
-            println!("\nWaiting for the steps in the background; see {log_name}.");
-        }
+        follow(&mut unprinted, || worker.is_finished()).map_err(failed)?;
         outcomes.extend(worker.join().unwrap_or_else(|panic| resume_unwind(panic)));
-        outcomes
-    });
-    print!(
-        "{}",
-        String::from_utf8_lossy(&fs::read(&path).map_err(failed)?)
-    );
-    Ok(outcomes)
+        Ok(outcomes)
+    })
+}
+
+/// Prints a log as it grows, until its writer has finished.
+fn follow(log: &mut File, has_finished: impl Fn() -> bool) -> io::Result<()> {
+    loop {
+        let is_complete = has_finished();
+        let mut bytes = Vec::new();
+        log.read_to_end(&mut bytes)?;
+        print!("{}", String::from_utf8_lossy(&bytes));
+        if is_complete {
+            return Ok(());
+        }
+        thread::sleep(FOLLOW_INTERVAL);
+    }
 }
 
 fn run_in_turn(checkout: &Checkout, steps: &[&Step]) -> Vec<Outcome> {
