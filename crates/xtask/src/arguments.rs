@@ -17,7 +17,7 @@ const TEST_MINUTES: u32 = 11;
 pub(crate) enum Task {
     /// Print the help text.
     Help,
-    /// Serve the dashboard, passing the arguments to `trunk serve`.
+    /// Serve the dashboard, with these options of `trunk serve`.
     Serve { trunk: Vec<OsString> },
     /// Run test steps and total their results, after saying how long that takes if it is known.
     Check {
@@ -42,6 +42,8 @@ pub(crate) enum Task {
     Setup,
     /// Install the tools that compile the npm package.
     SetupWasm,
+    /// Install Trunk.
+    SetupTrunk,
     /// Build the npm package's tarball.
     Pack,
 }
@@ -78,6 +80,7 @@ pub(crate) fn parse(mut parser: Parser) -> Result<Task, Failure> {
         "dist" => without_options(parser, Task::Dist),
         "setup" => without_options(parser, Task::Setup),
         "setup-wasm" => without_options(parser, Task::SetupWasm),
+        "setup-trunk" => without_options(parser, Task::SetupTrunk),
         "pack" => without_options(parser, Task::Pack),
         "release-check" => {
             let steps = steps_of(&[Suite::Release]);
@@ -101,7 +104,8 @@ pub(crate) fn help() -> String {
 
 Usage: cargo xtask TASK
 
-  serve [TRUNK OPTIONS]   Install missing tools and serve the dashboard
+  serve [TRUNK OPTIONS]   Build and serve the dashboard. Options other than --port and --address
+                          need Trunk, and install it
   test                    Run the steps marked *, and print `N passed, N failed`
   test --all              Also run those marked +; --extended runs only those
   test --quick [-p NAME]  Rebuild incrementally and run `native`, or only these packages' part of it
@@ -129,10 +133,11 @@ Usage: cargo xtask TASK
   semver [REVISION]       Check the public Rust API against the last release, or REVISION
   release                 Build the archive, npm tarballs and crates in target/dist/, and try each
       --for-registry        Also build the npm tarballs to publish, in target/dist/registry/
-  dist                    Build only the archive, whose binary embeds the dashboard
+  dist                    Build only the archive, without profile-guided optimization
   pack                    Build only the npm library's tarball, in target/npm/; needs no browser
   setup                   Install the tools that the steps need
   setup-wasm              Install only the wasm32 target and wasm-bindgen
+  setup-trunk             Install only Trunk, with which `serve` rebuilds on changes
 
 Steps:
 ",

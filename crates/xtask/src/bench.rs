@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 use crate::checkout::Checkout;
 use crate::process::{self, Failure};
 use crate::profile::Profile;
-use crate::{browser, dashboard, node, services, tools};
+use crate::{dashboard, node, services, tools};
 
 const CORE: &str = "crates/ringlab-bench/Cargo.toml";
 
@@ -173,7 +173,7 @@ fn npm(checkout: &Checkout, baseline: Option<&Path>) -> Result<(), Failure> {
 /// Measures the dashboard. `baseline` is another build's `dist`, to compare startup times with.
 fn page(checkout: &Checkout, baseline: Option<&Path>) -> Result<(), Failure> {
     node::packages(checkout)?;
-    let mut playwright = dashboard::playwright(checkout, &browser::browser(checkout)?, &["bench"]);
+    let mut playwright = dashboard::playwright(checkout, &["bench"])?;
     if let Some(baseline) = baseline {
         playwright.env("RINGLAB_BASELINE", folder_with(baseline, "index.html")?);
     }
@@ -191,10 +191,7 @@ fn folder_with(folder: &Path, file: &str) -> Result<PathBuf, Failure> {
 
 fn crowd_worker(checkout: &Checkout) -> Result<(), Failure> {
     node::packages(checkout)?;
-    let browser = browser::browser(checkout)?;
     dashboard::build(checkout, Profile::Release)?;
     crowd::for_worker(checkout)?;
-    process::run(
-        dashboard::playwright(checkout, &browser, &["bench"]).args(["--grep", "crowd.bench"]),
-    )
+    process::run(dashboard::playwright(checkout, &["bench"])?.args(["--grep", "crowd.bench"]))
 }

@@ -8,10 +8,9 @@ use crate::checkout::Checkout;
 use crate::process::Failure;
 use crate::{apt, files};
 
-/// Paths to the browser, its driver and the WebDriver settings for wasm-bindgen's test runner.
-pub(crate) struct Browser {
-    pub(crate) chromium: PathBuf,
-    pub(crate) driver: PathBuf,
+/// Paths to chromedriver and the WebDriver settings, for wasm-bindgen's test runner.
+pub(crate) struct Driver {
+    pub(crate) program: PathBuf,
     pub(crate) settings: PathBuf,
 }
 
@@ -42,30 +41,35 @@ const OFFLINE_FLAGS: [&str; 6] = [
     "disable-sync",
 ];
 
-/// Returns the test browser.
-///
-/// Tries `CHROME` and `CHROMEDRIVER`, then the usual locations, then the system's packages.
-pub(crate) fn browser(checkout: &Checkout) -> Result<Browser, Failure> {
-    let (chromium, driver) = match find_both(checkout) {
-        Some(both) => both,
-        None => {
-            install(checkout)?;
-            find_both(checkout).ok_or_else(missing)?
-        }
+/// Returns the test browser. Tries `CHROME`, then the usual locations, then the system's packages.
+pub(crate) fn chromium(checkout: &Checkout) -> Result<PathBuf, Failure> {
+    let missing = || {
+        let message = "Chromium or Chrome was not found: install it, or set CHROME to its path";
+        Failure::Missing(message.into())
     };
-    let settings = checkout.path("target/webdriver.json");
-    write_settings(&settings, &chromium)?;
-    Ok(Browser {
-        chromium,
-        driver,
-        settings,
-    })
+    let find = || find(checkout, "CHROME", &CHROMIUM);
+    if find().is_none() {
+        let [browser, _] = packages().ok_or_else(missing)?;
+        apt::install(checkout, &[browser], missing)?;
+    }
+    find().ok_or_else(missing)
 }
 
-fn find_both(checkout: &Checkout) -> Option<(PathBuf, PathBuf)> {
-    let chromium = find(checkout, "CHROME", &CHROMIUM)?;
-    let driver = find(checkout, "CHROMEDRIVER", &DRIVER)?;
-    Some((chromium, driver))
+/// Returns the browser's driver. Tries `CHROMEDRIVER`, and then the same places as [`chromium`].
+pub(crate) fn driver(checkout: &Checkout) -> Result<Driver, Failure> {
+    let missing = || {
+        let message = "chromedriver was not found: install it, or set CHROMEDRIVER to its path";
+        Failure::Missing(message.into())
+    };
+    let find = || find(checkout, "CHROMEDRIVER", &DRIVER);
+    if find().is_none() {
+        // The driver works only with the browser of the same version.
+        apt::install(checkout, &packages().ok_or_else(missing)?, missing)?;
+    }
+    let program = find().ok_or_else(missing)?;
+    let settings = checkout.path("target/webdriver.json");
+    write_settings(&settings, &chromium(checkout)?)?;
+    Ok(Driver { program, settings })
 }
 
 fn find(checkout: &Checkout, variable: &str, candidates: &[&str]) -> Option<PathBuf> {
@@ -82,10 +86,8 @@ fn find(checkout: &Checkout, variable: &str, candidates: &[&str]) -> Option<Path
     })
 }
 
-fn install(checkout: &Checkout) -> Result<(), Failure> {
-    let release = fs::read_to_string("/etc/os-release").unwrap_or_default();
-    let packages = packages_for(&release).ok_or_else(missing)?;
-    apt::install(checkout, &packages, missing)
+fn packages() -> Option<[&'static str; 2]> {
+    packages_for(&fs::read_to_string("/etc/os-release").ok()?)
 }
 
 /// Returns the browser and driver packages for the given contents of `/etc/os-release`.
@@ -105,14 +107,6 @@ fn packages_for(release: &str) -> Option<[&'static str; 2]> {
     } else {
         is("debian").then_some(["chromium", "chromium-driver"])
     }
-}
-
-fn missing() -> Failure {
-    Failure::Missing(
-        "Chromium (or Chrome) and chromedriver were not found: install both, or set CHROME and \
-         CHROMEDRIVER to their paths"
-            .into(),
-    )
 }
 
 /// Writes the WebDriver settings. The test runner adds the headless flag itself.

@@ -1,5 +1,6 @@
 //! What each of the test [steps](crate::steps) does.
 
+use std::env;
 use std::process::Command;
 
 use crate::browser;
@@ -8,7 +9,7 @@ use crate::native::build_beside_tests;
 use crate::process::{self, Failure};
 use crate::profile::{self, Profile};
 use crate::tally::Tally;
-use crate::{dashboard, dist, node, output, release, services, tidy, tools};
+use crate::{dashboard, dist, node, output, release, services, tidy, tools, trunk};
 
 /// Crates in separate workspaces, which `--workspace` does not reach.
 const TOOLS_CRATE: &str = "crates/xtask/tools/Cargo.toml";
@@ -32,11 +33,11 @@ const WASM_TIMEOUT_SECONDS: &str = "600";
 pub(crate) fn setup(checkout: &Checkout) -> Result<(), Failure> {
     tools::wasm_target(checkout)?;
     tools::wasm_bindgen(checkout)?;
-    tools::trunk(checkout)?;
+    trunk::install(checkout)?;
     node::packages(checkout)?;
     node::consumers(checkout)?;
     services::install_all(checkout)?;
-    browser::browser(checkout).map(|_| ())
+    browser::driver(checkout).map(drop)
 }
 
 pub(crate) fn fmt(checkout: &Checkout) -> Result<Tally, Failure> {
@@ -149,18 +150,23 @@ pub(crate) fn build_wasm(checkout: &Checkout) -> Result<Tally, Failure> {
     Ok(Tally::one(true))
 }
 
+/// The long campaigns run natively, so they are repeated as wasm32 only if `RINGLAB_SEEDS` is set.
 pub(crate) fn wasm(checkout: &Checkout) -> Result<Tally, Failure> {
-    process::count(library_tests(checkout)?.env("WASM_BINDGEN_TEST_ONLY_NODE", "1"))
+    let mut tests = library_tests(checkout)?;
+    if env::var_os("RINGLAB_SEEDS").is_some() {
+        tests.args(["--", "--include-ignored"]);
+    }
+    process::count(tests.env("WASM_BINDGEN_TEST_ONLY_NODE", "1"))
 }
 
 /// Node and Chromium share a wasm engine, so only the tests that call JavaScript run in both.
 pub(crate) fn bindings_in_browser(checkout: &Checkout) -> Result<Tally, Failure> {
-    let browser = browser::browser(checkout)?;
+    let driver = browser::driver(checkout)?;
     process::count(
         binding_tests(checkout)?
             .env("WASM_BINDGEN_USE_DEDICATED_WORKER", "1")
-            .env("WASM_BINDGEN_TEST_WEBDRIVER_JSON", &browser.settings)
-            .env("CHROMEDRIVER", &browser.driver),
+            .env("WASM_BINDGEN_TEST_WEBDRIVER_JSON", &driver.settings)
+            .env("CHROMEDRIVER", &driver.program),
     )
 }
 
@@ -198,7 +204,10 @@ pub(crate) fn e2e(
 pub(crate) fn live(checkout: &Checkout, profile: Profile) -> Result<Tally, Failure> {
     services::install(checkout)?;
     let mut playwright = playwright(checkout, profile, &["live"])?;
-    process::count(playwright.env("RINGLAB_ARCHIVE", dist::build(checkout, profile)?.file))
+    process::count(playwright.env(
+        "RINGLAB_ARCHIVE",
+        dist::build(checkout, profile.into())?.file,
+    ))
 }
 
 pub(crate) fn npm(checkout: &Checkout, profile: Profile) -> Result<Tally, Failure> {
@@ -235,7 +244,7 @@ fn consumer_script(
 ) -> Result<Command, Failure> {
     let mut command = node::script(checkout, profile, script)?;
     node::consumers(checkout)?;
-    command.env("CHROME", browser::browser(checkout)?.chromium);
+    command.env("CHROME", browser::chromium(checkout)?);
     Ok(command)
 }
 
@@ -246,9 +255,8 @@ fn playwright(
     projects: &[&str],
 ) -> Result<Command, Failure> {
     node::packages(checkout)?;
-    let browser = browser::browser(checkout)?;
     dashboard::build(checkout, profile)?;
-    let mut command = dashboard::playwright(checkout, &browser, projects);
+    let mut command = dashboard::playwright(checkout, projects)?;
     command.env("RINGLAB_DIST", dashboard::directory(profile));
     Ok(command)
 }

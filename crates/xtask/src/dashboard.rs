@@ -1,13 +1,14 @@
 //! Builds the dashboard, and runs Playwright on it.
 
+mod assembly;
+
 use std::process::Command;
 use std::sync::Mutex;
 
-use crate::browser::{self, Browser};
 use crate::checkout::Checkout;
 use crate::process::{self, Failure};
 use crate::profile::{self, Profile};
-use crate::{node, remap, tools};
+use crate::{browser, node, remap, tools, trunk};
 
 /// Returns the directory of a build, relative to the repository.
 pub(crate) fn directory(profile: Profile) -> &'static str {
@@ -24,14 +25,17 @@ pub(crate) fn build(checkout: &Checkout, profile: Profile) -> Result<(), Failure
     if built.contains(&profile) {
         return Ok(());
     }
+    node::packages(checkout)?;
+    // Looking for the browser first reports a missing one before the long build.
+    browser::chromium(checkout)?;
     let folder = directory(profile);
     match profile {
-        Profile::Test => assemble(checkout, folder)?,
+        Profile::Test => assemble(checkout, profile::WASM_TEST, folder)?,
         Profile::Release => {
             let checkout = checkout.with_rustflags(&remap::flags(checkout)?);
             // This links the app and the workers in parallel. Trunk would link them in turn.
             compile(&checkout, "web")?;
-            process::run(trunk(&checkout, folder)?.arg("--release"))?;
+            process::run(trunk_build(&checkout, folder)?.arg("--release"))?;
         }
     }
     process::run(checkout.command("node").args(["web/manifest.mjs", folder]))?;
@@ -44,16 +48,15 @@ pub(crate) fn build(checkout: &Checkout, profile: Profile) -> Result<(), Failure
 /// Checks that the test build has the same files, byte for byte, with Trunk and without it.
 pub(crate) fn compare_with_trunk(checkout: &Checkout) -> Result<(), Failure> {
     let [assembled, expected] = ["target/dashboard-assembled", "target/dashboard-trunk"];
-    assemble(checkout, assembled)?;
+    assemble(checkout, profile::WASM_TEST, assembled)?;
     let options = ["--cargo-profile", profile::WASM_TEST, "--filehash=false"];
-    process::run(trunk(checkout, expected)?.args(options))?;
+    process::run(trunk_build(checkout, expected)?.args(options))?;
     process::run(checkout.command("diff").args(["-ru", expected, assembled]))
 }
 
 fn compile(checkout: &Checkout, cargo_profile: &str) -> Result<(), Failure> {
     tools::wasm_target(checkout)?;
     tools::wasm_bindgen(checkout)?;
-    node::packages(checkout)?;
     process::run(
         checkout
             .cargo()
@@ -67,25 +70,25 @@ fn compile(checkout: &Checkout, cargo_profile: &str) -> Result<(), Failure> {
     )
 }
 
-/// Writes the test build to `folder` without Trunk, which takes minutes to install.
-fn assemble(checkout: &Checkout, folder: &str) -> Result<(), Failure> {
-    compile(checkout, profile::WASM_TEST)?;
-    let modules = format!("target/{}/{}", tools::WASM_TARGET, profile::WASM_TEST);
-    process::run(
-        checkout
-            .command("node")
-            .args(["web/assemble.mjs", &modules, folder]),
-    )
+/// Builds the dashboard into `folder` with neither Trunk nor Node, and without wasm-opt.
+pub(crate) fn assemble(
+    checkout: &Checkout,
+    cargo_profile: &str,
+    folder: &str,
+) -> Result<(), Failure> {
+    compile(checkout, cargo_profile)?;
+    let profile_folder = match cargo_profile {
+        "dev" => "debug",
+        other => other,
+    };
+    let modules = checkout.path(&format!("target/{}/{profile_folder}", tools::WASM_TARGET));
+    assembly::write(checkout, &modules, &checkout.path(folder))
 }
 
 /// Creates the command that has Trunk build into `folder`.
-fn trunk(checkout: &Checkout, folder: &str) -> Result<Command, Failure> {
-    tools::trunk(checkout)?;
-    let mut trunk = checkout.command("trunk");
-    // Trunk parses NO_COLOR as a boolean and rejects the conventional `1`.
-    trunk
-        .args(["build", "--dist", folder])
-        .env_remove("NO_COLOR");
+fn trunk_build(checkout: &Checkout, folder: &str) -> Result<Command, Failure> {
+    let mut trunk = trunk::command(checkout)?;
+    trunk.args(["build", "--dist", folder]);
     Ok(trunk)
 }
 
@@ -95,7 +98,7 @@ fn prerender(checkout: &Checkout, profile: Profile) -> Result<(), Failure> {
         checkout
             .command("node")
             .args(["web/prerender.mjs", directory(profile)])
-            .env("CHROME", browser::browser(checkout)?.chromium),
+            .env("CHROME", browser::chromium(checkout)?),
     )
 }
 
@@ -110,12 +113,12 @@ fn compress(checkout: &Checkout, profile: Profile) -> Result<(), Failure> {
 }
 
 /// Creates the command that runs Playwright projects.
-pub(crate) fn playwright(checkout: &Checkout, browser: &Browser, projects: &[&str]) -> Command {
+pub(crate) fn playwright(checkout: &Checkout, projects: &[&str]) -> Result<Command, Failure> {
     let mut command = checkout.command("node");
     command
         .args(["node_modules/@playwright/test/cli.js", "test"])
         .args(["--config", "web/e2e/playwright.config.mjs"])
         .args(projects.iter().map(|name| format!("--project={name}")))
-        .env("CHROME", &browser.chromium);
-    command
+        .env("CHROME", browser::chromium(checkout)?);
+    Ok(command)
 }

@@ -2,10 +2,11 @@
 
 use std::path::{Path, PathBuf};
 
+use crate::binary::{self, Optimization};
 use crate::checkout::Checkout;
 use crate::process::{self, Failure};
 use crate::profile::Profile;
-use crate::{VERSION, dashboard, files, native, notices, remap, tools};
+use crate::{VERSION, files, notices, tools};
 
 /// What the archive takes from the repository, besides the manual.
 const COPIED: [&str; 4] = [
@@ -38,7 +39,8 @@ pub(crate) fn output(checkout: &Checkout, profile: Profile) -> PathBuf {
 
 /// Builds the `.tar.gz` archive of the `ringlab` binary. Deletes everything in the [`output`] folder,
 /// and then writes the archive there.
-pub(crate) fn build(checkout: &Checkout, profile: Profile) -> Result<Archive, Failure> {
+pub(crate) fn build(checkout: &Checkout, optimization: Optimization) -> Result<Archive, Failure> {
+    let profile = optimization.profile();
     let host = tools::host(checkout)?;
     let name = format!("ringlab-{VERSION}-{host}");
     let output = output(checkout, profile);
@@ -50,7 +52,7 @@ pub(crate) fn build(checkout: &Checkout, profile: Profile) -> Result<Archive, Fa
         let notices = notices::for_binary(checkout, &host)?;
         files::write(&folder.join(notices::FILE_NAME), &notices)?;
     }
-    let binary = build_binary(checkout, profile, &host)?;
+    let binary = binary::build(checkout, optimization)?;
     let mut copy = checkout.command("cp");
     process::run(copy.arg("-R").arg(&binary).args(COPIED).arg(&folder))?;
     let mut manual = checkout.command("node");
@@ -65,44 +67,6 @@ pub(crate) fn build(checkout: &Checkout, profile: Profile) -> Result<Archive, Fa
     process::run(tar.current_dir(staging).arg("-czf").arg(&file).arg(name))?;
     println!("Wrote {}", file.display());
     Ok(Archive { file, folder })
-}
-
-/// Returns whether the release binary for `target` contains the C library.
-///
-/// On Linux it contains glibc rather than musl, so that it runs the same `memcpy` and `memcmp` as an
-/// ordinary build.
-pub(crate) fn contains_glibc(target: &str) -> bool {
-    target.ends_with("-linux-gnu")
-}
-
-fn build_binary(checkout: &Checkout, profile: Profile, host: &str) -> Result<PathBuf, Failure> {
-    dashboard::build(checkout, profile)?;
-    let (mut cargo, binary) = match profile {
-        Profile::Test => {
-            let cargo = native::build_beside_tests(checkout, "ringlab");
-            (cargo, "target/debug/ringlab".into())
-        }
-        Profile::Release => {
-            let mut flags = remap::flags(checkout)?;
-            flags.push("-Cstrip=symbols".into());
-            if contains_glibc(host) {
-                flags.push("-Ctarget-feature=+crt-static".into());
-            }
-            let mut cargo = checkout.with_rustflags(&flags).cargo();
-            cargo
-                .args(["build", "--release", "--locked", "--package=ringlab-cli"])
-                // An explicit target keeps the flags away from build scripts and proc macros.
-                .args(["--target-dir=target", "--target", host]);
-            (cargo, format!("target/{host}/release/ringlab"))
-        }
-    };
-    let embedded = checkout.path(dashboard::directory(profile));
-    process::run(
-        cargo
-            .arg("--features=ringlab-cli/dashboard")
-            .env("RINGLAB_EMBED_DIR", embedded),
-    )?;
-    Ok(checkout.path(&binary))
 }
 
 /// Writes what only the Containerfile needs into `folder`.

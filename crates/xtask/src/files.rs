@@ -17,6 +17,19 @@ pub(crate) fn write(path: &Path, contents: &str) -> Result<(), Failure> {
         .map_err(failed(path))
 }
 
+/// Copies a file or a whole directory into `folder`, creating `folder` if necessary.
+pub(crate) fn copy_into(source: &Path, folder: &Path) -> Result<(), Failure> {
+    fs::create_dir_all(folder).map_err(failed(folder))?;
+    let copy = folder.join(source.file_name().expect("the path ends with a name"));
+    if !source.is_dir() {
+        return fs::copy(source, copy).map(drop).map_err(failed(source));
+    }
+    for entry in fs::read_dir(source).map_err(failed(source))? {
+        copy_into(&entry.map_err(failed(source))?.path(), &copy)?;
+    }
+    Ok(())
+}
+
 /// Replaces `folder` with an empty one.
 pub(crate) fn recreate(folder: &Path) -> Result<(), Failure> {
     if folder.exists() {

@@ -3,6 +3,7 @@
 mod arguments;
 mod apt;
 mod bench;
+mod binary;
 mod browser;
 mod checkout;
 mod checks;
@@ -15,6 +16,7 @@ mod node;
 mod notices;
 mod other_browsers;
 mod output;
+mod pgo;
 mod process;
 mod profile;
 mod program;
@@ -30,10 +32,12 @@ mod steps;
 mod tally;
 mod tidy;
 mod tools;
+mod trunk;
 
 use std::process::ExitCode;
 
 use arguments::Task;
+use binary::Optimization;
 use checkout::Checkout;
 use node::Channel;
 use profile::Profile;
@@ -60,7 +64,7 @@ fn main() -> ExitCode {
         Ok(Task::Sim { rest }) => sim::run(&checkout, &rest),
         Ok(Task::Fuzz { rest }) => fuzz::run(&checkout, &rest),
         Ok(Task::Semver { rest }) => semver::run(&checkout, &rest).map(|()| true),
-        Ok(Task::Dist) => dist::build(&checkout, Profile::Release).map(|_| true),
+        Ok(Task::Dist) => dist::build(&checkout, Optimization::Release).map(|_| true),
         Ok(Task::Release { channel }) => {
             release::run(&checkout, Profile::Release, channel).map(runner::conclude)
         }
@@ -78,6 +82,7 @@ fn main() -> ExitCode {
         Ok(Task::SetupWasm) => tools::wasm_target(&checkout)
             .and_then(|()| tools::wasm_bindgen(&checkout))
             .map(|()| true),
+        Ok(Task::SetupTrunk) => trunk::install(&checkout).map(|()| true),
         Ok(Task::Setup) => checks::setup(&checkout).map(|()| true),
         Err(failure) => Err(failure),
     };

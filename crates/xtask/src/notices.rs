@@ -5,7 +5,7 @@ use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 
 use crate::checkout::Checkout;
 use crate::process::{self, Failure};
-use crate::{dist, files, tools};
+use crate::{binary, files, tools};
 
 pub(crate) const FILE_NAME: &str = "THIRD-PARTY-NOTICES.txt";
 const SETTINGS: &str = "packaging/notices/about.toml";
@@ -25,7 +25,7 @@ pub(crate) fn for_binary(checkout: &Checkout, target: &str) -> Result<String, Fa
         section("The image's root certificates", CERTIFICATES),
         shared(checkout)?,
     ];
-    if dist::contains_glibc(target) {
+    if binary::contains_glibc(target) {
         sections.push(section("The GNU C Library", &glibc(checkout)?));
     }
     Ok(sections.concat())

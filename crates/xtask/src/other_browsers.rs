@@ -7,7 +7,7 @@ use crate::checkout::Checkout;
 use crate::process::{self, Failure};
 use crate::profile::Profile;
 use crate::tally::Tally;
-use crate::{apt, browser, dashboard, services};
+use crate::{apt, dashboard, services};
 
 /// Programs, and the Debian packages that have them.
 const PACKAGES: [(&str, &str); 5] = [
@@ -21,7 +21,7 @@ const PACKAGES: [(&str, &str); 5] = [
 pub(crate) fn run(checkout: &Checkout) -> Result<Tally, Failure> {
     install(checkout)?;
     dashboard::build(checkout, Profile::Release)?;
-    let playwright = dashboard::playwright(checkout, &browser::browser(checkout)?, &["browsers"]);
+    let playwright = dashboard::playwright(checkout, &["browsers"])?;
     let mut command = checkout.command("xvfb-run");
     command
         .args(["--auto-servernum", "--server-args=-screen 0 1600x1200x24"])

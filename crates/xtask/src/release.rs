@@ -33,7 +33,7 @@ pub(crate) fn run(
         return Err(Failure::Usage(mismatch.to_string()));
     }
     let output = dist::output(checkout, profile);
-    let archive = dist::build(checkout, profile)?;
+    let archive = dist::build(checkout, profile.into())?;
     let pack = |channel, destination: &Path| {
         node::pack(
             checkout,
@@ -55,7 +55,7 @@ pub(crate) fn run(
     write_checksums(checkout, &output)?;
     let mut trials = checkout.command("node");
     trials.arg("packaging/test/run.mjs").arg(&output);
-    trials.env("CHROME", browser::browser(checkout)?.chromium);
+    trials.env("CHROME", browser::chromium(checkout)?);
     let tally = process::count(node::select_profile(&mut trials, profile))?;
     println!("The files are in {}.", output.display());
     Ok(tally)

@@ -1,17 +1,17 @@
-//! Installs development tools through cargo and rustup, or from conda-forge.
+//! Installs development tools through cargo and rustup.
 //!
 //! Tools go into `target/tools` at the versions pinned here. An existing installation of the same
 //! version is reused, so later runs need no network.
 
 use std::fs;
 use std::path::PathBuf;
+use std::process::Command;
 use std::time::Instant;
 
 use crate::checkout::Checkout;
+use crate::output;
 use crate::process::{self, Failure};
-use crate::{output, services};
 
-pub(crate) const TRUNK: &str = "0.21.14";
 /// Must match the crate version in `Cargo.toml`, or the generated glue will not fit the module.
 pub(crate) const WASM_BINDGEN: &str = "0.2.130";
 const CARGO_ABOUT: &str = "0.9.3";
@@ -68,24 +68,6 @@ fn toolchain_part(checkout: &Checkout, part: &str, args: &[&str; 3]) -> Result<P
 fn rustc_print(checkout: &Checkout, name: &str) -> Result<String, Failure> {
     process::stdout(checkout.command("rustc").args(["--print", name]))
         .ok_or_else(|| Failure::Missing("rustc is missing: install Rust from rustup.rs".into()))
-}
-
-/// Installs Trunk, which builds and serves the dashboard.
-pub(crate) fn trunk(checkout: &Checkout) -> Result<(), Failure> {
-    if has_version(checkout, "trunk", TRUNK) {
-        return Ok(());
-    }
-    if checkout.find("micromamba").is_some() {
-        match services::install_from_conda(checkout, &format!("trunk=={TRUNK}"), "trunk") {
-            Ok(()) if has_version(checkout, "trunk", TRUNK) => return Ok(()),
-            _ => output::print("conda-forge has no working build of it, so it is compiled."),
-        }
-    }
-    let package = format!("trunk@{TRUNK}");
-    // The default features add self-update and TLS, which are unused: Trunk downloads nothing here.
-    installing(&format!("trunk {TRUNK}"), "3 minutes", || {
-        install(checkout, &["--locked", "--no-default-features", &package])
-    })
 }
 
 /// Installs wasm-bindgen and the test runner named in `.cargo/config.toml`.
@@ -164,15 +146,22 @@ fn has_version(checkout: &Checkout, program: &str, version: &str) -> bool {
         .is_some_and(|stdout| stdout.split(' ').nth(1) == Some(version))
 }
 
-/// Runs `cargo install`, replacing any broken installation.
+fn install(checkout: &Checkout, args: &[&str]) -> Result<(), Failure> {
+    install_with(checkout, &mut checkout.cargo(), args)
+}
+
+/// Runs `cargo install` through the given `cargo` command, replacing any broken installation.
 ///
 /// Debug builds take a third of the time. The build directory is kept until the install succeeds,
 /// so an interrupted one can resume.
-fn install(checkout: &Checkout, args: &[&str]) -> Result<(), Failure> {
+pub(crate) fn install_with(
+    checkout: &Checkout,
+    cargo: &mut Command,
+    args: &[&str],
+) -> Result<(), Failure> {
     let build = checkout.tools().join("build");
     process::run(
-        checkout
-            .cargo()
+        cargo
             .args(["install", "--debug", "--force", "--root"])
             .arg(checkout.tools())
             .args(args)
