@@ -1,44 +1,79 @@
-// Copies the manual into the archive or the npm package, so that none of its links is broken there.
+// Copies the manual into the archive or the npm package, and adjusts its links to where the files are there.
 // Usage: node manual.mjs FOLDER writes the archive's copy.
 
-import { cpSync, existsSync, readFileSync, readdirSync, realpathSync, writeFileSync } from 'node:fs';
-import { dirname, join, posix } from 'node:path';
+import { cpSync, readFileSync, readdirSync, realpathSync, writeFileSync } from 'node:fs';
+import { join, posix } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 import { root } from '../crates/ringlab-wasm/npm/paths.mjs';
 
-/** A link or image whose target is a file. Captures the `!` of an image, the label, the path and the fragment. */
-const LINK = /(!?)\[([^[\]]*)\]\(([\w./-]+)(#[^)]*)?\)/g;
+/** @typedef {Map<string, string>} Layout Maps a file's path in the repository to its path in a package. */
 
-/** The manual's pages. Like every path here, they are relative to the repository. */
-export const PAGES = readdirSync(join(root, 'docs'))
-  .filter((name) => name.endsWith('.md'))
-  .map((name) => `docs/${name}`);
+const NPM = 'crates/ringlab-wasm/npm';
+const CONTRIBUTOR_PAGES = ['docs/invariants.md', 'docs/tests.md'];
+/** The row of the README's index that links to pages which are not shipped. */
+const CONTRIBUTOR_ROW = /^\| Contributors \|.*\n/m;
+/** What running an example leaves in its folder. */
+const GENERATED = ['node_modules', 'dist', 'build', 'package-lock.json', 'ringlab-data'];
+/** The path in a relative link, without its fragment. */
+const LINK_PATH = /(?<=\]\()[\w./-]+(?=[#)])/g;
 
 /**
- * Copies files into `folder`. A link to a file that the folder lacks is replaced by its path in the repository.
+ * Copies the archive's manual into `folder`.
  * @param {string} folder
- * @param {string} readme The page that takes the place of the repository's README.
- * @param {string[]} files The files and folders that keep their paths.
  */
-export function copyManual(folder, readme, files) {
-  /** @param {string} file */
-  const placeOf = (file) => (file === readme ? 'README.md' : file);
-  for (const file of [readme, ...files]) cpSync(join(root, file), join(folder, placeOf(file)), { recursive: true });
-  for (const page of [readme, ...files].filter((file) => file.endsWith('.md'))) {
-    const text = readFileSync(join(root, page), 'utf8').replace(LINK, (_, image, label, path, fragment = '') => {
-      const target = posix.join(dirname(page), path);
-      if (!existsSync(join(root, target)))
-        throw new Error(`${page} links to ${path}, which does not exist: correct the link`);
-      if (existsSync(join(folder, placeOf(target)))) {
-        return `${image}[${label}](${posix.relative(dirname(placeOf(page)), placeOf(target))}${fragment})`;
-      }
-      return image || label.includes(target) ? label : `${label} (\`${target}\` in the repository)`;
-    });
-    writeFileSync(join(folder, placeOf(page)), text);
+export function copyArchiveManual(folder) {
+  copy(folder, sharedLayout().set('README.md', 'README.md').set(`${NPM}/README.md`, 'docs/npm.md'));
+}
+
+/**
+ * Copies the npm package's manual into `folder`. The package's own README takes the place of the repository's.
+ * @param {string} folder
+ */
+export function copyNpmManual(folder) {
+  const layout = sharedLayout().set(`${NPM}/README.md`, 'README.md');
+  // Only the repository's README shows this large animation.
+  layout.delete('docs/join.gif');
+  copy(folder, layout);
+}
+
+/** @returns {Layout} */
+function sharedLayout() {
+  const docs = filesIn('docs').filter((file) => !CONTRIBUTOR_PAGES.includes(file));
+  const layout = new Map(['CHANGELOG.md', ...docs].map((file) => [file, file]));
+  for (const file of filesIn(`${NPM}/examples`)) layout.set(file, posix.relative(NPM, file));
+  return layout.set('crates/ringlab/README.md', 'docs/crate.md');
+}
+
+/**
+ * @param {string} folder
+ * @returns {string[]}
+ */
+function filesIn(folder) {
+  return readdirSync(join(root, folder), { withFileTypes: true })
+    .filter(({ name }) => !GENERATED.includes(name) && !name.startsWith('.'))
+    .flatMap((entry) => (entry.isDirectory() ? filesIn(`${folder}/${entry.name}`) : `${folder}/${entry.name}`));
+}
+
+/**
+ * @param {string} folder
+ * @param {Layout} layout
+ */
+function copy(folder, layout) {
+  for (const [source, destination] of layout) {
+    const file = join(folder, destination);
+    cpSync(join(root, source), file);
+    if (!source.endsWith('.md')) continue;
+    /** @param {string} path */
+    const relink = (path) => {
+      // A crate's licence files are links to those at the root.
+      const target = path.startsWith('LICENSE-') ? path : posix.join(posix.dirname(source), path);
+      return posix.relative(posix.dirname(destination), layout.get(target) ?? target);
+    };
+    writeFileSync(file, readFileSync(file, 'utf8').replace(CONTRIBUTOR_ROW, '').replace(LINK_PATH, relink));
   }
 }
 
 if (process.argv[1] && realpathSync(process.argv[1]) === fileURLToPath(import.meta.url)) {
-  copyManual(process.argv[2], 'README.md', ['CHANGELOG.md', 'docs', ...PAGES]);
+  copyArchiveManual(process.argv[2]);
 }

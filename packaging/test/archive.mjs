@@ -4,13 +4,14 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { rootCertificates } from 'node:tls';
 
 import { root, testProfile } from '../../crates/ringlab-wasm/npm/paths.mjs';
 import { version } from '../../crates/ringlab-wasm/npm/stage.mjs';
 import { check } from '../../crates/ringlab-wasm/npm/test/harness.mjs';
 import { run } from '../../crates/ringlab-wasm/npm/test/workspace.mjs';
+import { brokenLinks } from '../links.mjs';
 import { checkWith } from './optional.mjs';
 import { User, unpackArchive } from './user.mjs';
 
@@ -37,15 +38,10 @@ export function archive(release) {
   });
 
   check('archive: the manual links only to files in the archive', () => {
-    const pages = readdirSync(folder, { recursive: true }).filter((name) => name.endsWith('.md'));
-    const links = pages.flatMap((page) =>
-      Array.from(read(page).matchAll(/\]\((?!https?:|#)([^)#\s]+)/g), ([, file]) => join(dirname(page), file)),
-    );
-    for (const file of ['CHANGELOG.md', 'docs/examples', 'docs/operations.md']) assert.ok(links.includes(file), file);
-    assert.deepEqual(
-      links.filter((file) => !existsSync(join(folder, file))),
-      [],
-    );
+    for (const file of ['CHANGELOG.md', 'docs/examples', 'docs/operations.md']) {
+      assert.ok(existsSync(join(folder, file)), file);
+    }
+    assert.deepEqual(brokenLinks(folder), []);
   });
 
   check('archive: the image gets an empty data directory, and only public certificate authorities', () => {

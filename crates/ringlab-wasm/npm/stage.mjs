@@ -8,7 +8,7 @@ import { execFileSync } from 'node:child_process';
 import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { PAGES, copyManual } from '../../../packaging/manual.mjs';
+import { copyNpmManual } from '../../../packaging/manual.mjs';
 import { PLATFORMS } from './bin/platforms.mjs';
 import { buildPackage } from './build.mjs';
 import { here, made, root, staged, testProfile } from './paths.mjs';
@@ -31,7 +31,7 @@ export async function stageLibrary({ notices, forRegistry = false } = {}) {
   await buildPackage({ dist: join(staged, 'dist') });
   cpSync(join(here, 'bin'), join(staged, 'bin'), { recursive: true });
   if (notices) cpSync(notices, join(staged, NOTICES));
-  copyManual(staged, 'crates/ringlab-wasm/npm/README.md', PAGES);
+  copyNpmManual(staged);
   return staged;
 }
 

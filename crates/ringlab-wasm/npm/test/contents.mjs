@@ -1,9 +1,10 @@
 // What the tarball holds beside the code.
 
 import assert from 'node:assert/strict';
-import { existsSync, readFileSync, readdirSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
 
+import { brokenLinks } from '../../../../packaging/links.mjs';
 import { check } from './harness.mjs';
 import { home, NPM, run } from './workspace.mjs';
 
@@ -11,16 +12,8 @@ export function contents(project) {
   const folder = join(project, 'node_modules/ringlab');
 
   check('the README and the manual link only to files in the package', () => {
-    const pages = ['README.md', ...readdirSync(join(folder, 'docs')).map((name) => `docs/${name}`)];
-    const links = pages.flatMap((page) => {
-      const targets = readFileSync(join(folder, page), 'utf8').matchAll(/\]\((?!https?:|#)([^)#\s]+)/g);
-      return Array.from(targets, ([, file]) => join(dirname(page), file));
-    });
-    assert.ok(links.includes('docs/client.md'));
-    assert.deepEqual(
-      links.filter((file) => !existsSync(join(folder, file))),
-      [],
-    );
+    assert.ok(existsSync(join(folder, 'docs/client.md')));
+    assert.deepEqual(brokenLinks(folder), []);
   });
 
   check('the tarball for download cannot be published, and the source folder cannot be packed', async () => {

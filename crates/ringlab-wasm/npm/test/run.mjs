@@ -2,6 +2,7 @@
 // It needs none of the package's development dependencies.
 // Usage: node test/run.mjs
 
+import { manual } from '../../../../packaging/test/manual.mjs';
 import { behaviour } from './behaviour.mjs';
 import { recovery, warnings } from './cluster.mjs';
 import { contents } from './contents.mjs';
@@ -19,6 +20,7 @@ const { install } = await packed();
 
 const apart = await install('behaviour');
 contents(apart);
+manual();
 loading(apart);
 behaviour(apart);
 store(apart);
