@@ -1,4 +1,4 @@
-// Runs each code block of the README as it is written. Every section starts in a new folder with the release's files.
+// Runs each code block of the README. The release's files stand in for the commands that would build them again.
 
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
@@ -10,19 +10,22 @@ import { setTimeout } from 'node:timers/promises';
 import { root, testProfile } from '../../crates/ringlab-wasm/npm/paths.mjs';
 import { check } from '../../crates/ringlab-wasm/npm/test/harness.mjs';
 import { temporaryFolder } from '../../crates/ringlab-wasm/npm/test/workspace.mjs';
-import { User, filesOf } from './user.mjs';
+import { User, filesOf, unpackArchive } from './user.mjs';
 
 /** A fenced block with its language, or an indented block of shell commands. */
 const BLOCK = /^```(\w*)\n([^]*?)^```|(?<=\n\n)((?: {4}.*\n)+)/gm;
-/** The commands that run until they are stopped, and where each has the dashboard. */
+const DASHBOARD = { url: new URL('http://127.0.0.1:8080/'), content: /\.wasm/ };
+/** The commands that run until they are stopped, and a page that each must serve. */
 const SERVERS = new Map([
-  ['npx ringlab serve', new URL('http://127.0.0.1:3000/ui/')],
-  ['npx ringlab dashboard', new URL('http://127.0.0.1:8080/')],
-  ['cargo xtask serve', new URL('http://127.0.0.1:8080/')],
+  ['ringlab serve', { url: new URL('http://127.0.0.1:3000/v1/admin/status'), content: /"nodes"/ }],
+  ['npx ringlab serve', { ...DASHBOARD, url: new URL('http://127.0.0.1:3000/ui/') }],
+  ['npx ringlab dashboard', DASHBOARD],
+  ['cargo xtask serve', DASHBOARD],
+  ['trunk serve', DASHBOARD],
 ]);
+/** The commands whose results `userWithBuilds` provides. */
+const BUILDS = ['cargo xtask pack', 'cargo install --locked --path crates/ringlab-cli'];
 const COMPILING_TIMEOUT_MS = 3_600_000;
-
-const urlOf = (line) => SERVERS.get(line.replace(/\s+#.*/, ''));
 
 /** Returns the sections of a page that have code. Each line of a shell block is a step, and so is each other block. */
 function sectionsOf(page) {
@@ -35,7 +38,8 @@ function sectionsOf(page) {
           ? code
               .trim()
               .split('\n')
-              .map((line) => ({ language, code: line.trim() }))
+              .map((line) => ({ language, code: line.trim().replace(/\s+#.*/, '') }))
+              .filter(({ code }) => !BUILDS.includes(code))
           : [{ language, code }];
       });
       const runs = (start) => steps.some(({ code }) => code.startsWith(start));
@@ -43,8 +47,8 @@ function sectionsOf(page) {
         name: `${page}: ${/^#+ (.*)/.exec(text)[1]}`,
         text,
         steps,
-        needsRust: runs('cargo '),
-        needsClone: runs('cargo xtask '),
+        needsRust: runs('cargo ') || runs('trunk '),
+        needsClone: runs('cargo xtask ') || runs('trunk '),
       };
     })
     .filter(({ steps }) => steps.length > 0);
@@ -54,7 +58,7 @@ function sectionsOf(page) {
 export async function readme(release) {
   const install = testProfile ? [] : sectionsOf('crates/ringlab-wasm/npm/README.md').slice(0, 1);
   for (const section of [...sectionsOf('README.md'), ...install]) {
-    if (!section.needsRust) await checkSection(section, () => downloader(release));
+    if (!section.needsRust) await checkSection(section, () => userWithBuilds(release, section));
     else if (!section.needsClone && !testProfile) await checkSection(section, rustProject);
   }
 }
@@ -62,12 +66,12 @@ export async function readme(release) {
 /** Registers the sections that run in a clone. They use this checkout, where most of their work is already compiled. */
 export async function clone() {
   for (const section of sectionsOf('README.md').filter(({ needsClone }) => needsClone)) {
-    await checkSection(section, () => Object.assign(rustUser(), { folder: root }));
+    await checkSection(section, cloneUser);
   }
 }
 
 async function checkSection(section, createUser) {
-  for (const { port } of section.steps.map(({ code }) => urlOf(code)).filter(Boolean)) {
+  for (const { port } of section.steps.map(({ code }) => SERVERS.get(code)?.url).filter(Boolean)) {
     if (!(await isFree(port))) return console.log(`UNTRIED ${section.name} (stop the program on port ${port})`);
   }
   check(section.name, () => follow(section, createUser()));
@@ -81,14 +85,29 @@ async function isFree(port) {
   );
 }
 
-function downloader(release) {
+/** Returns a user without Rust who has the npm tarballs, the `ringlab` command and the manual's example files. */
+function userWithBuilds(release, { steps }) {
   const user = new User();
-  user.download([...filesOf(release, '.tgz'), ...filesOf(release, '.tar.gz')]);
-  // A trial must not change this machine, so its `sudo` installs into a folder of its own.
-  const bin = temporaryFolder();
-  user.env.PATH += `:${bin}`;
-  user.addProgram('sudo', `test "$#:$1:$3" = 3:install:/usr/local/bin/ && exec install "$2" '${bin}'`);
+  const tarballs = user.download(filesOf(release, '.tgz'));
+  mkdirSync(join(user.folder, 'path/to/ringlab/target'), { recursive: true });
+  symlinkSync(release, join(user.folder, 'path/to/ringlab/target/npm'));
+  if (steps.some(({ code }) => code.startsWith('ringlab '))) {
+    const archive = temporaryFolder();
+    unpackArchive(release, archive);
+    user.env.PATH += `:${archive}`;
+    symlinkSync(join(archive, 'docs'), join(user.folder, 'docs'));
+  }
+  // Later sections rely on the library that an earlier one has installed.
+  if (steps.some(({ language }) => language === 'js') && !steps.some(({ code }) => code.startsWith('npm install'))) {
+    user.ok(['npm', 'install', tarballs.find((file) => /ringlab-\d/.test(file))]);
+  }
   return user;
+}
+
+function cloneUser() {
+  // Trunk must not overwrite the release build in dist/, and it rejects NO_COLOR=1.
+  const env = { ...process.env, TRUNK_BUILD_DIST: join(root, 'target/serve'), NO_COLOR: undefined };
+  return Object.assign(rustUser(), { folder: root, env });
 }
 
 function rustUser() {
@@ -117,11 +136,11 @@ async function follow({ text, steps }, user) {
       } else {
         assert.equal(language, 'sh', 'this trial cannot run a block in that language');
         await stopServer();
-        const url = urlOf(code);
-        if (url) {
-          assert.ok(await isFree(url.port), `another program has taken port ${url.port}: stop it`);
+        const page = SERVERS.get(code);
+        if (page) {
+          assert.ok(await isFree(page.url.port), `another program has taken port ${page.url.port}: stop it`);
           server = await user.start(['sh', '-c', code]);
-          await dashboardAppears(server, url, user.timeoutMs);
+          await pageAppears(server, page, user.timeoutMs);
         } else {
           user.ok(['sh', '-c', code]);
         }
@@ -143,21 +162,21 @@ function runJavaScript(user, code, text) {
   } else {
     const output = user.ok(['node', name]);
     assert.notEqual(output, '');
-    // A comment of one word after `console.log` gives its output.
-    const expected = Array.from(code.matchAll(/console\.log\(.*\); +\/\/ (\w+)$/gm), ([, line]) => line);
+    // A comment after `console.log` gives its output.
+    const expected = Array.from(code.matchAll(/console\.log\(.*\); +\/\/ (.*)$/gm), ([, line]) => line);
     if (expected.length > 0) assert.deepEqual(output.split('\n'), expected);
   }
 }
 
-/** Waits for the page, which Trunk has to build first. */
-async function dashboardAppears(server, url, timeoutMs) {
+/** Waits for a page, which the server may have to build first. */
+async function pageAppears(server, { url, content }, timeoutMs) {
   const deadline = Date.now() + timeoutMs;
   for (;;) {
     const page = await fetch(url).then(
       (response) => response.text(),
       () => undefined,
     );
-    if (page !== undefined) return assert.match(page, /\.wasm/, server.log());
+    if (page !== undefined) return assert.match(page, content, server.log());
     assert.ok(server.isRunning() && Date.now() < deadline, `nothing answers at ${url}\n${server.log()}`);
     await setTimeout(200);
   }
