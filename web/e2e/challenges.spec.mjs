@@ -89,7 +89,7 @@ test('a released solution is judged by its own rules', { tag: '@long' }, async (
 test('Start over works before the address has caught up with the run', async ({ cluster, course }) => {
   const fragment = '#challenge/lost-write';
   await cluster.open(fragment);
-  await course.act('node1', 'Crash');
+  await course.act('node1', 'Wipe disk');
   await expect(course.challenge).toContainText('1 of 3 actions');
   await cluster.role('button', 'Start over').evaluate((button, fragment) => {
     history.replaceState(history.state, '', fragment);

@@ -1,8 +1,8 @@
 //! Focus management across components, and the page's clock.
 
 use gloo::timers::callback::Timeout;
-use wasm_bindgen::JsCast;
-use web_sys::HtmlElement;
+use wasm_bindgen::{JsCast, JsValue};
+use web_sys::{Event, HtmlElement};
 
 const FOCUS_ATTEMPTS_MAX: u32 = 200;
 const FOCUS_RETRY_MS: u32 = 10;
@@ -37,8 +37,16 @@ pub fn has_focus_within(selector: &str) -> bool {
 
 /// Opens a URL fragment as a link would, so that Back returns to the current run.
 pub(crate) fn open_fragment(fragment: &str) {
-    // Fails only in a frame that may not navigate.
-    let _ = gloo::utils::window().location().set_hash(fragment);
+    let window = gloo::utils::window();
+    let before = window.location().hash();
+    // These calls fail only in a frame that may not navigate.
+    let _ = window.location().set_hash(fragment);
+    if window.location().hash() == before {
+        // The URL lags behind the run, so it may still have this fragment. The browser then does not
+        // navigate, and the page has to start a new run in the same history entry.
+        let _ = gloo::utils::history().replace_state(&JsValue::NULL, "");
+        let _ = Event::new("popstate").and_then(|event| window.dispatch_event(&event));
+    }
 }
 
 /// Reloads the page, which restores the run from the address.
