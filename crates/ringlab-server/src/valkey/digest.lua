@@ -1,4 +1,4 @@
--- Returns the ETag and the length of the string in KEYS[1], or nil if it is empty, missing or too large.
+-- Returns the stamp or SHA-1, and the length of the string in KEYS[1], or nil if it is empty, missing or too large.
 return run(function()
   local length = call('STRLEN')
   if length == 0 or length > VALUE_BYTES_MAX then

@@ -14,7 +14,7 @@ use super::clock::Clock;
 use super::keys::CONTEXT;
 use super::routing::{Access, Request};
 use super::script::{Script, Session};
-use super::stamp::{HEADER_BYTES, Stored};
+use super::stamp::{HEADER_BYTES, Stored, plain_etag};
 use super::{Gateway, api_error, parse};
 use crate::api_error::{ApiError, ApiResult, Code};
 use crate::backend::KeyState;
@@ -30,13 +30,24 @@ static DIGEST: LazyLock<Script> = LazyLock::new(|| Script::new(include_str!("dig
 
 /// A key's value, not yet decoded.
 pub(super) struct Found {
-    pub(super) stored: Stored,
+    stored: Stored,
     expires_at: Option<u64>,
+    exact_deadline: Option<u64>,
 }
 
 impl Found {
-    pub(super) const fn new(stored: Stored, expires_at: Option<u64>) -> Self {
-        Self { stored, expires_at }
+    /// `reply` is the answer to `expiry`.
+    pub(super) fn new(stored: Stored, expiry: ExpiryCommand, reply: i64) -> Self {
+        let expires_at = expiry.deadline(reply);
+        Self {
+            stored,
+            expires_at,
+            exact_deadline: expires_at.filter(|_| expiry.is_exact()),
+        }
+    }
+
+    pub(super) fn etag(&self) -> String {
+        self.stored.etag(self.exact_deadline)
     }
 
     pub(super) fn decode(self) -> ApiResult<Object> {
@@ -59,6 +70,11 @@ impl ExpiryCommand {
             Self::Absolute => "PEXPIRETIME",
             Self::Relative(_) => "PTTL",
         }
+    }
+
+    /// Returns whether every read gives the same deadline, so that it can be part of an ETag.
+    pub(super) const fn is_exact(self) -> bool {
+        matches!(self, Self::Absolute)
     }
 
     /// Converts a reply that has just arrived to Unix milliseconds.
@@ -105,10 +121,14 @@ impl Gateway {
         let is_cut =
             |found: &Found| found.stored.is_plain() && found.stored.value.len() >= STATE_BYTES;
         let needs_digest = start.as_ref().is_some_and(is_cut);
+        let deadline = start.as_ref().and_then(|found| found.exact_deadline);
         let (mut versions, mut hashed_bytes) = (versions(start)?, 0);
         if needs_digest {
             match self.digest(key).await? {
-                Some((etag, bytes)) => (versions.etag, hashed_bytes) = (Some(etag), bytes),
+                Some((digest, bytes)) => {
+                    versions.etag = Some(plain_etag(digest, deadline));
+                    hashed_bytes = bytes;
+                }
                 None => {
                     versions = self::versions(self.get(key).await?)?;
                     hashed_bytes = Object::json_bytes(&versions.objects);
@@ -121,7 +141,7 @@ impl Gateway {
         })
     }
 
-    /// Has Valkey compute a value's ETag, and returns it with the value's length.
+    /// Has Valkey compute a value's digest, and returns it with the value's length.
     async fn digest(&self, key: &[u8]) -> ApiResult<Option<(String, usize)>> {
         match Session::for_read(self, key).evaluate(&DIGEST, |_| {}).await {
             Ok(replies) => parse(replies.last),
@@ -140,14 +160,14 @@ impl Gateway {
         };
         let (bytes, millis) = reader.read(bytes).await?;
         let stored = bytes.filter(|_| millis != MISSING);
-        Ok(stored.map(|bytes| Found::new(Stored::parse(bytes.into()), expiry.deadline(millis))))
+        Ok(stored.map(|bytes| Found::new(Stored::parse(bytes.into()), expiry, millis)))
     }
 }
 
 /// Returns the result of a read that `found` this.
 pub(super) fn versions(found: Option<Found>) -> ApiResult<Versions> {
     Ok(Versions {
-        etag: found.as_ref().map(|found| found.stored.etag()),
+        etag: found.as_ref().map(|found| found.etag()),
         objects: Vec::from_iter(found.map(Found::decode).transpose()?),
         context: CONTEXT.to_owned(),
         newest: None,
@@ -198,7 +218,7 @@ impl Reader<'_> {
             let replies = self.request.execute(|| commands.clone(), Access::Read);
             let replies = replies.await.map_err(api_error)?;
             let (before, bytes, after): (i64, _, i64) = parse(Some(Value::Array(replies)))?;
-            let has_counted_down = matches!(self.expiry, ExpiryCommand::Relative(_))
+            let has_counted_down = !self.expiry.is_exact()
                 && after >= 0
                 && (0..=COUNTDOWN_MILLIS_MAX).contains(&(before - after));
             if before == after || has_counted_down {

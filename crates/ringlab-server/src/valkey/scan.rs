@@ -85,7 +85,7 @@ impl Gateway {
         Ok(Some(Entry {
             key,
             context: has_version.then(|| CONTEXT.to_owned()),
-            etag: has_version.then(|| format!("\"{}\"", found.stored.etag())),
+            etag: has_version.then(|| format!("\"{}\"", found.etag())),
             objects: vec![found.decode()?],
         }))
     }

@@ -4,8 +4,10 @@
 //! F5 'R' 'L' | version: 2 | pinned: 0 or 1 | stamp: 16 hex digits | the value as in `envelope`
 //! ```
 //!
-//! An untyped value has no stamp, so that other clients can use it, and its ETag is its SHA-1.
-//! That ETag would become valid again if a plain write restored the bytes. So a conditional write
+//! An untyped value has no stamp, so that other clients can use it, and its ETag is its SHA-1,
+//! followed by any deadline. So a touch changes the ETag of either form without copying the value.
+//!
+//! A plain ETag would become valid again if a plain write restored the bytes. So a conditional write
 //! *pins* its key: every later value gets a stamp, until the key is deleted.
 //!
 //! The stamp is part of the value because a second key would not work in a cluster, which refuses
@@ -28,13 +30,16 @@ pub(super) fn generate() -> String {
     format!("{number:0STAMP_BYTES$x}")
 }
 
-/// Returns the stored form and the ETag of an encoded value, for a key that is not pinned.
-pub(super) fn attach(value: &[u8]) -> (Vec<u8>, String) {
+/// Returns the stored form and any stamp of an encoded value, for a key that is not pinned.
+pub(super) fn attach(value: &[u8]) -> (Vec<u8>, Option<String>) {
     if !value.starts_with(envelope::MAGIC) {
-        return (value.to_vec(), sha1_hex(value));
+        return (value.to_vec(), None);
     }
     let stamp = generate();
-    ([PREFIX, &[0], stamp.as_bytes(), value].concat(), stamp)
+    (
+        [PREFIX, &[0], stamp.as_bytes(), value].concat(),
+        Some(stamp),
+    )
 }
 
 /// A string as it is stored in Valkey.
@@ -68,8 +73,19 @@ impl Stored {
         self.stamp.is_none()
     }
 
-    pub(super) fn etag(&self) -> String {
-        self.stamp.clone().unwrap_or_else(|| sha1_hex(&self.value))
+    pub(super) fn etag(&self, deadline: Option<u64>) -> String {
+        self.stamp
+            .clone()
+            .unwrap_or_else(|| plain_etag(sha1_hex(&self.value), deadline))
+    }
+}
+
+/// Returns the ETag of a value without a stamp, as `write.lua` computes it.
+pub(super) fn plain_etag(digest: String, deadline: Option<u64>) -> String {
+    match deadline {
+        // Lua rounds a number of over 53 bits in the same way.
+        Some(deadline) => format!("{digest}-{}", deadline as f64 as u64),
+        None => digest,
     }
 }
 

@@ -32,7 +32,7 @@ impl Gateway {
         let (reply, confirmation) = update(session, &INCREMENT, false, arguments).await?;
         let (has_written, old, millis): (bool, Option<Vec<u8>>, i64) = reply;
         // The script has applied the core's rules, which give each increment's sum or error.
-        let old = old.map(|bytes| Found::new(Stored::parse(bytes.into()), None));
+        let old = old.map(|bytes| Found::new(Stored::parse(bytes.into()), expiry, millis));
         let applied = versions(old).and_then(|old| Increment::apply_all(increments, &old));
         let (write, sums) = applied.map_err(|error| error.uncertain_if(has_written))?;
         if write.is_some() != has_written {

@@ -1,23 +1,43 @@
 -- Checks a condition on KEYS[1], and then sets or deletes the key.
 --
--- condition: 'none', 'exists', 'absent', or one that has ETags in ARGV[6] onwards: 'matches',
+-- condition: 'none', 'exists', 'absent', or one that has ETags in ARGV[7] onwards: 'matches',
 --            'none-match' or 'exists-except'
 -- stamp:     the new stamp, or empty to delete the key
 -- expiry:    'PX' or 'PXAT' with its milliseconds, 'KEEPTTL', or empty
-local condition, stamp, value, expiry, milliseconds = unpack(ARGV, 1, 5)
+-- report:    'PEXPIRETIME' or 'PTTL'
+--
+-- Returns one of the codes below, and the deadline that is part of the new ETag or a negative number.
+local condition, stamp, value, expiry, milliseconds, report = unpack(ARGV, 1, 6)
 
 local CONDITION_FAILED, WRITTEN, WRITTEN_WITH_STAMP = 0, 1, 2
+
+-- Never fails, because it also follows a write.
+local function exact_deadline()
+  return report == 'PEXPIRETIME' and tonumber(redis.pcall(report, key)) or -1
+end
+
+-- Returns the ETag of a value without a stamp. Gateways before 0.5.0 issue only its first part, which
+-- is also returned if the write keeps the deadline.
+local function plain_etags()
+  local digest, deadline = redis.sha1hex(call('GET')), exact_deadline()
+  if deadline < 0 then
+    return digest
+  end
+  local keeps_deadline = expiry == 'PXAT' and tonumber(milliseconds) == deadline
+  return string.format('%s-%.0f', digest, deadline), keeps_deadline and digest
+end
 
 local function holds(header, etag)
   local exists = header ~= '' or call('EXISTS') == 1
   if condition == 'exists' or condition == 'absent' then
     return exists == (condition == 'exists')
   end
+  local older_etag
   if not etag and exists and call('STRLEN') <= VALUE_BYTES_MAX then
-    etag = redis.sha1hex(call('GET'))
+    etag, older_etag = plain_etags()
   end
-  for index = 6, #ARGV do
-    if ARGV[index] == etag then
+  for index = 7, #ARGV do
+    if ARGV[index] == etag or ARGV[index] == older_etag then
       return condition == 'matches'
     end
   end
@@ -50,7 +70,8 @@ return run(function()
   local header = call('GETRANGE', 0, HEADER_BYTES - 1)
   local pin, old_stamp = split(header)
   if condition ~= 'none' and not holds(header, old_stamp) then
-    return CONDITION_FAILED
+    return { CONDITION_FAILED, -1 }
   end
-  return stamp == '' and delete() or put(condition ~= 'none' or pin == '\1')
+  local code = stamp == '' and delete() or put(condition ~= 'none' or pin == '\1')
+  return { code, code == WRITTEN and expiry ~= '' and exact_deadline() or -1 }
 end)

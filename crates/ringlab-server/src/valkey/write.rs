@@ -10,20 +10,23 @@ use redis::{ErrorKind, Pipeline, RedisError, Value, pipe};
 use ringlab::store::api::{Object, Precondition, Write};
 
 use super::failure::Failure;
+use super::read::ExpiryCommand;
 use super::routing::Access;
 use super::script::{Replies, Script, Session, needs_scripts};
+use super::stamp::{plain_etag, sha1_hex};
 use super::{Gateway, api_error, parse, stamp};
 use crate::api_error::{ApiResult, Code, Remedy};
 
 static SCRIPT: LazyLock<Script> = LazyLock::new(|| Script::new(include_str!("write.lua")));
-/// The script's replies, other than the one for a write without a stamp.
-const CONDITION_FAILED: Value = Value::Int(0);
-const WRITTEN_WITH_STAMP: Value = Value::Int(2);
+/// The script's codes, other than the one for a write without a stamp.
+const CONDITION_FAILED: u8 = 0;
+const WRITTEN_WITH_STAMP: u8 = 2;
 
 /// One write in progress.
 struct Writer<'a> {
     session: Session<'a>,
     write: &'a Write,
+    report: ExpiryCommand,
 }
 
 impl Gateway {
@@ -32,7 +35,11 @@ impl Gateway {
         let value = write.object.as_ref().map(Object::encode).transpose()?;
         let mut session = Session::for_write(self, &write.key, write.quorum.w).await?;
         session.request.may_resend = write.condition.is_none();
-        let mut writer = Writer { session, write };
+        let mut writer = Writer {
+            session,
+            write,
+            report: self.expiry_command(&write.key),
+        };
         let result = match (&value, &write.condition) {
             (None, None) => writer.delete().await.map(|()| None),
             (value, _) => {
@@ -60,7 +67,8 @@ impl Writer<'_> {
             }
             result => result.map_err(api_error)?,
         };
-        if replies.last == Some(CONDITION_FAILED) {
+        let (code, deadline): (u8, i64) = parse(replies.last)?;
+        if code == CONDITION_FAILED {
             // A conditional write runs only once, so this run was the only one.
             self.session.request.may_have_written = false;
             let error = Code::PreconditionFailed.error(match self.write.condition {
@@ -71,9 +79,9 @@ impl Writer<'_> {
             return Err(error.advise(Remedy::ReadAgain));
         }
         replies.confirmation?;
-        Ok(match replies.last {
-            Some(WRITTEN_WITH_STAMP) => Some(stamp),
-            _ => value.map(stamp::sha1_hex),
+        Ok(match code {
+            WRITTEN_WITH_STAMP => Some(stamp),
+            _ => value.map(|value| plain_etag(sha1_hex(value), deadline.try_into().ok())),
         })
     }
 
@@ -97,7 +105,8 @@ impl Writer<'_> {
             // A write that is applied twice must not restore an ETag, so each attempt has its own.
             stamp = value.map(|_| stamp::generate()).unwrap_or_default();
             command.arg((condition, &stamp, value.unwrap_or_default()));
-            command.arg(expiry(write).unwrap_or(("", 0))).arg(etags);
+            command.arg(expiry(write).unwrap_or(("", 0)));
+            command.arg(self.report.name()).arg(etags);
         };
         let replies = self.session.evaluate(&SCRIPT, arguments).await?;
         Ok((replies, stamp))
@@ -106,10 +115,10 @@ impl Writer<'_> {
     /// Stores a value on a server that runs no scripts. Such a write unpins the key.
     async fn put_without_script(&mut self, value: &[u8]) -> ApiResult<String> {
         let (write, has_content) = (self.write, self.has_content().await?);
-        let mut etag = String::new();
+        let mut stamp = None;
         let commands = || {
             let stored;
-            (stored, etag) = stamp::attach(value);
+            (stored, stamp) = stamp::attach(value);
             let mut commands = pipe();
             commands.cmd("SET").arg((&write.key, stored, expiry(write)));
             commands.arg((!has_content).then_some("GET"));
@@ -120,7 +129,18 @@ impl Writer<'_> {
             .await
             .map_err(api_error)?
             .confirmation?;
-        Ok(etag)
+        match stamp {
+            Some(stamp) => Ok(stamp),
+            None => Ok(plain_etag(sha1_hex(value), self.exact_deadline().await)),
+        }
+    }
+
+    /// Reads the deadline that a put has just set. The put has succeeded even if this fails.
+    async fn exact_deadline(&mut self) -> Option<u64> {
+        expiry(self.write).filter(|_| self.report.is_exact())?;
+        let commands = || pipe().cmd(self.report.name()).arg(&self.write.key).clone();
+        let replies = self.session.request.execute(commands, Access::Read).await;
+        self.report.deadline(parse(replies.ok()?.pop()).ok()?)
     }
 
     async fn delete(&mut self) -> ApiResult<()> {

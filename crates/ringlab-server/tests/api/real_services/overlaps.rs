@@ -109,10 +109,13 @@ fn observe(server: &TestServer, first_put: &Value, pair: [Operation; 2]) -> Vec<
 fn overlapping_operations_end_alike_on_both_backends() {
     let node = Node::start(&[]);
     let servers = [TestServer::new(1), gateway(node.url())];
-    // Either a content type or a condition gives a value a stored ETag.
-    for (content_type, condition, ttl) in
-        [("text/plain", None, Some(10 * DAY)), ("", Some("*"), None)]
-    {
+    // Either a content type or a condition gives a value a stored ETag. The others are plain.
+    for (content_type, condition, ttl) in [
+        ("text/plain", None, Some(10 * DAY)),
+        ("", Some("*"), None),
+        ("", None, Some(10 * DAY)),
+        ("", None, None),
+    ] {
         let put = json!({
             "op": "put", "key": "a", "value": BASE64_STANDARD.encode("7"), "ttl": ttl,
             "content_type": content_type, "if_none_match": condition,

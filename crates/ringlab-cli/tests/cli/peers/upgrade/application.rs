@@ -60,6 +60,14 @@ impl Reading {
         }
     }
 
+    /// Removes the deadline that gateways since 0.5.0 append to the SHA-1 of a plain value.
+    pub(super) fn with_released_etag(mut self) -> Self {
+        if let (Some(etag), Some(deadline)) = (&mut self.etag, &self.deadline) {
+            *etag = etag.replace(&format!("-{deadline}"), "");
+        }
+        self
+    }
+
     pub(super) fn number(&self) -> u64 {
         self.value.as_ref().map_or(0, |text| text.parse().unwrap())
     }

@@ -74,7 +74,11 @@ impl Traffic {
                 found
                     .etag
                     .take_if(|_| !self.features.has_conditions && expected.etag.is_none());
-                assert_eq!(found, *expected, "{key} on server {id}");
+                assert_eq!(
+                    found.with_released_etag(),
+                    expected.clone().with_released_etag(),
+                    "{key} on server {id}"
+                );
             }
         }
     }
