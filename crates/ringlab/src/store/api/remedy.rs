@@ -79,10 +79,10 @@ impl Remedy {
             (Self::SeeStatus, Rust) => "see `Database::status`".into(),
             (Self::SeeStatus, JavaScript) => "check which nodes are running".into(),
             (Self::AcceptLoss(NodeId(id)), Http | JavaScript) => format!(
-                "restore the node's directory, or give that data up with `ringlab node accept-loss {id}`"
+                "restore the node's directory, or accept that some writes may be missing with `ringlab node accept-loss {id}`"
             ),
             (Self::AcceptLoss(NodeId(id)), Rust) => format!(
-                "restore the node's directory, or give that data up by serving the closed directory \
+                "restore the node's directory, or accept that some writes may be missing by serving the closed directory \
                  with `ringlab serve`, and running `ringlab node accept-loss {id}`"
             ),
             (Self::LowerQuorum { kind, r, w }, _) => lower_quorum(kind, r, w, surface),
