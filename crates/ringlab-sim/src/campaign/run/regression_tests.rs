@@ -221,6 +221,36 @@ fn a_bad_sector_is_replaced_by_the_quorums_from_before_an_announced_change() {
     );
 }
 
+/// The announced quorums would keep one copy, but all three replicas still have every write.
+#[test]
+fn replacing_a_bad_sector_before_a_commit_reports_no_loss() {
+    replay(
+        771_408_036,
+        Some("26,87"),
+        &[
+            "operator: n 1, r 1, w 1",
+            r#"node 2: DataLost { cause: "block at byte"#,
+            "node 2: Resynced",
+            "node 2: StepTaken { version: 2, step: Committed",
+        ],
+    );
+}
+
+/// The announced quorums do not overlap. The change waits for the refill, and that for the sector.
+#[test]
+fn a_restored_node_replaces_a_bad_sector_before_a_commit() {
+    replay(
+        771_407_547,
+        None,
+        &[
+            r#"node 0: DataLost { cause: "the data is an older copy"#,
+            "node 0: StepTaken { version: 3, step: Announced",
+            r#"node 0: DataLost { cause: "block at byte"#,
+            "node 0: StepTaken { version: 3, step: Committed",
+        ],
+    );
+}
+
 /// The node's clock is set back by 4.5 s shortly before the backup.
 #[test]
 fn a_clock_that_is_set_back_delays_no_checkpoint() {

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use crate::ring::NodeId;
 use crate::store::model::pair::Key;
-use crate::store::protocol::layout::{Change, ChangeError, Layout, Lead, Stage, Step};
+use crate::store::protocol::layout::{Change, ChangeError, Layout, Lead, Placement, Stage, Step};
 use crate::store::protocol::outbox::Outbox;
 use crate::store::protocol::{Event, MembershipMessage, Message, NodeState};
 use crate::store::replica::Replica;
@@ -46,12 +46,28 @@ impl MembershipState {
             // Finish the resync first: after the acknowledgement, peers copy and rely on this data.
             return false;
         }
-        if self.has_blocking_hints(stage.step, cx.replica) {
+        if self.must_repair_before_commit(cx.replica)
+            || self.has_blocking_hints(stage.step, cx.replica)
+        {
             return false;
         }
         self.acknowledged = Some(stage);
         self.send_ack(leader, stage, out);
         true
+    }
+
+    /// Returns whether this node has damage that the current quorums can repair, and the announced ones
+    /// could not, because they let a write have only one copy.
+    fn must_repair_before_commit(&self, replica: &Replica<impl Disk>) -> bool {
+        let is_announced = |layout: &&Layout| layout.stage().step == Step::Announced;
+        let layout = self.layout.as_ref().filter(is_announced);
+        let is_damaged = replica.damage().needs_resync() || replica.read_failure().is_some();
+        let copies = |placement: &Placement| placement.effective_quorum().min_copies();
+        let ends_redundancy =
+            |change: &Arc<Change>| copies(&change.before) > 1 && copies(&change.after) == 1;
+        is_damaged
+            && !replica.is_legacy()
+            && layout.and_then(Layout::change).is_some_and(ends_redundancy)
     }
 
     /// Acknowledges `stage`. The acknowledgement of an announcement also identifies the change.
@@ -342,8 +358,10 @@ impl MembershipState {
             return self.end_obsolete_takeover(out);
         }
         let is_behind = self.acknowledged < Some(current) && cx.replica.damage().needs_resync();
-        if stage.step == Step::Committed && is_behind {
-            // This node lost the data it gained, and must resync before the old owners delete it.
+        if stage.step == Step::Committed
+            && (is_behind || self.must_repair_before_commit(cx.replica))
+        {
+            // This node has lost data, and must resync before the old owners delete their copies.
             return;
         }
         if let Some(layout) = &mut self.layout {

@@ -6,7 +6,8 @@
 use crate::ring::NodeId;
 use crate::ring::hash::Token;
 use crate::sorted::SortedMap;
-use crate::store::protocol::layout::Step;
+use crate::store::membership::ownership::held_ranges;
+use crate::store::protocol::layout::{Layout, Placement};
 use crate::store::protocol::outbox::Outbox;
 use crate::store::protocol::{AntiEntropyMessage, Message};
 use crate::store::replica::{ReadFailure, Retry};
@@ -14,7 +15,6 @@ use crate::store::storage::RangeSet;
 use crate::store::storage::disk::Disk;
 
 use super::fetch::{INCOMPLETE, page_tokens};
-use super::resync::{complete_copies, written_placements};
 use super::{Context, Recovery};
 
 /// Set in the number of a probe's fetch requests. A resync counts up from below it.
@@ -25,6 +25,8 @@ pub(super) const PROBE: u64 = 1 << 31;
 pub(super) struct Probe {
     number: u64,
     ranges: RangeSet,
+    /// The placement whose replicas are asked.
+    placement: Placement,
     /// What each replica, including this node, has not shown to be intact.
     unconfirmed: SortedMap<NodeId, RangeSet>,
 }
@@ -44,12 +46,22 @@ impl Recovery {
     }
 
     fn start_probe(&mut self, cx: &mut Context<'_, impl Disk>, out: &mut Outbox<'_>) {
+        let is_changing = cx.membership.layout().and_then(Layout::change).is_some();
+        if is_changing && cx.replica.damage().is_restored() {
+            // This node may have forgotten the commit, which decides whose copies count.
+            let mut peers = cx.membership.members().to_vec();
+            peers.retain(|&peer| peer != cx.id);
+            for peer in peers {
+                cx.membership.inquire(peer, cx.replica, out);
+            }
+        }
         let Some((layout, ReadFailure { ranges, .. })) =
             cx.membership.layout().zip(cx.replica.read_failure())
         else {
             return;
         };
-        let holders = complete_copies(layout).into_iter();
+        let placement = self.complete_placement(layout);
+        let holders = held_ranges(&placement.ring, placement.sizes.replication).into_iter();
         let mut unconfirmed: SortedMap<_, _> = holders
             .map(|(node, held)| (node, held.intersection(ranges)))
             .collect();
@@ -62,6 +74,7 @@ impl Recovery {
         self.probe = Some(Probe {
             number,
             ranges: ranges.clone(),
+            placement: placement.clone(),
             unconfirmed,
         });
     }
@@ -100,14 +113,11 @@ impl Recovery {
         let (Some(probe), Some(layout)) = (&self.probe, cx.membership.layout()) else {
             return false;
         };
-        // Until this node commits a change, every write also has a quorum of the old placement.
-        let is_uncommitted =
-            layout.stage().step == Step::Announced && !cx.replica.damage().is_restored();
-        let placements = written_placements(layout).take(if is_uncommitted { 1 } else { 2 });
-        let copies = placements.map(|placement| placement.effective_quorum().min_copies());
+        let copies = probe.placement.effective_quorum().min_copies();
         let unconfirmed = probe.unconfirmed.values().cloned();
         cx.replica.read_failure().map(|failure| &failure.ranges) == Some(&probe.ranges)
-            && RangeSet::in_at_least(copies.min().unwrap_or(0).max(1), unconfirmed).is_empty()
+            && probe.placement == *self.complete_placement(layout)
+            && RangeSet::in_at_least(copies.max(1), unconfirmed).is_empty()
     }
 }
 

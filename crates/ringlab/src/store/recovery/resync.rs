@@ -54,6 +54,8 @@ pub(super) struct Resync {
     replicas: Vec<NodeId>,
     /// Whether the pass has all its data, and waits for `replicas` to learn of a possible loss.
     awaits_replicas: bool,
+    /// The latest change that a peer has reported as committed. A restored node may have forgotten that.
+    committed_version: Option<u64>,
     /// The latest generation in which an intact replica has sent a page.
     confirmed_generation: Option<u64>,
     /// The layout version that each peer last reported. Recorded only after a restore or a wipe.
@@ -103,6 +105,15 @@ impl Recovery {
     /// Returns the corrupt ranges of which no other replica had an intact copy.
     pub(crate) const fn unrecoverable_ranges(&self) -> &RangeSet {
         &self.resync.unrecoverable
+    }
+
+    /// Returns a placement in which every acknowledged write has its quorum of copies. During a change,
+    /// that is the old one until this node commits or, after a restore, hears that a peer has.
+    pub(super) fn complete_placement<'a>(&self, layout: &'a Layout) -> &'a Placement {
+        match layout.change() {
+            Some(change) if self.resync.committed_version == Some(change.version) => &change.after,
+            _ => layout.placement(),
+        }
     }
 
     /// Serves the unrecoverable ranges again. Returns `false` if there are none.
@@ -231,6 +242,9 @@ impl Recovery {
         {
             let version = stage.map_or(0, |stage| stage.version);
             self.resync.peer_versions.insert(from, version);
+            if stage.is_some_and(|stage| matches!(stage.step, Step::Committed | Step::Retired)) {
+                self.resync.committed_version = self.resync.committed_version.max(Some(version));
+            }
         }
         if let MembershipMessage::PollReply {
             generation,
@@ -243,6 +257,13 @@ impl Recovery {
             && (source.node, source.is_confirmed) == (from, false)
         {
             source.is_confirmed = true;
+            if let Some(change) = cx.membership.layout().and_then(Layout::change)
+                && stage.version == change.version
+                && stage.step >= Step::Committed
+                && !cx.replica.is_legacy()
+            {
+                source.complete = source.complete.union(&owned_ranges(from, &change.after));
+            }
             self.fetch_next(cx, out);
         }
     }
@@ -444,14 +465,18 @@ impl Recovery {
     fn take_doubtful_ranges(&mut self, cx: &mut Context<'_, impl Disk>) -> RangeSet {
         let damaged = std::mem::take(&mut self.resync.damaged);
         let mut doubtful = RangeSet::default();
-        for placement in cx
-            .membership
-            .layout()
-            .into_iter()
-            .flat_map(written_placements)
-        {
+        let Some(layout) = cx.membership.layout() else {
+            return doubtful;
+        };
+        // Only the resync that follows a restore asks its sources whether they have committed.
+        let is_commit_unknown = !cx.replica.damage().is_restored()
+            && self.may_have_missed_commit(layout.stage(), cx.replica);
+        for placement in written_placements(layout) {
             let replicas = placement.effective_quorum().replication.n;
-            let mut too_many = placement.sizes.min_copies().min(replicas).max(1);
+            let mut too_many = replicas + 1;
+            if is_commit_unknown || placement == self.complete_placement(layout) {
+                too_many = placement.sizes.min_copies().min(replicas).max(1);
+            }
             if self.checkpoints.journaled.may_resurrect {
                 // Local values are discarded only where no second replica is damaged.
                 too_many = too_many.min(2);
@@ -490,11 +515,11 @@ impl Recovery {
     }
 }
 
-/// Returns the placements whose replicas may be the only ones to have some acknowledged write.
+/// Returns the placements whose replicas receive writes.
 ///
 /// The new placement counts from the announcement on, because this node may have forgotten that the
 /// change has got further.
-pub(super) fn written_placements(layout: &Layout) -> impl Iterator<Item = &Placement> {
+fn written_placements(layout: &Layout) -> impl Iterator<Item = &Placement> {
     let step = layout.stage().step;
     let before = Some(layout.last_settled().1).filter(|_| step != Step::Retired);
     let change = layout.change().filter(|_| step != Step::Withdrawn);
@@ -503,7 +528,7 @@ pub(super) fn written_placements(layout: &Layout) -> impl Iterator<Item = &Place
 
 /// Returns the ranges of which each node should have a full copy. A new owner has one from the
 /// commit on, and an old owner until its placement is retired.
-pub(super) fn complete_copies(layout: &Layout) -> SortedMap<NodeId, RangeSet> {
+fn complete_copies(layout: &Layout) -> SortedMap<NodeId, RangeSet> {
     let placement = match (layout.stage().step, layout.change()) {
         (Step::Committed, _) => return owners(layout),
         (Step::Retired, Some(change)) => &change.after,
