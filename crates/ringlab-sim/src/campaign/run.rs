@@ -614,6 +614,8 @@ fn dropped(context: &CheckContext<'_>) -> usize {
 
 #[cfg(test)]
 mod exception_tests;
+#[cfg(all(test, not(target_arch = "wasm32")))]
+mod quorum_damage_tests;
 #[cfg(test)]
 mod regression_tests;
 #[cfg(test)]

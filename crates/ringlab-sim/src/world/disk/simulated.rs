@@ -246,15 +246,29 @@ impl SimulatedDisk {
         });
     }
 
+    /// Damages the first block of each table for good, so that it cannot be read or else fails its
+    /// checksum. Returns the number of tables.
+    #[cfg(all(test, not(target_arch = "wasm32")))]
+    pub(crate) fn damage_tables(&mut self, is_unreadable: bool) -> usize {
+        let mut tables = 0;
+        for (name, file) in self.files.iter_mut() {
+            if name.ends_with(TABLE_SUFFIX) {
+                file.flip_bit(0);
+                file.unreadable.extend(is_unreadable.then_some(0));
+                self.counts.get_mut().flipped_bits += 1;
+                tables += 1;
+            }
+        }
+        tables
+    }
+
     /// Flips a bit in this byte of each key file and of the saved counts, or else deletes them.
     pub(crate) fn damage_derived_files(&mut self, byte: Option<u32>) {
         self.files.retain(|name, file| {
             let is_derived = name.ends_with(".keys") || name == "counts";
             let at = byte.and_then(|byte| (byte as usize).checked_rem(file.bytes.len()));
             if let Some(at) = at.filter(|_| is_derived) {
-                let mut byte = [0];
-                file.bytes.read(at as u64, &mut byte);
-                file.bytes.overwrite(at, &[byte[0] ^ 1]);
+                file.flip_bit(at);
             }
             !is_derived || byte.is_some()
         });
@@ -477,6 +491,12 @@ impl SimulatedDisk {
 }
 
 impl File {
+    fn flip_bit(&mut self, at: usize) {
+        let mut byte = [0];
+        self.bytes.read(at as u64, &mut byte);
+        self.bytes.overwrite(at, &[byte[0] ^ 1]);
+    }
+
     /// Returns the space that the file takes.
     fn allocated(&self) -> usize {
         self.bytes.len().max(self.preallocated)
