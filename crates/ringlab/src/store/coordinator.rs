@@ -130,7 +130,7 @@ impl Coordinator {
         out: &mut Outbox<'_>,
     ) {
         let refusal = too_large(&request.command, view.settings);
-        let (options, is_conditional) = (request.options, request.condition.is_some());
+        let config = RequestConfig::resolve(&request, view);
         let (command, next_write) = if request.is_replacing {
             let key = request.command.key().clone();
             (Command::Get { key }, Some(Box::new(request)))
@@ -146,8 +146,7 @@ impl Coordinator {
             self.displace_answered(out);
         }
         let refusal = self.admission_refusal(id).or(refusal);
-        let resolve = || RequestConfig::resolve(options, is_conditional, view);
-        let config = refusal.map_or_else(resolve, Err);
+        let config = refusal.map_or(config, Err);
         let (config, quorum) = match config.and_then(|config| with_quorum(config, &command, view)) {
             Ok(resolved) => resolved,
             Err(refusal) => return refuse(id, reply_to, refusal, out),

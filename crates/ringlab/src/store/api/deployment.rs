@@ -56,6 +56,7 @@ impl Deployment {
     ///
     /// It stores its result on a majority of the replicas before it answers, and the next one reads
     /// a majority. So unlike a plain read, it never returns an older state than an earlier one did.
+    /// While data moves, it needs a majority of both the old and the new replicas.
     ///
     /// # Errors
     ///
@@ -67,7 +68,8 @@ impl Deployment {
             read_repair: Some(ReadRepair::Blocking),
             ..Options::default()
         };
-        let request = self.read_request(key, Quorum::default())?;
+        let mut request = self.read_request(key, Quorum::default())?;
+        request.is_monotonic = true;
         Ok(request.with_options(options))
     }
 

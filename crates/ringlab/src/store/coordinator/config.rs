@@ -8,8 +8,8 @@ use crate::ring::PreferenceList;
 use crate::store::model::pair::Key;
 use crate::store::model::quorum::{Quorum, QuorumConfig};
 use crate::store::model::settings::{Merge, ReadRepair, Strictness};
-use crate::store::protocol::layout::Placement;
-use crate::store::protocol::{Options, Refusal};
+use crate::store::protocol::layout::{Placement, Step};
+use crate::store::protocol::{Options, Refusal, Request};
 
 use super::ClusterView;
 
@@ -24,18 +24,22 @@ pub(super) struct RequestConfig {
     pub(super) fallback_timeout: Duration,
     /// Whether this is the read or the write of a conditional request.
     pub(super) is_conditional: bool,
+    /// Whether each quorum must be at least a majority.
+    needs_majority: bool,
+    /// Whether a read needs a quorum of the new replicas as well as of the old ones.
+    reads_both_rings: bool,
     /// The time by which values expire, when the request started.
     pub(super) unix_millis: u64,
 }
 
 impl RequestConfig {
-    /// Applies `options` to the current settings. Fails if N, R or W is out of range, or does not
+    /// Applies the request's options to the current settings. Fails if N, R or W is out of range, or does not
     /// allow a conditional write.
-    pub(super) fn resolve(
-        options: Options,
-        is_conditional: bool,
-        view: ClusterView<'_>,
-    ) -> Result<Self, Refusal> {
+    pub(super) fn resolve(request: &Request, view: ClusterView<'_>) -> Result<Self, Refusal> {
+        let (options, is_conditional) = (request.options, request.condition.is_some());
+        // A failed write may reach the old replicas after their data has been copied. Unless the read
+        // repairs the new replicas, that write vanishes at the commit.
+        let repairs_new_ring = request.is_monotonic && view.layout.stage().step == Step::Announced;
         let (placement, settings) = (view.layout.placement(), view.settings);
         let requested = options
             .quorum_config(placement.sizes)
@@ -49,6 +53,8 @@ impl RequestConfig {
             deadline: settings.request_deadline,
             fallback_timeout: settings.fallback_patience,
             is_conditional,
+            needs_majority: is_conditional || request.is_monotonic,
+            reads_both_rings: view.may_have_missed_commit || repairs_new_ring,
             unix_millis: view.unix_millis,
         };
         if is_conditional {
@@ -64,7 +70,7 @@ impl RequestConfig {
             config.read_repair = ReadRepair::Blocking;
             config.hedge_percentile = 0;
         }
-        if view.may_have_missed_commit {
+        if config.reads_both_rings {
             // The fastest replicas need not form a quorum of both rings.
             config.hedge_percentile = 0;
         }
@@ -77,7 +83,7 @@ impl RequestConfig {
 
     pub(super) fn read_quorum(&self, view: ClusterView<'_>, key: &Key) -> Quorum {
         let (r, _, list) = self.quorum_params(view.layout.placement(), key);
-        let change = view.layout.change().filter(|_| view.may_have_missed_commit);
+        let change = view.layout.change().filter(|_| self.reads_both_rings);
         match change.map(|change| self.quorum_params(&change.after, key)) {
             Some((new_r, _, new_list)) => Quorum::joint((r, &list), (new_r, &new_list)),
             None => Quorum::new(r, &list),
@@ -105,7 +111,7 @@ impl RequestConfig {
             let size = requested.unwrap_or(default);
             // Majorities overlap each other even if R and W change between two requests.
             let majority = list.len() as u32 / 2 + 1;
-            if self.is_conditional {
+            if self.needs_majority {
                 size.max(default).max(majority).min(n)
             } else {
                 size.min(n)

@@ -31,6 +31,8 @@ pub struct Request {
     pub(crate) ttl: Option<Duration>,
     /// Whether this is a conditional put that repeats the key's value, to move its deadline.
     pub(crate) is_renewal: bool,
+    /// Whether this is a read whose result must outlast a membership change, as that of a watch must.
+    pub(crate) is_monotonic: bool,
 }
 
 impl Request {
@@ -142,6 +144,7 @@ impl From<Command> for Request {
             condition: None,
             ttl: None,
             is_renewal: false,
+            is_monotonic: false,
         }
     }
 }
