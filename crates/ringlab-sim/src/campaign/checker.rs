@@ -4,6 +4,7 @@
 
 mod accepted_losses;
 mod acknowledged;
+mod api;
 mod bounds;
 mod clean_reads;
 mod anti_entropy;
@@ -42,6 +43,7 @@ use crate::world::cluster::{Cluster, Observed};
 
 pub use self::exceptions::Exception;
 pub(crate) use accepted_losses::AcceptedLosses;
+pub(crate) use api::{ApiChecker, Checked};
 #[doc(hidden)]
 pub use lost_updates::PAIRS_MAX;
 #[doc(hidden)]

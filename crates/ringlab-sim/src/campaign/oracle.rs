@@ -3,6 +3,7 @@
 //! It tracks the exact set of writes that each write supersedes. Because it uses no version
 //! vectors, it cannot share the store's bugs. The idea comes from riak_kv's `kv679_eqc`.
 
+mod renewals;
 mod writes;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -15,6 +16,9 @@ use ringlab::time::Instant;
 use crate::world::cluster::{Observation, Observed};
 
 pub use writes::Writes;
+
+/// The user number of the requests that a simulated server makes.
+const SERVER_USER: usize = usize::MAX;
 
 /// A record of all client requests and the writes they produced.
 #[derive(Clone, Debug, Default)]
@@ -58,6 +62,8 @@ pub struct KeyHistory {
     purged: Writes,
     /// Writes dropped by last-writer-wins. Replicas may or may not still hold them.
     dropped: Writes,
+    /// The origins of each renewal, by request number.
+    renewals: BTreeMap<u64, Writes>,
 }
 
 /// A write that was assigned a dot.
@@ -115,6 +121,23 @@ impl Oracle {
             acknowledged_by_owners: history.acknowledged_by_owners.clone(),
         };
         self.requests.insert(id, request);
+    }
+
+    /// Records a request of a simulated server. A replacing write begins as a get.
+    pub(crate) fn record_server_request(
+        &mut self,
+        id: RequestId,
+        now: Instant,
+        request: &ringlab::store::Request,
+        read: &Writes,
+    ) {
+        let command = request.command();
+        let kind = if request.is_replacing() {
+            RequestKind::Get
+        } else {
+            command.kind()
+        };
+        self.record_request(id, (SERVER_USER, now), (command.key(), kind), read);
     }
 
     /// Records the write that follows the read of a replacing request, which found `versions`.
@@ -292,10 +315,11 @@ impl KeyHistory {
         known
     }
 
-    /// Returns the writes that `siblings` contain or supersede, plus all purged writes.
+    /// Returns the writes that `siblings` contain, supersede or end, plus all purged writes.
     fn accounted_for(&self, siblings: &Siblings) -> Writes {
         let mut known = self.covered_by(siblings);
         known.extend(&self.purged);
+        self.add_ended_renewals(&mut known);
         known
     }
 
@@ -340,10 +364,11 @@ impl KeyHistory {
         self.missing_from(required, self.covered_by(siblings))
     }
 
-    /// Returns the writes in `required` that are neither in `seen`, purged nor dropped.
+    /// Returns the writes in `required` that are neither in `seen`, ended by it, purged nor dropped.
     pub(crate) fn missing_from(&self, required: &Writes, mut seen: Writes) -> Vec<usize> {
         seen.extend(&self.purged);
         seen.extend(&self.dropped);
+        self.add_ended_renewals(&mut seen);
         required.without(&seen).collect()
     }
 

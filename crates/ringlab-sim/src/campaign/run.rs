@@ -3,8 +3,10 @@
 //! As in TigerBeetle's `vopr`, a run has two phases. The safety phase injects faults while users
 //! issue requests. The liveness phase ends all faults and requires the cluster to converge.
 
+mod api;
 mod disks;
 mod fault_limits;
+mod interruption;
 mod legacy_operator;
 mod liveness;
 mod operator;
@@ -30,7 +32,8 @@ use ringlab::time::Instant;
 use self::operator::Operator;
 use self::rows::{preloaded_keyspace, row_value};
 use crate::campaign::checker::{
-    self, AcceptedLosses, Check, CheckContext, Exception, Invariant, Violation, Violations,
+    self, AcceptedLosses, ApiChecker, Check, CheckContext, Exception, Invariant, Violation,
+    Violations,
 };
 use crate::campaign::fault::{ActiveFault, Fault, NodeIndex};
 use crate::campaign::operation_history::{Guarantees, OperationHistory};
@@ -38,6 +41,7 @@ use crate::campaign::oracle::{KeyHistory, Oracle};
 use crate::campaign::script::{Action, Choice, Keep, Recipients, Script};
 use crate::campaign::settings_bounds::SettingsBounds;
 use crate::campaign::trial::{Trial, TrialAction};
+use crate::campaign::workload::api::Server;
 use crate::campaign::workload::{ConditionalWrites, OperationRecord, Users, key_name};
 use crate::world::cluster::{Cluster, InitialState, Node, Observed, Startup, WorldOptions};
 use crate::world::fault::Fault as WorldFault;
@@ -71,6 +75,9 @@ struct Run<'a> {
     oracle: Oracle,
     users: Users,
     conditional: ConditionalWrites,
+    api: Server,
+    api_checker: ApiChecker,
+    interruption: Option<interruption::Interruption>,
     checkers: Vec<Box<dyn Invariant>>,
     findings: Violations,
     /// A reusable buffer for observations.
@@ -237,6 +244,9 @@ impl<'a> Run<'a> {
             oracle,
             checkers: checker::invariants(trial.clocks()),
             conditional: ConditionalWrites::new(seed ^ 3),
+            api: Server::default(),
+            api_checker: ApiChecker::default(),
+            interruption: None,
             findings: if trial.has_widespread_damage {
                 Violations::expecting_losses()
             } else {
@@ -338,6 +348,8 @@ impl<'a> Run<'a> {
                 self.conditional
                     .start_operation(&mut self.cluster, &mut self.oracle);
             }
+            TrialAction::CallApi(key, call) => self.call_api(key, call),
+            TrialAction::InterruptWrite(downtime) => self.interrupt_next_write(index, downtime),
             TrialAction::RestartProcess => self.restart_process(),
             TrialAction::StartJoiner => self.start_joiner(),
             TrialAction::SetWallClock(node, seconds) => {
@@ -431,6 +443,7 @@ impl<'a> Run<'a> {
                 fault,
                 self.users.next_at(),
                 self.conditional.next_timeout(),
+                self.api.next_timeout(),
                 self.next_supervision,
             ];
             let earliest = due.into_iter().flatten().min();
@@ -442,6 +455,8 @@ impl<'a> Run<'a> {
                 .handle_timeout(&mut self.cluster, &mut self.oracle);
             self.conditional
                 .handle_timeouts(&mut self.cluster, &mut self.oracle);
+            self.api.handle_timeouts(self.cluster.now());
+            self.poll_api();
             while let Some(entry) = self.ongoing.first_entry()
                 && entry.key().0 <= self.cluster.now()
             {
@@ -518,6 +533,10 @@ impl<'a> Run<'a> {
         };
         for checker in &mut self.checkers {
             checker.observe(observation, &context, &mut self.findings);
+        }
+        self.advance_interruption(observation);
+        if self.api.observe(observation, self.cluster.now()) {
+            self.poll_api();
         }
         if let Observed::Received(id, outcome) = observation {
             let (cluster, oracle) = (&mut self.cluster, &mut self.oracle);

@@ -3,6 +3,7 @@
 //! [`Script`] and its actions are exhaustive. Whatever has been added to the random runs since their
 //! release is generated here, from random numbers of its own.
 
+mod api;
 mod recovery;
 
 use std::fmt;
@@ -16,6 +17,7 @@ use ringlab::store::model::settings::{Setting, Settings, Strictness};
 use crate::campaign::checker::Clocks;
 use crate::campaign::fault::{Fault, NodeIndex};
 use crate::campaign::script::{Action, Choice, Script, Setup};
+use crate::campaign::workload::api::{ApiKey, Call};
 use crate::campaign::workload::{HUGE_BYTES, Operation};
 use crate::world::cluster::Startup;
 use crate::world::disk::{LogLoss, ReadOutage};
@@ -95,6 +97,10 @@ pub(super) enum TrialAction {
     DamageDerivedFiles(NodeIndex, Option<u32>),
     /// Reads a key, and then races conditional writes to it.
     RaceWrites,
+    /// Calls the key-value API.
+    CallApi(ApiKey, Call),
+    /// Crashes the first node to store the next write, and restarts it after the downtime.
+    InterruptWrite(Duration),
     /// Kills and restarts a process that holds all nodes.
     RestartProcess,
     /// Starts a process that keeps trying to join.
@@ -123,6 +129,18 @@ impl Trial {
     }
 
     pub(super) fn without_batches(seed: u64) -> Self {
+        let trial = Self::with_common_steps(seed);
+        match seed % 128 {
+            3 => trial.with_tight_disks(),
+            kind if kind % 8 == 6 => trial.with_conditional_writes().with_wrong_clock(),
+            kind if kind % 4 == 2 => trial.with_conditional_writes(),
+            kind if kind % 4 == 1 => trial.with_widespread_damage(),
+            _ => trial,
+        }
+    }
+
+    /// Extends the seed's script with the steps that every kind of trial starts from.
+    fn with_common_steps(seed: u64) -> Self {
         let mut trial = Self::from(&Script::from_seed(seed));
         let mut rng = SimRng::new(seed ^ SALT);
         trial.add_zones(&mut rng);
@@ -134,13 +152,7 @@ impl Trial {
         trial.add_filling_disks(&mut rng);
         trial.add_joiners(&mut rng);
         trial.steps.sort_by_key(|(at, _)| *at);
-        match seed % 128 {
-            3 => trial.with_tight_disks(),
-            kind if kind % 8 == 6 => trial.with_conditional_writes().with_wrong_clock(),
-            kind if kind % 4 == 2 => trial.with_conditional_writes(),
-            kind if kind % 4 == 1 => trial.with_widespread_damage(),
-            _ => trial,
-        }
+        trial
     }
 
     /// Also restores copies that neither the node nor its peers may notice, because they are recent,
@@ -425,6 +437,10 @@ impl fmt::Display for TrialAction {
                 write!(f, "corrupt byte {at} of the derived files of {node}")
             }
             Self::RaceWrites => f.write_str("read a key, then race conditional writes"),
+            Self::CallApi(key, call) => write!(f, "API: {call:?} of {key}"),
+            Self::InterruptWrite(downtime) => {
+                write!(f, "interrupt the next write, restart after {downtime:?}")
+            }
             Self::RestartProcess => f.write_str("kill and restart all nodes"),
             Self::StartJoiner => f.write_str("start a process that joins"),
             Self::SetWallClock(node, seconds) => {

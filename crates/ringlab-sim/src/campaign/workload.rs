@@ -1,5 +1,6 @@
 //! The client workload of a campaign: operations, key distributions and simulated users.
 
+pub(crate) mod api;
 mod conditional;
 mod mix;
 mod managed_client;

@@ -35,6 +35,7 @@ pub(crate) enum Mode {
     Server,
     UnsafeRestores,
     Conditional,
+    Api,
     Legacy,
 }
 
@@ -44,6 +45,7 @@ impl Mode {
             Self::Server => Trial::from_seed(seed),
             Self::UnsafeRestores => Trial::from_seed(seed).with_unsafe_restores(),
             Self::Conditional => Trial::from_seed(seed).with_conditional_writes(),
+            Self::Api => Trial::api_from_seed(seed),
             Self::Legacy => Trial::from(&Script::from_seed(seed)),
         }
     }
@@ -54,14 +56,15 @@ impl Mode {
             Self::Server => "",
             Self::UnsafeRestores => " --unsafe-restores",
             Self::Conditional => " --conditional",
+            Self::Api => " --api",
             Self::Legacy => " --legacy",
         }
     }
 }
 
 pub(crate) const USAGE: &str = "\
-usage: sim --seeds A..B [--until-failure] [--no-shrink] [--legacy | --unsafe-restores | --conditional]
-       sim --seed S [--keep 3,7-9] [--export FILE] [--legacy | --unsafe-restores | --conditional]
+usage: sim --seeds A..B [--until-failure] [--no-shrink] [--api | --legacy | --unsafe-restores | --conditional]
+       sim --seed S [--keep 3,7-9] [--export FILE] [--api | --legacy | --unsafe-restores | --conditional]
        sim --check FILE
        sim --link URL [--keys FILE]";
 
@@ -81,6 +84,7 @@ pub(crate) fn parse(mut parser: lexopt::Parser) -> Result<Task, lexopt::Error> {
             Long("until-failure") => until_failure = true,
             Long("no-shrink") => shrinks = false,
             Long("conditional") => mode = Mode::Conditional,
+            Long("api") => mode = Mode::Api,
             Long("legacy") => mode = Mode::Legacy,
             Long("unsafe-restores") => mode = Mode::UnsafeRestores,
             _ => return Err(argument.unexpected()),

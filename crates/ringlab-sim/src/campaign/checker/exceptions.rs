@@ -30,6 +30,12 @@ pub enum Exception {
     RemovedFiles,
     /// As a last resort, the operator removed a joiner that was gone.
     RemovedJoiner,
+    /// A failed increment became a sibling, so that the counter refused further calls.
+    CounterConflict,
+    /// A failed increment took effect after a touch, and restored the earlier deadline.
+    LateIncrement,
+    /// A touch that began before a value expired took effect afterwards.
+    LateTouch,
 }
 
 impl Exception {
@@ -47,6 +53,9 @@ impl Exception {
         Self::RefilledNode,
         Self::RemovedFiles,
         Self::RemovedJoiner,
+        Self::CounterConflict,
+        Self::LateIncrement,
+        Self::LateTouch,
     ];
 }
 
@@ -65,6 +74,9 @@ impl fmt::Display for Exception {
             Self::RefilledNode => "last resort: refilled a node that had to keep a bad sector",
             Self::RemovedFiles => "last resort: removed files that were set aside",
             Self::RemovedJoiner => "last resort: removed a joiner that was gone",
+            Self::CounterConflict => "exception: a failed increment left a counter with siblings",
+            Self::LateIncrement => "exception: a failed increment took effect after a touch",
+            Self::LateTouch => "exception: a touch took effect after the old deadline",
         })
     }
 }

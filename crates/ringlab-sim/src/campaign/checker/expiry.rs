@@ -60,6 +60,10 @@ impl Expiry {
                 self.deadlines
                     .extend(value.expires_at().map(|deadline| (id(), deadline)));
             } else if let Some(deadline) = self.deadlines.remove(&id()) {
+                let history = context.oracle.history(key);
+                if history.is_some_and(|history| history.is_ended_renewal(version.dot, record)) {
+                    continue;
+                }
                 // A node that is alone has no other clock to go by.
                 let layout = context.cluster.node(node).and_then(Node::layout);
                 if now < deadline && layout.is_some_and(|layout| layout.reads().len() > 1) {

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use ringlab::store::model::pair::{Key, Value};
-use ringlab::store::model::version::{Dot, Version};
+use ringlab::store::model::version::{Dot, Siblings, Version};
 use ringlab::store::protocol::Command;
 use ringlab::store::{Event, Outcome, Request, RequestId};
 use ringlab::time::Instant;
@@ -18,7 +18,7 @@ use crate::world::cluster::Observed;
 
 /// How much earlier a value may expire, because the clock and the time to live are both rounded
 /// down to milliseconds.
-const ROUNDING: Duration = Duration::from_millis(2);
+pub(super) const ROUNDING: Duration = Duration::from_millis(2);
 
 pub(super) struct Versions {
     has_exact_clocks: bool,
@@ -53,7 +53,9 @@ impl Invariant for Versions {
                 let versions = answer.siblings.versions().iter();
                 for version in versions.filter(|version| version.dot.actor != Dot::PRELOADED.actor)
                 {
-                    if let Some(reason) = self.find_violation(key, version, *sent_at, context) {
+                    if let Some(reason) =
+                        self.find_violation(key, version, &answer.siblings, *sent_at, context)
+                    {
                         let message = format!("{key:?}: {id:?} returned {version:?}, {reason}");
                         violations.report(Check::ToldAsWritten, context.now(), message);
                     }
@@ -73,11 +75,12 @@ impl Versions {
         }
     }
 
-    /// Checks a version in the reply to a request that was sent at `read_at`.
+    /// Checks a version of `record`, the reply to a request that was sent at `read_at`.
     fn find_violation(
         &self,
         key: &Key,
         version: &Version,
+        record: &Siblings,
         read_at: Instant,
         run: &CheckContext<'_>,
     ) -> Option<&'static str> {
@@ -90,9 +93,11 @@ impl Versions {
             Command::Delete { context, .. } => (context, None),
             Command::Get { .. } => return Some("which was never written"),
         };
+        let history = run.oracle.history(key)?;
         let returned = version.value.as_ref();
         match (write.ttl().filter(|_| value.is_some()), returned) {
             (None, _) if returned == value => {}
+            (Some(_), None) if history.is_ended_renewal(version.dot, record) => {}
             (Some(ttl), None) => {
                 if self.has_exact_clocks && run.now() + ROUNDING < *sent_at + ttl {
                     return Some("which has expired early");
@@ -108,8 +113,9 @@ impl Versions {
         // Under last-writer-wins, a version's context also covers the versions it dropped. That of a
         // replacing write is not the client's.
         let covers_more = run.chosen.may_drop_writes() || write.is_replacing();
-        // A context may be truncated, but never covers more than its writer had read.
-        (!covers_more && !context.covers(&version.context))
+        // A context may be truncated, but never covers more than its writer had read and the
+        // renewals of that.
+        (!covers_more && !context.covers(&version.context) && !history.ends_renewal(version.dot))
             .then_some("whose context exceeds its writer's")
     }
 }

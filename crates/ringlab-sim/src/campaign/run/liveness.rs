@@ -35,6 +35,7 @@ const VERIFY_ROUNDS: u32 = 2;
 
 impl Run<'_> {
     pub(super) fn run_liveness_phase(&mut self) {
+        self.interruption = None;
         for ongoing in std::mem::take(&mut self.ongoing).into_values() {
             ongoing.end(&mut self.cluster);
         }
@@ -79,6 +80,9 @@ impl Run<'_> {
         self.check_availability();
         if self.run_anti_entropy(VERIFY_ROUNDS) {
             self.read_final_state();
+            if self.trial.has_api_calls() {
+                self.make_final_calls();
+            }
         }
     }
 
@@ -195,7 +199,7 @@ impl Run<'_> {
     ///
     /// If the victim has lost synced state, others may wait for it forever. The first timeout then
     /// declares it dead and restarts the wait.
-    fn settle(&mut self, mut from: Instant) -> bool {
+    pub(super) fn settle(&mut self, mut from: Instant) -> bool {
         let mut has_last_resort = self.cluster.is_server();
         while let Some(message) = self.pending_work() {
             let now = self.cluster.now();
@@ -228,7 +232,10 @@ impl Run<'_> {
 
     /// Describes some unfinished work, or returns `None` if the cluster has settled.
     fn pending_work(&self) -> Option<String> {
-        if !self.users.are_idle() || self.conditional.next_timeout().is_some() {
+        if !self.users.are_idle()
+            || !self.api.is_idle()
+            || self.conditional.next_timeout().is_some()
+        {
             return Some("user requests are pending".to_owned());
         }
         if self.cluster.now() <= self.in_flight_until {

@@ -7,6 +7,7 @@ use ringlab::time::Instant;
 
 use super::START_TIME;
 use crate::campaign::trial::TrialAction;
+use crate::campaign::workload::api::CallRecord;
 use crate::world::cluster::Observed;
 
 /// Formats the start of a script step.
@@ -22,6 +23,16 @@ pub(super) fn fault_ended(now: Instant, index: usize) -> String {
 /// Formats the start of the liveness phase.
 pub(super) fn healed(now: Instant) -> String {
     line(now, "== all faults have ended")
+}
+
+/// Formats the end of a call of the key-value API.
+pub(super) fn call_ended(now: Instant, index: usize, record: &CallRecord) -> String {
+    let CallRecord { key, call, .. } = record;
+    let result = match record.read() {
+        Some(read) => format!("{:?}", read.versions.objects),
+        None => format!("{:?}", record.result),
+    };
+    line(now, &format!("call {index}, {call:?} of {key}: {result}"))
 }
 
 /// Formats an observation, or returns `None` for routine activity.

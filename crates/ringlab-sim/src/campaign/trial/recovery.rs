@@ -149,7 +149,7 @@ impl Trial {
     }
 
     /// Adds a wipe, the loss of a log, or a restore and the backup before it.
-    fn add_damage(&mut self, at: Duration, rng: &mut SimRng) {
+    pub(super) fn add_damage(&mut self, at: Duration, rng: &mut SimRng) {
         let (node, downtime) = (draw_node(rng), self.draw_downtime(rng));
         let action = match rng.up_to(2) {
             0 => TrialAction::Refill(node, downtime),

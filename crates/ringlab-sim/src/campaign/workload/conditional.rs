@@ -21,8 +21,6 @@ use crate::world::random::SimRng;
 const KEYS: u32 = 4;
 /// Keeps request numbers distinct from those of the users.
 const REQUEST_NUMBER_OFFSET: u64 = 1 << 41;
-/// The user number of these requests in the oracle.
-const USER: usize = usize::MAX;
 /// How long a request waits for its coordinator.
 const TIMEOUT: Duration = Duration::from_millis(500);
 const TTL_MAX: Duration = Duration::from_millis(300);
@@ -173,17 +171,7 @@ impl ConditionalWrites {
         let (request, read) = &self.requests[index];
         let number = REQUEST_NUMBER_OFFSET + index as u64;
         let id = RequestId { number, leg: 0 };
-        let kind = if request.is_replacing() {
-            RequestKind::Get
-        } else {
-            request.command().kind()
-        };
-        oracle.record_request(
-            id,
-            (USER, cluster.now()),
-            (request.command().key(), kind),
-            read,
-        );
+        oracle.record_server_request(id, cluster.now(), request, read);
         cluster.send_direct(coordinator, id, request.clone());
     }
 

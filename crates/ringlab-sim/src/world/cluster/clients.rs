@@ -58,6 +58,13 @@ impl Cluster {
         self.transmit_request(coordinator, id, request);
     }
 
+    /// Like [`send_direct`](Self::send_direct), but never joins a batch, which may be for another
+    /// coordinator.
+    pub(crate) fn send_alone(&mut self, coordinator: NodeId, id: RequestId, request: Request) {
+        self.direct.insert(id);
+        self.transmit_alone(coordinator, id, request);
+    }
+
     pub(super) fn send_reply(&mut self, node: NodeId, id: RequestId, outcome: Outcome) {
         let outcome = match &self.interceptor {
             Some(interceptor) => interceptor.on_reply(id, outcome),
@@ -164,9 +171,12 @@ impl Cluster {
     }
 
     fn transmit_request(&mut self, coordinator: NodeId, id: RequestId, request: Request) {
-        let Some(request) = self.add_to_batch(coordinator, id, request) else {
-            return;
-        };
+        if let Some(request) = self.add_to_batch(coordinator, id, request) {
+            self.transmit_alone(coordinator, id, request);
+        }
+    }
+
+    fn transmit_alone(&mut self, coordinator: NodeId, id: RequestId, request: Request) {
         self.record(|| Observed::Requested(coordinator, id, request.clone()));
         let bytes = request_bytes(request.command());
         let input = Input::Request { id, request };

@@ -1,0 +1,60 @@
+//! Checks the response to each call of the key-value API against the calls before it (K1 to K4).
+
+mod counters;
+mod sessions;
+mod watches;
+
+use std::collections::BTreeMap;
+
+use self::counters::Counter;
+use self::watches::Watched;
+use super::{Check, Violations};
+use crate::campaign::oracle::Oracle;
+use crate::campaign::workload::api::{ApiKey, Call, CallRecord};
+
+/// The invariant that a response violates, and the evidence.
+pub(crate) type Checked = Result<(), (Check, String)>;
+
+#[derive(Default)]
+pub(crate) struct ApiChecker {
+    counters: BTreeMap<ApiKey, Counter>,
+    watches: BTreeMap<ApiKey, Watched>,
+}
+
+impl ApiChecker {
+    /// Checks the call with this index, which has just ended. `findings` takes the exceptions used.
+    pub(crate) fn check(
+        &mut self,
+        history: &[CallRecord],
+        index: usize,
+        oracle: &Oracle,
+        findings: &mut Violations,
+    ) -> Checked {
+        let call = &history[index];
+        let values = match call.key {
+            ApiKey::Counter(_) => self
+                .counters
+                .entry(call.key)
+                .or_default()
+                .check(call, findings),
+            ApiKey::Session(_) => sessions::check(history, call, findings),
+        };
+        if let (Call::Watch, Some(read)) = (call.call, call.read())
+            && let Some(writes) = oracle.history(&call.key.key())
+        {
+            self.watches
+                .entry(call.key)
+                .or_default()
+                .check(read, writes)?;
+        }
+        values
+    }
+
+    /// Checks that a watch has reported the state that `get` found in a settled cluster.
+    pub(crate) fn check_watch_is_current(&self, get: &CallRecord) -> Checked {
+        match (self.watches.get(&get.key), get.read()) {
+            (Some(watched), Some(read)) => watched.check_is_current(read),
+            _ => Ok(()),
+        }
+    }
+}

@@ -1,0 +1,118 @@
+//! Connects the calls of the key-value API to their checker, and makes the last calls of a run.
+
+use std::ops::Range;
+use std::time::Duration;
+
+use ringlab::store::api::Code;
+
+use super::{Run, trace};
+use crate::campaign::checker::{Check, Checked};
+use crate::campaign::workload::api::{ApiKey, Call, CallRecord, LONG_TTL_SECONDS, Replaces};
+
+/// The time in which a healthy cluster usually answers.
+const CALL_TIME: Duration = Duration::from_millis(50);
+
+const PUT: Call = Call::Put {
+    ttl: LONG_TTL_SECONDS,
+    replaces: Replaces::Current,
+};
+const DELETE: Call = Call::Delete(Replaces::Current);
+const TOUCH: Call = Call::Touch {
+    ttl: LONG_TTL_SECONDS,
+};
+
+impl Run<'_> {
+    pub(super) fn call_api(&mut self, key: ApiKey, call: Call) {
+        self.api.call(key, call, &self.cluster);
+        self.poll_api();
+    }
+
+    /// Lets the server work, and checks each call that ends.
+    pub(super) fn poll_api(&mut self) {
+        while let Some(index) = self.api.poll(&mut self.cluster, &mut self.oracle) {
+            let history = self.api.history();
+            if let Some(trace) = &mut self.trace {
+                trace(trace::call_ended(
+                    self.cluster.now(),
+                    index,
+                    &history[index],
+                ));
+            }
+            let checked = self
+                .api_checker
+                .check(history, index, &self.oracle, &mut self.findings);
+            // A disk that silently loses synced data breaks every quorum that includes it.
+            if !self.ever_lost {
+                self.report_call(index, checked);
+            }
+        }
+    }
+
+    /// Makes every kind of call on a cluster whose replicas have converged.
+    pub(super) fn make_final_calls(&mut self) {
+        self.read_api_keys();
+        self.call_each_key(&[Call::Increment(1), Call::Watch], &[Call::Watch]);
+        // The error of a counter with siblings advises this.
+        self.call_each_key(&[DELETE], &[DELETE]);
+        self.call_each_key(&[Call::Increment(1); 3], &[PUT; 3]);
+        self.call_each_key(&[TOUCH], &[TOUCH]);
+        for index in self.read_api_keys() {
+            let read = self.api.history()[index].read();
+            if read.is_some_and(|read| read.versions.objects.len() > 1) {
+                let message = "racing writes without a context left siblings".into();
+                self.report_call(index, Err((Check::NoFalseSibling, message)));
+            }
+        }
+    }
+
+    /// Reads every key, and checks that its watch is up to date. Returns the indices of the calls.
+    fn read_api_keys(&mut self) -> Range<usize> {
+        let calls = self.call_each_key(&[Call::Get], &[Call::Get]);
+        for index in calls.clone() {
+            let checked = self
+                .api_checker
+                .check_watch_is_current(&self.api.history()[index]);
+            self.report_call(index, checked);
+        }
+        calls
+    }
+
+    /// Makes all these calls at once, and requires them to succeed (L1). Returns their indices.
+    fn call_each_key(&mut self, on_counters: &[Call], on_sessions: &[Call]) -> Range<usize> {
+        let first = self.api.history().len();
+        for key in ApiKey::ALL {
+            let calls = match key {
+                ApiKey::Counter(_) => on_counters,
+                ApiKey::Session(_) => on_sessions,
+            };
+            for &call in calls {
+                self.call_api(key, call);
+            }
+        }
+        self.run_until(self.cluster.now() + CALL_TIME);
+        self.settle(self.cluster.now());
+        let calls = first..self.api.history().len();
+        for index in calls.clone() {
+            let CallRecord { call, result, .. } = &self.api.history()[index];
+            // The checker of counters decides whether a conflict is justified.
+            if let Some(Err(error)) = result
+                && !matches!((call, error.code), (Call::Increment(_), Code::Conflict))
+            {
+                let message = format!("failed after the faults had ended: {error}");
+                self.report_call(index, Err((Check::RequestsSucceed, message)));
+            }
+        }
+        calls
+    }
+
+    fn report_call(&mut self, index: usize, checked: Checked) {
+        if let Err((check, problem)) = checked {
+            let CallRecord { key, call, .. } = &self.api.history()[index];
+            let message = format!("call {index}, {call:?} of {key}: {problem}");
+            self.findings.report(check, self.cluster.now(), message);
+        }
+    }
+}
+
+#[cfg(all(test, not(target_arch = "wasm32")))]
+mod tests;

@@ -1,0 +1,356 @@
+//! Tests that API trials pass, contain every call and fault, and catch a bug for each check.
+
+use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicU32, Ordering::Relaxed};
+use std::time::Duration;
+
+use ringlab::ring::hash::token;
+use ringlab::store::api::{Write, Written};
+use ringlab::store::model::settings::{Setting, Settings};
+use ringlab::store::protocol::Options;
+use ringlab::store::protocol::layout::Step;
+
+use super::*;
+use crate::campaign::checker::Exception;
+use crate::campaign::oracle::Flaw;
+use crate::campaign::script::Keep;
+use crate::campaign::trial::{Trial, TrialAction};
+use crate::campaign::workload::api::{Hooks, Response};
+use crate::world::fault::Fault;
+
+const SEEDS: u64 = 200;
+
+/// Returns how many of the seeds may use an exception: about half as many again as do.
+const fn uses_max(exception: Exception) -> usize {
+    match exception {
+        Exception::DeclaredRestore => 120,
+        Exception::LyingDisk => 45,
+        Exception::CounterConflict => 35,
+        Exception::LateIncrement | Exception::LateTouch => 6,
+        _ => 2,
+    }
+}
+
+/// Returns whether each kind of call and of disk fault took effect in a run, while it had faults.
+fn coverage(run: &Run<'_>) -> Vec<(&'static str, bool)> {
+    let calls = || run.api.history().iter();
+    let answered =
+        |is_match: fn(&Response) -> bool| calls().filter_map(CallRecord::response).any(is_match);
+    let succeeded = |is_match: fn(Call) -> bool| {
+        calls().any(|call| is_match(call.call) && call.response().is_some())
+    };
+    let failed = |is_match: fn(Call) -> bool| {
+        calls().any(|call| {
+            is_match(call.call) && matches!(&call.result, Some(Err(error)) if error.may_be_stored)
+        })
+    };
+    let disks = run
+        .cluster
+        .nodes()
+        .filter_map(|node| run.cluster.disk(node.id()));
+    let disks: Vec<_> = disks.map(|disk| disk.borrow().fault_counts()).collect();
+    // A step may be skipped, so damage counts for a kind of step only if the trial has no other.
+    let damage = run
+        .trial
+        .steps
+        .iter()
+        .filter_map(|(_, action)| match action {
+            TrialAction::Refill(..) => Some("wipe"),
+            TrialAction::Restore { .. } => Some("restore"),
+            TrialAction::LoseLog(..) => Some("lost log"),
+            _ => None,
+        });
+    let is_damaged = !run.damaged.is_empty() && run.dead.is_none();
+    let damaged_by = |kind| {
+        (
+            kind,
+            is_damaged && damage.clone().all(|other| other == kind),
+        )
+    };
+    vec![
+        ("get", succeeded(|call| call == Call::Get)),
+        ("put", succeeded(|call| matches!(call, Call::Put { .. }))),
+        ("delete", succeeded(|call| matches!(call, Call::Delete(_)))),
+        (
+            "increment",
+            succeeded(|call| matches!(call, Call::Increment(_))),
+        ),
+        (
+            "touch",
+            answered(|it| matches!(it, Response::Touched(Some(_)))),
+        ),
+        (
+            "watch",
+            answered(|it| matches!(it, Response::Read(read) if read.is_change)),
+        ),
+        (
+            "failed increment",
+            failed(|call| matches!(call, Call::Increment(_))),
+        ),
+        (
+            "failed touch",
+            failed(|call| matches!(call, Call::Touch { .. })),
+        ),
+        damaged_by("wipe"),
+        damaged_by("restore"),
+        damaged_by("lost log"),
+        ("disk error", disks.iter().any(|disk| disk.errors > 0)),
+        ("full disk", disks.iter().any(|disk| disk.full > 0)),
+        (
+            "flipped bit",
+            disks.iter().any(|disk| disk.flipped_bits > 0),
+        ),
+        (
+            "misdirected write",
+            disks.iter().any(|disk| disk.misdirected > 0),
+        ),
+        (
+            "skipped sync",
+            disks.iter().any(|disk| disk.lying_syncs > 0),
+        ),
+    ]
+}
+
+#[test]
+#[ignore = "long campaign"]
+fn seeds_pass_and_contain_every_call_and_fault() {
+    let (mut covered, mut used) = (BTreeMap::new(), BTreeMap::new());
+    for seed in 0..SEEDS {
+        let trial = Trial::api_from_seed(seed);
+        let mut run = Run::new(&trial, None);
+        run.run_safety_phase(&Keep::All);
+        for (name, is_covered) in coverage(&run) {
+            *covered.entry(name).or_insert(0) += usize::from(is_covered);
+        }
+        run.run_liveness_phase();
+        assert_eq!(
+            run.verdict().violations,
+            [],
+            "replay: cargo xtask sim --api --seed {seed}"
+        );
+        for &exception in run.findings.exceptions() {
+            *used.entry(exception).or_insert(0) += 1;
+        }
+    }
+    assert!(covered.values().all(|&seeds| seeds >= 3), "{covered:?}");
+    for (exception, seeds) in used {
+        assert!(
+            seeds <= uses_max(exception),
+            "{seeds} seeds use {exception:?}, which may be hiding a bug"
+        );
+    }
+}
+
+#[test]
+fn a_seed_repeats_its_history() {
+    let history = || Trial::api_from_seed(1).run(&Keep::All).history;
+    assert_eq!(history(), history());
+}
+
+/// The write is on a majority of the old replicas, but a change may end without copying it.
+#[test]
+fn a_watch_reports_no_write_that_the_new_replicas_lack() {
+    let mut trial = Trial::api_from_seed(0);
+    (trial.setup.nodes, trial.setup.settings) = (3, Settings::SMALL);
+    let mut run = Run::new(&trial, None);
+    let key = ApiKey::Session(0);
+    let wait = |run: &mut Run<'_>| run.run_until(run.cluster.now() + Duration::from_secs(3));
+    wait(&mut run);
+    let one_replica = [Setting::N, Setting::R, Setting::W].map(|setting| (setting, 1));
+    run.operator
+        .request_settings(&one_replica, &mut run.cluster);
+    let deadline = run.cluster.now() + Duration::from_secs(1);
+    while !run
+        .cluster
+        .nodes()
+        .all(|node| node.layout().unwrap().stage().step == Step::Announced)
+    {
+        assert!(run.cluster.step(deadline), "the change was not announced");
+    }
+    let new_owner = run
+        .cluster_state()
+        .layout
+        .reads()
+        .primary(key.key().token())
+        .unwrap();
+    run.next_supervision = None;
+    run.cluster.crash(new_owner);
+    for call in [PUT, Call::Get, Call::Watch] {
+        run.call_api(key, call);
+        wait(&mut run);
+    }
+    let [put, get, watch, ..] = run.api.history() else {
+        panic!("three calls were made");
+    };
+    assert!(put.has_failed_with(Code::QuorumUnreachable), "{put:?}");
+    assert!(get.read().unwrap().find(b"0").is_some(), "{get:?}");
+    assert!(watch.has_failed_with(Code::QuorumUnreachable), "{watch:?}");
+
+    run.cluster.inject(Fault::Restart(new_owner));
+    wait(&mut run);
+    assert!(run.api.history().last().unwrap().read().is_some());
+}
+
+/// Asserts that some seed reports a violation with `evidence`, on a server with a bug.
+fn assert_caught(evidence: &str, inject: fn(&mut Hooks)) {
+    let is_caught = (0..SEEDS).any(|seed| {
+        let trial = Trial::api_from_seed(seed);
+        let mut run = Run::new(&trial, None);
+        inject(&mut run.api.hooks);
+        let violations = run.execute(&Keep::All).violations;
+        violations.iter().any(|it| it.what.contains(evidence))
+    });
+    assert!(is_caught, "no seed reports `{evidence}`");
+}
+
+#[test]
+fn catches_a_failed_increment_that_is_acknowledged() {
+    assert_caught("lost an increment", |hooks| {
+        hooks.on_updated = |result| {
+            if result.is_err() {
+                *result = Ok(Written::default());
+            }
+        }
+    });
+}
+
+#[test]
+fn catches_a_failed_increment_that_is_repeated() {
+    assert_caught("counted too much", |hooks| {
+        hooks.on_updated = |result| {
+            if result.as_ref().is_err_and(|error| error.may_be_stored) {
+                *result = Err(Code::PreconditionFailed.error("try again"));
+            }
+        }
+    });
+}
+
+#[test]
+fn catches_a_refused_increment_that_becomes_a_sibling() {
+    assert_caught("no increment has failed", |hooks| {
+        hooks.on_updated = |result| {
+            if let Err(error) = result {
+                error.may_be_stored = false;
+            }
+        }
+    });
+}
+
+#[test]
+fn catches_an_increment_that_moves_the_deadline() {
+    assert_caught("did not keep the deadline", |hooks| {
+        hooks.on_update = |write| {
+            if let Some(object) = &mut write.object {
+                object.expires_at = object.expires_at.map(|deadline| deadline - 1);
+            }
+        }
+    });
+}
+
+#[test]
+fn catches_a_touch_that_ends_early() {
+    assert_caught("too early a deadline", |hooks| {
+        hooks.on_update = |write| write.ttl = write.ttl.map(|ttl| ttl / 2)
+    });
+    assert_caught("is missing", |hooks| {
+        hooks.on_update = |write| {
+            if write.key.starts_with(b"session") {
+                write.ttl = Some(Duration::from_millis(100));
+            }
+        }
+    });
+}
+
+#[test]
+fn catches_a_touch_that_changes_the_content_type() {
+    assert_caught("never put", |hooks| {
+        hooks.on_update = |write| {
+            if let Some(object) = &mut write.object {
+                object.content_type.clear();
+            }
+        }
+    });
+}
+
+/// The write keeps its condition, so only an old context or a failure can expose it.
+#[test]
+fn catches_a_touch_that_is_not_a_renewal() {
+    assert_caught("replaced or deleted", |hooks| {
+        hooks.on_update = |write| {
+            let mut put = Write::replacing(write.key.clone(), write.object.take(), write.quorum);
+            (put.ttl, put.condition) = (write.ttl, write.condition.take());
+            *write = put;
+        }
+    });
+}
+
+#[test]
+fn catches_a_value_that_returns_without_a_late_touch() {
+    static READS: AtomicU32 = AtomicU32::new(0);
+    assert_caught("had gone", |hooks| {
+        hooks.on_read = |found| {
+            if READS.fetch_add(1, Relaxed).is_multiple_of(5) {
+                found.objects.clear();
+            }
+        }
+    });
+}
+
+/// The checkers let a renewal vanish, but only beside a write that has replaced its origin.
+#[test]
+fn catches_a_replica_that_drops_a_renewal() {
+    let trial = Trial::api_from_seed(0);
+    let mut run = Run::new(&trial, None);
+    let key = ApiKey::Session(1);
+    let [original, renewed] = [PUT, TOUCH].map(|call| {
+        run.call_each_key(&[], &[call]);
+        let get = run.read_api_keys().last().unwrap();
+        run.api.history()[get].read().unwrap().record.clone()
+    });
+    let history = run.oracle.history(&key.key()).unwrap();
+    let renewal = renewed.versions()[0].dot;
+    assert!(history.flaws(&original).contains(&Flaw::Lost(1)));
+    assert_eq!(history.unseen(history.acknowledged(), &original), [1]);
+    assert!(!history.is_ended_renewal(renewal, &renewed));
+    assert!(!history.ends_renewal(renewal));
+}
+
+#[test]
+fn catches_a_watch_that_reads_one_replica() {
+    assert_caught("went backwards", |hooks| {
+        hooks.on_watch = |request| {
+            request.with_options(Options {
+                r: Some(1),
+                ..Options::default()
+            })
+        }
+    });
+}
+
+#[test]
+fn catches_a_watch_that_hears_of_no_writes() {
+    assert_caught("missed the change", |hooks| hooks.reports_writes = false);
+}
+
+#[test]
+fn catches_a_watch_that_reports_tombstones() {
+    assert_caught("invented a change", |hooks| {
+        hooks.on_read = |found| {
+            found.etag.get_or_insert_with(|| found.context.clone());
+        }
+    });
+}
+
+#[test]
+fn catches_writes_of_one_key_with_different_coordinators() {
+    assert_caught("left siblings", |hooks| {
+        hooks.route = |request| token(format!("{request:?}").as_bytes())
+    });
+}
+
+#[test]
+fn catches_calls_that_keep_failing() {
+    assert_caught("after the faults had ended", |hooks| {
+        hooks.on_update = |write| write.quorum.w = Some(7)
+    });
+}

@@ -1,0 +1,60 @@
+//! Interrupts a write, so that it fails but stays on one replica and surfaces later. Faults at
+//! random times rarely do that.
+
+use std::time::Duration;
+
+use ringlab::ring::NodeId;
+use ringlab::store::Event;
+
+use super::Run;
+use crate::world::cluster::{Node, Observed};
+
+/// An interruption that waits for the next write.
+#[derive(Clone, Copy)]
+pub(super) struct Interruption {
+    step: usize,
+    downtime: Duration,
+    /// The node that has assigned the write's dot.
+    issuer: Option<NodeId>,
+}
+
+impl Run<'_> {
+    pub(super) fn interrupt_next_write(&mut self, step: usize, downtime: Duration) {
+        self.interruption = Some(Interruption {
+            step,
+            downtime,
+            issuer: None,
+        });
+    }
+
+    /// Drops the copies that the issuer has sent, and crashes it after its next sync.
+    pub(super) fn advance_interruption(&mut self, observation: &Observed) {
+        match (&mut self.interruption, observation) {
+            (
+                Some(Interruption {
+                    issuer: issuer @ None,
+                    ..
+                }),
+                &Observed::Event(node, Event::DotAssigned { .. }),
+            ) => {
+                *issuer = Some(node);
+                for peer in self.cluster.nodes().map(Node::id).collect::<Vec<_>>() {
+                    self.cluster.reset_connection(node, peer);
+                }
+            }
+            (
+                &mut Some(Interruption {
+                    step,
+                    downtime,
+                    issuer,
+                }),
+                &Observed::Stored(node, _),
+            ) if issuer == Some(node) => {
+                self.interruption = None;
+                self.cluster.crash(node);
+                self.restart_after(step, node, downtime);
+            }
+            _ => {}
+        }
+    }
+}

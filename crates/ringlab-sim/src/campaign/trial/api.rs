@@ -1,0 +1,115 @@
+//! The kind of trial whose clients call the key-value API of a server that holds all nodes.
+
+use std::time::Duration;
+
+use ringlab::store::model::settings::Setting;
+
+use super::{SALT, SMALL_MEMTABLE_BYTES, Trial, TrialAction};
+use crate::campaign::fault::Fault;
+use crate::campaign::script::{Action, Choice};
+use crate::campaign::workload::Keys;
+use crate::campaign::workload::api::{ApiKey, Call, LONG_TTL_SECONDS, Replaces};
+use crate::world::random::SimRng;
+
+/// The number of times at which clients call, each with up to three calls of one key.
+const BURSTS: u32 = 50;
+/// The time within which a burst's calls begin, which is short enough for them to overlap.
+const BURST_TIME: Duration = Duration::from_millis(4);
+const INTERRUPTIONS_MAX: u32 = 6;
+
+impl Trial {
+    /// Generates a trial in which clients increment, touch, watch, put and delete keys through the
+    /// server's API, while a node is wiped, is restored or loses a log among the usual faults.
+    #[must_use]
+    pub fn api_from_seed(seed: u64) -> Self {
+        let mut trial = Self::with_common_steps(seed).with_conditional_writes();
+        let mut rng = SimRng::new(seed ^ SALT.rotate_left(48));
+        trial.steps.retain(|&(_, action)| suits_api_trial(action));
+        trial.has_batches = rng.up_to(1) == 0;
+        let settings = &mut trial.setup.settings;
+        // With W = 1, no fault may destroy data.
+        if settings.w == 1 {
+            (settings.replication.n, settings.r, settings.w) = (3, 2, 2);
+        }
+        if rng.up_to(3) == 0 {
+            settings.memtable_bytes = SMALL_MEMTABLE_BYTES;
+        }
+        // A small cluster, and little for the users to do at the end, keep the run cheap.
+        trial.setup.nodes = settings.replication.n.max(3 + rng.up_to(1));
+        trial.setup.users = 1;
+        (trial.setup.mix.keys, trial.setup.mix.sets) = (Keys::Uniform(1), 0);
+        for _ in 0..rng.up_to(INTERRUPTIONS_MAX) {
+            let interrupt = TrialAction::InterruptWrite(trial.draw_time(&mut rng) / 5);
+            trial.steps.push((trial.draw_time(&mut rng), interrupt));
+        }
+        trial.add_damage(trial.draw_time(&mut rng), &mut rng);
+        trial.add_calls(&mut rng);
+        trial.steps.sort_by_key(|(at, _)| *at);
+        if seed % 8 == 4 {
+            return trial.with_read_outages();
+        }
+        trial
+    }
+
+    pub(in crate::campaign) fn has_api_calls(&self) -> bool {
+        self.steps
+            .iter()
+            .any(|(_, action)| matches!(action, TrialAction::CallApi(..)))
+    }
+
+    fn add_calls(&mut self, rng: &mut SimRng) {
+        // A watch repairs what it reads, so some keys go without one.
+        for key in ApiKey::ALL {
+            if rng.up_to(1) == 0 {
+                self.steps.push((
+                    self.draw_time(rng) / 2,
+                    TrialAction::CallApi(key, Call::Watch),
+                ));
+            }
+        }
+        for _ in 0..BURSTS {
+            let key = ApiKey::ALL[rng.up_to(ApiKey::ALL.len() as u32 - 1) as usize];
+            let start = self.draw_time(rng);
+            for _ in 0..=rng.up_to(2) {
+                let at = start + Duration::from_micros(rng.micros_up_to(BURST_TIME).into());
+                let call = TrialAction::CallApi(key, draw_call(key, rng));
+                self.steps.push((at.min(self.setup.span), call));
+            }
+        }
+    }
+}
+
+fn suits_api_trial(action: TrialAction) -> bool {
+    match action {
+        TrialAction::Script(Action::Operate(..))
+        | TrialAction::Replace(..)
+        | TrialAction::RaceWrites => false,
+        // One process has one clock, and delivers no message twice.
+        TrialAction::Script(Action::Fault(fault, _)) => !matches!(
+            fault,
+            Fault::Skew(..) | Fault::Drift(..) | Fault::Strobe(..) | Fault::Doubling(_)
+        ),
+        // Last-writer-wins may discard an acknowledged write.
+        TrialAction::Script(Action::Choose(Choice(values), _)) => {
+            values.iter().all(|&(setting, _)| setting != Setting::Merge)
+        }
+        _ => true,
+    }
+}
+
+fn draw_call(key: ApiKey, rng: &mut SimRng) -> Call {
+    let ttl = [1, 1, 2, LONG_TTL_SECONDS][rng.up_to(3) as usize];
+    let replaces = [Replaces::Current, Replaces::LastRead][rng.up_to(1) as usize];
+    match (key, rng.up_to(9)) {
+        (ApiKey::Counter(_), 0) | (ApiKey::Session(_), 0..=2) => Call::Get,
+        (ApiKey::Counter(_), 1 | 2) => Call::Touch {
+            ttl: LONG_TTL_SECONDS,
+        },
+        // Equal amounts leave equal siblings, which merge. Different amounts can conflict.
+        (ApiKey::Counter(0), _) => Call::Increment(1),
+        (ApiKey::Counter(_), _) => Call::Increment(1 + i64::from(rng.up_to(99))),
+        (ApiKey::Session(_), 3 | 4) => Call::Put { ttl, replaces },
+        (ApiKey::Session(_), 5) => Call::Delete(replaces),
+        (ApiKey::Session(_), _) => Call::Touch { ttl },
+    }
+}

@@ -1,0 +1,159 @@
+//! Calls of the key-value API, on keys of their own, and the records of what they returned.
+//!
+//! A [`Server`] carries them out by the rules of [`ringlab::store::api`], as one process that holds
+//! all nodes does.
+
+mod hooks;
+mod requests;
+mod server;
+mod watcher;
+
+use std::fmt;
+use std::time::Duration;
+
+use ringlab::store::api::{ApiResult, Code, Counted, Object, Versions};
+use ringlab::store::model::pair::Key;
+use ringlab::store::model::version::Siblings;
+
+pub(crate) use self::hooks::Hooks;
+pub(crate) use self::server::Server;
+
+/// A lifetime that outlasts every run.
+pub(crate) const LONG_TTL_SECONDS: u64 = 3_600;
+/// The content type of every put.
+pub(crate) const CONTENT_TYPE: &str = "a/b";
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum ApiKey {
+    /// A key that is incremented and touched, and does not expire during a run.
+    Counter(u32),
+    /// A key that is put, touched and deleted, and often expires.
+    Session(u32),
+}
+
+/// What a client asks of a key. Lifetimes are in seconds.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Call {
+    Get,
+    /// Stores the call's index in the history, so that each value identifies its put.
+    Put {
+        ttl: u64,
+        replaces: Replaces,
+    },
+    Delete(Replaces),
+    Increment(i64),
+    Touch {
+        ttl: u64,
+    },
+    /// Watches the key until the run ends. Each read of the watch is recorded as such a call.
+    Watch,
+}
+
+/// The values that a put or a delete replaces.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Replaces {
+    /// Whatever the key holds: the write has no context.
+    Current,
+    /// Those that the key's latest get returned, if there has been one.
+    LastRead,
+}
+
+/// A call in the history. Times are since the Unix epoch, like deadlines.
+#[derive(Debug)]
+pub(crate) struct CallRecord {
+    pub(crate) key: ApiKey,
+    pub(crate) call: Call,
+    pub(crate) began: Duration,
+    /// [`Duration::MAX`] while the call is in progress.
+    pub(crate) ended: Duration,
+    /// The values in a write's context, or those that an increment or a touch last tried to replace.
+    pub(crate) based_on: Option<Vec<Object>>,
+    pub(crate) result: Option<ApiResult<Response>>,
+}
+
+#[derive(Debug)]
+pub(crate) enum Response {
+    Read(Read),
+    Written,
+    Counted(Counted),
+    /// The new deadline, or `None` if the key was missing.
+    Touched(Option<u64>),
+}
+
+/// The result of a get, or of one read of a watch.
+#[derive(Debug)]
+pub(crate) struct Read {
+    pub(crate) versions: Versions,
+    pub(crate) record: Siblings,
+    /// Whether a watch reported this to its client.
+    pub(crate) is_change: bool,
+}
+
+impl ApiKey {
+    pub(crate) const ALL: [Self; 4] = [
+        Self::Counter(0),
+        Self::Counter(1),
+        Self::Session(0),
+        Self::Session(1),
+    ];
+
+    pub(crate) fn key(self) -> Key {
+        Key::new(&self.bytes()).expect("the name is short")
+    }
+
+    fn bytes(self) -> Vec<u8> {
+        self.to_string().into_bytes()
+    }
+}
+
+impl CallRecord {
+    pub(crate) fn response(&self) -> Option<&Response> {
+        self.result.as_ref()?.as_ref().ok()
+    }
+
+    pub(crate) fn read(&self) -> Option<&Read> {
+        match self.response()? {
+            Response::Read(read) => Some(read),
+            _ => None,
+        }
+    }
+
+    pub(crate) fn has_failed_with(&self, code: Code) -> bool {
+        matches!(&self.result, Some(Err(error)) if error.code == code)
+    }
+
+    /// Returns whether the call failed with the promise that it had no effect.
+    pub(crate) const fn is_refused(&self) -> bool {
+        matches!(&self.result, Some(Err(error)) if !error.may_be_stored)
+    }
+
+    pub(crate) fn succeeded_before(&self, time: Duration) -> bool {
+        self.response().is_some() && self.ended < time
+    }
+
+    /// Returns whether `value` is among those that the call is [based on](Self::based_on).
+    pub(crate) fn is_based_on(&self, value: &[u8]) -> bool {
+        self.based_on
+            .iter()
+            .flatten()
+            .any(|object| object.bytes == value)
+    }
+}
+
+impl Read {
+    pub(crate) fn find(&self, value: &[u8]) -> Option<&Object> {
+        self.versions
+            .objects
+            .iter()
+            .find(|object| object.bytes == value)
+    }
+}
+
+impl fmt::Display for ApiKey {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Counter(number) => write!(f, "counter-{number}"),
+            Self::Session(number) => write!(f, "session-{number}"),
+        }
+    }
+}

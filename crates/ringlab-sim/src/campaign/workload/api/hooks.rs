@@ -1,0 +1,35 @@
+//! The places at which a test can give the simulated server a bug.
+
+use ringlab::ring::hash::Token;
+use ringlab::store::Request;
+use ringlab::store::api::{ApiResult, Versions, Write, Written};
+
+/// By default, no hook changes anything.
+#[derive(Clone, Copy)]
+pub(crate) struct Hooks {
+    /// Alters what a read has found.
+    pub(crate) on_read: fn(&mut Versions),
+    /// Alters the write of an increment or a touch.
+    pub(crate) on_update: fn(&mut Write),
+    /// Alters the result of that write.
+    pub(crate) on_updated: fn(&mut ApiResult<Written>),
+    /// Alters the read of a watch.
+    pub(crate) on_watch: fn(Request) -> Request,
+    /// Returns the token by which a request's coordinator is chosen.
+    pub(crate) route: fn(&Request) -> Token,
+    /// Whether watches hear of writes.
+    pub(crate) reports_writes: bool,
+}
+
+impl Default for Hooks {
+    fn default() -> Self {
+        Self {
+            on_read: |_| {},
+            on_update: |_| {},
+            on_updated: |_| {},
+            on_watch: |request| request,
+            route: |request| request.command().key().token(),
+            reports_writes: true,
+        }
+    }
+}

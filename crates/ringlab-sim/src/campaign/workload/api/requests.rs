@@ -1,0 +1,158 @@
+//! Orders the server's requests, sends each to the coordinator that the server would choose, and
+//! collects their results.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::time::Duration;
+
+use ringlab::ring::NodeId;
+use ringlab::ring::hash::Token;
+use ringlab::store::api::{ApiResult, Code, pick_coordinator, record_of};
+use ringlab::store::model::version::Siblings;
+use ringlab::store::protocol::RequestKind;
+use ringlab::store::protocol::layout::Placement;
+use ringlab::store::supervision::{LocalReport, NodeReport};
+use ringlab::store::{Outcome, Request, RequestId, Sequencer};
+use ringlab::time::Instant;
+
+use super::Hooks;
+use crate::campaign::oracle::Oracle;
+use crate::world::cluster::{Cluster, Node};
+
+/// Keeps request numbers distinct from those of the other workloads.
+const REQUEST_NUMBER_OFFSET: u64 = 1 << 42;
+/// How long a request waits for its coordinator. The server waits longer than most runs last.
+const TIMEOUT: Duration = Duration::from_secs(2);
+
+/// A request of the call with this index.
+pub(super) struct Job {
+    pub(super) call: usize,
+    pub(super) request: Request,
+    /// The record that a write's context or condition comes from.
+    pub(super) read: Siblings,
+    pub(super) is_renewal: bool,
+}
+
+struct Running {
+    job: Job,
+    coordinator: NodeId,
+    deadline: Instant,
+}
+
+#[derive(Default)]
+pub(super) struct Requests {
+    sequencer: Sequencer<Job>,
+    admitted: VecDeque<Job>,
+    running: BTreeMap<RequestId, Running>,
+    results: VecDeque<(usize, ApiResult<Siblings>)>,
+    sent: u64,
+}
+
+impl Requests {
+    /// Queues a request, behind the earlier writes of its key if it is a write.
+    pub(super) fn submit(&mut self, job: Job) {
+        if job.is_write() {
+            self.admitted
+                .extend(self.sequencer.admit(&job.request.clone(), job));
+        } else {
+            self.admitted.push_back(job);
+        }
+    }
+
+    /// Sends the requests whose turn has come.
+    pub(super) fn send(&mut self, hooks: &Hooks, cluster: &mut Cluster, oracle: &mut Oracle) {
+        while let Some(job) = self.admitted.pop_front() {
+            let Some(coordinator) = coordinator((hooks.route)(&job.request), cluster) else {
+                self.finish(&job, Err(Code::Unavailable.error("no node is serving")));
+                continue;
+            };
+            let id = RequestId {
+                number: REQUEST_NUMBER_OFFSET + self.sent,
+                leg: 0,
+            };
+            self.sent += 1;
+            let read = oracle.read(job.request.command().key(), &job.read);
+            oracle.record_server_request(id, cluster.now(), &job.request, &read);
+            if job.is_renewal {
+                oracle.record_renewal(id, &job.read);
+            }
+            cluster.send_alone(coordinator, id, job.request.clone());
+            let deadline = cluster.now() + TIMEOUT;
+            self.running.insert(
+                id,
+                Running {
+                    job,
+                    coordinator,
+                    deadline,
+                },
+            );
+        }
+    }
+
+    /// Takes the next result, with the index of its call.
+    pub(super) fn take_result(&mut self) -> Option<(usize, ApiResult<Siblings>)> {
+        self.results.pop_front()
+    }
+
+    pub(super) fn handle_reply(&mut self, id: RequestId, outcome: &Outcome) {
+        if let Some(running) = self.running.remove(&id) {
+            self.finish(&running.job, record_of(outcome.clone()));
+        }
+    }
+
+    /// Stops waiting for a coordinator that has crashed.
+    pub(super) fn handle_crash(&mut self, node: NodeId, now: Instant) {
+        for running in self.running.values_mut() {
+            if running.coordinator == node {
+                running.deadline = now;
+            }
+        }
+    }
+
+    pub(super) fn next_timeout(&self) -> Option<Instant> {
+        self.running.values().map(|running| running.deadline).min()
+    }
+
+    pub(super) fn handle_timeouts(&mut self, now: Instant) {
+        let expired = self
+            .running
+            .extract_if(.., |_, running| running.deadline <= now);
+        for (_, Running { job, .. }) in expired.collect::<Vec<_>>() {
+            let error = Code::Timeout.error("the coordinator did not answer");
+            self.finish(&job, Err(error.uncertain_if(job.is_write())));
+        }
+    }
+
+    fn finish(&mut self, job: &Job, result: ApiResult<Siblings>) {
+        if job.is_write() {
+            self.admitted
+                .extend(self.sequencer.finish(job.request.command().key()));
+        }
+        self.results.push_back((job.call, result));
+    }
+}
+
+impl Job {
+    fn is_write(&self) -> bool {
+        self.request.command().kind() != RequestKind::Get
+    }
+}
+
+/// Returns the placement of the most advanced layout that any node has.
+pub(super) fn placement(cluster: &Cluster) -> Option<&Placement> {
+    let layouts = cluster.nodes().filter_map(Node::layout);
+    Some(layouts.max_by_key(|layout| layout.stage())?.placement())
+}
+
+fn coordinator(token: Token, cluster: &Cluster) -> Option<NodeId> {
+    let report = |id| Some(LocalReport::new(cluster.node(id)?, cluster.is_up(id)));
+    let is_serving = |id| report(id).is_some_and(|report| report.summary().is_serving());
+    let is_healthy = |id| report(id).is_some_and(|report| report.summary().is_fit_to_coordinate());
+    let nodes: Vec<NodeId> = cluster.nodes().map(Node::id).collect();
+    pick_coordinator(
+        placement(cluster)?,
+        token,
+        nodes.iter().copied(),
+        is_serving,
+        is_healthy,
+    )
+}

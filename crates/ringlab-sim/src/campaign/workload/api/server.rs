@@ -1,0 +1,286 @@
+//! Turns calls into requests, and the results of those into responses.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::time::Duration;
+
+use ringlab::store::api::{
+    ApiResult, Arguments, Code, Deployment, Increment, Operation, Quorum, Touch, Update, Versions,
+};
+use ringlab::store::model::version::{ClusterId, Siblings};
+use ringlab::store::protocol::RequestKind;
+use ringlab::time::Instant;
+
+use super::Hooks;
+use super::requests::{Job, Requests, placement};
+use super::watcher::Watcher;
+use super::{ApiKey, CONTENT_TYPE, Call, CallRecord, LONG_TTL_SECONDS, Read, Replaces, Response};
+use crate::campaign::oracle::Oracle;
+use crate::world::cluster::{Cluster, Observed};
+
+const DEPLOYMENT: Deployment = Deployment::new(ClusterId(0), true);
+
+/// Calls are identified by their index in the history. After each input, the caller must call
+/// [`poll`](Self::poll) until it returns `None`.
+#[derive(Default)]
+pub(crate) struct Server {
+    pub(crate) hooks: Hooks,
+    history: Vec<CallRecord>,
+    requests: Requests,
+    /// The update in progress on each key, and the calls that share it.
+    updates: BTreeMap<ApiKey, (Update, Vec<usize>)>,
+    /// The increments and touches that wait for that update.
+    waiting: BTreeMap<ApiKey, VecDeque<usize>>,
+    watchers: BTreeMap<ApiKey, Watcher>,
+    /// The calls that have ended, until `poll` returns them.
+    ended: VecDeque<usize>,
+}
+
+impl Server {
+    pub(crate) fn history(&self) -> &[CallRecord] {
+        &self.history
+    }
+
+    pub(crate) fn is_idle(&self) -> bool {
+        self.history.iter().all(|call| call.result.is_some())
+    }
+
+    pub(crate) fn call(&mut self, key: ApiKey, call: Call, cluster: &Cluster) {
+        if call == Call::Watch {
+            self.watchers
+                .entry(key)
+                .or_insert_with(|| Watcher::new(key.bytes(), cluster.now()));
+        } else {
+            self.begin(key, call, cluster);
+        }
+    }
+
+    /// Returns whether the observation is an input to the server.
+    pub(crate) fn observe(&mut self, observation: &Observed, now: Instant) -> bool {
+        match observation {
+            Observed::Received(id, outcome) => self.requests.handle_reply(*id, outcome),
+            Observed::Crashed(node) => self.requests.handle_crash(*node, now),
+            Observed::Appended(_, _, record) if self.hooks.reports_writes => {
+                for watcher in self.watchers.values_mut() {
+                    watcher.handle_append(record, now);
+                }
+            }
+            _ => return false,
+        }
+        true
+    }
+
+    pub(crate) fn next_timeout(&self) -> Option<Instant> {
+        let reads = self.watchers.values().filter_map(Watcher::next_read);
+        reads.chain(self.requests.next_timeout()).min()
+    }
+
+    pub(crate) fn handle_timeouts(&mut self, now: Instant) {
+        self.requests.handle_timeouts(now);
+    }
+
+    /// Does the work that is due, and returns the next call that has ended.
+    pub(crate) fn poll(&mut self, cluster: &mut Cluster, oracle: &mut Oracle) -> Option<usize> {
+        while self.ended.is_empty() {
+            for key in ApiKey::ALL {
+                let watcher = self.watchers.get_mut(&key);
+                if watcher.is_some_and(|watcher| watcher.start_read(cluster.now())) {
+                    self.begin(key, Call::Watch, cluster);
+                }
+            }
+            self.requests.send(&self.hooks, cluster, oracle);
+            let Some((index, record)) = self.requests.take_result() else {
+                break;
+            };
+            self.handle_result(index, record, cluster);
+        }
+        self.ended.pop_front()
+    }
+
+    fn begin(&mut self, key: ApiKey, call: Call, cluster: &Cluster) {
+        let index = self.history.len();
+        self.history.push(CallRecord {
+            key,
+            call,
+            began: cluster.unix_time(),
+            ended: Duration::MAX,
+            based_on: None,
+            result: None,
+        });
+        let arguments = |kind| Arguments::new(kind, key.bytes(), Quorum::default());
+        match call {
+            Call::Get => self.start_single(index, arguments(RequestKind::Get), Replaces::Current),
+            Call::Put { ttl, replaces } => {
+                let mut put = arguments(RequestKind::Put);
+                put.value = Some(index.to_string().into());
+                put.content_type = Some(CONTENT_TYPE.to_owned());
+                put.ttl = Some(ttl);
+                self.start_single(index, put, replaces);
+            }
+            Call::Delete(replaces) => {
+                self.start_single(index, arguments(RequestKind::Delete), replaces)
+            }
+            Call::Increment(_) | Call::Touch { .. } => {
+                self.waiting.entry(key).or_default().push_back(index);
+                self.start_next_update(key);
+            }
+            Call::Watch => self.start_watch_read(index, cluster),
+        }
+    }
+
+    fn start_single(&mut self, index: usize, mut arguments: Arguments, replaces: Replaces) {
+        let key = self.history[index].key;
+        let gets = self
+            .history
+            .iter()
+            .filter(|other| (other.key, other.call) == (key, Call::Get));
+        let mut record = Siblings::default();
+        if replaces == Replaces::LastRead
+            && let Some(read) = gets.rev().find_map(CallRecord::read)
+        {
+            record = read.record.clone();
+            arguments.context = Some(read.versions.context.clone());
+            self.history[index].based_on = Some(read.versions.objects.clone());
+        }
+        let operation = arguments.validate().expect("the arguments are valid");
+        self.submit(index, &operation, record);
+    }
+
+    fn start_watch_read(&mut self, index: usize, cluster: &Cluster) {
+        let Some(placement) = placement(cluster) else {
+            let error = Code::Unavailable.error("no node has a layout");
+            return self.handle_result(index, Err(error), cluster);
+        };
+        let request = DEPLOYMENT.watch_request(&self.history[index].key.bytes(), placement.sizes);
+        self.requests.submit(Job {
+            call: index,
+            request: (self.hooks.on_watch)(request.expect("the key is valid")),
+            read: Siblings::default(),
+            is_renewal: false,
+        });
+    }
+
+    /// Starts a touch, or all the increments before the next touch, unless the key has an update.
+    fn start_next_update(&mut self, key: ApiKey) {
+        let waiting = self.waiting.entry(key).or_default();
+        let Some(&first) = waiting.front().filter(|_| !self.updates.contains_key(&key)) else {
+            return;
+        };
+        let quorum = Quorum::default();
+        let (count, update) = if let Call::Touch { ttl } = self.history[first].call {
+            let touch = Touch::new(key.bytes(), ttl, quorum);
+            (1, Update::touch(touch.expect("the touch is valid")))
+        } else {
+            let increments = waiting
+                .iter()
+                .map_while(|&index| match self.history[index].call {
+                    Call::Increment(by) => {
+                        Increment::new(key.bytes(), Some(by), Some(LONG_TTL_SECONDS), quorum).ok()
+                    }
+                    _ => None,
+                });
+            let increments: Vec<Increment> = increments.collect();
+            (increments.len(), Update::increments(increments))
+        };
+        let calls = waiting.drain(..count).collect();
+        let read = update.operation().expect("an update begins with a read");
+        self.submit(first, read, Siblings::default());
+        self.updates.insert(key, (update, calls));
+    }
+
+    fn submit(&mut self, index: usize, operation: &Operation, read: Siblings) {
+        let is_touch = matches!(self.history[index].call, Call::Touch { .. });
+        self.requests.submit(Job {
+            call: index,
+            request: DEPLOYMENT
+                .request(operation)
+                .expect("the operation is valid"),
+            read,
+            is_renewal: is_touch && matches!(operation, Operation::Write(_)),
+        });
+    }
+
+    fn handle_result(&mut self, index: usize, record: ApiResult<Siblings>, cluster: &Cluster) {
+        let CallRecord { key, call, .. } = self.history[index];
+        let result = match call {
+            Call::Increment(_) | Call::Touch { .. } => {
+                return self.continue_update(key, record, cluster);
+            }
+            Call::Put { .. } | Call::Delete(_) => record.map(|_| Response::Written),
+            Call::Get | Call::Watch => {
+                let read = record.and_then(|record| Ok((self.versions(key, &record)?, record)));
+                let found = read.as_ref().ok();
+                let watcher = self.watchers.get_mut(&key).filter(|_| call == Call::Watch);
+                let is_change = watcher.is_some_and(|watcher| watcher.finish_read(found, cluster));
+                read.map(|(versions, record)| {
+                    Response::Read(Read {
+                        versions,
+                        record,
+                        is_change,
+                    })
+                })
+            }
+        };
+        self.end(index, result, cluster);
+    }
+
+    fn continue_update(&mut self, key: ApiKey, record: ApiResult<Siblings>, cluster: &Cluster) {
+        let (mut update, calls) = self.updates.remove(&key).expect("the key has an update");
+        let results: Vec<_> = match self.advance(calls[0], &mut update, record) {
+            Err(error) => calls.iter().map(|_| Err(error.clone())).collect(),
+            Ok(()) if update.operation().is_some() => {
+                self.updates.insert(key, (update, calls));
+                return;
+            }
+            Ok(()) if matches!(self.history[calls[0]].call, Call::Touch { .. }) => {
+                vec![Ok(Response::Touched(update.expires_at()))]
+            }
+            Ok(()) => {
+                let counts = update.into_counts().into_iter();
+                counts.map(|count| count.map(Response::Counted)).collect()
+            }
+        };
+        for (index, result) in calls.into_iter().zip(results) {
+            self.end(index, result, cluster);
+        }
+        self.start_next_update(key);
+    }
+
+    /// Passes a result to an update, and submits its next request if it has one.
+    fn advance(
+        &mut self,
+        index: usize,
+        update: &mut Update,
+        record: ApiResult<Siblings>,
+    ) -> ApiResult<()> {
+        let mut read = Siblings::default();
+        if let Some(Operation::Write(write)) = update.operation() {
+            let mut written = record.map(|record| DEPLOYMENT.written(write, &record));
+            (self.hooks.on_updated)(&mut written);
+            update.on_write(written)?;
+        } else {
+            read = record?;
+            let found = self.versions(self.history[index].key, &read)?;
+            update.on_read(&found)?;
+            self.history[index].based_on = Some(found.objects);
+        }
+        if let Some(mut operation) = update.operation().cloned() {
+            if let Operation::Write(write) = &mut operation {
+                (self.hooks.on_update)(write);
+            }
+            self.submit(index, &operation, read);
+        }
+        Ok(())
+    }
+
+    fn versions(&self, key: ApiKey, record: &Siblings) -> ApiResult<Versions> {
+        let mut versions = DEPLOYMENT.versions(&key.bytes(), record)?;
+        (self.hooks.on_read)(&mut versions);
+        Ok(versions)
+    }
+
+    fn end(&mut self, index: usize, result: ApiResult<Response>, cluster: &Cluster) {
+        let call = &mut self.history[index];
+        (call.ended, call.result) = (cluster.unix_time(), Some(result));
+        self.ended.push_back(index);
+    }
+}
