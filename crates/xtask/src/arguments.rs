@@ -123,6 +123,7 @@ Usage: cargo xtask TASK
       --minutes M           Stop after M minutes
       --until-failure       Stop at the first violation
       --trained             Use a profile-guided build, for long campaigns
+      --api                 Run trials of increments, touches and watches; also with --seed
   sim --seed S            Replay one seed and print its trace
       --keep 3,7-9          Run only these steps of its script
       --export FILE         Write its operation history

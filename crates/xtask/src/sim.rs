@@ -19,7 +19,7 @@ use crate::checkout::Checkout;
 use crate::process::Failure;
 use crate::program::Program;
 
-use options::{Build, Mode, Until};
+use options::{Build, Mode, Trials, Until};
 
 /// Seeds per batch.
 const SEEDS_PER_PROCESS: u64 = 200;
@@ -45,17 +45,17 @@ pub(crate) fn run(checkout: &Checkout, args: &[OsString]) -> Result<bool, Failur
             let status = status.map_err(|error| not_started(&program, error))?;
             Ok(status.success())
         }
-        Mode::Seeds(seeds, until, build) => {
+        Mode::Seeds(seeds, until, build, trials) => {
             let program = match build {
                 Build::Release => PROGRAM.release(checkout),
                 Build::Trained => PROGRAM.trained(checkout),
             };
-            sweep(&program?, seeds, until)
+            sweep(&program?, trials, seeds, until)
         }
     }
 }
 
-fn sweep(program: &Path, seeds: Range<u64>, until: Until) -> Result<bool, Failure> {
+fn sweep(program: &Path, trials: Trials, seeds: Range<u64>, until: Until) -> Result<bool, Failure> {
     let start = Instant::now();
     let queue = Mutex::new(SeedQueue {
         seeds,
@@ -69,7 +69,7 @@ fn sweep(program: &Path, seeds: Range<u64>, until: Until) -> Result<bool, Failur
     let processes = thread::available_parallelism().map_or(1, usize::from);
     let failures: Vec<Failure> = thread::scope(|scope| {
         let workers: Vec<_> = (0..processes)
-            .map(|_| scope.spawn(|| work(program, &queue, &uses)))
+            .map(|_| scope.spawn(|| work(program, trials, &queue, &uses)))
             .collect();
         let results = workers
             .into_iter()
@@ -99,6 +99,7 @@ fn sweep(program: &Path, seeds: Range<u64>, until: Until) -> Result<bool, Failur
 /// Runs batches until the queue is exhausted.
 fn work(
     program: &Path,
+    trials: Trials,
     queue: &Mutex<SeedQueue>,
     uses: &Mutex<BTreeMap<String, u64>>,
 ) -> Result<(), Failure> {
@@ -109,6 +110,9 @@ fn work(
         };
         let mut command = Command::new(program);
         command.args(["--seeds", &format!("{}..{}", seeds.start, seeds.end)]);
+        if trials == Trials::Api {
+            command.arg("--api");
+        }
         if stop_on_failure {
             command.arg("--until-failure");
         }

@@ -16,7 +16,7 @@ const MINUTES_MAX: u64 = 7 * 24 * 60;
 #[derive(Debug, PartialEq)]
 pub(crate) enum Mode {
     /// Run a range of seeds.
-    Seeds(Range<u64>, Until, Build),
+    Seeds(Range<u64>, Until, Build, Trials),
     /// Replay one seed or check one history file. The simulator parses these arguments itself.
     Single(Vec<OsString>),
 }
@@ -37,11 +37,20 @@ pub(crate) enum Build {
     Trained,
 }
 
+/// The kind of trial that each seed stands for.
+#[derive(Clone, Copy, Debug, Default, PartialEq)]
+pub(crate) enum Trials {
+    #[default]
+    Standard,
+    /// Clients call the key-value API.
+    Api,
+}
+
 /// Parses the arguments, rejecting unknown options and empty or oversized ranges.
 pub(crate) fn parse(args: &[OsString]) -> Result<Mode, Failure> {
     let mut parser = Parser::from_args(args);
     let (mut seeds, mut until, mut is_single) = (None, Until::default(), false);
-    let mut build = Build::default();
+    let (mut build, mut trials) = (Build::default(), Trials::default());
     while let Some(argument) = parser.next().map_err(usage)? {
         match argument {
             Arg::Long("seeds") => {
@@ -60,6 +69,7 @@ pub(crate) fn parse(args: &[OsString]) -> Result<Mode, Failure> {
             }
             Arg::Long("until-failure") => until.failure = true,
             Arg::Long("trained") => build = Build::Trained,
+            Arg::Long("api") => trials = Trials::Api,
             Arg::Long("legacy" | "unsafe-restores" | "conditional") => is_single = true,
             Arg::Long("seed" | "keep" | "export" | "check") => {
                 is_single = true;
@@ -72,18 +82,18 @@ pub(crate) fn parse(args: &[OsString]) -> Result<Mode, Failure> {
         return match seeds {
             None if (until, build) == Default::default() => Ok(Mode::Single(args.to_vec())),
             _ => Err(invalid(
-                "--seed accepts only --keep, --export, --legacy, --unsafe-restores and \
+                "--seed accepts only --keep, --export, --api, --legacy, --unsafe-restores and \
                  --conditional; --check accepts no other option"
                     .into(),
             )),
         };
     }
     match seeds {
-        Some(seeds) => Ok(Mode::Seeds(seeds, until, build)),
-        None if until != Until::default() => Ok(Mode::Seeds(0..SEEDS_MAX, until, build)),
+        Some(seeds) => Ok(Mode::Seeds(seeds, until, build, trials)),
+        None if until != Until::default() => Ok(Mode::Seeds(0..SEEDS_MAX, until, build, trials)),
         None => Err(invalid(
-            "cargo xtask sim --seeds A..B | --until-failure | --minutes M [--trained] | \
-             --seed S [--keep 3,7-9] [--export FILE] | --check FILE"
+            "cargo xtask sim --seeds A..B | --until-failure | --minutes M [--trained] [--api] | \
+             --seed S [--keep 3,7-9] [--export FILE] [--api] | --check FILE"
                 .into(),
         )),
     }

@@ -27,18 +27,30 @@ fn parses_ranges_and_stop_conditions() {
             },
         ),
     ] {
-        let mode = Mode::Seeds(seeds, until, Build::Release);
+        let mode = Mode::Seeds(seeds, until, Build::Release, Trials::Standard);
         assert_eq!(parse(line).expect("valid options"), mode);
     }
 }
 
 #[test]
 fn trained_selects_pgo_build() {
-    let mode = Mode::Seeds(0..9, Until::default(), Build::Trained);
+    let mode = Mode::Seeds(0..9, Until::default(), Build::Trained, Trials::Standard);
     assert_eq!(
         parse(&["--seeds", "9", "--trained"]).expect("valid options"),
         mode
     );
+}
+
+#[test]
+fn api_applies_to_a_range_and_to_one_seed() {
+    let mode = Mode::Seeds(0..9, Until::default(), Build::Release, Trials::Api);
+    assert_eq!(
+        parse(&["--api", "--seeds", "9"]).expect("valid options"),
+        mode
+    );
+    let line = ["--api", "--seed", "7"];
+    let args = line.map(OsString::from).to_vec();
+    assert_eq!(parse(&line).expect("valid options"), Mode::Single(args));
 }
 
 #[test]
