@@ -224,7 +224,7 @@ export interface Client<K extends Key = Key> {
   increment(key: K, options?: IncrementOptions): Promise<number>;
   /**
    * Gives a value a new lifetime without sending it, and tells whether the key had one. It never brings back
-   * a deleted or expired key, even if it fails. It needs a server with conditional writes.
+   * a deleted key, or one that had expired before the call. It needs a server with conditional writes.
    */
   touch(key: K, options: TouchOptions): Promise<boolean>;
   /** Lists the keys with a prefix in byte order. A key is a string if it is valid UTF-8, and bytes otherwise. */
