@@ -63,6 +63,8 @@ impl Watch {
         let (one, many) = match record {
             Record::Cell(key, _) => (Some(key), &[][..]),
             Record::Cells(records) => (None, &records[..]),
+            // A transfer can spread a failed write that no read has seen.
+            Record::Batch(batch) => (None, &batch.cells[..]),
             _ => (None, &[][..]),
         };
         one.into_iter().chain(many.iter().map(|(key, _)| key))

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU32, Ordering::Relaxed};
 use std::time::Duration;
 
+use ringlab::ring::NodeId;
 use ringlab::ring::hash::token;
 use ringlab::store::api::{Write, Written};
 use ringlab::store::model::settings::{Setting, Settings};
@@ -12,8 +13,9 @@ use ringlab::store::protocol::layout::Step;
 
 use super::*;
 use crate::campaign::checker::Exception;
+use crate::campaign::fault::NodeIndex;
 use crate::campaign::oracle::Flaw;
-use crate::campaign::script::Keep;
+use crate::campaign::script::{Keep, MembershipAction};
 use crate::campaign::trial::{Trial, TrialAction};
 use crate::campaign::workload::api::{Hooks, Response};
 use crate::world::fault::Fault;
@@ -147,14 +149,40 @@ fn a_seed_repeats_its_history() {
     assert_eq!(history(), history());
 }
 
+fn three_nodes() -> Trial {
+    let mut trial = Trial::api_from_seed(0);
+    (trial.setup.nodes, trial.setup.settings) = (3, Settings::SMALL);
+    trial
+}
+
+fn wait(run: &mut Run<'_>) {
+    run.run_until(run.cluster.now() + Duration::from_secs(3));
+}
+
+#[test]
+fn a_watch_reads_again_when_its_key_is_transferred() {
+    let trial = three_nodes();
+    let mut run = Run::new(&trial, None);
+    for call in [PUT, Call::Watch] {
+        run.call_api(ApiKey::Session(0), call);
+        wait(&mut run);
+    }
+    let before = run.api.history().len();
+    run.operator
+        .request_change(MembershipAction::Replace(NodeIndex(1)), &mut run.cluster);
+    wait(&mut run);
+    assert!(run.cluster_state().layout.reads().node(NodeId(3)).is_some());
+    let reads = &run.api.history()[before..];
+    assert!(!reads.is_empty(), "the watch did not hear of the transfer");
+    assert!(reads.iter().all(|call| !call.read().unwrap().is_change));
+}
+
 /// The write is on a majority of the old replicas, but a change may end without copying it.
 #[test]
 fn a_watch_reports_no_write_that_the_new_replicas_lack() {
-    let mut trial = Trial::api_from_seed(0);
-    (trial.setup.nodes, trial.setup.settings) = (3, Settings::SMALL);
+    let trial = three_nodes();
     let mut run = Run::new(&trial, None);
     let key = ApiKey::Session(0);
-    let wait = |run: &mut Run<'_>| run.run_until(run.cluster.now() + Duration::from_secs(3));
     wait(&mut run);
     let one_replica = [Setting::N, Setting::R, Setting::W].map(|setting| (setting, 1));
     run.operator
