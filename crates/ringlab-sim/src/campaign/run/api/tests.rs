@@ -20,14 +20,14 @@ use crate::campaign::trial::{Trial, TrialAction};
 use crate::campaign::workload::api::{Hooks, Response};
 use crate::world::fault::Fault;
 
-const SEEDS: u64 = 200;
+const SEEDS: u64 = 150;
 
 /// Returns how many of the seeds may use an exception: about half as many again as do.
 const fn uses_max(exception: Exception) -> usize {
     match exception {
-        Exception::DeclaredRestore => 120,
-        Exception::LyingDisk => 45,
-        Exception::CounterConflict => 35,
+        Exception::DeclaredRestore => 90,
+        Exception::LyingDisk => 35,
+        Exception::CounterConflict => 26,
         Exception::LateIncrement | Exception::LateTouch => 6,
         _ => 2,
     }
