@@ -633,7 +633,8 @@ fn dropped(context: &CheckContext<'_>) -> usize {
 
 #[cfg(test)]
 mod exception_tests;
-#[cfg(all(test, not(target_arch = "wasm32")))]
+#[cfg(test)]
+#[cfg(not(target_arch = "wasm32"))]
 mod quorum_damage_tests;
 #[cfg(test)]
 mod regression_tests;
