@@ -31,11 +31,12 @@ fn every_bug_is_caught() {
 const DOCUMENT: &str = include_str!("../../../../../docs/invariants.md");
 
 /// The number of invariants in each lettered group.
-const INVARIANTS: [(char, u32); 10] = [
+const INVARIANTS: [(char, u32); 11] = [
     ('A', 7),
     ('C', 10),
     ('D', 6),
     ('H', 5),
+    ('K', 5),
     ('L', 3),
     ('M', 6),
     ('Q', 6),
