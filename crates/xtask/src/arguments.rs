@@ -9,7 +9,7 @@ use crate::node::Channel;
 use crate::process::Failure;
 use crate::steps::{STEPS, Step, Suite};
 
-/// How long `test` takes. `docs/tests.md` has the measurement.
+/// Roughly how long `test` takes on two fast cores.
 const TEST_MINUTES: u32 = 11;
 
 /// The task selected on the command line.
