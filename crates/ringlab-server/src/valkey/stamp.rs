@@ -80,10 +80,10 @@ impl Stored {
     }
 }
 
-/// Returns the ETag of a value without a stamp, as `write.lua` computes it.
+/// Returns the ETag of a value without a stamp, in the form that `write.lua` parses.
 pub(super) fn plain_etag(digest: String, deadline: Option<u64>) -> String {
     match deadline {
-        // Lua rounds a number of over 53 bits in the same way.
+        // A script reports the deadline as a Lua number, which has 53 bits, so reads round it too.
         Some(deadline) => format!("{digest}-{}", deadline as f64 as u64),
         None => digest,
     }

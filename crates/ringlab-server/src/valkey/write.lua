@@ -10,21 +10,22 @@
 local condition, stamp, value, expiry, milliseconds, report = unpack(ARGV, 1, 6)
 
 local CONDITION_FAILED, WRITTEN, WRITTEN_WITH_STAMP = 0, 1, 2
+-- Moving a key to another node shifts its deadline slightly, which must not fail a condition.
+local DRIFT_MILLIS_MAX = 1000
 
 -- Never fails, because it also follows a write.
 local function exact_deadline()
   return report == 'PEXPIRETIME' and tonumber(redis.pcall(report, key)) or -1
 end
 
--- Returns the ETag of a value without a stamp. Gateways before 0.5.0 issue only its first part, which
--- is also returned if the write keeps the deadline.
-local function plain_etags()
-  local digest, deadline = redis.sha1hex(call('GET')), exact_deadline()
-  if deadline < 0 then
-    return digest
+-- Returns whether `given` is an ETag of the plain value with this SHA-1 and deadline.
+local function matches_plain(given, digest, deadline)
+  if given == digest then
+    -- Gateways before 0.5.0 leave the deadline out. That is safe if the write keeps it.
+    return deadline < 0 or (expiry == 'PXAT' and tonumber(milliseconds) == deadline)
   end
-  local keeps_deadline = expiry == 'PXAT' and tonumber(milliseconds) == deadline
-  return string.format('%s-%.0f', digest, deadline), keeps_deadline and digest
+  local seen = given:match('^' .. digest .. '%-(%d+)$')
+  return deadline >= 0 and seen ~= nil and math.abs(tonumber(seen) - deadline) < DRIFT_MILLIS_MAX
 end
 
 local function holds(header, etag)
@@ -32,12 +33,12 @@ local function holds(header, etag)
   if condition == 'exists' or condition == 'absent' then
     return exists == (condition == 'exists')
   end
-  local older_etag
+  local digest, deadline
   if not etag and exists and call('STRLEN') <= VALUE_BYTES_MAX then
-    etag, older_etag = plain_etags()
+    digest, deadline = redis.sha1hex(call('GET')), exact_deadline()
   end
   for index = 7, #ARGV do
-    if ARGV[index] == etag or ARGV[index] == older_etag then
+    if ARGV[index] == etag or (digest and matches_plain(ARGV[index], digest, deadline)) then
       return condition == 'matches'
     end
   end

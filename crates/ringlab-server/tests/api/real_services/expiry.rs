@@ -70,3 +70,15 @@ fn an_etag_matches_whatever_deadline_another_client_set() {
         put_if(&server, "a", &server.get("a").if_match(), "jam").assert(204);
     }
 }
+
+#[test]
+fn an_etag_matches_until_the_deadline_has_moved_by_a_second() {
+    let node = Node::start(&[]);
+    let server = gateway(node.url());
+    for (shift, status) in [(999, 204), (1000, 412)] {
+        node.run(("SET", "a", "tea", "PXAT", DEADLINE));
+        let condition = server.get("a").if_match();
+        node.run(("PEXPIREAT", "a", DEADLINE + shift));
+        put_if(&server, "a", &condition, "jam").assert(status);
+    }
+}
