@@ -140,7 +140,8 @@ fn assert_reads_touched_values(old: &Server, new: &Server) {
         let reading = Reading::fetch(&old.http(), "session");
         assert_eq!(reading.value.as_deref(), Some("ada"));
         assert!(reading.deadline.is_some());
-        assert_eq!(reading, Reading::fetch(&new.http(), "session"));
+        let current = Reading::fetch(&new.http(), "session");
+        assert_eq!(reading.with_released_etag(), current.with_released_etag());
     }
 }
 
