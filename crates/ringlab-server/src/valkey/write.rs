@@ -18,7 +18,7 @@ use super::{Gateway, api_error, parse, stamp};
 use crate::api_error::{ApiResult, Code, Remedy};
 
 static SCRIPT: LazyLock<Script> = LazyLock::new(|| Script::new(include_str!("write.lua")));
-/// The script's codes, other than the one for a write without a stamp.
+/// Result codes of `write.lua`. The remaining code, 1, means that it wrote without storing an ETag.
 const CONDITION_FAILED: u8 = 0;
 const WRITTEN_WITH_STAMP: u8 = 2;
 

@@ -38,7 +38,8 @@ impl KeyHistory {
         (0..self.writes.len()).any(|index| !read.contains(index) && self.is_ended_by(index, &write))
     }
 
-    /// Adds the renewals that the `known` writes have ended, and what those renewals superseded.
+    /// Adds to `known` each renewal (the write that a touch makes) whose value a write in `known` has
+    /// replaced or deleted. Also adds the writes that such a renewal superseded.
     pub(super) fn add_ended_renewals(&self, known: &mut Writes) {
         if self.renewals.is_empty() {
             return;

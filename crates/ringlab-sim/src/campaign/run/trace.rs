@@ -25,7 +25,7 @@ pub(super) fn healed(now: Instant) -> String {
     line(now, "== all faults have ended")
 }
 
-/// Formats the end of a call of the key-value API.
+/// Formats the trace line for a completed call to the key-value API.
 pub(super) fn call_ended(now: Instant, index: usize, record: &CallRecord) -> String {
     let CallRecord { key, call, .. } = record;
     let result = match record.read() {

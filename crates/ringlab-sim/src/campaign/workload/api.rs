@@ -18,7 +18,7 @@ use ringlab::store::model::version::Siblings;
 pub(crate) use self::hooks::Hooks;
 pub(crate) use self::server::Server;
 
-/// A lifetime that outlasts every run.
+/// A TTL so long that the value cannot expire during a simulated run.
 pub(crate) const LONG_TTL_SECONDS: u64 = 3_600;
 /// The content type of every put.
 pub(crate) const CONTENT_TYPE: &str = "a/b";
@@ -66,7 +66,8 @@ pub(crate) struct CallRecord {
     pub(crate) began: Duration,
     /// [`Duration::MAX`] while the call is in progress.
     pub(crate) ended: Duration,
-    /// The values in a write's context, or those that an increment or a touch last tried to replace.
+    /// The values that this call was meant to replace. For a put or delete, its causal context names
+    /// them. For an increment or touch, they are what its last attempt read.
     pub(crate) based_on: Option<Vec<Object>>,
     pub(crate) result: Option<ApiResult<Response>>,
 }

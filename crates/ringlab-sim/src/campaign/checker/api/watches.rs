@@ -1,4 +1,5 @@
-//! Checks that a watch never goes backwards, reports only changes, and reports the last one (K4).
+//! Checks invariant K4 of `docs/invariants.md`: a watch reports only changes, never reports an older
+//! state after a newer one, and eventually reports the key's final state.
 
 use ringlab::store::model::version::Dot;
 

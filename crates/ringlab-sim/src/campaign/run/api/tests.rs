@@ -219,7 +219,8 @@ fn a_watch_reports_no_write_that_the_new_replicas_lack() {
     assert!(run.api.history().last().unwrap().read().is_some());
 }
 
-/// Asserts that some seed reports a violation with `evidence`, on a server with a bug.
+/// Injects a bug into the simulated server, and asserts that some seed then reports a violation whose
+/// message contains `evidence`.
 fn assert_caught(evidence: &str, inject: fn(&mut Hooks)) {
     let is_caught = (0..SEEDS).any(|seed| {
         let trial = Trial::api_from_seed(seed);

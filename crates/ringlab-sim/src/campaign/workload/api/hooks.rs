@@ -1,4 +1,4 @@
-//! The places at which a test can give the simulated server a bug.
+//! Hooks through which tests inject bugs into the simulated server.
 
 use ringlab::ring::hash::Token;
 use ringlab::store::Request;

@@ -16,7 +16,8 @@ use crate::world::cluster::Cluster;
 /// The time between reads of a key that cannot be read.
 const RETRY_INTERVAL: Duration = Duration::from_secs(1);
 
-/// Stands for those 30 seconds, which are longer than most runs.
+/// The time until a watch reads its key again without being woken. The real server waits 30 seconds,
+/// which is longer than most runs.
 const RECHECK_INTERVAL: Duration = Duration::from_secs(1);
 
 pub(super) struct Watcher {
