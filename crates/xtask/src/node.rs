@@ -56,7 +56,7 @@ pub(crate) fn package_managers(checkout: &Checkout) -> Result<(), Failure> {
 }
 
 /// Builds the package and writes its tarball to `destination`. Given the folder of an archive, also
-/// packs its binary as the platform package.
+/// packs its binary as the platform package, and adds the third-party notices.
 pub(crate) fn pack(
     checkout: &Checkout,
     profile: Profile,
@@ -72,7 +72,8 @@ pub(crate) fn pack(
     if let Some(archive) = archive {
         pack.arg("--archive").arg(archive);
     }
-    if profile == Profile::Release {
+    // Collecting the notices takes minutes, and only a release is distributed.
+    if profile == Profile::Release && archive.is_some() {
         let path = checkout.path("target/npm").join(notices::FILE_NAME);
         files::write(&path, &notices::for_modules(checkout)?)?;
         pack.arg("--notices").arg(path);
