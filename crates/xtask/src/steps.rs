@@ -101,6 +101,14 @@ pub(crate) const STEPS: &[Step] = &[
         run: checks::tidy,
     },
     Step {
+        name: "lint",
+        about: "clippy on every crate",
+        suite: Suite::Extended,
+        // In the idle lane, it would hold Cargo's lock for minutes while the last lane needs it.
+        lane: Lane::Native,
+        run: checks::lint,
+    },
+    Step {
         name: "native-build",
         about: "the build for `native-rest`",
         suite: Suite::Extended,
@@ -204,13 +212,6 @@ pub(crate) const STEPS: &[Step] = &[
         suite: Suite::Extended,
         lane: Lane::Idle,
         run: checks::wasm,
-    },
-    Step {
-        name: "lint",
-        about: "clippy on every crate",
-        suite: Suite::Extended,
-        lane: Lane::Idle,
-        run: checks::lint,
     },
     Step {
         name: "package",
