@@ -9,8 +9,8 @@ use crate::node::Channel;
 use crate::process::Failure;
 use crate::steps::{STEPS, Step, Suite};
 
-/// Roughly how long `test` takes on two fast cores.
-const TEST_MINUTES: u32 = 11;
+/// Roughly how long `test` takes on two slow cores.
+const TEST_MINUTES: u32 = 20;
 
 /// The task selected on the command line.
 #[derive(Debug)]
