@@ -43,11 +43,10 @@ pub(crate) fn extract(
     let mut update = apt_as_root(checkout, "update").ok_or_else(missing)?;
     installing(program, "20 seconds", || {
         process::run(&mut update)?;
-        let is_known = |package: &&&str| {
-            let entry = process::stdout(checkout.command("apt-cache").args(["show", package]));
-            entry.is_some_and(|entry| !entry.is_empty())
-        };
-        let package = packages.iter().find(is_known).ok_or_else(missing)?;
+        let package = packages
+            .iter()
+            .find(|package| has_package(checkout, package))
+            .ok_or_else(missing)?;
         let [scratch, bin] = ["package", "bin"].map(|name| checkout.tools().join(name));
         let failed = |error| Failure::File {
             path: scratch.clone(),
@@ -64,6 +63,12 @@ pub(crate) fn extract(
             .and_then(|()| fs::remove_dir_all(&scratch))
             .map_err(failed)
     })
+}
+
+/// Returns `true` if `package` was available when apt last updated its lists.
+pub(crate) fn has_package(checkout: &Checkout, package: &str) -> bool {
+    let entry = process::stdout(checkout.command("apt-cache").args(["show", package]));
+    entry.is_some_and(|entry| !entry.is_empty())
 }
 
 /// Creates an `apt-get` command, unless there is no apt or no way to run it as root.

@@ -25,6 +25,8 @@ const CHROMIUM: [&str; 8] = [
     "C:/Program Files/Google/Chrome/Application/chrome.exe",
     "C:/Program Files (x86)/Google/Chrome/Application/chrome.exe",
 ];
+/// Chromium without its user interface. The program and its Debian package have this name.
+const HEADLESS_SHELL: &str = "chromium-headless-shell";
 const DRIVER: [&str; 3] = [
     "chromedriver",
     "/usr/lib/chromium/chromedriver",
@@ -51,8 +53,19 @@ pub(crate) fn chromium(checkout: &Checkout) -> Result<PathBuf, Failure> {
     if find().is_none() {
         let [browser, _] = packages().ok_or_else(missing)?;
         apt::install(checkout, &[browser], missing)?;
+        if apt::has_package(checkout, HEADLESS_SHELL) {
+            apt::install(checkout, &[HEADLESS_SHELL], missing)?;
+        }
     }
     find().ok_or_else(missing)
+}
+
+/// Returns Chromium's headless shell, which opens pages with less CPU time than the full browser.
+/// Returns `None` if it is not installed, or if `CHROME` selects a browser.
+pub(crate) fn headless_shell(checkout: &Checkout) -> Option<PathBuf> {
+    checkout
+        .find(HEADLESS_SHELL)
+        .filter(|_| env::var_os("CHROME").is_none())
 }
 
 /// Returns the browser's driver. Tries `CHROMEDRIVER`, and then the same places as [`chromium`].

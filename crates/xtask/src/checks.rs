@@ -14,6 +14,11 @@ use crate::{dashboard, dist, node, output, release, services, tidy, tools, trunk
 /// Crates in separate workspaces, which `--workspace` does not reach.
 const TOOLS_CRATE: &str = "crates/xtask/tools/Cargo.toml";
 const BENCH_CRATE: &str = "crates/ringlab-bench/Cargo.toml";
+const BENCH_BUILD: &[&str] = &[
+    "--manifest-path",
+    BENCH_CRATE,
+    "--target-dir=target/bench-checks",
+];
 
 /// Selects the libraries whose unit tests also run as wasm32.
 const LIBRARIES: [&str; 5] = [
@@ -118,36 +123,18 @@ pub(crate) fn lint_wasm(checkout: &Checkout) -> Result<Tally, Failure> {
 }
 
 pub(crate) fn lint_bench(checkout: &Checkout) -> Result<Tally, Failure> {
-    let target = checkout.path("target");
-    let target = target.to_string_lossy();
     Ok(clippy(
         checkout,
-        &[
-            "--manifest-path",
-            BENCH_CRATE,
-            "--all-targets",
-            "--target-dir",
-            &target,
-        ],
+        &[BENCH_BUILD, &["--all-targets"]].concat(),
     ))
 }
 
 pub(crate) fn native_bench(checkout: &Checkout) -> Result<Tally, Failure> {
-    process::count(
-        checkout
-            .cargo()
-            .args(["test", "--manifest-path", BENCH_CRATE, "--target-dir"])
-            .arg(checkout.path("target")),
-    )
+    process::count(checkout.cargo().arg("test").args(BENCH_BUILD))
 }
 
 pub(crate) fn bindings(checkout: &Checkout) -> Result<Tally, Failure> {
     process::count(binding_tests(checkout)?.env("WASM_BINDGEN_TEST_ONLY_NODE", "1"))
-}
-
-pub(crate) fn build_wasm(checkout: &Checkout) -> Result<Tally, Failure> {
-    process::run(library_tests(checkout)?.arg("--no-run"))?;
-    Ok(Tally::one(true))
 }
 
 /// The long campaigns run natively, so they are repeated as wasm32 only if `RINGLAB_SEEDS` is set.
@@ -258,6 +245,9 @@ fn playwright(
     dashboard::build(checkout, profile)?;
     let mut command = dashboard::playwright(checkout, projects)?;
     command.env("RINGLAB_DIST", dashboard::directory(profile));
+    if let Some(shell) = browser::headless_shell(checkout) {
+        command.env("CHROME", shell);
+    }
     Ok(command)
 }
 

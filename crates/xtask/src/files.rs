@@ -38,7 +38,8 @@ pub(crate) fn recreate(folder: &Path) -> Result<(), Failure> {
     fs::create_dir_all(folder).map_err(failed(folder))
 }
 
-fn failed(path: &Path) -> impl FnOnce(io::Error) -> Failure {
+/// Returns a function that adds `path` to an I/O error.
+pub(crate) fn failed(path: &Path) -> impl FnOnce(io::Error) -> Failure {
     let path = path.to_owned();
     |error| Failure::File { path, error }
 }

@@ -2,42 +2,21 @@
 
 use std::fs::{self, File};
 use std::io::{self, Read};
-use std::panic::resume_unwind;
+use std::path::Path;
+use std::sync::mpsc::{self, Receiver, RecvTimeoutError};
 use std::thread;
 use std::time::{Duration, Instant};
 
 use crate::checkout::Checkout;
-use crate::output;
 use crate::process::Failure;
 use crate::steps::{Lane, Step};
 use crate::tally::Tally;
+use crate::{files, output};
 
 const FOLLOW_INTERVAL: Duration = Duration::from_millis(200);
-
-/// Two lanes that run at the same time. The one in the foreground has the terminal.
-struct Stage {
-    foreground: Lane,
-    background: Lane,
-    /// Holds the output of the background lane.
-    log: &'static str,
-    /// Lowers the priority of the background lane.
-    niceness: u8,
-}
-
-const STAGES: [Stage; 2] = [
-    Stage {
-        foreground: Lane::Native,
-        background: Lane::Wasm,
-        log: "target/wasm-lane.log",
-        niceness: 0,
-    },
-    Stage {
-        foreground: Lane::Last,
-        background: Lane::Idle,
-        log: "target/idle-lane.log",
-        niceness: 19,
-    },
-];
+const WASM_LOG: &str = "target/wasm-lane.log";
+const IDLE_LOG: &str = "target/idle-lane.log";
+const IDLE_NICENESS: u8 = 19;
 
 struct Outcome {
     step: &'static str,
@@ -48,10 +27,11 @@ struct Outcome {
 /// Runs every step, even after a failure, and prints the totals. Returns `true` if all passed.
 pub(crate) fn run(checkout: &Checkout, steps: &[&Step]) -> Result<bool, Failure> {
     let start = Instant::now();
-    let mut outcomes = Vec::new();
-    for stage in &STAGES {
-        outcomes.extend(run_stage(checkout, stage, steps)?);
-    }
+    let outcomes = if steps.iter().all(|step| step.lane == steps[0].lane) {
+        run_in_turn(checkout, steps)
+    } else {
+        run_lanes(checkout, steps)?
+    };
 
     let mut total = Tally::default();
     for outcome in &outcomes {
@@ -74,49 +54,63 @@ pub(crate) fn conclude(total: Tally) -> bool {
     total.failed == 0
 }
 
-fn run_stage(checkout: &Checkout, stage: &Stage, steps: &[&Step]) -> Result<Vec<Outcome>, Failure> {
-    let [foreground, background] = [stage.foreground, stage.background].map(|lane| {
-        let in_lane = steps.iter().filter(|step| step.lane == lane);
-        in_lane.copied().collect::<Vec<_>>()
-    });
-    if foreground.is_empty() || background.is_empty() {
-        return Ok(run_in_turn(checkout, &[foreground, background].concat()));
-    }
-    let log_name = stage.log;
-    let path = checkout.path(log_name);
-    let failed = |error| Failure::File {
-        path: path.clone(),
-        error,
-    };
-    fs::create_dir_all(checkout.path("target")).map_err(failed)?;
-    let log = File::create(&path).map_err(failed)?;
-    let names: Vec<_> = background.iter().map(|step| step.name).collect();
-    let names = names.join(", ");
-    println!("Running in the background, with output in {log_name}: {names}");
-    let mut unprinted = File::open(&path).map_err(failed)?;
-    thread::scope(|scope| {
-        let worker = scope.spawn(|| {
-            output::redirect(log);
-            run_in_turn(&checkout.with_niceness(stage.niceness), &background)
+/// Runs the native and last lanes on this thread, and the wasm and idle lanes on another.
+fn run_lanes(checkout: &Checkout, steps: &[&Step]) -> Result<Vec<Outcome>, Failure> {
+    let [native, wasm, last, idle] =
+        [Lane::Native, Lane::Wasm, Lane::Last, Lane::Idle].map(|lane| {
+            let in_lane = steps.iter().filter(|step| step.lane == lane);
+            in_lane.copied().collect::<Vec<_>>()
         });
-        let mut outcomes = run_in_turn(checkout, &foreground);
-        follow(&mut unprinted, || worker.is_finished()).map_err(failed)?;
-        outcomes.extend(worker.join().unwrap_or_else(|panic| resume_unwind(panic)));
+    let background = [
+        (create_log(checkout, WASM_LOG, &wasm)?, wasm, 0),
+        (create_log(checkout, IDLE_LOG, &idle)?, idle, IDLE_NICENESS),
+    ];
+    let (sender, finished_lanes) = mpsc::channel();
+    thread::scope(|scope| {
+        scope.spawn(move || {
+            for (log, lane, niceness) in background {
+                output::redirect(log);
+                let outcomes = run_in_turn(&checkout.with_niceness(niceness), &lane);
+                sender
+                    .send(outcomes)
+                    .expect("the receiver outlives this thread");
+            }
+        });
+        let mut outcomes = Vec::new();
+        for (lane, log) in [(native, WASM_LOG), (last, IDLE_LOG)] {
+            outcomes.extend(run_in_turn(checkout, &lane));
+            let path = checkout.path(log);
+            outcomes.extend(follow(&path, &finished_lanes).map_err(files::failed(&path))?);
+        }
         Ok(outcomes)
     })
 }
 
-/// Prints a log as it grows, until its writer has finished.
-fn follow(log: &mut File, has_finished: impl Fn() -> bool) -> io::Result<()> {
+fn create_log(checkout: &Checkout, log: &str, steps: &[&Step]) -> Result<File, Failure> {
+    if !steps.is_empty() {
+        let names: Vec<_> = steps.iter().map(|step| step.name).collect();
+        let names = names.join(", ");
+        println!("Running in the background, with output in {log}: {names}");
+    }
+    let path = checkout.path(log);
+    fs::create_dir_all(checkout.path("target"))
+        .and_then(|()| File::create(&path))
+        .map_err(files::failed(&path))
+}
+
+/// Prints a background lane's log as it grows. Returns the lane's outcomes when it has finished.
+fn follow(log: &Path, finished_lanes: &Receiver<Vec<Outcome>>) -> io::Result<Vec<Outcome>> {
+    let mut log = File::open(log)?;
     loop {
-        let is_complete = has_finished();
+        let received = finished_lanes.recv_timeout(FOLLOW_INTERVAL);
         let mut bytes = Vec::new();
         log.read_to_end(&mut bytes)?;
         print!("{}", String::from_utf8_lossy(&bytes));
-        if is_complete {
-            return Ok(());
+        match received {
+            Ok(outcomes) => return Ok(outcomes),
+            Err(RecvTimeoutError::Timeout) => {}
+            Err(RecvTimeoutError::Disconnected) => panic!("a background step panicked"),
         }
-        thread::sleep(FOLLOW_INTERVAL);
     }
 }
 

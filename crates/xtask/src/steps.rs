@@ -37,7 +37,8 @@ pub(crate) enum Lane {
     Wasm,
     /// Runs after both, because it uses their builds or has timeouts that a compiler would disturb.
     Last,
-    /// Has no timeouts, and runs beside [`Lane::Last`] at the lowest priority, while those tests wait.
+    /// Starts after [`Lane::Wasm`], and runs at the lowest priority beside the other two. Its steps must
+    /// have no timeouts, and must not build in `target/debug`, whose lock those lanes need.
     Idle,
 }
 
@@ -104,9 +105,15 @@ pub(crate) const STEPS: &[Step] = &[
         name: "lint",
         about: "clippy on every crate",
         suite: Suite::Extended,
-        // In the idle lane, it would hold Cargo's lock for minutes while the last lane needs it.
         lane: Lane::Native,
         run: checks::lint,
+    },
+    Step {
+        name: "package",
+        about: "library documentation and the packaged crates",
+        suite: Suite::Extended,
+        lane: Lane::Native,
+        run: checks::package,
     },
     Step {
         name: "native-build",
@@ -121,13 +128,6 @@ pub(crate) const STEPS: &[Step] = &[
         suite: Suite::Extended,
         lane: Lane::Native,
         run: checks::doctests,
-    },
-    Step {
-        name: "native-bench",
-        about: "tests of the benchmarks",
-        suite: Suite::Extended,
-        lane: Lane::Native,
-        run: checks::native_bench,
     },
     Step {
         name: "lint-js",
@@ -156,20 +156,6 @@ pub(crate) const STEPS: &[Step] = &[
         suite: Suite::Extended,
         lane: Lane::Wasm,
         run: checks::bindings_in_browser,
-    },
-    Step {
-        name: "wasm-build",
-        about: "the build for `wasm`",
-        suite: Suite::Extended,
-        lane: Lane::Wasm,
-        run: checks::build_wasm,
-    },
-    Step {
-        name: "lint-wasm",
-        about: "clippy on the libraries as wasm32",
-        suite: Suite::Extended,
-        lane: Lane::Wasm,
-        run: checks::lint_wasm,
     },
     Step {
         name: "native-rest",
@@ -207,6 +193,13 @@ pub(crate) const STEPS: &[Step] = &[
         run: |checkout| checks::e2e(checkout, Profile::Test, &["long"]),
     },
     Step {
+        name: "lint-wasm",
+        about: "clippy on the libraries as wasm32",
+        suite: Suite::Extended,
+        lane: Lane::Idle,
+        run: checks::lint_wasm,
+    },
+    Step {
         name: "wasm",
         about: "library tests as wasm32 in Node, without the long campaigns",
         suite: Suite::Extended,
@@ -214,11 +207,11 @@ pub(crate) const STEPS: &[Step] = &[
         run: checks::wasm,
     },
     Step {
-        name: "package",
-        about: "library documentation and the packaged crates",
+        name: "native-bench",
+        about: "tests of the benchmarks",
         suite: Suite::Extended,
         lane: Lane::Idle,
-        run: checks::package,
+        run: checks::native_bench,
     },
     Step {
         name: "lint-bench",

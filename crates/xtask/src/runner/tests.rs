@@ -69,6 +69,25 @@ fn the_idle_lane_runs_beside_the_last_at_the_lowest_priority() {
 }
 
 #[test]
+fn the_idle_lane_waits_for_the_wasm_lane_but_not_for_the_native_one() {
+    static BOTH_RUNNING: Barrier = Barrier::new(2);
+    let native = step(Lane::Native, |_| {
+        BOTH_RUNNING.wait();
+        Ok(Tally::one(true))
+    });
+    let wasm = step(Lane::Wasm, |checkout| {
+        script(checkout, "touch wasm; echo 'test result: 1 passed'")
+    });
+    let idle = step(Lane::Idle, |checkout| {
+        BOTH_RUNNING.wait();
+        Ok(Tally::one(checkout.path("wasm").exists()))
+    });
+    in_scratch("early", |checkout| {
+        assert!(matches!(run(checkout, &[&idle, &native, &wasm]), Ok(true)));
+    });
+}
+
+#[test]
 fn a_failure_in_the_background_fails_the_run_and_is_logged() {
     let native = step(Lane::Native, |_| Ok(Tally::one(true)));
     let wasm = step(Lane::Wasm, |checkout| {
@@ -76,7 +95,7 @@ fn a_failure_in_the_background_fails_the_run_and_is_logged() {
     });
     in_scratch("failure", |checkout| {
         assert!(matches!(run(checkout, &[&native, &wasm]), Ok(false)));
-        let log = fs::read_to_string(checkout.path(STAGES[0].log)).expect("the lane has a log");
+        let log = fs::read_to_string(checkout.path(WASM_LOG)).expect("the lane has a log");
         for expected in ["out", "err", "ran no test"] {
             assert!(log.contains(expected), "{expected}: {log}");
         }
