@@ -4,8 +4,10 @@
 //! advance. Instead, fallback timeouts may fire in any state, and in one configuration so may
 //! request deadlines.
 
+mod hashed;
 mod properties;
 mod state;
+mod transitions;
 
 use ringlab::store::model::settings::Strictness;
 use stateright::{Checker, HasDiscoveries, Model, Property};
@@ -14,6 +16,7 @@ use self::properties::{
     acknowledged_is_stored, has_stale_read, is_regular, no_lost_update, reads_failed_write,
 };
 use self::state::{Action, System};
+use self::transitions::TransitionCache;
 
 /// A client operation, with the id of its coordinator.
 #[derive(Clone, Copy, Debug)]
@@ -24,7 +27,7 @@ enum Operation {
 }
 
 /// The cluster to check and the operations that each client performs in sequence.
-#[derive(Clone, Debug)]
+#[derive(Debug)]
 struct Config {
     nodes: u32,
     r: u32,
@@ -34,6 +37,7 @@ struct Config {
     /// Whether request deadlines can expire. The client then moves on to its next operation.
     deadlines_expire: bool,
     bug: Bug,
+    transitions: TransitionCache,
 }
 
 /// An injected bug that the model checker must find.
@@ -108,6 +112,7 @@ fn strict() -> Config {
         ],
         deadlines_expire: false,
         bug: Bug::None,
+        transitions: TransitionCache::default(),
     }
 }
 

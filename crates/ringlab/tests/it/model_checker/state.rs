@@ -3,12 +3,9 @@
 //! Nodes and messages are compared by a hash of their `Debug` output.
 
 use std::collections::BTreeMap;
-use std::fmt;
-use std::hash::{Hash, Hasher};
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::Arc;
 use std::time::Duration;
 
-use ringlab::ring::hash;
 use ringlab::ring::{NodeId, NodeSpec, Replication, Ring, Spread, Weight, Zone};
 use ringlab::store::model::pair::{Key, Value};
 use ringlab::store::model::settings::Settings;
@@ -18,8 +15,9 @@ use ringlab::store::protocol::layout::Layout;
 use ringlab::store::protocol::message::TimerId;
 use ringlab::store::storage::disk::MemoryDisk;
 use ringlab::store::{Effect, Event, Input, Outcome, PeerMessage, Request, RequestId, Timer};
-use ringlab::time::Instant;
 
+use super::hashed::Hashed;
+use super::transitions::Delivery;
 use super::{Bug, Config, N, Operation};
 
 /// One state of the cluster and its clients.
@@ -27,7 +25,7 @@ use super::{Bug, Config, N, Operation};
 pub(crate) struct System {
     nodes: BTreeMap<NodeId, Hashed<Node>>,
     /// The multiset of deliverable messages and timers.
-    pending: BTreeMap<Hashed<(NodeId, Input)>, u32>,
+    pending: BTreeMap<Delivery, u32>,
     clients: Vec<Client>,
     writes: BTreeMap<RequestId, Write>,
     reads: BTreeMap<RequestId, Read>,
@@ -71,15 +69,7 @@ pub(crate) enum Action {
     /// The client with this index starts its next operation.
     Begin(usize),
     /// A message or timer is delivered.
-    Deliver(Hashed<(NodeId, Input)>),
-}
-
-/// A value that is compared by the hash of its `Debug` output.
-#[derive(Clone)]
-pub(crate) struct Hashed<T> {
-    digest: u64,
-    /// Behind a mutex because checker threads share states and a node is not `Sync`.
-    value: Arc<Mutex<T>>,
+    Deliver(Delivery),
 }
 
 impl System {
@@ -139,9 +129,8 @@ impl System {
         match action {
             Action::Begin(client) => next.begin(config, client),
             Action::Deliver(delivery) => {
-                let (node, input) = delivery.value().clone();
                 next.dequeue(&delivery);
-                next.input(node, input);
+                next.deliver(config, &delivery);
             }
         }
         next
@@ -206,7 +195,8 @@ impl System {
                 )
             }
         };
-        self.input(NodeId(coordinator), Input::Request { id, request });
+        let input = Input::Request { id, request };
+        self.deliver(config, &Hashed::new((NodeId(coordinator), input)));
     }
 
     fn full_context(&self) -> VersionVector {
@@ -217,27 +207,18 @@ impl System {
         all.context()
     }
 
-    fn input(&mut self, id: NodeId, input: Input) {
-        let mut node = self.nodes[&id].value().clone();
-        let mut inputs = vec![input];
-        // Syncs complete immediately, because the model has no crashes.
-        while let Some(input) = inputs.pop() {
-            let mut effects = Vec::new();
-            node.step(Instant::ZERO, &mut || 0, input, &mut effects);
-            for effect in effects {
-                if self.apply_effect(id, effect) {
-                    inputs.push(Input::Sync);
-                }
-            }
+    fn deliver(&mut self, config: &Config, delivery: &Delivery) {
+        let id = delivery.value().0;
+        let transition = config.transitions.get(&self.nodes[&id], delivery);
+        for effect in &transition.effects {
+            self.apply_effect(id, effect.clone());
         }
-        self.nodes.insert(id, Hashed::new(node));
+        self.nodes.insert(id, transition.node.clone());
     }
 
-    /// Applies an effect and returns whether it requests a sync.
-    fn apply_effect(&mut self, node: NodeId, effect: Effect) -> bool {
+    fn apply_effect(&mut self, node: NodeId, effect: Effect) {
         match effect {
             Effect::Send { to, message } => self.enqueue(to, node, message),
-            Effect::Sync => return true,
             Effect::Reply { id, outcome } => self.handle_reply(id, &outcome),
             Effect::Observe(Event::DotAssigned { request, dot, .. }) => {
                 if let Some(write) = self.writes.get_mut(&request) {
@@ -253,7 +234,6 @@ impl System {
             }
             _ => {}
         }
-        false
     }
 
     /// Returns whether the model explores this timer. Deadlines are optional because they can end a
@@ -298,7 +278,7 @@ impl System {
         *self.pending.entry(deliver).or_default() += 1;
     }
 
-    fn dequeue(&mut self, delivery: &Hashed<(NodeId, Input)>) {
+    fn dequeue(&mut self, delivery: &Delivery) {
         if let Some(left) = self.pending.get_mut(delivery) {
             *left -= 1;
             if *left == 0 {
@@ -328,50 +308,4 @@ fn context_of(dots: &[Dot]) -> VersionVector {
         context.include(dot);
     }
     context
-}
-
-impl<T: fmt::Debug> Hashed<T> {
-    fn new(value: T) -> Self {
-        let text = format!("{value:?}");
-        Self {
-            digest: hash::token(text.as_bytes()).0,
-            value: Arc::new(Mutex::new(value)),
-        }
-    }
-
-    fn value(&self) -> MutexGuard<'_, T> {
-        self.value.lock().unwrap()
-    }
-}
-
-impl<T> PartialEq for Hashed<T> {
-    fn eq(&self, other: &Self) -> bool {
-        self.digest == other.digest
-    }
-}
-
-impl<T> Eq for Hashed<T> {}
-
-impl<T> PartialOrd for Hashed<T> {
-    fn partial_cmp(&self, other: &Self) -> Option<std::cmp::Ordering> {
-        Some(self.cmp(other))
-    }
-}
-
-impl<T> Ord for Hashed<T> {
-    fn cmp(&self, other: &Self) -> std::cmp::Ordering {
-        self.digest.cmp(&other.digest)
-    }
-}
-
-impl<T> Hash for Hashed<T> {
-    fn hash<H: Hasher>(&self, state: &mut H) {
-        self.digest.hash(state);
-    }
-}
-
-impl<T: fmt::Debug> fmt::Debug for Hashed<T> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.value().fmt(f)
-    }
 }

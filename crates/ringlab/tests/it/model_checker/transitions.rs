@@ -1,0 +1,58 @@
+//! Applies an input to one node, and caches the result.
+//!
+//! A node is deterministic and has far fewer states than the cluster, so most transitions repeat.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex};
+
+use ringlab::ring::NodeId;
+use ringlab::store::node::Node;
+use ringlab::store::{Effect, Input};
+use ringlab::time::Instant;
+
+use super::hashed::Hashed;
+
+/// An input, and the node that receives it.
+pub(super) type Delivery = Hashed<(NodeId, Input)>;
+type CacheKey = (Hashed<Node>, Delivery);
+
+/// A node's next state, and the effects that it requested.
+#[derive(Debug)]
+pub(super) struct Transition {
+    pub(super) node: Hashed<Node>,
+    pub(super) effects: Vec<Effect>,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct TransitionCache(Mutex<BTreeMap<CacheKey, Arc<Transition>>>);
+
+impl TransitionCache {
+    pub(super) fn get(&self, node: &Hashed<Node>, delivery: &Delivery) -> Arc<Transition> {
+        let mut cache = self.0.lock().unwrap();
+        let entry = cache.entry((node.clone(), delivery.clone()));
+        entry
+            .or_insert_with(|| Arc::new(step(node, delivery)))
+            .clone()
+    }
+}
+
+fn step(node: &Hashed<Node>, delivery: &Delivery) -> Transition {
+    let mut node = node.value().clone();
+    let mut inputs = vec![delivery.value().1.clone()];
+    let mut effects = Vec::new();
+    while let Some(input) = inputs.pop() {
+        let mut requested = Vec::new();
+        node.step(Instant::ZERO, &mut || 0, input, &mut requested);
+        for effect in requested {
+            match effect {
+                // Syncs complete immediately, because the model has no crashes.
+                Effect::Sync => inputs.push(Input::Sync),
+                other => effects.push(other),
+            }
+        }
+    }
+    Transition {
+        node: Hashed::new(node),
+        effects,
+    }
+}
