@@ -97,6 +97,13 @@ test(
     // Any file of the host gives a document with the other origin, once its policy no longer forbids frames.
     const site = await browser.newPage({ bypassCSP: true, reducedMotion: 'reduce' });
     site.setDefaultTimeout(40_000);
+    // A browser that blocks third-party cookies denies storage to the frame. The headless shell has no such setting.
+    await site.addInitScript(() => {
+      const get = () => {
+        throw new DOMException('Access is denied for this document.', 'SecurityError');
+      };
+      Object.defineProperties(window, { localStorage: { get }, sessionStorage: { get } });
+    });
     await site.goto(`${ADDRESS.replace('127.0.0.1', 'localhost')}worker_loader.js`);
     const frame = { src: `${ADDRESS}#learn/ring`, width: 1200, height: 700 };
     await site.evaluate(
@@ -115,7 +122,6 @@ test(
         await cluster.idle();
         const goal = await course.challenge.textContent();
         await solve({ cluster, course, goal, nodes: goal.match(/node\d/g) });
-        // With the tests' settings, Chromium gives such a frame no storage.
         await expect(course.challenge).toContainText(/Solved.*copy them before you close the page/);
         await cluster.click('Start over');
         await expect(course.challenge).toContainText('Not solved yet');
