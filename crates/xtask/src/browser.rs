@@ -61,7 +61,7 @@ pub(crate) fn chromium(checkout: &Checkout) -> Result<PathBuf, Failure> {
 }
 
 /// Returns Chromium's headless shell, which opens pages with less CPU time than the full browser.
-/// Returns `None` if it is not installed, or if `CHROME` selects a browser.
+/// Returns `None` if it is not installed, or if the environment variable `CHROME` is set.
 pub(crate) fn headless_shell(checkout: &Checkout) -> Option<PathBuf> {
     checkout
         .find(HEADLESS_SHELL)

@@ -54,7 +54,8 @@ pub(crate) fn conclude(total: Tally) -> bool {
     total.failed == 0
 }
 
-/// Runs the native and last lanes on this thread, and the wasm and idle lanes on another.
+/// Runs the steps of [`Lane::Native`] and then [`Lane::Last`] on this thread. A second thread runs
+/// those of [`Lane::Wasm`] and then [`Lane::Idle`].
 fn run_lanes(checkout: &Checkout, steps: &[&Step]) -> Result<Vec<Outcome>, Failure> {
     let [native, wasm, last, idle] =
         [Lane::Native, Lane::Wasm, Lane::Last, Lane::Idle].map(|lane| {

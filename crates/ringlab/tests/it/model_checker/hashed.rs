@@ -1,4 +1,4 @@
-//! Equality and ordering for nodes and messages, which implement only `Debug`.
+//! A wrapper that gives nodes and messages the `Eq`, `Ord` and `Hash` that the model checker needs.
 
 use std::fmt;
 use std::hash::{Hash, Hasher};

@@ -1,6 +1,7 @@
 //! Applies an input to one node, and caches the result.
 //!
-//! A node is deterministic and has far fewer states than the cluster, so most transitions repeat.
+//! The same node state and input occur in many cluster states. Nodes are deterministic, so each
+//! such pair needs to be computed only once.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
@@ -12,7 +13,7 @@ use ringlab::time::Instant;
 
 use super::hashed::Hashed;
 
-/// An input, and the node that receives it.
+/// A node's id, and the message, timer or client request to deliver to that node.
 pub(super) type Delivery = Hashed<(NodeId, Input)>;
 type CacheKey = (Hashed<Node>, Delivery);
 
