@@ -5,7 +5,7 @@ mod load;
 mod merkle;
 pub(crate) mod versions;
 
-use ringlab::ring::NodeId;
+use ringlab_core::ring::NodeId;
 use ringlab_sim::engine::protocol::{COORDINATOR, NodeTable};
 use yew::prelude::*;
 

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use ringlab::ring::NodeId;
+use ringlab_core::ring::NodeId;
 use ringlab_sim::engine::protocol::{
     ClusterSpec, Command, DatasetSpec, KeySource, Request, Setting, Shape, User,
 };

@@ -3,8 +3,8 @@
 
 use std::rc::Rc;
 
-use ringlab::ring::NodeId;
-use ringlab::ring::hash::{Token, token};
+use ringlab_core::ring::NodeId;
+use ringlab_core::ring::hash::{Token, token};
 use ringlab_sim::lab::protocol::{Action as LabAction, WrongRead};
 use yew::Reducible;
 

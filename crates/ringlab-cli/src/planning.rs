@@ -1,4 +1,4 @@
-//! The planning commands. They read files, call [`ringlab::plan`] and print its reports.
+//! The planning commands. They read files, call [`ringlab_plan::plan`] and print its reports.
 
 mod algorithms;
 mod cluster;
@@ -18,7 +18,7 @@ use std::process::ExitCode;
 
 use anyhow::Result;
 use clap::{Args, Subcommand};
-use ringlab::plan::{self, Measure, Options};
+use ringlab_plan::plan::{self, Measure, Options};
 
 use self::artifacts::Artifacts;
 use self::change::ChangeArgs;

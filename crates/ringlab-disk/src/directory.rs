@@ -17,8 +17,8 @@ use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use ringlab::store::storage::Task;
-use ringlab::store::storage::disk::{Disk, DiskError, Operation};
+use ringlab_core::store::storage::Task;
+use ringlab_core::store::storage::disk::{Disk, DiskError, Operation};
 
 use self::file_id::FileId;
 #[cfg(unix)]

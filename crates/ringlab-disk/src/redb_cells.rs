@@ -11,11 +11,11 @@ use std::ops::{Bound, ControlFlow};
 use std::sync::OnceLock;
 
 use redb::{Database, ReadableDatabase, ReadableTable, TableDefinition, WriteTransaction};
-use ringlab::codec::Malformed;
-use ringlab::ring::TokenRange;
-use ringlab::store::model::pair::Key;
-use ringlab::store::model::version::Siblings;
-use ringlab::store::storage::{RangeSet, SequenceNumber, Stats, StorageEngine, Work};
+use ringlab_core::codec::Malformed;
+use ringlab_core::ring::TokenRange;
+use ringlab_core::store::model::pair::Key;
+use ringlab_core::store::model::version::Siblings;
+use ringlab_core::store::storage::{RangeSet, SequenceNumber, Stats, StorageEngine, Work};
 
 /// The table of records. Each key is prefixed with its big-endian token, which gives ring order.
 const RECORDS: TableDefinition<'_, &[u8], &[u8]> = TableDefinition::new("cells");

@@ -5,13 +5,13 @@
 
 use std::collections::BTreeSet;
 
-use ringlab::placement::import::{self, ImportError, Pool, Pools};
-use ringlab::placement::topology::{ParseOptions, Source, Topology, TopologyError};
-use ringlab::placement::{
+use ringlab_core::ring::POINTS_MAX;
+use ringlab_core::sorted::SortedMap;
+use ringlab_plan::placement::import::{self, ImportError, Pool, Pools};
+use ringlab_plan::placement::topology::{ParseOptions, Source, Topology, TopologyError};
+use ringlab_plan::placement::{
     Cassandra, CassandraStrategy, Placement, PlacementError, RedisCluster, System,
 };
-use ringlab::ring::POINTS_MAX;
-use ringlab::sorted::SortedMap;
 
 use crate::INPUT_BYTES_MAX;
 use crate::text::{assert_within, text};

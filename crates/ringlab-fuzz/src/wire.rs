@@ -1,6 +1,6 @@
 //! The decoder of the frames that peers exchange.
 
-use ringlab::store::Level;
+use ringlab_core::store::Level;
 use ringlab_wire::Packet;
 
 use crate::INPUT_BYTES_MAX;

@@ -4,7 +4,7 @@ pub(super) mod composite;
 mod names;
 
 pub(super) use self::names::STANDARD_NAMES;
-use ringlab::placement::topology::LogField;
+use ringlab_plan::placement::topology::LogField;
 
 use super::number::{self, is_number};
 use super::options::needs;

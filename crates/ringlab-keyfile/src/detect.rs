@@ -4,7 +4,7 @@ mod records;
 
 use std::collections::BTreeSet;
 
-use ringlab::placement::topology::KeyKind;
+use ringlab_plan::placement::topology::KeyKind;
 use serde::de::IgnoredAny;
 
 use super::number::is_number;

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use ringlab::keyspace::{KeyError, LOAD_MAX};
+use ringlab_core::keyspace::{KeyError, LOAD_MAX};
 use serde::{Deserialize, Serialize};
 
 /// Maximum number of bad rows listed in a report. Later ones are only counted.

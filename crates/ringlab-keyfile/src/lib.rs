@@ -32,7 +32,7 @@ mod rows;
 #[cfg(test)]
 mod tests;
 
-use ringlab::keyspace::KeyError;
+use ringlab_core::keyspace::KeyError;
 
 use self::charset::{Charset, Fallback};
 pub use self::error::{BAD_ROWS_KEPT_MAX, BadRow, BadRowReason, ImportError};

@@ -1,6 +1,6 @@
 //! Parses counts and sizes as spreadsheets and databases write them.
 
-use ringlab::keyspace::LOAD_MAX;
+use ringlab_core::keyspace::LOAD_MAX;
 
 /// Marks that can only separate thousands. The last is a no-break space that is not UTF-8.
 const SEPARATORS: [char; 7] = [' ', '\'', '’', '\u{a0}', '\u{2009}', '\u{202f}', '\u{fffd}'];

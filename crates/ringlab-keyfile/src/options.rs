@@ -3,7 +3,7 @@
 use std::fmt;
 use std::str::FromStr;
 
-use ringlab::placement::topology::{Hashed, KeyKind};
+use ringlab_plan::placement::topology::{Hashed, KeyKind};
 use serde::{Deserialize, Serialize};
 
 use super::Role;

@@ -2,7 +2,7 @@
 
 use std::borrow::Cow;
 
-use ringlab::keyspace::{KEY_BYTES_MAX, KeyError};
+use ringlab_core::keyspace::{KEY_BYTES_MAX, KeyError};
 
 use super::charset::Fallback;
 use super::columns::{Mapping, composite};

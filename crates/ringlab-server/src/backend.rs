@@ -7,7 +7,7 @@ mod shared;
 use std::collections::BTreeMap;
 
 use futures_util::future::{BoxFuture, join_all};
-use ringlab::store::api::{
+use ringlab_core::store::api::{
     Counted, Increment, Operation, Page, Quorum, Reply, Scan, Touch, Update, Versions, Write,
     Written,
 };

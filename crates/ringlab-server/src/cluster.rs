@@ -39,10 +39,10 @@ use std::path::PathBuf;
 use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
 
-use ringlab::ring::{NodeId, Ring};
-use ringlab::store::model::version::ClusterId;
-use ringlab::store::protocol::layout::Layout;
 use ringlab_client::{NewNode, Plan, Progress};
+use ringlab_core::ring::{NodeId, Ring};
+use ringlab_core::store::model::version::ClusterId;
+use ringlab_core::store::protocol::layout::Layout;
 use tokio::sync::Mutex;
 
 use self::data_dir::DataDir;

@@ -10,7 +10,7 @@ use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use ringlab::store::storage::CACHE_BYTES;
+use ringlab_core::store::storage::CACHE_BYTES;
 
 pub use self::peering::Peering;
 use crate::{Error, valkey};

@@ -9,8 +9,8 @@ use std::fmt;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use ringlab::kv;
 use ringlab_client::StoreStatus;
+use ringlab_core::kv;
 
 pub(crate) use self::directories::Users;
 use self::lifecycle::State;
@@ -21,7 +21,7 @@ use crate::{Config, Error, valkey};
 /// A durable key-value store inside the calling program. It does not listen on any socket.
 ///
 /// It runs the server's nodes on a data directory, or uses Valkey as the server's gateway does, with
-/// the rules and limits of the HTTP API. The methods for keys are those of [`ringlab::Cluster`], with
+/// the rules and limits of the HTTP API. The methods for keys are those of [`ringlab_core::Cluster`], with
 /// the types in [`kv`]. Clones are cheap, and share the store.
 ///
 /// ```

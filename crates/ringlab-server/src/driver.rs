@@ -18,12 +18,12 @@ use std::time::{Duration, Instant};
 
 use rand_chacha::ChaCha8Rng;
 use rand_core::{RngCore, SeedableRng};
-use ringlab::ring::NodeId;
-use ringlab::ring::hash::Token;
-use ringlab::store::api::Watch;
-use ringlab::store::model::pair::Key;
-use ringlab::store::{AdminCommand, Effect, Event, Input, PeerMessage, Request, RequestId};
-use ringlab::time;
+use ringlab_core::ring::NodeId;
+use ringlab_core::ring::hash::Token;
+use ringlab_core::store::api::Watch;
+use ringlab_core::store::model::pair::Key;
+use ringlab_core::store::{AdminCommand, Effect, Event, Input, PeerMessage, Request, RequestId};
+use ringlab_core::time;
 use ringlab_disk::directory::{Directory, StrandedFiles};
 
 use self::file_check::FileCheck;
@@ -52,7 +52,7 @@ const SLICE_REST_MAX: Duration = Duration::from_millis(20);
 /// The longest time between turns, so that an idle node does not look stalled.
 const IDLE_MAX: Duration = Duration::from_secs(1);
 
-pub(crate) type Node = ringlab::store::node::Node<Directory>;
+pub(crate) type Node = ringlab_core::store::node::Node<Directory>;
 
 struct Driver {
     node: Node,

@@ -4,8 +4,8 @@ use std::io;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
-use ringlab::store::api::Surface;
-use ringlab::store::storage::disk::DiskError;
+use ringlab_core::store::api::Surface;
+use ringlab_core::store::storage::disk::DiskError;
 use ringlab_disk::directory::Directory;
 
 type Source = Box<dyn std::error::Error + Send + Sync>;

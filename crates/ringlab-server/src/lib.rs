@@ -2,8 +2,8 @@
 //!
 //! One process runs several nodes of the [`ringlab`] core, each on its own thread and directory.
 //! A [`Database`] or a [`Server`] is their client: it passes each request to a
-//! [coordinator](ringlab::store::coordinator), which finds the key's replicas on the
-//! [ring](ringlab::ring::Ring). The crate is for Unix only, because its durability depends on
+//! [coordinator](ringlab_core::store::coordinator), which finds the key's replicas on the
+//! [ring](ringlab_core::ring::Ring). The crate is for Unix only, because its durability depends on
 //! syncing directories.
 //!
 //! [`Database`] gives the calling program the store, without a socket and on any executor. Its options,
@@ -80,5 +80,5 @@ pub use database::{Database, Watcher};
 pub use error::Error;
 pub use listener::Certificate;
 #[doc(no_inline)]
-pub use ringlab::kv;
+pub use ringlab_core::kv;
 pub use server::Server;

@@ -18,8 +18,8 @@ use std::collections::BTreeSet;
 use std::io::{self, BufWriter, Write};
 use std::path::{Path, PathBuf};
 
-use ringlab::store::backup::{header, record, trailer};
-use ringlab::store::offline::{Conflict, Coverage, OfflineScan, Source};
+use ringlab_core::store::backup::{header, record, trailer};
+use ringlab_core::store::offline::{Conflict, Coverage, OfflineScan, Source};
 use serde::Serialize;
 
 use self::files::ReadOnlyFiles;

@@ -24,9 +24,9 @@ mod strangers;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
-use ringlab::ring::NodeId;
-use ringlab::store::model::version::ClusterId;
-use ringlab::store::{Input, Level, PeerMessage};
+use ringlab_core::ring::NodeId;
+use ringlab_core::store::model::version::ClusterId;
+use ringlab_core::store::{Input, Level, PeerMessage};
 use ringlab_wire::{Call, Contact, Reply};
 use tokio::net::TcpListener;
 use tokio::runtime::Handle;

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::sync::{PoisonError, RwLock};
 
-use ringlab::ring::NodeId;
-use ringlab::store::PeerMessage;
+use ringlab_core::ring::NodeId;
+use ringlab_core::store::PeerMessage;
 
 use crate::driver::{Job, Mailbox};
 

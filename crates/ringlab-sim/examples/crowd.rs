@@ -8,13 +8,13 @@ use std::error::Error;
 use std::sync::Arc;
 use std::time::Duration;
 
-use ringlab::keyspace::KeyspaceBuilder;
-use ringlab::ring::{NodeId, NodeSpec, Ring, Weight, Zone};
-use ringlab::store::model::pair::{Key, Value};
-use ringlab::store::model::settings::Settings;
-use ringlab::store::model::version::VersionVector;
-use ringlab::store::protocol::message::{Command, RequestId};
-use ringlab::time::Instant;
+use ringlab_core::keyspace::KeyspaceBuilder;
+use ringlab_core::ring::{NodeId, NodeSpec, Ring, Weight, Zone};
+use ringlab_core::store::model::pair::{Key, Value};
+use ringlab_core::store::model::settings::Settings;
+use ringlab_core::store::model::version::VersionVector;
+use ringlab_core::store::protocol::message::{Command, RequestId};
+use ringlab_core::time::Instant;
 use ringlab_sim::world::cluster::{Cluster, InitialState, WorldOptions};
 use ringlab_sim::world::random::SimRng;
 

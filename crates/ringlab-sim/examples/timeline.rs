@@ -13,8 +13,8 @@ use std::error::Error;
 use std::time::Duration;
 
 use lexopt::prelude::*;
-use ringlab::ring::{NodeId, NodeSpec};
-use ringlab::time::Instant;
+use ringlab_core::ring::{NodeId, NodeSpec};
+use ringlab_core::time::Instant;
 use ringlab_sim::dataset::loading::Loader;
 use ringlab_sim::engine::protocol::Fault;
 use ringlab_sim::lab::Lab;

@@ -43,13 +43,13 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
-use ringlab::keyspace::Keyspace;
-use ringlab::ring::{NodeId, NodeSpec, Ring};
-use ringlab::sorted::SortedMap;
-use ringlab::store::Config;
-use ringlab::store::model::pair::{Key, Value};
-use ringlab::store::protocol::layout::Layout;
-use ringlab::time::Instant;
+use ringlab_core::keyspace::Keyspace;
+use ringlab_core::ring::{NodeId, NodeSpec, Ring};
+use ringlab_core::sorted::SortedMap;
+use ringlab_core::store::Config;
+use ringlab_core::store::model::pair::{Key, Value};
+use ringlab_core::store::protocol::layout::Layout;
+use ringlab_core::time::Instant;
 
 use self::checkpoint::Checkpoint;
 use self::contents::Contents;

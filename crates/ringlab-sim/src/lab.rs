@@ -42,7 +42,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Duration;
 
-use ringlab::keyspace::Keyspace;
+use ringlab_core::keyspace::Keyspace;
 
 use self::goal::Goal;
 use self::protocol::{

@@ -21,8 +21,8 @@ mod runner;
 
 use std::time::Duration;
 
-use ringlab::ring::NodeId;
-use ringlab::store::model::settings::{Setting, Settings};
+use ringlab_core::ring::NodeId;
+use ringlab_core::store::model::settings::{Setting, Settings};
 
 use crate::world::fault::Fault;
 

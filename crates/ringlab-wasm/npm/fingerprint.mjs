@@ -13,7 +13,7 @@ const INPUTS = [
   'rust-toolchain.toml',
   'crates/ringlab-sim/data',
   'crates/ringlab-wasm/npm/build.mjs',
-  ...['ringlab', 'ringlab-keyfile', 'ringlab-sim', 'ringlab-wasm'].flatMap((name) => [
+  ...['ringlab-core', 'ringlab-keyfile', 'ringlab-plan', 'ringlab-sim', 'ringlab-wasm'].flatMap((name) => [
     `crates/${name}/Cargo.toml`,
     `crates/${name}/src`,
   ]),

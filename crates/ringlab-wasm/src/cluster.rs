@@ -7,12 +7,12 @@ mod test_run;
 
 use std::time::Duration;
 
-use ringlab::ring::NodeId;
-use ringlab::store::Parameter;
-use ringlab::store::model::pair::{Key, VALUE_BYTES_MAX};
-use ringlab::store::model::settings::Setting;
-use ringlab::store::protocol::message;
-use ringlab::time::Instant;
+use ringlab_core::ring::NodeId;
+use ringlab_core::store::Parameter;
+use ringlab_core::store::model::pair::{Key, VALUE_BYTES_MAX};
+use ringlab_core::store::model::settings::Setting;
+use ringlab_core::store::protocol::message;
+use ringlab_core::time::Instant;
 use ringlab_sim::engine::protocol::{
     self, Command, CommandError, Condition, Fault, NodeRow, Refusal, Request, Revisions, Subject,
     User,

@@ -4,12 +4,12 @@
 //! `RingError` from the two.
 
 use js_sys::Error;
-use ringlab::keyspace::KeyError;
+use ringlab_core::keyspace::KeyError;
+use ringlab_core::ring::RingError;
 #[cfg(feature = "placement")]
-use ringlab::placement::PlacementError;
+use ringlab_plan::placement::PlacementError;
 #[cfg(feature = "import")]
-use ringlab::placement::import::ImportError;
-use ringlab::ring::RingError;
+use ringlab_plan::placement::import::ImportError;
 use wasm_bindgen::JsValue;
 
 /// Creates a JavaScript error named `code`.

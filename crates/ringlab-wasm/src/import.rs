@@ -1,8 +1,8 @@
 //! Bindings that build placements from other systems' configuration files and command output.
 
 use js_sys::Object;
-use ringlab::placement::Topology;
-use ringlab::placement::topology::{KeyType, ParseOptions, Source, TopologyError};
+use ringlab_plan::placement::Topology;
+use ringlab_plan::placement::topology::{KeyType, ParseOptions, Source, TopologyError};
 use serde::Deserialize;
 use wasm_bindgen::prelude::*;
 

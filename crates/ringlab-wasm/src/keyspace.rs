@@ -5,9 +5,9 @@
 
 use std::sync::Arc;
 
-use ringlab::keyspace::{self, Census, Load};
-use ringlab::ring::hash::Token;
-use ringlab::ring::{NodeId, TokenRange};
+use ringlab_core::keyspace::{self, Census, Load};
+use ringlab_core::ring::hash::Token;
+use ringlab_core::ring::{NodeId, TokenRange};
 use wasm_bindgen::prelude::*;
 
 use crate::errors::key_error;

@@ -2,8 +2,8 @@
 //!
 //! Results are flattened rows. Each starts with a token range `(after, to]`, followed by node IDs.
 
-use ringlab::ring::movement;
-use ringlab::ring::{NodeId, Replication, Ring, TokenRange};
+use ringlab_core::ring::movement;
+use ringlab_core::ring::{NodeId, Replication, Ring, TokenRange};
 use wasm_bindgen::prelude::*;
 
 /// The ownership changes between two rings, using the first ring's node IDs.

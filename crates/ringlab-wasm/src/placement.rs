@@ -3,8 +3,8 @@
 use std::fmt;
 use std::ops::{Deref, DerefMut};
 
-use ringlab::placement::registry::{self, Descriptor};
-use ringlab::placement::{
+use ringlab_plan::placement::registry::{self, Descriptor};
+use ringlab_plan::placement::{
     Algorithm, Placement as CorePlacement, PlacementError, System, TableSize, WeightedNode,
 };
 use wasm_bindgen::prelude::*;
@@ -35,7 +35,7 @@ pub struct Placement {
 pub(crate) enum Inner {
     Algorithm(Box<dyn CorePlacement>),
     #[cfg(feature = "import")]
-    Imported(Box<ringlab::placement::Topology>),
+    Imported(Box<ringlab_plan::placement::Topology>),
 }
 
 impl Deref for Inner {

@@ -3,7 +3,7 @@
 mod job;
 mod topology;
 
-use ringlab::plan::{Document, PlanError, Table};
+use ringlab_plan::plan::{Document, PlanError, Table};
 use wasm_bindgen::prelude::*;
 
 pub use self::job::Job;

@@ -2,8 +2,8 @@
 
 use std::borrow::Cow;
 
-use ringlab::ring::hash::Token;
-use ringlab::ring::{NodeId, NodeSpec, Replication, Ring, RingError, Spread, TokenRange};
+use ringlab_core::ring::hash::Token;
+use ringlab_core::ring::{NodeId, NodeSpec, Replication, Ring, RingError, Spread, TokenRange};
 use wasm_bindgen::prelude::*;
 
 use crate::errors::ring_error;
@@ -117,7 +117,7 @@ impl HashRing {
     #[wasm_bindgen(js_name = primaryMany)]
     pub fn primary_many(&self, keys: &[u8], ends: &[u32]) -> Vec<i32> {
         let keys = packed::keys(keys, ends);
-        let tokens: Vec<Token> = keys.map(ringlab::ring::hash::token).collect();
+        let tokens: Vec<Token> = keys.map(ringlab_core::ring::hash::token).collect();
         let mut owners = vec![NodeId::default(); tokens.len()];
         let found = self.ring.primaries(&tokens, &mut owners);
         let number = |&NodeId(id): &NodeId| id.cast_signed();

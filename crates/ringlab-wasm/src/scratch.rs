@@ -3,8 +3,8 @@
 
 use std::cell::RefCell;
 
-use ringlab::ring::hash::{self, Token};
-use ringlab::ring::{NodeId, PreferenceList};
+use ringlab_core::ring::hash::{self, Token};
+use ringlab_core::ring::{NodeId, PreferenceList};
 use wasm_bindgen::prelude::*;
 
 /// The buffer size. Longer keys are passed as separate arrays.

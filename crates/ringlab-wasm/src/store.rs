@@ -1,4 +1,4 @@
-//! Bindings for [`ringlab::Cluster`], which the entry `ringlab/store` wraps.
+//! Bindings for [`ringlab_core::Cluster`], which the entry `ringlab/store` wraps.
 //!
 //! The package has checked the arguments' types. Reading or building a JavaScript object from here is
 //! slow, so each option is a parameter, a key's values stay in memory for the package to decode, and
@@ -11,11 +11,11 @@ mod versions;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use js_sys::Array;
-use ringlab::cluster::Moved;
-use ringlab::kv::{
+use ringlab_core::cluster::Moved;
+use ringlab_core::kv::{
     self, Condition, IncrementOptions, ListOptions, ReadOptions, TouchOptions, WriteOptions,
 };
-use ringlab::{Cluster, Node};
+use ringlab_core::{Cluster, Node};
 use wasm_bindgen::prelude::*;
 
 pub use self::reply::Reply;

@@ -5,9 +5,9 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use ringlab::Cluster;
-use ringlab::kv::{Bytes, Condition, ListOptions, Result, Versions, WriteOptions};
-use ringlab::ring::hash::token;
+use ringlab_core::Cluster;
+use ringlab_core::kv::{Bytes, Condition, ListOptions, Result, Versions, WriteOptions};
+use ringlab_core::ring::hash::token;
 
 const RECORD: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/npm/test/programs.txt");
 const SEEDS: u64 = 3;

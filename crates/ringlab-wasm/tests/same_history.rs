@@ -4,9 +4,9 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use ringlab::keyspace::Keyspace;
-use ringlab::ring::hash::token;
-use ringlab::ring::{NodeId, NodeSpec, Ring, Weight, Zone};
+use ringlab_core::keyspace::Keyspace;
+use ringlab_core::ring::hash::token;
+use ringlab_core::ring::{NodeId, NodeSpec, Ring, Weight, Zone};
 use ringlab_sim::engine::Engine;
 use ringlab_sim::engine::protocol::{
     ClusterSpec, Command, Fault, KeySource, NewNode, Request, User,

@@ -4,16 +4,16 @@
 
 use std::sync::Arc;
 
-use ringlab::keyspace::Load;
-use ringlab::ring::NodeId;
-use ringlab::ring::hash::Token;
-use ringlab::store::Level;
-use ringlab::store::model::config::{ConfigChange, VersionedConfig};
-use ringlab::store::model::pair::Key;
-use ringlab::store::model::version::Siblings;
-use ringlab::store::protocol::NodeState;
-use ringlab::store::protocol::layout::{Change, Layout, Lead, Placement, Stage};
-use ringlab::store::storage::RangeSet;
+use ringlab_core::keyspace::Load;
+use ringlab_core::ring::NodeId;
+use ringlab_core::ring::hash::Token;
+use ringlab_core::store::Level;
+use ringlab_core::store::model::config::{ConfigChange, VersionedConfig};
+use ringlab_core::store::model::pair::Key;
+use ringlab_core::store::model::version::Siblings;
+use ringlab_core::store::protocol::NodeState;
+use ringlab_core::store::protocol::layout::{Change, Layout, Lead, Placement, Stage};
+use ringlab_core::store::storage::RangeSet;
 use serde::{Deserialize, Serialize};
 
 use crate::Contact;
@@ -251,7 +251,7 @@ pub struct Details {
     pub repair: Option<RepairDetails>,
 }
 
-/// A node's [`RepairStatus`](ringlab::store::node::RepairStatus), with times in milliseconds.
+/// A node's [`RepairStatus`](ringlab_core::store::node::RepairStatus), with times in milliseconds.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct RepairDetails {

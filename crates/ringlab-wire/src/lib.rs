@@ -11,8 +11,8 @@
 mod call;
 mod packet;
 
-use ringlab::ring::NodeId;
-use ringlab::store::{Level, PeerMessage};
+use ringlab_core::ring::NodeId;
+use ringlab_core::store::{Level, PeerMessage};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 

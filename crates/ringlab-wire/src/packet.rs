@@ -1,11 +1,11 @@
 //! The calls of level 3 and later, and how they share a connection with the frames of earlier levels.
 
-use ringlab::ring::NodeId;
-use ringlab::ring::hash::Token;
-use ringlab::store::Level;
-use ringlab::store::api::{IndexRequest, IndexSlice};
-use ringlab::store::protocol::layout::{Lead, Stage};
-use ringlab::store::storage::RangeSet;
+use ringlab_core::ring::NodeId;
+use ringlab_core::ring::hash::Token;
+use ringlab_core::store::Level;
+use ringlab_core::store::api::{IndexRequest, IndexSlice};
+use ringlab_core::store::protocol::layout::{Lead, Stage};
+use ringlab_core::store::storage::RangeSet;
 use serde::{Deserialize, Serialize};
 
 use crate::call::json;
@@ -68,7 +68,7 @@ pub enum Reply {
 pub struct ExtendedDetails {
     /// The version of the program that runs the node.
     pub release: Option<String>,
-    /// The ranges of its [possible loss](ringlab::store::node::PossibleLoss).
+    /// The ranges of its [possible loss](ringlab_core::store::node::PossibleLoss).
     pub possibly_lost: RangeSet,
     /// The time before which those writes were made, in seconds since the Unix epoch.
     pub lost_before_seconds: Option<u64>,

@@ -5,9 +5,6 @@
 
 #![cfg_attr(semver_checks, allow(missing_docs, reason = "normally hidden"))]
 
-pub(crate) mod long;
-mod methods;
-
 #[cfg_attr(not(semver_checks), doc(hidden))]
 pub mod client {
     pub use crate::store::client::*;

@@ -57,25 +57,19 @@
 
 #![doc(test(attr(deny(deprecated))))]
 
-pub mod cluster;
-pub mod kv;
-pub mod ring;
-pub mod keyspace;
-pub mod placement;
-pub mod plan;
-pub mod store;
-pub mod codec;
-pub mod sorted;
-pub mod time;
 mod compat;
 
-#[cfg(any(test, feature = "testing"))]
-pub mod property;
-
-#[doc(inline)]
-pub use cluster::{Cluster, ClusterBuilder};
 pub use compat::*;
-pub use ring::hash_ring::{HashRing, HashRingBuilder, NamedMove, NamedMovement, Node};
+#[cfg(feature = "testing")]
+#[doc(inline)]
+pub use ringlab_core::property;
+#[doc(inline)]
+pub use ringlab_core::{
+    Cluster, ClusterBuilder, HashRing, HashRingBuilder, NamedMove, NamedMovement, Node, cluster,
+    codec, keyspace, kv, ring, sorted, store, time,
+};
+#[doc(inline)]
+pub use ringlab_plan::{placement, plan};
 
 /// Runs the examples in the crate's README as doctests.
 #[cfg(doctest)]

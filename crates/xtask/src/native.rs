@@ -9,8 +9,9 @@ use crate::tally::Tally;
 use crate::{rehearsals, services};
 
 /// The packages whose quick tests the `native` step runs. A workspace build enables no further tests in them.
-const MAIN_PACKAGES: [&str; 4] = [
-    "ringlab",
+const MAIN_PACKAGES: [&str; 5] = [
+    "ringlab-core",
+    "ringlab-plan",
     "ringlab-compat",
     "ringlab-server",
     "ringlab-wire",
@@ -20,7 +21,7 @@ const MAIN_PACKAGES: [&str; 4] = [
 const UNOPTIMIZED_BUILD: &[&str] = &[
     // Selecting the simulator turns this on, so both steps must have it to share their build.
     "--features=ringlab-sim/testing",
-    "--config=profile.dev.package.ringlab.opt-level=0",
+    "--config=profile.dev.package.ringlab-core.opt-level=0",
     "--config=profile.dev.package.ringlab-keyfile.opt-level=0",
     "--config=profile.dev.package.ringlab-sim.opt-level=0",
     "--target-dir=target",
@@ -34,7 +35,7 @@ const CORE_INTEGRATION_TESTS: &[&str] = &[
     "--exclude=ringlab-sim",
     "--test=it",
 ];
-const TESTS_OUTSIDE_CORE: &[&str] = &["--workspace", "--exclude=ringlab", "--tests"];
+const TESTS_OUTSIDE_CORE: &[&str] = &["--workspace", "--exclude=ringlab-core", "--tests"];
 
 /// Name filters for the tests that `native` and `--quick` leave to `native-rest`.
 const SLOW_TESTS: &[&str] = &[

@@ -10,11 +10,13 @@ use crate::tally::Tally;
 use crate::{VERSION, browser, dist, files, node, tidy};
 
 /// The crates that are published as libraries.
-pub(crate) const LIBRARIES: [&str; 7] = [
+pub(crate) const LIBRARIES: [&str; 9] = [
     "ringlab",
     "ringlab-client",
+    "ringlab-core",
     "ringlab-disk",
     "ringlab-keyfile",
+    "ringlab-plan",
     "ringlab-server",
     "ringlab-sim",
     "ringlab-wire",

@@ -5,7 +5,7 @@ import { readFileSync } from 'node:fs';
 import { countKeys, equalNodes, place } from '../support/oracle.mjs';
 import { expect, file, test } from '../support/plan.mjs';
 
-const VECTORS = new URL('../../../crates/ringlab/vectors/systems/', import.meta.url);
+const VECTORS = new URL('../../../crates/ringlab-plan/vectors/systems/', import.meta.url);
 const vector = (name) => readFileSync(new URL(`${name}.txt`, VECTORS), 'utf8');
 
 /** Returns a recording's nodes, and the owner of each key. */

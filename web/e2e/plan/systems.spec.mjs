@@ -5,9 +5,9 @@ import { readFileSync } from 'node:fs';
 import { expect, file, test } from '../support/plan.mjs';
 
 const report = (name) =>
-  readFileSync(new URL(`../../../crates/ringlab/vectors/reports/${name}`, import.meta.url), 'utf8');
+  readFileSync(new URL(`../../../crates/ringlab-plan/vectors/reports/${name}`, import.meta.url), 'utf8');
 const question = (name) =>
-  readFileSync(new URL(`../../../crates/ringlab/vectors/questions/${name}`, import.meta.url), 'utf8');
+  readFileSync(new URL(`../../../crates/ringlab-plan/vectors/questions/${name}`, import.meta.url), 'utf8');
 const upstream = (key) => `upstream a { hash ${key} consistent; server a:80; server b:80; }`;
 const LOG = Array.from(
   { length: 30 },

@@ -3,7 +3,7 @@
 use gloo::events::EventListener;
 use gloo::timers::callback::Timeout;
 use gloo::utils::window;
-use ringlab::time::Instant;
+use ringlab_core::time::Instant;
 use ringlab_sim::engine::protocol::KeySource;
 use yew::prelude::*;
 

@@ -1,6 +1,6 @@
 //! A bar chart: labelled rows for a few items, and columns sorted by value for many.
 
-use ringlab::sorted;
+use ringlab_core::sorted;
 use yew::{AttrValue, Callback, Html, Properties, component, html};
 
 use super::figure::{Entry, Figure, Stops, use_width};

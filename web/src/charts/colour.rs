@@ -1,6 +1,6 @@
 //! Colours that follow the theme without a re-render.
 
-use ringlab::ring::NodeId;
+use ringlab_core::ring::NodeId;
 
 use crate::ui::palette::{ColourScheme, node_colour};
 

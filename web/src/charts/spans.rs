@@ -1,7 +1,7 @@
 //! Ranges of a hash space, as fractions of the whole.
 
-use ringlab::ring::TokenRange;
-use ringlab::ring::hash::Token;
+use ringlab_core::ring::TokenRange;
+use ringlab_core::ring::hash::Token;
 use serde::{Deserialize, Serialize};
 
 /// A range that does not wrap, and its owner.

@@ -2,8 +2,8 @@
 
 pub(crate) mod released;
 
-use ringlab::ring::Weight;
-use ringlab::ring::hash::token;
+use ringlab_core::ring::Weight;
+use ringlab_core::ring::hash::token;
 use ringlab_sim::engine::protocol::{Command, Fault, Request, Setting};
 use ringlab_sim::lab::protocol::Action;
 use serde::{Deserialize, Serialize};

@@ -14,7 +14,7 @@ mod replacement;
 #[cfg(test)]
 mod tests;
 
-use ringlab::ring::NodeId;
+use ringlab_core::ring::NodeId;
 use ringlab_sim::engine::protocol::{Answer, Command, Fault, Setting, User};
 use ringlab_sim::lab::protocol::UserRequest;
 

@@ -6,8 +6,8 @@
 mod budget;
 mod released;
 
-use ringlab::ring::hash::token;
-use ringlab::ring::{NodeId, Replication, Ring};
+use ringlab_core::ring::hash::token;
+use ringlab_core::ring::{NodeId, Replication, Ring};
 use ringlab_sim::engine::protocol::ClusterSpec;
 use ringlab_sim::lab::protocol::{Link, RunSummary, TimedAction, USER_REQUESTS_MAX};
 

@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use ringlab::plan::format::csv_field;
+use ringlab_plan::plan::format::csv_field;
 use web_sys::HtmlTextAreaElement;
 use yew::prelude::*;
 

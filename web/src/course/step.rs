@@ -2,7 +2,7 @@
 //!
 //! A step's finding reports the run, whatever the student did. Its lesson holds for any run.
 
-use ringlab::ring::NodeId;
+use ringlab_core::ring::NodeId;
 use ringlab_sim::engine::protocol::{Command, Fault, NewNode, Request, User};
 use ringlab_sim::lab::protocol::Action as LabAction;
 

@@ -5,7 +5,7 @@
 
 use std::time::Duration;
 
-use ringlab::time::Instant;
+use ringlab_core::time::Instant;
 
 #[cfg(test)]
 mod tests;

@@ -4,7 +4,7 @@
 use std::rc::Rc;
 use std::sync::Arc;
 
-use ringlab::time::Instant;
+use ringlab_core::time::Instant;
 use ringlab_sim::engine::protocol::{
     ChangeReport, ClusterSpec, CurrentSettings, HistoryEntry, Inspection, NodeTable, Snapshot,
     Subject, Trace, TransferProgress, UndoAction,

@@ -1,8 +1,8 @@
 //! Draws a lane over time for each node, coloured by what it believes about one of them, and the
 //! pings between the lanes.
 
-use ringlab::ring::NodeId;
-use ringlab::time::Instant;
+use ringlab_core::ring::NodeId;
+use ringlab_core::time::Instant;
 use ringlab_sim::engine::protocol::Health;
 use ringlab_sim::lab::protocol::GossipTrace;
 use yew::prelude::*;

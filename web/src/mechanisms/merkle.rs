@@ -1,7 +1,7 @@
 //! Draws two replicas' Merkle trees side by side, and a comparison's way down them.
 
 use gloo::timers::callback::Timeout;
-use ringlab::time::Instant;
+use ringlab_core::time::Instant;
 use ringlab_sim::lab::protocol::{MerkleComparison, MerkleLevel};
 use yew::prelude::*;
 

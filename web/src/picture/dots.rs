@@ -1,7 +1,7 @@
 //! The sampled keys, and how each one looks.
 
-use ringlab::ring::NodeId;
-use ringlab::ring::hash::{Token, token};
+use ringlab_core::ring::NodeId;
+use ringlab_core::ring::hash::{Token, token};
 use ringlab_sim::lab::protocol::{KeySample, KeyState};
 
 use super::scene::{Change, Scene};

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use gloo::render::request_animation_frame;
-use ringlab::ring::NodeId;
+use ringlab_core::ring::NodeId;
 use yew::prelude::*;
 
 use super::dots::{Dot, Look, look};

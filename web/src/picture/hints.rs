@@ -1,6 +1,6 @@
 //! Draws the hints that wait for an unreachable replica, below the nodes that hold them.
 
-use ringlab::ring::NodeId;
+use ringlab_core::ring::NodeId;
 use yew::{Html, html};
 
 use super::layout::Layout;

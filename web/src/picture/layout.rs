@@ -2,9 +2,9 @@
 
 use std::f64::consts::TAU;
 
-use ringlab::ring::NodeId;
-use ringlab::ring::hash::Token;
-use ringlab::sorted;
+use ringlab_core::ring::NodeId;
+use ringlab_core::ring::hash::Token;
+use ringlab_core::sorted;
 
 use super::counts::Counts;
 use super::scene::{Change, Presence, Scene};

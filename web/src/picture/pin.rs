@@ -1,7 +1,7 @@
 //! Draws the way from a key to its replicas: along the ring for the pinned token, and straight to
 //! the columns for a dot under the pointer.
 
-use ringlab::ring::NodeId;
+use ringlab_core::ring::NodeId;
 use yew::{Html, html};
 
 use super::layout::Layout;

@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use ringlab::ring::NodeId;
+use ringlab_core::ring::NodeId;
 use web_sys::Element;
 use yew::prelude::*;
 

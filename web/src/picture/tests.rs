@@ -2,8 +2,8 @@
 
 use std::rc::Rc;
 
-use ringlab::ring::hash::Token;
-use ringlab::ring::{NodeId, TokenRange};
+use ringlab_core::ring::hash::Token;
+use ringlab_core::ring::{NodeId, TokenRange};
 use ringlab_sim::lab::protocol::{self, KeySample, KeyState, SampledKey};
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;

@@ -3,8 +3,8 @@
 use std::borrow::Cow;
 use std::rc::Rc;
 
-use ringlab::ring::TokenRange;
-use ringlab::ring::hash::Token;
+use ringlab_core::ring::TokenRange;
+use ringlab_core::ring::hash::Token;
 use yew::Reducible;
 
 use crate::charts::Span;

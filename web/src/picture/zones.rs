@@ -1,6 +1,6 @@
 //! Outlines the nodes of each zone, which stand side by side.
 
-use ringlab::sorted;
+use ringlab_core::sorted;
 use yew::{Html, html};
 
 use super::layout::Columns;

@@ -1,6 +1,6 @@
 //! Draws what each node's disk holds for the followed key. The cards are HTML, so that their text wraps.
 
-use ringlab::ring::NodeId;
+use ringlab_core::ring::NodeId;
 use yew::{Html, classes, html};
 
 use crate::charts::geometry::px;

@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use ringlab::ring::NodeId;
+use ringlab_core::ring::NodeId;
 use ringlab_sim::lab::protocol::{Delivery, KeyVersion, Party, Sequence, VectorEntry};
 use yew::prelude::*;
 

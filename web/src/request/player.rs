@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use gloo::timers::callback::Timeout;
-use ringlab::ring::NodeId;
+use ringlab_core::ring::NodeId;
 use yew::prelude::*;
 
 use super::story::{HASH_STEP, Story};

@@ -1,7 +1,7 @@
 //! Tells a request as a few steps, each with one sentence and the messages that it describes.
 
-use ringlab::ring::NodeId;
-use ringlab::ring::hash::Token;
+use ringlab_core::ring::NodeId;
+use ringlab_core::ring::hash::Token;
 use ringlab_sim::engine::protocol::{Condition, Request};
 use ringlab_sim::lab::protocol::{
     Contact, ContactPurpose, ContactResult, Round, RoundEnd, Sequence,

@@ -5,8 +5,8 @@ use std::num::ParseIntError;
 use std::str::FromStr;
 use std::time::Duration;
 
-pub use ringlab::plan::format::{bytes, count, factor, percent};
-use ringlab::ring::hash::Token;
+use ringlab_core::ring::hash::Token;
+pub use ringlab_plan::plan::format::{bytes, count, factor, percent};
 
 use super::text::integer_expected;
 

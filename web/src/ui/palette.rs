@@ -7,7 +7,7 @@
 use std::fmt;
 use std::ops::Range;
 
-use ringlab::ring::NodeId;
+use ringlab_core::ring::NodeId;
 
 #[cfg(test)]
 mod tests;

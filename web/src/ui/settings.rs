@@ -1,7 +1,7 @@
 //! Formats the values of settings.
 
-use ringlab::store::model::config::Parameter;
-use ringlab::store::model::settings::Unit;
+use ringlab_core::store::model::config::Parameter;
+use ringlab_core::store::model::settings::Unit;
 
 /// Duration units in milliseconds, largest first.
 const DURATION_UNITS: [(u64, &str); 5] = [

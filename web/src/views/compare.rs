@@ -4,7 +4,7 @@ pub(crate) mod algorithms;
 
 use std::rc::Rc;
 
-use ringlab::plan::{Comparison, Contender};
+use ringlab_plan::plan::{Comparison, Contender};
 use yew::prelude::*;
 
 use self::algorithms::{Algorithms, catch_of};

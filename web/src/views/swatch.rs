@@ -1,6 +1,6 @@
 //! A node's colour swatch. It includes a text tag so that colour is never the only cue.
 
-use ringlab::ring::NodeId;
+use ringlab_core::ring::NodeId;
 use yew::{AttrValue, Html, Properties, component, html};
 
 use crate::hooks::use_shared;

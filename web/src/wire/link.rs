@@ -1,6 +1,6 @@
 //! Messages that open and create links. The worker does both, because it holds the action log.
 
-use ringlab::time::Instant;
+use ringlab_core::time::Instant;
 use serde::{Deserialize, Serialize};
 
 use super::Channel;

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use ringlab::placement::topology::Hashed;
-use ringlab::plan::{Balance, Comparison, Failures, Measure, Plan, Terms};
+use ringlab_plan::placement::topology::Hashed;
+use ringlab_plan::plan::{Balance, Comparison, Failures, Measure, Plan, Terms};
 use ringlab_sim::engine::protocol::ClusterSpec;
 use serde::{Deserialize, Serialize};
 

@@ -3,7 +3,7 @@
 use std::rc::Rc;
 use std::sync::Arc;
 
-use ringlab::keyspace::KeyspaceBuilder;
+use ringlab_core::keyspace::KeyspaceBuilder;
 use web_sys::File;
 
 use super::service::Service;

@@ -6,8 +6,8 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
-use ringlab::keyspace::{Keyspace, KeyspaceBuilder};
-use ringlab::time::Instant;
+use ringlab_core::keyspace::{Keyspace, KeyspaceBuilder};
+use ringlab_core::time::Instant;
 use ringlab_sim::dataset::loading::Loader;
 use ringlab_sim::engine::protocol::KeySource;
 use ringlab_sim::lab::Lab;

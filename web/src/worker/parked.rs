@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use ringlab::keyspace::Keyspace;
+use ringlab_core::keyspace::Keyspace;
 use ringlab_sim::engine::protocol::KeySource;
 use ringlab_sim::lab::protocol::Link;
 

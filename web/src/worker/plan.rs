@@ -8,8 +8,8 @@ mod picture;
 
 use std::sync::Arc;
 
-use ringlab::keyspace::{Keyspace, KeyspaceBuilder};
-use ringlab::plan::{Dump, PlanError};
+use ringlab_core::keyspace::{Keyspace, KeyspaceBuilder};
+use ringlab_plan::plan::{Dump, PlanError};
 use wasm_bindgen_futures::spawn_local;
 
 use self::run::Run;
@@ -107,7 +107,7 @@ impl Server {
 
 #[cfg(test)]
 mod tests {
-    use ringlab::placement::registry::{self, Family};
+    use ringlab_plan::placement::registry::{self, Family};
 
     use crate::views::compare::algorithms::ALGORITHMS;
 

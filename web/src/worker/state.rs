@@ -4,7 +4,7 @@ use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 use std::sync::Arc;
 
-use ringlab::keyspace::{Keyspace, KeyspaceBuilder};
+use ringlab_core::keyspace::{Keyspace, KeyspaceBuilder};
 use ringlab_sim::engine::protocol::{ClusterSpec, KeySource};
 use ringlab_sim::lab::Lab;
 use ringlab_sim::lab::protocol::{Link, Poll};

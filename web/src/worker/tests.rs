@@ -3,7 +3,7 @@
 use std::rc::Rc;
 use std::time::Duration;
 
-use ringlab::ring::NodeId;
+use ringlab_core::ring::NodeId;
 use ringlab_sim::engine::protocol::{
     Answer, Command, Condition, DatasetSpec, Fault, KeySource, NewNode, NodeRow, Request, Shape,
     User,

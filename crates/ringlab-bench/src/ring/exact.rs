@@ -10,7 +10,7 @@ use super::key_set::{KeySet, SLICE, node_name};
 use super::measure::CHANGE_NODES;
 
 /// Cross-platform test vectors. Each line starts with a hex-encoded key and its first three owners.
-const VECTORS: &str = include_str!("../../../ringlab/vectors/placement.txt");
+const VECTORS: &str = include_str!("../../../ringlab-core/vectors/placement.txt");
 /// Number of nodes in the test vectors' ring.
 const VECTOR_NODES: u32 = 40;
 /// Node weights in thousandths, repeated cyclically.

@@ -8,9 +8,9 @@ use std::path::PathBuf;
 use anyhow::{Context, Result, bail, ensure};
 use clap::{ArgGroup, Args};
 use indicatif::ProgressBar;
-use ringlab::store::model::pair::VALUE_BYTES_MAX;
 use ringlab_client::http::{Client, Condition, Quorum, WriteOptions, Written};
 use ringlab_client::{ApiError, Operation};
+use ringlab_core::store::model::pair::VALUE_BYTES_MAX;
 use serde_json::json;
 
 use super::batch::in_batches;

@@ -1,7 +1,7 @@
 //! Lists the placement registry.
 
 use anyhow::Result;
-use ringlab::placement::registry::{self, Descriptor};
+use ringlab_plan::placement::registry::{self, Descriptor};
 use serde_json::json;
 
 use crate::output::Output;

@@ -5,8 +5,8 @@ use std::path::{self, Path, PathBuf};
 
 use anyhow::{Context, Result, ensure};
 use clap::Args;
-use ringlab::plan::format::plural;
-use ringlab::plan::{Change, Migration, MoveFormat, SlotMove};
+use ringlab_plan::plan::format::plural;
+use ringlab_plan::plan::{Change, Migration, MoveFormat, SlotMove};
 use tempfile::NamedTempFile;
 
 use super::cluster::Cluster;

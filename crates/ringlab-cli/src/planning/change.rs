@@ -4,8 +4,8 @@ use std::path::PathBuf;
 
 use anyhow::{Context, Result};
 use clap::Args;
-use ringlab::placement::topology::{Edit, Topology};
-use ringlab::plan::Change;
+use ringlab_plan::placement::topology::{Edit, Topology};
+use ringlab_plan::plan::Change;
 
 use super::cluster::Cluster;
 

@@ -6,11 +6,11 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, anyhow, bail, ensure};
 use clap::Args;
-use ringlab::placement::PlacementError;
-use ringlab::placement::import::IMPORT_BYTES_MAX;
-use ringlab::placement::registry::{self, Descriptor, Family};
-use ringlab::placement::topology::{KeyType, ParseOptions, Source, Topology, TopologyError};
-use ringlab::ring::RingError;
+use ringlab_core::ring::RingError;
+use ringlab_plan::placement::PlacementError;
+use ringlab_plan::placement::import::IMPORT_BYTES_MAX;
+use ringlab_plan::placement::registry::{self, Descriptor, Family};
+use ringlab_plan::placement::topology::{KeyType, ParseOptions, Source, Topology, TopologyError};
 
 use super::keys::{KeyArgs, Keys, Live, open};
 use super::sides::divide;

@@ -10,11 +10,11 @@ use std::time::Duration;
 use anyhow::{Context, Result, anyhow, ensure};
 use clap::Args;
 use indicatif::ProgressBar;
-use ringlab::keyspace::KeyError;
-use ringlab::placement::Topology;
-use ringlab::plan::format::plural;
-use ringlab::plan::{Analysis, PlanError, Step};
+use ringlab_core::keyspace::KeyError;
 use ringlab_keyfile::{Options, Reader, Report, Sink, Syntax};
+use ringlab_plan::placement::Topology;
+use ringlab_plan::plan::format::plural;
+use ringlab_plan::plan::{Analysis, PlanError, Step};
 use ringlab_server::valkey::{self, Survey};
 use tokio::runtime::Runtime;
 

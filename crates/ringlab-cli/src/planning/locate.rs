@@ -5,7 +5,7 @@ use std::os::unix::ffi::OsStringExt;
 
 use anyhow::{Result, ensure};
 use clap::Args;
-use ringlab::plan::{Location, Locator};
+use ringlab_plan::plan::{Location, Locator};
 
 use super::cluster::Cluster;
 use super::spool::Spool;

@@ -4,10 +4,10 @@ use std::io::{self, BufWriter, Write};
 
 use anyhow::{Error, Result, anyhow, ensure};
 use clap::Args;
-use ringlab::placement::topology::TopologyError;
-use ringlab::plan::format::count;
-use ringlab::plan::{Document, Location, PlanError, Report, Style};
 use ringlab_keyfile::{self as keyfile, ImportError, ReadError};
+use ringlab_plan::placement::topology::TopologyError;
+use ringlab_plan::plan::format::count;
+use ringlab_plan::plan::{Document, Location, PlanError, Report, Style};
 use serde::Serialize;
 use serde_json::{Value, json};
 

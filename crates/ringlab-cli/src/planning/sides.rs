@@ -1,6 +1,6 @@
 //! Decides which flags apply to today's topology, and which to that of `--to`.
 
-use ringlab::placement::topology::{Contents, ParseOptions, Source, Topology};
+use ringlab_plan::placement::topology::{Contents, ParseOptions, Source, Topology};
 
 use super::cluster::Text;
 

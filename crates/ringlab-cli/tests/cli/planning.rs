@@ -9,7 +9,7 @@ mod reports;
 
 use std::fs;
 
-use ringlab::HashRing;
+use ringlab_core::HashRing;
 
 use crate::support::Server;
 

@@ -3,7 +3,7 @@
 use std::fs;
 use std::process::Output;
 
-use ringlab::placement::redis_slot;
+use ringlab_plan::placement::redis_slot;
 use ringlab_testkit::{Node, PASSWORD, free_port, program};
 
 use crate::support::{Server, wait_until};

@@ -5,7 +5,7 @@ use std::io::{self, BufRead, BufReader, Write};
 use std::net::{Shutdown, TcpListener};
 use std::{fs, thread};
 
-use ringlab::kv::Code;
+use ringlab_core::kv::Code;
 use serde_json::json;
 
 use crate::support::{Server, binary};

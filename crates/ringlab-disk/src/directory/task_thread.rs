@@ -4,7 +4,7 @@ use std::io;
 use std::sync::mpsc::{self, TryRecvError};
 use std::thread;
 
-use ringlab::store::storage::Task;
+use ringlab_core::store::storage::Task;
 
 use super::Directory;
 

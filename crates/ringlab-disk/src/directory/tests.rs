@@ -1,8 +1,8 @@
 //! Tests of `Directory`, alone and under the LSM engine.
 
-use ringlab::store::model::version::Siblings;
-use ringlab::store::storage::conformance::{EngineFixture, TINY, conforms, key};
-use ringlab::store::storage::{Lsm, LsmError, StorageEngine};
+use ringlab_core::store::model::version::Siblings;
+use ringlab_core::store::storage::conformance::{EngineFixture, TINY, conforms, key};
+use ringlab_core::store::storage::{Lsm, LsmError, StorageEngine};
 use tempfile::TempDir;
 
 use super::*;
@@ -76,7 +76,7 @@ fn lock_is_exclusive() {
 fn corruption_error_names_file() {
     let folder = TempDir::new().unwrap();
     let mut lsm = Lsm::open(Directory::open(folder.path()).unwrap(), TINY).unwrap();
-    let record = Siblings::preloaded(ringlab::store::model::pair::Value::new(b"1").unwrap());
+    let record = Siblings::preloaded(ringlab_core::store::model::pair::Value::new(b"1").unwrap());
     for number in 0..10 {
         lsm.put(&key(number), &record).unwrap();
         lsm.sync().unwrap();

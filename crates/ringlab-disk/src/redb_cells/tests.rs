@@ -9,8 +9,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use redb::StorageBackend;
 use redb::backends::InMemoryBackend;
-use ringlab::store::model::pair::Value;
-use ringlab::store::storage::conformance::{EngineFixture, conforms};
+use ringlab_core::store::model::pair::Value;
+use ringlab_core::store::storage::conformance::{EngineFixture, conforms};
 
 use super::*;
 

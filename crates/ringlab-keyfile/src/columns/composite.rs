@@ -1,6 +1,6 @@
 //! Finds the columns of a composite key, and joins their values into one.
 
-use ringlab::placement::topology::{KeyKind, KeyType};
+use ringlab_plan::placement::topology::{KeyKind, KeyType};
 
 use super::Columns;
 use crate::{Options, ReadError, Role, Syntax};

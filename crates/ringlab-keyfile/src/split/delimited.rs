@@ -4,7 +4,7 @@
 //! lines of each row and replays them if the quote turns out to be unmatched.
 
 use csv_core::{ReadRecordResult, Reader, ReaderBuilder};
-use ringlab::keyspace::KEY_BYTES_MAX;
+use ringlab_core::keyspace::KEY_BYTES_MAX;
 
 use super::{Emit, Fields};
 use crate::BadRowReason;

@@ -4,8 +4,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::BoxFuture;
-use ringlab::ring::hash::token;
-use ringlab::store::api::{
+use ringlab_core::ring::hash::token;
+use ringlab_core::store::api::{
     Counted, Increment, Page, Quorum, REQUESTS_MAX, Scan, Touch, Update, Versions, Write, Written,
 };
 

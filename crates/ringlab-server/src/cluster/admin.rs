@@ -7,8 +7,8 @@ use std::sync::{Arc, mpsc};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use ringlab::ring::{NodeId, RingError};
-use ringlab::store::AdminCommand;
+use ringlab_core::ring::{NodeId, RingError};
+use ringlab_core::store::AdminCommand;
 use ringlab_wire::{AdminRequest, Request, Response};
 
 use super::{Cluster, DataDir, Progress, View};

@@ -2,7 +2,7 @@
 
 use std::sync::{Arc, Weak};
 
-use ringlab::store::protocol::layout::{Lead, Stage};
+use ringlab_core::store::protocol::layout::{Lead, Stage};
 use ringlab_wire::{
     AdminRequest, Call, Contact, Discovery, ExtendedDetails, NodeReport, PeerReport, Reply,
     Request, Response,

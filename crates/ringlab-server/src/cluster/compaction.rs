@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use ringlab::ring::{NodeId, RingError};
+use ringlab_core::ring::{NodeId, RingError};
 use ringlab_wire::AdminRequest;
 
 use super::status::problem;

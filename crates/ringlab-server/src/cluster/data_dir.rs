@@ -21,8 +21,8 @@ use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-use ringlab::ring::NodeId;
-use ringlab::store::model::version::ClusterId;
+use ringlab_core::ring::NodeId;
+use ringlab_core::store::model::version::ClusterId;
 use ringlab_disk::directory::Directory;
 use ringlab_wire::Contact;
 
@@ -408,7 +408,7 @@ pub(super) fn check_unused(path: &Path) -> Result<(), Error> {
     Err(Error::data(path, problem))
 }
 
-fn founding_settings(config: &Config) -> Result<ringlab::store::Config, Error> {
+fn founding_settings(config: &Config) -> Result<ringlab_core::store::Config, Error> {
     super::settings::apply(super::settings::DEFAULT.into(), &config.settings)
         .map_err(|error| Error::Config(super::explain_setting(&error)))
 }

@@ -22,8 +22,8 @@ use std::time::{Duration, Instant};
 use futures_util::StreamExt;
 use futures_util::future::join_all;
 use futures_util::stream::FuturesUnordered;
-use ringlab::ring::NodeId;
-use ringlab::store::model::version::ClusterId;
+use ringlab_core::ring::NodeId;
+use ringlab_core::store::model::version::ClusterId;
 use ringlab_wire::{Call, Contact, Discovery, Reply, Request, Response};
 use tokio::time::sleep;
 

@@ -7,10 +7,10 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use futures_util::future::{join, join_all};
-use ringlab::ring::NodeId;
-use ringlab::store::api::{Write, Written};
-use ringlab::store::model::version::Siblings;
-use ringlab::store::{Outcome, Refusal, Request};
+use ringlab_core::ring::NodeId;
+use ringlab_core::store::api::{Write, Written};
+use ringlab_core::store::model::version::Siblings;
+use ringlab_core::store::{Outcome, Refusal, Request};
 
 use super::Cluster;
 use super::keys::reply_deadline;

@@ -4,7 +4,7 @@
 //! member that starts the change calls it back with one, and announces the change once the new node
 //! and all members have reached each other. So a wrong address never leaves a change blocked.
 
-use ringlab::ring::NodeId;
+use ringlab_core::ring::NodeId;
 use ringlab_wire::{Request, Response};
 
 use super::admin::wait_until;

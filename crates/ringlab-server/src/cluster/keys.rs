@@ -3,16 +3,16 @@
 use std::time::Duration;
 
 use futures_util::future::BoxFuture;
-use ringlab::ring::NodeId;
-use ringlab::ring::hash::Token;
-use ringlab::store::api::{
+use ringlab_core::ring::NodeId;
+use ringlab_core::ring::hash::Token;
+use ringlab_core::store::api::{
     self, Deployment, Operation, Page, Quorum, Scan, Versions, Write, Written, record_of,
 };
-use ringlab::store::model::settings::Merge;
-use ringlab::store::model::version::Siblings;
-use ringlab::store::protocol::RequestKind;
-use ringlab::store::supervision::{NodeReport, Problem};
-use ringlab::store::{Outcome, Refusal, Request};
+use ringlab_core::store::model::settings::Merge;
+use ringlab_core::store::model::version::Siblings;
+use ringlab_core::store::protocol::RequestKind;
+use ringlab_core::store::supervision::{NodeReport, Problem};
+use ringlab_core::store::{Outcome, Refusal, Request};
 use tokio::time::Instant;
 
 use super::Cluster;

@@ -1,7 +1,7 @@
 //! The limits on the work that this process gives its nodes.
 
-use ringlab::store::api::REQUESTS_MAX;
-use ringlab::store::coordinator::REQUESTS_IN_FLIGHT_MAX;
+use ringlab_core::store::api::REQUESTS_MAX;
+use ringlab_core::store::coordinator::REQUESTS_IN_FLIGHT_MAX;
 
 use super::{Cluster, WriteOrder};
 use crate::backend::{Limit, Refusals, Usage};

@@ -3,10 +3,10 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use ringlab::ring::NodeId;
-use ringlab::store::protocol::layout::{Change, ChangeError, Placement, Step};
-use ringlab::store::supervision::Submission;
-use ringlab::store::{AdminCommand, Input};
+use ringlab_core::ring::NodeId;
+use ringlab_core::store::protocol::layout::{Change, ChangeError, Placement, Step};
+use ringlab_core::store::supervision::Submission;
+use ringlab_core::store::{AdminCommand, Input};
 use ringlab_wire::{AdminRequest, ChangeRequest, Response};
 use utoipa::IntoParams;
 

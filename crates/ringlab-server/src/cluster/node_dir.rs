@@ -3,12 +3,12 @@
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
-use ringlab::ring::NodeId;
-use ringlab::store::model::version::ClusterId;
-use ringlab::store::node::{Identity, NodeResources, StartError, StartOptions};
-use ringlab::store::protocol::layout::Layout;
-use ringlab::store::storage::LsmSettings;
-use ringlab::store::{Config, Parameter};
+use ringlab_core::ring::NodeId;
+use ringlab_core::store::model::version::ClusterId;
+use ringlab_core::store::node::{Identity, NodeResources, StartError, StartOptions};
+use ringlab_core::store::protocol::layout::Layout;
+use ringlab_core::store::storage::LsmSettings;
+use ringlab_core::store::{Config, Parameter};
 use ringlab_disk::directory::Directory;
 
 use super::checksum::{self, Stored};

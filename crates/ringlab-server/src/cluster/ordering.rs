@@ -2,8 +2,8 @@
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use ringlab::store::model::pair::Key;
-use ringlab::store::{Request, Sequencer};
+use ringlab_core::store::model::pair::Key;
+use ringlab_core::store::{Request, Sequencer};
 use smallvec::SmallVec;
 use tokio::runtime::Handle;
 use tokio::sync::oneshot;

@@ -1,8 +1,8 @@
 //! The ring, its transfers and key samples, for the dashboard.
 
-use ringlab::ring::hash::Token;
-use ringlab::store::api::{Quorum, Scan, ScanPlan};
 use ringlab_client::RingOverview;
+use ringlab_core::ring::hash::Token;
+use ringlab_core::store::api::{Quorum, Scan, ScanPlan};
 
 use super::{Cluster, plan};
 use crate::api_error::ApiResult;

@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use futures_util::future::join_all;
-use ringlab::ring::NodeId;
+use ringlab_core::ring::NodeId;
 use ringlab_wire::{Contact, Request};
 use tokio::time::timeout;
 

@@ -9,7 +9,7 @@ use std::fs::{self, File};
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
-use ringlab::store::model::version::ClusterId;
+use ringlab_core::store::model::version::ClusterId;
 use ringlab_disk::directory::Directory;
 
 use super::checksum;

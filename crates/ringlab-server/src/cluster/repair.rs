@@ -3,8 +3,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use ringlab::ring::{NodeId, RingError};
 use ringlab_client::RepairStatus;
+use ringlab_core::ring::{NodeId, RingError};
 use ringlab_wire::{AdminRequest, RepairDetails};
 
 use super::status::problem;

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use ringlab::ring::NodeId;
+use ringlab_core::ring::NodeId;
 
 use super::{Cluster, DataDir};
 use crate::Error;

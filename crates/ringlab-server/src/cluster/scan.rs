@@ -3,9 +3,9 @@
 mod ordered;
 
 use futures_util::future::join_all;
-use ringlab::ring::NodeId;
-use ringlab::store::api::{self, Page, Presentation, Scan, ScanPlan};
-use ringlab::store::storage::RangeSet;
+use ringlab_core::ring::NodeId;
+use ringlab_core::store::api::{self, Page, Presentation, Scan, ScanPlan};
+use ringlab_core::store::storage::RangeSet;
 use ringlab_wire::{Request, Response, Slice, SliceRequest};
 use tokio::sync::oneshot;
 use tokio::time::timeout;

@@ -3,11 +3,11 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use ringlab::store::model::settings::{Settings, Unit};
-use ringlab::store::protocol::layout::ChangeError;
-use ringlab::store::protocol::layout::Placement;
-use ringlab::store::{AdminCommand, Config, ConfigChange, ConfigError, Parameter};
 use ringlab_client::{SettingEntry, SettingList};
+use ringlab_core::store::model::settings::{Settings, Unit};
+use ringlab_core::store::protocol::layout::ChangeError;
+use ringlab_core::store::protocol::layout::Placement;
+use ringlab_core::store::{AdminCommand, Config, ConfigChange, ConfigError, Parameter};
 use ringlab_wire::{AdminRequest, Response};
 
 use super::{Cluster, Progress};

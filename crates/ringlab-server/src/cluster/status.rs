@@ -2,11 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use ringlab::ring::{NodeId, NodeSpec};
-use ringlab::store::protocol::NodeState;
-use ringlab::store::protocol::layout::{Change, Step};
-use ringlab::store::supervision::Problem;
 use ringlab_client::{ChangeStatus, NodeCondition, NodeRelease, NodeStatus, Status};
+use ringlab_core::ring::{NodeId, NodeSpec};
+use ringlab_core::store::protocol::NodeState;
+use ringlab_core::store::protocol::layout::{Change, Step};
+use ringlab_core::store::supervision::Problem;
 use ringlab_wire::{Counters, Details};
 
 use super::node_dir::NodeDir;

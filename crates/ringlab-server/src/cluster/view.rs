@@ -3,15 +3,15 @@
 use std::collections::BTreeMap;
 use std::ops::{Deref, DerefMut};
 
-use ringlab::ring::{NodeId, TokenRange};
-use ringlab::store::Config;
-use ringlab::store::health::Health;
-use ringlab::store::model::settings::Settings;
-use ringlab::store::node::held_ranges;
-use ringlab::store::protocol::layout::{Layout, Placement};
-use ringlab::store::storage::RangeSet;
-use ringlab::store::supervision::ClusterState;
-pub(super) use ringlab::store::supervision::no_node;
+use ringlab_core::ring::{NodeId, TokenRange};
+use ringlab_core::store::Config;
+use ringlab_core::store::health::Health;
+use ringlab_core::store::model::settings::Settings;
+use ringlab_core::store::node::held_ranges;
+use ringlab_core::store::protocol::layout::{Layout, Placement};
+use ringlab_core::store::storage::RangeSet;
+use ringlab_core::store::supervision::ClusterState;
+pub(super) use ringlab_core::store::supervision::no_node;
 
 use super::settings;
 use crate::driver::Report;

@@ -3,7 +3,7 @@
 use std::fmt::Display;
 use std::time::{Duration, UNIX_EPOCH};
 
-use ringlab::ring::NodeId;
+use ringlab_core::ring::NodeId;
 
 use super::health::part;
 use super::{Cluster, View};

@@ -8,8 +8,8 @@ use std::time::Duration;
 
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
-use ringlab::ring::NodeId;
-use ringlab::store::Level;
+use ringlab_core::ring::NodeId;
+use ringlab_core::store::Level;
 use ringlab_wire::{Call, Reply};
 use tokio::time::{interval, sleep};
 

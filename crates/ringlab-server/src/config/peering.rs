@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
-use ringlab::store::model::version::ClusterId;
+use ringlab_core::store::model::version::ClusterId;
 
 use super::NODES_MAX;
 use crate::Error;

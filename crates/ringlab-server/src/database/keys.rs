@@ -3,11 +3,11 @@
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
-use ringlab::kv::{
+use ringlab_core::kv::{
     self, Bytes, IncrementOptions, ListOptions, Page, ReadOptions, TouchOptions, Versions,
     WriteOptions, Written,
 };
-use ringlab::store::api::{Listing, Operation, Reply};
+use ringlab_core::store::api::{Listing, Operation, Reply};
 
 use super::Database;
 use super::lifecycle::Open;

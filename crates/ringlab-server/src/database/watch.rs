@@ -4,8 +4,8 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use ringlab::kv::{self, Versions};
-use ringlab::store::api::{Reply, Watch};
+use ringlab_core::kv::{self, Versions};
+use ringlab_core::store::api::{Reply, Watch};
 use tokio::time::sleep;
 
 use super::lifecycle::{Open, State};

@@ -4,9 +4,9 @@ use std::collections::VecDeque;
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use ringlab::ring::NodeId;
-use ringlab::store::protocol::Command;
-use ringlab::store::{AdminCommand, Input, PeerMessage, Request};
+use ringlab_core::ring::NodeId;
+use ringlab_core::store::protocol::Command;
+use ringlab_core::store::{AdminCommand, Input, PeerMessage, Request};
 
 use super::Node;
 use super::relay::{Relay, ReplyTo};

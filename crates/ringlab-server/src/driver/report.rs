@@ -3,15 +3,15 @@
 use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
 use std::time::{Duration, Instant};
 
-use ringlab::keyspace::Load;
-use ringlab::ring::NodeId;
-use ringlab::store::model::config::VersionedConfig;
-use ringlab::store::model::health::Health;
-use ringlab::store::protocol::layout::{Layout, Step};
-use ringlab::store::protocol::{Event, NodeState};
-use ringlab::store::storage::RangeSet;
-use ringlab::store::supervision::{self, NodeReport as _, NodeSummary};
-use ringlab::store::{Outcome, Refusal};
+use ringlab_core::keyspace::Load;
+use ringlab_core::ring::NodeId;
+use ringlab_core::store::model::config::VersionedConfig;
+use ringlab_core::store::model::health::Health;
+use ringlab_core::store::protocol::layout::{Layout, Step};
+use ringlab_core::store::protocol::{Event, NodeState};
+use ringlab_core::store::storage::RangeSet;
+use ringlab_core::store::supervision::{self, NodeReport as _, NodeSummary};
+use ringlab_core::store::{Outcome, Refusal};
 use ringlab_wire::{Counters, Details, ExtendedDetails, NodeReport, RepairDetails};
 
 use super::Node;

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::mpsc;
 
 use foldhash::HashMap;
-use ringlab::store::{AdminError, Outcome, Request, RequestId};
+use ringlab_core::store::{AdminError, Outcome, Request, RequestId};
 use smallvec::{SmallVec, smallvec};
 
 use super::relay::{Replies, ReplyTo};

@@ -7,8 +7,8 @@ use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 
 use foldhash::HashMap;
-use ringlab::store::Timer;
-use ringlab::time::Instant;
+use ringlab_core::store::Timer;
+use ringlab_core::time::Instant;
 
 /// The heap is rebuilt once its stale entries outnumber the pending timers by more than this.
 const SPARE_ENTRIES_MAX: usize = 1024;

@@ -8,10 +8,10 @@ use axum::body::Body;
 use axum::extract::rejection::PathRejection;
 use axum::extract::{Path, State};
 use axum::http::{StatusCode, Uri};
-use ringlab::ring::NodeId;
 use ringlab_client::{
     NewNode, NodeUpdate, Plan, Progress, SettingList, Status, StatusResponse, StoreStatus,
 };
+use ringlab_core::ring::NodeId;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 use utoipa_axum::routes;

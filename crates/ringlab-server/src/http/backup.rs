@@ -1,4 +1,4 @@
-//! The routes that export and import a [backup](ringlab::store::backup).
+//! The routes that export and import a [backup](ringlab_core::store::backup).
 
 mod export;
 mod import;

@@ -6,7 +6,7 @@ use axum::body::{Body, BodyDataStream, HttpBody};
 use axum::http::request::Parts;
 use bytes::Bytes;
 use futures_util::{FutureExt, StreamExt};
-use ringlab::ring::hash::{Token, token};
+use ringlab_core::ring::hash::{Token, token};
 use tokio::time::{Instant, timeout_at};
 
 use super::limits::take_if;

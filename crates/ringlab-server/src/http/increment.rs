@@ -2,8 +2,8 @@
 
 use axum::Json;
 use axum::extract::{Request, State};
-use ringlab::store::api::Increment;
 use ringlab_client::{Count, IncrementRequest};
+use ringlab_core::store::api::Increment;
 use utoipa_axum::routes;
 
 use super::encoding::{from_json, unescape};

@@ -1,7 +1,7 @@
 //! The part of each shared limit that one key, or the read token, may use.
 
-use ringlab::ring::hash::token;
-use ringlab::store::api::REQUESTS_MAX;
+use ringlab_core::ring::hash::token;
+use ringlab_core::store::api::REQUESTS_MAX;
 
 use super::scheduler::Scheduler;
 use crate::Config;

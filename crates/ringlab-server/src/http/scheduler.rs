@@ -10,7 +10,7 @@ use std::time::{self, Duration};
 
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
-use ringlab::store::api::batch::group_by_key;
+use ringlab_core::store::api::batch::group_by_key;
 use tokio::sync::{Semaphore, SemaphorePermit};
 use tokio::time::{Instant, timeout_at};
 

@@ -2,8 +2,8 @@
 
 use axum::Json;
 use axum::extract::{Request, State};
-use ringlab::store::api::Touch;
 use ringlab_client::{TouchRequest, Touched};
+use ringlab_core::store::api::Touch;
 use utoipa_axum::routes;
 
 use super::encoding::{from_json, unescape};

@@ -9,9 +9,9 @@ use axum::response::Response;
 use futures_util::future::join_all;
 use futures_util::stream::FuturesUnordered;
 use futures_util::{FutureExt, StreamExt};
-use ringlab::store::api::batch::ResponseSize;
-use ringlab::store::api::{Reply, Versions, Watch};
 use ringlab_client::{KeyChange, KeyChanges, WatchRequest};
+use ringlab_core::store::api::batch::ResponseSize;
+use ringlab_core::store::api::{Reply, Versions, Watch};
 use tokio::time::sleep;
 use utoipa_axum::routes;
 

@@ -5,7 +5,7 @@ use std::io::{self, ErrorKind};
 use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 
-use ringlab::store::storage::disk::{Disk, DiskError, Operation};
+use ringlab_core::store::storage::disk::{Disk, DiskError, Operation};
 
 use crate::Error;
 

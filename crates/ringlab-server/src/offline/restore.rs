@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use ringlab::store::offline::later_files;
+use ringlab_core::store::offline::later_files;
 
 use super::NO_NODE;
 use super::files::ReadOnlyFiles;

@@ -6,7 +6,7 @@ use std::sync::Mutex;
 use std::time::Duration;
 
 use bytes::{Buf, BytesMut};
-use ringlab::store::Level;
+use ringlab_core::store::Level;
 use ringlab_wire::{Frame, Packet, VERSION, negotiated_level};
 use tokio::io::{AsyncReadExt, AsyncWriteExt, ReadHalf, WriteHalf};
 use tokio::net::TcpStream;

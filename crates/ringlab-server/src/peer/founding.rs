@@ -5,7 +5,7 @@
 //! contact it already knows, because a contact's instance ID is random too. A cluster that an earlier
 //! release founded never has one.
 
-use ringlab::ring::NodeId;
+use ringlab_core::ring::NodeId;
 use ringlab_wire::{Contact, Hello};
 
 use super::{Network, lock};

@@ -7,7 +7,7 @@ use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
-use ringlab::store::PeerMessage;
+use ringlab_core::store::PeerMessage;
 use ringlab_wire::{Call, Contact, Frame, Hello, Packet, Reply, Response};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::oneshot;

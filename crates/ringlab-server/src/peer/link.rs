@@ -3,8 +3,8 @@
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-use ringlab::store::protocol::layout::{Lead, Stage};
-use ringlab::store::{Input, Level, PeerMessage};
+use ringlab_core::store::protocol::layout::{Lead, Stage};
+use ringlab_core::store::{Input, Level, PeerMessage};
 use ringlab_wire::{
     Call, Contact, ExtendedDetails, Frame, Packet, PeerReport, Reply, Request, Response,
 };

@@ -7,8 +7,8 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use ringlab::ring::NodeId;
-use ringlab::store::Level;
+use ringlab_core::ring::NodeId;
+use ringlab_core::store::Level;
 use ringlab_wire::{Call, Frame, Hello, Packet, Reply, Request, Response};
 use tokio::net::TcpStream;
 use tokio::sync::oneshot;

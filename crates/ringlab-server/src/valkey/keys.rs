@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use futures_util::future::BoxFuture;
-use ringlab::ring::hash::token;
-use ringlab::store::api::{Increment, Page, Quorum, Scan, Touch, Versions, Write, Written};
+use ringlab_core::ring::hash::token;
+use ringlab_core::store::api::{Increment, Page, Quorum, Scan, Touch, Versions, Write, Written};
 use tokio::time::sleep;
 
 use super::Gateway;

@@ -7,8 +7,8 @@ use std::sync::LazyLock;
 use std::sync::atomic::Ordering;
 
 use redis::{Cmd, Value, cmd, pipe};
-use ringlab::store::api::{Object, Versions};
-use ringlab::store::model::pair::VALUE_BYTES_MAX;
+use ringlab_core::store::api::{Object, Versions};
+use ringlab_core::store::model::pair::VALUE_BYTES_MAX;
 
 use super::clock::Clock;
 use super::keys::CONTEXT;

@@ -3,7 +3,7 @@
 use std::sync::atomic::Ordering;
 
 use redis::{Pipeline, Value, pipe};
-use ringlab::ring::hash::token;
+use ringlab_core::ring::hash::token;
 
 use super::failure::Failure;
 use super::routing::{Access, Request};

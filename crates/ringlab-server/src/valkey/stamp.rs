@@ -16,7 +16,7 @@
 //! The scripts read and write this format too, through `prelude.lua`.
 
 use bytes::Bytes;
-use ringlab::store::model::envelope;
+use ringlab_core::store::model::envelope;
 use sha1::{Digest, Sha1};
 
 const PREFIX: &[u8] = b"\xF5RL\x02";

@@ -1,8 +1,8 @@
 //! The nodes of a deployment, as `CLUSTER NODES` and `INFO` describe them.
 
 use redis::InfoDict;
-use ringlab::placement::redis_slot;
 use ringlab_client::{ValkeyNode, ValkeyStatus};
+use ringlab_plan::placement::redis_slot;
 
 use super::clock::Clock;
 use super::endpoint::{Address, Options};

@@ -4,7 +4,7 @@
 use std::sync::LazyLock;
 
 use redis::{FromRedisValue, Pipeline};
-use ringlab::store::api::{Counted, Increment, Touch};
+use ringlab_core::store::api::{Counted, Increment, Touch};
 
 use super::read::{Found, MISSING, versions};
 use super::script::{Script, Session, needs_scripts};

@@ -7,7 +7,7 @@
 use std::sync::LazyLock;
 
 use redis::{ErrorKind, Pipeline, RedisError, Value, pipe};
-use ringlab::store::api::{Object, Precondition, Write};
+use ringlab_core::store::api::{Object, Precondition, Write};
 
 use super::failure::Failure;
 use super::read::ExpiryCommand;

@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 use std::time::Duration;
 
-use ringlab::ring::hash::Token;
+use ringlab_core::ring::hash::Token;
 use tokio::sync::watch;
 use tokio::time::timeout;
 

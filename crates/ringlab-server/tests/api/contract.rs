@@ -11,7 +11,7 @@ use std::collections::BTreeSet;
 use std::thread;
 
 use ringlab::placement::redis_slot;
-use ringlab::ring::hash::token;
+use ringlab_core::ring::hash::token;
 use serde_json::json;
 
 use crate::client::{Response, head};

@@ -30,11 +30,11 @@ use std::collections::BTreeSet;
 use std::fmt;
 
 use crate::world::cluster::Node;
-use ringlab::ring::NodeId;
-use ringlab::ring::hash::Token;
-use ringlab::store::model::pair::Key;
-use ringlab::store::protocol::layout::{Layout, Placement};
-use ringlab::time::Instant;
+use ringlab_core::ring::NodeId;
+use ringlab_core::ring::hash::Token;
+use ringlab_core::store::model::pair::Key;
+use ringlab_core::store::protocol::layout::{Layout, Placement};
+use ringlab_core::time::Instant;
 
 use crate::campaign::oracle::{KeyHistory, Oracle};
 use crate::campaign::settings_bounds::SettingsBounds;

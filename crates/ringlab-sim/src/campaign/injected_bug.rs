@@ -7,11 +7,11 @@ mod messages;
 
 use std::time::Duration;
 
-use ringlab::ring::NodeId;
-use ringlab::store::model::pair::Value;
-use ringlab::store::model::version::Siblings;
-use ringlab::store::protocol::message::{self, Message};
-use ringlab::store::{Event, Outcome, Refusal, RequestId};
+use ringlab_core::ring::NodeId;
+use ringlab_core::store::model::pair::Value;
+use ringlab_core::store::model::version::Siblings;
+use ringlab_core::store::protocol::message::{self, Message};
+use ringlab_core::store::{Event, Outcome, Refusal, RequestId};
 
 use crate::campaign::checker::Check;
 use crate::world::cluster::{Cluster, Interceptor};

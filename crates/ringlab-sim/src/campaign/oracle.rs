@@ -8,10 +8,10 @@ mod writes;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use ringlab::store::model::pair::Key;
-use ringlab::store::model::version::{Dot, Siblings};
-use ringlab::store::protocol::{Answer, Event, Outcome, Record, RequestId, RequestKind};
-use ringlab::time::Instant;
+use ringlab_core::store::model::pair::Key;
+use ringlab_core::store::model::version::{Dot, Siblings};
+use ringlab_core::store::protocol::{Answer, Event, Outcome, Record, RequestId, RequestKind};
+use ringlab_core::time::Instant;
 
 use crate::world::cluster::{Observation, Observed};
 
@@ -128,7 +128,7 @@ impl Oracle {
         &mut self,
         id: RequestId,
         now: Instant,
-        request: &ringlab::store::Request,
+        request: &ringlab_core::store::Request,
         read: &Writes,
     ) {
         let command = request.command();

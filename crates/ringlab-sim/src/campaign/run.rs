@@ -21,13 +21,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use ringlab::ring::hash::token;
-use ringlab::ring::{NodeId, NodeSpec, Ring, Weight};
-use ringlab::store::model::pair::Key;
-use ringlab::store::model::settings::Setting;
-use ringlab::store::protocol::Event;
-use ringlab::store::protocol::layout::Stage;
-use ringlab::time::Instant;
+use ringlab_core::ring::hash::token;
+use ringlab_core::ring::{NodeId, NodeSpec, Ring, Weight};
+use ringlab_core::store::model::pair::Key;
+use ringlab_core::store::model::settings::Setting;
+use ringlab_core::store::protocol::Event;
+use ringlab_core::store::protocol::layout::Stage;
+use ringlab_core::time::Instant;
 
 use self::operator::Operator;
 use self::rows::{preloaded_keyspace, row_value};

@@ -8,7 +8,7 @@ mod membership;
 use std::fmt;
 use std::time::Duration;
 
-use ringlab::store::model::settings::Settings;
+use ringlab_core::store::model::settings::Settings;
 
 use crate::campaign::fault::{Fault, Swarm};
 use crate::campaign::workload::{Mix, Operation};

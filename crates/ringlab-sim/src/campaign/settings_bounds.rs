@@ -2,7 +2,7 @@
 //!
 //! Nodes adopt settings at different times, so checkers assume the worst case within these bounds.
 
-use ringlab::store::model::settings::{Setting, Settings, TABLE};
+use ringlab_core::store::model::settings::{Setting, Settings, TABLE};
 
 /// The minimum and maximum of every setting, in the order of [`TABLE`].
 #[derive(Clone, Debug)]

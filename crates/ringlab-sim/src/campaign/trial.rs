@@ -9,10 +9,10 @@ mod recovery;
 use std::fmt;
 use std::time::Duration;
 
-use ringlab::ring::{NodeId, Spread};
-use ringlab::sorted::SortedMap;
-use ringlab::store::Level;
-use ringlab::store::model::settings::{Setting, Settings, Strictness};
+use ringlab_core::ring::{NodeId, Spread};
+use ringlab_core::sorted::SortedMap;
+use ringlab_core::store::Level;
+use ringlab_core::store::model::settings::{Setting, Settings, Strictness};
 
 use crate::campaign::checker::Clocks;
 use crate::campaign::fault::{Fault, NodeIndex};

@@ -11,7 +11,7 @@ mod zipf;
 
 use std::fmt;
 
-use ringlab::store::model::pair::Key;
+use ringlab_core::store::model::pair::Key;
 
 pub(crate) use conditional::ConditionalWrites;
 pub use mix::{Keys, Mix};

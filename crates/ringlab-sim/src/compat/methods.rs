@@ -2,14 +2,14 @@
 
 use std::time::Duration;
 
-use ringlab::ring::NodeId;
-use ringlab::store::client::ClientRequest;
-use ringlab::store::model::pair::Key;
-use ringlab::store::model::quorum::QuorumConfig;
-use ringlab::store::model::settings::{Setting, SettingError, Settings};
-use ringlab::store::model::version::{Dot, Siblings};
-use ringlab::store::protocol::message::{Answer, Outcome, RequestId, RequestKind};
-use ringlab::time::Instant;
+use ringlab_core::ring::NodeId;
+use ringlab_core::store::client::ClientRequest;
+use ringlab_core::store::model::pair::Key;
+use ringlab_core::store::model::quorum::QuorumConfig;
+use ringlab_core::store::model::settings::{Setting, SettingError, Settings};
+use ringlab_core::store::model::version::{Dot, Siblings};
+use ringlab_core::store::protocol::message::{Answer, Outcome, RequestId, RequestKind};
+use ringlab_core::time::Instant;
 
 use crate::campaign::fault::{ActiveFault, Fault, NodeIndex, Swarm};
 use crate::campaign::injected_bug::InjectedBug;

@@ -3,7 +3,7 @@
 #[cfg(test)]
 mod tests;
 
-use ringlab::keyspace::KeyspaceBuilder;
+use ringlab_core::keyspace::KeyspaceBuilder;
 
 use super::loading::{
     BadRow, BadRowReason, Format, ImportError, ImportReport, Loader, Loading, Stage, builder,

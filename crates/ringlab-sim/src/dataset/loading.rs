@@ -7,7 +7,7 @@ mod tests;
 
 use std::sync::Arc;
 
-use ringlab::keyspace::{Keyspace, KeyspaceBuilder, Sorting};
+use ringlab_core::keyspace::{Keyspace, KeyspaceBuilder, Sorting};
 use serde::{Deserialize, Serialize};
 
 pub use ringlab_keyfile::{BAD_ROWS_KEPT_MAX, BadRow, BadRowReason, ImportError};

@@ -6,7 +6,7 @@ mod tests;
 
 use rand_chacha::ChaCha8Rng;
 use rand_core::{RngCore, SeedableRng};
-use ringlab::keyspace::KeyspaceBuilder;
+use ringlab_core::keyspace::KeyspaceBuilder;
 
 use crate::dataset::loading::builder;
 use crate::spec::{DatasetSpec, KeySource, Shape, SpecError};

@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use ringlab::ring::{NodeId, Ring};
-use ringlab::store::model::quorum::QuorumConfig;
-use ringlab::store::protocol::layout::MembershipChange;
+use ringlab_core::ring::{NodeId, Ring};
+use ringlab_core::store::model::quorum::QuorumConfig;
+use ringlab_core::store::protocol::layout::MembershipChange;
 
 use super::membership::{self, Plan};
 use super::modulo::ModuloCounter;

@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use ringlab::keyspace::Keyspace;
-use ringlab::store::model::pair::Key;
+use ringlab_core::keyspace::Keyspace;
+use ringlab_core::store::model::pair::Key;
 
 use super::Engine;
 use super::contents::{Contents, Written};

@@ -3,11 +3,11 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use ringlab::keyspace::Load;
-use ringlab::ring::{NodeId, Ring, TokenRange};
-use ringlab::store::health::Health;
-use ringlab::store::model::pair::{Key, Value};
-use ringlab::store::model::version::Siblings;
+use ringlab_core::keyspace::Load;
+use ringlab_core::ring::{NodeId, Ring, TokenRange};
+use ringlab_core::store::health::Health;
+use ringlab_core::store::model::pair::{Key, Value};
+use ringlab_core::store::model::version::Siblings;
 
 use super::{COORDINATOR_NAME, Engine, inspect, modulo};
 use crate::engine::protocol::{Command, Condition, KeyLoad, Revisions, UndoAction};

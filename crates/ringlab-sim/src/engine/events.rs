@@ -1,10 +1,10 @@
 //! Updates the request trace, change progress and write overlay from cluster events and replies.
 
-use ringlab::keyspace::Load;
-use ringlab::store::Event;
-use ringlab::store::model::pair::{Key, Value};
-use ringlab::store::model::version::Siblings;
-use ringlab::store::protocol::message::Outcome;
+use ringlab_core::keyspace::Load;
+use ringlab_core::store::Event;
+use ringlab_core::store::model::pair::{Key, Value};
+use ringlab_core::store::model::version::Siblings;
+use ringlab_core::store::protocol::message::Outcome;
 
 use super::checkpoint::{Checkpoint, Data};
 use super::contents::Written;

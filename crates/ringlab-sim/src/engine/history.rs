@@ -4,7 +4,7 @@ mod flows;
 
 use std::sync::Arc;
 
-use ringlab::ring::Ring;
+use ringlab_core::ring::Ring;
 
 pub(crate) use self::flows::modulo_owners;
 use super::Engine;
@@ -209,6 +209,6 @@ fn members(engine: &Engine) -> Vec<Member> {
         is_unreachable: !engine.is_reachable(node.id),
     });
     let mut members: Vec<_> = members.collect();
-    ringlab::sorted::sort_by_key(&mut members, |member| member.id);
+    ringlab_core::sorted::sort_by_key(&mut members, |member| member.id);
     members
 }

@@ -1,7 +1,7 @@
 //! Rules for the commands that a user gives a lab. They are applied before a command is recorded,
 //! so the commands in a link replay as they are.
 
-use ringlab::ring::NodeSpec;
+use ringlab_core::ring::NodeSpec;
 
 use super::{Engine, membership};
 use crate::engine::protocol::{ClusterSpec, Command, Condition, NewNode};

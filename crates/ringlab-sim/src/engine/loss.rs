@@ -2,12 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use ringlab::keyspace::Load;
-use ringlab::ring::hash::Token;
-use ringlab::ring::{NodeId, NodeSpec, TokenRange};
-use ringlab::store::model::pair::Key;
-use ringlab::store::model::version::{Dot, Siblings};
-use ringlab::store::storage::RangeSet;
+use ringlab_core::keyspace::Load;
+use ringlab_core::ring::hash::Token;
+use ringlab_core::ring::{NodeId, NodeSpec, TokenRange};
+use ringlab_core::store::model::pair::Key;
+use ringlab_core::store::model::version::{Dot, Siblings};
+use ringlab_core::store::storage::RangeSet;
 
 use super::Engine;
 use super::contents::{Contents, Written};

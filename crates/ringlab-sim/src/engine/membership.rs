@@ -1,10 +1,10 @@
 //! Validates membership and quorum commands and plans the resulting layout change, including the
 //! ids, names and zones of new nodes. Planning has no side effects.
 
-use ringlab::ring::{NodeId, NodeName, NodeSpec, RingError, Weight, Zone};
-use ringlab::sorted::{SortedMap, SortedSet};
-use ringlab::store::model::settings::Setting;
-use ringlab::store::protocol::layout::MembershipChange;
+use ringlab_core::ring::{NodeId, NodeName, NodeSpec, RingError, Weight, Zone};
+use ringlab_core::sorted::{SortedMap, SortedSet};
+use ringlab_core::store::model::settings::Setting;
+use ringlab_core::store::protocol::layout::MembershipChange;
 
 use super::COORDINATOR_NAME;
 use crate::engine::protocol::{ClusterSpec, Command, CommandError, NewNode, SpecError, UndoAction};

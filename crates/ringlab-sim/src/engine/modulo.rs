@@ -1,9 +1,9 @@
 //! Counts the keys that `hash mod n` placement would have moved. The figure is only for comparison,
 //! so it is computed incrementally and never delays a change.
 
-use ringlab::keyspace::{Load, moved_by_modulo};
-use ringlab::ring::Ring;
-use ringlab::ring::hash::Token;
+use ringlab_core::keyspace::{Load, moved_by_modulo};
+use ringlab_core::ring::Ring;
+use ringlab_core::ring::hash::Token;
 
 use super::contents::Contents;
 

@@ -3,11 +3,11 @@
 
 use std::cmp::Reverse;
 
-use ringlab::keyspace::Keyspace;
-use ringlab::ring::hash::Token;
-use ringlab::ring::movement::Move;
-use ringlab::ring::{NodeId, Ring, TokenRange};
-use ringlab::sorted::{self, SortedSet};
+use ringlab_core::keyspace::Keyspace;
+use ringlab_core::ring::hash::Token;
+use ringlab_core::ring::movement::Move;
+use ringlab_core::ring::{NodeId, Ring, TokenRange};
+use ringlab_core::sorted::{self, SortedSet};
 
 use crate::engine::protocol::{ARCS_MAX, Owners, RingPicture};
 

@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
-use ringlab::keyspace::Load;
-use ringlab::ring::NodeId;
-use ringlab::sorted::SortedSet;
-use ringlab::store::protocol::Event;
-use ringlab::time::Instant;
+use ringlab_core::keyspace::Load;
+use ringlab_core::ring::NodeId;
+use ringlab_core::sorted::SortedSet;
+use ringlab_core::store::protocol::Event;
+use ringlab_core::time::Instant;
 
 use super::COORDINATOR;
 use crate::engine::protocol::{Phase, TransferProgress};

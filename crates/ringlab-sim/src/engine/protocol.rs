@@ -29,10 +29,10 @@ pub use self::snapshot::{
 };
 pub use self::trace::{Answer, Step, StepKind, Trace};
 pub use super::COORDINATOR;
-pub use ringlab::store::model::health::Health;
-pub use ringlab::store::model::quorum::Fallback;
-pub use ringlab::store::model::settings::{Setting, SettingError, TABLE, Unit};
-pub use ringlab::store::protocol::message::{NodeState, Phase, Refusal as NotTried};
+pub use ringlab_core::store::model::health::Health;
+pub use ringlab_core::store::model::quorum::Fallback;
+pub use ringlab_core::store::model::settings::{Setting, SettingError, TABLE, Unit};
+pub use ringlab_core::store::protocol::message::{NodeState, Phase, Refusal as NotTried};
 
 pub use crate::spec::{
     ClusterSpec, DatasetSpec, KeySource, NODES_MAX, Settings, Shape, SpecError, WRITES_MAX,

@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use ringlab::keyspace::Keyspace;
-use ringlab::ring::{NodeSpec, Ring, RingError, Weight, Zone};
+use ringlab_core::keyspace::Keyspace;
+use ringlab_core::ring::{NodeSpec, Ring, RingError, Weight, Zone};
 
 use super::checkpoint::{Checkpoint, Data};
 use super::contents::Contents;

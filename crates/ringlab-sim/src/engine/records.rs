@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use ringlab::ring::NodeId;
-use ringlab::store::model::pair::Key;
-use ringlab::store::model::version::Siblings;
+use ringlab_core::ring::NodeId;
+use ringlab_core::store::model::pair::Key;
+use ringlab_core::store::model::version::Siblings;
 
 use super::Engine;
 use crate::world::cluster::Node;

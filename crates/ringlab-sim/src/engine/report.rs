@@ -1,12 +1,12 @@
 //! Computes the cost of a membership change and the ideal cost under perfect balance.
 
-use ringlab::keyspace::Load;
-use ringlab::ring::movement::{Movement, Transfer, exchanges};
-use ringlab::ring::{NodeId, Ring, TokenRange};
-use ringlab::sorted::{self, SortedMap};
-use ringlab::store::model::quorum::QuorumConfig;
-use ringlab::store::storage::RangeSet;
-use ringlab::time::Instant;
+use ringlab_core::keyspace::Load;
+use ringlab_core::ring::movement::{Movement, Transfer, exchanges};
+use ringlab_core::ring::{NodeId, Ring, TokenRange};
+use ringlab_core::sorted::{self, SortedMap};
+use ringlab_core::store::model::quorum::QuorumConfig;
+use ringlab_core::store::storage::RangeSet;
+use ringlab_core::time::Instant;
 
 use super::contents::Contents;
 use super::primaries::Primaries;

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use ringlab::store::client::{Client, ClientRequest};
-use ringlab::store::model::pair::{Key, Value};
-use ringlab::store::model::version::ClusterId;
+use ringlab_core::store::client::{Client, ClientRequest};
+use ringlab_core::store::model::pair::{Key, Value};
+use ringlab_core::store::model::version::ClusterId;
 
 use super::{COORDINATOR, Engine};
 use crate::engine::protocol::{CommandError, Request, Trace, User};
@@ -78,7 +78,7 @@ impl Engine {
         let value = value.map(|value| Value::new(value)).transpose();
         let value = value.map_err(|error| CommandError::ValueTooLong {
             bytes: error.bytes,
-            limit: ringlab::store::model::pair::VALUE_BYTES_MAX as u64,
+            limit: ringlab_core::store::model::pair::VALUE_BYTES_MAX as u64,
         })?;
         let write = (!matches!(request, Request::Get { .. })).then(|| (key.clone(), value.clone()));
         let has_capacity = self.contents.writes_len() + self.pending_requests.len() < WRITES_MAX;

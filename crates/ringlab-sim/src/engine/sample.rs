@@ -1,7 +1,7 @@
 //! Lists the keys from which a sample is drawn.
 
-use ringlab::ring::NodeId;
-use ringlab::ring::hash::Token;
+use ringlab_core::ring::NodeId;
+use ringlab_core::ring::hash::Token;
 
 use super::Engine;
 

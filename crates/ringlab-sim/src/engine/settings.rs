@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use ringlab::store::model::settings::Setting;
-use ringlab::store::protocol::layout::{Layout, Step};
-use ringlab::store::{AdminCommand, Config, ConfigError, Parameter};
+use ringlab_core::store::model::settings::Setting;
+use ringlab_core::store::protocol::layout::{Layout, Step};
+use ringlab_core::store::{AdminCommand, Config, ConfigError, Parameter};
 
 use super::checkpoint::{Checkpoint, Data};
 use super::membership::{has_layout_setting, undo_action};

@@ -5,9 +5,9 @@ mod tests;
 
 use std::sync::Arc;
 
-use ringlab::keyspace::Keyspace;
-use ringlab::ring::NodeSpec;
-use ringlab::time::Instant;
+use ringlab_core::keyspace::Keyspace;
+use ringlab_core::ring::NodeSpec;
+use ringlab_core::time::Instant;
 
 use super::{EVENTS_TO_SETTLE_MAX, Engine};
 use crate::engine::protocol::{KeySource, Refusal, Trace};

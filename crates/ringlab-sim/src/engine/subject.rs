@@ -1,6 +1,6 @@
 //! Attributes a refusal to the input that caused it.
 
-use ringlab::ring::RingError;
+use ringlab_core::ring::RingError;
 
 use crate::engine::protocol::{Command, CommandError, Subject};
 

@@ -6,9 +6,9 @@
 
 use std::sync::Arc;
 
-use ringlab::ring::{NodeId, NodeSpec};
-use ringlab::sorted;
-use ringlab::store::protocol::layout::{MembershipChange, Placement};
+use ringlab_core::ring::{NodeId, NodeSpec};
+use ringlab_core::sorted;
+use ringlab_core::store::protocol::layout::{MembershipChange, Placement};
 
 use super::picture::Bins;
 use super::primaries::Primaries;

@@ -3,11 +3,11 @@
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
-use ringlab::keyspace::{KeyspaceBuilder, Load};
-use ringlab::ring::hash::{Token, token};
-use ringlab::ring::{RingError, Weight};
-use ringlab::store::model::pair::Key;
-use ringlab::store::model::version::ContextError;
+use ringlab_core::keyspace::{KeyspaceBuilder, Load};
+use ringlab_core::ring::hash::{Token, token};
+use ringlab_core::ring::{RingError, Weight};
+use ringlab_core::store::model::pair::Key;
+use ringlab_core::store::model::version::ContextError;
 
 use super::*;
 use crate::engine::protocol::{

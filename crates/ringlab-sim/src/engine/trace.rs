@@ -1,8 +1,8 @@
 //! Builds a request trace from node events.
 
-use ringlab::store::protocol::message::Outcome;
-use ringlab::store::protocol::{Event, RequestKind};
-use ringlab::time::Instant;
+use ringlab_core::store::protocol::message::Outcome;
+use ringlab_core::store::protocol::{Event, RequestKind};
+use ringlab_core::time::Instant;
 
 use crate::engine::protocol::{Answer, Request, Step, StepKind, Trace};
 use crate::world::cluster::NodeEvent;

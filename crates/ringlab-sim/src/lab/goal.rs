@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use ringlab::time::Instant;
+use ringlab_core::time::Instant;
 
 use super::protocol::Seeking;
 use super::run::Run;

@@ -20,11 +20,11 @@ mod users;
 use std::rc::Rc;
 use std::time::Duration;
 
-use ringlab::ring::NodeId;
-use ringlab::store::model::pair::Key;
-use ringlab::store::protocol::contents::{Message, Probe};
-use ringlab::store::{Event, Outcome, Parameter, RequestId};
-use ringlab::time::Instant;
+use ringlab_core::ring::NodeId;
+use ringlab_core::store::model::pair::Key;
+use ringlab_core::store::protocol::contents::{Message, Probe};
+use ringlab_core::store::{Event, Outcome, Parameter, RequestId};
+use ringlab_core::time::Instant;
 
 use self::activity::Activity;
 use self::application::Application;

@@ -6,8 +6,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use ringlab::ring::NodeId;
-use ringlab::ring::hash::Token;
+use ringlab_core::ring::NodeId;
+use ringlab_core::ring::hash::Token;
 
 use super::protocol::SampledKey;
 

@@ -7,9 +7,9 @@ mod faults;
 
 use std::sync::Arc;
 
-use ringlab::keyspace::KeyspaceBuilder;
-use ringlab::store::model::health::Health;
-use ringlab::time::Instant;
+use ringlab_core::keyspace::KeyspaceBuilder;
+use ringlab_core::store::model::health::Health;
+use ringlab_core::time::Instant;
 
 pub use self::faults::FaultKind;
 use self::faults::FaultSchedule;

@@ -16,11 +16,11 @@ mod test_run;
 mod timeline;
 mod touches;
 
-use ringlab::keyspace::KeyspaceBuilder;
-use ringlab::ring::NodeId;
-use ringlab::ring::hash::token;
-use ringlab::store::{Config, Parameter};
-use ringlab::time::Instant;
+use ringlab_core::keyspace::KeyspaceBuilder;
+use ringlab_core::ring::NodeId;
+use ringlab_core::ring::hash::token;
+use ringlab_core::store::{Config, Parameter};
+use ringlab_core::time::Instant;
 
 use super::protocol::*;
 use super::*;

@@ -9,8 +9,8 @@ mod checkpoints;
 use std::rc::Rc;
 use std::sync::Arc;
 
-use ringlab::keyspace::Keyspace;
-use ringlab::time::Instant;
+use ringlab_core::keyspace::Keyspace;
+use ringlab_core::time::Instant;
 
 pub(super) use self::branch::Branch;
 use self::branch::Position;

@@ -6,11 +6,11 @@ mod merkle;
 mod node;
 mod sample;
 
-use ringlab::ring::movement::primary_moves;
-use ringlab::ring::{NodeId, Ring, TokenRange};
-use ringlab::sorted;
-use ringlab::store::model::pair::Key;
-use ringlab::store::model::version::Siblings;
+use ringlab_core::ring::movement::primary_moves;
+use ringlab_core::ring::{NodeId, Ring, TokenRange};
+use ringlab_core::sorted;
+use ringlab_core::store::model::pair::Key;
+use ringlab_core::store::model::version::Siblings;
 
 use self::health::HealthCache;
 use self::history::SentHistory;

@@ -8,9 +8,9 @@ mod labels;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
-use ringlab::ring::NodeId;
-use ringlab::store::protocol::message::{Event, RequestId};
-use ringlab::time::Instant;
+use ringlab_core::ring::NodeId;
+use ringlab_core::store::protocol::message::{Event, RequestId};
+use ringlab_core::time::Instant;
 
 use crate::world::cluster::Observation;
 

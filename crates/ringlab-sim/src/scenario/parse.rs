@@ -3,11 +3,11 @@
 use std::str::FromStr;
 use std::time::Duration;
 
-use ringlab::keyspace::KEY_BYTES_MAX;
-use ringlab::ring::NodeId;
-use ringlab::sorted::SortedSet;
-use ringlab::store::model::pair::VALUE_BYTES_MAX;
-use ringlab::store::model::settings::{Setting, SettingError, Settings};
+use ringlab_core::keyspace::KEY_BYTES_MAX;
+use ringlab_core::ring::NodeId;
+use ringlab_core::sorted::SortedSet;
+use ringlab_core::store::model::pair::VALUE_BYTES_MAX;
+use ringlab_core::store::model::settings::{Setting, SettingError, Settings};
 
 use super::{Action, Scenario, ScenarioError, Setup, Step, User};
 use crate::world::fault::{ClockFault, Fault};

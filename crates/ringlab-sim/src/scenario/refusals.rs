@@ -3,7 +3,7 @@
 //! Users' scenario files hold this text as expected output, so it keeps its released wording while
 //! the errors' own messages may change.
 
-use ringlab::store::protocol::layout::ChangeError;
+use ringlab_core::store::protocol::layout::ChangeError;
 
 pub(super) fn describe(error: &ChangeError) -> String {
     match error {

@@ -4,14 +4,14 @@
 
 use std::time::Duration;
 
-use ringlab::ring::{NodeId, NodeSpec, Weight};
-use ringlab::sorted::SortedMap;
-use ringlab::store::model::health::Health;
-use ringlab::store::model::pair::{Key, Value};
-use ringlab::store::model::quorum::Fallback;
-use ringlab::store::model::version::{Siblings, VersionVector};
-use ringlab::store::protocol::layout::MembershipChange;
-use ringlab::store::protocol::message::{Command, Event, Outcome, RequestId};
+use ringlab_core::ring::{NodeId, NodeSpec, Weight};
+use ringlab_core::sorted::SortedMap;
+use ringlab_core::store::model::health::Health;
+use ringlab_core::store::model::pair::{Key, Value};
+use ringlab_core::store::model::quorum::Fallback;
+use ringlab_core::store::model::version::{Siblings, VersionVector};
+use ringlab_core::store::protocol::layout::MembershipChange;
+use ringlab_core::store::protocol::message::{Command, Event, Outcome, RequestId};
 
 use super::{Action, Setup, User};
 use crate::world::cluster::{Cluster, Node, Observation};

@@ -1,9 +1,9 @@
 //! The settings in a cluster spec: the virtual node count and overrides of the store's defaults.
 
-use ringlab::ring::{Replication, Spread};
-use ringlab::sorted::SortedMap;
-use ringlab::store::model::quorum::QuorumConfig;
-use ringlab::store::model::settings::{self, Setting, SettingError, TABLE};
+use ringlab_core::ring::{Replication, Spread};
+use ringlab_core::sorted::SortedMap;
+use ringlab_core::store::model::quorum::QuorumConfig;
+use ringlab_core::store::model::settings::{self, Setting, SettingError, TABLE};
 use serde::{Deserialize, Serialize};
 
 use super::{SpecError, VIRTUAL_NODES, VIRTUAL_NODES_MAX, check_range};

@@ -7,7 +7,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use proptest::prelude::*;
 
-use ringlab::store::model::settings::Setting;
+use ringlab_core::store::model::settings::Setting;
 
 use super::*;
 
@@ -47,7 +47,7 @@ fn fragment_round_trip() {
             keys: 12,
         };
     });
-    let overrides = ringlab::store::model::settings::TABLE
+    let overrides = ringlab_core::store::model::settings::TABLE
         .iter()
         .map(|row| (row.setting, row.default()));
     let non_default = |(setting, value)| match setting {

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use ringlab::time::Instant;
+use ringlab_core::time::Instant;
 
 /// The denominator of drift rates.
 const MILLION: i64 = 1_000_000;

@@ -29,17 +29,19 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
-use ringlab::keyspace::Keyspace;
-use ringlab::ring::{NodeId, Ring};
-use ringlab::sorted::SortedMap;
-use ringlab::store::client::Client;
-use ringlab::store::model::pair::Key;
-use ringlab::store::model::settings::Settings;
-use ringlab::store::model::version::Siblings;
-use ringlab::store::protocol::{AppendId, message};
-use ringlab::store::storage::{LsmSettings, RangeSet};
-use ringlab::store::{AdminCommand, Effect, Event, Input, Outcome, PeerMessage, RequestId, Timer};
-use ringlab::time::Instant;
+use ringlab_core::keyspace::Keyspace;
+use ringlab_core::ring::{NodeId, Ring};
+use ringlab_core::sorted::SortedMap;
+use ringlab_core::store::client::Client;
+use ringlab_core::store::model::pair::Key;
+use ringlab_core::store::model::settings::Settings;
+use ringlab_core::store::model::version::Siblings;
+use ringlab_core::store::protocol::{AppendId, message};
+use ringlab_core::store::storage::{LsmSettings, RangeSet};
+use ringlab_core::store::{
+    AdminCommand, Effect, Event, Input, Outcome, PeerMessage, RequestId, Timer,
+};
+use ringlab_core::time::Instant;
 
 use crate::world::clock::Clock;
 use crate::world::disk::{DiskOptions, SimulatedDisk};
@@ -66,7 +68,7 @@ pub use v1::{Observation, TimedEvent};
 pub type NodeDisk = Rc<RefCell<SimulatedDisk>>;
 
 /// A node that runs on a simulated disk.
-pub type Node = ringlab::store::node::Node<NodeDisk>;
+pub type Node = ringlab_core::store::node::Node<NodeDisk>;
 
 /// Performance characteristics of the simulated hardware.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

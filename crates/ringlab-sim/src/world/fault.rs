@@ -4,8 +4,8 @@
 //! own, and translate it to this one. Restoring a backup is [`Cluster::restore`] instead, because a
 //! disk is not `Send` and a scenario must be.
 
-use ringlab::ring::NodeId;
-use ringlab::store::node::StartError;
+use ringlab_core::ring::NodeId;
+use ringlab_core::store::node::StartError;
 
 use crate::world::clock::Strobe;
 use crate::world::cluster::Cluster;

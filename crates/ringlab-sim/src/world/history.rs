@@ -2,9 +2,9 @@
 
 use std::hash::{Hash, Hasher};
 
-use ringlab::ring::NodeId;
-use ringlab::store::Event;
-use ringlab::time::Instant;
+use ringlab_core::ring::NodeId;
+use ringlab_core::store::Event;
+use ringlab_core::time::Instant;
 
 /// A running 64-bit digest of all events, and their count.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -78,7 +78,7 @@ mod tests {
     #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
     use wasm_bindgen_test::wasm_bindgen_test as test;
 
-    use ringlab::store::protocol::RequestId;
+    use ringlab_core::store::protocol::RequestId;
 
     use super::*;
 

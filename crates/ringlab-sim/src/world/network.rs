@@ -5,8 +5,8 @@ mod fault;
 
 use std::time::Duration;
 
-use ringlab::sorted::SortedMap;
-use ringlab::time::{Instant, micros};
+use ringlab_core::sorted::SortedMap;
+use ringlab_core::time::{Instant, micros};
 
 use crate::world::random::SimRng;
 

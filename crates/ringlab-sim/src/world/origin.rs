@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use ringlab::keyspace::KeyspaceBuilder;
-use ringlab::ring::{NodeId, NodeSpec, Ring, Weight, Zone};
-use ringlab::store::model::settings::Settings;
-use ringlab::time::Instant;
+use ringlab_core::keyspace::KeyspaceBuilder;
+use ringlab_core::ring::{NodeId, NodeSpec, Ring, Weight, Zone};
+use ringlab_core::store::model::settings::Settings;
+use ringlab_core::time::Instant;
 
 use crate::world::cluster::{Cluster, InitialState, WorldOptions};
 use crate::world::disk::DiskOptions;

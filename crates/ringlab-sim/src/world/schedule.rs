@@ -5,7 +5,7 @@
 use std::cmp::Ordering;
 use std::collections::BinaryHeap;
 
-use ringlab::time::Instant;
+use ringlab_core::time::Instant;
 
 #[cfg(test)]
 mod tests;

@@ -7,11 +7,11 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use ringlab::ring::NodeId;
-use ringlab::store::model::health::Health;
-use ringlab::store::protocol::layout::{MembershipChange, Stage};
-use ringlab::store::protocol::message::{Event, TimerId};
-use ringlab::store::storage::RangeSet;
+use ringlab_core::ring::NodeId;
+use ringlab_core::store::model::health::Health;
+use ringlab_core::store::protocol::layout::{MembershipChange, Stage};
+use ringlab_core::store::protocol::message::{Event, TimerId};
+use ringlab_core::store::storage::RangeSet;
 
 use crate::harness::{Bug, InjectedBug, Invariant, Setup, TestCluster, for_each_seed};
 

@@ -5,12 +5,12 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use std::time::Duration;
 
-use ringlab::ring::NodeId;
-use ringlab::store::client::ClientRequest;
-use ringlab::store::model::pair::Value;
-use ringlab::store::model::settings::{AntiEntropy, Setting, Strictness};
-use ringlab::store::protocol::message::{Event, Outcome};
-use ringlab::store::storage::disk::Disk;
+use ringlab_core::ring::NodeId;
+use ringlab_core::store::client::ClientRequest;
+use ringlab_core::store::model::pair::Value;
+use ringlab_core::store::model::settings::{AntiEntropy, Setting, Strictness};
+use ringlab_core::store::protocol::message::{Event, Outcome};
+use ringlab_core::store::storage::disk::Disk;
 use ringlab_sim::world::disk::{DiskFaults, MILLION, SimulatedDisk};
 
 use crate::harness::{PRELOADED, RARE_LOSS, Setup, TestCluster, for_each_seed, key};

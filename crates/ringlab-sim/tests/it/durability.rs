@@ -5,14 +5,14 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use std::time::Duration;
 
-use ringlab::ring::NodeId;
-use ringlab::store::client::ClientRequest;
-use ringlab::store::model::pair::Key;
-use ringlab::store::model::settings::{AntiEntropy, Setting, Strictness};
-use ringlab::store::model::version::Dot;
-use ringlab::store::protocol::layout::MembershipChange;
-use ringlab::store::protocol::message::{Event, Outcome, TimerId};
-use ringlab::store::storage::disk::Disk;
+use ringlab_core::ring::NodeId;
+use ringlab_core::store::client::ClientRequest;
+use ringlab_core::store::model::pair::Key;
+use ringlab_core::store::model::settings::{AntiEntropy, Setting, Strictness};
+use ringlab_core::store::model::version::Dot;
+use ringlab_core::store::protocol::layout::MembershipChange;
+use ringlab_core::store::protocol::message::{Event, Outcome, TimerId};
+use ringlab_core::store::storage::disk::Disk;
 use ringlab_sim::world::disk::{DiskFaults, MILLION, SimulatedDisk};
 
 use crate::harness::{

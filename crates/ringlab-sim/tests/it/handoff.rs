@@ -5,12 +5,12 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use std::time::Duration;
 
-use ringlab::ring::NodeId;
-use ringlab::store::client::ClientRequest;
-use ringlab::store::model::pair::Key;
-use ringlab::store::model::settings::{ReadRepair, Strictness};
-use ringlab::store::protocol::layout::MembershipChange;
-use ringlab::store::protocol::message::{Answer, Event, NodeState, Outcome, Refusal};
+use ringlab_core::ring::NodeId;
+use ringlab_core::store::client::ClientRequest;
+use ringlab_core::store::model::pair::Key;
+use ringlab_core::store::model::settings::{ReadRepair, Strictness};
+use ringlab_core::store::protocol::layout::MembershipChange;
+use ringlab_core::store::protocol::message::{Answer, Event, NodeState, Outcome, Refusal};
 
 use crate::harness::{Node, Setup, TestCluster, for_each_seed, key, value};
 

@@ -14,17 +14,17 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
-use ringlab::keyspace::Keyspace;
-use ringlab::ring::{NodeId, Ring};
-use ringlab::store::Input;
-use ringlab::store::client::ClientRequest;
-use ringlab::store::model::pair::Key;
-use ringlab::store::model::settings::Settings;
-use ringlab::store::node::{Identity, NodeResources, StartOptions};
-use ringlab::store::protocol::message::{
+use ringlab_core::keyspace::Keyspace;
+use ringlab_core::ring::{NodeId, Ring};
+use ringlab_core::store::Input;
+use ringlab_core::store::client::ClientRequest;
+use ringlab_core::store::model::pair::Key;
+use ringlab_core::store::model::settings::Settings;
+use ringlab_core::store::node::{Identity, NodeResources, StartOptions};
+use ringlab_core::store::protocol::message::{
     Event, Message, NodeState, Outcome, Random, RequestId, TimerId,
 };
-use ringlab::time::Instant;
+use ringlab_core::time::Instant;
 pub(crate) use ringlab_sim::world::cluster::Node;
 use ringlab_sim::world::cluster::{Cluster, InitialState, NodeDisk, Observation};
 use ringlab_sim::world::disk::{DiskFaults, MILLION, SimulatedDisk};

@@ -3,8 +3,8 @@
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
-use ringlab::ring::NodeId;
-use ringlab::store::protocol::layout::MembershipChange;
+use ringlab_core::ring::NodeId;
+use ringlab_core::store::protocol::layout::MembershipChange;
 
 use crate::harness::{
     Bug, Check, FIRST_JOINER, InjectedBug, Invariant, Setup, TestCluster, assert_caught,

@@ -3,9 +3,9 @@
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
-use ringlab::ring::{NodeId, Weight};
-use ringlab::store::protocol::layout::MembershipChange;
-use ringlab::store::protocol::message::{Event, NodeState};
+use ringlab_core::ring::{NodeId, Weight};
+use ringlab_core::store::protocol::layout::MembershipChange;
+use ringlab_core::store::protocol::message::{Event, NodeState};
 
 use crate::harness::{Setup, TestCluster, for_each_seed};
 

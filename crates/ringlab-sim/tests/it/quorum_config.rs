@@ -4,10 +4,10 @@
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
-use ringlab::ring::{NodeId, Replication, Spread};
-use ringlab::store::model::quorum::QuorumConfig;
-use ringlab::store::protocol::layout::MembershipChange;
-use ringlab::store::protocol::message::Event;
+use ringlab_core::ring::{NodeId, Replication, Spread};
+use ringlab_core::store::model::quorum::QuorumConfig;
+use ringlab_core::store::protocol::layout::MembershipChange;
+use ringlab_core::store::protocol::message::Event;
 
 use crate::harness::{Bug, Check, Setup, TestCluster, assert_caught, for_each_seed};
 

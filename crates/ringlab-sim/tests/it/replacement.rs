@@ -5,11 +5,11 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use std::time::Duration;
 
-use ringlab::ring::NodeId;
-use ringlab::store::client::ClientRequest;
-use ringlab::store::model::settings::Strictness;
-use ringlab::store::protocol::layout::MembershipChange;
-use ringlab::store::protocol::message::{Event, NodeState, Outcome};
+use ringlab_core::ring::NodeId;
+use ringlab_core::store::client::ClientRequest;
+use ringlab_core::store::model::settings::Strictness;
+use ringlab_core::store::protocol::layout::MembershipChange;
+use ringlab_core::store::protocol::message::{Event, NodeState, Outcome};
 
 use crate::harness::{
     Bug, Check, FIRST_JOINER, Invariant, LOST, RARE_LOSS, Setup, TestCluster, assert_caught,

@@ -3,9 +3,9 @@
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
-use ringlab::ring::NodeId;
-use ringlab::store::client::ClientRequest;
-use ringlab::store::protocol::message::{Event, Outcome};
+use ringlab_core::ring::NodeId;
+use ringlab_core::store::client::ClientRequest;
+use ringlab_core::store::protocol::message::{Event, Outcome};
 
 use crate::harness::{Setup, TestCluster, for_each_seed, key, value};
 

@@ -5,10 +5,10 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use std::time::Duration;
 
-use ringlab::ring::NodeId;
-use ringlab::store::model::settings::AntiEntropy;
-use ringlab::store::node::StartError;
-use ringlab::store::protocol::layout::MembershipChange;
+use ringlab_core::ring::NodeId;
+use ringlab_core::store::model::settings::AntiEntropy;
+use ringlab_core::store::node::StartError;
+use ringlab_core::store::protocol::layout::MembershipChange;
 
 use crate::harness::{Invariant, RARE_LOSS, Setup, TestCluster, assert_caught, for_each_seed};
 

@@ -3,9 +3,9 @@
 
 use std::time::Duration;
 
-use ringlab::ring::NodeId;
-use ringlab::store::model::settings::{AntiEntropy, Setting, TABLE};
-use ringlab::store::protocol::message::Outcome;
+use ringlab_core::ring::NodeId;
+use ringlab_core::store::model::settings::{AntiEntropy, Setting, TABLE};
+use ringlab_core::store::protocol::message::Outcome;
 
 use crate::harness::{Bug, Check, Node, Setup, TestCluster, for_each_seed};
 

@@ -5,10 +5,10 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use std::time::Duration;
 
-use ringlab::ring::NodeId;
-use ringlab::store::model::settings::{Setting, TABLE};
-use ringlab::store::protocol::layout::{ChangeError, MembershipChange};
-use ringlab::store::protocol::message::Event;
+use ringlab_core::ring::NodeId;
+use ringlab_core::store::model::settings::{Setting, TABLE};
+use ringlab_core::store::protocol::layout::{ChangeError, MembershipChange};
+use ringlab_core::store::protocol::message::Event;
 
 use crate::harness::{Setup, TestCluster, for_each_seed};
 

@@ -6,9 +6,9 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 use std::cell::Cell;
 use std::time::Duration;
 
-use ringlab::ring::NodeId;
-use ringlab::store::protocol::layout::{ChangeError, Layout, MembershipChange, Stage, Step};
-use ringlab::store::protocol::message::{Event, NodeState};
+use ringlab_core::ring::NodeId;
+use ringlab_core::store::protocol::layout::{ChangeError, Layout, MembershipChange, Stage, Step};
+use ringlab_core::store::protocol::message::{Event, NodeState};
 
 use crate::harness::{Node, RARE_LOSS, Setup, TestCluster, for_each_seed, replayed_seed};
 

@@ -5,11 +5,11 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use std::time::Duration;
 
-use ringlab::ring::NodeId;
-use ringlab::store::client::ClientRequest;
-use ringlab::store::model::pair::Key;
-use ringlab::store::model::settings::{AntiEntropy, Strictness};
-use ringlab::store::protocol::message::{Event, Outcome};
+use ringlab_core::ring::NodeId;
+use ringlab_core::store::client::ClientRequest;
+use ringlab_core::store::model::pair::Key;
+use ringlab_core::store::model::settings::{AntiEntropy, Strictness};
+use ringlab_core::store::protocol::message::{Event, Outcome};
 
 use crate::harness::{
     Bug, CLIENTS, InjectedBug, Node, PRELOADED, Setup, TestCluster, for_each_seed, key, value,

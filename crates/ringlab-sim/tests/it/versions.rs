@@ -3,10 +3,10 @@
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
-use ringlab::ring::NodeId;
-use ringlab::store::client::ClientRequest;
-use ringlab::store::model::settings::{Merge, Setting};
-use ringlab::store::protocol::message::{Event, Options, Outcome, Refusal};
+use ringlab_core::ring::NodeId;
+use ringlab_core::store::client::ClientRequest;
+use ringlab_core::store::model::settings::{Merge, Setting};
+use ringlab_core::store::protocol::message::{Event, Options, Outcome, Refusal};
 
 use crate::harness::{Invariant, Setup, TestCluster, assert_caught, for_each_seed, key, value};
 

@@ -9,7 +9,7 @@ import { runInNewContext } from 'node:vm';
 import { check } from './harness.mjs';
 import { home } from './workspace.mjs';
 
-const VECTORS = resolve(home, '../../ringlab/vectors');
+const VECTORS = resolve(home, '../../ringlab-core/vectors');
 const SIMULATOR = resolve(home, '../../ringlab-sim');
 
 export function behaviour(folder) {

@@ -8,7 +8,7 @@ import { join, resolve } from 'node:path';
 import { check } from './harness.mjs';
 import { home } from './workspace.mjs';
 
-const VECTORS = resolve(home, '../../ringlab/vectors/systems');
+const VECTORS = resolve(home, '../../ringlab-plan/vectors/systems');
 const DIGITS = '0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz';
 const NGINX = 'upstream one { hash $uri consistent; server a:80 weight=2; server b:80; }\n';
 const REDIS = '07c3 127.0.0.1:7001@17001 myself,master - 0 0 1 connected 0-16383\n';

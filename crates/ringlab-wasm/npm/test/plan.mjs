@@ -48,7 +48,7 @@ export function planning(folder) {
 }
 
 function kafka({ Topology, failures, locate, plan }) {
-  const report = (name) => readFileSync(new URL(`../../../ringlab/vectors/reports/${name}`, import.meta.url));
+  const report = (name) => readFileSync(new URL(`../../../ringlab-plan/vectors/reports/${name}`, import.meta.url));
   check('a Kafka dump is read as it is, and checked against its partitions', async () => {
     const topic = new Topology({ nodes: Array.from('0123456'), algorithm: 'kafkajs' });
     const { input } = await plan(topic, { file: report('dump-other-client.txt') });

@@ -1,8 +1,8 @@
 //! Converts cluster options from JavaScript, and scenario results to JavaScript.
 
-use ringlab::ring::{NodeId, NodeSpec, RingError, Weight, Zone};
-use ringlab::store::model::settings::{Setting, SettingError};
-use ringlab::store::{Config, Parameter};
+use ringlab_core::ring::{NodeId, NodeSpec, RingError, Weight, Zone};
+use ringlab_core::store::model::settings::{Setting, SettingError};
+use ringlab_core::store::{Config, Parameter};
 use ringlab_sim::engine::protocol::{self, ClusterSpec, KeySource};
 use ringlab_sim::scenario;
 use serde::Serialize;

@@ -5,11 +5,11 @@
 
 use std::time::Duration;
 
-use ringlab::keyspace;
-use ringlab::ring::NodeId;
-use ringlab::store::Parameter;
-use ringlab::store::model::settings::Unit;
-use ringlab::time::Instant;
+use ringlab_core::keyspace;
+use ringlab_core::ring::NodeId;
+use ringlab_core::store::Parameter;
+use ringlab_core::store::model::settings::Unit;
+use ringlab_core::time::Instant;
 use ringlab_sim::engine::protocol::{
     self, Answer, ChangeReport, NodeRow, Refusal, StepKind, Trace, TransferProgress,
 };

@@ -1,6 +1,6 @@
 //! Bindings for one run of an application's test. Times are simulated microseconds.
 
-use ringlab::time::Instant;
+use ringlab_core::time::Instant;
 use ringlab_sim::lab::protocol::{LabError, format_digest};
 use ringlab_sim::lab::test_run::{self, TestOptions};
 use ringlab_sim::world::random::SimRng;

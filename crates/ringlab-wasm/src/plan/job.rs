@@ -3,9 +3,9 @@
 use std::sync::Arc;
 
 use js_sys::{Array, Object, Uint8Array};
-use ringlab::keyspace::{self, KeyError};
-use ringlab::placement::topology::Hashed;
-use ringlab::plan::{self, Analysis, Dump, KeyMove, Migration, Report};
+use ringlab_core::keyspace::{self, KeyError};
+use ringlab_plan::placement::topology::Hashed;
+use ringlab_plan::plan::{self, Analysis, Dump, KeyMove, Migration, Report};
 use ringlab_sim::dataset::reader::{self, Reader};
 use serde::Serialize;
 use wasm_bindgen::prelude::*;

@@ -1,9 +1,9 @@
 //! Topologies and the changes to them.
 
 use js_sys::{Object, Uint8Array};
-use ringlab::placement::topology::{Edit, Node, Role};
-use ringlab::placement::{self, PlacementError};
-use ringlab::plan::{self, Report, SlotMove};
+use ringlab_plan::placement::topology::{Edit, Node, Role};
+use ringlab_plan::placement::{self, PlacementError};
+use ringlab_plan::plan::{self, Report, SlotMove};
 use serde::{Deserialize, Serialize};
 use wasm_bindgen::prelude::*;
 

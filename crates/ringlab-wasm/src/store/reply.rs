@@ -3,8 +3,8 @@
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use js_sys::{Object, Reflect};
-use ringlab::kv;
-use ringlab::store::api::Surface;
+use ringlab_core::kv;
+use ringlab_core::store::api::Surface;
 use wasm_bindgen::prelude::*;
 
 #[wasm_bindgen]

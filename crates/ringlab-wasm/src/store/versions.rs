@@ -11,7 +11,7 @@
 
 use std::cell::RefCell;
 
-use ringlab::kv::{Value, Versions, Written};
+use ringlab_core::kv::{Value, Versions, Written};
 
 use super::reply::unix_millis;
 

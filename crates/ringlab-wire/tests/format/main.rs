@@ -4,7 +4,7 @@
 
 mod samples;
 
-use ringlab::store::{Config, Level, Parameter};
+use ringlab_core::store::{Config, Level, Parameter};
 use ringlab_wire::{
     AdminRequest, Call, Details, Error, ExtendedDetails, FRAME_BYTES_MAX, Frame, Packet,
     PeerReport, Reply, Request, Response,
@@ -164,7 +164,7 @@ fn a_level_1_peer_is_sent_no_later_setting_and_no_details() {
         assert_eq!(request.level(), Level::V2);
     }
 
-    let compact = Request::Admin(AdminRequest::Compact(ringlab::ring::NodeId(1)));
+    let compact = Request::Admin(AdminRequest::Compact(ringlab_core::ring::NodeId(1)));
     assert_eq!(compact.level(), Level::V2);
 
     let plain = peer_report();

@@ -3,20 +3,20 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use ringlab::HashRing;
-use ringlab::keyspace::Load;
-use ringlab::ring::hash::Token;
-use ringlab::ring::{NodeId, TokenRange};
-use ringlab::store::model::health::{GossipUpdate, Health, Status};
-use ringlab::store::model::pair::{Key, Value};
-use ringlab::store::model::settings::{BucketCount, Epoch, Merge, Setting, Settings};
-use ringlab::store::model::version::{Actor, Dot, Siblings, VersionVector};
-use ringlab::store::protocol::layout::{
+use ringlab_core::HashRing;
+use ringlab_core::keyspace::Load;
+use ringlab_core::ring::hash::Token;
+use ringlab_core::ring::{NodeId, TokenRange};
+use ringlab_core::store::model::health::{GossipUpdate, Health, Status};
+use ringlab_core::store::model::pair::{Key, Value};
+use ringlab_core::store::model::settings::{BucketCount, Epoch, Merge, Setting, Settings};
+use ringlab_core::store::model::version::{Actor, Dot, Siblings, VersionVector};
+use ringlab_core::store::protocol::layout::{
     Change, ChangeError, Layout, Lead, MembershipChange, Placement, Stage, Step,
 };
-use ringlab::store::protocol::merkle::Scope;
-use ringlab::store::protocol::message::*;
-use ringlab::store::storage::{Batch, RangeSet};
+use ringlab_core::store::protocol::merkle::Scope;
+use ringlab_core::store::protocol::message::*;
+use ringlab_core::store::storage::{Batch, RangeSet};
 use ringlab_wire::*;
 
 const NODE: NodeId = NodeId(1);

@@ -7,16 +7,16 @@ use super::repository::Repository;
 
 /// Modules whose types cross the worker boundary, and the sort helpers.
 const SHARED: &[&str] = &[
-    "ringlab::keyspace",
-    "ringlab::placement::import::IMPORT_BYTES_MAX",
-    "ringlab::placement::redis_slot",
-    "ringlab::placement::topology::Hashed",
-    "ringlab::placement::topology::KeyKind",
-    "ringlab::plan",
-    "ringlab::ring",
-    "ringlab::sorted",
-    "ringlab::store::model",
-    "ringlab::time",
+    "ringlab_core::keyspace",
+    "ringlab_plan::placement::import::IMPORT_BYTES_MAX",
+    "ringlab_plan::placement::redis_slot",
+    "ringlab_plan::placement::topology::Hashed",
+    "ringlab_plan::placement::topology::KeyKind",
+    "ringlab_plan::plan",
+    "ringlab_core::ring",
+    "ringlab_core::sorted",
+    "ringlab_core::store::model",
+    "ringlab_core::time",
     "ringlab_sim::dataset::loading",
     "ringlab_sim::dataset::reader",
     "ringlab_sim::engine::protocol",
@@ -53,7 +53,11 @@ pub(super) fn check(repository: &Repository) -> Vec<Violation> {
                     violations.push(Violation::new(&file.path, reference.line, message));
                 }
             }
-            if ["ringlab", "ringlab_sim"].iter().any(within) && !SHARED.iter().any(within) {
+            if ["ringlab_core", "ringlab_plan", "ringlab_sim"]
+                .iter()
+                .any(within)
+                && !SHARED.iter().any(within)
+            {
                 let message = format!("only the worker may use `{}`", reference.path);
                 violations.push(Violation::new(&file.path, reference.line, message));
             }
@@ -74,7 +78,7 @@ mod tests {
     fn only_worker_may_use_engine() {
         for text in [
             "use ringlab_sim::engine::{Engine, protocol::Command};",
-            "use ringlab::store::node::Node;",
+            "use ringlab_core::store::node::Node;",
             "use ringlab_sim::*;",
         ] {
             assert!(!allows("web/src/app.rs", text), "{text}");

@@ -1,4 +1,4 @@
-//! Checks that the modules of the core and the simulator depend on each other in one direction.
+//! Checks that the modules of the core, the planner and the simulator depend on each other in one direction.
 
 use super::Violation;
 use super::paths::{is_within, references};
@@ -9,7 +9,7 @@ use super::repository::{File, Repository};
 /// A module belongs to the layer with the longest matching path.
 const CRATES: &[(&str, &[&str])] = &[
     (
-        "crates/ringlab/src/",
+        "crates/ringlab-core/src/",
         &[
             "time",
             "codec",
@@ -19,8 +19,6 @@ const CRATES: &[(&str, &[&str])] = &[
             "property",
             "ring",
             "keyspace",
-            "placement",
-            "plan",
             "store::model",
             "store::storage",
             "store::protocol",
@@ -39,6 +37,7 @@ const CRATES: &[(&str, &[&str])] = &[
             "compat",
         ],
     ),
+    ("crates/ringlab-plan/src/", &["placement", "plan", "compat"]),
     (
         "crates/ringlab-sim/src/",
         &[
@@ -124,10 +123,16 @@ mod tests {
     #[test]
     fn rejects_upward_and_unlisted_dependencies() {
         for (file, text) in [
-            ("ringlab/src/ring.rs", "use crate::{time, keyspace::Load};"),
-            ("ringlab/src/store/membership.rs", "use super::node::Node;"),
-            ("ringlab/src/ring.rs", "use crate::old_alias::Node;"),
-            ("ringlab/src/unlisted.rs", ""),
+            (
+                "ringlab-core/src/ring.rs",
+                "use crate::{time, keyspace::Load};",
+            ),
+            (
+                "ringlab-core/src/store/membership.rs",
+                "use super::node::Node;",
+            ),
+            ("ringlab-core/src/ring.rs", "use crate::old_alias::Node;"),
+            ("ringlab-core/src/unlisted.rs", ""),
             ("ringlab-sim/src/world/cluster.rs", "use crate::campaign;"),
             ("ringlab-sim/src/campaign/checker.rs", "use super::run;"),
         ] {
@@ -138,9 +143,12 @@ mod tests {
     #[test]
     fn allows_downward_dependencies_and_tests() {
         for (file, text) in [
-            ("ringlab/src/store/node.rs", "use crate::ring::Ring;"),
-            ("ringlab/src/ring/spec.rs", "use super::Ring;"),
-            ("ringlab/src/ring/tests.rs", "use crate::keyspace::Load;"),
+            ("ringlab-core/src/store/node.rs", "use crate::ring::Ring;"),
+            ("ringlab-core/src/ring/spec.rs", "use super::Ring;"),
+            (
+                "ringlab-core/src/ring/tests.rs",
+                "use crate::keyspace::Load;",
+            ),
         ] {
             assert_eq!(violations(file, text), 0, "{file}: {text}");
         }

@@ -3,36 +3,27 @@
 use super::Violation;
 use super::repository::{File, Repository};
 
-/// Each workspace crate, with the workspace crates it may depend on.
+/// Each workspace crate, with the workspace crates it may depend on. The prefix `ringlab-` is omitted.
 const INTERNAL: &[(&str, &[&str])] = &[
-    ("ringlab", &[]),
-    ("ringlab-keyfile", &["ringlab"]),
-    ("ringlab-sim", &["ringlab", "ringlab-keyfile"]),
-    ("ringlab-disk", &["ringlab"]),
-    ("ringlab-wire", &["ringlab"]),
-    (
-        "ringlab-server",
-        &["ringlab", "ringlab-client", "ringlab-disk", "ringlab-wire"],
-    ),
-    ("ringlab-client", &[]),
-    (
-        "ringlab-cli",
-        &[
-            "ringlab",
-            "ringlab-client",
-            "ringlab-keyfile",
-            "ringlab-server",
-        ],
-    ),
-    ("ringlab-loadgen", &[]),
-    ("ringlab-wasm", &["ringlab", "ringlab-sim"]),
-    ("ringlab-web", &["ringlab", "ringlab-client", "ringlab-sim"]),
-    ("ringlab-bench", &["ringlab", "ringlab-disk", "ringlab-sim"]),
-    ("ringlab-fuzz", &["ringlab", "ringlab-sim", "ringlab-wire"]),
-    ("ringlab-compat", &["ringlab", "ringlab-disk"]),
-    ("ringlab-testkit", &[]),
-    ("ringlab-tools", &[]),
-    ("xtask", &["ringlab-sim"]),
+    ("core", &[]),
+    ("plan", &["core"]),
+    ("ringlab", &["core", "plan"]),
+    ("keyfile", &["core", "plan"]),
+    ("sim", &["core", "keyfile"]),
+    ("disk", &["core"]),
+    ("wire", &["core"]),
+    ("server", &["client", "core", "disk", "plan", "wire"]),
+    ("client", &[]),
+    ("cli", &["client", "core", "keyfile", "plan", "server"]),
+    ("loadgen", &[]),
+    ("wasm", &["core", "plan", "sim"]),
+    ("web", &["client", "core", "plan", "sim"]),
+    ("bench", &["ringlab", "disk", "sim"]),
+    ("fuzz", &["core", "plan", "sim", "wire"]),
+    ("compat", &["ringlab", "disk"]),
+    ("testkit", &[]),
+    ("tools", &[]),
+    ("xtask", &[]),
 ];
 
 /// Platform-specific dependencies, with the crates that may use them.
@@ -68,23 +59,28 @@ pub(super) fn check(repository: &Repository) -> Vec<Violation> {
 fn check_manifest(manifest: &File) -> Vec<Violation> {
     let mut results = Vec::new();
     let name = package(&manifest.text);
-    let Some((_, allowed)) = INTERNAL.iter().find(|(internal, _)| *internal == name) else {
+    let Some((_, allowed)) = INTERNAL
+        .iter()
+        .find(|(internal, _)| *internal == short(name))
+    else {
         let message = format!("add crate `{name}` to tidy/manifests.rs");
         return vec![Violation::new(&manifest.path, 1, message)];
     };
     for (line, dependency) in dependencies(&manifest.text) {
-        let internal = INTERNAL
-            .iter()
-            .any(|(crate_name, _)| *crate_name == dependency);
+        let internal = dependency.starts_with("ringlab");
         let wrong_platform = PLATFORM
             .iter()
             .any(|(restricted, users)| restricted.contains(&dependency) && !users.contains(&name));
-        if (internal && !allowed.contains(&dependency)) || wrong_platform {
+        if (internal && !allowed.contains(&short(dependency))) || wrong_platform {
             let message = format!("`{name}` may not depend on `{dependency}`");
             results.push(Violation::new(&manifest.path, line, message));
         }
     }
     results
+}
+
+fn short(name: &str) -> &str {
+    name.trim_start_matches("ringlab-")
 }
 
 fn package(text: &str) -> &str {
@@ -135,7 +131,10 @@ mod tests {
             [4]
         );
         assert_eq!(
-            lines("ringlab-sim", "[dependencies]\nringlab.workspace = true"),
+            lines(
+                "ringlab-sim",
+                "[dependencies]\nringlab-core.workspace = true"
+            ),
             []
         );
     }

@@ -1,6 +1,6 @@
 //! Chapter 4: failed puts that take effect, and successful ones that are lost.
 
-use ringlab::ring::NodeId;
+use ringlab_core::ring::NodeId;
 use ringlab_sim::engine::protocol::{Condition, Fault, Request, User};
 use ringlab_sim::lab::protocol::{Action, Fate};
 

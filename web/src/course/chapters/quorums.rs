@@ -1,6 +1,6 @@
 //! Chapter 3: replicas, quorums and stale reads.
 
-use ringlab::ring::NodeId;
+use ringlab_core::ring::NodeId;
 use ringlab_sim::engine::protocol::{Fault, Setting, User};
 use ringlab_sim::lab::protocol::UserRequest;
 

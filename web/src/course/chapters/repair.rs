@@ -1,6 +1,6 @@
 //! Chapter 6: how a failure is noticed, and how a replica catches up.
 
-use ringlab::ring::NodeId;
+use ringlab_core::ring::NodeId;
 use ringlab_sim::engine::protocol::{Command, Condition, Fault, Setting, User};
 use ringlab_sim::lab::protocol::{Action, Skew, Workload};
 

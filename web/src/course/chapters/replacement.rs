@@ -1,6 +1,6 @@
 //! Chapter 8: removing and replacing nodes under traffic.
 
-use ringlab::ring::NodeId;
+use ringlab_core::ring::NodeId;
 use ringlab_sim::engine::protocol::{Command, Fault};
 use ringlab_sim::lab::protocol::{Action, Workload};
 

@@ -1,6 +1,6 @@
 //! Chapter 1: how consistent hashing places keys, and how few a join moves.
 
-use ringlab::ring::hash::token;
+use ringlab_core::ring::hash::token;
 use ringlab_sim::engine::protocol::{Command, NewNode, Request, UndoAction, User};
 
 use super::{CITY, lisbon};

@@ -1,6 +1,6 @@
 //! Chapter 2: what many points per node even out, and what they do not.
 
-use ringlab::ring::NodeId;
+use ringlab_core::ring::NodeId;
 use ringlab_sim::engine::protocol::Command;
 use ringlab_sim::lab::protocol::{Skew, Workload};
 

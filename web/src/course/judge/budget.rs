@@ -1,6 +1,6 @@
 //! Counts what a run's actions cost. An action on several nodes costs what it would one at a time.
 
-use ringlab::ring::NodeId;
+use ringlab_core::ring::NodeId;
 use ringlab_sim::engine::protocol::{Command, Fault};
 use ringlab_sim::lab::protocol::{Action, Fate, TimedAction};
 

@@ -1,7 +1,7 @@
 //! Says what each node's disk holds for the followed key, as far as the request's story has got.
 
-use ringlab::ring::NodeId;
-use ringlab::sorted;
+use ringlab_core::ring::NodeId;
+use ringlab_core::sorted;
 use ringlab_sim::engine::protocol::{Health, NodeRow, NodeTable};
 use ringlab_sim::lab::protocol::{KeyWrite, ReplicaVersions};
 

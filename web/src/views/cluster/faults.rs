@@ -1,6 +1,6 @@
 //! Names a node's condition, and finds the faults that cause and end it.
 
-use ringlab::ring::NodeId;
+use ringlab_core::ring::NodeId;
 use ringlab_sim::engine::protocol::{Condition, Fault, NodeRow, NodeState, NodeTable};
 use ringlab_sim::lab::protocol::{Frame, Impairments};
 

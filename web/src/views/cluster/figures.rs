@@ -2,8 +2,8 @@
 
 use std::rc::Rc;
 
-use ringlab::ring::NodeId;
-use ringlab::time::Instant;
+use ringlab_core::ring::NodeId;
+use ringlab_core::time::Instant;
 use yew::prelude::*;
 
 use super::metrics::TimeCharts;

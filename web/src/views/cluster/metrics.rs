@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::rc::Rc;
 use std::time::Duration;
 
-use ringlab::ring::NodeId;
-use ringlab::time::Instant;
+use ringlab_core::ring::NodeId;
+use ringlab_core::time::Instant;
 use ringlab_sim::lab::protocol::{self, MarkerKind, Sample};
 use yew::prelude::*;
 

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use ringlab::time::Instant;
+use ringlab_core::time::Instant;
 use ringlab_sim::engine::protocol::{Command, UndoAction};
 use ringlab_sim::lab::protocol::{BranchId, BranchInfo, Control, Marker, MarkerKind, Seeking};
 use web_sys::HtmlInputElement;

@@ -6,7 +6,7 @@ pub(crate) mod text;
 mod trace;
 mod wrong_read;
 
-use ringlab::ring::hash::token;
+use ringlab_core::ring::hash::token;
 use ringlab_sim::engine::protocol::{Request as ClientRequest, Subject, User};
 use yew::prelude::*;
 

@@ -8,8 +8,8 @@ mod sidebar;
 
 use std::rc::Rc;
 
-use ringlab::ring::NodeId;
-use ringlab::ring::hash::token;
+use ringlab_core::ring::NodeId;
+use ringlab_core::ring::hash::token;
 use ringlab_sim::engine::protocol::{Command, Condition, Inspect, Inspection, NodeState, Setting};
 use yew::prelude::*;
 

@@ -3,9 +3,9 @@
 use std::rc::Rc;
 
 use percent_encoding::{NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
-use ringlab::ring::Ring;
-use ringlab::ring::hash::token;
 use ringlab_client::{KeyPage, Placement};
+use ringlab_core::ring::Ring;
+use ringlab_core::ring::hash::token;
 use yew::prelude::*;
 
 use super::api::{Api, Error};

@@ -1,10 +1,10 @@
 //! The server's overview, converted to one form for both backends.
 
-use ringlab::ring::{NodeId, NodeSpec, RingError};
 use ringlab_client::{
     ChangeStatus, Health, NodeStatus, Overview, Placement, Plan, StoreStatus, ValkeyNode,
     ValkeyStatus,
 };
+use ringlab_core::ring::{NodeId, NodeSpec, RingError};
 use ringlab_sim::engine::protocol::Condition;
 
 use crate::charts::Transfer;

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use ringlab::placement::redis_slot;
-use ringlab::ring::hash::{Token, token};
-use ringlab::ring::{NodeId, Ring, Spread};
 use ringlab_client::Placement;
+use ringlab_core::ring::hash::{Token, token};
+use ringlab_core::ring::{NodeId, Ring, Spread};
+use ringlab_plan::placement::redis_slot;
 use ringlab_sim::engine::protocol::Condition;
 use ringlab_sim::lab::protocol::{KeySample, KeyState, SampledKey};
 use ringlab_sim::lab::sampling::SAMPLE_KEYS;

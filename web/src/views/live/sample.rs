@@ -6,8 +6,8 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use percent_encoding::percent_decode_str;
-use ringlab::ring::Replication;
 use ringlab_client::Sample;
+use ringlab_core::ring::Replication;
 use wasm_bindgen_futures::spawn_local;
 use yew::platform::time::sleep;
 use yew::prelude::*;

@@ -1,8 +1,8 @@
 //! "Simulate this cluster": copies the nodes, the settings and a key sample into the other views.
 
 use percent_encoding::percent_decode_str;
-use ringlab::store::model::config::{Config, ConfigError, Parameter};
 use ringlab_client::{Placement, Sample, SettingEntry, SettingList};
+use ringlab_core::store::model::config::{Config, ConfigError, Parameter};
 use ringlab_sim::lab::protocol::Link;
 use ringlab_sim::spec::{ClusterSpec, KeySource, Settings};
 use yew::prelude::*;

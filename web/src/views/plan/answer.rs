@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use ringlab::plan::Measure;
+use ringlab_plan::plan::Measure;
 use yew::prelude::*;
 
 use super::draft::{DraftAction, DraftHandle, on, use_draft};

@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use ringlab::plan::{self, Document, Report};
+use ringlab_plan::plan::{self, Document, Report};
 use yew::prelude::*;
 
 use super::migration::has_replicas;

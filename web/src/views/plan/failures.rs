@@ -1,7 +1,7 @@
 //! The figures and charts of the failure impact.
 
-use ringlab::plan::format::{capitalized, count};
-use ringlab::plan::{Failures, Measure, Outage};
+use ringlab_plan::plan::format::{capitalized, count};
+use ringlab_plan::plan::{Failures, Measure, Outage};
 use yew::prelude::*;
 
 use crate::charts::{Bar, BarChart, Colour, Unit};

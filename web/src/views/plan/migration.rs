@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-use ringlab::plan::format::{bytes, count, duration, factor};
-use ringlab::plan::{Input, Measure, NodeLoad, Plan};
+use ringlab_plan::plan::format::{bytes, count, duration, factor};
+use ringlab_plan::plan::{Input, Measure, NodeLoad, Plan};
 use yew::prelude::*;
 
 use crate::charts::{Bar, BarChart, Colour, Transfer, TransferMatrix, Unit};

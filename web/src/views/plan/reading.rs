@@ -1,6 +1,6 @@
 //! Keeps the way in which the key file is read in step with the topology.
 
-use ringlab::placement::topology::{Hashed, KeyKind};
+use ringlab_plan::placement::topology::{Hashed, KeyKind};
 use yew::prelude::*;
 
 use super::planner::use_planner;

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use ringlab::ring::NodeId;
+use ringlab_core::ring::NodeId;
 use ringlab_sim::engine::protocol::{Command, Fault, KeySource, NewNode, Request, Setting, User};
 use ringlab_sim::lab::protocol::{Action, Fate, HeldMessage, Party, Watch};
 use ringlab_sim::lab::protocol::{Link, TimedAction};

@@ -2,11 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use ringlab::keyspace::Keyspace;
-use ringlab::placement::topology::{LayoutKind, Topology};
-use ringlab::plan::{KeyTrace, NodeLoad};
-use ringlab::ring::NodeId;
-use ringlab::ring::hash::Token;
+use ringlab_core::keyspace::Keyspace;
+use ringlab_core::ring::NodeId;
+use ringlab_core::ring::hash::Token;
+use ringlab_plan::placement::topology::{LayoutKind, Topology};
+use ringlab_plan::plan::{KeyTrace, NodeLoad};
 use ringlab_sim::lab::protocol::{KeySample, SampledKey};
 use ringlab_sim::lab::sampling::{SAMPLE_KEYS, select};
 

@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use ringlab::keyspace::Keyspace;
-use ringlab::placement::Topology;
-use ringlab::plan::{
+use ringlab_core::keyspace::Keyspace;
+use ringlab_plan::placement::Topology;
+use ringlab_plan::plan::{
     self, Analysis, Change, Dump, Migration, MoveFormat, NodeLoad, Options, Plan, PlanError, Step,
     format,
 };

@@ -2,11 +2,11 @@
 
 use std::error::Error;
 
-use ringlab::placement::PlacementError;
-use ringlab::placement::topology::{Edit, Node, ParseOptions, Source, Topology};
-use ringlab::plan::{Change, PlanError};
-use ringlab::ring::{NodeId, NodeSpec, Ring, RingError, Weight};
-use ringlab::store::model::settings::Setting;
+use ringlab_core::ring::{NodeId, NodeSpec, Ring, RingError, Weight};
+use ringlab_core::store::model::settings::Setting;
+use ringlab_plan::placement::PlacementError;
+use ringlab_plan::placement::topology::{Edit, Node, ParseOptions, Source, Topology};
+use ringlab_plan::plan::{Change, PlanError};
 use ringlab_sim::engine::protocol::ClusterSpec;
 
 use crate::wire::plan::{Choices, Config, Staged, WHOLE_CLUSTER};

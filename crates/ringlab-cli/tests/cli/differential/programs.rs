@@ -3,9 +3,9 @@
 use std::fmt;
 
 use fastrand::Rng;
-use ringlab::store::api::{Increment, KEY_BYTES_MAX, TTL_SECONDS};
-use ringlab::store::model::envelope::{DEFAULT_TYPE, MAGIC};
-use ringlab::store::model::pair::VALUE_BYTES_MAX;
+use ringlab_core::store::api::{Increment, KEY_BYTES_MAX, TTL_SECONDS};
+use ringlab_core::store::model::envelope::{DEFAULT_TYPE, MAGIC};
+use ringlab_core::store::model::pair::VALUE_BYTES_MAX;
 use ringlab_sim::lab::protocol::{Operation, OperationKind};
 
 use super::targets::{LIFETIME_UNIT_SECONDS, operation};

@@ -4,12 +4,12 @@ use std::fmt::Debug;
 use std::time::UNIX_EPOCH;
 
 use base64::prelude::{BASE64_STANDARD, Engine};
-use ringlab::ring::hash::{Token, token};
-use ringlab::store::model::envelope::DEFAULT_TYPE;
-use ringlab::store::model::pair::VALUE_BYTES_MAX;
-use ringlab::store::model::settings::Setting;
 use ringlab_client::http::{Client, Method, Options, Response, decode_key, read_json};
 use ringlab_client::{ApiError, Batch, BatchResults, Count, ListedValues, Sibling, Touched};
+use ringlab_core::ring::hash::{Token, token};
+use ringlab_core::store::model::envelope::DEFAULT_TYPE;
+use ringlab_core::store::model::pair::VALUE_BYTES_MAX;
+use ringlab_core::store::model::settings::Setting;
 use ringlab_sim::lab::protocol::{Operation, OperationKind, OperationResult, TIME_MAX};
 use ringlab_sim::lab::test_run::{TestOptions, TestRun};
 use serde::Deserialize;

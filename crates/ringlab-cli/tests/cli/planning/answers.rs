@@ -1,4 +1,4 @@
-//! Answers for the files in `crates/ringlab/vectors/planner`. Counts by node come from the real programs.
+//! Answers for the files in `crates/ringlab-plan/vectors/planner`. Counts by node come from the real programs.
 
 use std::fs;
 use std::path::Path;
@@ -20,7 +20,7 @@ fn cli() -> Server {
             "[2026-01-01T10:00:00.000Z] \"GET /p/1 HTTP/1.1\" 200 - 0 5 3 2 \"10.0.0.1, 203.0.113.47\" \"curl\" \"id\" \"shop\" \"10.0.0.9:80\"\n",
         ),
     ]);
-    for file in files(Path::new("../ringlab/vectors/planner")) {
+    for file in files(Path::new("../ringlab-plan/vectors/planner")) {
         fs::copy(&file, cli.path("").join(file.file_name().unwrap())).unwrap();
     }
     cli

@@ -19,9 +19,9 @@ const SYSTEMS: [System; 9] = [
     System("backend p\n balance hdr(key)\n hash-type consistent\n server a a:81\n server b b:81\n", "", "b", "d"),
     System(include_str!("../../../../../web/src/views/plan/examples/envoy.yaml"), "", "10.0.0.2", "192.0.2.9:81"),
     System("cluster p carbon_ch a b c;", "", "b", "d"),
-    System(include_str!("../../../../ringlab/vectors/planner/cluster-nodes.txt"), "", "192.0.2.2", "192.0.2.9:81"),
-    System(include_str!("../../../../ringlab/vectors/planner/ring.txt"), " --replicas east=2", "192.0.2.2", "192.0.2.9,rack=r1,token=77"),
-    System(include_str!("../../../../ringlab/vectors/questions/orders.txt"), "", "2", "9"),
+    System(include_str!("../../../../ringlab-plan/vectors/planner/cluster-nodes.txt"), "", "192.0.2.2", "192.0.2.9:81"),
+    System(include_str!("../../../../ringlab-plan/vectors/planner/ring.txt"), " --replicas east=2", "192.0.2.2", "192.0.2.9,rack=r1,token=77"),
+    System(include_str!("../../../../ringlab-plan/vectors/questions/orders.txt"), "", "2", "9"),
 ];
 
 /// Each flag, after the command that has it. `OLD` and `NEW` stand for the system's nodes.

@@ -1,4 +1,4 @@
-//! Answers for the files in `crates/ringlab/vectors/questions`, which are easy to misread.
+//! Answers for the files in `crates/ringlab-plan/vectors/questions`, which are easy to misread.
 
 use std::fs;
 use std::path::Path;
@@ -11,7 +11,7 @@ use crate::support::{Server, files};
 fn cli() -> Server {
     let uris: String = (1..=2_000).map(|n| format!("/img/{n}\n")).collect();
     let cli = workspace(&[("uris", &uris)]);
-    for file in files(Path::new("../ringlab/vectors/questions")) {
+    for file in files(Path::new("../ringlab-plan/vectors/questions")) {
         fs::copy(&file, cli.path("").join(file.file_name().unwrap())).unwrap();
     }
     cli

@@ -6,7 +6,7 @@ use std::io::{BufRead, BufReader, Write};
 use std::net::TcpStream;
 use std::process::{Child, Command, Stdio};
 
-use ringlab::placement::redis_slot;
+use ringlab_plan::placement::redis_slot;
 use ringlab_testkit::{Cluster, Node, PASSWORD, free_port, program};
 
 use super::{words, workspace};

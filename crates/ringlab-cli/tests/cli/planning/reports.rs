@@ -1,4 +1,4 @@
-//! Answers for the Kafka and Graphite files in `crates/ringlab/vectors/reports`.
+//! Answers for the Kafka and Graphite files in `crates/ringlab-plan/vectors/reports`.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -33,7 +33,7 @@ fn cli() -> Server {
             r#"{"replicas": 2, "nodes": ["a", "b", "c"]}"#,
         ),
     ]);
-    for file in files(Path::new("../ringlab/vectors/reports")) {
+    for file in files(Path::new("../ringlab-plan/vectors/reports")) {
         fs::copy(&file, cli.path("").join(file.file_name().unwrap())).unwrap();
     }
     cli

@@ -3,15 +3,15 @@
 use std::collections::{BTreeSet, VecDeque};
 use std::time::Duration;
 
-use ringlab::HashRing;
-use ringlab::ring::NodeId;
-use ringlab::store::model::pair::{Key, Value};
-use ringlab::store::model::settings::Settings;
-use ringlab::store::model::version::ClusterId;
-use ringlab::store::node::{NodeResources, StartOptions};
-use ringlab::store::protocol::layout::Layout;
-use ringlab::store::{Effect, Input, Node, Request, RequestId, Timer};
-use ringlab::time::Instant;
+use ringlab_core::HashRing;
+use ringlab_core::ring::NodeId;
+use ringlab_core::store::model::pair::{Key, Value};
+use ringlab_core::store::model::settings::Settings;
+use ringlab_core::store::model::version::ClusterId;
+use ringlab_core::store::node::{NodeResources, StartOptions};
+use ringlab_core::store::protocol::layout::Layout;
+use ringlab_core::store::{Effect, Input, Node, Request, RequestId, Timer};
+use ringlab_core::time::Instant;
 use tempfile::TempDir;
 
 use super::Directory;

@@ -6,10 +6,10 @@
 use std::path::Path;
 use std::{fs, io};
 
-use ringlab::ring::{NodeId, Ring};
-use ringlab::store::Config;
-use ringlab::store::model::version::ClusterId;
-use ringlab::store::protocol::layout::Layout;
+use ringlab_core::ring::{NodeId, Ring};
+use ringlab_core::store::Config;
+use ringlab_core::store::model::version::ClusterId;
+use ringlab_core::store::protocol::layout::Layout;
 
 use super::{Manifest, REMOVED, sync_directory};
 use crate::cluster::node_dir::{NodeDir, random};

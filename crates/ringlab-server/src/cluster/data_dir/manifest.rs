@@ -5,8 +5,8 @@ use std::fs;
 use std::io::ErrorKind;
 use std::path::Path;
 
-use ringlab::ring::NodeId;
-use ringlab::store::model::version::ClusterId;
+use ringlab_core::ring::NodeId;
+use ringlab_core::store::model::version::ClusterId;
 use ringlab_wire::Contact;
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 

@@ -5,7 +5,7 @@ use std::fs;
 use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 
-use ringlab::ring::NodeId;
+use ringlab_core::ring::NodeId;
 use ringlab_wire::Contact;
 use serde::{Deserialize, Serialize};
 

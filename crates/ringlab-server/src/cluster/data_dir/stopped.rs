@@ -3,7 +3,7 @@
 use std::cmp::Ordering;
 use std::path::{Path, PathBuf};
 
-use ringlab::ring::NodeId;
+use ringlab_core::ring::NodeId;
 use ringlab_wire::Contact;
 
 use super::founding::names;

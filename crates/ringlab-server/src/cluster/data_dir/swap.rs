@@ -13,7 +13,7 @@ use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 use std::time::{Duration, UNIX_EPOCH};
 
-use ringlab::ring::NodeId;
+use ringlab_core::ring::NodeId;
 use ringlab_disk::directory::StrandedFiles;
 
 use super::{DataDir, Manifest, Stamp, random};

@@ -1,7 +1,7 @@
 use std::time::Duration;
 
 use futures_util::FutureExt;
-use ringlab::store::Condition;
+use ringlab_core::store::Condition;
 
 use super::*;
 

@@ -10,8 +10,8 @@ use axum::http::{Uri, header};
 use axum::response::{IntoResponse, Response};
 use bytes::Bytes;
 use futures_util::{StreamExt, stream};
-use ringlab::store::api::{Entry, Object, Scan};
-use ringlab::store::backup::{header, record, trailer};
+use ringlab_core::store::api::{Entry, Object, Scan};
+use ringlab_core::store::backup::{header, record, trailer};
 
 use super::with_retries;
 use crate::api_error::{ApiResult, ErrorBody, HttpResult};

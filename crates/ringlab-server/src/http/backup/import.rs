@@ -9,9 +9,9 @@ use axum::body::Body;
 use axum::extract::State;
 use axum::http::Uri;
 use futures_util::future::join_all;
-use ringlab::store::api::{Object, Quorum, Write};
-use ringlab::store::backup::{LINE_BYTES_MAX, Reader, Restored, at_line};
 use ringlab_client::Imported;
+use ringlab_core::store::api::{Object, Quorum, Write};
+use ringlab_core::store::backup::{LINE_BYTES_MAX, Reader, Restored, at_line};
 use tokio::time::Instant;
 
 use super::with_retries;

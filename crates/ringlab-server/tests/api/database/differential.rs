@@ -7,7 +7,7 @@ use std::time::Duration;
 use base64::prelude::{BASE64_STANDARD, Engine};
 use rand_chacha::ChaCha8Rng;
 use rand_core::{RngCore, SeedableRng};
-use ringlab::Cluster;
+use ringlab_core::Cluster;
 use ringlab_server::kv::{self, Condition, ListOptions, WriteOptions};
 use ringlab_server::{Database, valkey};
 use ringlab_testkit::Node;

@@ -5,8 +5,8 @@ use std::io::{self, BufRead, BufReader, Error, Write as _};
 use std::path::Path;
 use std::sync::Arc;
 
-use ringlab::keyspace::{Keyspace, KeyspaceBuilder};
-use ringlab::time::Instant;
+use ringlab_core::keyspace::{Keyspace, KeyspaceBuilder};
+use ringlab_core::time::Instant;
 use ringlab_sim::dataset::keyfile::KeyFile;
 use ringlab_sim::dataset::loading::{Loader, SAMPLE};
 use ringlab_sim::lab::Lab;

@@ -2,11 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use ringlab::ring::NodeId;
-use ringlab::store::model::pair::Key;
-use ringlab::store::model::version::Siblings;
-use ringlab::store::protocol::layout::{Layout, Placement, Step};
-use ringlab::store::protocol::{AppendId, Event, Outcome, Record, Refusal, RequestId};
+use ringlab_core::ring::NodeId;
+use ringlab_core::store::model::pair::Key;
+use ringlab_core::store::model::version::Siblings;
+use ringlab_core::store::protocol::layout::{Layout, Placement, Step};
+use ringlab_core::store::protocol::{AppendId, Event, Outcome, Record, Refusal, RequestId};
 
 use super::{Check, CheckContext, Invariant, Violations};
 use crate::campaign::oracle::{Write, Writes};

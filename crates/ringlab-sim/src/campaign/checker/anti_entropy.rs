@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use ringlab::ring::NodeId;
-use ringlab::store::protocol::Event;
+use ringlab_core::ring::NodeId;
+use ringlab_core::store::protocol::Event;
 
 use super::{Check, CheckContext, Invariant, Violations};
 use crate::world::cluster::Observed;

@@ -1,7 +1,7 @@
 //! Checks that pending requests, hints and scheduled events stay bounded (L3).
 
-use ringlab::store::coordinator::REQUESTS_IN_FLIGHT_MAX;
-use ringlab::store::model::settings::Setting;
+use ringlab_core::store::coordinator::REQUESTS_IN_FLIGHT_MAX;
+use ringlab_core::store::model::settings::Setting;
 
 use super::{Check, CheckContext, Invariant, Violations};
 use crate::world::cluster::Observed;

@@ -2,11 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use ringlab::ring::NodeId;
-use ringlab::store::model::version::Siblings;
-use ringlab::store::protocol::contents::Message;
-use ringlab::store::protocol::{Event, RequestId, RequestKind};
-use ringlab::time::Instant;
+use ringlab_core::ring::NodeId;
+use ringlab_core::store::model::version::Siblings;
+use ringlab_core::store::protocol::contents::Message;
+use ringlab_core::store::protocol::{Event, RequestId, RequestKind};
+use ringlab_core::time::Instant;
 
 use super::{Check, CheckContext, Invariant, Violations};
 use crate::world::cluster::Observed;

@@ -4,10 +4,10 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use ringlab::ring::NodeId;
-use ringlab::store::model::settings::Setting;
-use ringlab::store::protocol::Event;
-use ringlab::time::Instant;
+use ringlab_core::ring::NodeId;
+use ringlab_core::store::model::settings::Setting;
+use ringlab_core::store::protocol::Event;
+use ringlab_core::time::Instant;
 
 use super::{Check, CheckContext, Invariant, Violations};
 use crate::world::cluster::Observed;

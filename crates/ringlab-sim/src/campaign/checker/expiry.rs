@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use ringlab::ring::NodeId;
-use ringlab::store::model::pair::Key;
-use ringlab::store::model::version::{Dot, Siblings};
-use ringlab::store::protocol::Record;
+use ringlab_core::ring::NodeId;
+use ringlab_core::store::model::pair::Key;
+use ringlab_core::store::model::version::{Dot, Siblings};
+use ringlab_core::store::protocol::Record;
 
 use super::{Check, CheckContext, Invariant, Violations};
 use crate::world::cluster::{Node, Observed};

@@ -3,12 +3,12 @@
 
 use std::collections::BTreeMap;
 
-use ringlab::ring::NodeId;
-use ringlab::store::model::pair::Key;
-use ringlab::store::model::version::Siblings;
-use ringlab::store::protocol::HintId;
-use ringlab::store::protocol::contents::Message;
-use ringlab::time::Instant;
+use ringlab_core::ring::NodeId;
+use ringlab_core::store::model::pair::Key;
+use ringlab_core::store::model::version::Siblings;
+use ringlab_core::store::protocol::HintId;
+use ringlab_core::store::protocol::contents::Message;
+use ringlab_core::time::Instant;
 
 use super::{Check, CheckContext, Invariant, Violations};
 use crate::campaign::oracle::KeyHistory;

@@ -4,10 +4,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use ringlab::ring::NodeId;
-use ringlab::store::protocol::contents::{MembershipMessage, Message};
-use ringlab::store::protocol::layout::{Change, Layout, Stage, Step};
-use ringlab::store::protocol::{Event, NodeState};
+use ringlab_core::ring::NodeId;
+use ringlab_core::store::protocol::contents::{MembershipMessage, Message};
+use ringlab_core::store::protocol::layout::{Change, Layout, Stage, Step};
+use ringlab_core::store::protocol::{Event, NodeState};
 
 use super::{Check, CheckContext, Exception, Invariant, Violations};
 use crate::world::cluster::{Node, Observed};

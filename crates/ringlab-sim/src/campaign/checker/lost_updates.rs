@@ -4,9 +4,9 @@
 //! Resurrection of purged values (C7) is also checked on every read, because a later write would
 //! hide it.
 
-use ringlab::ring::NodeId;
-use ringlab::store::model::pair::Key;
-use ringlab::store::protocol::{Outcome, RequestId};
+use ringlab_core::ring::NodeId;
+use ringlab_core::store::model::pair::Key;
+use ringlab_core::store::protocol::{Outcome, RequestId};
 
 use super::{Check, CheckContext, Invariant, Violations};
 use crate::campaign::oracle::{Flaw, KeyHistory, Write};

@@ -4,8 +4,8 @@
 
 use std::collections::BTreeMap;
 
-use ringlab::store::model::pair::Key;
-use ringlab::store::protocol::{Outcome, RequestId};
+use ringlab_core::store::model::pair::Key;
+use ringlab_core::store::protocol::{Outcome, RequestId};
 
 use super::{Check, CheckContext, Invariant, Violations};
 use crate::campaign::oracle::Writes;

@@ -1,8 +1,8 @@
 //! Checks that every acknowledged set element is present at the end. This detects lost updates from
 //! client observations alone, without the oracle.
 
-use ringlab::store::model::pair::{Key, Value};
-use ringlab::time::Instant;
+use ringlab_core::store::model::pair::{Key, Value};
+use ringlab_core::time::Instant;
 
 use super::{Check, CheckContext, Invariant, MissingWrite, Violations};
 use crate::campaign::workload::{OperationData, OperationRecord, OperationStatus};

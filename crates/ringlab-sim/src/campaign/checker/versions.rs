@@ -7,11 +7,11 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use ringlab::store::model::pair::{Key, Value};
-use ringlab::store::model::version::{Dot, Siblings, Version};
-use ringlab::store::protocol::Command;
-use ringlab::store::{Event, Outcome, Request, RequestId};
-use ringlab::time::Instant;
+use ringlab_core::store::model::pair::{Key, Value};
+use ringlab_core::store::model::version::{Dot, Siblings, Version};
+use ringlab_core::store::protocol::Command;
+use ringlab_core::store::{Event, Outcome, Request, RequestId};
+use ringlab_core::time::Instant;
 
 use super::{Check, CheckContext, Invariant, Violations};
 use crate::world::cluster::Observed;

@@ -5,9 +5,9 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use std::collections::BTreeSet;
 
-use ringlab::ring::NodeId;
-use ringlab::store::model::settings::Settings;
-use ringlab::store::protocol::layout::MembershipChange;
+use ringlab_core::ring::NodeId;
+use ringlab_core::store::model::settings::Settings;
+use ringlab_core::store::protocol::layout::MembershipChange;
 
 use super::*;
 use crate::world::cluster::{Cluster, Observation};

@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
-use ringlab::ring::NodeId;
-use ringlab::store::model::health::{GossipUpdate, Health};
-use ringlab::store::model::version::{Siblings, VersionVector};
-use ringlab::store::protocol::layout::{Lead, MembershipChange, Stage, Step};
-use ringlab::store::protocol::message::{
+use ringlab_core::ring::NodeId;
+use ringlab_core::store::model::health::{GossipUpdate, Health};
+use ringlab_core::store::model::version::{Siblings, VersionVector};
+use ringlab_core::store::protocol::layout::{Lead, MembershipChange, Stage, Step};
+use ringlab_core::store::protocol::message::{
     AntiEntropyMessage, MembershipMessage, Message, TombstoneGcMessage,
 };
 

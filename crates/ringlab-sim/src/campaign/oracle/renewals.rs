@@ -3,8 +3,8 @@
 //! A renewal's *origins* are the writes that first stored its value. It ends once other writes have
 //! replaced those, even if their writers never saw the renewal.
 
-use ringlab::store::model::version::{Dot, Siblings};
-use ringlab::store::protocol::RequestId;
+use ringlab_core::store::model::version::{Dot, Siblings};
+use ringlab_core::store::protocol::RequestId;
 
 use super::{KeyHistory, Oracle, Writes};
 

@@ -3,7 +3,7 @@
 use std::ops::Range;
 use std::time::Duration;
 
-use ringlab::store::api::Code;
+use ringlab_core::store::api::Code;
 
 use super::{Run, trace};
 use crate::campaign::checker::{Check, Checked};

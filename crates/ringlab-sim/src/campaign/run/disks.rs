@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
-use ringlab::ring::NodeId;
-use ringlab::store::Event;
-use ringlab::store::protocol::NodeState;
-use ringlab::store::protocol::layout::Step;
-use ringlab::store::storage::disk::Disk;
+use ringlab_core::ring::NodeId;
+use ringlab_core::store::Event;
+use ringlab_core::store::protocol::NodeState;
+use ringlab_core::store::protocol::layout::Step;
+use ringlab_core::store::storage::disk::Disk;
 
 use super::rows::TIGHT_DATA_BYTES;
 use super::{Run, START_TIME};

@@ -5,9 +5,9 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use std::rc::Rc;
 
-use ringlab::store::model::settings::Settings;
-use ringlab::store::protocol::message::{AntiEntropyMessage, MembershipMessage, Message};
-use ringlab::store::storage::disk::Disk;
+use ringlab_core::store::model::settings::Settings;
+use ringlab_core::store::protocol::message::{AntiEntropyMessage, MembershipMessage, Message};
+use ringlab_core::store::storage::disk::Disk;
 
 use super::*;
 use crate::campaign::history_checker::check_history;
@@ -311,7 +311,7 @@ fn more_files_do_not_raise_the_limit_on_a_refill_without_end() {
     let node = NodeId(0);
     run.track_refill(&Observed::Event(
         node,
-        Event::State(ringlab::store::protocol::NodeState::Joining),
+        Event::State(ringlab_core::store::protocol::NodeState::Joining),
     ));
     let mut disk = run.cluster.disk(node).unwrap().clone();
     for number in 0..13 {

@@ -1,9 +1,9 @@
 //! Limits destructive disk faults to those that the store guarantees to survive.
 
-use ringlab::ring::{NodeId, NodeSpec, Ring, Weight};
-use ringlab::store::model::settings::{Setting, TOMBSTONE_GRACE};
-use ringlab::store::protocol::NodeState;
-use ringlab::store::protocol::layout::Layout;
+use ringlab_core::ring::{NodeId, NodeSpec, Ring, Weight};
+use ringlab_core::store::model::settings::{Setting, TOMBSTONE_GRACE};
+use ringlab_core::store::protocol::NodeState;
+use ringlab_core::store::protocol::layout::Layout;
 
 use super::Run;
 use crate::campaign::fault::{Fault, NodeIndex};

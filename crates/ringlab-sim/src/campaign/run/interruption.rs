@@ -3,8 +3,8 @@
 
 use std::time::Duration;
 
-use ringlab::ring::NodeId;
-use ringlab::store::Event;
+use ringlab_core::ring::NodeId;
+use ringlab_core::store::Event;
 
 use super::Run;
 use crate::world::cluster::{Node, Observed};

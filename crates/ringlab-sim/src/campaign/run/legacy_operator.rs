@@ -1,9 +1,9 @@
 //! The operator of the runs on the released constructors. Their recorded histories must not change,
 //! so this one does not go by the status.
 
-use ringlab::ring::NodeId;
-use ringlab::store::protocol::NodeState;
-use ringlab::store::protocol::layout::{Layout, Lead};
+use ringlab_core::ring::NodeId;
+use ringlab_core::store::protocol::NodeState;
+use ringlab_core::store::protocol::layout::{Layout, Lead};
 
 use super::Run;
 use crate::world::cluster::Node;

@@ -4,12 +4,12 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use ringlab::ring::{NodeId, NodeSpec, Ring};
-use ringlab::store::model::health::Health;
-use ringlab::store::model::settings::{AntiEntropy, Epoch, Setting, TABLE, TOMBSTONE_GRACE};
-use ringlab::store::protocol::NodeState;
-use ringlab::store::protocol::layout::{Layout, Stage};
-use ringlab::time::Instant;
+use ringlab_core::ring::{NodeId, NodeSpec, Ring};
+use ringlab_core::store::model::health::Health;
+use ringlab_core::store::model::settings::{AntiEntropy, Epoch, Setting, TABLE, TOMBSTONE_GRACE};
+use ringlab_core::store::protocol::NodeState;
+use ringlab_core::store::protocol::layout::{Layout, Stage};
+use ringlab_core::time::Instant;
 
 use super::{Run, trace};
 use crate::campaign::checker::{Check, Exception};

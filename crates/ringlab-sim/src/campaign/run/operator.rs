@@ -1,10 +1,10 @@
 //! The simulated operator, who turns script steps into membership and settings requests.
 
-use ringlab::ring::{NodeId, NodeSpec, Weight, Zone};
-use ringlab::store::model::settings::Setting;
-use ringlab::store::protocol::NodeState;
-use ringlab::store::protocol::layout::MembershipChange;
-use ringlab::store::{AdminCommand, Parameter};
+use ringlab_core::ring::{NodeId, NodeSpec, Weight, Zone};
+use ringlab_core::store::model::settings::Setting;
+use ringlab_core::store::protocol::NodeState;
+use ringlab_core::store::protocol::layout::MembershipChange;
+use ringlab_core::store::{AdminCommand, Parameter};
 
 use crate::campaign::fault::NodeIndex;
 use crate::campaign::script::MembershipAction;

@@ -1,9 +1,9 @@
 //! The operator once all faults have ended, who does what the status advises and nothing else.
 
-use ringlab::ring::NodeId;
-use ringlab::store::AdminCommand;
-use ringlab::store::supervision::{NodeReport, Problem};
-use ringlab::time::Instant;
+use ringlab_core::ring::NodeId;
+use ringlab_core::store::AdminCommand;
+use ringlab_core::store::supervision::{NodeReport, Problem};
+use ringlab_core::time::Instant;
 
 use super::Run;
 use crate::campaign::checker::{Clocks, Exception};

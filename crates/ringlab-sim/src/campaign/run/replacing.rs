@@ -6,10 +6,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use ringlab::store::model::version::Dot;
-use ringlab::store::protocol::Command;
-use ringlab::store::{Event, Request, RequestId};
-use ringlab::time::Instant;
+use ringlab_core::store::model::version::Dot;
+use ringlab_core::store::protocol::Command;
+use ringlab_core::store::{Event, Request, RequestId};
+use ringlab_core::time::Instant;
 
 use super::Run;
 use super::rows::{row_key, row_value};

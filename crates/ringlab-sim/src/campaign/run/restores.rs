@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use ringlab::ring::NodeId;
-use ringlab::time::Instant;
+use ringlab_core::ring::NodeId;
+use ringlab_core::time::Instant;
 
 use super::Run;
 use crate::campaign::checker::Exception;

@@ -1,8 +1,8 @@
 //! The data that a trial's nodes start with.
 
-use ringlab::keyspace::{Keyspace, KeyspaceBuilder};
-use ringlab::store::model::pair::{Key, Value};
-use ringlab::store::model::version::{Dot, Siblings, VersionVector};
+use ringlab_core::keyspace::{Keyspace, KeyspaceBuilder};
+use ringlab_core::store::model::pair::{Key, Value};
+use ringlab_core::store::model::version::{Dot, Siblings, VersionVector};
 
 use crate::campaign::trial::Trial;
 use crate::campaign::workload::key_name;

@@ -3,12 +3,12 @@
 
 use std::time::Duration;
 
-use ringlab::ring::{NodeId, Ring};
-use ringlab::store::protocol::layout::{Layout, MembershipChange};
-use ringlab::store::supervision::{
+use ringlab_core::ring::{NodeId, Ring};
+use ringlab_core::store::protocol::layout::{Layout, MembershipChange};
+use ringlab_core::store::supervision::{
     ClusterState, JoinProgress, LocalReport, REJOIN_DELAY, Submission,
 };
-use ringlab::time::Instant;
+use ringlab_core::time::Instant;
 
 use super::Run;
 use crate::campaign::checker::Check;

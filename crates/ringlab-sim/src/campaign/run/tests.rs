@@ -3,14 +3,14 @@
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
-#[path = "../../../../ringlab/tests/it/determinism_lints.rs"]
+#[path = "../../../../ringlab-core/tests/it/determinism_lints.rs"]
 mod determinism_lints;
 
 use std::cell::RefCell;
 use std::ops::Range;
 use std::rc::Rc;
 
-use ringlab::store::{Level, PeerMessage};
+use ringlab_core::store::{Level, PeerMessage};
 
 use super::*;
 use crate::campaign::history_checker::check_history;

@@ -1,9 +1,9 @@
 //! Formats a run as a readable trace.
 
-use ringlab::ring::NodeId;
-use ringlab::store::protocol::contents::Message;
-use ringlab::store::protocol::{Event, ExchangeEnd, Outcome, Request};
-use ringlab::time::Instant;
+use ringlab_core::ring::NodeId;
+use ringlab_core::store::protocol::contents::Message;
+use ringlab_core::store::protocol::{Event, ExchangeEnd, Outcome, Request};
+use ringlab_core::time::Instant;
 
 use super::START_TIME;
 use crate::campaign::trial::TrialAction;

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use ringlab::store::model::settings::Setting::{self, *};
+use ringlab_core::store::model::settings::Setting::{self, *};
 
 use crate::world::random::SimRng;
 
@@ -180,7 +180,7 @@ mod tests {
 
     use std::collections::BTreeSet;
 
-    use ringlab::store::model::settings::{Settings, TABLE};
+    use ringlab_core::store::model::settings::{Settings, TABLE};
 
     use super::*;
 

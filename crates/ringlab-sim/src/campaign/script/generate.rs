@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use ringlab::ring::{Replication, Spread};
-use ringlab::store::model::settings::{
+use ringlab_core::ring::{Replication, Spread};
+use ringlab_core::store::model::settings::{
     AntiEntropy, GossipSettings, HintSettings, ReadRepair, Settings, Strictness, TOMBSTONE_GRACE,
 };
 

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use ringlab::store::model::settings::Setting;
+use ringlab_core::store::model::settings::Setting;
 
 use super::{SALT, SMALL_MEMTABLE_BYTES, Trial, TrialAction};
 use crate::campaign::fault::Fault;

@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use ringlab::store::model::settings::{Setting, Strictness};
+use ringlab_core::store::model::settings::{Setting, Strictness};
 
 use super::{SALT, SMALL_MEMTABLE_BYTES, Trial, TrialAction, draw_log_loss, draw_node};
 use crate::campaign::fault::{Fault, NodeIndex};

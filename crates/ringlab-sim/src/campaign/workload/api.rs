@@ -1,6 +1,6 @@
 //! Calls of the key-value API, on keys of their own, and the records of what they returned.
 //!
-//! A [`Server`] carries them out by the rules of [`ringlab::store::api`], as one process that holds
+//! A [`Server`] carries them out by the rules of [`ringlab_core::store::api`], as one process that holds
 //! all nodes does.
 
 mod hooks;
@@ -11,9 +11,9 @@ mod watcher;
 use std::fmt;
 use std::time::Duration;
 
-use ringlab::store::api::{ApiResult, Code, Counted, Object, Versions};
-use ringlab::store::model::pair::Key;
-use ringlab::store::model::version::Siblings;
+use ringlab_core::store::api::{ApiResult, Code, Counted, Object, Versions};
+use ringlab_core::store::model::pair::Key;
+use ringlab_core::store::model::version::Siblings;
 
 pub(crate) use self::hooks::Hooks;
 pub(crate) use self::server::Server;

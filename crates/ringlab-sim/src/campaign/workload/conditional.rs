@@ -7,12 +7,12 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use ringlab::ring::NodeId;
-use ringlab::store::model::pair::{Key, Value};
-use ringlab::store::model::version::Siblings;
-use ringlab::store::protocol::RequestKind;
-use ringlab::store::{Condition, ETag, Outcome, Request, RequestId, Sequencer};
-use ringlab::time::Instant;
+use ringlab_core::ring::NodeId;
+use ringlab_core::store::model::pair::{Key, Value};
+use ringlab_core::store::model::version::Siblings;
+use ringlab_core::store::protocol::RequestKind;
+use ringlab_core::store::{Condition, ETag, Outcome, Request, RequestId, Sequencer};
+use ringlab_core::time::Instant;
 
 use crate::campaign::oracle::{Oracle, Writes};
 use crate::world::cluster::{Cluster, Node};

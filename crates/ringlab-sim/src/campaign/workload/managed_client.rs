@@ -5,13 +5,13 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use ringlab::ring::NodeId;
-use ringlab::store::client::{Client, ClientEffect, ClientRequest, Retries};
-use ringlab::store::model::pair::Key;
-use ringlab::store::protocol::message::{
+use ringlab_core::ring::NodeId;
+use ringlab_core::store::client::{Client, ClientEffect, ClientRequest, Retries};
+use ringlab_core::store::model::pair::Key;
+use ringlab_core::store::protocol::message::{
     Answer, Certainty, Command, Options, Outcome, Refusal, RequestId, RequestKind,
 };
-use ringlab::time::Instant;
+use ringlab_core::time::Instant;
 
 use super::user::{make_value, random_options, value_names};
 use super::{Operation, OperationData, OperationRecord, OperationStatus};

@@ -1,9 +1,9 @@
 //! Connects the simulated users to the cluster and the oracle, and records their operations.
 
 use crate::world::cluster::Node;
-use ringlab::ring::NodeId;
-use ringlab::store::protocol::{Outcome, Request, RequestId, RequestKind, message};
-use ringlab::time::Instant;
+use ringlab_core::ring::NodeId;
+use ringlab_core::store::protocol::{Outcome, Request, RequestId, RequestKind, message};
+use ringlab_core::time::Instant;
 
 use super::managed_client::{Action, ManagedClient};
 use super::user::{Method, Next, User, random_options};

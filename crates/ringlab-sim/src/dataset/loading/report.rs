@@ -1,6 +1,6 @@
 //! The summary of an import.
 
-use ringlab::keyspace::Load;
+use ringlab_core::keyspace::Load;
 use ringlab_keyfile::BadRow;
 use serde::{Deserialize, Serialize};
 

@@ -143,6 +143,6 @@ fn largest_datasets_stay_within_load_limit() {
     let keys = crate::spec::KEYS_MAX;
     let zipf: u64 = (1..=keys).map(|rank| zipf(rank, 1)).sum();
     let hot = hot(keys, 99);
-    assert!(zipf < ringlab::keyspace::LOAD_MAX, "{zipf}");
-    assert!(hot < ringlab::keyspace::LOAD_MAX, "{hot}");
+    assert!(zipf < ringlab_core::keyspace::LOAD_MAX, "{zipf}");
+    assert!(hot < ringlab_core::keyspace::LOAD_MAX, "{hot}");
 }

@@ -1,9 +1,9 @@
 //! Counts the keys that each node gives to each other in a change.
 
-use ringlab::ring::hash::Token;
-use ringlab::ring::movement::primary_moves;
-use ringlab::ring::{NodeId, Ring};
-use ringlab::sorted;
+use ringlab_core::ring::hash::Token;
+use ringlab_core::ring::movement::primary_moves;
+use ringlab_core::ring::{NodeId, Ring};
+use ringlab_core::sorted;
 
 use super::unchanged;
 use crate::engine::contents::Contents;

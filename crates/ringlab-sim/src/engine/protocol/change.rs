@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
-use ringlab::keyspace::{Imbalance, Load};
-use ringlab::ring::NodeId;
-use ringlab::ring::hash::Token;
-use ringlab::store::protocol::Phase;
-use ringlab::time::Instant;
+use ringlab_core::keyspace::{Imbalance, Load};
+use ringlab_core::ring::NodeId;
+use ringlab_core::ring::hash::Token;
+use ringlab_core::store::protocol::Phase;
+use ringlab_core::time::Instant;
 use serde::{Deserialize, Serialize};
 
 use super::inspection::KeyLoad;

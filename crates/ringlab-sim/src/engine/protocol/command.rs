@@ -3,10 +3,10 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use ringlab::keyspace::KeyError;
-use ringlab::ring::hash::Token;
-use ringlab::ring::{NodeId, NodeName, RingError, Weight, Zone};
-use ringlab::store::model::settings::{Setting, SettingError};
+use ringlab_core::keyspace::KeyError;
+use ringlab_core::ring::hash::Token;
+use ringlab_core::ring::{NodeId, NodeName, RingError, Weight, Zone};
+use ringlab_core::store::model::settings::{Setting, SettingError};
 use serde::{Deserialize, Serialize};
 
 use super::fault::Fault;

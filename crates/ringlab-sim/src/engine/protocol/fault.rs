@@ -1,6 +1,6 @@
 //! Faults that a user can inject, and the resulting node conditions.
 
-use ringlab::ring::NodeId;
+use ringlab_core::ring::NodeId;
 use serde::{Deserialize, Serialize};
 
 /// A fault to inject or heal.

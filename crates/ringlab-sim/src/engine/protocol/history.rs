@@ -3,7 +3,7 @@
 use std::ops::Range;
 use std::sync::Arc;
 
-use ringlab::ring::{NodeId, NodeName};
+use ringlab_core::ring::{NodeId, NodeName};
 use serde::{Deserialize, Serialize};
 
 use super::UndoAction;

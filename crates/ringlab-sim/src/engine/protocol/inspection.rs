@@ -1,8 +1,8 @@
 //! The results of inspecting a token or node.
 
-use ringlab::keyspace::Load;
-use ringlab::ring::hash::Token;
-use ringlab::ring::{NodeId, TokenRange};
+use ringlab_core::keyspace::Load;
+use ringlab_core::ring::hash::Token;
+use ringlab_core::ring::{NodeId, TokenRange};
 use serde::{Deserialize, Serialize};
 
 /// Details about the selected token or node.

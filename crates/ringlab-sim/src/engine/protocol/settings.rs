@@ -1,6 +1,6 @@
 //! The settings section of a snapshot.
 
-use ringlab::store::model::settings::Setting;
+use ringlab_core::store::model::settings::Setting;
 use serde::{Deserialize, Serialize};
 
 /// The cluster's current settings and how far they have propagated.

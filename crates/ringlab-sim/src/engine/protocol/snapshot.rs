@@ -2,13 +2,13 @@
 
 use std::sync::Arc;
 
-use ringlab::keyspace::{Imbalance, Load};
-use ringlab::ring::hash::Token;
-use ringlab::ring::{NodeId, NodeName, Weight, Zone};
-use ringlab::store::model::health::Health;
-use ringlab::store::model::settings::Setting;
-use ringlab::store::protocol::NodeState;
-use ringlab::time::Instant;
+use ringlab_core::keyspace::{Imbalance, Load};
+use ringlab_core::ring::hash::Token;
+use ringlab_core::ring::{NodeId, NodeName, Weight, Zone};
+use ringlab_core::store::model::health::Health;
+use ringlab_core::store::model::settings::Setting;
+use ringlab_core::store::protocol::NodeState;
+use ringlab_core::time::Instant;
 use serde::{Deserialize, Serialize};
 
 use super::change::{ChangeReport, Flight, TransferProgress};

@@ -1,10 +1,10 @@
 //! Step-by-step traces of client requests.
 
-use ringlab::ring::NodeId;
-use ringlab::ring::hash::Token;
-use ringlab::store::model::quorum::Fallback;
-use ringlab::store::protocol::message;
-use ringlab::time::Instant;
+use ringlab_core::ring::NodeId;
+use ringlab_core::ring::hash::Token;
+use ringlab_core::store::model::quorum::Fallback;
+use ringlab_core::store::protocol::message;
+use ringlab_core::time::Instant;
 use serde::{Deserialize, Serialize};
 
 use super::command::{Request, User};

@@ -5,7 +5,7 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use std::sync::Arc;
 
-use ringlab::keyspace::Keyspace;
+use ringlab_core::keyspace::Keyspace;
 
 use super::*;
 use crate::engine::protocol::{Answer, ClusterSpec, Command, Request, User};

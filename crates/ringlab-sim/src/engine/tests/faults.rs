@@ -3,8 +3,8 @@
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
-use ringlab::store::model::health::Health;
-use ringlab::store::protocol::message;
+use ringlab_core::store::model::health::Health;
+use ringlab_core::store::protocol::message;
 
 use super::*;
 use crate::engine::protocol::{Condition, Fault, PossibleDataLoss};

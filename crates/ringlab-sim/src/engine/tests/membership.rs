@@ -337,7 +337,7 @@ fn rejected_change_does_not_block_queue() {
     let mut engine = engine();
     engine.progress = Some(Progress::begin(engine.now()));
     engine.handle(add(1));
-    let empty_change = ringlab::store::protocol::layout::MembershipChange::default();
+    let empty_change = ringlab_core::store::protocol::layout::MembershipChange::default();
     engine.cluster.admin(COORDINATOR, empty_change);
     engine.handle(Command::Settle);
     assert!(engine.is_settled());

@@ -101,7 +101,7 @@ fn undo_keeps_wiped_node() {
     engine.advance(Duration::from_millis(20));
     assert!(engine.cluster.node(NodeId(3)).is_some());
     // An unrelated rejected change must not remove the node either.
-    let empty_change = ringlab::store::protocol::layout::MembershipChange::default();
+    let empty_change = ringlab_core::store::protocol::layout::MembershipChange::default();
     engine.cluster.admin(COORDINATOR, empty_change);
     engine.advance(Duration::from_millis(20));
     assert!(engine.cluster.node(NodeId(3)).is_some());

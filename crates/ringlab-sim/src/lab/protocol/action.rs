@@ -1,8 +1,8 @@
 //! Actions: the inputs that change a run's history. Links store them by variant and field name.
 
-use ringlab::ring::NodeId;
-use ringlab::store::{ConfigError, Parameter};
-use ringlab::time::Instant;
+use ringlab_core::ring::NodeId;
+use ringlab_core::store::{ConfigError, Parameter};
+use ringlab_core::time::Instant;
 use serde::{Deserialize, Serialize};
 
 use super::{Call, Fate, TestFailure};

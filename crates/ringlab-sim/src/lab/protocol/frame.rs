@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use ringlab::ring::hash::Token;
-use ringlab::ring::{NodeId, TokenRange};
-use ringlab::time::Instant;
+use ringlab_core::ring::hash::Token;
+use ringlab_core::ring::{NodeId, TokenRange};
+use ringlab_core::time::Instant;
 use serde::{Deserialize, Serialize};
 
 use super::{
@@ -76,7 +76,7 @@ pub struct Frame {
     /// What the application under test did, if the run has one.
     #[serde(default)]
     pub test: Option<TestReport>,
-    /// Every setting, in the order of [`Parameter::all`](ringlab::store::Parameter::all).
+    /// Every setting, in the order of [`Parameter::all`](ringlab_core::store::Parameter::all).
     #[serde(default)]
     pub settings: Vec<SettingState>,
     /// The nodes that hold hints and how many each holds, in id order.
@@ -206,7 +206,7 @@ pub struct Impairments {
 
 /// Availability according to the nodes' actual conditions, whatever gossip has detected.
 ///
-/// This is [`Health`](ringlab::store::health::Health), counted in keys.
+/// This is [`Health`](ringlab_core::store::health::Health), counted in keys.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct ClusterHealth {

@@ -11,8 +11,8 @@ use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use miniz_oxide::deflate::compress_to_vec_zlib;
 use miniz_oxide::inflate::{TINFLStatus, decompress_to_vec_zlib_with_limit};
-use ringlab::store::{Config, ConfigError, Parameter};
-use ringlab::time::Instant;
+use ringlab_core::store::{Config, ConfigError, Parameter};
+use ringlab_core::time::Instant;
 use serde::{Deserialize, Serialize};
 
 use super::action::check_range;

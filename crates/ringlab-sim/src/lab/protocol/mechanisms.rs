@@ -1,8 +1,8 @@
 //! What the pictures of anti-entropy, gossip and version vectors are drawn from.
 
-use ringlab::ring::NodeId;
-use ringlab::store::model::health::Health;
-use ringlab::time::Instant;
+use ringlab_core::ring::NodeId;
+use ringlab_core::store::model::health::Health;
+use ringlab_core::time::Instant;
 use serde::{Deserialize, Serialize};
 
 use super::KeyVersion;

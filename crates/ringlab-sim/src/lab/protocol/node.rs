@@ -1,7 +1,7 @@
 //! The internal state of one node.
 
-use ringlab::ring::NodeId;
-use ringlab::time::Instant;
+use ringlab_core::ring::NodeId;
+use ringlab_core::time::Instant;
 use serde::{Deserialize, Serialize};
 
 use crate::engine::protocol::Health;

@@ -1,7 +1,7 @@
 //! The messages of a request and the versions of a key.
 
-use ringlab::ring::NodeId;
-use ringlab::time::Instant;
+use ringlab_core::ring::NodeId;
+use ringlab_core::time::Instant;
 use serde::{Deserialize, Serialize};
 
 use super::Round;

@@ -1,7 +1,7 @@
 //! What a coordinator did for a request: which nodes it asked, and what came of that.
 
-use ringlab::ring::NodeId;
-use ringlab::ring::hash::Token;
+use ringlab_core::ring::NodeId;
+use ringlab_core::ring::hash::Token;
 use serde::{Deserialize, Serialize};
 
 use crate::engine::protocol::Condition;

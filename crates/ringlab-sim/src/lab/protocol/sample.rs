@@ -1,7 +1,7 @@
 //! The keys that a picture of the cluster draws one by one.
 
-use ringlab::ring::NodeId;
-use ringlab::ring::hash::Token;
+use ringlab_core::ring::NodeId;
+use ringlab_core::ring::hash::Token;
 use serde::{Deserialize, Serialize};
 
 /// A [stratified sample](crate::lab::sampling) of the keys, or all of them if there are few.

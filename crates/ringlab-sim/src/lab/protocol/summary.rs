@@ -1,6 +1,6 @@
 //! What a run has come to, for judging it against a goal.
 
-use ringlab::ring::NodeId;
+use ringlab_core::ring::NodeId;
 
 use super::{ClusterHealth, KeyReplicas, UserRequest};
 

@@ -1,6 +1,6 @@
 //! The report in the dashboard's Test tab: the reads and writes of some keys in a `ringlab/testing` run.
 
-use ringlab::time::Instant;
+use ringlab_core::time::Instant;
 use serde::{Deserialize, Serialize};
 
 use super::{Disconnect, OperationError, OperationKind, Sequence, TestFailure};

@@ -1,6 +1,6 @@
 //! The requests that users have sent, and the messages that are held for them.
 
-use ringlab::ring::NodeId;
+use ringlab_core::ring::NodeId;
 use serde::{Deserialize, Serialize};
 
 use super::Party;

@@ -1,7 +1,7 @@
 //! A read that succeeded with the wrong answer.
 
-use ringlab::ring::NodeId;
-use ringlab::time::Instant;
+use ringlab_core::ring::NodeId;
+use ringlab_core::time::Instant;
 use serde::{Deserialize, Serialize};
 
 use super::Sequence;

@@ -2,9 +2,9 @@
 
 use std::collections::VecDeque;
 
-use ringlab::ring::NodeId;
-use ringlab::sorted::SortedMap;
-use ringlab::store::protocol::contents::Message;
+use ringlab_core::ring::NodeId;
+use ringlab_core::sorted::SortedMap;
+use ringlab_core::store::protocol::contents::Message;
 
 use crate::lab::protocol::{MessageKind, MessageSample, RequestSample};
 

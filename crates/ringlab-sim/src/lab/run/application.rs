@@ -1,5 +1,5 @@
 //! Serves the calls of an application under test, in the place of the HTTP server and by the same
-//! rules, those of [`ringlab::store::api`].
+//! rules, those of [`ringlab_core::store::api`].
 //!
 //! A call travels to the server, its operations go to their coordinators, and the response travels
 //! back. A coordinator answers by its deadline unless it crashes, which fails its operations. So every
@@ -18,18 +18,18 @@ use std::ops::Range;
 use std::rc::Rc;
 use std::time::Duration;
 
-use ringlab::ring::NodeId;
-use ringlab::sorted::{SortedMap, SortedSet};
-use ringlab::store::api::batch::{ResponseSize, group_by_key};
-use ringlab::store::api::{
+use ringlab_core::ring::NodeId;
+use ringlab_core::sorted::{SortedMap, SortedSet};
+use ringlab_core::store::api::batch::{ResponseSize, group_by_key};
+use ringlab_core::store::api::{
     ApiResult, Code, Deployment, Operation, REQUESTS_MAX, Reply, Update, record_of,
 };
-use ringlab::store::model::pair::Key;
-use ringlab::store::model::version::{ClusterId, Siblings};
-use ringlab::store::protocol::contents::Message;
-use ringlab::store::protocol::{Command, Event};
-use ringlab::store::{Request, RequestId, Sequencer};
-use ringlab::time::Instant;
+use ringlab_core::store::model::pair::Key;
+use ringlab_core::store::model::version::{ClusterId, Siblings};
+use ringlab_core::store::protocol::contents::Message;
+use ringlab_core::store::protocol::{Command, Event};
+use ringlab_core::store::{Request, RequestId, Sequencer};
+use ringlab_core::time::Instant;
 
 use self::history::{History, Success};
 use self::watches::Poll;

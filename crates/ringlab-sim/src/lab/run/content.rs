@@ -1,7 +1,7 @@
 //! Splits a stored value into its content type and its bytes.
 
-use ringlab::store::model::envelope::{self, DEFAULT_TYPE};
-use ringlab::store::model::pair::Value;
+use ringlab_core::store::model::envelope::{self, DEFAULT_TYPE};
+use ringlab_core::store::model::pair::Value;
 
 /// Returns the content type and the bytes. A malformed envelope is returned whole, as untyped bytes.
 pub(super) fn content(value: &Value) -> (&str, &[u8]) {

@@ -4,10 +4,10 @@ use std::collections::VecDeque;
 use std::rc::Rc;
 use std::time::Duration;
 
-use ringlab::ring::NodeId;
-use ringlab::store::Event;
-use ringlab::store::model::health::Health;
-use ringlab::time::Instant;
+use ringlab_core::ring::NodeId;
+use ringlab_core::store::Event;
+use ringlab_core::store::model::health::Health;
+use ringlab_core::time::Instant;
 
 use super::activity::push_bounded;
 use crate::engine::Engine;

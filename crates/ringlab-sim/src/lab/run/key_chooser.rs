@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
-use ringlab::keyspace::Keyspace;
-use ringlab::ring::TokenRange;
-use ringlab::ring::hash::Token;
-use ringlab::store::model::pair::Key;
-use ringlab::store::protocol::Random;
+use ringlab_core::keyspace::Keyspace;
+use ringlab_core::ring::TokenRange;
+use ringlab_core::ring::hash::Token;
+use ringlab_core::store::model::pair::Key;
+use ringlab_core::store::protocol::Random;
 
 use crate::lab::protocol::Skew;
 use crate::world::random::SimRng;

@@ -1,7 +1,7 @@
 //! Short descriptions of actions, for markers, branches and buttons.
 
-use ringlab::ring::NodeId;
-use ringlab::store::Parameter;
+use ringlab_core::ring::NodeId;
+use ringlab_core::store::Parameter;
 
 use crate::engine::Engine;
 use crate::engine::protocol::{Command, Fault, NewNode, Request};

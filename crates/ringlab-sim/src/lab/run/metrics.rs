@@ -3,10 +3,10 @@
 use std::rc::Rc;
 use std::time::Duration;
 
-use ringlab::store::model::pair::Key;
-use ringlab::store::model::version::Siblings;
-use ringlab::store::protocol::contents::Message;
-use ringlab::time::Instant;
+use ringlab_core::store::model::pair::Key;
+use ringlab_core::store::model::version::Siblings;
+use ringlab_core::store::protocol::contents::Message;
+use ringlab_core::time::Instant;
 
 use super::histogram::Histogram;
 use crate::engine::protocol::Condition;

@@ -2,11 +2,11 @@
 
 use std::collections::VecDeque;
 
-use ringlab::ring::NodeId;
-use ringlab::sorted::SortedMap;
-use ringlab::store::model::pair::Key;
-use ringlab::store::protocol::{Event, ExchangeEnd, Record};
-use ringlab::time::Instant;
+use ringlab_core::ring::NodeId;
+use ringlab_core::sorted::SortedMap;
+use ringlab_core::store::model::pair::Key;
+use ringlab_core::store::protocol::{Event, ExchangeEnd, Record};
+use ringlab_core::time::Instant;
 
 use super::activity::push_bounded;
 use crate::lab::protocol::Exchange;

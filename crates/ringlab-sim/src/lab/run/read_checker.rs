@@ -4,13 +4,13 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::time::Duration;
 
-use ringlab::ring::NodeId;
-use ringlab::ring::hash::Token;
-use ringlab::store::model::pair::Key;
-use ringlab::store::model::version::Siblings;
-use ringlab::store::protocol::contents::Message;
-use ringlab::store::protocol::{Answer, Outcome, RequestId};
-use ringlab::time::Instant;
+use ringlab_core::ring::NodeId;
+use ringlab_core::ring::hash::Token;
+use ringlab_core::store::model::pair::Key;
+use ringlab_core::store::model::version::Siblings;
+use ringlab_core::store::protocol::contents::Message;
+use ringlab_core::store::protocol::{Answer, Outcome, RequestId};
+use ringlab_core::time::Instant;
 
 use super::tracer::{delivery, to_message, versions};
 use crate::engine::Engine;

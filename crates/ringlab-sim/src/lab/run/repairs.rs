@@ -2,13 +2,13 @@
 
 use std::rc::Rc;
 
-use ringlab::ring::NodeId;
-use ringlab::sorted::{self, SortedMap};
-use ringlab::store::model::pair::Key;
-use ringlab::store::protocol::contents::{AntiEntropyMessage, Message};
-use ringlab::store::protocol::merkle::{FAN_OUT, Tree};
-use ringlab::store::protocol::{Event, ExchangeEnd};
-use ringlab::time::Instant;
+use ringlab_core::ring::NodeId;
+use ringlab_core::sorted::{self, SortedMap};
+use ringlab_core::store::model::pair::Key;
+use ringlab_core::store::protocol::contents::{AntiEntropyMessage, Message};
+use ringlab_core::store::protocol::merkle::{FAN_OUT, Tree};
+use ringlab_core::store::protocol::{Event, ExchangeEnd};
+use ringlab_core::time::Instant;
 
 use crate::engine::Engine;
 use crate::lab::protocol::{MerkleComparison, MerkleLevel, MerkleRepair};

@@ -1,8 +1,8 @@
 //! Turns a coordinator's events into the rounds of one request.
 
-use ringlab::ring::NodeId;
-use ringlab::store::protocol::contents::Message;
-use ringlab::store::protocol::{Event, Outcome, Refusal, RequestId, RequestKind};
+use ringlab_core::ring::NodeId;
+use ringlab_core::store::protocol::contents::Message;
+use ringlab_core::store::protocol::{Event, Outcome, Refusal, RequestId, RequestKind};
 
 use crate::engine::Engine;
 use crate::engine::protocol::Condition;

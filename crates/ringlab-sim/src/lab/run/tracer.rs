@@ -1,10 +1,10 @@
 //! Follows the messages of one request across the network.
 
-use ringlab::ring::NodeId;
-use ringlab::store::model::version::{Dot, Siblings, Version};
-use ringlab::store::protocol::contents::Message;
-use ringlab::store::protocol::{Event, Outcome, Refusal, RequestId, RequestKind};
-use ringlab::time::Instant;
+use ringlab_core::ring::NodeId;
+use ringlab_core::store::model::version::{Dot, Siblings, Version};
+use ringlab_core::store::protocol::contents::Message;
+use ringlab_core::store::protocol::{Event, Outcome, Refusal, RequestId, RequestKind};
+use ringlab_core::time::Instant;
 
 use super::content::content;
 use super::labels::shorten;

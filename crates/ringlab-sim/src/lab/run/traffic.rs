@@ -7,10 +7,10 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use ringlab::keyspace::Keyspace;
-use ringlab::store::model::pair::Key;
-use ringlab::store::protocol::{Answer, Command, Outcome, RequestId};
-use ringlab::time::Instant;
+use ringlab_core::keyspace::Keyspace;
+use ringlab_core::store::model::pair::Key;
+use ringlab_core::store::protocol::{Answer, Command, Outcome, RequestId};
+use ringlab_core::time::Instant;
 
 use super::key_chooser::KeyChooser;
 use crate::engine::COORDINATOR;

@@ -2,10 +2,10 @@
 
 use std::collections::VecDeque;
 
-use ringlab::store::Event;
-use ringlab::store::model::pair::Key;
-use ringlab::store::model::version::Siblings;
-use ringlab::store::protocol::message::Outcome;
+use ringlab_core::store::Event;
+use ringlab_core::store::model::pair::Key;
+use ringlab_core::store::model::version::Siblings;
+use ringlab_core::store::protocol::message::Outcome;
 
 use super::read_checker::misses;
 use super::tracer::VALUE_BYTES_SHOWN;

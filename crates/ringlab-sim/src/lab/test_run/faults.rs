@@ -5,9 +5,9 @@
 
 use std::time::Duration;
 
-use ringlab::ring::NodeId;
-use ringlab::sorted::{self, SortedMap};
-use ringlab::time::Instant;
+use ringlab_core::ring::NodeId;
+use ringlab_core::sorted::{self, SortedMap};
+use ringlab_core::time::Instant;
 use serde::{Deserialize, Serialize};
 
 use crate::engine::protocol::Fault;

@@ -3,7 +3,7 @@
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
-use ringlab::ring::TokenRange;
+use ringlab_core::ring::TokenRange;
 
 use super::*;
 use crate::engine::protocol::Inspect;

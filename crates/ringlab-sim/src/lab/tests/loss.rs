@@ -3,7 +3,7 @@
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
-use ringlab::store::model::pair::Key;
+use ringlab_core::store::model::pair::Key;
 
 use super::*;
 use crate::engine::protocol::{Answer, Condition};

@@ -3,7 +3,7 @@
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
-use ringlab::store::Level;
+use ringlab_core::store::Level;
 
 use super::*;
 use crate::engine::protocol::Answer;

@@ -6,7 +6,7 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use rand_chacha::ChaCha8Rng;
 use rand_core::{RngCore, SeedableRng};
-use ringlab::store::model::pair::Key;
+use ringlab_core::store::model::pair::Key;
 
 use super::*;
 use crate::lab::test_run::{FaultKind, TestOptions, TestRun};

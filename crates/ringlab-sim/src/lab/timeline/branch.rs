@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use ringlab::time::Instant;
+use ringlab_core::time::Instant;
 
 use crate::lab::protocol::{ACTIONS_MAX, Action, BranchId, BranchInfo, LabError, TimedAction};
 use crate::lab::run::{Recording, Run};

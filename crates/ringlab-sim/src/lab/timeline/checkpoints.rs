@@ -2,7 +2,7 @@
 //!
 //! Copies share the dataset, the rings, the records and every file that has not changed.
 
-use ringlab::time::Instant;
+use ringlab_core::time::Instant;
 
 use super::branch::{Branch, Position};
 use crate::lab::run::Run;

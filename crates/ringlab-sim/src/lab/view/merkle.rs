@@ -2,9 +2,9 @@
 
 use std::cmp::Reverse;
 
-use ringlab::ring::NodeId;
-use ringlab::sorted::{self, SortedMap};
-use ringlab::time::Instant;
+use ringlab_core::ring::NodeId;
+use ringlab_core::sorted::{self, SortedMap};
+use ringlab_core::time::Instant;
 
 use crate::engine::Engine;
 use crate::engine::protocol::Condition;

@@ -1,8 +1,8 @@
 //! Describes one node's hints, logs, storage and view of its peers.
 
-use ringlab::ring::NodeId;
-use ringlab::sorted::SortedMap;
-use ringlab::store::protocol::{Event, NodeState};
+use ringlab_core::ring::NodeId;
+use ringlab_core::sorted::SortedMap;
+use ringlab_core::store::protocol::{Event, NodeState};
 
 use super::members;
 use crate::engine::Engine;

@@ -1,9 +1,9 @@
 //! Samples the keys, and follows them by reading them straight from the nodes.
 
-use ringlab::ring::hash::Token;
-use ringlab::ring::{Ring, TokenRange};
-use ringlab::store::health::Health;
-use ringlab::store::model::pair::Key;
+use ringlab_core::ring::hash::Token;
+use ringlab_core::ring::{Ring, TokenRange};
+use ringlab_core::store::health::Health;
+use ringlab_core::store::model::pair::Key;
 
 use crate::engine::protocol::Snapshot;
 use crate::engine::{COORDINATOR, Engine, modulo_owners};

@@ -1,11 +1,11 @@
 //! Short diagram labels for commands, messages and events. Labels contain no Mermaid syntax.
 
-use ringlab::ring::NodeId;
-use ringlab::store::model::pair::{Key, Value};
-use ringlab::store::model::quorum::Fallback;
-use ringlab::store::model::version::{Dot, Siblings};
-use ringlab::store::protocol::layout::Step;
-use ringlab::store::protocol::message::{
+use ringlab_core::ring::NodeId;
+use ringlab_core::store::model::pair::{Key, Value};
+use ringlab_core::store::model::quorum::Fallback;
+use ringlab_core::store::model::version::{Dot, Siblings};
+use ringlab_core::store::protocol::layout::Step;
+use ringlab_core::store::protocol::message::{
     AntiEntropyMessage, Command, Event, MembershipMessage, Message, Outcome, TombstoneGcMessage,
 };
 

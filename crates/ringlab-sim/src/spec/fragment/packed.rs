@@ -1,7 +1,7 @@
 //! The serialized form of each link version. Field order is part of the format and must not change.
 
-use ringlab::ring::NodeSpec;
-use ringlab::store::model::settings::Setting;
+use ringlab_core::ring::NodeSpec;
+use ringlab_core::store::model::settings::Setting;
 use serde::{Deserialize, Serialize};
 
 use crate::spec::{ClusterSpec, KeySource, Settings, SpecError, Write};

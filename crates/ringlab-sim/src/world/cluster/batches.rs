@@ -5,9 +5,9 @@
 
 use std::time::Duration;
 
-use ringlab::ring::NodeId;
-use ringlab::sorted::SortedMap;
-use ringlab::store::{Input, PeerMessage, Request, RequestId};
+use ringlab_core::ring::NodeId;
+use ringlab_core::sorted::SortedMap;
+use ringlab_core::store::{Input, PeerMessage, Request, RequestId};
 
 use super::clients::request_bytes;
 use super::{Cluster, Observed, ScheduledEvent};

@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-use ringlab::ring::NodeId;
-use ringlab::store::client::{Client, ClientEffect, ClientRequest, DEFAULT_TIMEOUT};
-use ringlab::store::protocol::{Command, Options, message};
-use ringlab::store::{Input, Outcome, Request, RequestId};
+use ringlab_core::ring::NodeId;
+use ringlab_core::store::client::{Client, ClientEffect, ClientRequest, DEFAULT_TIMEOUT};
+use ringlab_core::store::protocol::{Command, Options, message};
+use ringlab_core::store::{Input, Outcome, Request, RequestId};
 
 use super::{Cluster, CompletedRequest, Observed, ScheduledEvent, Tapped};
 use crate::world::network::Endpoint;

@@ -1,6 +1,6 @@
 //! Injection of network faults, clock faults and process pauses.
 
-use ringlab::ring::NodeId;
+use ringlab_core::ring::NodeId;
 
 use super::batches::messages_in;
 use super::{Cluster, Observed, ScheduledEvent};

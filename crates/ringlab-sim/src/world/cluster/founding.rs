@@ -3,14 +3,14 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use ringlab::ring::NodeId;
-use ringlab::sorted::SortedMap;
-use ringlab::store::client::Client;
-use ringlab::store::node::{format, held_ranges};
-use ringlab::store::protocol::layout::Layout;
-use ringlab::store::storage::{LsmSettings, RangeSet};
-use ringlab::store::{Input, Level, Parameter};
-use ringlab::time::Instant;
+use ringlab_core::ring::NodeId;
+use ringlab_core::sorted::SortedMap;
+use ringlab_core::store::client::Client;
+use ringlab_core::store::node::{format, held_ranges};
+use ringlab_core::store::protocol::layout::Layout;
+use ringlab_core::store::storage::{LsmSettings, RangeSet};
+use ringlab_core::store::{Input, Level, Parameter};
+use ringlab_core::time::Instant;
 
 use super::hosts::cells_by_owner;
 use super::timers::Timers;

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use ringlab::store::protocol::contents::Message;
-use ringlab::store::{Effect, Event, Input, RequestId};
-use ringlab::time::Instant;
+use ringlab_core::store::protocol::contents::Message;
+use ringlab_core::store::{Effect, Event, Input, RequestId};
+use ringlab_core::time::Instant;
 
 use super::tap::{Packet, Payload, Tapped, request_of};
 use super::{Cluster, ScheduledEvent};

@@ -3,10 +3,10 @@
 use std::fmt::Debug;
 use std::time::Duration;
 
-use ringlab::ring::NodeId;
-use ringlab::store::protocol::message::Message;
-use ringlab::store::protocol::{Command, Options};
-use ringlab::store::{Event, Outcome, RequestId};
+use ringlab_core::ring::NodeId;
+use ringlab_core::store::protocol::message::Message;
+use ringlab_core::store::protocol::{Command, Options};
+use ringlab_core::store::{Event, Outcome, RequestId};
 
 use super::Cluster;
 

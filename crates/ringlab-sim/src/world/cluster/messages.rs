@@ -1,9 +1,9 @@
 //! Carries messages between nodes.
 
-use ringlab::ring::NodeId;
-use ringlab::store::protocol::AppendId;
-use ringlab::store::protocol::contents::{MembershipMessage, Message};
-use ringlab::store::{Input, PeerMessage};
+use ringlab_core::ring::NodeId;
+use ringlab_core::store::protocol::AppendId;
+use ringlab_core::store::protocol::contents::{MembershipMessage, Message};
+use ringlab_core::store::{Input, PeerMessage};
 
 use super::batches::messages_in;
 use super::{Cluster, Node, Observed, ScheduledEvent, Tampered};

@@ -3,11 +3,11 @@
 
 use std::time::Duration;
 
-use ringlab::ring::NodeId;
-use ringlab::store::protocol::layout::MembershipChange;
-use ringlab::store::protocol::{AppendId, Record};
-use ringlab::store::{Event, Outcome, PeerMessage, Request, RequestId};
-use ringlab::time::Instant;
+use ringlab_core::ring::NodeId;
+use ringlab_core::store::protocol::layout::MembershipChange;
+use ringlab_core::store::protocol::{AppendId, Record};
+use ringlab_core::store::{Event, Outcome, PeerMessage, Request, RequestId};
+use ringlab_core::time::Instant;
 
 use super::Cluster;
 

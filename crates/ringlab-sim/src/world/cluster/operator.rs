@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use ringlab::ring::{NodeId, NodeSpec};
-use ringlab::store::protocol::NodeState;
-use ringlab::store::protocol::layout::{Layout, MembershipChange};
-use ringlab::store::{AdminCommand, Input};
+use ringlab_core::ring::{NodeId, NodeSpec};
+use ringlab_core::store::protocol::NodeState;
+use ringlab_core::store::protocol::layout::{Layout, MembershipChange};
+use ringlab_core::store::{AdminCommand, Input};
 
 use super::{Cluster, Node, Observed};
 

@@ -1,8 +1,8 @@
 //! Changes to the settings of a running cluster.
 
-use ringlab::ring::NodeId;
-use ringlab::store::model::settings::{Setting, SettingError};
-use ringlab::store::protocol::message::{Input, Message, NodeState, SettingsMessage};
+use ringlab_core::ring::NodeId;
+use ringlab_core::store::model::settings::{Setting, SettingError};
+use ringlab_core::store::protocol::message::{Input, Message, NodeState, SettingsMessage};
 
 use super::{Cluster, Node};
 

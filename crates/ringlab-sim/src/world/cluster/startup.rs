@@ -5,16 +5,16 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
-use ringlab::keyspace::Keyspace;
-use ringlab::ring::NodeId;
-use ringlab::sorted::SortedMap;
-use ringlab::store::model::settings::Settings;
-use ringlab::store::model::version::ClusterId;
-use ringlab::store::node::{NodeResources, OpenError, StartError, StartOptions};
-use ringlab::store::protocol::layout::Layout;
-use ringlab::store::protocol::message::Random;
-use ringlab::store::{Input, Level, Parameter};
-use ringlab::time::Instant;
+use ringlab_core::keyspace::Keyspace;
+use ringlab_core::ring::NodeId;
+use ringlab_core::sorted::SortedMap;
+use ringlab_core::store::model::settings::Settings;
+use ringlab_core::store::model::version::ClusterId;
+use ringlab_core::store::node::{NodeResources, OpenError, StartError, StartOptions};
+use ringlab_core::store::protocol::layout::Layout;
+use ringlab_core::store::protocol::message::Random;
+use ringlab_core::store::{Input, Level, Parameter};
+use ringlab_core::time::Instant;
 
 use super::hosts::Host;
 use super::{Cluster, Node, NodeDisk};

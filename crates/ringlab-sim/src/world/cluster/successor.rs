@@ -4,9 +4,9 @@
 //! of them again, an old context would supersede a write that its client never read. The nodes of a
 //! successor therefore start as a server's do, with random actors.
 
-use ringlab::store::Parameter;
-use ringlab::store::client::Client;
-use ringlab::time::Instant;
+use ringlab_core::store::Parameter;
+use ringlab_core::store::client::Client;
+use ringlab_core::time::Instant;
 
 use super::{Cluster, InitialState};
 

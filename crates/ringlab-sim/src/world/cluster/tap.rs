@@ -2,11 +2,11 @@
 //!
 //! Unlike observations, it says when each message arrives and leaves the event stream alone.
 
-use ringlab::ring::NodeId;
-use ringlab::store::protocol::contents::Message;
-use ringlab::store::protocol::{Record, RequestKind, message};
-use ringlab::store::{Event, Outcome, RequestId};
-use ringlab::time::Instant;
+use ringlab_core::ring::NodeId;
+use ringlab_core::store::protocol::contents::Message;
+use ringlab_core::store::protocol::{Record, RequestKind, message};
+use ringlab_core::store::{Event, Outcome, RequestId};
+use ringlab_core::time::Instant;
 
 use super::{Cluster, Input, ScheduledEvent};
 use crate::world::network::Endpoint;

@@ -2,12 +2,12 @@
 
 use std::rc::Rc;
 
-use ringlab::ring::NodeId;
-use ringlab::store::Input;
-use ringlab::store::client::Client;
-use ringlab::store::protocol::message::TimerId;
-use ringlab::store::storage::LsmSettings;
-use ringlab::time::Instant;
+use ringlab_core::ring::NodeId;
+use ringlab_core::store::Input;
+use ringlab_core::store::client::Client;
+use ringlab_core::store::protocol::message::TimerId;
+use ringlab_core::store::storage::LsmSettings;
+use ringlab_core::time::Instant;
 
 pub use super::interceptor::Interceptor;
 use super::{Cluster, InitialState, ScheduledEvent, Startup, WorldOptions};

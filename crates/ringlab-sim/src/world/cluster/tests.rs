@@ -6,16 +6,16 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use ringlab::ring::{NodeId, NodeSpec, Ring, Weight, Zone};
-use ringlab::sorted::SortedMap;
-use ringlab::store::model::pair::{Key, Value};
-use ringlab::store::model::settings::Settings;
-use ringlab::store::model::version::Siblings;
-use ringlab::store::protocol::NodeState;
-use ringlab::store::protocol::Random;
-use ringlab::store::storage::StorageEngine;
-use ringlab::store::{Outcome, Request, RequestId};
-use ringlab::time::Instant;
+use ringlab_core::ring::{NodeId, NodeSpec, Ring, Weight, Zone};
+use ringlab_core::sorted::SortedMap;
+use ringlab_core::store::model::pair::{Key, Value};
+use ringlab_core::store::model::settings::Settings;
+use ringlab_core::store::model::version::Siblings;
+use ringlab_core::store::protocol::NodeState;
+use ringlab_core::store::protocol::Random;
+use ringlab_core::store::storage::StorageEngine;
+use ringlab_core::store::{Outcome, Request, RequestId};
+use ringlab_core::time::Instant;
 
 use super::tap::Tapped;
 use super::{Cluster, InitialState, WorldOptions};

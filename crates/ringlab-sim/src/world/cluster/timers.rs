@@ -8,10 +8,10 @@ mod tests;
 
 use std::collections::BTreeMap;
 
-use ringlab::ring::NodeId;
-use ringlab::sorted::SortedMap;
-use ringlab::store::Timer;
-use ringlab::time::Instant;
+use ringlab_core::ring::NodeId;
+use ringlab_core::sorted::SortedMap;
+use ringlab_core::store::Timer;
+use ringlab_core::time::Instant;
 
 use crate::world::schedule::Slot;
 

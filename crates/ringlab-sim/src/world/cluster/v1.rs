@@ -5,12 +5,12 @@
 
 use std::time::Duration;
 
-use ringlab::ring::NodeId;
-use ringlab::store::protocol::layout::MembershipChange;
-use ringlab::store::protocol::message::{
+use ringlab_core::ring::NodeId;
+use ringlab_core::store::protocol::layout::MembershipChange;
+use ringlab_core::store::protocol::message::{
     AppendId, Command, Event, Message, Outcome, Record, RequestId,
 };
-use ringlab::time::Instant;
+use ringlab_core::time::Instant;
 
 use super::{Cluster, NodeEvent, Observed};
 
@@ -75,7 +75,7 @@ impl Cluster {
 impl Observed {
     /// Returns `None` for a reply that no coordinator can give.
     pub(crate) fn from_v1(observation: Observation) -> Option<Self> {
-        let current = ringlab::store::Outcome::from_v1;
+        let current = ringlab_core::store::Outcome::from_v1;
         Some(match observation {
             Observation::Event(node, event) => Self::Event(node, event.into()),
             Observation::Asked(node, id, command) => Self::Requested(node, id, command.into()),

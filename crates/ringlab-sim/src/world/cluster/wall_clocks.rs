@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-use ringlab::ring::NodeId;
-use ringlab::sorted::SortedMap;
-use ringlab::store::Input;
-use ringlab::time::Instant;
+use ringlab_core::ring::NodeId;
+use ringlab_core::sorted::SortedMap;
+use ringlab_core::store::Input;
+use ringlab_core::time::Instant;
 
 use super::Cluster;
 

@@ -6,9 +6,9 @@ use std::fmt;
 use std::ops::Range;
 use std::time::Duration;
 
-use ringlab::sorted::SortedMap;
-use ringlab::store::storage::Task;
-use ringlab::store::storage::disk::{Disk, DiskError, Operation};
+use ringlab_core::sorted::SortedMap;
+use ringlab_core::store::storage::Task;
+use ringlab_core::store::storage::disk::{Disk, DiskError, Operation};
 
 use self::contents::Contents;
 use super::DiskOptions;

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use ringlab::ring::NodeId;
-use ringlab::sorted::SortedSet;
-use ringlab::time::Instant;
+use ringlab_core::ring::NodeId;
+use ringlab_core::sorted::SortedSet;
+use ringlab_core::time::Instant;
 
 /// An endpoint of a link.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

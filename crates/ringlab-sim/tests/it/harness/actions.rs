@@ -1,10 +1,10 @@
 //! The operator commands and faults that tests apply to a cluster.
 
-use ringlab::ring::{NodeId, NodeSpec};
-use ringlab::store::model::settings::{AntiEntropy, Setting};
-use ringlab::store::node::StartError;
-use ringlab::store::protocol::layout::MembershipChange;
-use ringlab::store::protocol::message::TimerId;
+use ringlab_core::ring::{NodeId, NodeSpec};
+use ringlab_core::store::model::settings::{AntiEntropy, Setting};
+use ringlab_core::store::node::StartError;
+use ringlab_core::store::protocol::layout::MembershipChange;
+use ringlab_core::store::protocol::message::TimerId;
 use ringlab_sim::world::disk::{MILLION, SimulatedDisk};
 use ringlab_sim::world::network::NetworkFault;
 

@@ -3,12 +3,12 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use ringlab::ring::NodeId;
-use ringlab::sorted::SortedMap;
-use ringlab::store::model::version::Siblings;
-use ringlab::store::protocol::layout::{Change, Stage, Step};
-use ringlab::store::protocol::message::{AntiEntropyMessage, MembershipMessage, Message};
-use ringlab::store::storage::RangeSet;
+use ringlab_core::ring::NodeId;
+use ringlab_core::sorted::SortedMap;
+use ringlab_core::store::model::version::Siblings;
+use ringlab_core::store::protocol::layout::{Change, Stage, Step};
+use ringlab_core::store::protocol::message::{AntiEntropyMessage, MembershipMessage, Message};
+use ringlab_core::store::storage::RangeSet;
 pub(crate) use ringlab_sim::campaign::injected_bug::InjectedBug;
 use ringlab_sim::world::cluster::{Cluster, Node, Tampered};
 

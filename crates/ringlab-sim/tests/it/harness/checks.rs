@@ -5,14 +5,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use ringlab::keyspace::Keyspace;
-use ringlab::ring::NodeId;
-use ringlab::store::model::pair::Key;
-use ringlab::store::model::settings::{Setting, Settings};
-use ringlab::store::model::version::Siblings;
-use ringlab::store::node::held_ranges;
-use ringlab::store::protocol::layout::{Layout, Placement, Stage, Step};
-use ringlab::store::protocol::message::{Event, Message, NodeState, Outcome, RequestId};
+use ringlab_core::keyspace::Keyspace;
+use ringlab_core::ring::NodeId;
+use ringlab_core::store::model::pair::Key;
+use ringlab_core::store::model::settings::{Setting, Settings};
+use ringlab_core::store::model::version::Siblings;
+use ringlab_core::store::node::held_ranges;
+use ringlab_core::store::protocol::layout::{Layout, Placement, Stage, Step};
+use ringlab_core::store::protocol::message::{Event, Message, NodeState, Outcome, RequestId};
 pub(crate) use ringlab_sim::campaign::checker::Check as Invariant;
 use ringlab_sim::campaign::checker::{
     self, CheckContext, Checker, Violations, ownership_violation,

@@ -2,8 +2,10 @@
 
 use std::cell::{Cell, RefCell};
 
-use ringlab::ring::NodeId;
-use ringlab::store::protocol::message::{AntiEntropyMessage, Command, Message, Options, Random};
+use ringlab_core::ring::NodeId;
+use ringlab_core::store::protocol::message::{
+    AntiEntropyMessage, Command, Message, Options, Random,
+};
 use ringlab_sim::world::cluster::testing::Interceptor;
 use ringlab_sim::world::cluster::{Cluster, Tampered};
 use ringlab_sim::world::random::SimRng;

@@ -3,8 +3,8 @@
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
-use ringlab::keyspace::Load;
-use ringlab::ring::{Weight, Zone};
+use ringlab_core::keyspace::Load;
+use ringlab_core::ring::{Weight, Zone};
 use ringlab_sim::engine::protocol::Health;
 
 use super::*;

@@ -2,7 +2,7 @@
 
 use std::str::FromStr;
 
-use ringlab::ring::RingError;
+use ringlab_core::ring::RingError;
 use ringlab_sim::engine::protocol::{Command, CommandError, NewNode, Subject};
 use web_sys::{HtmlInputElement, InputEvent, SubmitEvent};
 use yew::{

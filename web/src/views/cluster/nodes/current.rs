@@ -1,7 +1,7 @@
 //! The node table as it stands now. The engine's table describes the cluster after the change in
 //! progress, under the key set's own request counts.
 
-use ringlab::keyspace::Imbalance;
+use ringlab_core::keyspace::Imbalance;
 use ringlab_sim::engine::protocol::{NodeRow, NodeTable, Phase, UndoAction};
 use ringlab_sim::lab::protocol::Skew;
 

@@ -2,9 +2,9 @@
 
 use std::cmp::Ordering;
 
-use ringlab::keyspace::Load;
-use ringlab::ring::NodeId;
-use ringlab::sorted;
+use ringlab_core::keyspace::Load;
+use ringlab_core::ring::NodeId;
+use ringlab_core::sorted;
 use ringlab_sim::engine::protocol::{Condition, NodeRow, NodeState, NodeTable};
 
 pub use crate::ui::tags::tag;

@@ -1,6 +1,6 @@
 //! The figures below the node table: the cost of the last change, or else the balance.
 
-use ringlab::keyspace::Imbalance;
+use ringlab_core::keyspace::Imbalance;
 use ringlab_sim::engine::protocol::{ChangeReport, NodeTable};
 use yew::prelude::*;
 

@@ -1,6 +1,6 @@
 //! One row of the node table.
 
-use ringlab::ring::NodeId;
+use ringlab_core::ring::NodeId;
 use ringlab_sim::engine::protocol::{Command, NodeRow, NodeState};
 use yew::prelude::*;
 

@@ -1,6 +1,6 @@
 //! User-facing text of the request panel.
 
-use ringlab::ring::NodeId;
+use ringlab_core::ring::NodeId;
 use ringlab_sim::engine::protocol::{Answer, Fallback, NotTried, Request, StepKind, User};
 
 use crate::ui::text::plural;

@@ -1,6 +1,6 @@
 //! Shows the response to the latest request and how it came about.
 
-use ringlab::time::Instant;
+use ringlab_core::time::Instant;
 use ringlab_sim::engine::protocol::{Answer, Command, NodeTable, Trace};
 use yew::prelude::*;
 

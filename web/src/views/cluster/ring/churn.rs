@@ -1,7 +1,7 @@
 //! The switch that lets nodes come and go by themselves. It sends the commands that the buttons do.
 
 use gloo::timers::callback::Timeout;
-use ringlab::ring::hash::token;
+use ringlab_core::ring::hash::token;
 use ringlab_sim::engine::protocol::{ClusterSpec, Command, NewNode};
 use ringlab_sim::spec::NODES_MAX;
 use yew::prelude::*;

@@ -1,7 +1,7 @@
 //! The text beside the drawing: the selected range or node, the keys in view, or an overview.
 
-use ringlab::ring::TokenRange;
-use ringlab::ring::hash::{self, Token};
+use ringlab_core::ring::TokenRange;
+use ringlab_core::ring::hash::{self, Token};
 use ringlab_sim::engine::protocol::{Inspection, KeyLoad};
 use yew::prelude::*;
 

@@ -3,9 +3,9 @@
 use std::rc::Rc;
 
 use gloo::timers::callback::Timeout;
-use ringlab::ring::hash::token;
-use ringlab::ring::{NodeId, TokenRange};
-use ringlab::time::Instant;
+use ringlab_core::ring::hash::token;
+use ringlab_core::ring::{NodeId, TokenRange};
+use ringlab_core::time::Instant;
 use ringlab_sim::engine::protocol::Inspection;
 use ringlab_sim::lab::protocol::{self, KeySample, KeyState, KeyWindow};
 use yew::prelude::*;

@@ -1,6 +1,6 @@
 //! The controls beside the drawing.
 
-use ringlab::ring::hash::{Token, token};
+use ringlab_core::ring::hash::{Token, token};
 use yew::prelude::*;
 
 use crate::charts::Unit;

@@ -1,7 +1,7 @@
 //! View model of the settings panel: groups the settings and formats their values.
 
-use ringlab::store::model::config::Parameter;
-use ringlab::store::model::settings::Unit;
+use ringlab_core::store::model::config::Parameter;
+use ringlab_core::store::model::settings::Unit;
 
 use super::text::GROUPS;
 pub use crate::ui::settings::value_text;

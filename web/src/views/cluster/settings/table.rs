@@ -1,6 +1,6 @@
 //! The table of store settings, which can be edited while the cluster runs.
 
-use ringlab::store::model::config::Parameter;
+use ringlab_core::store::model::config::Parameter;
 use ringlab_sim::engine::protocol::{Subject, Unit};
 use ringlab_sim::lab::protocol::{Action, SettingState};
 use web_sys::{Event, HtmlSelectElement};

@@ -1,7 +1,7 @@
 //! User-facing text of the settings panel.
 
-use ringlab::store::model::config::Parameter;
-use ringlab::store::model::settings::Setting;
+use ringlab_core::store::model::config::Parameter;
+use ringlab_core::store::model::settings::Setting;
 
 /// The heading of each group, and the first setting of each run of the table that belongs to it. A
 /// new setting joins the run before it.

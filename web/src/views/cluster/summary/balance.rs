@@ -1,6 +1,6 @@
 //! Describes how evenly keys and requests are spread, and why.
 
-use ringlab::ring::NodeId;
+use ringlab_core::ring::NodeId;
 use ringlab_sim::engine::protocol::{Hottest, NodeRow, NodeTable};
 
 use crate::ui::numbers::{count, percent, percent_of, ratio};

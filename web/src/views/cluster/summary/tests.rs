@@ -3,10 +3,10 @@
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
-use ringlab::keyspace::{Imbalance, Load};
-use ringlab::ring::hash::Token;
-use ringlab::ring::{NodeId, Weight, Zone};
-use ringlab::time::Instant;
+use ringlab_core::keyspace::{Imbalance, Load};
+use ringlab_core::ring::hash::Token;
+use ringlab_core::ring::{NodeId, Weight, Zone};
+use ringlab_core::time::Instant;
 use ringlab_sim::engine::protocol::{
     ChangeReport, Condition, Health, Hottest, KeyLoad, NodeRow, NodeState, NodeTable,
     PossibleDataLoss, Setting, UndoAction,

@@ -1,6 +1,6 @@
 //! Describes a test's operations in words.
 
-use ringlab::time::Instant;
+use ringlab_core::time::Instant;
 use ringlab_sim::lab::protocol::{
     Disconnect, LostUpdate, OperationKind, OperationSummary, WriteCondition,
 };

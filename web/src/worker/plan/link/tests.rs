@@ -3,7 +3,7 @@
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
-use ringlab::placement::Topology;
+use ringlab_plan::placement::Topology;
 
 use super::super::topology::{change, choices, open};
 use super::*;

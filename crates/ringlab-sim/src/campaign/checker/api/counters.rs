@@ -3,7 +3,7 @@
 //!
 //! A key's increments and touches run in turn, so they end in the order in which they apply.
 
-use ringlab::store::api::{Code, Counted};
+use ringlab_core::store::api::{Code, Counted};
 
 use super::Checked;
 use crate::campaign::checker::{Check, Exception, Violations};

@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use ringlab::store::api::{Code, Object};
+use ringlab_core::store::api::{Code, Object};
 
 use super::Checked;
 use crate::campaign::checker::versions::ROUNDING;

@@ -4,12 +4,12 @@ use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU32, Ordering::Relaxed};
 use std::time::Duration;
 
-use ringlab::ring::NodeId;
-use ringlab::ring::hash::token;
-use ringlab::store::api::{Write, Written};
-use ringlab::store::model::settings::{Setting, Settings};
-use ringlab::store::protocol::Options;
-use ringlab::store::protocol::layout::Step;
+use ringlab_core::ring::NodeId;
+use ringlab_core::ring::hash::token;
+use ringlab_core::store::api::{Write, Written};
+use ringlab_core::store::model::settings::{Setting, Settings};
+use ringlab_core::store::protocol::Options;
+use ringlab_core::store::protocol::layout::Step;
 
 use super::*;
 use crate::campaign::checker::Exception;

@@ -5,7 +5,7 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use std::time::Duration;
 
-use ringlab::store::model::settings::{Setting, Settings};
+use ringlab_core::store::model::settings::{Setting, Settings};
 
 use crate::campaign::fault::{Fault, NodeIndex};
 use crate::campaign::script::{Action, Choice, Keep, MembershipAction, Recipients};

@@ -1,8 +1,8 @@
 //! Hooks through which tests inject bugs into the simulated server.
 
-use ringlab::ring::hash::Token;
-use ringlab::store::Request;
-use ringlab::store::api::{ApiResult, Versions, Write, Written};
+use ringlab_core::ring::hash::Token;
+use ringlab_core::store::Request;
+use ringlab_core::store::api::{ApiResult, Versions, Write, Written};
 
 /// By default, no hook changes anything.
 #[derive(Clone, Copy)]

@@ -4,15 +4,15 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
-use ringlab::ring::NodeId;
-use ringlab::ring::hash::Token;
-use ringlab::store::api::{ApiResult, Code, pick_coordinator, record_of};
-use ringlab::store::model::version::Siblings;
-use ringlab::store::protocol::RequestKind;
-use ringlab::store::protocol::layout::Placement;
-use ringlab::store::supervision::{LocalReport, NodeReport};
-use ringlab::store::{Outcome, Request, RequestId, Sequencer};
-use ringlab::time::Instant;
+use ringlab_core::ring::NodeId;
+use ringlab_core::ring::hash::Token;
+use ringlab_core::store::api::{ApiResult, Code, pick_coordinator, record_of};
+use ringlab_core::store::model::version::Siblings;
+use ringlab_core::store::protocol::RequestKind;
+use ringlab_core::store::protocol::layout::Placement;
+use ringlab_core::store::supervision::{LocalReport, NodeReport};
+use ringlab_core::store::{Outcome, Request, RequestId, Sequencer};
+use ringlab_core::time::Instant;
 
 use super::Hooks;
 use crate::campaign::oracle::Oracle;

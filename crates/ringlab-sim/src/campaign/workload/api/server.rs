@@ -3,12 +3,12 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
-use ringlab::store::api::{
+use ringlab_core::store::api::{
     ApiResult, Arguments, Code, Deployment, Increment, Operation, Quorum, Touch, Update, Versions,
 };
-use ringlab::store::model::version::{ClusterId, Siblings};
-use ringlab::store::protocol::RequestKind;
-use ringlab::time::Instant;
+use ringlab_core::store::model::version::{ClusterId, Siblings};
+use ringlab_core::store::protocol::RequestKind;
+use ringlab_core::time::Instant;
 
 use super::Hooks;
 use super::requests::{Job, Requests, placement};

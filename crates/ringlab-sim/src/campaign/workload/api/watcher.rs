@@ -6,10 +6,10 @@
 
 use std::time::Duration;
 
-use ringlab::store::api::{Versions, Watch};
-use ringlab::store::model::version::Siblings;
-use ringlab::store::protocol::Record;
-use ringlab::time::Instant;
+use ringlab_core::store::api::{Versions, Watch};
+use ringlab_core::store::model::version::Siblings;
+use ringlab_core::store::protocol::Record;
+use ringlab_core::time::Instant;
 
 use crate::world::cluster::Cluster;
 

@@ -3,9 +3,9 @@
 //! A call has its deadlines in simulated time, so that a link does not depend on the date at which
 //! the simulated wall clock starts.
 
-use ringlab::store::api::{self, ApiError, ApiResult, Arguments, Entry, Object, Quorum};
-use ringlab::store::protocol::RequestKind;
-use ringlab::time::Instant;
+use ringlab_core::store::api::{self, ApiError, ApiResult, Arguments, Entry, Object, Quorum};
+use ringlab_core::store::protocol::RequestKind;
+use ringlab_core::time::Instant;
 
 use super::history::Success;
 use crate::engine::Engine;

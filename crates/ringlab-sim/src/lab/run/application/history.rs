@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-use ringlab::sorted;
-use ringlab::store::api::{self, ApiResult, Reply};
-use ringlab::store::model::pair::Value;
-use ringlab::store::model::version::{Dot, Siblings};
-use ringlab::time::Instant;
+use ringlab_core::sorted;
+use ringlab_core::store::api::{self, ApiResult, Reply};
+use ringlab_core::store::model::pair::Value;
+use ringlab_core::store::model::version::{Dot, Siblings};
+use ringlab_core::time::Instant;
 
 use super::encoding::to_simulated_time;
 use crate::engine::Engine;

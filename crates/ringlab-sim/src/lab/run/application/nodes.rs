@@ -1,9 +1,9 @@
 //! The nodes that the simulated server can reach, and its choice of a coordinator among them.
 
-use ringlab::ring::NodeId;
-use ringlab::store::api::pick_coordinator;
-use ringlab::store::model::pair::Key;
-use ringlab::store::supervision::{LocalReport, NodeReport};
+use ringlab_core::ring::NodeId;
+use ringlab_core::store::api::pick_coordinator;
+use ringlab_core::store::model::pair::Key;
+use ringlab_core::store::supervision::{LocalReport, NodeReport};
 
 use crate::engine::{COORDINATOR, Engine};
 

@@ -1,7 +1,7 @@
 //! Summarizes the operations on a few keys for the dashboard.
 
-use ringlab::sorted;
-use ringlab::time::Instant;
+use ringlab_core::sorted;
+use ringlab_core::time::Instant;
 
 use super::Application;
 use super::encoding::{encode_error, start_millis};

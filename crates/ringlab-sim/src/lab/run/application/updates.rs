@@ -1,8 +1,8 @@
 //! Carries the requests of increments and touches. Those of one key run in turn.
 
-use ringlab::store::api::{ApiResult, Increment, Operation, Quorum, Reply, Touch, Update};
-use ringlab::store::model::pair::Key;
-use ringlab::store::model::version::Siblings;
+use ringlab_core::store::api::{ApiResult, Increment, Operation, Quorum, Reply, Touch, Update};
+use ringlab_core::store::model::pair::Key;
+use ringlab_core::store::model::version::Siblings;
 
 use super::history::Success;
 use super::{Application, Purpose};

@@ -3,10 +3,10 @@
 
 use std::time::Duration;
 
-use ringlab::store::api::{ApiError, ApiResult, Watch};
-use ringlab::store::model::version::Siblings;
-use ringlab::store::protocol::Record;
-use ringlab::time::Instant;
+use ringlab_core::store::api::{ApiError, ApiResult, Watch};
+use ringlab_core::store::model::version::Siblings;
+use ringlab_core::store::protocol::Record;
+use ringlab_core::time::Instant;
 
 use super::history::Success;
 use super::{Application, Arrival, Purpose};

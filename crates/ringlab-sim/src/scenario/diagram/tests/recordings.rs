@@ -5,13 +5,15 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use ringlab::keyspace::KeyspaceBuilder;
-use ringlab::ring::{NodeId, NodeSpec, Replication, Ring, Spread, Weight, Zone};
-use ringlab::store::model::pair::{Key, Value};
-use ringlab::store::model::settings::{AntiEntropy, HintSettings, Setting, Settings, Strictness};
-use ringlab::store::model::version::VersionVector;
-use ringlab::store::protocol::layout::MembershipChange;
-use ringlab::store::protocol::message::{Command, Event, Outcome, RequestId};
+use ringlab_core::keyspace::KeyspaceBuilder;
+use ringlab_core::ring::{NodeId, NodeSpec, Replication, Ring, Spread, Weight, Zone};
+use ringlab_core::store::model::pair::{Key, Value};
+use ringlab_core::store::model::settings::{
+    AntiEntropy, HintSettings, Setting, Settings, Strictness,
+};
+use ringlab_core::store::model::version::VersionVector;
+use ringlab_core::store::protocol::layout::MembershipChange;
+use ringlab_core::store::protocol::message::{Command, Event, Outcome, RequestId};
 
 use super::Diagram;
 use crate::world::cluster::{Cluster, InitialState, Observation, Startup};

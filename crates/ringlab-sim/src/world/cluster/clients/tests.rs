@@ -5,13 +5,13 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use std::sync::Arc;
 
-use ringlab::keyspace::KeyspaceBuilder;
-use ringlab::ring::{NodeSpec, Ring, Weight, Zone};
-use ringlab::store::model::pair::{Key, Value};
-use ringlab::store::model::settings::Settings;
-use ringlab::store::model::version::{Siblings, VersionVector};
-use ringlab::store::protocol::Answer;
-use ringlab::time::Instant;
+use ringlab_core::keyspace::KeyspaceBuilder;
+use ringlab_core::ring::{NodeSpec, Ring, Weight, Zone};
+use ringlab_core::store::model::pair::{Key, Value};
+use ringlab_core::store::model::settings::Settings;
+use ringlab_core::store::model::version::{Siblings, VersionVector};
+use ringlab_core::store::protocol::Answer;
+use ringlab_core::time::Instant;
 
 use super::*;
 use crate::world::cluster::{InitialState, WorldOptions};
@@ -44,7 +44,7 @@ fn wire_size_includes_value() {
         assert_eq!(reply_bytes(&outcome), 100_000);
     }
     assert_eq!(
-        reply_bytes(&Outcome::Refused(ringlab::store::Refusal::Overloaded)),
+        reply_bytes(&Outcome::Refused(ringlab_core::store::Refusal::Overloaded)),
         0
     );
 }

@@ -8,13 +8,13 @@ use std::ops::ControlFlow;
 use std::rc::Rc;
 
 use proptest::prelude::*;
-use ringlab::property::{holds, is_broken};
-use ringlab::ring::TokenRange;
-use ringlab::ring::hash::Token;
-use ringlab::store::model::pair::{Key, Value};
-use ringlab::store::model::version::Siblings;
-use ringlab::store::storage::conformance::{LsmFixture, TINY, conforms, finds_bug, key};
-use ringlab::store::storage::{Lsm, LsmError, LsmSettings, StorageEngine, Work};
+use ringlab_core::property::{holds, is_broken};
+use ringlab_core::ring::TokenRange;
+use ringlab_core::ring::hash::Token;
+use ringlab_core::store::model::pair::{Key, Value};
+use ringlab_core::store::model::version::Siblings;
+use ringlab_core::store::storage::conformance::{LsmFixture, TINY, conforms, finds_bug, key};
+use ringlab_core::store::storage::{Lsm, LsmError, LsmSettings, StorageEngine, Work};
 
 use super::*;
 

@@ -3,7 +3,7 @@
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
-use ringlab::ring::{Weight, Zone};
+use ringlab_core::ring::{Weight, Zone};
 use ringlab_sim::engine::protocol::Health;
 
 use ringlab_sim::engine::protocol::Condition;

@@ -3,9 +3,9 @@
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
-use ringlab::ring::NodeId;
-use ringlab::ring::hash::Token;
-use ringlab::time::Instant;
+use ringlab_core::ring::NodeId;
+use ringlab_core::ring::hash::Token;
+use ringlab_core::time::Instant;
 use ringlab_sim::engine::protocol::{Request, Setting, Step, UndoAction};
 
 use ringlab_sim::engine::protocol::User;

@@ -1,0 +1,106 @@
+//! A whole store in memory, on the caller's thread. Start at [`Cluster`].
+
+mod builder;
+mod clock;
+mod keys;
+mod requests;
+#[cfg(feature = "serde")]
+mod backup;
+mod membership;
+mod moves;
+mod inspection;
+#[doc(hidden)]
+pub mod driver;
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::time::Duration;
+
+pub use self::builder::ClusterBuilder;
+use self::driver::Driver;
+pub use self::membership::Moved;
+pub use self::moves::KeyMove;
+pub use self::requests::Route;
+use crate::ring::NodeId;
+use crate::ring::hash_ring::HashRing;
+use crate::store::protocol::layout::Placement;
+use crate::store::storage::disk::MemoryDisk;
+use crate::store::{Config, Node};
+
+/// A replicated key-value store whose nodes all run in memory, on the caller's thread.
+///
+/// These are the server's nodes, with its defaults, limits and answers. Only their disks, network
+/// and clock are virtual, so a cluster also runs on `wasm32-unknown-unknown`, and the same calls
+/// always give the same results. Every call returns once the nodes have done its work.
+///
+/// ```
+/// # use ringlab_core as ringlab;
+/// use ringlab::Cluster;
+/// use ringlab::kv::Code;
+///
+/// let mut cluster = Cluster::builder().nodes(["a", "b", "c"]).build()?;
+/// cluster.put("user:42", "ada")?;
+///
+/// // Each key has three replicas, of which two must answer.
+/// cluster.crash("a")?;
+/// cluster.put("user:42", "grace")?;
+/// cluster.crash("b")?;
+/// assert_eq!(cluster.get("user:42").unwrap_err().code(), Code::QuorumUnreachable);
+///
+/// cluster.restart("a")?;
+/// assert_eq!(cluster.get("user:42")?, Some("grace".into()));
+/// # Ok::<(), ringlab::kv::Error>(())
+/// ```
+///
+/// | To | Call |
+/// |---|---|
+/// | read and write | [`get`](Self::get), [`put`](Self::put), [`delete`](Self::delete), [`list`](Self::list), [`increment`](Self::increment) |
+/// | use expiry, conditions, siblings, R and W | [`read`](Self::read), [`put_with`](Self::put_with) and the types in [`kv`](crate::kv) |
+/// | change the nodes | [`add`](Self::add), [`remove`](Self::remove), [`crash`](Self::crash), [`restart`](Self::restart) |
+/// | see where keys are | [`ring`](Self::ring), [`keys_on`](Self::keys_on), [`last_route`](Self::last_route), [`last_moves`](Self::last_moves) |
+/// | let time pass | [`advance`](Self::advance), [`set_time`](Self::set_time) |
+/// | save and restore the keys | `export` and `import`, with the feature `serde` |
+///
+/// The data is gone when the cluster is dropped. A clone is an independent copy of all of it. For a
+/// durable store with the same methods, see `Database` in the crate `ringlab-server`. For latency,
+/// partitions and random faults, see the crate `ringlab-sim`.
+#[derive(Clone)]
+pub struct Cluster {
+    driver: Driver<MemoryDisk>,
+    /// The members that have crashed, as they were at that moment.
+    crashed: BTreeMap<NodeId, Node>,
+    /// The members by name. Its ring equals that of `placement`.
+    ring: HashRing,
+    /// The members before the latest change.
+    previous_ring: Option<HashRing>,
+    placement: Placement,
+    /// The layout version of `placement`.
+    version: u64,
+    config: Config,
+    /// That of the latest request if `has_route`, and otherwise kept for its capacity.
+    route: Route,
+    has_route: bool,
+    /// When the clock started, since 1970.
+    start: Duration,
+}
+
+impl Cluster {
+    /// Returns a builder with no nodes and the server's defaults: N = 3 and R = W = 2.
+    pub fn builder() -> ClusterBuilder {
+        ClusterBuilder::default()
+    }
+}
+
+impl fmt::Debug for Cluster {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let crashed = self.crashed.keys().map(|&id| self.name(id));
+        f.debug_struct("Cluster")
+            .field("nodes", &Vec::from_iter(self.ring.names()))
+            .field("crashed", &Vec::from_iter(crashed))
+            .field("elapsed", &(self.unix_time().saturating_sub(self.start)))
+            .finish_non_exhaustive()
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,221 @@
+//! Configures and founds a [`Cluster`].
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
+
+use super::clock::{CLOCK_MAX, START};
+use super::driver::Driver;
+use super::membership::check_size;
+use super::{Cluster, Route};
+use crate::kv::{Code, Result};
+use crate::ring::NodeId;
+use crate::ring::hash_ring::{HashRingBuilder, Node};
+use crate::store::api::{ApiError, ApiResult, Remedy};
+use crate::store::model::settings::Settings;
+use crate::store::node::{NodeResources, StartOptions};
+use crate::store::protocol::layout::Layout;
+use crate::store::storage::disk::MemoryDisk;
+use crate::store::{self, Config, ConfigError, Parameter};
+
+/// The server's defaults.
+const DEFAULTS: Settings = Settings {
+    gossips: true,
+    compares: true,
+    ..Settings::DEFAULT
+};
+
+/// Configures and builds a [`Cluster`].
+///
+/// ```
+/// # use ringlab_core as ringlab;
+/// use ringlab::{Cluster, Node};
+///
+/// let cluster = Cluster::builder()
+///     .node(Node::named("a").zone("east"))
+///     .node(Node::named("b").zone("east"))
+///     .node(Node::named("c").zone("west").weight(2.0))
+///     .n(2)
+///     .r(1)
+///     .setting("spread", "zones")
+///     .build()?;
+/// assert!(cluster.replicas("user:42").contains(&"c"));
+/// # Ok::<(), ringlab::kv::Error>(())
+/// ```
+#[derive(Clone, Debug, Default)]
+#[must_use]
+pub struct ClusterBuilder {
+    ring: HashRingBuilder,
+    settings: Vec<(String, String)>,
+    start_time: Option<SystemTime>,
+}
+
+impl ClusterBuilder {
+    /// Adds a node, given as a name or a [`Node`].
+    pub fn node(self, node: impl Into<Node>) -> Self {
+        self.nodes([node])
+    }
+
+    /// Adds several nodes. A cluster has from 1 to 64.
+    pub fn nodes<N: Into<Node>>(mut self, nodes: impl IntoIterator<Item = N>) -> Self {
+        self.ring = self.ring.nodes(nodes);
+        self
+    }
+
+    /// Sets the number of [virtual nodes](HashRingBuilder::virtual_nodes) per unit of weight. The
+    /// default is 160.
+    pub fn virtual_nodes(mut self, virtual_nodes: u32) -> Self {
+        self.ring = self.ring.virtual_nodes(virtual_nodes);
+        self
+    }
+
+    /// Sets N, the number of replicas of each key: from 1 to 8, by default 3. While the cluster has
+    /// fewer nodes, that number caps N, R and W.
+    pub fn n(self, n: u32) -> Self {
+        self.setting("n", n)
+    }
+
+    /// Sets R, the number of replicas that must answer a read. The default is a majority of N.
+    pub fn r(self, r: u32) -> Self {
+        self.setting("r", r)
+    }
+
+    /// Sets W, the number of replicas that must store a write. The default is a majority of N.
+    pub fn w(self, w: u32) -> Self {
+        self.setting("w", w)
+    }
+
+    /// Sets any setting as `ringlab serve --set` does, such as `strictness` to `sloppy`, or
+    /// `value-bytes-max` to `64 KiB`. The constants of [`Parameter`] list them.
+    pub fn setting(mut self, name: &str, value: impl ToString) -> Self {
+        self.settings.push((name.to_owned(), value.to_string()));
+        self
+    }
+
+    /// Starts the [virtual clock](Cluster::now) at `time`, instead of on 1 January 2000. Set it if
+    /// your deadlines come from the system's clock, or they will be decades away.
+    ///
+    /// ```
+    /// # use ringlab_core as ringlab;
+    /// use std::time::{Duration, SystemTime};
+    /// use ringlab::{Cluster, kv::WriteOptions};
+    ///
+    /// let (now, minute) = (SystemTime::now(), Duration::from_secs(60));
+    /// let mut cluster = Cluster::builder().node("a").start_time(now).build()?;
+    /// cluster.put_with("session:7", "ada", WriteOptions::new().expires_at(now + minute))?;
+    /// cluster.advance(minute);
+    /// assert_eq!(cluster.get("session:7")?, None);
+    /// # Ok::<(), ringlab::kv::Error>(())
+    /// ```
+    pub const fn start_time(mut self, time: SystemTime) -> Self {
+        self.start_time = Some(time);
+        self
+    }
+
+    /// Starts the nodes.
+    ///
+    /// # Errors
+    ///
+    /// Fails if a node, a setting or the start time is invalid, a name is repeated, or no node can
+    /// store keys.
+    pub fn build(self) -> Result<Cluster> {
+        let start = self.start_time.map_or(Ok(START), since_1970)?;
+        let config = configure(&self.settings).map_err(explain)?;
+        let ring = self.ring.build().map_err(ApiError::from)?;
+        check_size(&ring)?;
+        let sizes = config.settings().quorum_config();
+        let layout = Layout::settled(1, Arc::new(ring.ring().clone()), sizes);
+        let mut cluster = Cluster {
+            driver: Driver::default(),
+            crashed: BTreeMap::new(),
+            ring,
+            previous_ring: None,
+            placement: layout.placement().clone(),
+            version: layout.stage().version,
+            config,
+            route: Route::EMPTY,
+            has_route: false,
+            start,
+        };
+        cluster.driver.skip(start);
+        cluster.driver.set_wall_clock(start);
+        let found = |id| cluster.found(id, layout.clone());
+        let ids = layout.reads().nodes().map(|node| node.id);
+        let nodes: Vec<_> = ids.map(found).collect::<ApiResult<_>>()?;
+        cluster.driver.start(nodes);
+        cluster.driver.run_for(Duration::ZERO);
+        Ok(cluster)
+    }
+}
+
+impl Cluster {
+    /// Opens a node's disk, which is empty if the node is about to join.
+    pub(super) fn recover(&mut self, id: NodeId, disk: MemoryDisk) -> ApiResult<store::Node> {
+        let options = self.start_options(id);
+        let mut node = store::Node::recover(&options, DEFAULTS, resources(disk))
+            .map_err(|error| Code::Internal.error(error))?;
+        node.set_in_memory();
+        Ok(node)
+    }
+
+    /// Creates a founder's disk, and opens it as any later start does.
+    fn found(&mut self, id: NodeId, layout: Layout) -> ApiResult<store::Node> {
+        let mut options = self.start_options(id);
+        let value = |parameter| (parameter, self.config.get(parameter));
+        options.settings = Parameter::all().map(value).collect();
+        let node =
+            store::Node::create(&options, DEFAULTS, layout, resources(MemoryDisk::default()))
+                .map_err(|error| Code::Internal.error(error))?;
+        self.recover(id, node.storage().engine().disk().clone())
+    }
+
+    fn start_options(&mut self, id: NodeId) -> StartOptions {
+        let mut options = self.driver.start_options(id);
+        options.peers = self.placement.ring.nodes().map(|node| node.id).collect();
+        options.traces_requests = false;
+        options
+    }
+}
+
+/// The disk is in memory already, so a large cache would only duplicate it. Blocks are small
+/// instead, because a read copies and verifies a whole one.
+fn resources(disk: MemoryDisk) -> NodeResources<MemoryDisk> {
+    let mut resources = NodeResources::new(disk);
+    resources.store.block_bytes = 1 << 10;
+    resources
+}
+
+fn since_1970(start_time: SystemTime) -> ApiResult<Duration> {
+    let elapsed = start_time.duration_since(UNIX_EPOCH).ok();
+    let invalid =
+        || ApiError::bad_request("the start time is out of range").advise(Remedy::LimitStartTime);
+    elapsed
+        .filter(|&elapsed| elapsed <= CLOCK_MAX)
+        .ok_or_else(invalid)
+}
+
+fn configure(settings: &[(String, String)]) -> Result<Config, ConfigError> {
+    let (defaults, mut values) = (Config::from(DEFAULTS), Vec::new());
+    for (name, text) in settings {
+        let parameter = Parameter::from_name(name)?;
+        values.push((parameter, parameter.parse(text)?));
+    }
+    let n = values.iter().rfind(|value| value.0 == Parameter::N);
+    let n = n.map_or(defaults.get(Parameter::N), |&(_, n)| n);
+    // Later values override these. N comes first, so that it gets the blame if it is invalid.
+    let majority = n / 2 + 1;
+    let quorums = [
+        (Parameter::N, n),
+        (Parameter::R, majority),
+        (Parameter::W, majority),
+    ];
+    defaults.with(&[&quorums, &values[..]].concat())
+}
+
+fn explain(error: ConfigError) -> ApiError {
+    if !matches!(error, ConfigError::Unknown { .. }) {
+        return ApiError::bad_request(error);
+    }
+    let names = Vec::from_iter(Parameter::all().map(Parameter::name)).join(", ");
+    ApiError::bad_request(format!("{error}; the settings are {names}"))
+}

@@ -1,0 +1,348 @@
+//! Reads, writes and lists keys, by the rules in [`api`].
+
+use std::time::{Duration, SystemTime};
+
+use super::driver::CLUSTER_ID;
+use super::{Cluster, Route};
+use crate::kv::{
+    Bytes, Code, Count, IncrementOptions, ListOptions, Page, ReadOptions, Result, TouchOptions,
+    Versions, WriteOptions, Written, system_time,
+};
+use crate::ring::NodeId;
+use crate::store::api::{
+    self, ApiError, ApiResult, Content, Deployment, IndexRequest, IndexSlice, Listing, Operation,
+    OrderedPlan, Presentation, Quorum, Reply, Scan, ScanPlan, Slice, Update, Write, suggest_quorum,
+};
+use crate::store::model::settings::Merge;
+
+/// Requests run one at a time, which orders conditional writes as a sequencer would.
+const DEPLOYMENT: Deployment = Deployment::new(CLUSTER_ID, true);
+
+/// A listing in byte order looks up each of its keys. Once it has one for this many stored records, it
+/// will probably finish sooner by reading them all in sequence.
+const SCANNED_PER_LISTED: u64 = 64;
+
+/// # Keys
+impl Cluster {
+    /// Returns a key's value, or `None` if it is missing or has expired.
+    ///
+    /// # Errors
+    ///
+    /// Fails like [`Self::read`], or with [`Code::Conflict`] if the key has siblings. Those arise
+    /// only from writes with a context, from failed writes, and from quorums that need not overlap.
+    pub fn get(&mut self, key: impl AsRef<[u8]>) -> Result<Option<Bytes>> {
+        self.read(key)?.value()
+    }
+
+    /// Returns all of a key's values with their metadata, and what a later write needs to replace
+    /// them [safely](crate::kv#concurrent-writers).
+    ///
+    /// # Errors
+    ///
+    /// Fails if the key is invalid, or fewer than R of its replicas are running.
+    pub fn read(&mut self, key: impl AsRef<[u8]>) -> Result<Versions> {
+        self.read_with(key, ReadOptions::new())
+    }
+
+    /// Like [`Self::read`], with another R.
+    ///
+    /// # Errors
+    ///
+    /// Fails like [`Self::read`], or if R is out of range.
+    pub fn read_with(&mut self, key: impl AsRef<[u8]>, options: ReadOptions) -> Result<Versions> {
+        Ok(self.execute(options.into_operation(key.as_ref()))?.into())
+    }
+
+    /// Reads a key for a watch, which must never see an older state than it has seen before. This
+    /// leaves [`Self::last_route`] as it is.
+    #[doc(hidden)]
+    pub fn read_watched(&mut self, key: &[u8]) -> Result<Versions> {
+        let request = DEPLOYMENT.watch_request(key, self.placement.sizes)?;
+        let last = (self.route.clone(), self.has_route);
+        let record = self.request(request);
+        (self.route, self.has_route) = last;
+        Ok(Reply::from(DEPLOYMENT.versions(key, &record?)?).into())
+    }
+
+    /// Stores a value in place of whatever the key holds.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the key or the value exceeds a [limit](crate::kv), or too few replicas are running.
+    /// In the second case, check [`may_be_stored`](crate::kv::Error::may_be_stored).
+    pub fn put(&mut self, key: impl AsRef<[u8]>, value: impl AsRef<[u8]>) -> Result<Written> {
+        self.put_with(key, value, WriteOptions::new())
+    }
+
+    /// Like [`Self::put`], with an expiry, a condition, a context or other [options](WriteOptions).
+    ///
+    /// # Errors
+    ///
+    /// Fails like [`Self::put`], if an option is invalid, or if the condition does not hold.
+    pub fn put_with(
+        &mut self,
+        key: impl AsRef<[u8]>,
+        value: impl AsRef<[u8]>,
+        options: WriteOptions,
+    ) -> Result<Written> {
+        let operation = options.into_operation(key.as_ref(), Some(value.as_ref()));
+        Ok(self.execute(operation)?.into())
+    }
+
+    /// Deletes a key. It is no error if the key is missing.
+    ///
+    /// # Errors
+    ///
+    /// Fails like [`Self::put`].
+    pub fn delete(&mut self, key: impl AsRef<[u8]>) -> Result<Written> {
+        self.delete_with(key, WriteOptions::new())
+    }
+
+    /// Like [`Self::delete`], with a condition, a context or other quorums.
+    ///
+    /// # Errors
+    ///
+    /// Fails like [`Self::put_with`]. An expiry or a content type is invalid here.
+    pub fn delete_with(&mut self, key: impl AsRef<[u8]>, options: WriteOptions) -> Result<Written> {
+        let operation = options.into_operation(key.as_ref(), None);
+        Ok(self.execute(operation)?.into())
+    }
+
+    /// Returns all keys that start with `prefix`, in byte order.
+    ///
+    /// # Errors
+    ///
+    /// Fails if some part of the ring has fewer than R running replicas.
+    pub fn list(&self, prefix: impl AsRef<[u8]>) -> Result<Vec<Bytes>> {
+        let (mut keys, mut cursor) = (Vec::new(), None);
+        let stored = self.driver.nodes().values().map(|node| node.load().keys);
+        let stored = stored.sum::<u64>();
+        loop {
+            if keys.len() as u64 * SCANNED_PER_LISTED > stored {
+                return Ok(self.scan_all_keys(prefix.as_ref())?);
+            }
+            let page = self.fill(ListOptions::key_listing(prefix.as_ref(), cursor)?)?;
+            keys.extend(page.entries.into_iter().map(|entry| entry.key));
+            cursor = page.cursor;
+            if cursor.is_none() {
+                return Ok(keys);
+            }
+        }
+    }
+
+    /// Returns one page of keys with their values. [`ListOptions`] has an example.
+    ///
+    /// # Errors
+    ///
+    /// Fails like [`Self::list`], or if an option is invalid.
+    pub fn list_page(&self, options: ListOptions) -> Result<Page> {
+        Ok(self.fill(options.into_listing()?)?)
+    }
+
+    /// Adds `by` to a counter, and returns the sum. A counter is stored as a decimal integer, a
+    /// missing key counts as 0, and the value keeps its deadline.
+    ///
+    /// # Errors
+    ///
+    /// Fails like [`Self::put`], with [`Code::NotAnInteger`] if the key holds something else, and with
+    /// [`Code::Overflow`] if the sum's magnitude would reach 2<sup>53</sup>.
+    pub fn increment(&mut self, key: impl AsRef<[u8]>, by: i64) -> Result<i64> {
+        Ok(self.increment_with(key, by, IncrementOptions::new())?.value)
+    }
+
+    /// Like [`Self::increment`], but can make a new counter expire, and also returns the deadline.
+    ///
+    /// # Errors
+    ///
+    /// Fails like [`Self::increment`], or if an option is invalid.
+    pub fn increment_with(
+        &mut self,
+        key: impl AsRef<[u8]>,
+        by: i64,
+        options: IncrementOptions,
+    ) -> Result<Count> {
+        self.has_route = false;
+        let increment = options.into_increment(key.as_ref(), by)?;
+        let update = self.run_update(Update::increments(vec![increment]))?;
+        let counted = update.into_counts().remove(0)?;
+        Ok(Count::new(counted.value, counted.expires_at))
+    }
+
+    /// Makes a key's value expire after `ttl`, rounded up to whole seconds, without changing the value.
+    /// Returns the new deadline, or `None` if the key is missing.
+    ///
+    /// # Errors
+    ///
+    /// Fails like [`Self::put`], if `ttl` is out of range, or with [`Code::Conflict`] if the key has
+    /// siblings.
+    pub fn touch(&mut self, key: impl AsRef<[u8]>, ttl: Duration) -> Result<Option<SystemTime>> {
+        self.touch_with(key, ttl, TouchOptions::new())
+    }
+
+    /// Like [`Self::touch`], with other quorums.
+    ///
+    /// # Errors
+    ///
+    /// Fails like [`Self::touch`], or if an option is invalid.
+    pub fn touch_with(
+        &mut self,
+        key: impl AsRef<[u8]>,
+        ttl: Duration,
+        options: TouchOptions,
+    ) -> Result<Option<SystemTime>> {
+        self.has_route = false;
+        let touch = options.into_touch(key.as_ref(), ttl)?;
+        let update = self.run_update(Update::touch(touch))?;
+        Ok(update.expires_at().and_then(system_time))
+    }
+
+    /// Returns the nodes that served the latest read or write of a key, even if that failed. Returns
+    /// `None` if it reached no coordinator.
+    ///
+    /// ```
+    /// # use ringlab_core as ringlab;
+    /// let mut cluster = ringlab::Cluster::builder().nodes(["a", "b", "c"]).build()?;
+    /// cluster.crash("a")?;
+    /// cluster.put("user:42", "ada")?;
+    /// let route = cluster.last_route().expect("the put reached a node");
+    /// assert_ne!(route.coordinator, "a");
+    /// assert_eq!(route.replicas.len(), 2);
+    /// # Ok::<(), ringlab::kv::Error>(())
+    /// ```
+    #[must_use]
+    pub const fn last_route(&self) -> Option<&Route> {
+        if self.has_route {
+            Some(&self.route)
+        } else {
+            None
+        }
+    }
+
+    fn execute(&mut self, operation: ApiResult<Operation>) -> ApiResult<Reply> {
+        self.has_route = false;
+        let operation = operation?;
+        let reply = match &operation {
+            Operation::Read(key, quorum) => self.fetch(key, *quorum).map(Reply::from),
+            Operation::Write(write) => self.store(write).map(Reply::from),
+        };
+        let is_running = |id| self.driver.nodes().contains_key(&id);
+        reply.map_err(|error| suggest_quorum(error, &operation, &self.placement, is_running))
+    }
+
+    /// Even without other writers this can take several rounds, because the check of the condition
+    /// can find a failed write that the read has missed.
+    fn run_update(&mut self, mut update: Update) -> ApiResult<Update> {
+        while let Some(operation) = update.operation() {
+            match operation {
+                Operation::Read(key, quorum) => update.on_read(&self.fetch(key, *quorum)?)?,
+                Operation::Write(write) => update.on_write(self.store(write))?,
+            }
+        }
+        Ok(update)
+    }
+
+    pub(super) fn fetch(&mut self, key: &[u8], quorum: Quorum) -> ApiResult<api::Versions> {
+        let record = self.request(DEPLOYMENT.read_request(key, quorum)?)?;
+        DEPLOYMENT.versions(key, &record)
+    }
+
+    pub(super) fn store(&mut self, write: &Write) -> ApiResult<api::Written> {
+        if self.config.settings().merge == Merge::LastWriterWins {
+            // The clock decides which write is the last, so no two may share an instant.
+            self.driver.run_for(Duration::from_millis(1));
+        }
+        let record = self.request(DEPLOYMENT.write_request(write)?)?;
+        Ok(DEPLOYMENT.written(write, &record))
+    }
+
+    fn fill(&self, mut listing: Listing) -> ApiResult<Page> {
+        let members = Vec::from_iter(self.placement.ring.nodes().map(|node| node.id));
+        loop {
+            let page = self.scan(listing.scan());
+            if !listing.add(page.map_err(|error| self.explain(error, &members))?) {
+                return Ok(listing.into());
+            }
+        }
+    }
+
+    fn scan(&self, scan: &Scan) -> ApiResult<api::Page> {
+        let ask = |id, request: IndexRequest| -> ApiResult<Option<IndexSlice>> {
+            let node = self.driver.nodes().get(&id);
+            node.map_or(Ok(None), |node| request.read(node))
+        };
+        let mut plan = OrderedPlan::new(scan, self.version, &self.placement)?;
+        for (id, request) in plan.requests() {
+            if let Some(slice) = ask(id, request)? {
+                plan.add_slice(id, slice);
+            }
+        }
+        for (id, request) in plan.lookups() {
+            plan.add_lookup(id, ask(id, request)?);
+        }
+        plan.finish(self.presentation())
+    }
+
+    /// Finds the keys with `prefix` by reading every record in the order in which they are stored.
+    fn scan_all_keys(&self, prefix: &[u8]) -> ApiResult<Vec<Bytes>> {
+        let (mut scan, mut keys) = (Scan::new(prefix.to_vec(), Quorum::default()), Vec::new());
+        scan.content = Content::Keys;
+        self.scan_all(scan, &mut |entry| {
+            keys.push(Bytes::from(entry.key));
+            Ok(())
+        })?;
+        keys.sort_unstable();
+        Ok(keys)
+    }
+
+    /// Calls `visitor` on every entry of a scan, in the order of the ring.
+    pub(super) fn scan_all(
+        &self,
+        mut scan: Scan,
+        visitor: &mut dyn FnMut(api::Entry) -> ApiResult<()>,
+    ) -> ApiResult<()> {
+        loop {
+            let (plan, mut slices) = (ScanPlan::new(&scan, &self.placement)?, Vec::new());
+            for (id, tokens) in plan.sources() {
+                if let Some(node) = self.driver.nodes().get(&id) {
+                    slices.extend(Slice::read(
+                        node,
+                        self.version,
+                        &self.placement,
+                        &tokens,
+                        &scan.prefix,
+                    )?);
+                }
+            }
+            let page = plan.merge(slices, self.presentation())?;
+            let has_more = scan.advance(&page);
+            page.entries.into_iter().try_for_each(&mut *visitor)?;
+            if !has_more {
+                return Ok(());
+            }
+        }
+    }
+
+    fn presentation(&self) -> Presentation {
+        Presentation {
+            deployment: DEPLOYMENT,
+            merge: self.config.settings().merge,
+            unix_millis: self.unix_millis(),
+        }
+    }
+
+    /// Replaces the error of a lost quorum with one that names the nodes among `replicas` that it lacks.
+    pub(super) fn explain(&self, error: ApiError, replicas: &[NodeId]) -> ApiError {
+        if error.code != Code::QuorumUnreachable {
+            return error;
+        }
+        let mut crashed = replicas.to_vec();
+        crashed.retain(|id| self.crashed.contains_key(id));
+        let message = if crashed.is_empty() {
+            "too few replicas are ready for a quorum; let them catch up with `advance`".into()
+        } else {
+            let remedy = self.restart_advice(&crashed);
+            format!("too few replicas are running for a quorum: {remedy}")
+        };
+        error.code.error(message).uncertain_if(error.may_be_stored)
+    }
+}

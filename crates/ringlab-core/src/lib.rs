@@ -1,0 +1,23 @@
+#![doc = include_str!("../README.md")]
+#![doc(test(attr(deny(deprecated))))]
+
+#[cfg(feature = "store")]
+pub mod cluster;
+#[cfg(feature = "store")]
+pub mod kv;
+#[cfg(feature = "store")]
+pub mod store;
+pub mod ring;
+pub mod keyspace;
+pub mod codec;
+pub mod sorted;
+pub mod time;
+mod compat;
+
+#[cfg(any(test, feature = "testing"))]
+pub mod property;
+
+#[cfg(feature = "store")]
+#[doc(inline)]
+pub use cluster::{Cluster, ClusterBuilder};
+pub use ring::hash_ring::{HashRing, HashRingBuilder, NamedMove, NamedMovement, Node};

@@ -1,0 +1,235 @@
+//! Cluster settings as typed fields.
+//!
+//! Settings are declared in [`config`](super::config). [`Settings`], [`Setting`] and [`TABLE`] are
+//! frozen views of the first 30.
+//!
+//! [`Setting`]: crate::store::model::settings::Setting
+//! [`TABLE`]: crate::store::model::settings::TABLE
+//! [`Settings`]: crate::store::model::settings::Settings
+
+mod anti_entropy;
+mod bytes;
+mod change;
+mod error;
+mod gossip;
+mod hints;
+mod setting;
+mod table;
+mod unit;
+
+use std::time::Duration;
+
+use crate::ring::{Replication, Spread};
+use crate::store::model::config::{Config, Parameter};
+use crate::store::model::quorum::QuorumConfig;
+
+pub use anti_entropy::{
+    AntiEntropy, AntiEntropySettingsError, BUCKETS, BUCKETS_MAX, BucketCount, EXCHANGE_INTERVAL,
+    EXCHANGE_INTERVAL_MAX, EXCHANGE_INTERVAL_MIN,
+};
+pub use bytes::DecodeError;
+pub use change::{Epoch, SettingsChange, VersionedSettings};
+pub use error::SettingError;
+pub use gossip::GossipSettings;
+pub use hints::HintSettings;
+pub use setting::Setting;
+pub(super) use table::millis;
+pub use table::{Row, TABLE};
+pub use unit::Unit;
+
+/// Default time after which a request fails as unreachable: many round trips, yet short for a
+/// waiting user.
+pub const REQUEST_DEADLINE: Duration = Duration::from_secs(1);
+
+/// Default time that a coordinator waits for a replica before trying a fallback, with sloppy
+/// quorums. It spans several round trips so that a slow replica is not abandoned at once.
+pub const FALLBACK_TIMEOUT: Duration = Duration::from_millis(100);
+
+/// Default minimum age of a tombstone before it is purged: one day, as in Garage. Cassandra's
+/// `gc_grace_seconds` is ten days, but Cassandra does not confirm with the other replicas.
+pub const TOMBSTONE_GRACE: Duration = Duration::from_secs(24 * 60 * 60);
+
+/// The settings of a cluster. All nodes have the same values, except while a change propagates.
+///
+/// ```
+/// # use ringlab_core as ringlab;
+/// use ringlab::store::model::settings::{Setting, Settings};
+/// let settings = Settings::DEFAULT.with(&[(Setting::R, 3), (Setting::W, 1)])?;
+/// assert_eq!((settings.r, settings.w), (3, 1));
+/// assert!(Settings::DEFAULT.with(&[(Setting::R, 0)]).is_err());
+/// # Ok::<(), ringlab::store::model::settings::SettingError>(())
+/// ```
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Settings {
+    /// The initial replication factor and zone policy. Like R and W, these belong to the layout,
+    /// and a running node uses its layout's values.
+    pub replication: Replication,
+    /// Replies required for a read: at least 1, and capped at the number of replicas.
+    pub r: u32,
+    /// Acknowledgements required for a write: at least 1, and capped at the number of replicas.
+    pub w: u32,
+    /// Whether fallbacks count towards a quorum.
+    pub strictness: Strictness,
+    /// When a read updates stale replicas.
+    pub read_repair: ReadRepair,
+    /// How concurrent versions are resolved.
+    pub merge: Merge,
+    /// Percentile of recent read latency after which a read sent to R replicas is also sent to the
+    /// rest. With 0, a read goes to all replicas at once.
+    pub hedge_percentile: u32,
+    /// Time after which a request fails as unreachable.
+    pub request_deadline: Duration,
+    /// Fallback timeout: with sloppy quorums, how long a coordinator waits for a replica before
+    /// trying a fallback.
+    pub fallback_patience: Duration,
+    /// Whether failure detection is enabled. Without it, every node is assumed to be up.
+    pub gossips: bool,
+    /// Failure detector parameters.
+    pub gossip: GossipSettings,
+    /// Whether anti-entropy is enabled.
+    pub compares: bool,
+    /// Anti-entropy parameters.
+    pub anti_entropy: AntiEntropy,
+    /// Maximum number of (actor, counter) pairs in the context of a new version.
+    pub clock_pairs: u32,
+    /// Number of siblings at which a record accepts no more.
+    pub siblings_max: u32,
+    /// Maximum size of a value, in bytes.
+    pub value_bytes_max: u64,
+    /// Hinted handoff parameters.
+    pub hints: HintSettings,
+    /// How long a tombstone must stay unchanged before its replicas try to purge it. Must exceed
+    /// the hint lifetime.
+    pub tombstone_grace: Duration,
+    /// Inverse of the Bloom filter false positive rate: 100 means 1%.
+    pub filter_one_in: u32,
+    /// Size at which a memtable is flushed to a table, in bytes.
+    pub memtable_bytes: u64,
+    /// Size at which the write-ahead log starts a new segment, in bytes.
+    pub log_segment_bytes: u64,
+}
+
+/// Which nodes count towards R and W.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Strictness {
+    /// Only the key's replicas count. With R + W > N, reads see acknowledged writes.
+    #[default]
+    Strict,
+    /// Fallbacks count too, and hand off their writes later (Dynamo, section 4.6). More writes
+    /// succeed, but a read may miss them.
+    Sloppy,
+}
+
+/// When a read updates stale replicas. A read that finds none writes nothing.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum ReadRepair {
+    /// Repair after replying to the client (Dynamo, section 5).
+    #[default]
+    Background,
+    /// Repair before replying (Cassandra's default). With 2R > N, reads are monotonic as long as
+    /// the layout does not change.
+    Blocking,
+}
+
+/// How concurrent versions of a key are resolved.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[cfg_attr(feature = "wire", derive(serde::Serialize, serde::Deserialize))]
+pub enum Merge {
+    /// Keep all versions until a client that has read them overwrites them (Dynamo, section 4.4).
+    #[default]
+    Siblings,
+    /// Return one version and drop the others on the next write. This is simpler for clients but
+    /// loses acknowledged writes. Dropped versions are counted.
+    LastWriterWins,
+}
+
+impl Settings {
+    /// The defaults. N = 3 and R = W = 2 is the common configuration in Dynamo, section 6.
+    pub const DEFAULT: Self = Self {
+        replication: Replication {
+            n: Parameter::N.default() as u32,
+            spread: Spread::Any,
+        },
+        r: Parameter::R.default() as u32,
+        w: Parameter::W.default() as u32,
+        strictness: Strictness::Strict,
+        read_repair: ReadRepair::Background,
+        merge: Merge::Siblings,
+        hedge_percentile: Parameter::HEDGE_PERCENTILE.default() as u32,
+        request_deadline: REQUEST_DEADLINE,
+        fallback_patience: FALLBACK_TIMEOUT,
+        gossips: Parameter::GOSSIP.default() == 1,
+        gossip: GossipSettings::DEFAULT,
+        compares: Parameter::ANTI_ENTROPY.default() == 1,
+        anti_entropy: AntiEntropy::DEFAULT,
+        clock_pairs: Parameter::CLOCK_PAIRS.default() as u32,
+        siblings_max: Parameter::SIBLINGS_MAX.default() as u32,
+        value_bytes_max: Parameter::VALUE_BYTES_MAX.default(),
+        hints: HintSettings::DEFAULT,
+        tombstone_grace: TOMBSTONE_GRACE,
+        filter_one_in: Parameter::FILTER_ONE_IN.default() as u32,
+        memtable_bytes: Parameter::MEMTABLE_BYTES.default(),
+        log_segment_bytes: Parameter::LOG_SEGMENT_BYTES.default(),
+    };
+
+    /// Settings for running a thousand nodes in one process: 256 KiB memtables and log segments.
+    pub const SMALL: Self = Self {
+        memtable_bytes: 256 << 10,
+        log_segment_bytes: 256 << 10,
+        ..Self::DEFAULT
+    };
+
+    /// Returns the quorum configuration for the initial layout.
+    #[must_use]
+    pub const fn quorum_config(&self) -> QuorumConfig {
+        QuorumConfig {
+            replication: self.replication,
+            r: self.r,
+            w: self.w,
+        }
+    }
+
+    /// Returns these settings with the given quorum configuration.
+    #[must_use]
+    pub const fn with_quorum_config(mut self, config: QuorumConfig) -> Self {
+        (self.replication, self.r, self.w) = (config.replication, config.r, config.w);
+        self
+    }
+
+    /// Returns the value of `setting` in its unit. For a choice, this is the option's index.
+    #[must_use]
+    pub fn get(&self, setting: Setting) -> u64 {
+        (setting.row().get)(self)
+    }
+
+    /// Returns these settings with all of `values` applied together.
+    ///
+    /// # Errors
+    ///
+    /// Returns a [`SettingError`] if a value is out of range or two settings conflict.
+    pub fn with(self, values: &[(Setting, u64)]) -> Result<Self, SettingError> {
+        let changed = Config::from(self).with(&Parameter::from_settings(values));
+        Ok(*changed.map_err(SettingError::from_config)?.settings())
+    }
+
+    /// Checks that all settings are in range and consistent with each other.
+    ///
+    /// # Errors
+    ///
+    /// Returns the first error from [`Row::check`], or [`SettingError::AboveAnother`] if a setting
+    /// exceeds a limit imposed by another.
+    pub fn check(&self) -> Result<(), SettingError> {
+        Config::from(*self)
+            .check()
+            .map_err(SettingError::from_config)
+    }
+}
+
+impl Default for Settings {
+    fn default() -> Self {
+        Self::DEFAULT
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,633 @@
+//! Creates a node on a new disk, or recovers one from its journal and storage engine.
+
+use std::sync::Arc;
+
+use crate::keyspace::Keyspace;
+use crate::ring::NodeId;
+use crate::store::membership::MembershipState;
+use crate::store::membership::ownership::{allowed_ranges, owned_ranges};
+use crate::store::membership::recovery::schedule_resync;
+use crate::store::model::config::VersionedConfig;
+use crate::store::model::pair::Key;
+use crate::store::model::settings::{Epoch, SettingError, VersionedSettings};
+use crate::store::model::version::{Actor, Siblings};
+use crate::store::protocol::layout::{ChangeError, Layout};
+use crate::store::protocol::outbox::Outbox;
+use crate::store::protocol::{Effect, Event, Random, TimerId};
+use crate::store::recovery::{LossRecord, Run};
+use crate::store::replica::journal::{Entry, Journal, JournalError, RecoveredState};
+use crate::store::replica::{
+    Replica, Watermarks, actor_epoch, lsm_settings, millionths, single_token,
+};
+use crate::store::storage::disk::{Disk, DiskError, MemoryDisk};
+use crate::store::storage::{
+    Corruption, Lsm, LsmError, LsmSettings, Part, RangeSet, Safeguards, Storage, StorageEngine,
+    ballast, find_signs_of_older_manifest,
+};
+use crate::store::tombstone_gc::Collector;
+use crate::time::Instant;
+
+use super::identity::{Identity, check_unused, to_open_error};
+use super::{Node, StartError, StartOptions};
+
+/// The epoch of stored founding settings. It outranks the settings passed to a later start, and
+/// precedes every change.
+const FOUNDING_EPOCH: Epoch = Epoch {
+    number: 0,
+    by: NodeId(0),
+    life: 1,
+};
+
+/// The resources that a node runs on.
+#[derive(Clone, Debug)]
+pub struct NodeResources<D> {
+    /// The disk that holds the journal and the storage engine's files.
+    pub disk: D,
+    /// Storage engine options. The cluster settings override the memtable, log and filter options.
+    pub store: LsmSettings,
+    /// The preloaded dataset, if any. The disk records only which of its ranges the node holds.
+    pub keyspace: Option<Arc<Keyspace>>,
+}
+
+/// An error from creating or opening a node.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum OpenError {
+    /// The journal cannot be read or written, or the disk was refused (see [`StartError`]). If the
+    /// journal is corrupt, wipe the disk and replace the node.
+    #[error("{0}")]
+    Journal(#[from] JournalError),
+    /// The settings are invalid.
+    #[error("{0}")]
+    Settings(#[from] SettingError),
+    /// The storage engine failed.
+    #[error("{0}")]
+    Store(#[from] LsmError),
+    /// The membership change recorded in the journal is invalid.
+    #[error("cannot recover the membership change in the journal: {0}")]
+    Change(#[from] ChangeError),
+}
+
+impl<D: Disk> NodeResources<D> {
+    /// Uses `disk` with [`LsmSettings::SMALL`] and no preloaded dataset.
+    pub const fn new(disk: D) -> Self {
+        Self {
+            disk,
+            store: LsmSettings::SMALL,
+            keyspace: None,
+        }
+    }
+}
+
+/// Initializes an empty disk with a settled layout. The result contains no node id, so it can be
+/// copied to every node of the layout.
+///
+/// # Errors
+///
+/// Returns [`OpenError::Journal`] if the disk fails or a node has already used it.
+pub fn format(disk: &mut impl Disk, layout: &Layout) -> Result<(), OpenError> {
+    format_with(disk, layout, None).map_err(to_open_error)
+}
+
+fn format_with(
+    disk: &mut impl Disk,
+    layout: &Layout,
+    settings: Option<VersionedConfig>,
+) -> Result<(), StartError> {
+    check_unused(disk)?;
+    if let Some(name) = Journal::overwritten_by_format(disk) {
+        return Err(StartError::AlreadyUsed(name.into()));
+    }
+    let layout = Entry::Layout(layout.stage().version, layout.placement().clone());
+    let mut entries = vec![Entry::Generation(0), layout];
+    entries.extend(settings.map(Entry::Settings));
+    Ok(Journal::format(disk, &entries).map_err(OpenError::from)?)
+}
+
+impl Node<MemoryDisk> {
+    /// Creates an in-memory member of a settled cluster, holding the contents of `storage`.
+    ///
+    /// # Panics
+    ///
+    /// Panics if the settings are invalid.
+    #[must_use]
+    pub fn restored(
+        id: NodeId,
+        settings: impl Into<VersionedSettings>,
+        layout: Layout,
+        storage: Storage,
+    ) -> Self {
+        let mut resources = NodeResources::new(MemoryDisk::default());
+        let result = format(&mut resources.disk, &layout)
+            .and_then(|()| Self::bootstrap(id, settings, layout, resources))
+            .and_then(|mut node| {
+                let rows = storage
+                    .keyspace()
+                    .map(|keyspace| (keyspace, storage.held()));
+                node.preload(rows, storage.records())?;
+                Ok(node)
+            });
+        result.expect("an in-memory node needs valid settings")
+    }
+
+    /// Creates an in-memory node that has yet to join. It holds no data and refuses client requests
+    /// until a change that adds it is announced.
+    ///
+    /// # Panics
+    ///
+    /// Panics if the settings are invalid.
+    #[must_use]
+    pub fn joining(id: NodeId, settings: impl Into<VersionedSettings>) -> Self {
+        let resources = NodeResources::new(MemoryDisk::default());
+        Self::open(id, settings, resources).expect("an in-memory node needs valid settings")
+    }
+}
+
+impl<D: Disk> Node<D> {
+    /// Creates a founding member of a new cluster on an unused disk, and stores its identity, layout
+    /// and settings there. Use [`Node::recover`] for every later start, even if the disk was wiped.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`StartError::AlreadyUsed`] if a node has run on the disk, or [`StartError::Open`] if
+    /// the settings are invalid or the disk fails.
+    pub fn create(
+        options: &StartOptions,
+        settings: impl Into<VersionedSettings>,
+        layout: Layout,
+        mut resources: NodeResources<D>,
+    ) -> Result<Self, StartError> {
+        let mut settings = options.configure(settings.into())?;
+        settings.epoch = settings.epoch.max(FOUNDING_EPOCH);
+        format_with(&mut resources.disk, &layout, Some(settings))?;
+        let mut node = Self::found(
+            options.identity(),
+            options.entropy,
+            settings,
+            layout,
+            resources,
+        )?;
+        node.replica.randomize_actors(options.entropy);
+        node.replica.start_upkeep();
+        node.set_options(options);
+        Ok(node)
+    }
+
+    /// Recovers a node like [`Node::open`], with the safeguards that need [`StartOptions`]. Use this
+    /// for real disks.
+    ///
+    /// - A disk from another cluster is refused.
+    /// - An older copy of the disk does not reuse dots.
+    /// - A wiped member refills itself from its peers.
+    /// - A node that was removed while down does not deliver expired hints.
+    /// - Last-writer-wins orders concurrent writes by time.
+    /// - A log that was deleted, truncated or corrupted at its end is detected and reported.
+    /// - A file that cannot be read is kept and retried, and one that the manifest does not list is
+    ///   deleted only if its records are stored elsewhere on the disk.
+    /// - The node starts on a full disk, refuses puts before it fills, and reclaims dead space.
+    ///
+    /// # Errors
+    ///
+    /// Returns any error from [`StartOptions::check`], [`StartError::OlderManifest`], or an error from
+    /// [`Node::open`] as [`StartError::Open`].
+    pub fn recover(
+        options: &StartOptions,
+        settings: impl Into<VersionedSettings>,
+        mut resources: NodeResources<D>,
+    ) -> Result<Self, StartError> {
+        let settings = options.configure(settings.into())?;
+        resources.disk = options.identity().claim(resources.disk)?;
+        let watermarks = Watermarks::read(&resources.disk)?;
+        // Recovery would set the later files aside, and with no peer to refill from, report a loss.
+        if let Some(marks) = watermarks.filter(|marks| marks.is_sole_copy)
+            && let Some((missing, later)) = find_signs_of_older_manifest(&resources.disk, marks.wal)
+        {
+            return Err(StartError::OlderManifest { missing, later });
+        }
+        Ok(Self::replay(
+            options.node,
+            settings,
+            resources,
+            Some(options),
+            watermarks,
+        )?)
+    }
+
+    /// Creates an empty founding member of a cluster. The disk must have been prepared by
+    /// [`format`](fn@format) with the same layout. Use [`Node::open`] for every later start.
+    /// The settings are not stored; prefer [`Node::create`] for real disks.
+    ///
+    /// # Errors
+    ///
+    /// - [`OpenError::Settings`] if the settings are invalid.
+    /// - [`OpenError::Journal`] if the disk fails or a node has already used it.
+    /// - [`OpenError::Store`] if the storage engine cannot be opened.
+    pub fn bootstrap(
+        id: NodeId,
+        settings: impl Into<VersionedSettings>,
+        layout: Layout,
+        resources: NodeResources<D>,
+    ) -> Result<Self, OpenError> {
+        let settings = settings.into();
+        settings.settings.check()?;
+        check_unused(&resources.disk).map_err(to_open_error)?;
+        Self::found(
+            Identity::without_cluster(id),
+            0,
+            settings.into(),
+            layout,
+            resources,
+        )
+    }
+
+    /// Creates a founding member on a freshly formatted disk.
+    fn found(
+        identity: Identity,
+        entropy: u64,
+        settings: VersionedConfig,
+        layout: Layout,
+        resources: NodeResources<D>,
+    ) -> Result<Self, OpenError> {
+        let (id, mut disk) = (identity.node, resources.disk);
+        identity.write(&mut disk).map_err(JournalError::from)?;
+        let journal = Journal::create(&mut disk)?;
+        let store = lsm_settings(resources.store, settings.config.settings());
+        let safeguards = identity.cluster.map(|_| Safeguards {
+            watermark: None,
+            may_upgrade: true,
+            entropy,
+        });
+        let engine = Lsm::recover(disk, store, safeguards, |_, _| Ok(()))?;
+        let version = layout.stage().version;
+        let storage = Storage::new(engine)?;
+        let actor = Actor {
+            node: id,
+            since: actor_epoch(0, version),
+        };
+        let replica = Replica::new(actor, 0, storage, journal, RangeSet::default());
+        let membership = MembershipState::bootstrap(id, layout);
+        Ok(Self::new(id, settings, membership, replica))
+    }
+
+    /// Stores and syncs initial data without replicating it: ranges of the preloaded dataset and
+    /// individual records. O(ranges + records).
+    ///
+    /// # Errors
+    ///
+    /// Returns [`OpenError::Store`] if a write fails. Part of the data may have been stored.
+    pub fn preload<'a>(
+        &mut self,
+        rows: Option<(&Arc<Keyspace>, &RangeSet)>,
+        cells: impl IntoIterator<Item = (&'a Key, &'a Siblings)>,
+    ) -> Result<(), OpenError> {
+        let storage = self.replica.storage_mut();
+        if let Some((keyspace, held)) = rows {
+            storage.try_hold(keyspace, held)?;
+        }
+        for (key, cell) in cells {
+            storage.try_join(key, cell)?;
+        }
+        storage.engine_mut().sync()?;
+        Ok(())
+    }
+
+    /// Starts a node that [`Node::create`] has just made, in place of
+    /// [`Input::Start`](crate::store::Input::Start), without the repair that follows every other
+    /// start. All founders must have been [preloaded](Self::preload) with the same data.
+    ///
+    /// This is for simulators, in which comparing a large dataset between all nodes would be slow.
+    pub fn start_preloaded(&mut self, now: Instant, rng: &mut dyn Random, out: &mut Vec<Effect>) {
+        let out = &mut Outbox::new(self.id, now, rng, out);
+        self.started_at = now;
+        self.with_recovery(out, |recovery, cx, out| recovery.update_witnesses(cx, out));
+        self.start(out);
+        self.finish_input(out);
+    }
+
+    /// Recovers a node from its disk. An empty disk yields a node that is waiting to join. Settings
+    /// found in the journal replace `settings` if their epoch is later.
+    ///
+    /// The node starts a new generation and issues dots as a new actor, because dots that the
+    /// previous generation had not synced are lost locally but may have been seen elsewhere. An older
+    /// copy of a disk repeats generations, so it must be opened with [`Node::recover`].
+    ///
+    /// ```
+    /// # use ringlab_core as ringlab;
+    /// use ringlab::{store::storage::disk::MemoryDisk, store::node::{NodeResources, Node, format}};
+    /// # use ringlab::{store::model::pair::{Key, Value}, store::model::version::Siblings};
+    /// # use ringlab::{HashRing, store::protocol::layout::Layout, ring::NodeId, store::model::settings::Settings};
+    /// # let ring = HashRing::builder().nodes(["amber"]).build()?.ring().clone();
+    /// # let layout = Layout::settled(1, ring.into(), Settings::DEFAULT.quorum_config());
+    /// # let (key, cell) = (Key::new(b"left-pad")?, Siblings::preloaded(Value::new(b"42")?));
+    /// let disk = std::rc::Rc::new(std::cell::RefCell::new(MemoryDisk::default()));
+    /// format(&mut disk.clone(), &layout)?;
+    /// let machine = NodeResources::new(disk.clone());
+    /// let mut first = Node::bootstrap(NodeId(0), Settings::DEFAULT, layout, machine)?;
+    /// first.preload(None, [(&key, &cell)])?;
+    /// drop(first);
+    /// let second = Node::open(NodeId(0), Settings::DEFAULT, NodeResources::new(disk))?;
+    /// assert_eq!(second.cell(&key), Some(cell));
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
+    ///
+    /// # Errors
+    ///
+    /// - [`OpenError::Journal`] if the disk fails, belongs to another node or has a newer format,
+    ///   or if the journal is corrupt or holds invalid settings.
+    /// - [`OpenError::Settings`] if `settings` is invalid.
+    /// - [`OpenError::Store`] if the storage engine cannot be opened. Corrupt data is resynced from
+    ///   other replicas instead, unless a log cannot be read at all or there is no space to rewrite
+    ///   the intact part of a file.
+    /// - [`OpenError::Change`] if the membership change in the journal is invalid.
+    pub fn open(
+        id: NodeId,
+        settings: impl Into<VersionedSettings>,
+        mut resources: NodeResources<D>,
+    ) -> Result<Self, OpenError> {
+        let claimed = Identity::without_cluster(id).claim(resources.disk);
+        resources.disk = claimed.map_err(to_open_error)?;
+        Self::replay(id, settings.into().into(), resources, None, None)
+    }
+
+    /// Recovers a node from a disk that is known to belong to it.
+    fn replay(
+        id: NodeId,
+        settings: VersionedConfig,
+        resources: NodeResources<D>,
+        options: Option<&StartOptions>,
+        watermarks: Option<Watermarks>,
+    ) -> Result<Self, OpenError> {
+        let mut disk = resources.disk;
+        let (mut safeguards, mut warnings) = (None, Vec::new());
+        let existing = match options {
+            None => Journal::open(&mut disk)?,
+            Some(options) => {
+                if watermarks.is_none() {
+                    let damage = Watermarks::describe_damage(&disk).map_err(JournalError::from)?;
+                    warnings.extend(damage.map(|damage| format!("{damage}; it is written again")));
+                }
+                let may_upgrade = options.identity().has_latest_format(&disk);
+                safeguards = Some(Safeguards {
+                    watermark: watermarks.map(|marks| marks.wal),
+                    may_upgrade: may_upgrade.map_err(JournalError::from)?,
+                    entropy: options.entropy,
+                });
+                ballast::release_if_needed(&mut disk, &resources.store);
+                Journal::recover(&mut disk, watermarks)?
+            }
+        };
+        let (mut journal, mut recovered) = match existing {
+            Some(existing) => existing,
+            None => {
+                Journal::format(&mut disk, &[Entry::Generation(0)])?;
+                (Journal::create(&mut disk)?, RecoveredState::default())
+            }
+        };
+        let settings = latest_settings(settings, recovered.settings.take());
+        settings.config.settings().check()?;
+        let store = lsm_settings(resources.store, settings.config.settings());
+        let is_intact = recovered.corrupt_ranges.is_empty();
+        let mut loss = recovered.lost_entries.take();
+        warnings.extend(loss.take_if(|_| is_intact).map(|cause| {
+            format!("{cause}; it holds no keys, but check the settings, which may have reverted")
+        }));
+        // Unreadable ranges are journaled so that they are resynced from other replicas.
+        let mut record_corruption = |corrupt: RangeSet, disk: &mut D| {
+            recovered.corrupt_ranges = recovered.corrupt_ranges.union(&corrupt);
+            journal.write(&Entry::Corrupt(corrupt));
+            journal.sync(disk)?;
+            // Recovery is about to remove the damage, and this entry will be its only trace.
+            safeguards.map_or(Ok(()), |safeguards| {
+                let marks = Watermarks {
+                    wal: safeguards.watermark.unwrap_or_default(),
+                    journal: journal.watermark(),
+                    is_sole_copy: false,
+                };
+                marks.write(disk)
+            })
+        };
+        if options.is_some_and(|options| options.stale) {
+            let everything = RangeSet::default().complement();
+            record_corruption(everything, &mut disk).map_err(JournalError::from)?;
+        }
+        let engine = Lsm::recover(disk, store, safeguards, |corrupt, disk| {
+            loss = describe_loss(corrupt, disk);
+            record_corruption(
+                corrupt.iter().map(|corruption| corruption.range).collect(),
+                disk,
+            )
+        })?;
+        let mut storage = count_records(engine, options.is_some(), is_intact, record_corruption)?;
+        if options.is_some() {
+            storage.engine_mut().write_missing_key_files();
+        }
+        let layout = recovered.layout()?;
+        let held = preloaded_ranges(id, &recovered, layout.as_ref());
+        let postponed = layout
+            .as_ref()
+            .map(|layout| release_unowned(&mut storage, id, layout, &recovered, options.is_none()));
+        let postponed = postponed.transpose()?.unwrap_or_default();
+        if let Some(keyspace) = &resources.keyspace {
+            storage.try_hold(keyspace, &held)?;
+        }
+        let version = layout.as_ref().map_or(0, |layout| layout.stage().version);
+        let actor = Actor {
+            node: id,
+            since: actor_epoch(recovered.generation, version),
+        };
+        let membership = MembershipState::recover(id, layout, &recovered);
+        let mut replica = Replica::new(
+            actor,
+            recovered.generation,
+            storage,
+            journal,
+            recovered.corrupt_ranges,
+        );
+        replica.randomize_actors(options.map_or(0, |options| options.entropy));
+        replica.hints_mut().restore(recovered.hints);
+        replica.postpone_deletion(&postponed);
+        let mut node = Self::new(id, settings, membership, replica);
+        node.recovery.restore_checkpoints(recovered.checkpoints);
+        if let Some(options) = options {
+            node.replica.start_upkeep();
+            node.replica.set_alone(node.membership.is_alone());
+            node.replica.commit_recovery();
+            let disk = node.storage().engine().disk();
+            let record = LossRecord::read(disk, options.entropy).map_err(JournalError::from)?;
+            node.recovery.restore_losses(record, loss, warnings);
+            node.measure_downtime(recovered.heartbeat, options.unix_time);
+            node.set_options(options);
+        }
+        Ok(node)
+    }
+
+    fn set_options(&mut self, options: &StartOptions) {
+        self.level = options.level;
+        self.recovery.set_run(Run {
+            id: options.entropy,
+            peers: options.peers.clone(),
+            is_stale: options.stale,
+        });
+        self.options = Some(options.clone());
+    }
+
+    /// Starts the background protocols and resumes work that a restart interrupted.
+    pub(super) fn start(&mut self, out: &mut Outbox<'_>) {
+        if self.options.is_some() && self.replica.damage().is_total() {
+            self.replica.mark_restored(out);
+        }
+        self.replica.skip_duplicates(!self.replica.is_legacy());
+        out.observe(Event::State(self.membership.state()));
+        self.with_membership(|membership, cx| membership.update_gossip_peers(cx, out));
+        self.apply_initial_settings(out);
+        Collector::set_timer(self.config.settings().tombstone_grace, out);
+        self.replica.hints_mut().start(out);
+        // Every open flushes the log to a new table, so a compaction may be due.
+        self.replica.schedule_work(out);
+        if self.replica.damage().needs_resync() {
+            self.resume_resync(out);
+        }
+        self.membership
+            .resume_change(self.replica.damage().is_restored(), out);
+        self.poll_for_layout(out);
+        self.membership.await_announcement(&self.replica, out);
+        self.with_recovery(out, |recovery, cx, out| recovery.gossip_loss_log(cx, out));
+        if let Some(heartbeat) = self.heartbeat(out.now) {
+            self.replica.write_journal(&heartbeat, out);
+        }
+    }
+
+    /// Schedules the resync of the ranges that recovery found to be incomplete.
+    fn resume_resync(&mut self, out: &mut Outbox<'_>) {
+        if self.options.is_none() {
+            return schedule_resync(out);
+        }
+        let what = self.recovery.take_startup_loss();
+        let what = what.unwrap_or_else(|| "some ranges are corrupt or incomplete".into());
+        let millionths = millionths(self.corrupt_ranges());
+        out.observe(Event::DataLost {
+            cause: what,
+            millionths,
+        });
+        out.set_timer(TimerId::Resync, out.now);
+    }
+}
+
+/// Completes a deletion of unowned ranges that a crash may have interrupted. Returns the ranges whose
+/// values an older copy must set aside first.
+fn release_unowned<D: Disk>(
+    storage: &mut Storage<Lsm<D>>,
+    id: NodeId,
+    layout: &Layout,
+    recovered: &RecoveredState,
+    is_legacy: bool,
+) -> Result<RangeSet, LsmError> {
+    let unowned = allowed_ranges(id, layout).complement();
+    let is_removed = layout.change().is_none() && !layout.has(id);
+    let is_restored = !is_legacy && recovered.corrupt_ranges.complement().is_empty();
+    let is_empty = || {
+        storage
+            .load_within(&unowned)
+            .is_ok_and(|load| load.keys == 0)
+    };
+    if is_restored && !is_removed && !is_empty() {
+        return Ok(unowned);
+    }
+    if recovered.unowned_version <= Some(layout.stage().version) {
+        if is_removed && !is_legacy {
+            storage.set_records_aside()?;
+        }
+        storage.try_release(&unowned)?;
+    }
+    Ok(RangeSet::default())
+}
+
+/// Describes the first of the losses that the engine found, before it changes the disk.
+fn describe_loss(corrupt: &[Corruption], disk: &impl Disk) -> Option<String> {
+    let first = corrupt.first()?;
+    let file = &first.file;
+    let ends_early = |length| {
+        let is_at_end = |other: &Corruption| other.file == *file && other.offset == length;
+        first.part == Part::Record && corrupt.iter().any(is_at_end)
+    };
+    Some(match disk.length(file) {
+        Err(DiskError::Missing { .. }) => format!("{file} is missing"),
+        Ok(length) if ends_early(length) => format!("{file} is truncated at byte {length}"),
+        _ => first.to_string(),
+    })
+}
+
+/// Scans the engine to count its records, unless it `is_intact` and has saved its counts. Corrupt
+/// ranges are passed to `record_corruption` before they are removed. If there is no space for that or
+/// a read fails, `may_defer` leaves it to the running node.
+fn count_records<D: Disk>(
+    engine: Lsm<D>,
+    may_defer: bool,
+    is_intact: bool,
+    record_corruption: impl FnMut(RangeSet, &mut D) -> Result<(), DiskError>,
+) -> Result<Storage<Lsm<D>>, LsmError> {
+    let mut storage = Storage::uncounted(engine);
+    match count_and_salvage(&mut storage, may_defer, is_intact, record_corruption) {
+        Err(LsmError::Disk(error))
+            if may_defer && (error == DiskError::Full || error.unreadable_file().is_some()) =>
+        {
+            storage.start_recount();
+        }
+        counted => counted?,
+    }
+    Ok(storage)
+}
+
+fn count_and_salvage<D: Disk>(
+    storage: &mut Storage<Lsm<D>>,
+    may_defer: bool,
+    is_intact: bool,
+    mut record_corruption: impl FnMut(RangeSet, &mut D) -> Result<(), DiskError>,
+) -> Result<(), LsmError> {
+    let mut lost = RangeSet::default();
+    loop {
+        match storage.count_at_startup(is_intact) {
+            Ok(()) => return Ok(()),
+            Err(LsmError::Damaged(corruption)) => {
+                let mut result = Err(LsmError::Damaged(corruption));
+                // The same file may contain more corrupt blocks.
+                while let Err(LsmError::Damaged(corruption)) = result {
+                    if may_defer && storage.engine().is_block_intact(&corruption)? {
+                        // The block failed to read for a moment, and may do so again.
+                        storage.start_recount();
+                        return Ok(());
+                    }
+                    record_corruption(corruption.range.into(), storage.engine_mut().disk_mut())?;
+                    lost = lost.union(&corruption.range.into());
+                    result = storage
+                        .engine_mut()
+                        .drop_corrupt_blocks(&corruption.file, &lost);
+                }
+                result?;
+            }
+            Err(LsmError::Malformed(token)) => {
+                record_corruption(single_token(token), storage.engine_mut().disk_mut())?;
+                storage.engine_mut().erase_malformed(token)?;
+            }
+            Err(error) => return Err(error),
+        }
+    }
+}
+
+/// Returns the settings with the later epoch, preferring `given` on a tie.
+fn latest_settings(given: VersionedConfig, journaled: Option<VersionedConfig>) -> VersionedConfig {
+    match journaled {
+        Some(journaled) if journaled.epoch > given.epoch => journaled,
+        _ => given,
+    }
+}
+
+/// Returns the ranges of the preloaded dataset that a recovered node holds: those it owns in the
+/// settled layout and those received since. During a change this includes every range it gains,
+/// because the disk may have lost batches that the node acknowledged.
+fn preloaded_ranges(id: NodeId, recovered: &RecoveredState, layout: Option<&Layout>) -> RangeSet {
+    let owned = layout.map(|layout| owned_ranges(id, layout.last_settled().1));
+    let gains = layout.and_then(Layout::change);
+    let gains = gains.and_then(|change| change.gains.get(&id).cloned());
+    let held = owned.unwrap_or_default().union(&recovered.received);
+    held.union(&gains.unwrap_or_default())
+}

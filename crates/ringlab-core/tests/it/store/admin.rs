@@ -1,0 +1,98 @@
+//! Replies to an operator's commands.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use ringlab_core::ring::NodeId;
+use ringlab_core::store::protocol::layout::{ChangeError, MembershipChange, Step};
+use ringlab_core::store::{AdminCommand, AdminError, Level, Parameter};
+
+use super::cluster::Cluster;
+
+fn remove(id: u32) -> AdminCommand {
+    AdminCommand::Change(Arc::new(MembershipChange {
+        remove: vec![NodeId(id)],
+        ..MembershipChange::default()
+    }))
+}
+
+fn set(parameter: Parameter, value: u64) -> AdminCommand {
+    AdminCommand::Configure([(parameter, value)].into())
+}
+
+#[test]
+fn a_change_is_on_disk_when_it_is_confirmed_and_the_next_one_waits_for_it() {
+    let mut cluster = Cluster::new(5);
+    assert_eq!(cluster.admin(2, remove(4)), Ok(()));
+    cluster.restart(2, Level::LATEST);
+    assert_eq!(cluster.node(2).layout().unwrap().stage().version, 2);
+    assert_eq!(cluster.admin(2, remove(3)), Ok(()));
+    cluster.run_for(Duration::from_secs(5));
+    assert_eq!(cluster.node(0).layout().unwrap().reads().len(), 3);
+}
+
+#[test]
+fn refusals_reach_the_operator() {
+    let mut cluster = Cluster::new(3);
+    let unknown = cluster.admin(1, remove(9));
+    assert!(
+        matches!(unknown, Err(AdminError::Refused(ChangeError::Ring(_)))),
+        "{unknown:?}"
+    );
+    let nothing = Err(ChangeError::NothingUnderWay.into());
+    assert_eq!(cluster.admin(1, AdminCommand::Abort([].into())), nothing);
+    assert!(matches!(
+        cluster.admin(1, set(Parameter::R, 4)),
+        Err(AdminError::Config(_))
+    ));
+    assert_eq!(
+        cluster.admin(1, AdminCommand::AcceptDataLoss),
+        Err(AdminError::NoDataLoss)
+    );
+    cluster.isolated.insert(0);
+    assert_eq!(cluster.admin(1, remove(2)), Err(AdminError::Timeout));
+}
+
+#[test]
+fn a_blocked_change_can_be_aborted() {
+    let mut cluster = Cluster::new(4);
+    cluster.isolated.insert(2);
+    assert_eq!(cluster.admin(1, remove(3)), Ok(()));
+    assert_eq!(
+        cluster.admin(1, AdminCommand::Abort([NodeId(2)].into())),
+        Ok(())
+    );
+    assert!(cluster.node(0).layout().unwrap().stage().step >= Step::Withdrawn);
+    cluster.run_for(Duration::from_secs(5));
+    assert!(
+        cluster
+            .node(0)
+            .layout()
+            .unwrap()
+            .reads()
+            .node(NodeId(3))
+            .is_some()
+    );
+}
+
+#[test]
+fn a_later_setting_needs_every_member_at_its_level_and_survives_restarts() {
+    let mut cluster = Cluster::with_levels(&[Level::V1, Level::V2, Level::V2]);
+    let parameter = Parameter::SIBLING_BYTES_MAX;
+    let unsupported = AdminError::Unsupported {
+        parameter,
+        node: NodeId(0),
+    };
+    assert_eq!(cluster.admin(1, set(parameter, 99)), Err(unsupported));
+    assert_eq!(cluster.admin(1, set(Parameter::SIBLINGS_MAX, 7)), Ok(()));
+    assert_eq!(cluster.admin(1, set(Parameter::W, 3)), Ok(()));
+    cluster.restart(0, Level::V2);
+    assert_eq!(cluster.admin(1, set(parameter, 99)), Ok(()));
+    cluster.run_for(Duration::from_secs(5));
+    for id in 0..3 {
+        cluster.restart(id, Level::V2);
+        let config = cluster.node(id).versioned_config().config;
+        let values = [parameter, Parameter::SIBLINGS_MAX, Parameter::W].map(|p| config.get(p));
+        assert_eq!(values, [99, 7, 3]);
+    }
+}

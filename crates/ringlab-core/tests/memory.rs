@@ -1,0 +1,79 @@
+//! Counts the bytes that a [`Cluster`] allocates. Counting replaces the global allocator, so these
+//! tests have a binary of their own.
+
+#![cfg(test)]
+#![cfg(not(target_arch = "wasm32"))]
+
+use std::time::Duration;
+
+use allocation_counter::measure;
+use ringlab_core::kv::WriteOptions;
+use ringlab_core::{Cluster, ClusterBuilder};
+
+const KIB: u64 = 1 << 10;
+const MIB: u64 = 1 << 20;
+const HOUR: Duration = Duration::from_secs(60 * 60);
+
+fn nodes(count: usize) -> ClusterBuilder {
+    let names = (0..count).map(|number| format!("node-{number}"));
+    Cluster::builder().nodes(names).virtual_nodes(8)
+}
+
+/// Returns the most that a copy of `cluster` grows by while it overwrites `keys` values.
+fn peak(cluster: &Cluster, keys: usize, bytes: usize, writes: usize) -> u64 {
+    let mut cluster = cluster.clone();
+    let value = vec![1; bytes];
+    let write = |number: usize| drop(cluster.put((number % keys).to_string(), &value).unwrap());
+    measure(|| (0..writes).for_each(write)).bytes_max
+}
+
+#[track_caller]
+fn assert_bounded(cluster: &Cluster, keys: usize, bytes: usize, writes: usize, limit: u64) {
+    let early = peak(cluster, keys, bytes, writes);
+    let late = peak(cluster, keys, bytes, 10 * writes);
+    assert!(
+        late <= limit.min(early + early / 8),
+        "{early} bytes, and then {late}"
+    );
+}
+
+#[test]
+fn ten_times_the_overwrites_add_almost_nothing() {
+    let three = nodes(3).build().unwrap();
+    assert_bounded(&three, 1, 100_000, 15, 6 * MIB);
+    assert_bounded(&three, 1, 1_000, 600, 3 * MIB);
+    assert_bounded(&nodes(4).build().unwrap(), 40, 20_000, 150, 12 * MIB);
+}
+
+#[test]
+fn writes_do_not_pile_up_for_a_node_that_is_down() {
+    for strictness in ["strict", "sloppy"] {
+        let mut cluster = nodes(4).setting("strictness", strictness).build().unwrap();
+        let replica = cluster.replicas("0")[1].to_owned();
+        cluster.crash(&replica).unwrap();
+        assert_bounded(&cluster, 1, 100_000, 20, 10 * MIB);
+    }
+}
+
+#[test]
+fn deleted_and_expired_keys_give_their_memory_back() {
+    // A single node has more tombstones than one check takes, and 13 hours are too few for a purge.
+    for (count, spans, span) in [(1, 1, 26 * HOUR), (3, 3, 13 * HOUR)] {
+        let mut cluster = nodes(count).build().unwrap();
+        cluster.advance(HOUR);
+        let counted = measure(|| {
+            for number in 0..1_500 {
+                let key = format!("{number:0400}");
+                cluster
+                    .put_with(&key, [1; 100], WriteOptions::new().ttl(HOUR))
+                    .unwrap();
+                if number % 2 == 0 {
+                    cluster.delete(&key).unwrap();
+                }
+            }
+            (0..spans).for_each(|_| cluster.advance(span));
+        });
+        assert!(counted.bytes_max > MIB, "{counted:?}");
+        assert!(counted.bytes_current < 128 * KIB as i64, "{counted:?}");
+    }
+}
