@@ -57,7 +57,8 @@ pub use self::options::{StartError, StartOptions};
 use self::repair::Repair;
 pub use self::repair::RepairStatus;
 pub use self::space::DiskUsage;
-pub use self::startup::{NodeResources, OpenError, format};
+pub use self::startup::{NodeResources, OpenError};
+pub use self::v1::constructors::format;
 pub use crate::store::membership::ownership::held_ranges;
 pub use crate::store::recovery::PossibleLoss;
 

@@ -1,5 +1,7 @@
 //! The released entry points, which run the node at level 1 and use the frozen types.
 
+pub(super) mod constructors;
+
 use crate::store::model::level::Level;
 use crate::store::protocol::message::{Effect, Input};
 use crate::store::protocol::outbox::Outbox;
