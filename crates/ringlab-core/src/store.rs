@@ -1,8 +1,11 @@
 //! The replicated key-value store.
 //!
-//! A request travels from a [`client`] to a [`coordinator`], which uses the [ring](crate::ring) to
+//! A request travels from a client to a [`coordinator`], which uses the [ring](crate::ring) to
 //! pick each [`replica`] and waits for a quorum. A [`node`] hosts a coordinator and a replica, and
 //! runs the background protocols: [`membership`], [`gossip`], anti-entropy, recovery and [`tombstone_gc`].
+//!
+//! `Cluster` and the server build their requests with `api`, which is hidden because it is not stable.
+//! [`client`] is for programs that drive nodes themselves, as the simulator does.
 //!
 //! These all build on [`model`] (keys, versions and settings), [`storage`] (the LSM tree) and
 //! [`protocol`] (inputs, effects and messages).

@@ -1,12 +1,22 @@
 //! A Dynamo-style key-value store and its hash ring, as a deterministic library.
 //!
-//! A request goes from a **client** to a **coordinator**, which asks the **ring** where its key belongs:
+//! A request goes from a **client** to a **coordinator**, which asks the **ring** where its key belongs.
+//! By default a key has N = 3 replicas, of which R = 2 must answer a read and W = 2 a write.
+//! This is how [`Cluster::put`] runs, and so does a put to the server:
 //!
-//! 1. The [`Client`](store::client::Client) sends a get, put or delete to any [node](store::Node).
+//! 1. The client's side, `store::api`, validates the arguments and builds a [`Request`](store::Request).
+//!    It picks the key's first healthy replica as the [node](store::Node) to send that to.
 //! 2. That node's [coordinator](store::coordinator) hashes the key, and looks up the N nodes that
 //!    follow the hash on the [`Ring`](ring::Ring).
-//! 3. It passes the request to the [replica](store::replica) on each, and answers the client once R
-//!    of them have read the key, or W have stored it.
+//! 3. It **reads** the key from R of those [replicas](store::replica), to learn which versions the put
+//!    replaces. A put that brings the context of an earlier read skips this step.
+//! 4. It **writes** the new version to one replica, usually its own, and copies that replica's record
+//!    to the others. It answers once W of them have synced it to disk.
+//!
+//! `store::api` holds the rules that `Cluster`, the server and `ringlab/testing` share. It changes with
+//! the HTTP API, so it is hidden from these pages and is not stable. [`store::client::Client`] is another
+//! way in, for a program that drives nodes itself: it remembers contexts, retries and times out. In
+//! Ringlab, only the simulator uses it.
 //!
 //! # What most programs need
 //!
@@ -49,6 +59,9 @@
 //! | use another algorithm, or reproduce nginx, Redis or Cassandra | [`placement`] |
 //! | predict what a change or an outage does | [`plan`] |
 //! | run nodes on your own network and disks | [`store`] |
+//!
+//! This crate re-exports two others. `ringlab-plan` has [`placement`] and [`plan`], and `ringlab-core`
+//! has the rest. To compile only the ring, depend on `ringlab-core` without its default features.
 //!
 //! The crate has no clock, system randomness, threads or sockets. A driver supplies messages, the
 //! time and random numbers, and carries out the effects it gets back. The only I/O goes through the
