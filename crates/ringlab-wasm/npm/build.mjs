@@ -31,7 +31,7 @@ const MODULES = [
   },
   {
     name: 'store', features: 'store', profile: 'store', exported: 'store.mjs', types: 'store.d.ts',
-    optimise: ['-O3'], lto: true,
+    optimise: ['-O3'],
   },
   {
     name: 'cluster', features: 'cluster', profile: 'small', exported: 'everything.mjs', types: 'cluster.d.ts',
@@ -79,12 +79,11 @@ function bindInTurn(module) {
 }
 
 // Cargo and then wasm-bindgen: glue and wasm of one module.
-async function bind({ name, features, profile, lto }) {
+async function bind({ name, features, profile }) {
   const triple = 'wasm32-unknown-unknown';
   // Cargo ignores the profile's `lto` for a crate that it also builds as an rlib.
-  const command = lto ? ['rustc', '--crate-type', 'cdylib'] : ['build'];
   await run(
-    'cargo', ...command, '--target-dir', target, '--profile', profile, '--package', 'ringlab-wasm', '--target', triple,
+    'cargo', 'rustc', '--crate-type', 'cdylib', '--target-dir', target, '--profile', profile, '--package', 'ringlab-wasm', '--target', triple,
     '--no-default-features', '--features', features,
   );
   await run(
@@ -231,7 +230,7 @@ export function sizes(dist = DIST) {
     }));
 }
 
-/** Builds the modules from the libraries that the dashboard's test build has compiled. */
+/** Builds the modules from the libraries that `cargo xtask serve` has compiled. */
 async function compileForTests() {
   const triple = 'wasm32-unknown-unknown';
   for (const { name, features } of MODULES) {

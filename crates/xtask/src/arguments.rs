@@ -9,9 +9,6 @@ use crate::node::Channel;
 use crate::process::Failure;
 use crate::steps::{STEPS, Step, Suite};
 
-/// Roughly how long `test` takes on two slow cores.
-const TEST_MINUTES: u32 = 20;
-
 /// The task selected on the command line.
 #[derive(Debug)]
 pub(crate) enum Task {
@@ -19,11 +16,8 @@ pub(crate) enum Task {
     Help,
     /// Serve the dashboard, with these options of `trunk serve`.
     Serve { trunk: Vec<OsString> },
-    /// Run test steps and total their results, after saying how long that takes if it is known.
-    Check {
-        steps: Vec<&'static Step>,
-        minutes: Option<u32>,
-    },
+    /// Run test steps and total their results.
+    Check { steps: Vec<&'static Step> },
     /// Build incrementally, and run the native tests of these packages or else of all.
     Quick { packages: Vec<String> },
     /// Run benchmarks.
@@ -84,13 +78,7 @@ pub(crate) fn parse(mut parser: Parser) -> Result<Task, Failure> {
         "pack" => without_options(parser, Task::Pack),
         "release-check" => {
             let steps = steps_of(&[Suite::Release]);
-            without_options(
-                parser,
-                Task::Check {
-                    steps,
-                    minutes: None,
-                },
-            )
+            without_options(parser, Task::Check { steps })
         }
         "test" => parse_test(parser, Vec::new()),
         other => parse_test(parser, vec![step(other)?]),
@@ -108,7 +96,7 @@ Usage: cargo xtask TASK
                           need Trunk, and install it
   test                    Run the steps marked *, and print `N passed, N failed`
   test --all              Also run those marked +; --extended runs only those
-  test --quick [-p NAME]  Rebuild incrementally and run `native`, or only these packages' part of it
+  test --quick [-p NAME]  Rebuild incrementally and run the quick native tests, of all packages or of these
   release-check           Run the steps marked R, which build and test the optimized artefacts
   [test] STEP...          Run only the named steps
   bench [NAME] [OPTIONS]  Run benchmarks and write JSON to target/bench/. NAME is one of
@@ -172,14 +160,14 @@ fn parse_test(mut parser: Parser, mut steps: Vec<&'static Step>) -> Result<Task,
         let message = "choose one of --quick, --all, --extended and step names";
         return Err(Failure::Usage(message.into()));
     }
-    let check = |steps, minutes| Ok(Task::Check { steps, minutes });
+    let check = |steps| Ok(Task::Check { steps });
     match modes.first().map(String::as_str) {
         Some("quick") => Ok(Task::Quick { packages }),
         _ if !packages.is_empty() => Err(Failure::Usage("--package needs --quick".into())),
-        Some("all") => check(steps_of(&[Suite::Default, Suite::Extended]), None),
-        Some(_) => check(steps_of(&[Suite::Extended]), None),
-        None if steps.is_empty() => check(steps_of(&[Suite::Default]), Some(TEST_MINUTES)),
-        None => check(steps, None),
+        Some("all") => check(steps_of(&[Suite::Default, Suite::Extended])),
+        Some(_) => check(steps_of(&[Suite::Extended])),
+        None if steps.is_empty() => check(steps_of(&[Suite::Default])),
+        None => check(steps),
     }
 }
 

@@ -8,8 +8,6 @@ use std::process::Command;
 /// The repository that xtask operates on.
 pub(crate) struct Checkout {
     root: PathBuf,
-    /// Whether debug builds are set up for the least total work, instead of for quick rebuilds.
-    builds_once: bool,
     /// The flags for rustc that replace the caller's, as Cargo encodes them.
     rustflags: Option<String>,
     /// How much lower the scheduling priority of commands is than xtask's own.
@@ -32,18 +30,8 @@ impl Checkout {
     pub(crate) fn at(root: &Path) -> Checkout {
         Checkout {
             root: root.to_path_buf(),
-            builds_once: false,
             rustflags: None,
             niceness: 0,
-        }
-    }
-
-    /// Makes debug builds use one codegen unit per crate and no incremental cache, which saves CPU
-    /// time when everything is built. Cargo keeps their artefacts apart from the incremental ones.
-    pub(crate) fn building_once(self) -> Checkout {
-        Checkout {
-            builds_once: true,
-            ..self
         }
     }
 
@@ -56,13 +44,12 @@ impl Checkout {
         }
     }
 
-    /// Makes commands run under `nice`. At 19, they get little more than the idle CPU time.
+    /// Makes commands run under `nice`, on Unix. At 19, they get little more than the idle CPU time.
     pub(crate) fn with_niceness(&self, niceness: u8) -> Checkout {
         Checkout {
             root: self.root.clone(),
             rustflags: self.rustflags.clone(),
             niceness,
-            ..*self
         }
     }
 
@@ -82,18 +69,13 @@ impl Checkout {
     /// Creates a command that runs in the repository root, with the pinned tools first on `PATH`.
     pub(crate) fn command(&self, program: impl AsRef<OsStr>) -> Command {
         let mut command = Command::new(&program);
-        if self.niceness > 0 {
+        if cfg!(unix) && self.niceness > 0 {
             command = Command::new("nice");
             command.arg(format!("-n{}", self.niceness)).arg(program);
         }
         command
             .current_dir(&self.root)
             .env("PATH", self.search_path());
-        if self.builds_once {
-            command
-                .env("CARGO_PROFILE_DEV_INCREMENTAL", "false")
-                .env("CARGO_PROFILE_DEV_CODEGEN_UNITS", "1");
-        }
         if let Some(flags) = &self.rustflags {
             command.env("CARGO_ENCODED_RUSTFLAGS", flags);
         }

@@ -1,18 +1,16 @@
 //! What each of the test [steps](crate::steps) does.
 
-use std::env;
 use std::process::Command;
 
 use crate::browser;
 use crate::checkout::Checkout;
 use crate::native::build_beside_tests;
 use crate::process::{self, Failure};
-use crate::profile::{self, Profile};
+use crate::profile::{Profile, WASM_DEV};
 use crate::tally::Tally;
 use crate::{dashboard, dist, node, output, release, services, tidy, tools, trunk};
 
-/// Crates in separate workspaces, which `--workspace` does not reach.
-const TOOLS_CRATE: &str = "crates/xtask/tools/Cargo.toml";
+/// A separate workspace, which `--workspace` does not reach.
 const BENCH_CRATE: &str = "crates/ringlab-bench/Cargo.toml";
 const BENCH_BUILD: &[&str] = &[
     "--manifest-path",
@@ -20,24 +18,11 @@ const BENCH_BUILD: &[&str] = &[
     "--target-dir=target/bench-checks",
 ];
 
-/// Selects the libraries whose unit tests also run as wasm32.
-const LIBRARIES: [&str; 5] = [
-    "--package=ringlab",
-    "--package=ringlab-disk",
-    "--package=ringlab-keyfile",
-    "--package=ringlab-sim",
-    // Cargo would apply `ringlab-sim/testing` to the simulator's dependency on itself, which is native.
-    "--features=testing",
-];
-/// Selects the tests of the JavaScript bindings, which include a recorded cluster history.
-const BINDING_TESTS: [&str; 2] = ["--test=bindings", "--test=same_history"];
-/// A simulated cluster in a test build takes longer than the runner's 20 seconds.
-const WASM_TIMEOUT_SECONDS: &str = "600";
-
 /// Installs the tools for all steps.
 pub(crate) fn setup(checkout: &Checkout) -> Result<(), Failure> {
     tools::wasm_target(checkout)?;
     tools::wasm_bindgen(checkout)?;
+    tools::test_runner(checkout)?;
     trunk::install(checkout)?;
     node::packages(checkout)?;
     node::consumers(checkout)?;
@@ -47,7 +32,7 @@ pub(crate) fn setup(checkout: &Checkout) -> Result<(), Failure> {
 
 pub(crate) fn fmt(checkout: &Checkout) -> Result<Tally, Failure> {
     let mut clean = true;
-    for manifest in ["Cargo.toml", TOOLS_CRATE, BENCH_CRATE] {
+    for manifest in ["Cargo.toml", tools::MANIFEST, BENCH_CRATE] {
         let args = ["fmt", "--all", "--check", "--manifest-path", manifest];
         clean &= check(checkout.cargo().args(args)).passed == 1;
     }
@@ -102,23 +87,29 @@ pub(crate) fn package(checkout: &Checkout) -> Result<Tally, Failure> {
             .env("RUSTDOCFLAGS", "-D warnings"),
     );
     release::package_crates(checkout)?;
-    // Builds the core's packaged sources on their own, without features.
-    let args = ["package", "--package", "ringlab", "--allow-dirty"];
-    let quickly = [
-        ("CARGO_INCREMENTAL", "0"),
-        ("CARGO_PROFILE_DEV_DEBUG", "false"),
+    // Builds the core's packaged sources on their own, with only the ring.
+    let args = [
+        "package",
+        "-pringlab-core",
+        "--no-default-features",
+        "--allow-dirty",
     ];
-    tally += check(checkout.cargo().args(args).envs(quickly));
+    tally += check(checkout.cargo().args(args));
+    // No other build has the store without serde.
+    tally += clippy(checkout, &["-pringlab"]);
     Ok(tally)
 }
 
 pub(crate) fn lint_wasm(checkout: &Checkout) -> Result<Tally, Failure> {
     tools::wasm_target(checkout)?;
-    let mut args = vec!["--lib", "--target", tools::WASM_TARGET];
-    args.extend(["--profile", profile::WASM_TEST]);
-    args.extend(LIBRARIES);
-    args.push("--package=ringlab-wasm");
-    args.extend(BINDING_TESTS);
+    let args = [
+        "--lib",
+        "--test=bindings",
+        "--target",
+        tools::WASM_TARGET,
+        "--profile",
+        WASM_DEV,
+    ];
     Ok(clippy(checkout, &args))
 }
 
@@ -134,23 +125,29 @@ pub(crate) fn native_bench(checkout: &Checkout) -> Result<Tally, Failure> {
 }
 
 pub(crate) fn bindings(checkout: &Checkout) -> Result<Tally, Failure> {
-    process::count(binding_tests(checkout)?.env("WASM_BINDGEN_TEST_ONLY_NODE", "1"))
+    process::count(&mut test_beside_dashboard(checkout, "bindings")?)
 }
 
-/// The long campaigns run natively, so they are repeated as wasm32 only if `RINGLAB_SEEDS` is set.
+pub(crate) fn seeds(checkout: &Checkout) -> Result<Tally, Failure> {
+    process::count(&mut test_beside_dashboard(checkout, "seeds")?)
+}
+
 pub(crate) fn wasm(checkout: &Checkout) -> Result<Tally, Failure> {
-    let mut tests = library_tests(checkout)?;
-    if env::var_os("RINGLAB_SEEDS").is_some() {
-        tests.args(["--", "--include-ignored"]);
-    }
-    process::count(tests.env("WASM_BINDGEN_TEST_ONLY_NODE", "1"))
+    process::count(wasm_tests(checkout)?.args(["-pringlab-core", "--lib"]))
+}
+
+/// Runs plain `cargo test` as wasm32, and adds the one portable crate that it leaves out.
+pub(crate) fn wasm_all(checkout: &Checkout) -> Result<Tally, Failure> {
+    let mut tally = process::count(&mut wasm_tests(checkout)?)?;
+    tally += process::count(wasm_tests(checkout)?.args(["-pringlab-disk", "--lib"]))?;
+    Ok(tally)
 }
 
 /// Node and Chromium share a wasm engine, so only the tests that call JavaScript run in both.
 pub(crate) fn bindings_in_browser(checkout: &Checkout) -> Result<Tally, Failure> {
     let driver = browser::driver(checkout)?;
     process::count(
-        binding_tests(checkout)?
+        test_beside_dashboard(checkout, "bindings")?
             .env("WASM_BINDGEN_USE_DEDICATED_WORKER", "1")
             .env("WASM_BINDGEN_TEST_WEBDRIVER_JSON", &driver.settings)
             .env("CHROMEDRIVER", &driver.program),
@@ -251,29 +248,22 @@ fn playwright(
     Ok(command)
 }
 
-fn library_tests(checkout: &Checkout) -> Result<Command, Failure> {
+/// Creates the command that runs a test of `ringlab-wasm` on the dashboard's build of the libraries.
+fn test_beside_dashboard(checkout: &Checkout, test: &str) -> Result<Command, Failure> {
     let mut command = wasm_tests(checkout)?;
-    command.args(LIBRARIES).arg("--lib");
-    Ok(command)
-}
-
-fn binding_tests(checkout: &Checkout) -> Result<Command, Failure> {
-    let mut command = wasm_tests(checkout)?;
-    // Selecting the dashboard too gives the core and the simulator the same features as there.
-    command.args(["--package=ringlab-wasm", "--package=ringlab-web"]);
-    command.args(BINDING_TESTS);
+    // Selecting the dashboard too gives the libraries the same features as there.
+    command.args(["-pringlab-wasm", "-pringlab-web", "--test", test]);
     Ok(command)
 }
 
 fn wasm_tests(checkout: &Checkout) -> Result<Command, Failure> {
     tools::wasm_target(checkout)?;
-    tools::wasm_bindgen(checkout)?;
+    tools::test_runner(checkout)?;
     node::node(checkout)?;
     let mut command = checkout.cargo();
     command
         .args(["test", "--no-fail-fast", "--target", tools::WASM_TARGET])
-        .args(["--profile", profile::WASM_TEST])
-        .env("WASM_BINDGEN_TEST_TIMEOUT", WASM_TIMEOUT_SECONDS);
+        .args(["--profile", WASM_DEV]);
     Ok(command)
 }
 

@@ -4,10 +4,11 @@ mod assembly;
 
 use std::process::Command;
 use std::sync::Mutex;
+use std::thread;
 
 use crate::checkout::Checkout;
 use crate::process::{self, Failure};
-use crate::profile::{self, Profile};
+use crate::profile::{Profile, WASM_DEV};
 use crate::{browser, node, remap, tools, trunk};
 
 /// Returns the directory of a build, relative to the repository.
@@ -30,7 +31,7 @@ pub(crate) fn build(checkout: &Checkout, profile: Profile) -> Result<(), Failure
     browser::chromium(checkout)?;
     let folder = directory(profile);
     match profile {
-        Profile::Test => assemble(checkout, profile::WASM_TEST, folder)?,
+        Profile::Test => assemble(checkout, folder)?,
         Profile::Release => {
             let checkout = checkout.with_rustflags(&remap::flags(checkout)?);
             // This links the app and the workers in parallel. Trunk would link them in turn.
@@ -48,40 +49,29 @@ pub(crate) fn build(checkout: &Checkout, profile: Profile) -> Result<(), Failure
 /// Checks that the test build has the same files, byte for byte, with Trunk and without it.
 pub(crate) fn compare_with_trunk(checkout: &Checkout) -> Result<(), Failure> {
     let [assembled, expected] = ["target/dashboard-assembled", "target/dashboard-trunk"];
-    assemble(checkout, profile::WASM_TEST, assembled)?;
-    let options = ["--cargo-profile", profile::WASM_TEST, "--filehash=false"];
-    process::run(trunk_build(checkout, expected)?.args(options))?;
+    assemble(checkout, assembled)?;
+    process::run(trunk_build(checkout, expected)?.arg("--filehash=false"))?;
     process::run(checkout.command("diff").args(["-ru", expected, assembled]))
 }
 
-fn compile(checkout: &Checkout, cargo_profile: &str) -> Result<(), Failure> {
+/// Compiles the dashboard's modules, and installs wasm-bindgen meanwhile.
+pub(crate) fn compile(checkout: &Checkout, cargo_profile: &str) -> Result<(), Failure> {
     tools::wasm_target(checkout)?;
-    tools::wasm_bindgen(checkout)?;
-    process::run(
-        checkout
-            .cargo()
-            .args([
-                "build",
-                "--package=ringlab-web",
-                "--bins",
-                "--target-dir=target",
-            ])
-            .args(["--profile", cargo_profile, "--target", tools::WASM_TARGET]),
-    )
+    let mut cargo = checkout.cargo();
+    cargo
+        .args(["build", "-pringlab-web", "--bins", "--target-dir=target"])
+        .args(["--profile", cargo_profile, "--target", tools::WASM_TARGET]);
+    thread::scope(|scope| {
+        // The modules are a longer chain of crates, so the tool gets the cores that they leave idle.
+        let tool = scope.spawn(|| tools::wasm_bindgen(&checkout.with_niceness(5)));
+        process::run(&mut cargo).and(tool.join().expect("the installation does not panic"))
+    })
 }
 
 /// Builds the dashboard into `folder` with neither Trunk nor Node, and without wasm-opt.
-pub(crate) fn assemble(
-    checkout: &Checkout,
-    cargo_profile: &str,
-    folder: &str,
-) -> Result<(), Failure> {
-    compile(checkout, cargo_profile)?;
-    let profile_folder = match cargo_profile {
-        "dev" => "debug",
-        other => other,
-    };
-    let modules = checkout.path(&format!("target/{}/{profile_folder}", tools::WASM_TARGET));
+pub(crate) fn assemble(checkout: &Checkout, folder: &str) -> Result<(), Failure> {
+    compile(checkout, WASM_DEV)?;
+    let modules = checkout.path(&format!("target/{}/{WASM_DEV}", tools::WASM_TARGET));
     assembly::write(checkout, &modules, &checkout.path(folder))
 }
 

@@ -53,12 +53,7 @@ fn main() -> ExitCode {
             Ok(true)
         }
         Ok(Task::Serve { trunk }) => serve::run(&checkout, &trunk).map(|()| true),
-        Ok(Task::Check { steps, minutes }) => {
-            if let Some(minutes) = minutes {
-                println!("In a fresh clone, this takes about {minutes} minutes on two cores.");
-            }
-            runner::run(&checkout.building_once(), &steps)
-        }
+        Ok(Task::Check { steps }) => runner::run(&checkout, &steps),
         Ok(Task::Quick { packages }) => native::quick(&checkout, &packages).map(runner::conclude),
         Ok(Task::Bench { rest }) => bench::run(&checkout, &rest).map(|()| true),
         Ok(Task::Sim { rest }) => sim::run(&checkout, &rest),

@@ -6,7 +6,7 @@ use std::process::Command;
 
 use crate::checkout::Checkout;
 use crate::process::{self, Failure};
-use crate::profile::{self, Profile};
+use crate::profile::{Profile, WASM_DEV};
 use crate::tools::{self, installing};
 use crate::{files, notices};
 
@@ -100,7 +100,7 @@ pub(crate) fn script(
 /// Tells the package's scripts which build to use, whatever the caller's environment says.
 pub(crate) fn select_profile(command: &mut Command, profile: Profile) -> &mut Command {
     match profile {
-        Profile::Test => command.env(PROFILE_VARIABLE, profile::WASM_TEST),
+        Profile::Test => command.env(PROFILE_VARIABLE, WASM_DEV),
         Profile::Release => command.env_remove(PROFILE_VARIABLE),
     }
 }

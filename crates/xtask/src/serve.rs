@@ -10,7 +10,8 @@ use std::net::TcpListener;
 use self::options::Options;
 use crate::checkout::Checkout;
 use crate::process::{self, Failure};
-use crate::{dashboard, node, tools, trunk};
+use crate::profile::WASM_DEV;
+use crate::{dashboard, node, trunk};
 
 /// Output directory, kept separate from the release build in `dist/`.
 const DIST: &str = "target/serve";
@@ -31,11 +32,12 @@ pub(crate) fn run(checkout: &Checkout, args: &[OsString]) -> Result<(), Failure>
 }
 
 fn with_trunk(checkout: &Checkout, args: &[OsString]) -> Result<(), Failure> {
-    tools::wasm_target(checkout)?;
-    tools::wasm_bindgen(checkout)?;
     if args.iter().any(|arg| arg == "--release") {
         // wasm-opt comes from npm.
         node::packages(checkout)?;
+        dashboard::compile(checkout, "web")?;
+    } else {
+        dashboard::compile(checkout, WASM_DEV)?;
     }
     process::exec(
         trunk::command(checkout)?
@@ -53,7 +55,7 @@ fn without_trunk(checkout: &Checkout, Options { address, .. }: &Options) -> Resu
     };
     // Report a busy port before the long build.
     drop(TcpListener::bind(address).map_err(cannot_listen)?);
-    dashboard::assemble(checkout, "dev", DIST)?;
+    dashboard::assemble(checkout, DIST)?;
     let listener = TcpListener::bind(address).map_err(cannot_listen)?;
     let address = listener.local_addr().map_err(cannot_listen)?;
     println!("Serving the dashboard at http://{address}/. Press Ctrl-C to stop.");

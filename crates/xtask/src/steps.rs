@@ -46,31 +46,31 @@ pub(crate) enum Lane {
 pub(crate) const STEPS: &[Step] = &[
     Step {
         name: "native",
-        about: "the quick native tests of the core, the server and the released formats",
+        about: "the quick native tests of the core, the planner and the server",
         suite: Suite::Default,
         lane: Lane::Native,
         run: native::main_tests,
     },
     Step {
-        name: "seeds",
-        about: "20 simulated runs with random faults",
-        suite: Suite::Default,
-        lane: Lane::Native,
-        run: native::seeds,
-    },
-    Step {
         name: "dashboard",
-        about: "the dashboard's test build",
+        about: "the dashboard, as `serve` builds it",
         suite: Suite::Default,
         lane: Lane::Wasm,
         run: checks::test_dashboard,
     },
     Step {
         name: "bindings",
-        about: "the JavaScript bindings under wasm-bindgen-test, in Node",
+        about: "the store and its JavaScript bindings under wasm-bindgen-test, in Node",
         suite: Suite::Default,
         lane: Lane::Wasm,
         run: checks::bindings,
+    },
+    Step {
+        name: "seeds",
+        about: "20 simulated runs with random faults, as wasm32, which must match the native ones",
+        suite: Suite::Default,
+        lane: Lane::Wasm,
+        run: checks::seeds,
     },
     Step {
         name: "npm",
@@ -83,7 +83,6 @@ pub(crate) const STEPS: &[Step] = &[
         name: "e2e",
         about: "the dashboard's main paths in headless Chromium",
         suite: Suite::Default,
-        // Its waits are long, and it uses the core that the last native compiler leaves idle.
         lane: Lane::Wasm,
         run: |checkout| checks::e2e(checkout, Profile::Test, &["page"]),
     },
@@ -152,17 +151,17 @@ pub(crate) const STEPS: &[Step] = &[
     },
     Step {
         name: "bindings-web",
-        about: "the JavaScript bindings under wasm-bindgen-test, in Chromium",
+        about: "the tests of `bindings`, in Chromium",
         suite: Suite::Extended,
         lane: Lane::Wasm,
         run: checks::bindings_in_browser,
     },
     Step {
         name: "native-rest",
-        about: "the native tests that `native` leaves out, such as the simulator's, faulty processes and Valkey",
+        about: "all native tests, including the simulator's, faulty processes and Valkey",
         suite: Suite::Extended,
         lane: Lane::Last,
-        run: native::rest,
+        run: native::all,
     },
     Step {
         name: "npm-client",
@@ -201,7 +200,7 @@ pub(crate) const STEPS: &[Step] = &[
     },
     Step {
         name: "wasm",
-        about: "library tests as wasm32 in Node, without the long campaigns",
+        about: "the core's unit tests as wasm32 in Node, without the long campaigns",
         suite: Suite::Extended,
         lane: Lane::Idle,
         run: checks::wasm,
@@ -226,6 +225,13 @@ pub(crate) const STEPS: &[Step] = &[
         suite: Suite::Release,
         lane: Lane::Wasm,
         run: checks::release_dashboard,
+    },
+    Step {
+        name: "wasm-all",
+        about: "the tests of every portable library as wasm32 in Node, without the long campaigns",
+        suite: Suite::Release,
+        lane: Lane::Wasm,
+        run: checks::wasm_all,
     },
     Step {
         name: "npm-release",

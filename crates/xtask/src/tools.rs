@@ -9,11 +9,12 @@ use std::process::Command;
 use std::time::Instant;
 
 use crate::checkout::Checkout;
-use crate::output;
 use crate::process::{self, Failure};
+use crate::{files, output};
 
 /// Must match the crate version in `Cargo.toml`, or the generated glue will not fit the module.
 pub(crate) const WASM_BINDGEN: &str = "0.2.130";
+pub(crate) const MANIFEST: &str = "crates/xtask/tools/Cargo.toml";
 const CARGO_ABOUT: &str = "0.9.3";
 const CARGO_FUZZ: &str = "0.13.2";
 const CARGO_SEMVER_CHECKS: &str = "0.51.0";
@@ -70,19 +71,35 @@ fn rustc_print(checkout: &Checkout, name: &str) -> Result<String, Failure> {
         .ok_or_else(|| Failure::Missing("rustc is missing: install Rust from rustup.rs".into()))
 }
 
-/// Installs wasm-bindgen and the test runner named in `.cargo/config.toml`.
+/// Installs wasm-bindgen.
 pub(crate) fn wasm_bindgen(checkout: &Checkout) -> Result<(), Failure> {
-    let runner = format!(
-        "bin/wasm-bindgen-test-runner{}",
-        std::env::consts::EXE_SUFFIX
-    );
-    if has_version(checkout, "wasm-bindgen", WASM_BINDGEN)
-        && checkout.tools().join(runner).is_file()
-    {
+    if has_version(checkout, "wasm-bindgen", WASM_BINDGEN) {
         return Ok(());
     }
-    installing(&format!("wasm-bindgen {WASM_BINDGEN}"), "1 minute", || {
-        install(checkout, &["--locked", "--path", "crates/xtask/tools"])
+    build(checkout, "wasm-bindgen")
+}
+
+/// Installs wasm-bindgen's test runner where `.cargo/config.toml` expects it.
+pub(crate) fn test_runner(checkout: &Checkout) -> Result<(), Failure> {
+    let name = "wasm-bindgen-test-runner";
+    let path = checkout.tools().join("bin").join(name);
+    if has_version(checkout, &path.to_string_lossy(), WASM_BINDGEN) {
+        return Ok(());
+    }
+    build(checkout, name)
+}
+
+/// Installs a program of `crates/xtask/tools`. Selecting both packages lets them share their build.
+fn build(checkout: &Checkout, name: &str) -> Result<(), Failure> {
+    installing(&format!("{name} {WASM_BINDGEN}"), "1 minute", || {
+        process::run(
+            checkout
+                .cargo()
+                .args(["build", "--locked", "--workspace", "--bin", name])
+                .args(["--manifest-path", MANIFEST, "--target-dir=target/tools"]),
+        )?;
+        let built = format!("debug/{name}{}", std::env::consts::EXE_SUFFIX);
+        files::copy_into(&checkout.tools().join(built), &checkout.tools().join("bin"))
     })
 }
 

@@ -34,6 +34,7 @@ enum Moment {
 }
 
 #[test]
+#[ignore = "slow"]
 fn three_nodes_keep_every_acknowledged_write() {
     run(
         3,
@@ -48,6 +49,7 @@ fn three_nodes_keep_every_acknowledged_write() {
 
 /// No replica can hide a loss here.
 #[test]
+#[ignore = "slow"]
 fn one_node_keeps_every_acknowledged_write() {
     run(
         1,

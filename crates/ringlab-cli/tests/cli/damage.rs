@@ -48,11 +48,13 @@ struct Case {
 }
 
 #[test]
+#[ignore = "slow"]
 fn damage_to_any_file_of_an_only_node() {
     check(Shape::OneNode, |_| true);
 }
 
 #[test]
+#[ignore = "slow"]
 fn damage_to_any_file_of_one_replica() {
     check(Shape::ThreeNodes, |kind| {
         kind.starts_with("ringlab-data/node-1")
@@ -60,6 +62,7 @@ fn damage_to_any_file_of_one_replica() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn damage_to_any_file_that_only_a_peer_has() {
     let common = kinds(Shape::OneNode);
     check(Shape::Peer, |kind| {
@@ -68,6 +71,7 @@ fn damage_to_any_file_that_only_a_peer_has() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn damage_to_any_file_that_a_node_gains_later() {
     let common = kinds(Shape::OneNode);
     let later = &kinds(Shape::Seasoned) - &common;

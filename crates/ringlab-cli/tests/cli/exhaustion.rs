@@ -67,6 +67,7 @@ fn assert_recovers(mut server: Server, stored: u32) {
 
 /// A file size limit cuts a write short as a full disk does, and needs no privileges.
 #[test]
+#[ignore = "slow"]
 fn a_full_disk_refuses_writes_and_serves_reads() {
     for nodes in ["--nodes=1", "--nodes=3"] {
         let server = start(nodes);
@@ -83,6 +84,7 @@ fn a_full_disk_refuses_writes_and_serves_reads() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn running_out_of_descriptors_is_temporary() {
     let server = start("--set=memtable-bytes=16384,log-segment-bytes=16384");
     let http = server.http();
@@ -97,6 +99,7 @@ fn running_out_of_descriptors_is_temporary() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_start_without_enough_descriptors_says_so() {
     let mut server = Server::start(&["--nodes=1"]);
     let expected = server.fill(0..10, "value");

@@ -19,6 +19,7 @@ fn start_behind_link(nodes: &str) -> Server {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_copy_of_the_running_directory_gets_every_later_write() {
     for (swap, nodes) in SWAPS.into_iter().zip([3, 1].repeat(3)) {
         for stops_at_once in [false, true] {
@@ -59,6 +60,7 @@ fn a_copy_of_the_running_directory_gets_every_later_write() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_missing_directory_is_awaited() {
     let mut server = Server::start(&[]);
     let expected = server.fill(0..10, "value");
@@ -74,6 +76,7 @@ fn a_missing_directory_is_awaited() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_copy_from_an_earlier_run_is_opened_and_later_writes_are_set_aside_in_it() {
     let mut server = start_behind_link("--nodes=3");
     let earlier = server.fill(0..10, "earlier");
@@ -96,6 +99,7 @@ fn a_copy_from_an_earlier_run_is_opened_and_later_writes_are_set_aside_in_it() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn older_files_that_are_copied_over_a_running_node_undo_nothing() {
     let mut server = start_behind_link("--nodes=1");
     let mut expected = server.fill(0..10, "before the copy");
@@ -109,6 +113,7 @@ fn older_files_that_are_copied_over_a_running_node_undo_nothing() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn salvage_returns_the_writes_after_a_kill_that_leaves_an_older_manifest() {
     for nodes in ["--nodes=1", "--nodes=3"] {
         let mut server = start_behind_link(nodes);

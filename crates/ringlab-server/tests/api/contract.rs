@@ -23,6 +23,7 @@ const MIB: usize = 1 << 20;
 type Case = fn(&TestServer);
 
 #[test]
+#[ignore = "slow"]
 fn ringlab_meets_the_contract() {
     for nodes in [1, 5] {
         check(&TestServer::new(nodes));

@@ -56,6 +56,7 @@ mod real_services {
     use super::*;
 
     #[test]
+    #[ignore = "needs other servers"]
     fn a_gateway_counts_the_refusals_of_its_own_limits() {
         let node = Node::start(&[]);
         let gateway = TestServer::with(1, |config| config.backend = Some(Options::new(node.url())));

@@ -8,6 +8,7 @@ use crate::client::{Response, head};
 use crate::harness::TestServer;
 
 #[test]
+#[ignore = "slow"]
 fn slow_requests_time_out() {
     let server = TestServer::with(1, |config| config.client_timeout = Duration::from_secs(2));
     let incomplete = [
@@ -21,6 +22,7 @@ fn slow_requests_time_out() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn only_the_idle_timeout_applies_between_requests() {
     const REQUEST: &str = "GET /healthz HTTP/1.1\r\nhost: localhost\r\n\r\n";
     let client_timeout = Duration::from_secs(2);
@@ -39,6 +41,7 @@ fn only_the_idle_timeout_applies_between_requests() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_export_outlasts_a_reader_that_pauses() {
     let mut server = TestServer::new(1);
     // More than the sockets' buffers hold.

@@ -3,6 +3,7 @@
 //! same files.
 
 use std::path::{Path, PathBuf};
+use std::thread;
 
 use crate::checkout::Checkout;
 use crate::files;
@@ -14,15 +15,21 @@ const LINK_START: &str = "<link data-trunk";
 pub(super) fn write(checkout: &Checkout, modules: &Path, folder: &Path) -> Result<(), Failure> {
     files::recreate(folder)?;
     let source = files::read(&checkout.path("index.html"))?;
-    let (mut page, mut rest) = (String::new(), source.as_str());
-    while let Some((before, element)) = rest.split_once(LINK_START)
-        && let Some((link, after)) = element.split_once('>')
-    {
-        page += before;
-        page += &expand(checkout, link, modules, folder)?;
-        rest = after;
-    }
-    files::write(&folder.join("index.html"), &(page + rest))
+    let mut parts = source.split(LINK_START);
+    let mut page = parts.next().unwrap_or_default().to_owned();
+    thread::scope(|scope| {
+        // wasm-bindgen takes seconds for each module, so the links are expanded in parallel.
+        let mut expansions = Vec::new();
+        for (link, after) in parts.filter_map(|part| part.split_once('>')) {
+            let expansion = scope.spawn(move || expand(checkout, link, modules, folder));
+            expansions.push((expansion, after));
+        }
+        for (expansion, after) in expansions {
+            page += &expansion.join().expect("expanding a link does not panic")?;
+            page += after;
+        }
+        files::write(&folder.join("index.html"), &page)
+    })
 }
 
 /// Writes the files of a link, and returns the HTML that replaces it.

@@ -21,8 +21,9 @@ const INTERNAL: &[(&str, &[&str])] = &[
     ("bench", &["ringlab", "disk", "sim"]),
     ("fuzz", &["core", "plan", "sim", "wire"]),
     ("compat", &["ringlab", "disk"]),
-    ("testkit", &[]),
+    ("testkit", &["client"]),
     ("tools", &[]),
+    ("wasm-bindgen-test-runner", &[]),
     ("xtask", &[]),
 ];
 

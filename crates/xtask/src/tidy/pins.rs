@@ -22,7 +22,7 @@ pub(super) fn check(repository: &Repository) -> Vec<Violation> {
         ),
         (
             "crates/xtask/tools/Cargo.toml",
-            format!("wasm-bindgen-cli = {{ version = \"={WASM_BINDGEN}\""),
+            format!("wasm-bindgen-cli-support = {{ version = \"={WASM_BINDGEN}\""),
         ),
         ("package.json", format!("\"binaryen\": \"{WASM_OPT}.0.0\"")),
     ];

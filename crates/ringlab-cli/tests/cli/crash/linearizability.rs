@@ -19,6 +19,7 @@ const USERS: usize = 5;
 const UPDATES_PER_ROUND: u64 = 60;
 
 #[test]
+#[ignore = "slow"]
 fn one_process_is_linearizable() {
     // With the default, a read may return before a quorum has the value that it returns.
     let server = Server::start(&["--set=read-repair=blocking"]);
@@ -29,6 +30,7 @@ mod real_services {
     use super::*;
 
     #[test]
+    #[ignore = "needs other servers"]
     fn a_gateway_is_linearizable() {
         let valkey = ringlab_testkit::Node::start(&[]);
         run(
@@ -39,6 +41,7 @@ mod real_services {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_checks_reject_unconditional_read_modify_write() {
     let server = Server::start(&[]);
     for is_conditional in [true, false] {

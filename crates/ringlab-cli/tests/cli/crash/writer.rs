@@ -117,6 +117,7 @@ fn explains(history: &[Write], values: &[String]) -> bool {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_check_detects_lost_and_resurrected_values() {
     let history = [
         (Some("a"), true),

@@ -6,6 +6,7 @@ use super::{OPERATIONS, block};
 use crate::support::Server;
 
 #[test]
+#[ignore = "needs other servers"]
 fn ordinary_clients_accept_the_documented_certificate() {
     let mut server = Server::new(&[]);
     let setup = block(OPERATIONS, "openssl req");

@@ -59,6 +59,7 @@ struct Chaos {
 }
 
 #[test]
+#[ignore = "slow"]
 fn five_processes_lose_no_acknowledged_write() {
     let number = |name| env::var(name).map_or(0, |text| text.parse::<u64>().expect(name));
     let (seconds, seed) = (

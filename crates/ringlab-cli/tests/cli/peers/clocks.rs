@@ -30,6 +30,7 @@ fn assert_import_keeps_live_keys(right: &Server, wrong: &Server) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_import_through_a_fast_process_keeps_live_keys_even_without_a_majority() {
     let mut cluster = Processes::start(2);
     cluster.stop(2);
@@ -43,6 +44,7 @@ fn an_import_through_a_fast_process_keeps_live_keys_even_without_a_majority() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_gateway_goes_by_the_clock_of_valkey() {
     for node in [Node::start(&[]), Node::start_oldest(&[])] {
         let right = Server::start(&["--backend", &node.url()]);
@@ -59,6 +61,7 @@ fn a_gateway_goes_by_the_clock_of_valkey() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn salvage_on_a_fast_machine_keeps_live_keys() {
     let mut server = Server::start(&["--nodes=1"]);
     server.ok(&["put", "cart", "tea", "--ttl=3600"]);

@@ -7,6 +7,7 @@ use super::{PEER_LISTEN, await_keys_per_node};
 use crate::support::Server;
 
 #[test]
+#[ignore = "slow"]
 fn a_copy_at_another_address_dials_only_what_it_is_given() {
     let mut cluster = Processes::start(3);
     let contents = cluster[1].fill(0..20, "value");

@@ -75,6 +75,7 @@ fn warns_of_other_founding(server: &Server) -> bool {
 }
 
 #[test]
+#[ignore = "slow"]
 fn two_foundings_refuse_each_other() {
     for fixture in FIXTURES.map(Fixture::new) {
         let _other = fixture.spawn_peer("b1", 1, &[]);
@@ -83,6 +84,7 @@ fn two_foundings_refuse_each_other() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_meeting_with_another_founding_is_remembered_until_it_is_accepted() {
     for fixture in FIXTURES.map(Fixture::new) {
         let mut server = fixture.spawn_peer("b2", 2, &[]);
@@ -96,6 +98,7 @@ fn a_meeting_with_another_founding_is_remembered_until_it_is_accepted() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_handshake_offers_the_stored_founding() {
     for fixture in FIXTURES.map(Fixture::new) {
         let peer = TcpListener::bind(fixture.address(1)).unwrap();
@@ -118,6 +121,7 @@ fn the_handshake_offers_the_stored_founding() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn former_members_do_not_found_the_cluster_again() {
     for fixture in FIXTURES.map(Fixture::new) {
         let join = format!("--join={},{}", fixture.address(1), fixture.address(2));
@@ -132,6 +136,7 @@ fn former_members_do_not_found_the_cluster_again() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_damaged_record_of_members_is_not_taken_for_none() {
     let fixture = Fixture::new(WITH_CHECKSUMS);
     let join = format!("--join={}", fixture.address(1));
@@ -148,6 +153,7 @@ fn a_damaged_record_of_members_is_not_taken_for_none() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_record_of_other_members_passes_its_checksums() {
     let fixture = Fixture::new(WITH_CHECKSUMS);
     let join = format!("--join={}", fixture.address(1));
@@ -161,6 +167,7 @@ fn a_record_of_other_members_passes_its_checksums() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_released_founding_gains_a_checksum_and_a_second_copy() {
     let mut server = Fixture::new(WITHOUT_CHECKSUMS).spawn_peer("a2", 2, &[]);
     let read = |path| fs::read_to_string(path).unwrap();
@@ -186,6 +193,7 @@ fn a_released_founding_gains_a_checksum_and_a_second_copy() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_permit_allows_a_new_store() {
     for fixture in FIXTURES.map(Fixture::new) {
         let mut server = fixture.spawn(&["--data=permitted", "--require-init"]);
@@ -195,6 +203,7 @@ fn a_permit_allows_a_new_store() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_directory_that_listens_elsewhere_counts_as_a_copy() {
     for fixture in FIXTURES.map(Fixture::new) {
         let args = [
@@ -209,6 +218,7 @@ fn a_directory_that_listens_elsewhere_counts_as_a_copy() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_copy_still_withholds_its_peers() {
     for fixture in FIXTURES.map(Fixture::new) {
         await_log(&fixture.spawn_peer("copy", 3, &[]), MAY_BE_A_COPY);

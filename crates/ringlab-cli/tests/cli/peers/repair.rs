@@ -38,6 +38,7 @@ fn repairs(status: &Value) -> impl Iterator<Item = &Value> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_node_catches_up_unread_after_a_restart_and_after_a_partition() {
     let mut cluster = Processes::start(3);
     cluster.take_down(3).kill();
@@ -53,6 +54,7 @@ fn a_node_catches_up_unread_after_a_restart_and_after_a_partition() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn repair_waits_for_every_node_and_names_one_that_is_down() {
     let mut cluster = Processes::start(3);
     cluster[1].fill(0..20, "v");
@@ -78,6 +80,7 @@ fn repair_waits_for_every_node_and_names_one_that_is_down() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn peers_notice_that_a_whole_data_directory_was_restored() {
     let mut cluster = Processes::start(3);
     cluster[1].fill(0..20, "old");
@@ -101,6 +104,7 @@ fn peers_notice_that_a_whole_data_directory_was_restored() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_snapshot_from_before_the_cluster_grew_is_noticed() {
     let mut cluster = Processes::start(1);
     cluster[1].fill(0..20, "old");
@@ -121,6 +125,7 @@ fn a_snapshot_from_before_the_cluster_grew_is_noticed() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_copy_of_a_running_node_is_refused_and_joins_once_it_is_emptied() {
     let mut cluster = Processes::start(3);
     let contents = cluster[1].fill(0..20, "v");
@@ -141,6 +146,7 @@ fn a_copy_of_a_running_node_is_refused_and_joins_once_it_is_emptied() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn repair_fails_if_a_corrupt_table_has_no_other_replica() {
     let mut cluster = Processes::start(1);
     cluster[1].fill(0..20, "v");

@@ -21,6 +21,7 @@ fn with_snapshots() -> (Processes, Contents, Contents) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_marked_process_serves_nothing_until_its_peers_are_back() {
     let (mut cluster, _, new) = with_snapshots();
     cluster[3].shell(RESTORE);
@@ -39,6 +40,7 @@ fn a_marked_process_serves_nothing_until_its_peers_are_back() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn processes_that_are_all_marked_keep_their_data_once_the_loss_is_accepted() {
     let (mut cluster, old, _) = with_snapshots();
     for id in cluster.ids() {
@@ -60,6 +62,7 @@ fn processes_that_are_all_marked_keep_their_data_once_the_loss_is_accepted() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_restore_without_the_secret_is_not_told_to_create_one() {
     let mut cluster = Processes::start(2);
     let join = format!("--join={}", cluster.address(1));

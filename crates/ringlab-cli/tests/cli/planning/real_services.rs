@@ -70,6 +70,7 @@ fn owners_in_twemproxy(
 }
 
 #[test]
+#[ignore = "needs other servers"]
 fn twemproxy_moves_exactly_the_planned_keys() {
     let keys: Vec<_> = (0..2_000)
         .map(|n| format!("{{user:{}}}:{n}", n / 2))
@@ -102,6 +103,7 @@ fn twemproxy_moves_exactly_the_planned_keys() {
 }
 
 #[test]
+#[ignore = "needs other servers"]
 fn the_commands_give_each_valkey_node_the_predicted_keys() {
     let (cli, mut cluster) = (workspace(&[]), Cluster::start());
     // Keys in the first slots of each primary keep the plan short. They are awkward for a shell.
@@ -170,6 +172,7 @@ fn the_commands_give_each_valkey_node_the_predicted_keys() {
 }
 
 #[test]
+#[ignore = "needs other servers"]
 fn no_error_shows_the_password() {
     let (cli, node) = (workspace(&[]), Node::start(&[]));
     for start in [

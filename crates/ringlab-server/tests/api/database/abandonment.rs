@@ -175,6 +175,7 @@ mod real_services {
     use super::*;
 
     #[test]
+    #[ignore = "needs other servers"]
     fn an_abandoned_call_to_valkey_holds_up_no_other() {
         let node = Node::start(&[]);
         check_calls(&finish(Database::connect(node.url())).unwrap());

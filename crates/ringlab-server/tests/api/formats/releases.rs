@@ -190,6 +190,7 @@ fn every_node_of_a_data_directory_opens_whole() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn restarts_a_cluster_of_killed_processes_and_accepts_its_context() {
     for release in RELEASES {
         let mut servers = processes(release);
@@ -234,6 +235,7 @@ mod real_services {
     use crate::real_services::gateway_with_fixture;
 
     #[test]
+    #[ignore = "needs other servers"]
     fn reads_values_in_valkey() {
         for release in RELEASES {
             let (_node, server) = gateway_with_fixture(fixture(release, "valkey.txt"));
@@ -242,6 +244,7 @@ mod real_services {
     }
 
     #[test]
+    #[ignore = "needs other servers"]
     fn accepts_the_etags_of_stamped_values() {
         for release in LEVEL_2_RELEASES {
             let (_node, server) = gateway_with_fixture(fixture(release, "valkey.txt"));

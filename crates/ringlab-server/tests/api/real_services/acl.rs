@@ -48,6 +48,7 @@ pub(super) fn assert_nothing_denied(node: &Node) {
 }
 
 #[test]
+#[ignore = "needs other servers"]
 fn the_manuals_table_lists_the_commands_that_it_grants() {
     let table = PAGE
         .split("\n\n")
@@ -64,6 +65,7 @@ fn the_manuals_table_lists_the_commands_that_it_grants() {
 }
 
 #[test]
+#[ignore = "needs other servers"]
 fn the_documented_user_can_wait_for_replicas() {
     let (primary, _replica) = primary_and_replica();
     let server = gateway(create_documented_user(&primary));
@@ -82,6 +84,7 @@ fn the_documented_user_can_wait_for_replicas() {
 }
 
 #[test]
+#[ignore = "needs other servers"]
 fn the_documented_user_works_on_the_oldest_redis() {
     let node = Node::start_oldest(&[]);
     let server = gateway(create_documented_user(&node));
@@ -96,6 +99,7 @@ fn the_documented_user_works_on_the_oldest_redis() {
 }
 
 #[test]
+#[ignore = "needs other servers"]
 fn a_user_that_sufficed_for_83ff498e_still_does() {
     let node = Node::start(&[]);
     let rules =
@@ -115,6 +119,7 @@ fn a_user_that_sufficed_for_83ff498e_still_does() {
 }
 
 #[test]
+#[ignore = "needs other servers"]
 fn a_refusal_names_the_command_also_inside_a_script() {
     for node in [Node::start(&[]), Node::start_oldest(&[])] {
         let server = gateway(node.url());
@@ -130,6 +135,7 @@ fn a_refusal_names_the_command_also_inside_a_script() {
 }
 
 #[test]
+#[ignore = "needs other servers"]
 fn a_command_that_the_script_lacks_is_not_taken_for_missing_scripts() {
     let options = ["--rename-command", "EXISTS", ""];
     for node in [Node::start(&options), Node::start_oldest(&options)] {
@@ -140,6 +146,7 @@ fn a_command_that_the_script_lacks_is_not_taken_for_missing_scripts() {
 }
 
 #[test]
+#[ignore = "needs other servers"]
 fn a_missing_wait_is_not_taken_for_missing_scripts() {
     let (primary, _replica) = with_replica(Node::start(&["--rename-command", "WAIT", ""]));
     let server = gateway(primary.url());

@@ -39,6 +39,7 @@ pub(super) fn increment(server: &TestServer, key: &str) {
 }
 
 #[test]
+#[ignore = "needs other servers"]
 fn one_of_several_writes_with_one_etag_succeeds_even_with_the_same_bytes() {
     let node = Node::start(&[]);
     let servers = [(); 2].map(|()| gateway(node.url()));
@@ -56,6 +57,7 @@ fn one_of_several_writes_with_one_etag_succeeds_even_with_the_same_bytes() {
 }
 
 #[test]
+#[ignore = "needs other servers"]
 fn a_plain_write_does_not_restore_an_etag_that_has_been_used() {
     let node = Node::start(&[]);
     let server = gateway(node.url());
@@ -84,6 +86,7 @@ fn a_plain_write_does_not_restore_an_etag_that_has_been_used() {
 }
 
 #[test]
+#[ignore = "needs other servers"]
 fn conditions_see_what_other_clients_write() {
     let node = Node::start(&[]);
     let server = gateway(node.url());
@@ -107,6 +110,7 @@ fn conditions_see_what_other_clients_write() {
 }
 
 #[test]
+#[ignore = "needs other servers"]
 fn a_stamp_does_not_count_towards_the_size_limit() {
     let node = Node::start(&[]);
     let server = gateway(node.url());
@@ -119,6 +123,7 @@ fn a_stamp_does_not_count_towards_the_size_limit() {
 }
 
 #[test]
+#[ignore = "needs other servers"]
 fn a_full_server_takes_reads_and_conditional_deletes() {
     let (primary, replica) = primary_and_replica();
     let server = gateway(primary.url());
@@ -131,6 +136,7 @@ fn a_full_server_takes_reads_and_conditional_deletes() {
 }
 
 #[test]
+#[ignore = "needs other servers"]
 fn a_write_that_too_few_nodes_confirm_still_uses_up_its_etag() {
     let (primary, replica) = primary_and_replica();
     let server = gateway(primary.url());
@@ -143,6 +149,7 @@ fn a_write_that_too_few_nodes_confirm_still_uses_up_its_etag() {
 }
 
 #[test]
+#[ignore = "needs other servers"]
 fn without_scripts_only_conditional_writes_are_refused() {
     let forbidden = Node::start(&[]);
     forbidden.run(("ACL", "SETUSER", "default", "-@scripting"));
@@ -173,6 +180,7 @@ fn without_scripts_only_conditional_writes_are_refused() {
 }
 
 #[test]
+#[ignore = "needs other servers"]
 fn shares_keys_with_the_script_of_83ff498e() {
     const SCRIPT: &str = include_str!("../../fixtures/83ff498e/write.lua");
     let node = Node::start(&[]);
@@ -199,6 +207,7 @@ fn shares_keys_with_the_script_of_83ff498e() {
 }
 
 #[test]
+#[ignore = "needs other servers"]
 fn reads_version_2_values() {
     let (node, server) = gateway_with_fixture("tests/fixtures/valkey-v2/valkey.txt");
     let (note, pinned) = (server.get("note"), server.get("pinned"));

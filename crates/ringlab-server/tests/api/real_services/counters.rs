@@ -6,6 +6,7 @@ use serde_json::json;
 use super::{gateway, put_if};
 
 #[test]
+#[ignore = "needs other servers"]
 fn a_plain_number_stays_plain() {
     for node in [Node::start(&[]), Node::start_oldest(&[])] {
         let server = gateway(node.url());
@@ -29,6 +30,7 @@ fn a_plain_number_stays_plain() {
 }
 
 #[test]
+#[ignore = "needs other servers"]
 fn increments_do_not_restore_an_etag_that_has_been_used() {
     let node = Node::start(&[]);
     let server = gateway(node.url());
@@ -48,6 +50,7 @@ fn increments_do_not_restore_an_etag_that_has_been_used() {
 }
 
 #[test]
+#[ignore = "needs other servers"]
 fn counts_beside_the_script_of_83ff498e() {
     // Release 0.2.0 increments with a read and a conditional write through this script.
     const SCRIPT: &str = include_str!("../../fixtures/83ff498e/write.lua");
@@ -70,6 +73,7 @@ fn counts_beside_the_script_of_83ff498e() {
 }
 
 #[test]
+#[ignore = "needs other servers"]
 fn a_touch_leaves_the_value_alone_and_works_on_a_full_server() {
     for node in [Node::start(&[]), Node::start_oldest(&[])] {
         let server = gateway(node.url());

@@ -72,6 +72,7 @@ fn read_message(reader: &mut impl BufRead) -> io::Result<Vec<u8>> {
 }
 
 #[test]
+#[ignore = "needs other servers"]
 fn a_key_that_is_missing_for_an_instant_is_not_read_as_empty() {
     for node in [Node::start(&[]), Node::start_oldest(&[])] {
         for rule in ["+@all", "-multi", "-exec"] {
@@ -84,6 +85,7 @@ fn a_key_that_is_missing_for_an_instant_is_not_read_as_empty() {
 }
 
 #[test]
+#[ignore = "needs other servers"]
 fn a_value_does_not_get_the_deadline_of_another() {
     let node = Node::start(&[]);
     node.run(("SET", "lock", "ada"));
@@ -96,6 +98,7 @@ fn a_value_does_not_get_the_deadline_of_another() {
 }
 
 #[test]
+#[ignore = "needs other servers"]
 fn a_full_redis_takes_reads_although_it_refuses_transactions() {
     let node = Node::start_oldest(&[]);
     let server = gateway(node.url());

@@ -13,6 +13,7 @@ use crate::contract;
 use crate::harness::TestServer;
 
 #[test]
+#[ignore = "needs other servers"]
 fn meets_the_contract_as_the_documented_user() {
     let node = Node::start(&[]);
     let server = gateway(create_documented_user(&node) + "/2");
@@ -22,6 +23,7 @@ fn meets_the_contract_as_the_documented_user() {
 }
 
 #[test]
+#[ignore = "needs other servers"]
 fn refuses_what_valkey_cannot_offer() {
     let node = Node::start(&[]);
     let server = gateway(node.url());
@@ -49,6 +51,7 @@ fn refuses_what_valkey_cannot_offer() {
 }
 
 #[test]
+#[ignore = "needs other servers"]
 fn shares_strings_with_other_clients_and_spares_other_types() {
     let node = Node::start(&[]);
     let server = gateway(node.url());
@@ -78,6 +81,7 @@ fn shares_strings_with_other_clients_and_spares_other_types() {
 }
 
 #[test]
+#[ignore = "needs other servers"]
 fn deletes_from_a_full_server_with_any_w() {
     let (primary, replica) = super::primary_and_replica();
     let server = gateway(primary.url());
@@ -97,6 +101,7 @@ fn deletes_from_a_full_server_with_any_w() {
 }
 
 #[test]
+#[ignore = "needs other servers"]
 fn every_write_obeys_min_replicas_to_write() {
     for node in [Node::start(&[]), Node::start_oldest(&[])] {
         let server = gateway(node.url());
@@ -124,6 +129,7 @@ fn every_write_obeys_min_replicas_to_write() {
 }
 
 #[test]
+#[ignore = "needs other servers"]
 fn a_write_does_not_fetch_the_old_value() {
     let (primary, _replica) = super::primary_and_replica();
     let server = gateway(primary.url());
@@ -142,6 +148,7 @@ fn a_write_does_not_fetch_the_old_value() {
 }
 
 #[test]
+#[ignore = "needs other servers"]
 fn an_export_fails_at_a_record_that_an_import_would_refuse() {
     let node = Node::start(&[]);
     let server = gateway(node.url());
@@ -161,6 +168,7 @@ fn an_export_fails_at_a_record_that_an_import_would_refuse() {
 }
 
 #[test]
+#[ignore = "needs other servers"]
 fn an_import_never_reduces_siblings() {
     let node = Node::start(&[]);
     let last_writer_wins = TestServer::new(1);
@@ -181,6 +189,7 @@ fn an_import_never_reduces_siblings() {
 }
 
 #[test]
+#[ignore = "needs other servers"]
 fn recovers_when_the_server_restarts() {
     let mut node = Node::start(&["--appendonly", "yes", "--appendfsync", "always"]);
     let server = gateway(node.url());
@@ -196,6 +205,7 @@ fn recovers_when_the_server_restarts() {
 }
 
 #[test]
+#[ignore = "needs other servers"]
 fn waits_for_fsync_where_the_server_can() {
     let node = Node::start(&["--appendonly", "yes", "--appendfsync", "always"]);
     let mut server = TestServer::stopped(1);
@@ -216,6 +226,7 @@ fn waits_for_fsync_where_the_server_can() {
 }
 
 #[test]
+#[ignore = "needs other servers"]
 fn connects_with_mutual_tls_to_a_server_or_cluster() {
     for clustered in ["no", "yes"] {
         let mut server = TestServer::stopped(1);

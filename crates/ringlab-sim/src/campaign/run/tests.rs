@@ -22,8 +22,7 @@ use crate::world::fault::ClockFault;
 const HISTORIES: &str = include_str!("../../../data/histories.txt");
 /// The digests of the first scripts on nodes from the released constructors. They must never change.
 const LEGACY_HISTORIES: &str = include_str!("../../../data/legacy-histories.txt");
-/// The number of seeds to run. The default is low on wasm32, which is slow; `RINGLAB_SEEDS=1000
-/// cargo xtask test wasm` checks every recorded history there.
+/// The number of seeds to run. The default is low on wasm32, which is slow.
 const SEEDS: u64 = {
     let is_wasm = cfg!(target_arch = "wasm32");
     match option_env!("RINGLAB_SEEDS") {

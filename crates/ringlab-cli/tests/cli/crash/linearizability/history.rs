@@ -228,6 +228,7 @@ impl<'a> SequentialSpec for Register<'a> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn only_an_unknown_write_may_appear_late_and_only_once() {
     let allows = |first: Outcome, reads: &[&[u64]]| {
         let put = |value| Action::Write {

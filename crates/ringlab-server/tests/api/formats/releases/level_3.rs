@@ -140,6 +140,7 @@ mod real_services {
     use crate::real_services::gateway_with_fixture;
 
     #[test]
+    #[ignore = "needs other servers"]
     fn continues_a_stamped_and_a_plain_counter() {
         for release in RELEASES {
             let (_node, server) = gateway_with_fixture(fixture(release, "updates/valkey.txt"));
@@ -148,6 +149,7 @@ mod real_services {
     }
 
     #[test]
+    #[ignore = "needs other servers"]
     fn reads_touched_values_and_continues_an_ordered_listing() {
         for release in SINCE_0_3_0 {
             let (_node, server) = gateway_with_fixture(fixture(release, "updates/valkey.txt"));

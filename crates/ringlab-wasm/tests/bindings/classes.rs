@@ -1,9 +1,4 @@
 //! Tests of the bindings as the npm package calls them, including error codes.
-#![cfg(target_arch = "wasm32")]
-#![allow(
-    clippy::unwrap_used,
-    reason = "a failed conversion should fail the test"
-)]
 
 use js_sys::Reflect;
 use ringlab_wasm::cluster::{Cluster, NewNodes};
@@ -12,7 +7,7 @@ use ringlab_wasm::ring::HashRing;
 use wasm_bindgen::prelude::*;
 use wasm_bindgen_test::wasm_bindgen_test;
 
-fn field(object: &JsValue, path: &[&str]) -> JsValue {
+pub(crate) fn field(object: &JsValue, path: &[&str]) -> JsValue {
     path.iter().fold(object.clone(), |object, name| {
         Reflect::get(&object, &JsValue::from_str(name)).unwrap()
     })

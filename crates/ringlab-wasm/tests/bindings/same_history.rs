@@ -1,5 +1,4 @@
 //! Repeats the npm consumer tests in Rust, to check that both get the same owners and history.
-#![allow(clippy::unwrap_used, reason = "a setup error should fail the test")]
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -15,7 +14,7 @@ use ringlab_sim::engine::protocol::{
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
 /// The expected results, shared with `npm/consumers/exercise.mjs`.
-const EXPECTED: &str = include_str!("../npm/consumers/expected.json");
+const EXPECTED: &str = include_str!("../../npm/consumers/expected.json");
 
 #[test]
 fn owners_match_javascript() {

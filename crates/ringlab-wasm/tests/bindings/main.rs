@@ -1,0 +1,9 @@
+//! The store and its JavaScript bindings under wasm-bindgen-test. `cargo xtask bindings` runs them.
+#![cfg(test)]
+
+#[cfg(target_arch = "wasm32")]
+mod classes;
+mod same_history;
+#[cfg(target_arch = "wasm32")]
+mod store;
+mod stories;
