@@ -31,7 +31,7 @@ const MODULES = [
   },
   {
     name: 'store', features: 'store', profile: 'store', exported: 'store.mjs', types: 'store.d.ts',
-    optimise: ['-O3'],
+    optimise: ['-O3'], lto: true,
   },
   {
     name: 'cluster', features: 'cluster', profile: 'small', exported: 'everything.mjs', types: 'cluster.d.ts',
@@ -42,11 +42,12 @@ const MODULES = [
     optimise: ['-Oz'],
   },
   {
-    name: 'import', features: 'import', profile: 'small', exported: 'imports.mjs', types: 'import.d.ts',
+    name: 'plan', features: 'plan', profile: 'small', exported: 'planning.mjs', types: 'plan.d.ts',
     optimise: ['-Oz'],
   },
+  // Last, because it needs its own build of the planner, which then overlaps with wasm-opt on the others.
   {
-    name: 'plan', features: 'plan', profile: 'small', exported: 'planning.mjs', types: 'plan.d.ts',
+    name: 'import', features: 'import', profile: 'small', exported: 'imports.mjs', types: 'import.d.ts',
     optimise: ['-Oz'],
   },
 ];
@@ -79,11 +80,12 @@ function bindInTurn(module) {
 }
 
 // Cargo and then wasm-bindgen: glue and wasm of one module.
-async function bind({ name, features, profile }) {
+async function bind({ name, features, profile, lto }) {
   const triple = 'wasm32-unknown-unknown';
   // Cargo ignores the profile's `lto` for a crate that it also builds as an rlib.
+  const command = lto ? ['rustc', '--crate-type', 'cdylib'] : ['build'];
   await run(
-    'cargo', 'rustc', '--crate-type', 'cdylib', '--target-dir', target, '--profile', profile, '--package', 'ringlab-wasm', '--target', triple,
+    'cargo', ...command, '--target-dir', target, '--profile', profile, '--package', 'ringlab-wasm', '--target', triple,
     '--no-default-features', '--features', features,
   );
   await run(

@@ -31,12 +31,6 @@ pub(crate) fn main_tests(checkout: &Checkout) -> Result<Tally, Failure> {
     } else {
         output::print("Skipping the server's tests: it runs only on Unix.");
     }
-    // Most steps of the wasm lane use one core, so they go first and this build takes the rest.
-    process::run(
-        cargo_test(&checkout.with_niceness(10))
-            .args(&packages)
-            .arg("--no-run"),
-    )?;
     process::count(cargo_test(checkout).args(packages))
 }
 
