@@ -9,7 +9,9 @@ use crate::tally::Tally;
 use crate::{apt, files, services};
 
 /// The releases that have a server.
-const RELEASES: [&str; 5] = ["b63fe00", "83ff498e", "f2e16b7a", "fe354259", "7486511d"];
+const RELEASES: [&str; 6] = [
+    "b63fe00", "83ff498e", "f2e16b7a", "fe354259", "7486511d", "ab9cd80a",
+];
 const RELEASES_FOLDER: &str = "target/releases";
 
 /// Name filters for the tests that only these checks run.

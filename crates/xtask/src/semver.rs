@@ -6,13 +6,15 @@ use crate::checkout::Checkout;
 use crate::process::{self, Failure};
 use crate::{release, tools};
 
-const LAST_RELEASE: &str = "7486511d";
+const LAST_RELEASE: &str = "ab9cd80a";
+/// The baseline of the crates that were split from `ringlab` after that release.
+const SPLIT: &str = "f53f7ed5";
 
 /// Compares the library crates with the revision in `args`, or with the last release.
 pub(crate) fn run(checkout: &Checkout, args: &[OsString]) -> Result<(), Failure> {
     let revision = match args {
-        [] => OsStr::new(LAST_RELEASE),
-        [revision] => revision,
+        [] => None,
+        [revision] => Some(revision.as_os_str()),
         _ => {
             return Err(Failure::Usage(
                 "semver: expected at most one tag, branch or commit".into(),
@@ -20,14 +22,29 @@ pub(crate) fn run(checkout: &Checkout, args: &[OsString]) -> Result<(), Failure>
         }
     };
     tools::cargo_semver_checks(checkout)?;
-    process::run(
-        checkout
-            .cargo()
-            // A minor release may add and deprecate items, whatever the version numbers say.
-            .args(["semver-checks", "--release-type", "minor", "--baseline-rev"])
-            .arg(revision)
-            .args(release::LIBRARIES.map(|name| format!("--package={name}")))
-            // The tool treats hidden items as removed, so this makes the aliases visible to it.
-            .env("RUSTDOCFLAGS", "--cfg semver_checks"),
-    )
+    for name in release::LIBRARIES {
+        let baseline = match name {
+            // The tool does not follow re-exports, so ringlab-compat imports each of this crate's paths.
+            "ringlab" => continue,
+            "ringlab-core" | "ringlab-plan" => SPLIT,
+            _ => LAST_RELEASE,
+        };
+        process::run(
+            checkout
+                .cargo()
+                // A minor release may add and deprecate items, whatever the version numbers say.
+                .args([
+                    "semver-checks",
+                    "--release-type",
+                    "minor",
+                    "--package",
+                    name,
+                ])
+                .arg("--baseline-rev")
+                .arg(revision.unwrap_or(OsStr::new(baseline)))
+                // The tool treats hidden items as removed, so this makes the aliases visible to it.
+                .env("RUSTDOCFLAGS", "--cfg semver_checks"),
+        )?;
+    }
+    Ok(())
 }

@@ -1,33 +1,44 @@
-//! Imports every public path of 1719b52, so that removing one fails to compile.
+//! Imports every public path of 1719b52, and those of `ringlab` in 0.5.0, so that removing one fails
+//! to compile.
 //!
 //! `cargo xtask semver` checks methods, fields, variants and trait implementations.
 
 #![expect(unused_imports, reason = "the imports are the test")]
 
 mod root {
-    use ringlab::{HashRing, HashRingBuilder, NamedMove, NamedMovement, Node};
+    use ringlab::{
+        Cluster, ClusterBuilder, HashRing, HashRingBuilder, NamedMove, NamedMovement, Node,
+    };
 }
 
 mod ringlab_client {
     use ringlab::client::{
-        ATTEMPTS_MAX, CONTEXTS_MAX, Client, ClientEffect, PATIENCE, REQUESTS_MAX,
-        RETRIES_SAVED_MAX, Retries, WISHES_PER_RETRY, Wish,
+        ATTEMPTS_MAX, CONTEXTS_MAX, Client, ClientAction, ClientEffect, ClientInput, ClientRequest,
+        DEFAULT_TIMEOUT, PATIENCE, REQUESTS_MAX, REQUESTS_PER_RETRY, RETRIES_SAVED_MAX,
+        RETRY_BUDGET_MAX, Retries, WISHES_PER_RETRY, Wish,
     };
 }
 
+mod ringlab_cluster {
+    use ringlab::cluster::{Cluster, ClusterBuilder, KeyMove, Moved, Route};
+}
+
 mod ringlab_codec {
-    use ringlab::codec::{Malformed, Reader, write_bytes, write_number};
+    use ringlab::codec::{Malformed, Reader, write_bytes, write_number, write_varint};
 }
 
 mod ringlab_collection {
     use ringlab::collection::{
-        BYTES_PER_QUESTION_MAX, CELLS_PER_ROUND, COLLECTION_INTERVAL, MESSAGE_AGE_MAX,
+        BYTES_PER_CHECK_MAX, BYTES_PER_QUESTION_MAX, CELLS_PER_ROUND, COLLECTION_INTERVAL,
+        GC_INTERVAL, MESSAGE_AGE_MAX, RECORDS_PER_ROUND, TOMBSTONES_PER_CHECK_MAX,
         TOMBSTONES_PER_QUESTION_MAX, TOMBSTONES_WATCHED_MAX,
     };
 }
 
 mod ringlab_coordinator {
-    use ringlab::coordinator::{FALLBACKS_MAX, LIVES_MAX, REQUESTS_IN_FLIGHT_MAX};
+    use ringlab::coordinator::{
+        FALLBACKS_MAX, LIVES_MAX, REQUESTS_IN_FLIGHT_MAX, TRACKED_PEERS_MAX,
+    };
 }
 
 mod ringlab_disk {
@@ -36,13 +47,17 @@ mod ringlab_disk {
 
 mod ringlab_event {
     use ringlab::event::{
-        Answered, Event, ExchangeEnd, ExchangeTally, LOST_RANGES_TOLD_MAX, NodeState, Phase,
-        Refusal, RequestId, RequestKind, Unequal,
+        Answered, Event, ExchangeEnd, ExchangeRefusal, ExchangeStats, ExchangeTally,
+        LOST_RANGES_REPORTED_MAX, LOST_RANGES_TOLD_MAX, NodeState, OutcomeSummary, Phase, Refusal,
+        RequestId, RequestKind, Unequal,
     };
 }
 
 mod ringlab_gossip {
-    use ringlab::gossip::{DOUBT_AFTER, RUMOURS_MAX, TELLINGS_MULTIPLIER};
+    use ringlab::gossip::{
+        DOUBT_AFTER, ISOLATION_THRESHOLD, RETRANSMIT_MULTIPLIER, RUMOURS_MAX, TELLINGS_MULTIPLIER,
+        UPDATES_PER_MESSAGE_MAX,
+    };
 }
 
 mod ringlab_handoff {
@@ -54,7 +69,7 @@ mod ringlab_hash {
 }
 
 mod ringlab_health {
-    use ringlab::health::{Health, Rumour, Status};
+    use ringlab::health::{GossipUpdate, Health, Rumour, Status};
 }
 
 mod ringlab_journal {
@@ -63,27 +78,37 @@ mod ringlab_journal {
 
 mod ringlab_keyspace {
     use ringlab::keyspace::{
-        Census, KEY_BYTES_MAX, KeyError, Keyspace, KeyspaceBuilder, LOAD_MAX, Load, Rows, Sorting,
-        Unevenness, moved_by_modulo,
+        Census, Imbalance, KEY_BYTES_MAX, KeyError, Keyspace, KeyspaceBuilder, LOAD_MAX, Load,
+        Rows, Sorting, Unevenness, moved_by_modulo,
+    };
+}
+
+mod ringlab_kv {
+    use ringlab::kv::{
+        Bytes, Code, Condition, Count, Entry, Error, IncrementOptions, ListOptions, Page,
+        ReadOptions, Result, TouchOptions, Value, Versions, WriteOptions, Written,
     };
 }
 
 mod ringlab_layout {
     use ringlab::layout::{
-        Bereft, Change, ChangeError, Layout, Lead, MembershipChange, Placement, Stage, Step,
+        Bereft, Change, ChangeError, Layout, Lead, MembershipChange, Placement, PossibleDataLoss,
+        Stage, Step,
     };
 }
 
 mod ringlab_merkle {
-    use ringlab::merkle::{FAN_OUT, Incomparable, Scope, Tree};
+    use ringlab::merkle::{FAN_OUT, Incomparable, Scope, ScopeMismatch, Tree};
 }
 
 mod ringlab_message {
     use ringlab::message::{
-        Answer, Answered, AppendId, Certainty, Collection, Command, Comparison, Difference, Effect,
-        Event, ExchangeEnd, ExchangeTally, HintId, Input, Membership, Message, NewVersion,
-        NodeState, Options, Outcome, Phase, Probe, Question, Random, Record, Refusal, RequestId,
-        RequestKind, SettingsNews, TimerId, Unequal,
+        Answer, Answered, AntiEntropyMessage, AppendId, Certainty, Collection, Command, Comparison,
+        Difference, Effect, Event, ExchangeEnd, ExchangeHeader, ExchangeRefusal, ExchangeStats,
+        ExchangeTally, HintId, Input, Membership, MembershipMessage, Message, NewVersion,
+        NodeState, Options, Outcome, OutcomeSummary, Phase, Probe, Question, Random, Record,
+        Refusal, RequestId, RequestKind, SettingsMessage, SettingsNews, TimerId,
+        TombstoneGcMessage, Unequal,
     };
 }
 
@@ -92,7 +117,10 @@ mod ringlab_movement {
 }
 
 mod ringlab_node {
-    use ringlab::node::{Machine, Node, OpenError, format, held_ranges};
+    use ringlab::node::{
+        DiskUsage, Identity, Machine, Node, NodeResources, OpenError, PossibleLoss, RepairStatus,
+        StartError, StartOptions, format, held_ranges,
+    };
 }
 
 mod ringlab_pair {
@@ -102,17 +130,47 @@ mod ringlab_pair {
 mod ringlab_placement {
     use ringlab::placement::{
         Algorithm, Anchor, BoundedLoads, Cassandra, CassandraNode, CassandraStrategy, Compatible,
-        Continuum, Count, Jump, MAGLEV_TABLE, MULTI_PROBES, Maglev, Modulo, MultiProbe, Partitions,
-        Placed, Placement, PlacementError, ProbeCount, Probes, REDIS_SLOTS, Rebuilt, RedisCluster,
-        RedisGroup, Rendezvous, Scores, System, Table, TableSize, Turns, VirtualNodes,
-        WeightedNode, cassandra_token, jump_bucket, redis_slot,
+        Continuum, Count, Jump, MAGLEV_TABLE, MULTI_PROBES, Maglev, MaglevTable, Modulo,
+        ModuloTable, MultiProbe, MultiProbeTable, Partitions, Placed, Placement, PlacementError,
+        ProbeCount, Probes, REDIS_SLOTS, Rebuilt, RedisCluster, RedisGroup, Rendezvous,
+        RendezvousTable, Scores, System, SystemTable, Table, TableSize, Topology, Turns,
+        VirtualNodes, WeightedNode, cassandra_token, jump_bucket, redis_slot,
     };
 }
 
 mod ringlab_placement_import {
     use ringlab::placement::import::{
-        Format, IMPORT_BYTES_MAX, ImportError, Pool, Pools, cassandra_ranges, cassandra_ring,
-        haproxy_backends, nginx_upstreams, redis_groups, redis_nodes, twemproxy_pools,
+        Format, IMPORT_BYTES_MAX, ImportError, Pool, Pools, Source, cassandra_ranges,
+        cassandra_ring, haproxy_backends, nginx_upstreams, redis_groups, redis_nodes,
+        twemproxy_pools,
+    };
+}
+
+mod ringlab_placement_registry {
+    use ringlab::placement::registry::{Descriptor, Family, all};
+}
+
+mod ringlab_placement_topology {
+    use ringlab::placement::topology::{
+        Brokers, Contents, Edit, Failover, Hashed, KeyKind, KeyType, Layout, LayoutKind, LogField,
+        Node, OwnedRange, ParseOptions, Profile, Role, Source, Topology, TopologyError, Unhashed,
+        WeightRange, whisper_metric,
+    };
+}
+
+mod ringlab_plan {
+    use ringlab::plan::{
+        Analysis, Balance, BrokerLoad, Cell, Change, Comparison, Contender, CurvePoint, Document,
+        Dump, Failures, Heir, HotKey, Input, KeyMove, KeyTrace, Location, Locations, Locator,
+        Measure, Migration, MoveFormat, NodeLoad, Options, Outage, PartitionCheck, Plan, PlanError,
+        Report, SlotMove, Step, Style, Table, Terms, Transfer, WeightChange, balance, compare,
+        failures, locate, plan,
+    };
+}
+
+mod ringlab_plan_format {
+    use ringlab::plan::format::{
+        bytes, capitalized, count, csv_field, duration, factor, key, percent, plural, printable,
     };
 }
 
@@ -121,13 +179,24 @@ mod ringlab_property {
 }
 
 mod ringlab_quorum {
-    use ringlab::quorum::{Fallback, Quorum, Sizes, SizesError, State};
+    use ringlab::quorum::{
+        Fallback, Quorum, QuorumConfig, QuorumConfigError, Sizes, SizesError, State,
+    };
 }
 
 mod ringlab_replica {
     use ringlab::replica::{
-        APPENDS_WAITING_MAX, FULL_PATIENCE, NAMED_MAX, REFETCH_PATIENCE, WORK_BYTES, WORK_INTERVAL,
+        APPENDS_WAITING_MAX, DEDUP_WINDOW, DISK_FULL_RETRY_INTERVAL, FULL_PATIENCE, NAMED_MAX,
+        REFETCH_PATIENCE, RESYNC_RETRY_INTERVAL, WORK_BYTES, WORK_INTERVAL,
     };
+}
+
+mod ringlab_replica_handoff {
+    use ringlab::replica::handoff::HINT_BYTES_PER_ROUND_MAX;
+}
+
+mod ringlab_replica_journal {
+    use ringlab::replica::journal::{JOURNAL_BYTES_MAX, JournalError};
 }
 
 mod ringlab_ring {
@@ -138,12 +207,23 @@ mod ringlab_ring {
     };
 }
 
+mod ringlab_ring_hash {
+    use ringlab::ring::hash::{SEEDS, Token, token, virtual_token};
+}
+
+mod ringlab_ring_movement {
+    use ringlab::ring::movement::{
+        Dropped, Gained, Move, Movement, Transfer, exchanges, primary_moves,
+    };
+}
+
 mod ringlab_settings {
     use ringlab::settings::{
-        Adopted, AntiEntropy, BUCKETS, BUCKETS_MAX, BucketCount, DecodeError, EXCHANGE_INTERVAL,
-        EXCHANGE_INTERVAL_MAX, EXCHANGE_INTERVAL_MIN, Epoch, FALLBACK_PATIENCE, GossipSettings,
-        HintSettings, Merge, REQUEST_DEADLINE, ReadRepair, Row, Setting, SettingError, Settings,
-        SettingsChange, SettingsError, Strictness, TABLE, TOMBSTONE_GRACE, Unit,
+        Adopted, AntiEntropy, AntiEntropySettingsError, BUCKETS, BUCKETS_MAX, BucketCount,
+        DecodeError, EXCHANGE_INTERVAL, EXCHANGE_INTERVAL_MAX, EXCHANGE_INTERVAL_MIN, Epoch,
+        FALLBACK_PATIENCE, FALLBACK_TIMEOUT, GossipSettings, HintSettings, Merge, REQUEST_DEADLINE,
+        ReadRepair, Row, Setting, SettingError, Settings, SettingsChange, SettingsError,
+        Strictness, TABLE, TOMBSTONE_GRACE, Unit, VersionedSettings,
     };
 }
 
@@ -155,15 +235,200 @@ mod ringlab_sorted {
 
 mod ringlab_storage {
     use ringlab::storage::{
-        BLOCK_BYTES, Batch, CACHE_BYTES, Cells, Damage, FILTER_ONE_IN, LOG_SEGMENT_BYTES, Lsm,
-        LsmError, LsmSettings, MEMTABLE_BYTES, MERGE_WIDTH, MemoryCells, OutOfBounds, Part,
-        RangeSet, Recovery, Stats, Storage, TABLES_MAX, Ticket, Tombstones, Torn, Work,
+        BLOCK_BYTES, Batch, CACHE_BYTES, Cells, Corruption, Damage, FILTER_ONE_IN,
+        LOG_SEGMENT_BYTES, Lsm, LsmError, LsmSettings, MEMTABLE_BYTES, MERGE_WIDTH, MemoryCells,
+        MemoryEngine, OutOfBounds, Part, RangeSet, Recovery, SequenceNumber, Stats, Storage,
+        StorageEngine, TABLES_MAX, Task, Ticket, Tombstones, Torn, TornTail, Work,
     };
 }
 
 mod ringlab_storage_conformance {
     use ringlab::storage::conformance::{
-        Act, Ground, LsmGround, TINY, act, conforms, is_caught, key,
+        Act, EngineFixture, EngineOp, Ground, LsmFixture, LsmGround, TINY, act, any_op, conforms,
+        finds_bug, is_caught, key,
+    };
+}
+
+mod ringlab_storage_disk {
+    use ringlab::storage::disk::{
+        Disk, DiskError, MemoryDisk, NAME_BYTES_MAX, Operation, read_within,
+    };
+}
+
+mod ringlab_store {
+    use ringlab::store::{
+        AdminCommand, AdminError, Condition, Config, ConfigChange, ConfigError, ETag, Effect,
+        Event, Input, Level, Node, Outcome, Parameter, PeerMessage, Refusal, Request, RequestId,
+        Sequencer, Timer,
+    };
+}
+
+mod ringlab_store_client {
+    use ringlab::store::client::{
+        ATTEMPTS_MAX, CONTEXTS_MAX, Client, ClientAction, ClientEffect, ClientInput, ClientRequest,
+        DEFAULT_TIMEOUT, REQUESTS_MAX, REQUESTS_PER_RETRY, RETRY_BUDGET_MAX, Retries,
+    };
+}
+
+mod ringlab_store_coordinator {
+    use ringlab::store::coordinator::{FALLBACKS_MAX, REQUESTS_IN_FLIGHT_MAX, TRACKED_PEERS_MAX};
+}
+
+mod ringlab_store_gossip {
+    use ringlab::store::gossip::{
+        ISOLATION_THRESHOLD, RETRANSMIT_MULTIPLIER, UPDATES_PER_MESSAGE_MAX,
+    };
+}
+
+mod ringlab_store_health {
+    use ringlab::store::health::{Health, NodeHealth};
+}
+
+mod ringlab_store_membership {
+    use ringlab::store::membership::{self};
+}
+
+mod ringlab_store_membership_transfer {
+    use ringlab::store::membership::transfer::{
+        BATCH_BYTES_MAX, BATCH_KEYS_MAX, BATCH_RANGES_MAX, BATCH_RETRIES_MAX, BATCH_TIMEOUT,
+        STREAMS_MAX,
+    };
+}
+
+mod ringlab_store_model {
+    use ringlab::store::model::{self};
+}
+
+mod ringlab_store_model_condition {
+    use ringlab::store::model::condition::{Condition, ETag, InvalidETag};
+}
+
+mod ringlab_store_model_config {
+    use ringlab::store::model::config::{
+        Config, ConfigChange, ConfigError, Parameter, VersionedConfig,
+    };
+}
+
+mod ringlab_store_model_envelope {
+    use ringlab::store::model::envelope::{DEFAULT_TYPE, MAGIC, decode, encode, to_renewal};
+}
+
+mod ringlab_store_model_health {
+    use ringlab::store::model::health::{GossipUpdate, Health, Status};
+}
+
+mod ringlab_store_model_level {
+    use ringlab::store::model::level::Level;
+}
+
+mod ringlab_store_model_pair {
+    use ringlab::store::model::pair::{Key, VALUE_BYTES_MAX, Value, ValueTooLong};
+}
+
+mod ringlab_store_model_quorum {
+    use ringlab::store::model::quorum::{Fallback, Quorum, QuorumConfig, QuorumConfigError, State};
+}
+
+mod ringlab_store_model_settings {
+    use ringlab::store::model::settings::{
+        AntiEntropy, AntiEntropySettingsError, BUCKETS, BUCKETS_MAX, BucketCount, DecodeError,
+        EXCHANGE_INTERVAL, EXCHANGE_INTERVAL_MAX, EXCHANGE_INTERVAL_MIN, Epoch, FALLBACK_TIMEOUT,
+        GossipSettings, HintSettings, Merge, REQUEST_DEADLINE, ReadRepair, Row, Setting,
+        SettingError, Settings, SettingsChange, Strictness, TABLE, TOMBSTONE_GRACE, Unit,
+        VersionedSettings,
+    };
+}
+
+mod ringlab_store_model_version {
+    use ringlab::store::model::version::{
+        Actor, ClusterId, ContextError, Dot, Siblings, Version, VersionVector,
+    };
+}
+
+mod ringlab_store_node {
+    use ringlab::store::node::{
+        DiskUsage, Identity, Node, NodeResources, OpenError, PossibleLoss, RepairStatus,
+        StartError, StartOptions, format, held_ranges,
+    };
+}
+
+mod ringlab_store_protocol {
+    use ringlab::store::protocol::{
+        AdminCommand, AdminError, Answer, AppendId, Command, Difference, Effect, Event,
+        ExchangeEnd, ExchangeHeader, ExchangeRefusal, ExchangeStats, HintId, Input,
+        LOST_RANGES_REPORTED_MAX, NewVersion, NodeState, Options, Outcome, OutcomeSummary,
+        PeerMessage, Phase, Random, Record, Refusal, Request, RequestId, RequestKind, Timer,
+    };
+}
+
+mod ringlab_store_protocol_event {
+    use ringlab::store::protocol::event::{
+        Event, ExchangeEnd, ExchangeRefusal, ExchangeStats, LOST_RANGES_REPORTED_MAX, NodeState,
+        OutcomeSummary, Phase, Refusal, RequestId, RequestKind,
+    };
+}
+
+mod ringlab_store_protocol_layout {
+    use ringlab::store::protocol::layout::{
+        Change, ChangeError, Layout, Lead, MembershipChange, Placement, PossibleDataLoss, Stage,
+        Step,
+    };
+}
+
+mod ringlab_store_protocol_merkle {
+    use ringlab::store::protocol::merkle::{FAN_OUT, Scope, ScopeMismatch, Tree};
+}
+
+mod ringlab_store_protocol_message {
+    use ringlab::store::protocol::message::{
+        Answer, AntiEntropyMessage, AppendId, Certainty, Command, Difference, Effect, Event,
+        ExchangeEnd, ExchangeHeader, ExchangeRefusal, ExchangeStats, HintId, Input,
+        MembershipMessage, Message, NewVersion, NodeState, Options, Outcome, OutcomeSummary, Phase,
+        Probe, Random, Record, Refusal, RequestId, RequestKind, SettingsMessage, TimerId,
+        TombstoneGcMessage,
+    };
+}
+
+mod ringlab_store_replica {
+    use ringlab::store::replica::{
+        APPENDS_WAITING_MAX, DEDUP_WINDOW, DISK_FULL_RETRY_INTERVAL, RESYNC_RETRY_INTERVAL,
+        WORK_BYTES, WORK_INTERVAL,
+    };
+}
+
+mod ringlab_store_replica_handoff {
+    use ringlab::store::replica::handoff::HINT_BYTES_PER_ROUND_MAX;
+}
+
+mod ringlab_store_replica_journal {
+    use ringlab::store::replica::journal::{JOURNAL_BYTES_MAX, JournalError};
+}
+
+mod ringlab_store_storage {
+    use ringlab::store::storage::{
+        BLOCK_BYTES, Batch, CACHE_BYTES, Corruption, FILTER_ONE_IN, LOG_SEGMENT_BYTES, Lsm,
+        LsmError, LsmSettings, MEMTABLE_BYTES, MERGE_WIDTH, MemoryEngine, OutOfBounds, Part,
+        RangeSet, Recovery, SequenceNumber, Stats, Storage, StorageEngine, TABLES_MAX, Task,
+        Tombstones, TornTail, Work,
+    };
+}
+
+mod ringlab_store_storage_conformance {
+    use ringlab::store::storage::conformance::{
+        EngineFixture, EngineOp, LsmFixture, TINY, any_op, conforms, finds_bug, key,
+    };
+}
+
+mod ringlab_store_storage_disk {
+    use ringlab::store::storage::disk::{
+        Disk, DiskError, MemoryDisk, NAME_BYTES_MAX, Operation, read_within,
+    };
+}
+
+mod ringlab_store_tombstone_gc {
+    use ringlab::store::tombstone_gc::{
+        BYTES_PER_CHECK_MAX, GC_INTERVAL, MESSAGE_AGE_MAX, RECORDS_PER_ROUND,
+        TOMBSTONES_PER_CHECK_MAX, TOMBSTONES_WATCHED_MAX,
     };
 }
 
@@ -174,7 +439,7 @@ mod ringlab_time {
 mod ringlab_transfer {
     use ringlab::transfer::{
         BATCH_BYTES_MAX, BATCH_KEYS_MAX, BATCH_PATIENCE, BATCH_RANGES_MAX, BATCH_RETRIES_MAX,
-        STREAMS_MAX,
+        BATCH_TIMEOUT, STREAMS_MAX,
     };
 }
 
