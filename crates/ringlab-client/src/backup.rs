@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 /// The result of an import.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
 pub struct Imported {
     /// The number of records applied, including those whose values had expired.
@@ -12,4 +12,24 @@ pub struct Imported {
     /// store keeps only one. Empty unless the request set `skip_siblings`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub skipped: Vec<String>,
+}
+
+/// The whole response to an import. Counts of zero are left out of its JSON.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct ImportResponse {
+    /// What every release reports.
+    #[serde(flatten)]
+    pub imported: Imported,
+    /// How many of the applied records had expired, so that their keys are now missing.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub expired: u64,
+    /// The number of records that `missing_only` left out, because their keys have a value.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub kept: u64,
+}
+
+const fn is_zero(count: &u64) -> bool {
+    *count == 0
 }

@@ -22,7 +22,7 @@ mod error;
 #[cfg(feature = "http")]
 pub mod http;
 
-pub use backup::Imported;
+pub use backup::{ImportResponse, Imported};
 pub use batch::{Batch, BatchResults, Operation, OperationKind, OperationResult, Sibling};
 pub use change::{NewNode, NodeUpdate, Plan, Progress, Transfer};
 pub use error::ApiError;

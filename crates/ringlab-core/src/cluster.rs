@@ -16,6 +16,8 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::time::Duration;
 
+#[cfg(feature = "serde")]
+pub use self::backup::{ImportOptions, Imported};
 pub use self::builder::ClusterBuilder;
 use self::driver::Driver;
 pub use self::membership::Moved;

@@ -11,7 +11,7 @@ mod versions;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use js_sys::Array;
-use ringlab_core::cluster::Moved;
+use ringlab_core::cluster::{ImportOptions, Moved};
 use ringlab_core::kv::{
     self, Condition, IncrementOptions, ListOptions, ReadOptions, TouchOptions, WriteOptions,
 };
@@ -161,9 +161,15 @@ impl Store {
         self.0.export_with(prefix, options).map_err(failure)
     }
 
-    /// Restores a backup, and returns the number of its records.
-    pub fn import(&mut self, backup: &[u8]) -> Result<f64, JsValue> {
-        Ok(self.0.import(backup).map_err(failure)? as f64)
+    /// Restores a backup, and returns `{ keys, expired, kept }`.
+    pub fn import(&mut self, backup: &[u8], missing_only: bool) -> Result<JsValue, JsValue> {
+        let options = ImportOptions::new().missing_only(missing_only);
+        let imported = self.0.import_with(backup, options).map_err(failure)?;
+        Ok(object([
+            ("keys", (imported.keys as f64).into()),
+            ("expired", (imported.expired as f64).into()),
+            ("kept", (imported.kept as f64).into()),
+        ]))
     }
 
     /// Lists all keys with a prefix.

@@ -10,11 +10,12 @@ use clap::Args;
 use indicatif::ProgressBar;
 use ringlab_client::Health;
 use ringlab_client::http::{Client, Method, Response, encode};
+use ringlab_core::store::backup::Kind;
 use ringlab_server::offline::{self, ExportError};
 use serde_json::json;
 
 use super::destination::{Exported, deliver};
-use super::reader::{Line, Reader};
+use super::reader::read_lines;
 use crate::ClientCommand;
 use crate::output::{Output, key_count, set_total};
 
@@ -127,16 +128,16 @@ fn check_outside(file: &Path, directories: &[PathBuf]) -> Result<()> {
 
 /// Copies a complete backup and returns its number of keys.
 fn copy(response: Response, to: impl Write, bar: &ProgressBar) -> Result<u64> {
-    let mut reader = Reader::new(response.into_body().into_reader());
     let mut to = BufWriter::new(to);
-    while let Some(line) = reader.advance()? {
-        match line {
-            Line::Header { estimated_keys } => set_total(bar, estimated_keys),
-            Line::Record { .. } => bar.inc(1),
-            Line::End | Line::Blank => {}
+    read_lines(response.into_body().into_reader(), |line| {
+        match line.kind {
+            Kind::Header(estimated_keys) => set_total(bar, estimated_keys),
+            Kind::Record(_) => bar.inc(1),
+            Kind::Trailer | Kind::Error => {}
         }
-        to.write_all(reader.bytes())?;
-    }
+        to.write_all(line.json)?;
+        Ok(writeln!(to)?)
+    })?;
     to.flush()?;
     Ok(bar.position())
 }

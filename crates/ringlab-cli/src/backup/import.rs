@@ -10,17 +10,15 @@ use std::thread;
 use anyhow::{Context, Result, ensure};
 use clap::Args;
 use indicatif::ProgressBar;
+use ringlab_client::ImportResponse;
 use ringlab_client::http::{Client, Method};
-use ringlab_client::{Batch, Imported};
+use ringlab_core::store::backup::Kind;
 use serde_json::json;
 
-use super::reader::{Line, Reader};
+use super::reader::read_lines;
 use super::uploads::{Lines, Uploads};
 use crate::ClientCommand;
 use crate::output::{Output, key_count, set_total};
-
-/// Enough to keep the server's nodes busy, but few enough to store well within `--timeout`.
-const BATCH_LINES: u64 = 4096;
 
 #[derive(Args)]
 pub(crate) struct Import {
@@ -33,6 +31,9 @@ pub(crate) struct Import {
     /// If the store keeps one value per key, list and leave out keys with siblings
     #[arg(long)]
     skip_siblings: bool,
+    /// Leave the keys that have a value as they are; keys deleted since the backup come back
+    #[arg(long)]
+    missing_only: bool,
 }
 
 impl ClientCommand for Import {
@@ -48,72 +49,74 @@ impl ClientCommand for Import {
             Box::new(file.with_context(|| format!("cannot read {}", self.file.display()))?)
         };
         let bar = output.progress();
-        let result = self.upload(Reader::new(source), client, &bar);
+        let result = self.upload(source, client, &bar);
         let keys = bar.position();
         bar.finish_and_clear();
-        let skipped = result
+        let total = result
             .with_context(|| format!("the import stopped with {} confirmed", key_count(keys)))?;
-        let mut lines = vec![format!("imported {}", key_count(keys))];
-        lines.extend(
-            skipped
-                .iter()
-                .map(|key| format!("skipped {key}, which has siblings")),
-        );
-        output.print(&json!(Imported { keys, skipped }), &lines)
+        output.print(&json!(total), &describe(&total))
     }
 }
 
+fn describe(total: &ImportResponse) -> Vec<String> {
+    let live = total.imported.keys.saturating_sub(total.expired);
+    let mut lines = vec![format!("imported {}", key_count(live))];
+    if total.expired > 0 {
+        let keys = key_count(total.expired);
+        lines.push(format!(
+            "{keys} in the backup had expired; such keys now have no value"
+        ));
+    }
+    if total.kept > 0 {
+        lines.push(format!(
+            "kept the current value of {}",
+            key_count(total.kept)
+        ));
+    }
+    for key in &total.imported.skipped {
+        lines.push(format!("skipped {key}, which has siblings"));
+    }
+    lines
+}
+
 impl Import {
-    /// Returns the keys that the server skipped.
     fn upload(
         &self,
-        mut reader: Reader<impl Read>,
+        source: impl Read,
         client: &Client,
         bar: &ProgressBar,
-    ) -> Result<Vec<String>> {
+    ) -> Result<ImportResponse> {
         let send = |lines| self.send(client, lines);
         thread::scope(|scope| {
             let mut uploads = Uploads::new(scope, &send, bar);
             let mut batch = Lines::starting_at(1);
-            loop {
-                let line = reader.advance();
-                let next = reader.next_number();
-                let bytes = match line {
-                    Ok(Some(Line::Record { .. })) => reader.bytes(),
-                    // Blank lines keep the server's line numbers in step with the file's.
-                    Ok(Some(_)) => &vec![b'\n'; (next - reader.number()) as usize],
-                    _ => b"\n",
+            let read = read_lines(source, |line| {
+                if let Kind::Header(estimated_keys) = line.kind {
+                    set_total(bar, bar.position().saturating_add(estimated_keys));
+                }
+                let Kind::Record(key) = &line.kind else {
+                    return Ok(());
                 };
-                if !batch.bytes.is_empty()
-                    && batch.bytes.len() + bytes.len() > Batch::PROXY_BYTES_MAX
-                {
-                    uploads.start(replace(&mut batch, Lines::starting_at(reader.number())))?;
+                if !batch.has_room_for(&line) {
+                    uploads.start(replace(&mut batch, Lines::starting_at(line.number)))?;
                 }
-                batch.bytes.extend_from_slice(bytes);
-                match &line {
-                    Ok(Some(Line::Header { estimated_keys })) => {
-                        set_total(bar, bar.position().saturating_add(*estimated_keys));
-                    }
-                    Ok(Some(Line::Record { key })) => batch.add_key(key),
-                    Ok(Some(_)) => {}
-                    // The intact part of a damaged backup is restored before the damage is reported.
-                    Ok(None) | Err(_) => {
-                        uploads.start(batch)?;
-                        let skipped = uploads.finish()?;
-                        return line.map(|_| skipped);
-                    }
-                }
-                if next - batch.first >= BATCH_LINES {
-                    uploads.start(replace(&mut batch, Lines::starting_at(next)))?;
-                }
+                batch.add(&line, key);
+                Ok(())
+            });
+            // The intact part of a damaged backup is restored before the damage is reported.
+            if read.is_ok() || !batch.is_empty() {
+                uploads.start(batch)?;
             }
+            let total = uploads.finish()?;
+            read.map(|()| total)
         })
     }
 
-    fn send(&self, client: &Client, batch: Vec<u8>) -> Result<Imported> {
+    fn send(&self, client: &Client, batch: Vec<u8>) -> Result<ImportResponse> {
         let request = client
             .request(Method::POST, "/v1/admin/import")
             .query("w", self.w)
+            .query("missing_only", self.missing_only.then_some(true))
             .query("skip_siblings", self.skip_siblings.then_some(true));
         Ok(request.body("application/x-ndjson", batch).fetch()?)
     }

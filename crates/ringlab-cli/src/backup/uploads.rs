@@ -6,20 +6,24 @@ use std::thread::{Scope, ScopedJoinHandle};
 
 use anyhow::{Context, Result};
 use indicatif::ProgressBar;
-use ringlab_client::Imported;
 use ringlab_client::http::decode_key;
-use serde_json::Value;
+use ringlab_client::{Batch, ImportResponse};
+use ringlab_core::store::backup::Line;
 
+/// Enough to keep the server's nodes busy, but few enough to store well within `--timeout`.
+const BATCH_LINES: u64 = 4096;
 const IN_FLIGHT_MAX: usize = 2;
 
 /// Sends lines of a backup to the server.
-type Sender<'a> = &'a (dyn Fn(Vec<u8>) -> Result<Imported> + Sync);
+type Sender<'a> = &'a (dyn Fn(Vec<u8>) -> Result<ImportResponse> + Sync);
 
 /// A batch of consecutive lines.
 pub(super) struct Lines {
     /// The number of the first line.
-    pub(super) first: u64,
-    pub(super) bytes: Vec<u8>,
+    first: u64,
+    /// The number of the line after the last.
+    next: u64,
+    bytes: Vec<u8>,
     keys: HashSet<Vec<u8>>,
 }
 
@@ -29,28 +33,44 @@ pub(super) struct Uploads<'scope, 'env> {
     bar: &'env ProgressBar,
     /// Oldest first.
     in_flight: VecDeque<Upload<'scope>>,
-    /// The keys that the server has skipped.
-    skipped: Vec<String>,
+    total: ImportResponse,
 }
 
 struct Upload<'scope> {
     keys: HashSet<Vec<u8>>,
-    thread: ScopedJoinHandle<'scope, Result<Imported>>,
+    thread: ScopedJoinHandle<'scope, Result<ImportResponse>>,
 }
 
 impl Lines {
     pub(super) fn starting_at(first: u64) -> Self {
         Self {
             first,
+            next: first,
             bytes: Vec::new(),
             keys: HashSet::new(),
         }
     }
 
-    /// Records the `key` field of a line. An invalid one is left for the server to report.
-    pub(super) fn add_key(&mut self, key: &Value) {
-        let key = key.as_str().and_then(|key| decode_key(key.as_bytes()).ok());
-        self.keys.extend(key);
+    pub(super) const fn is_empty(&self) -> bool {
+        self.bytes.is_empty()
+    }
+
+    pub(super) fn has_room_for(&self, line: &Line<'_>) -> bool {
+        let newlines = line.number.saturating_sub(self.next) as usize + 1;
+        let fits = self.bytes.len() + line.json.len() + newlines <= Batch::PROXY_BYTES_MAX;
+        line.number.max(self.next) - self.first < BATCH_LINES && (fits || self.is_empty())
+    }
+
+    /// Adds a record. An invalid key is left for the server to report.
+    pub(super) fn add(&mut self, line: &Line<'_>, key: &str) {
+        // Blank lines keep the server's line numbers in step with the file's.
+        self.bytes.extend((self.next..line.number).map(|_| b'\n'));
+        // Servers of earlier releases need each record on one line.
+        self.bytes
+            .extend(line.json.iter().filter(|&&byte| byte != b'\n'));
+        self.bytes.push(b'\n');
+        self.next = line.number.max(self.next) + 1;
+        self.keys.extend(decode_key(key.as_bytes()));
     }
 }
 
@@ -65,13 +85,18 @@ impl<'scope, 'env> Uploads<'scope, 'env> {
             send,
             bar,
             in_flight: VecDeque::new(),
-            skipped: Vec::new(),
+            total: ImportResponse::default(),
         }
     }
 
     /// Starts uploading a batch once there is room for it, and no earlier batch in flight has any of
     /// its keys. The last record of a repeated key therefore wins. Fails if an earlier batch has failed.
-    pub(super) fn start(&mut self, Lines { first, bytes, keys }: Lines) -> Result<()> {
+    pub(super) fn start(
+        &mut self,
+        Lines {
+            first, bytes, keys, ..
+        }: Lines,
+    ) -> Result<()> {
         let must_join =
             |upload: &Upload<'_>| upload.thread.is_finished() || !upload.keys.is_disjoint(&keys);
         while self.in_flight.len() >= IN_FLIGHT_MAX || self.in_flight.iter().any(must_join) {
@@ -84,19 +109,25 @@ impl<'scope, 'env> Uploads<'scope, 'env> {
         Ok(())
     }
 
-    /// Waits for all batches, and returns the keys that the server skipped.
-    pub(super) fn finish(mut self) -> Result<Vec<String>> {
+    /// Waits for all batches, and returns the sum of their results.
+    pub(super) fn finish(mut self) -> Result<ImportResponse> {
         while !self.in_flight.is_empty() {
             self.join_oldest()?;
         }
-        Ok(self.skipped)
+        Ok(self.total)
     }
 
     fn join_oldest(&mut self) -> Result<()> {
         if let Some(upload) = self.in_flight.pop_front() {
-            let imported = upload.thread.join().expect("an upload does not panic")?;
-            self.bar.inc(imported.keys);
-            self.skipped.extend(imported.skipped);
+            let response = upload.thread.join().expect("an upload does not panic")?;
+            self.bar.inc(response.imported.keys + response.kept);
+            self.total.imported.keys += response.imported.keys;
+            self.total
+                .imported
+                .skipped
+                .extend(response.imported.skipped);
+            self.total.expired += response.expired;
+            self.total.kept += response.kept;
         }
         Ok(())
     }
@@ -107,6 +138,8 @@ mod tests {
     use std::sync::{Barrier, Mutex};
     use std::thread;
 
+    use ringlab_core::store::backup::Kind;
+
     use super::*;
 
     /// Uploads two batches of one key each to a fake server, which calls `on_send` with the batch's
@@ -115,17 +148,23 @@ mod tests {
         let bar = ProgressBar::hidden();
         let send = |bytes: Vec<u8>| {
             on_send(bytes[0], &bar);
-            Ok(Imported {
-                keys: 1,
-                skipped: Vec::new(),
-            })
+            let mut response = ImportResponse::default();
+            response.imported.keys = 1;
+            Ok(response)
         };
         thread::scope(|scope| {
             let mut uploads = Uploads::new(scope, &send, &bar);
             for (index, key) in (0..).zip(keys) {
                 let mut lines = Lines::starting_at(1);
-                lines.bytes.push(index);
-                lines.add_key(&key.into());
+                let kind = Kind::Record(key.into());
+                lines.add(
+                    &Line {
+                        number: 1,
+                        json: &[index],
+                        kind,
+                    },
+                    key,
+                );
                 uploads.start(lines).unwrap();
             }
             uploads.finish().unwrap();

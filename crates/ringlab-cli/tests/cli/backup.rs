@@ -69,20 +69,53 @@ fn an_indented_backup_is_restored() {
 }
 
 #[test]
+fn a_backup_with_a_byte_order_mark_is_restored() {
+    let server = Server::start(&["--nodes=1"]);
+    let marked = format!("\u{feff}{RECORD}\r\n");
+    let utf16 = Vec::from_iter(marked.encode_utf16().flat_map(u16::to_le_bytes));
+    for saved in [marked.into_bytes(), utf16] {
+        fs::write(server.path("backup"), saved).unwrap();
+        assert_eq!(server.json(&["import", "backup"])["keys"], 1);
+    }
+}
+
+#[test]
+fn an_import_of_missing_keys_keeps_newer_values_and_counts_expired_records() {
+    // Sloppy quorums have no conditional writes, like a cluster of processes.
+    for strictness in ["--set=strictness=strict", "--set=strictness=sloppy"] {
+        let server = Server::start(&[strictness]);
+        server.ok(&["put", "intact", "today"]);
+        let backup = [
+            RECORD,
+            r#"{"key":"intact","siblings":[{"value":"YQ=="}]}"#,
+            r#"{"key":"lost","siblings":[{"value":"YQ=="}]}"#,
+            r#"{"key":"old","siblings":[{"value":"YQ==","expires_at_ms":1}]}"#,
+        ];
+        fs::write(server.path("backup"), backup.join("\n")).unwrap();
+        assert_eq!(
+            server.json(&["import", "backup", "--missing-only"]),
+            serde_json::json!({ "keys": 3, "expired": 1, "kept": 1 })
+        );
+        let values = Vec::from_iter(server.contents().into_values().flatten());
+        assert_eq!(values, ["a", "b", "today", "a"]);
+    }
+}
+
+#[test]
 fn a_damaged_backup_is_reported_with_its_line() {
     let server = Server::start(&["--nodes=1"]);
     let cases: [(&[&str], _); 7] = [
         (&[], "empty"),
-        (&["a,b"], "line 1: invalid"),
-        (&[&HEADER.replace('1', "2")], "line 1: unsupported format"),
+        (&["a,b"], "line 1: not a valid JSON"),
+        (&[&HEADER.replace('1', "2")], "line 1: this release reads"),
         (
             &[HEADER, RECORD],
-            "1 key confirmed: line 3: the backup is truncated",
+            "1 key confirmed: line 2: the export is truncated",
         ),
         (&[HEADER, &RECORD[..20]], "line 2: the line is truncated"),
         (
             &[HEADER, RECORD, r#"{"end":true,"keys":2}"#],
-            "2 keys but has 1",
+            "2 keys, but has 1",
         ),
         (&[HEADER, RECORD, &RECORD.replace("YQ", "!!")], "line 3:"),
     ];

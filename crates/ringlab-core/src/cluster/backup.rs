@@ -6,6 +6,41 @@ use crate::store::api::{ApiResult, Quorum, Scan, Write};
 use crate::store::backup::{self, Restored};
 use crate::store::model::settings::Merge;
 
+/// How much of a backup the reader copies at a time.
+const CHUNK_BYTES: usize = 64 << 10;
+
+/// The options of [`Cluster::import_with`].
+#[derive(Clone, Copy, Debug, Default)]
+#[must_use]
+pub struct ImportOptions {
+    missing_only: bool,
+}
+
+impl ImportOptions {
+    /// Returns the options of [`Cluster::import`].
+    pub fn new() -> Self {
+        Self::default()
+    }
+
+    /// Leaves the keys that have a value as they are. Deleted keys count as missing, and so come back.
+    pub const fn missing_only(mut self, missing_only: bool) -> Self {
+        self.missing_only = missing_only;
+        self
+    }
+}
+
+/// The result of [`Cluster::import_with`].
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Imported {
+    /// The number of records applied.
+    pub keys: u64,
+    /// How many of those had expired, so that their keys are now missing.
+    pub expired: u64,
+    /// The number of records that [`ImportOptions::missing_only`] left out.
+    pub kept: u64,
+}
+
 /// # Backups
 ///
 /// These methods need the feature `serde`.
@@ -60,17 +95,61 @@ impl Cluster {
     /// Fails if the backup is damaged or incomplete, or a record cannot be [put](Self::put). The error
     /// names the line, and the cluster is unchanged.
     pub fn import(&mut self, backup: impl AsRef<[u8]>) -> Result<u64> {
-        let records = backup::read_file(backup.as_ref(), self.unix_millis())?;
-        let count = records.len() as u64;
+        Ok(self.import_with(backup, ImportOptions::new())?.keys)
+    }
+
+    /// Like [`Self::import`], with options and a fuller result.
+    ///
+    /// # Errors
+    ///
+    /// Fails like [`Self::import`].
+    pub fn import_with(
+        &mut self,
+        backup: impl AsRef<[u8]>,
+        options: ImportOptions,
+    ) -> Result<Imported> {
+        let (mut reader, mut imported) = (backup::Reader::default(), Imported::default());
         let mut draft = self.clone();
-        for (line, record) in records {
-            draft.restore(record).map_err(|mut error| {
-                error.may_be_stored = false;
-                backup::at_line(line, error)
-            })?;
+        for chunk in backup.as_ref().chunks(CHUNK_BYTES) {
+            reader.push(chunk);
+            while let Some(line) = reader.next_line()? {
+                let Some(record) = line.record()? else {
+                    continue;
+                };
+                let result = draft.import_record(record, options, &mut imported);
+                result.map_err(|mut error| {
+                    error.may_be_stored = false;
+                    backup::at_line(line.number, error)
+                })?;
+            }
         }
+        reader.finish(false)?;
         *self = draft;
-        Ok(count)
+        Ok(imported)
+    }
+
+    fn import_record(
+        &mut self,
+        mut record: Restored,
+        options: ImportOptions,
+        imported: &mut Imported,
+    ) -> ApiResult<()> {
+        if options.missing_only
+            && !self
+                .fetch(&record.key, Quorum::default())?
+                .objects
+                .is_empty()
+        {
+            imported.kept += 1;
+            return Ok(());
+        }
+        let now = self.unix_millis();
+        imported.keys += 1;
+        imported.expired += u64::from(record.has_expired(now));
+        record
+            .objects
+            .retain(|object| object.expires_at.is_none_or(|at| at > now));
+        self.restore(record)
     }
 
     /// Writes all values with the same context, so they replace the old ones but not each other.

@@ -4,15 +4,14 @@
 //! has its absolute deadline in `expires_at_ms`. An import refuses a field that it does not know,
 //! so a release without expiry refuses such a record, and reads every other.
 //!
-//! This module is public only for the server. It is not part of the stable API.
+//! This module is public only for the server and the command. It is not part of the stable API.
 
 mod reader;
-mod file;
+mod splitter;
 
 use serde::{Deserialize, Serialize};
 
-pub(crate) use self::file::read_file;
-pub use self::reader::{Reader, Restored, at_line};
+pub use self::reader::{Kind, Line, Reader, Restored, at_line};
 use super::api::{ApiResult, Code, Entry, KEY_BYTES_MAX, Object, check_key};
 use super::text::{encode_key, encode_value};
 
@@ -21,11 +20,10 @@ const VERSION: u32 = 1;
 /// Maximum length of a line. It fits 100 siblings of 1 MiB, the default limits, in base64.
 pub const LINE_BYTES_MAX: usize = 144 << 20;
 
-#[derive(Serialize, Deserialize)]
+#[derive(Serialize)]
 struct Header {
     format: String,
     version: u32,
-    #[serde(default)]
     estimated_keys: u64,
 }
 
@@ -49,7 +47,7 @@ struct Sibling {
 }
 
 /// Distinguishes a complete backup from a truncated one.
-#[derive(Serialize, Deserialize)]
+#[derive(Serialize)]
 struct Trailer {
     end: bool,
     keys: u64,

@@ -85,7 +85,8 @@ fn loss_warning(view: &View) -> Option<String> {
     });
     Some(format!(
         "after a loss of data, acknowledged puts and deletes{period} may have been undone for \
-         {}; check them or import a backup, then run `ringlab node accept-loss {id}`",
+         {}; check them, restore missing keys with `ringlab import --missing-only`, which also brings \
+         back deleted ones, then run `ringlab node accept-loss {id}`",
         part(&ranges)
     ))
 }

@@ -139,7 +139,7 @@ export class Store<K extends Key = Key> {
    * Replaces the keys that are in a backup, leaves the others alone, and gives the number of records. If it fails, the error
    * names the line and nothing has changed.
    */
-  import(backup: string | Uint8Array): { keys: number };
+  import(backup: string | Uint8Array, options?: ImportOptions): Imported;
   /** Gives an independent copy, with the same data, nodes, options and time. Clients stay with the original. */
   clone(): Store<K>;
 
@@ -177,4 +177,18 @@ export class Store<K extends Key = Key> {
   /** Frees the store's memory before the garbage collector does. Later calls, also those of its clients, throw `FREED`. */
   free(): void;
   [Symbol.dispose](): void;
+}
+
+export interface ImportOptions {
+  /** Leaves the keys that have a value as they are. Keys that were deleted since the backup come back. */
+  missingOnly?: boolean | undefined;
+}
+
+export interface Imported {
+  /** The number of records applied. */
+  keys: number;
+  /** How many of those had expired, if any had. Their keys are now missing. */
+  expired?: number;
+  /** The number of records that `missingOnly` left out, if it left any out. */
+  kept?: number;
 }

@@ -109,7 +109,7 @@ declare module '#wasm' {
     increment(key: Uint8Array, by: number, ttl: Maybe<number>, r: Maybe<number>, w: Maybe<number>): { count: number; expiresAt?: number };
     touch(key: Uint8Array, ttl: number, r: Maybe<number>, w: Maybe<number>): Maybe<number>;
     export(prefix: Uint8Array, r: Maybe<number>): string;
-    import(backup: Uint8Array): number;
+    import(backup: Uint8Array, missingOnly: boolean): { keys: number; expired: number; kept: number };
     copy(): Store;
     list(prefix: Uint8Array, reply: object): void;
     page(

@@ -291,6 +291,8 @@ function copies(create, filled, fails) {
       const db = create();
       fails(() => db.import(saved.slice(0, -40)), 'bad_request', /^import failed: line 11: /);
       assert.deepEqual([db.list(), db.import(saved), db.list()], [[], { keys: 10 }, KEYS.slice(0, 10)]);
+      db.delete(KEYS[0]);
+      assert.deepEqual(db.import(saved, { missingOnly: true }), { keys: 1, kept: 9 });
     }
   });
 }

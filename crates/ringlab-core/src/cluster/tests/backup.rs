@@ -96,3 +96,14 @@ fn an_export_needs_its_quorum() {
     assert_eq!(carts.lines().nth(1), BACKUP.lines().nth(2));
     assert_eq!(carts.lines().count(), 3);
 }
+
+#[test]
+fn an_import_of_missing_keys_keeps_the_others_and_counts_what_has_expired() {
+    let mut cluster = three().build().unwrap();
+    cluster.put("cart", "newer").unwrap();
+    cluster.advance(SECOND);
+    let options = crate::cluster::ImportOptions::new().missing_only(true);
+    let imported = cluster.import_with(BACKUP, options).unwrap();
+    assert_eq!((imported.keys, imported.expired, imported.kept), (1, 1, 1));
+    assert_eq!(cluster.get("cart").unwrap().unwrap(), "newer");
+}

@@ -1,15 +1,45 @@
 //! Decodes the lines of a backup, and checks that none is missing.
 
-use super::{FORMAT, Header, Record, Trailer, VERSION};
+use serde::Deserialize;
+use serde::de::{DeserializeOwned, IgnoredAny};
+
+use super::splitter::{Splitter, damaged};
+use super::{FORMAT, Record, VERSION};
 use crate::store::api::{ApiError, ApiResult, Object};
 use crate::store::text::{decode_key, decode_value};
 
-/// Reads any number of exports, or just some of their records.
+/// Reads any number of exports, or just some of their records, as they arrive. Its errors name the line.
 #[derive(Debug, Default)]
 pub struct Reader {
+    splitter: Splitter,
+    has_lines: bool,
     keys: u64,
     /// The value of `keys` at the header whose trailer is still to come.
     keys_at_header: Option<u64>,
+}
+
+/// One JSON object of a backup. A formatter may have spread it over several lines.
+#[derive(Debug)]
+pub struct Line<'a> {
+    /// Where it starts, counted from 1.
+    pub number: u64,
+    /// Its text, in UTF-8.
+    pub json: &'a [u8],
+    /// What it is.
+    pub kind: Kind,
+}
+
+/// The kinds of line.
+#[derive(Debug)]
+pub enum Kind {
+    /// The start of an export, with its estimated number of keys.
+    Header(u64),
+    /// A record, with its percent-encoded key.
+    Record(String),
+    /// The end of an export.
+    Trailer,
+    /// The error with which a server has broken off an export.
+    Error,
 }
 
 /// What a key holds after an import.
@@ -17,92 +47,147 @@ pub struct Reader {
 pub struct Restored {
     /// The key.
     pub key: Vec<u8>,
-    /// Its distinct values. There are none if all have expired.
+    /// Its distinct values, including those that have expired.
     pub objects: Vec<Object>,
 }
 
+/// The fields that tell the kinds of line apart.
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct Fields {
+    format: Option<String>,
+    version: u32,
+    estimated_keys: u64,
+    key: Option<String>,
+    end: bool,
+    keys: u64,
+    error: Option<IgnoredAny>,
+}
+
 impl Reader {
-    /// Reads the next line. If that is a record, returns what is left of it at `unix_millis`.
-    pub fn read(&mut self, line: &[u8], unix_millis: u64) -> ApiResult<Option<Restored>> {
-        let line = line.strip_prefix("\u{feff}".as_bytes()).unwrap_or(line);
-        if line.trim_ascii().is_empty() {
-            return Ok(None);
-        }
-        let error = match serde_json::from_slice(line) {
-            Ok(record) => {
-                self.keys += 1;
-                return decode(record, unix_millis).map(Some);
-            }
-            Err(error) => error,
-        };
-        if let Ok(header) = serde_json::from_slice(line) {
-            self.begin(&header)?;
-        } else if let Ok(trailer) = serde_json::from_slice(line) {
-            self.end(&trailer)?;
-        } else {
-            // The parser counts lines from the start of this one, which would mislead.
-            let error = error.to_string();
-            let cause = error
-                .rsplit_once(" at line ")
-                .map_or(&*error, |parts| parts.0);
-            return Err(ApiError::bad_request(format!(
-                "not an export record ({cause})"
-            )));
-        }
-        Ok(None)
+    /// Adds the next bytes of the backup.
+    pub fn push(&mut self, bytes: &[u8]) {
+        self.splitter.push(bytes);
     }
 
-    /// Returns the number of records so far.
+    /// Returns the size of the input that the reader holds.
     #[must_use]
-    pub const fn keys(&self) -> u64 {
-        self.keys
+    pub const fn buffered_bytes(&self) -> usize {
+        self.splitter.text.len()
     }
 
-    /// Checks that every header so far has had its trailer.
-    pub fn check_complete(&self) -> ApiResult<()> {
+    /// Returns the next line, or `None` if that needs more input.
+    pub fn next_line(&mut self) -> ApiResult<Option<Line<'_>>> {
+        let place = self.splitter.next_object();
+        let number = self.splitter.line();
+        let Some(place) = place.map_err(|error| at_line(number, error))? else {
+            return Ok(None);
+        };
+        self.has_lines = true;
+        let fields = parse(&self.splitter.text[place.clone()]);
+        let kind = fields.and_then(|fields| self.classify(fields));
+        Ok(Some(Line {
+            number,
+            json: &self.splitter.text[place],
+            kind: kind.map_err(|error| at_line(number, error))?,
+        }))
+    }
+
+    /// Checks that the input may end here. Only a part of a backup `may_be_empty`.
+    pub fn finish(&self, may_be_empty: bool) -> ApiResult<()> {
+        let mut checked = self.splitter.check_ended().and(self.check_complete());
+        if !self.has_lines && !may_be_empty {
+            checked = checked.and(Err(damaged("the backup is empty")));
+        }
+        checked.map_err(|error| at_line(self.splitter.line(), error))
+    }
+
+    fn check_complete(&self) -> ApiResult<()> {
         match self.keys_at_header {
-            Some(_) => Err(ApiError::bad_request(
-                "the export is truncated: its end line is missing",
-            )),
+            Some(_) => Err(damaged("the export is truncated: its end line is missing")),
             None => Ok(()),
         }
     }
 
-    fn begin(&mut self, header: &Header) -> ApiResult<()> {
-        if header.format != FORMAT || header.version != VERSION {
-            return Err(ApiError::bad_request(format!(
-                "this release reads {FORMAT} version {VERSION}, not {:?} version {}",
-                header.format, header.version
-            )));
+    fn classify(&mut self, fields: Fields) -> ApiResult<Kind> {
+        if let Some(key) = fields.key {
+            self.keys += 1;
+            return Ok(Kind::Record(key));
         }
-        self.check_complete()?;
-        self.keys_at_header = Some(self.keys);
-        Ok(())
-    }
-
-    fn end(&mut self, trailer: &Trailer) -> ApiResult<()> {
-        let found = self.keys - self.keys_at_header.take().unwrap_or_default();
-        if found != trailer.keys {
-            return Err(ApiError::bad_request(format!(
-                "the export should have {} keys, but has {found}",
-                trailer.keys
-            )));
+        if let Some(format) = fields.format {
+            if format != FORMAT || fields.version != VERSION {
+                return Err(ApiError::bad_request(format!(
+                    "this release reads {FORMAT} version {VERSION}, not {format:?} version {}; use \
+                     the release that wrote it",
+                    fields.version
+                )));
+            }
+            self.check_complete()?;
+            self.keys_at_header = Some(self.keys);
+            return Ok(Kind::Header(fields.estimated_keys));
         }
-        Ok(())
+        if fields.end {
+            let found = self.keys - self.keys_at_header.take().unwrap_or_default();
+            if found != fields.keys {
+                let problem = format!(
+                    "the export should have {} keys, but has {found}",
+                    fields.keys
+                );
+                return Err(damaged(&problem));
+            }
+            return Ok(Kind::Trailer);
+        }
+        match fields.error {
+            Some(_) => Ok(Kind::Error),
+            None => Err(damaged("not an export record (missing field `key`)")),
+        }
     }
 }
 
-fn decode(record: Record, unix_millis: u64) -> ApiResult<Restored> {
+impl Line<'_> {
+    /// Validates and decodes the line, if it is a record.
+    pub fn record(&self) -> ApiResult<Option<Restored>> {
+        let restored = match self.kind {
+            Kind::Header(_) | Kind::Trailer => Ok(None),
+            Kind::Record(_) => parse(self.json).and_then(decode).map(Some),
+            Kind::Error => Err(damaged("the export failed here")),
+        };
+        restored.map_err(|error| at_line(self.number, error))
+    }
+}
+
+impl Restored {
+    /// Returns whether every value has expired at `unix_millis`.
+    #[must_use]
+    pub fn has_expired(&self, unix_millis: u64) -> bool {
+        let mut deadlines = self.objects.iter().map(|object| object.expires_at);
+        deadlines.all(|deadline| deadline.is_some_and(|at| at <= unix_millis))
+    }
+}
+
+fn parse<T: DeserializeOwned>(json: &[u8]) -> ApiResult<T> {
+    serde_json::from_slice(json).map_err(|error| {
+        // The parser counts lines from the start of this one, which would mislead.
+        let error = error.to_string();
+        let cause = error
+            .rsplit_once(" at line ")
+            .map_or(&*error, |parts| parts.0);
+        damaged(&format!("not an export record ({cause})"))
+    })
+}
+
+fn decode(record: Record) -> ApiResult<Restored> {
     if record.siblings.is_empty() {
         return Err(ApiError::bad_request("the record has no value"));
     }
     let mut objects = Vec::new();
     for sibling in record.siblings {
         let bytes = decode_value(&sibling.value)?;
-        let object = Object::new(sibling.content_type, bytes, sibling.expires_at_ms)?;
-        if object.expires_at.is_none_or(|at| at > unix_millis) {
-            objects.push(object);
-        }
+        objects.push(Object::new(
+            sibling.content_type,
+            bytes,
+            sibling.expires_at_ms,
+        )?);
     }
     Ok(Restored {
         key: decode_key(&record.key)?,

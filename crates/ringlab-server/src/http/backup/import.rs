@@ -9,9 +9,9 @@ use axum::body::Body;
 use axum::extract::State;
 use axum::http::Uri;
 use futures_util::future::join_all;
-use ringlab_client::Imported;
-use ringlab_core::store::api::{Object, Quorum, Write};
-use ringlab_core::store::backup::{LINE_BYTES_MAX, Reader, Restored, at_line};
+use ringlab_client::ImportResponse;
+use ringlab_core::store::api::{Object, Precondition, Quorum, Write};
+use ringlab_core::store::backup::{Line, Reader, Restored, at_line};
 use tokio::time::Instant;
 
 use super::with_retries;
@@ -30,19 +30,25 @@ struct Pending {
     line: u64,
     key: Vec<u8>,
     objects: Vec<Object>,
+    has_expired: bool,
+}
+
+/// What became of a record.
+#[derive(Clone, Copy)]
+enum Fate {
+    Stored,
+    LeftOut,
 }
 
 struct Import<'a> {
     app: &'a App,
     quorum: Quorum,
-    /// The number of the line being read, from 1.
-    line: u64,
-    reader: Reader,
+    missing_only: bool,
     batch: Vec<Pending>,
     batch_bytes: usize,
     has_written: bool,
     skips_siblings: bool,
-    skipped: Vec<String>,
+    response: ImportResponse,
     skipped_bytes: usize,
 }
 
@@ -57,86 +63,75 @@ struct Import<'a> {
         ("w" = Option<u32>, Query),
         ("skip_siblings" = Option<bool>, Query,
             description = "If the store keeps one value per key, list keys with several instead of failing"),
+        ("missing_only" = Option<bool>, Query,
+            description = "Leave the keys that have a value as they are. Deleted keys come back"),
     ),
     request_body(content = String, content_type = "application/x-ndjson"),
-    responses((status = 200, description = "Every record is on disk", body = Imported)),
+    responses((status = 200, description = "Every record is on disk", body = ImportResponse)),
 )]
 pub(super) async fn import_keys(
     State(app): AppState,
     uri: Uri,
     body: Body,
-) -> HttpResult<Json<Imported>> {
-    let query = Query::parse(&uri, &["w", "skip_siblings"])?;
+) -> HttpResult<Json<ImportResponse>> {
+    let query = Query::parse(&uri, &["w", "skip_siblings", "missing_only"])?;
     let mut import = Import {
         app: &app,
         quorum: query.quorum()?,
-        line: 1,
-        reader: Reader::default(),
+        missing_only: query.flag("missing_only")?,
         batch: Vec::new(),
         batch_bytes: 0,
         has_written: false,
         skips_siblings: query.flag("skip_siblings")?,
-        skipped: Vec::new(),
+        response: ImportResponse::default(),
         skipped_bytes: 0,
     };
     let result = import.read(body).await;
     result.map_err(|error| error.uncertain_if(import.has_written))?;
-    Ok(Json(Imported {
-        keys: import.reader.keys() - import.skipped.len() as u64,
-        skipped: import.skipped,
-    }))
+    Ok(Json(import.response))
 }
 
 impl Import<'_> {
     async fn read(&mut self, body: Body) -> ApiResult<()> {
         let buffers = &self.app.buffers;
         let mut chunks = body.into_data_stream();
-        let (mut line, mut reservation) = (Vec::new(), Reservation::default());
+        let (mut reader, mut reservation) = (Reader::default(), Reservation::default());
         while let Some(chunk) = buffers.next_chunk(&mut chunks, Instant::now()).await? {
-            buffers.grow(
-                &mut reservation,
-                self.batch_bytes + self.skipped_bytes + line.len() + chunk.len(),
-            )?;
-            for piece in chunk.split_inclusive(|&byte| byte == b'\n') {
-                line.extend_from_slice(piece);
-                if line.len() > LINE_BYTES_MAX {
-                    let error = Code::TooLarge.error(format!("longer than {LINE_BYTES_MAX} bytes"));
-                    return Err(at_line(self.line, error));
-                }
-                if piece.ends_with(b"\n") {
-                    self.parse(&line)
-                        .map_err(|error| at_line(self.line, error))?;
-                    self.line += 1;
-                    line.clear();
-                }
+            reader.push(&chunk);
+            let held = self.batch_bytes + self.skipped_bytes + reader.buffered_bytes();
+            buffers.grow(&mut reservation, held)?;
+            while let Some(line) = reader.next_line()? {
+                self.add(&line)?;
                 if self.batch.len() >= BATCH_KEYS_MAX || self.batch_bytes >= BATCH_BYTES_MAX {
                     self.flush().await?;
                 }
             }
         }
-        self.parse(&line)
-            .map_err(|error| at_line(self.line, error))?;
-        self.reader.check_complete()?;
+        reader.finish(true)?;
         self.flush().await
     }
 
-    fn parse(&mut self, line: &[u8]) -> ApiResult<()> {
-        // Even a value that seems to have expired is stored, so that no wrong clock can delete a key.
-        let Some(Restored { key, mut objects }) = self.reader.read(line, 0)? else {
+    fn add(&mut self, line: &Line<'_>) -> ApiResult<()> {
+        let Some(record) = line.record()? else {
             return Ok(());
         };
+        // Even a value that seems to have expired is stored, so that no wrong clock can delete a key.
+        let has_expired = record.has_expired(self.app.backend.unix_millis(&record.key));
+        let Restored { key, mut objects } = record;
         if objects.len() > 1 && !self.app.backend.keeps_siblings() {
             drop_expired(&mut objects, self.app.backend.unix_millis(&key));
             if objects.len() > 1 {
-                return self.skip(encode_key(&key), objects.len());
+                let skipped = self.skip(encode_key(&key), objects.len());
+                return skipped.map_err(|error| at_line(line.number, error));
             }
         }
         self.batch.push(Pending {
-            line: self.line,
+            line: line.number,
+            has_expired,
             key,
             objects,
         });
-        self.batch_bytes += line.len();
+        self.batch_bytes += line.json.len();
         Ok(())
     }
 
@@ -150,7 +145,7 @@ impl Import<'_> {
             )));
         }
         self.skipped_bytes += size_of::<String>() + key.len();
-        self.skipped.push(key);
+        self.response.imported.skipped.push(key);
         Ok(())
     }
 
@@ -162,7 +157,7 @@ impl Import<'_> {
         let (this, has_failed) = (&*self, &AtomicBool::new(false));
         let store = |indexes: Vec<usize>| async move {
             if has_failed.load(Relaxed) {
-                return indexes.iter().map(|_| Ok(())).collect();
+                return indexes.iter().map(|_| Ok(Fate::LeftOut)).collect();
             }
             let group = indexes.into_iter().map(|index| &batch[index]).collect();
             let results = this.store_group(group).await;
@@ -172,14 +167,33 @@ impl Import<'_> {
         let keys: Vec<&[u8]> = batch.iter().map(|record| &record.key[..]).collect();
         let objects = batch.iter().flat_map(|record| &record.objects);
         let largest = objects.map(|object| object.bytes.len()).max().unwrap_or(0);
-        let per_slot = this.app.backend.writes_per_slot(largest);
+        let per_slot = match this.missing_only {
+            true => 1,
+            false => this.app.backend.writes_per_slot(largest),
+        };
         let results = this.app.scheduler.run(&keys, per_slot, None, store).await;
-        results.into_iter().collect()
+        for (record, fate) in batch.iter().zip(results) {
+            match fate? {
+                Fate::LeftOut => self.response.kept += 1,
+                Fate::Stored => {
+                    self.response.imported.keys += 1;
+                    self.response.expired += u64::from(record.has_expired);
+                }
+            }
+        }
+        Ok(())
     }
 
     /// Stores records with distinct keys, and returns their results in order. Those with at most
     /// one value are written together. The others, and any that failed, are then stored singly.
-    async fn store_group(&self, group: Vec<&Pending>) -> Vec<ApiResult<()>> {
+    async fn store_group(&self, group: Vec<&Pending>) -> Vec<ApiResult<Fate>> {
+        if self.missing_only {
+            let stored = group.into_iter().map(|record| async move {
+                let result = Box::pin(self.store_if_missing(record)).await;
+                result.map_err(|error| at_line(record.line, error))
+            });
+            return join_all(stored).await;
+        }
         let is_simple = |record: &Pending| record.objects.len() <= 1;
         let simple = group.iter().filter(|record| is_simple(record));
         let writes: Vec<Write> = simple.map(|record| self.first_write(record)).collect();
@@ -193,10 +207,12 @@ impl Import<'_> {
             .zip(stored)
             .map(|(record, is_stored)| async move {
                 if is_stored {
-                    return Ok(());
+                    return Ok(Fate::Stored);
                 }
                 let result = Box::pin(with_retries(|| self.store(record))).await;
-                result.map_err(|error| at_line(record.line, error))
+                result
+                    .map(|()| Fate::Stored)
+                    .map_err(|error| at_line(record.line, error))
             });
         join_all(store_rest).await
     }
@@ -208,6 +224,31 @@ impl Import<'_> {
             record.objects.first().cloned(),
             self.quorum,
         )
+    }
+
+    /// Stores a record unless its key has a value, even one that a client is writing meanwhile.
+    async fn store_if_missing(&self, record: &Pending) -> ApiResult<Fate> {
+        let backend = &self.app.backend;
+        let found = with_retries(|| backend.read(&record.key, Quorum::default())).await?;
+        if !found.objects.is_empty() {
+            return Ok(Fate::LeftOut);
+        }
+        let mut write = self.first_write(record);
+        if record.objects.len() == 1 {
+            write.condition = Some(Precondition::Absent);
+            match with_retries(|| backend.write(&write)).await {
+                Err(error) if error.code == Code::PreconditionFailed => return Ok(Fate::LeftOut),
+                Err(error) if error.code == Code::Unsupported => write.condition = None,
+                written => return written.map(|_| Fate::Stored),
+            }
+        }
+        // With the read's context, a concurrent write becomes a sibling instead of being replaced.
+        write.context = Some(found.context);
+        for object in &record.objects {
+            write.object = Some(object.clone());
+            with_retries(|| backend.write(&write)).await?;
+        }
+        Ok(Fate::Stored)
     }
 
     /// Writes all values with the same context, so they replace the old ones but not each other.

@@ -31,7 +31,7 @@ export const callback = { expected: 'a function', accepts: (value) => typeof val
 /** @type {Rule} */
 export const checkedElsewhere = { expected: 'anything', accepts: () => true };
 /** @type {Rule} */
-const flag = { expected: 'a boolean', accepts: (value) => typeof value === 'boolean' };
+export const flag = { expected: 'a boolean', accepts: (value) => typeof value === 'boolean' };
 const ttl = integer(1, TTL_MAX, 'a whole number of seconds');
 
 /** @type {Record<string, Rule>} */

@@ -1,12 +1,12 @@
 // Validates the arguments that only a `Store` has. Those of reads and writes are the client's.
 
-import { callback, checkRules, checkedElsewhere, integer, keyBytes } from '../client/arguments.mjs';
+import { callback, flag, checkRules, checkedElsewhere, integer, keyBytes } from '../client/arguments.mjs';
 import { ClientError, invalidArgument } from '../client/errors.mjs';
 import { checkFields } from '../options.mjs';
 import { settingsOf } from '../settings.mjs';
 
 /** @import { NodeSpec } from '../index.js' */
-/** @import { ExportOptions, MoveOptions, StoreOptions } from '../store.js' */
+/** @import { ExportOptions, ImportOptions, MoveOptions, StoreOptions } from '../store.js' */
 
 const NODES = 'a list of nodes, such as ["a", "b", "c"]';
 const STORE = {
@@ -30,6 +30,7 @@ const STORE = {
   startTime: integer(0, Infinity, 'a whole number of Unix milliseconds'),
 };
 const MOVES = { limit: integer(0) };
+const IMPORT = { missingOnly: flag };
 const EXPORT = { prefix: checkedElsewhere, r: integer(1) };
 
 /**
@@ -82,6 +83,12 @@ export function exportQuery(options) {
   checkRules('export', EXPORT, options);
   const { prefix = '', r } = options;
   return { prefix: keyBytes('prefix', prefix), r };
+}
+
+/** @param {ImportOptions} options */
+export function importsMissingOnly(options) {
+  checkRules('import', IMPORT, options);
+  return options.missingOnly ?? false;
 }
 
 /** @param {string | NodeSpec} node */

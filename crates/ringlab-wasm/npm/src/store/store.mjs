@@ -20,7 +20,7 @@ import { Entry, decodeKey } from '../client/value.mjs';
 import { Handle, RAW, alive } from '../handle.mjs';
 import { HashRing } from '../index.mjs';
 import { ready } from '../instance.mjs';
-import { exportQuery, movesLimit, nodeName, nodeOf, storeArguments } from './arguments.mjs';
+import { exportQuery, importsMissingOnly, movesLimit, nodeName, nodeOf, storeArguments } from './arguments.mjs';
 import { Backend } from './backend.mjs';
 import { ListReply, MovesReply, copyKey, toError } from './reply.mjs';
 import { StoreTransport } from './transport.mjs';
@@ -164,8 +164,12 @@ export class Store extends Handle {
   }
 
   /** @type {api.Store['import']} */
-  import(backup) {
-    return { keys: this.#administer('import', (cluster) => cluster.import(toBytes('the backup', backup))) };
+  import(backup, options = {}) {
+    const missingOnly = importsMissingOnly(options);
+    const { keys, expired, kept } = this.#administer('import', (cluster) =>
+      cluster.import(toBytes('the backup', backup), missingOnly),
+    );
+    return { keys, ...(expired > 0 && { expired }), ...(kept > 0 && { kept }) };
   }
 
   clone() {
