@@ -36,7 +36,7 @@ impl ClientCommand for Show {
                 let health = client.request(Method::GET, "/v1/admin/health").fetch();
                 lines(&status, &response.releases, health.ok().as_ref())
             }
-            StoreStatus::Valkey(status) => valkey::lines(&status),
+            StoreStatus::Valkey(status) => valkey::lines(&status, &response.write_refusals),
         };
         output.print(&document, &lines)
     }

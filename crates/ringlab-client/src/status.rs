@@ -26,12 +26,18 @@ pub struct StatusResponse {
     /// The release of each Ringlab node that has been reached.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub releases: Vec<NodeRelease>,
+    /// For each Valkey primary that answers but refuses writes, its address, the cause and the remedy.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub write_refusals: Vec<String>,
 }
 
 impl From<StoreStatus> for StatusResponse {
     fn from(status: StoreStatus) -> Self {
-        let releases = Vec::new();
-        Self { status, releases }
+        Self {
+            status,
+            releases: Vec::new(),
+            write_refusals: Vec::new(),
+        }
     }
 }
 

@@ -21,6 +21,7 @@ mod scan;
 mod sorted;
 mod listings;
 mod overview;
+mod probe;
 mod survey;
 
 use std::sync::Arc;

@@ -5,8 +5,12 @@ use ringlab_client::{ValkeyNode, ValkeyStatus};
 
 use crate::output::table;
 
-pub(super) fn lines(status: &ValkeyStatus) -> Vec<String> {
-    let ready = if status.ready { "ready" } else { "not ready" };
+pub(super) fn lines(status: &ValkeyStatus, write_refusals: &[String]) -> Vec<String> {
+    let ready = match (status.ready, write_refusals) {
+        (true, []) => "ready",
+        (true, _) => "ready for reads, but refusing writes",
+        (false, _) => "not ready",
+    };
     let mut lines = vec![format!("Valkey backend: {ready}")];
     let header = ["ADDRESS", "STATE", "REPLICA OF", "SLOTS", "KEYS", "MEMORY"];
     lines.extend(table(
@@ -15,6 +19,7 @@ pub(super) fn lines(status: &ValkeyStatus) -> Vec<String> {
     ));
     let problem = |node: &ValkeyNode| Some(format!("{}: {}", node.address, node.problem.as_ref()?));
     lines.extend(status.nodes.iter().filter_map(problem));
+    lines.extend_from_slice(write_refusals);
     lines
 }
 

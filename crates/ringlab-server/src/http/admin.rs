@@ -20,6 +20,7 @@ use super::query::Query;
 use super::{App, AppState, Routes};
 use crate::api_error::{ApiError, ApiResult, HttpResult};
 use crate::cluster::{ChangeOptions, Edit, explain_setting, parse_setting};
+use crate::store::Store;
 
 const BODY_BYTES_MAX: usize = 16 << 10;
 const WAIT_SECONDS_MAX: u32 = 300;
@@ -49,12 +50,14 @@ pub(super) fn routes() -> Routes {
     responses((status = 200, description = "The status", body = StoreStatus)),
 )]
 async fn status(State(app): AppState) -> Json<StatusResponse> {
-    let Ok(cluster) = app.store.cluster() else {
-        return Json(app.store.status().into());
-    };
-    cluster.refresh().await;
+    if let Ok(cluster) = app.store.cluster() {
+        cluster.refresh().await;
+    }
     let mut response = StatusResponse::from(app.store.status());
-    response.releases = cluster.releases();
+    match &app.store {
+        Store::Ringlab(cluster) => response.releases = cluster.releases(),
+        Store::Valkey(gateway) => response.write_refusals = gateway.write_refusals().await,
+    }
     Json(response)
 }
 

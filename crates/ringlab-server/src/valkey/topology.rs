@@ -90,8 +90,7 @@ impl Topology {
 
     pub(super) fn primary_of(&self, key: &[u8]) -> Option<&Node> {
         let slot = redis_slot(key);
-        let holds = |&[first, last]: &[u16; 2]| (first..=last).contains(&slot);
-        self.nodes.iter().find(|node| node.slots.iter().any(holds))
+        self.nodes.iter().find(|node| node.serves(slot))
     }
 
     pub(super) fn clock_of(&self, key: &[u8]) -> Clock {
@@ -244,6 +243,12 @@ impl Node {
 
     pub(crate) fn is_up(&self) -> bool {
         self.problem.is_none()
+    }
+
+    pub(super) fn serves(&self, slot: u16) -> bool {
+        self.slots
+            .iter()
+            .any(|&[first, last]| (first..=last).contains(&slot))
     }
 
     pub(crate) fn slot_count(&self) -> usize {

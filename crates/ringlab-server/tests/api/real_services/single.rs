@@ -45,6 +45,16 @@ fn refuses_what_valkey_cannot_offer() {
     server
         .put("a?w=2", "x")
         .assert_refused(503, "quorum_unreachable");
+    assert!(server.status()["write_refusals"].is_null());
+    for (setting, remedy) in [
+        ("min-replicas-to-write", "start them"),
+        ("maxmemory", "raise maxmemory"),
+    ] {
+        node.run(("CONFIG", "SET", setting, 1));
+        let refusals = server.status()["write_refusals"].to_string();
+        assert!(refusals.contains(remedy), "{refusals}");
+        node.run(("CONFIG", "SET", setting, 0));
+    }
     node.run(("CONFIG", "SET", "maxmemory", 1));
     server.put("a", "x").assert_refused(507, "disk_full");
     assert_eq!(node.query::<u32>("DBSIZE"), 0);

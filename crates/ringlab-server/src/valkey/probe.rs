@@ -1,0 +1,39 @@
+//! Finds the primaries that refuse writes. `INFO` cannot tell, because that depends on their settings.
+
+use futures_util::future::join_all;
+use redis::{Value, cmd};
+use ringlab_plan::placement::redis_slot;
+
+use super::Gateway;
+use super::failure::api_error;
+use super::topology::Node;
+
+/// Enough to find a key even for a node that has one slot.
+const CANDIDATES_MAX: u32 = 1 << 18;
+
+impl Gateway {
+    /// Describes why each primary that is up refuses writes, if it does.
+    pub(crate) async fn write_refusals(&self) -> Vec<String> {
+        let topology = self.topology();
+        let primaries = topology.primaries().filter(|node| node.is_up());
+        let refusals = join_all(primaries.map(|node| self.probe(node))).await;
+        refusals.into_iter().flatten().collect()
+    }
+
+    /// Overwrites a key only if it exists, which a random one does not. Valkey refuses that as it would
+    /// any other write.
+    async fn probe(&self, node: &Node) -> Option<String> {
+        let random = getrandom::u64().ok()?;
+        let mut keys = (0..CANDIDATES_MAX).map(|index| format!("ringlab-probe-{random:x}-{index}"));
+        let key = keys.find(|key| node.serves(redis_slot(key.as_bytes())))?;
+        let command = cmd("SET").arg(key).arg("").arg("XX").clone();
+        let reply = self
+            .monitor
+            .connections
+            .query(&node.address, &command)
+            .await;
+        let error = reply.and_then(Value::extract_error).err()?;
+        matches!(error.code(), Some("OOM" | "MISCONF" | "NOREPLICAS"))
+            .then(|| format!("{} refuses writes: {}", node.address, api_error(error)))
+    }
+}
