@@ -135,6 +135,15 @@ impl<R: NodeReport> ClusterState<R> {
     /// Names the node and the remedy.
     pub fn check_unblocked(&self, lost: &[NodeId]) -> ApiResult<()> {
         if let Some(id) = self.down().into_iter().find(|id| !lost.contains(id)) {
+            let is_joining = self.layout.stage().step == Step::Announced
+                && self.layout.last_settled().1.ring.node(id).is_none();
+            if is_joining {
+                return Err(Code::ChangeBlocked.error(format!(
+                    "waiting for node {}, which is joining but is down; start it, or give up its \
+                     join with `ringlab node cancel` (DELETE /v1/admin/change)",
+                    id.0
+                )));
+            }
             return Err(ChangeError::Unheard(id).into());
         }
         match self

@@ -71,6 +71,20 @@ fn a_joiner_whose_change_is_cancelled_joins_with_a_new_id() {
 }
 
 #[test]
+fn the_remedy_for_a_stopped_joiner_is_to_cancel_its_join() {
+    let trial = quiet_trial();
+    let mut run = Run::new(&trial, None);
+    wait(&mut run, 1);
+    run.start_joiner();
+    run.next_supervision = Some(run.cluster.now());
+    run.supervise();
+    run.cluster.crash(NodeId(3));
+    wait(&mut run, 1);
+    let remedy = run.cluster_state().remedy().unwrap();
+    assert!(remedy.contains("`ringlab node cancel`"), "{remedy}");
+}
+
+#[test]
 fn a_joiner_that_no_change_lists_gives_up_only_while_a_member_runs() {
     let trial = quiet_trial();
     let mut run = Run::new(&trial, None);
