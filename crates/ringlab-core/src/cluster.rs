@@ -27,7 +27,7 @@ use crate::ring::NodeId;
 use crate::ring::hash_ring::HashRing;
 use crate::store::protocol::layout::Placement;
 use crate::store::storage::disk::MemoryDisk;
-use crate::store::{Config, Node};
+use crate::store::{Config, Node, Sequencer};
 
 /// A replicated key-value store whose nodes all run in memory, on the caller's thread.
 ///
@@ -79,6 +79,8 @@ pub struct Cluster {
     /// The layout version of `placement`.
     version: u64,
     config: Config,
+    /// Requests run one at a time, so they take only their fencing tokens from it.
+    sequencer: Sequencer<()>,
     /// That of the latest request if `has_route`, and otherwise kept for its capacity.
     route: Route,
     has_route: bool,

@@ -1,7 +1,7 @@
 //! The key operations that the HTTP routes need from a store.
 
 mod limits;
-mod combiner;
+mod updates;
 mod shared;
 
 use std::collections::BTreeMap;

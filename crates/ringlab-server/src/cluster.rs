@@ -112,6 +112,7 @@ impl Cluster {
                 return Err(Error::data(&config.data, problem));
             }
         };
+        let epoch = peers.is_none().then(|| data_dir.begin_epoch());
         Ok(Self {
             id: data_dir.cluster(),
             path: config.data.clone(),
@@ -122,7 +123,7 @@ impl Cluster {
             }),
             data_dir: Arc::new(Mutex::new(data_dir)),
             transport,
-            write_order: peers.is_none().then(WriteOrder::default),
+            write_order: epoch.map(WriteOrder::in_epoch),
             peers,
             limits: Limits::default(),
             is_stopping: AtomicBool::new(false),

@@ -10,6 +10,7 @@ mod mailbox;
 pub(crate) mod relay;
 mod report;
 mod requests;
+mod sync_times;
 mod timers;
 
 use std::collections::BTreeMap;
@@ -188,6 +189,7 @@ impl Driver {
             Job::Synced => {
                 self.syncing_since = None;
                 self.handle(Input::FinishSync);
+                self.reporter.finish_sync();
             }
             Job::Inspect(inspect) => inspect(&self.node),
             Job::Stop => self.is_stopping = true,
@@ -215,6 +217,7 @@ impl Driver {
         };
         if is_due {
             self.needs_sync = false;
+            self.reporter.start_sync(&self.node);
             // A failed request is explained from the report, so that goes first.
             self.publish(false);
             // Peers can work on these while this node waits for its disk.
@@ -225,7 +228,9 @@ impl Driver {
             } else {
                 Input::StartSync
             });
-            self.reporter.count_sync();
+            if self.syncing_since.is_none() {
+                self.reporter.finish_sync();
+            }
             self.write_log.append(&self.written);
             self.written.clear();
         }

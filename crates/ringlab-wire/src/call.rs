@@ -140,9 +140,7 @@ impl Response {
         }
         match self {
             Self::DetailedReport(report, _) if level < Level::V2 => Self::Report(report),
-            Self::Slice(Some(slice)) if level < Level::V2 && slice.has_deadline() => {
-                Self::Slice(None)
-            }
+            Self::Slice(Some(slice)) if slice.has_record_above(level) => Self::Slice(None),
             response => response,
         }
     }
@@ -173,9 +171,9 @@ pub struct Slice {
 }
 
 impl Slice {
-    fn has_deadline(&self) -> bool {
+    fn has_record_above(&self, level: Level) -> bool {
         let mut records = self.records.iter();
-        records.any(|(_, record)| record.next_expiry().is_some())
+        records.any(|(_, record)| !level.can_decode(record))
     }
 }
 

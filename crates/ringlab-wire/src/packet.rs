@@ -82,6 +82,12 @@ pub struct ExtendedDetails {
     /// The number of files that it keeps for an operator.
     #[serde(skip_serializing_if = "is_zero")]
     pub set_aside_files: u64,
+    /// The total time of its finished syncs, in microseconds.
+    #[serde(skip_serializing_if = "is_zero")]
+    pub sync_micros: u64,
+    /// The time in milliseconds of a recent or running sync that is too slow for the request deadline.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub slow_sync_millis: Option<u64>,
 }
 
 const fn is_zero(count: &u64) -> bool {

@@ -134,6 +134,7 @@ impl ClusterBuilder {
             version: layout.stage().version,
             config,
             route: Route::EMPTY,
+            sequencer: Default::default(),
             has_route: false,
             start,
         };

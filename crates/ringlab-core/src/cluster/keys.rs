@@ -29,7 +29,7 @@ impl Cluster {
     /// # Errors
     ///
     /// Fails like [`Self::read`], or with [`Code::Conflict`] if the key has siblings. Those arise
-    /// only from writes with a context, from failed writes, and from quorums that need not overlap.
+    /// only from writes with a context, and from quorums that need not overlap.
     pub fn get(&mut self, key: impl AsRef<[u8]>) -> Result<Option<Bytes>> {
         self.read(key)?.value()
     }

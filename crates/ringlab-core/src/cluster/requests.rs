@@ -10,7 +10,7 @@ use crate::store::api::{self, ApiResult};
 use crate::store::model::quorum::Fallback;
 use crate::store::model::version::Siblings;
 use crate::store::supervision::{LocalReport, NodeReport};
-use crate::store::{Input, Outcome, Request, RequestId};
+use crate::store::{Attempt, Input, Outcome, Request, RequestId};
 
 /// The nodes that served a request.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -38,6 +38,25 @@ impl Cluster {
     pub(super) fn request(&mut self, request: Request) -> ApiResult<Siblings> {
         let token = request.command().key().token();
         let coordinator = self.pick_coordinator(token)?;
+        let mut attempt = Attempt::new(request, self.placement.sizes.r);
+        let outcome = loop {
+            let request = self.sequencer.start(&mut attempt);
+            let mut outcome = self.send(coordinator, request);
+            if !self.sequencer.conclude(&mut attempt, outcome.as_mut()) {
+                break outcome;
+            }
+        };
+        self.record_route(coordinator, outcome.as_ref());
+        let Some(outcome) = outcome else {
+            let name = self.name(coordinator);
+            let message = format!("the coordinator {name:?} did not answer; try again");
+            return Err(Code::Timeout.error(message).uncertain_if(true));
+        };
+        api::record_of(outcome)
+            .map_err(|error| self.explain(error, &self.placement.replicas(token)))
+    }
+
+    pub(super) fn send(&mut self, coordinator: NodeId, request: Request) -> Option<Outcome> {
         let number = self.driver.next_number();
         let id = RequestId { number, leg: 0 };
         self.driver
@@ -51,15 +70,7 @@ impl Cluster {
         {
             self.driver.run_for(Duration::ZERO);
         }
-        let outcome = self.driver.await_outcome(id, end - self.driver.now());
-        self.record_route(coordinator, outcome.as_ref());
-        let Some(outcome) = outcome else {
-            let name = self.name(coordinator);
-            let message = format!("the coordinator {name:?} did not answer; try again");
-            return Err(Code::Timeout.error(message).uncertain_if(true));
-        };
-        api::record_of(outcome)
-            .map_err(|error| self.explain(error, &self.placement.replicas(token)))
+        self.driver.await_outcome(id, end - self.driver.now())
     }
 
     fn pick_coordinator(&self, token: Token) -> ApiResult<NodeId> {

@@ -3,6 +3,7 @@
 #[cfg(feature = "serde")]
 mod backup;
 mod clock;
+mod failed_writes;
 mod model;
 
 use std::time::{Duration, UNIX_EPOCH};

@@ -1,4 +1,4 @@
-//! The rules of the key-value API, which the server and its simulation both drive.
+//! The rules of the key-value API, which `Cluster`, the server and its simulation all drive.
 //!
 //! A driver parses a client's input into [`Arguments`], carries out the I/O, and prints the result.
 //! Everything in between is here:
@@ -18,9 +18,10 @@
 //! | [`Increment`] | counters |
 //! | [`Touch`] | moving a deadline |
 //! | [`Update`] | the reads and conditional writes of those two |
+//! | [`UpdateQueues`] | their order, and which of them share a write |
 //! | [`Watch`] | when a watched key counts as changed |
 //!
-//! This module is public only so that those two crates can share it. It is not part of the stable
+//! This module is public only so that other Ringlab crates can share it. It is not part of the stable
 //! API, and changes with the HTTP API.
 
 mod remedy;
@@ -41,6 +42,7 @@ mod sorted;
 mod increment;
 mod touch;
 mod update;
+mod update_queue;
 mod watch;
 
 pub use self::deployment::Deployment;
@@ -60,7 +62,8 @@ pub use self::routing::{REQUESTS_MAX, pick_coordinator, writes_per_slot};
 pub use self::scan::{Presentation, ScanPlan, Slice};
 pub use self::sorted::SortedKeys;
 pub use self::touch::Touch;
-pub use self::update::Update;
+pub use self::update::{Change, Update};
+pub use self::update_queue::UpdateQueues;
 pub use self::watch::Watch;
 
 #[cfg(test)]

@@ -192,7 +192,7 @@ impl Coordinator {
         out: &mut Outbox<'_>,
     ) -> Operation {
         let stage = view.layout.stage();
-        let (key, context, value) = match command {
+        let (key, mut context, value) = match command {
             Command::Get { key } => {
                 let held_back = self.held_back(id, config, &quorum, out);
                 let mut get =
@@ -227,12 +227,16 @@ impl Coordinator {
             }
             Some(_) => view.settings.clock_pairs,
         };
+        context.fencing = config.fencing;
         let write = NewVersion {
             context,
             value,
             merge: config.merge,
             clock_pairs,
-            siblings_max: view.settings.siblings_max,
+            siblings_max: match config.confirms_expiry {
+                true => u32::MAX,
+                false => view.settings.siblings_max,
+            },
         };
         Operation::Put(Put::begin(id, stage, key, write, quorum, issuers, out))
     }

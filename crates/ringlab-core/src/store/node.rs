@@ -305,7 +305,7 @@ impl<D: Disk> Node<D> {
     fn dispatch(&mut self, input: Input, out: &mut Outbox<'_>) {
         match input {
             Input::Message { from, message } => self.receive(from, message.0, out),
-            Input::Request { id, request } => self.coordinate(id, id, request, out),
+            Input::Request { id, request } => self.start_request(id, request, out),
             Input::Requests(_) | Input::Messages { .. } => self.handle_input(input, out),
             Input::Sync => self.sync(out),
             Input::StartSync => self.start_sync(out),

@@ -281,6 +281,13 @@ impl<D: Disk> Replica<D> {
             None => self.get(key).map(|cell| (cell, self.actor)),
             Some(intended) => Some(self.hints.record_and_actor(key, intended)),
         };
+        // A write must not supersede one with a higher fencing token.
+        let existing = existing.filter(|(record, _)| {
+            write
+                .context
+                .fencing
+                .is_none_or(|it| record.token_above(it.token).is_none())
+        });
         let Some((mut siblings, actor)) = existing else {
             out.send(from, Message::Declined { request });
             return None;

@@ -3,17 +3,27 @@
 //!
 //! This is a lock, not a consensus protocol. It is correct only if every write to the cluster passes
 //! through one [`Sequencer`], and no node outlives it. In practice, all nodes share its process.
+//!
+//! A failed write gives up its lock, but may still be stored. [`Sequencer::start`] therefore gives each
+//! write a [fencing token](FencingToken).
+
+mod attempts;
+mod recent;
 
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, VecDeque};
 
+pub use self::attempts::Attempt;
+use self::recent::Recent;
 use crate::store::model::pair::Key;
+use crate::store::model::version::FencingToken;
 use crate::store::protocol::Request;
 
 /// A queue of writes per key. A conditional write runs alone, and plain writes run together. Writes
 /// start in the order in which they arrived.
 ///
-/// `T` is the driver's handle for a waiting write. The driver must limit their number.
+/// `T` is the driver's handle for a waiting write. The driver must limit their number. To keep failed
+/// writes from disturbing later ones, it also runs each request as an [`Attempt`].
 ///
 /// ```
 /// # use ringlab_core as ringlab;
@@ -37,6 +47,9 @@ use crate::store::protocol::Request;
 pub struct Sequencer<T> {
     /// Holds only the keys that have a running write.
     queues: BTreeMap<Key, Queue<T>>,
+    /// The token of the writes that start now.
+    token: FencingToken,
+    recent: Recent,
 }
 
 #[derive(Clone, Debug)]
@@ -44,6 +57,8 @@ struct Queue<T> {
     running: usize,
     /// The access of the running writes.
     access: Access,
+    /// Whether the running write has a condition, and has been sent.
+    is_updating: bool,
     waiting: VecDeque<(Access, T)>,
 }
 
@@ -64,13 +79,26 @@ impl Access {
 
 impl<T> Default for Sequencer<T> {
     fn default() -> Self {
+        let token = FencingToken {
+            epoch: 1,
+            failures: 0,
+        };
         Self {
             queues: BTreeMap::new(),
+            token,
+            recent: Recent::since(token),
         }
     }
 }
 
 impl<T> Sequencer<T> {
+    /// Orders all further writes after those of earlier runs. Call this at every start, with a number
+    /// that is higher than at any earlier one. A new sequencer is in epoch 1.
+    pub fn begin_epoch(&mut self, epoch: u32) {
+        self.token = self.token.max(FencingToken { epoch, failures: 0 });
+        self.recent.forget_failures(self.token);
+    }
+
     /// Returns `ticket` if `write` may be sent to a coordinator now. Otherwise a later call to
     /// [`finish`](Self::finish) returns it. Reads need not be admitted.
     pub fn admit(&mut self, write: &Request, ticket: T) -> Option<T> {
@@ -93,6 +121,7 @@ impl<T> Sequencer<T> {
         self.queues.entry(key).or_insert_with(|| Queue {
             running: 0,
             access,
+            is_updating: false,
             waiting: VecDeque::new(),
         })
     }
@@ -116,6 +145,9 @@ impl<T> Sequencer<T> {
         };
         let queue = entry.get_mut();
         queue.running -= 1;
+        if std::mem::take(&mut queue.is_updating) {
+            self.recent.record_update(key);
+        }
         let mut started = Vec::new();
         while let Some(&(access, _)) = queue.waiting.front()
             && queue.try_start(access)

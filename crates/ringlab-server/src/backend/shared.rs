@@ -1,33 +1,27 @@
 //! A store as its users share it, so that one busy key cannot stall the others.
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use futures_util::future::BoxFuture;
 use ringlab_core::ring::hash::token;
 use ringlab_core::store::api::{
-    Counted, Increment, Page, Quorum, REQUESTS_MAX, Scan, Touch, Update, Versions, Write, Written,
+    Change, Counted, Increment, Page, Quorum, REQUESTS_MAX, Scan, Touch, Update, Versions, Write,
+    Written,
 };
 
-use super::combiner::Combiner;
+use super::updates::Updates;
 use super::{Backend, Counts, KeyLimit, KeySizes, KeyState, Refusals, Usage, WriteReport};
 use crate::api_error::{ApiError, ApiResult};
 
 /// Maximum number of one key's reads and writes in the store at once.
 const KEY_OPERATIONS_MAX: usize = REQUESTS_MAX / 4;
 
-/// Increments share a write if their keys and quorums are equal.
-type Increments = Combiner<(Vec<u8>, Quorum), Increment, Counted>;
-/// Touches share one if their lifetimes are equal too.
-type Touches = Combiner<(Vec<u8>, Quorum, Duration), Touch, Option<u64>>;
-
 /// A [`Backend`] that limits each key's operations in progress, and combines those that would
 /// otherwise run one at a time.
 pub(crate) struct Shared {
     store: Arc<dyn Backend>,
     operations: KeyLimit,
-    increments: Arc<Increments>,
-    touches: Arc<Touches>,
+    updates: Arc<Updates>,
     /// The increments and touches that lost every attempt against other writes.
     contended: Refusals,
 }
@@ -36,10 +30,9 @@ impl Shared {
     pub(crate) fn new(store: Arc<dyn Backend>) -> Arc<Self> {
         let message = "earlier requests for this key have not finished; try again later";
         Arc::new(Self {
+            updates: Updates::new(store.clone()),
             store,
             operations: KeyLimit::new("key_operations", KEY_OPERATIONS_MAX, message),
-            increments: Combiner::new(),
-            touches: Combiner::new(),
             contended: Refusals::default(),
         })
     }
@@ -58,25 +51,14 @@ impl Shared {
 
     /// Adds to a counter, in one write with the other increments that wait for it.
     pub(crate) async fn increment(&self, increment: Increment) -> ApiResult<Counted> {
-        let queue = (increment.key().to_vec(), increment.quorum());
-        let store = self.store.clone();
-        let run = move |group: Vec<Increment>| {
-            let store = store.clone();
-            async move { store.increment_all(&group).await }
-        };
-        let counted = self.increments.submit(queue, increment, run).await;
+        let counted = self.updates.submit(increment.into()).await;
         counted.inspect_err(|error| self.count_if_contended(error))
     }
 
     /// Moves a value's deadline and returns the new one, or `None` if the key is missing.
     pub(crate) async fn touch(&self, touch: Touch) -> ApiResult<Option<u64>> {
-        let queue = (touch.key().to_vec(), touch.quorum(), touch.ttl());
-        let store = self.store.clone();
-        let run = move |group: Vec<Touch>| {
-            let store = store.clone();
-            async move { Ok(vec![store.renew(&group[0]).await; group.len()]) }
-        };
-        let deadline = self.touches.submit(queue, touch, run).await;
+        let touched = self.updates.submit(Change::Touch(touch)).await;
+        let deadline = touched.map(|touched| touched.expires_at);
         deadline.inspect_err(|error| self.count_if_contended(error))
     }
 

@@ -253,6 +253,19 @@ impl DataDir {
         Ok(local)
     }
 
+    /// Returns an epoch for this run's fencing tokens that is above those of all earlier runs.
+    pub(super) fn begin_epoch(&mut self) -> u32 {
+        // The clock covers a restored manifest, and the counter a clock that was set back.
+        let seconds = u32::try_from(clock::local_millis() / 1000).unwrap_or_default();
+        let epoch = seconds.max(self.manifest.epoch.unwrap_or(0).saturating_add(1));
+        if let Err(error) = self.update(|manifest| manifest.epoch = Some(epoch)) {
+            // A full disk must not keep the nodes from serving reads. The next stamp saves this.
+            tracing::warn!(%error, "cannot record this start");
+            self.manifest.epoch = Some(epoch);
+        }
+        epoch
+    }
+
     pub(super) fn node(&self, id: NodeId) -> NodeDir {
         NodeDir::new(&self.path, self.cluster(), id)
     }

@@ -14,7 +14,7 @@ use ringlab_core::store::{Outcome, Refusal, Request};
 
 use super::Cluster;
 use super::keys::reply_deadline;
-use super::ordering::{Turns, await_replies};
+use super::ordering::{Round, Rounds, Turns, await_replies};
 use crate::api_error::ApiResult;
 use crate::backend::{Backend, largest_value};
 use crate::driver::{Job, Outcomes, ReplyTo};
@@ -98,8 +98,13 @@ impl Cluster {
         let (mut results, mut refused) = (Vec::with_capacity(requests.len()), Vec::new());
         for (index, request) in requests {
             match outcomes.next().flatten() {
-                Some(Outcome::Refused(Refusal::NotInCluster)) => refused.push((index, request)),
-                outcome => results.push((index, self.result_of(&request, id, outcome))),
+                Some(Outcome::Refused(Refusal::NotInCluster | Refusal::Overtaken(_))) => {
+                    refused.push((index, request))
+                }
+                outcome => results.push((
+                    index,
+                    self.result_of(&request, request.command().kind(), id, outcome),
+                )),
             }
         }
         results.extend(self.execute_singly(refused).await);
@@ -115,10 +120,24 @@ impl Cluster {
         deadline: Duration,
     ) -> ApiResult<Outcomes> {
         let _slots = self.limits.operations.borrow(slots).await?;
-        let requests = requests.iter().map(|(_, request)| request.clone());
+        let attempts = requests
+            .iter()
+            .map(|(_, request)| self.attempt(request.clone()));
+        let mut attempts = Vec::from_iter(attempts);
+        let order = self.write_order.as_ref();
+        let started = attempts
+            .iter_mut()
+            .map(|attempt| Round::start(order, attempt));
+        let (mut rounds, requests): (Rounds<'_>, _) = started.unzip();
         let (sender, reply) = ReplyTo::channel();
-        self.send(coordinator, Job::Requests(requests.collect(), sender))?;
-        Ok(await_replies(reply, reply_deadline(deadline), &mut turns).await)
+        self.send(coordinator, Job::Requests(requests, sender))?;
+        let mut outcomes =
+            await_replies(reply, reply_deadline(deadline), &mut turns, &mut rounds).await;
+        for (round, outcome) in rounds.into_iter().zip(&mut outcomes) {
+            // A write that needs another round keeps its refusal, and the caller sends it again.
+            round.conclude(outcome.as_mut());
+        }
+        Ok(outcomes)
     }
 
     async fn execute_singly(

@@ -12,13 +12,14 @@ use ringlab_core::store::model::settings::Merge;
 use ringlab_core::store::model::version::Siblings;
 use ringlab_core::store::protocol::RequestKind;
 use ringlab_core::store::supervision::{NodeReport, Problem};
-use ringlab_core::store::{Outcome, Refusal, Request};
+use ringlab_core::store::{Attempt, Outcome, Refusal, Request};
 use tokio::time::Instant;
 
 use super::Cluster;
-use super::ordering::{Turns, await_replies};
+use super::ordering::{Round, Rounds, Turns, await_replies};
 use super::status::problem;
 use super::view::no_node;
+use super::warnings::slow_disk_warning;
 use crate::api_error::{ApiError, ApiResult, Code, Remedy};
 use crate::backend::{Backend, KeySizes, Usage, WriteReport};
 use crate::driver::{Job, ReplyTo, Report};
@@ -124,40 +125,66 @@ impl Cluster {
 
     pub(super) async fn execute(&self, request: Request) -> ApiResult<Siblings> {
         let token = request.command().key().token();
-        // The turn comes first, so that the writes waiting for one busy key hold no slots.
-        let mut turns = match &self.write_order {
-            Some(order) if is_write(&request) => [order.wait_for_turn(&request).await?].into(),
-            _ => Turns::new(),
-        };
-        let _slot = self.limits.operations.borrow(1).await?;
+        let order = self.write_order.as_ref();
+        let mut attempt = self.attempt(request);
         let mut departed = Vec::new();
         loop {
+            // The turn comes first, so that the writes waiting for one busy key hold no slots.
+            let mut turns = match order {
+                Some(order) if attempt.needs_turn() => {
+                    let turn = order.wait_for_turn(&attempt).await;
+                    [turn.map_err(|error| self.name_slow_disks(error, token))?].into()
+                }
+                _ => Turns::new(),
+            };
+            let _slot = self.limits.operations.borrow(1).await?;
             let (coordinator, deadline) = self
                 .pick_coordinator(token, &departed)
-                .ok_or_else(|| self.no_coordinator())?;
+                .ok_or_else(|| self.name_slow_disks(self.no_coordinator(), token))?;
+            let (round, request) = Round::start(order, &mut attempt);
+            let kind = request.command().kind();
+            let mut rounds = Rounds::from([round]);
             let (sender, reply) = ReplyTo::channel();
-            self.send(coordinator, Job::Requests([request.clone()].into(), sender))?;
-            let mut outcomes = await_replies(reply, reply_deadline(deadline), &mut turns).await;
-            match outcomes.pop().flatten() {
+            self.send(coordinator, Job::Requests([request].into(), sender))?;
+            let replies = await_replies(reply, reply_deadline(deadline), &mut turns, &mut rounds);
+            let mut outcome = replies.await.pop().flatten();
+            if rounds
+                .into_iter()
+                .any(|round| round.conclude(outcome.as_mut()))
+            {
+                continue;
+            }
+            match outcome {
                 Some(Outcome::Refused(Refusal::NotInCluster)) => departed.push(coordinator),
-                outcome => return self.result_of(&request, coordinator, outcome),
+                outcome => return self.result_of(attempt.request(), kind, coordinator, outcome),
             }
         }
     }
 
+    pub(super) fn attempt(&self, request: Request) -> Attempt {
+        Attempt::new(request, self.state().layout.placement().sizes.r)
+    }
+
     /// Converts a coordinator's reply into the key's record or an API error. `outcome` is `None` if
-    /// the coordinator did not reply.
+    /// the coordinator did not reply. `sent` is the kind of the last round, which for a get can be a delete.
     pub(super) fn result_of(
         &self,
         request: &Request,
+        sent: RequestKind,
         coordinator: NodeId,
         outcome: Option<Outcome>,
     ) -> ApiResult<Siblings> {
-        let command = request.command();
+        let token = request.command().key().token();
         match outcome {
-            None => Err(no_answer(coordinator).uncertain_if(is_write(request))),
-            Some(outcome @ Outcome::QuorumUnreachable { .. }) => record_of(outcome)
-                .map_err(|error| self.explain(error, command.key().token(), command.kind())),
+            None => Err(self
+                .name_slow_disks(no_answer(coordinator), token)
+                .uncertain_if(is_write(request))),
+            Some(outcome @ Outcome::QuorumUnreachable { .. }) => {
+                record_of(outcome).map_err(|error| self.explain(error, token, sent))
+            }
+            Some(Outcome::Refused(refusal @ Refusal::TooFewReplicasUp)) => {
+                Err(self.name_slow_disks(refusal.into(), token))
+            }
             Some(outcome @ Outcome::Refused(Refusal::Overloaded)) => {
                 self.limits.node_requests.count();
                 record_of(outcome)
@@ -199,6 +226,7 @@ impl Cluster {
     /// Adds what is known to be wrong with the replicas of `token`.
     fn explain(&self, mut error: ApiError, token: Token, kind: RequestKind) -> ApiError {
         let view = self.view();
+        let summary = ..error.message.len();
         for &id in view.layout.placement().replicas(token).iter() {
             let Some(report) = view.reports.get(&id).filter(|report| report.is_running()) else {
                 error.message += &format!("; node {} is down", id.0);
@@ -223,11 +251,25 @@ impl Cluster {
                 error.code = Code::DiskFull;
             }
         }
+        if error.code == Code::DiskFull {
+            let cause = "a disk is full, so too few replicas could store the write";
+            error.message.replace_range(summary, cause);
+        }
+        self.name_slow_disks(error, token)
+    }
+
+    /// Starts the message with the replicas of `token` whose disks are slow, if there are any.
+    fn name_slow_disks(&self, mut error: ApiError, token: Token) -> ApiError {
+        let view = self.view();
+        let replicas = view.layout.placement().replicas(token);
+        if let Some(warning) = slow_disk_warning(&view, replicas.iter().copied()) {
+            error.message = format!("{warning}; {}", error.message);
+        }
         error
     }
 }
 
-fn is_write(request: &Request) -> bool {
+pub(super) fn is_write(request: &Request) -> bool {
     request.command().kind() != RequestKind::Get
 }
 

@@ -1,15 +1,15 @@
-//! Makes writes wait for their turn in the core's [`Sequencer`].
+//! Runs requests through the core's [`Sequencer`].
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use ringlab_core::store::model::pair::Key;
-use ringlab_core::store::{Request, Sequencer};
+use ringlab_core::store::{Attempt, Outcome, Request, Sequencer};
 use smallvec::SmallVec;
 use tokio::runtime::Handle;
 use tokio::sync::oneshot;
 use tokio::time::{Instant, timeout, timeout_at};
 
-use super::keys::QUEUE_TIME_MAX;
+use super::keys::{QUEUE_TIME_MAX, is_write};
 use crate::api_error::ApiResult;
 use crate::backend::{Refusals, Usage};
 use crate::driver::Outcomes;
@@ -35,24 +35,35 @@ pub(crate) struct Turn {
 
 /// The turns of the writes of one job.
 pub(super) type Turns = SmallVec<[Turn; 1]>;
+pub(super) type Rounds<'a> = SmallVec<[Round<'a>; 1]>;
 
 /// Waits for a coordinator's replies. If the client disconnects meanwhile, its writes keep their
 /// turns until those replies arrive, because they may still be stored.
-struct PendingReplies<'a> {
+struct PendingReplies<'a, 'b> {
     /// `None` once the wait is over.
     reply: Option<oneshot::Receiver<Outcomes>>,
     deadline: Instant,
     turns: &'a mut Turns,
+    rounds: &'a mut Rounds<'b>,
 }
 
 impl WriteOrder {
-    pub(super) async fn wait_for_turn(&self, write: &Request) -> ApiResult<Turn> {
-        if let Some(turn) = self.try_turn(write) {
+    pub(super) fn in_epoch(epoch: u32) -> Self {
+        let order = Self::default();
+        order.sequencer().begin_epoch(epoch);
+        order
+    }
+
+    pub(super) async fn wait_for_turn(&self, attempt: &Attempt) -> ApiResult<Turn> {
+        let request = attempt.request();
+        if is_write(request)
+            && let Some(turn) = self.try_turn(request)
+        {
             return Ok(turn);
         }
         let (ticket, turn) = oneshot::channel();
-        if self.sequencer().admit(write, ticket).is_some() {
-            return Ok(self.turn(write.command().key()));
+        if self.sequencer().admit_attempt(attempt, ticket).is_some() {
+            return Ok(self.turn(request.command().key()));
         }
         match Box::pin(timeout(QUEUE_TIME_MAX, turn)).await {
             Ok(Ok(turn)) => Ok(turn),
@@ -101,6 +112,42 @@ impl WriteOrder {
     }
 }
 
+/// A round of an attempt that has been sent. Dropping it, as when its client disconnects, counts as a
+/// failure, so a write that the client makes next is ordered after it.
+pub(super) struct Round<'a> {
+    /// `None` in a cluster of processes, and once the round has been concluded.
+    order: Option<&'a WriteOrder>,
+    attempt: &'a mut Attempt,
+}
+
+impl<'a> Round<'a> {
+    /// Returns the round, and the request to send.
+    pub(super) fn start(
+        order: Option<&'a WriteOrder>,
+        attempt: &'a mut Attempt,
+    ) -> (Self, Request) {
+        let request = match order {
+            Some(order) => order.sequencer().start(attempt),
+            None => attempt.request().clone(),
+        };
+        (Self { order, attempt }, request)
+    }
+
+    /// Returns whether the attempt needs another round. Call this before ending the turn.
+    pub(super) fn conclude(mut self, outcome: Option<&mut Outcome>) -> bool {
+        let order = self.order.take();
+        order.is_some_and(|order| order.sequencer().conclude(self.attempt, outcome))
+    }
+}
+
+impl Drop for Round<'_> {
+    fn drop(&mut self) {
+        if let Some(order) = self.order {
+            order.sequencer().conclude(self.attempt, None);
+        }
+    }
+}
+
 impl Drop for Turn {
     fn drop(&mut self) {
         if let Some(order) = self.order.take() {
@@ -115,23 +162,27 @@ pub(super) async fn await_replies(
     reply: oneshot::Receiver<Outcomes>,
     deadline: Instant,
     turns: &mut Turns,
+    rounds: &mut Rounds<'_>,
 ) -> Outcomes {
     let mut pending = PendingReplies {
         reply: None,
         deadline,
         turns,
+        rounds,
     };
     let outcomes = timeout_at(deadline, pending.reply.insert(reply)).await;
     pending.reply = None;
     outcomes.ok().and_then(Result::ok).unwrap_or_default()
 }
 
-impl Drop for PendingReplies<'_> {
+impl Drop for PendingReplies<'_, '_> {
     fn drop(&mut self) {
         if let Some(reply) = self.reply.take()
             && !self.turns.is_empty()
             && let Ok(runtime) = Handle::try_current()
         {
+            // The failures must be on record before the next writes can start.
+            self.rounds.clear();
             let (turns, deadline) = (std::mem::take(self.turns), self.deadline);
             runtime.spawn(async move {
                 let _ = timeout_at(deadline, reply).await;

@@ -68,6 +68,19 @@ impl Cluster {
         }
     }
 
+    /// Returns the total time of each node's syncs, in seconds.
+    pub(crate) fn sync_seconds(&self) -> Vec<(u32, f64)> {
+        let view = self.view();
+        let members = view.members().into_keys();
+        let totals = members.filter_map(|id| {
+            Some((
+                id.0,
+                view.reports.get(&id)?.extended.sync_micros as f64 / 1e6,
+            ))
+        });
+        totals.collect()
+    }
+
     pub(super) fn directory(&self, id: NodeId) -> String {
         if self.local_node().is_none_or(|local| local == id) {
             return NodeDir::new(&self.path, self.id, id)

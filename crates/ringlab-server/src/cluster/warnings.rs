@@ -12,6 +12,7 @@ impl Cluster {
     pub(super) fn warnings(&self, view: &View) -> Vec<String> {
         let losses = loss_warning(view).into_iter();
         let losses = losses.chain(self.set_aside_warnings(view));
+        let losses = losses.chain(slow_disk_warning(view, view.reports.keys().copied()));
         let Some(peers) = &self.peers else {
             return losses.collect();
         };
@@ -45,6 +46,23 @@ impl Cluster {
             .map(|path| set_aside_warning("a former node", path.display()));
         current.chain(former).collect()
     }
+}
+
+/// Names those of `nodes` whose disks are too slow for the request deadline, or have just been.
+pub(super) fn slow_disk_warning(
+    view: &View,
+    nodes: impl Iterator<Item = NodeId>,
+) -> Option<String> {
+    let waits = nodes.filter_map(|id| {
+        let seconds = view.reports.get(&id)?.slow_sync()?.as_secs_f64();
+        Some(format!("{seconds:.1} s on node {}", id.0))
+    });
+    let waits = Vec::from_iter(waits).join(", ");
+    (!waits.is_empty()).then(|| {
+        format!(
+            "slow disk: a recent sync has taken {waits}; check the disk, or raise request-deadline"
+        )
+    })
 }
 
 fn set_aside_warning(node: &str, directory: impl Display) -> String {

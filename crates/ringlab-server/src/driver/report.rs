@@ -15,6 +15,7 @@ use ringlab_core::store::{Outcome, Refusal};
 use ringlab_wire::{Counters, Details, ExtendedDetails, NodeReport, RepairDetails};
 
 use super::Node;
+use super::sync_times::SyncTimes;
 
 /// A node counts as down once a turn or a sync has outlasted the request deadline, within these bounds.
 const STALL_MIN: Duration = Duration::from_secs(5);
@@ -56,6 +57,8 @@ pub(crate) struct Report {
     pub(crate) largest_record_bytes: u64,
     /// The time by which values expire, as of `published`. Only a local node has it.
     expiry_clock: Option<u64>,
+    /// Only a local node has them. They stay current while its thread waits for the disk.
+    sync_times: SyncTimes,
     published: Instant,
     /// When the node counts as down, unless a later report arrives.
     stalls_at: Instant,
@@ -111,6 +114,7 @@ impl Report {
             extended: ExtendedDetails::default(),
             largest_record_bytes: 0,
             expiry_clock: None,
+            sync_times: SyncTimes::default(),
             published: Instant::now(),
             stalls_at: Instant::now() + STALL_MAX,
         }
@@ -123,6 +127,13 @@ impl Report {
     /// Returns the time by which a local node expires values, in milliseconds since the Unix epoch.
     pub(crate) fn expiry_clock(&self) -> Option<u64> {
         Some(self.expiry_clock? + self.published.elapsed().as_millis() as u64)
+    }
+
+    /// Returns the time of a running or recent sync that is too slow for the request deadline.
+    pub(crate) fn slow_sync(&self) -> Option<Duration> {
+        let reported = self.extended.slow_sync_millis.map(Duration::from_millis);
+        let slow = self.sync_times.slow_sync(Instant::now()).or(reported);
+        slow.filter(|_| self.failure.is_none())
     }
 
     /// Returns why the node is not running.
@@ -243,8 +254,14 @@ impl Reporter {
         self.draft.failure.is_some()
     }
 
-    pub(super) fn count_sync(&mut self) {
+    pub(super) fn start_sync(&mut self, node: &Node) {
         self.draft.counters.syncs += 1;
+        let deadline = node.settings().request_deadline;
+        self.draft.sync_times.start(Instant::now(), deadline);
+    }
+
+    pub(super) fn finish_sync(&mut self) {
+        self.draft.sync_times.finish(Instant::now());
     }
 
     pub(super) fn count_outcome(&mut self, outcome: &Outcome) {
@@ -305,6 +322,9 @@ impl Reporter {
             .filter(|&id| node.health(id) != Health::Up)
             .collect();
         draft.published = Instant::now();
+        draft.extended.sync_micros = draft.sync_times.total.as_micros() as u64;
+        let slow_sync = draft.sync_times.slow_sync(draft.published);
+        draft.extended.slow_sync_millis = slow_sync.map(|took| took.as_millis() as u64);
         // The copy is made, and the old report dropped, without holding the lock.
         let mut report = draft.clone();
         std::mem::swap(&mut report, &mut self.published.write());

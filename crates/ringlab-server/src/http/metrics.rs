@@ -356,6 +356,17 @@ fn register_cluster(registry: &mut Registry, cluster: &Cluster) {
         }
         registry.register(name, help, family);
     }
+    let sync_time = Family::<NodeLabels, Counter<f64>>::default();
+    for (node, seconds) in cluster.sync_seconds() {
+        sync_time
+            .get_or_create(&NodeLabels { node })
+            .inc_by(seconds);
+    }
+    registry.register(
+        "node_sync_seconds",
+        "Time that group commits took",
+        sync_time,
+    );
     for (name, help, value) in NODE_COUNTERS {
         let family = Family::<NodeLabels, Counter>::default();
         for node in &status.nodes {

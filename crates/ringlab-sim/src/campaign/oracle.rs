@@ -3,6 +3,7 @@
 //! It tracks the exact set of writes that each write supersedes. Because it uses no version
 //! vectors, it cannot share the store's bugs. The idea comes from riak_kv's `kv679_eqc`.
 
+mod order;
 mod renewals;
 mod writes;
 
@@ -10,7 +11,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use ringlab_core::store::model::pair::Key;
 use ringlab_core::store::model::version::{Dot, Siblings};
-use ringlab_core::store::protocol::{Answer, Event, Outcome, Record, RequestId, RequestKind};
+use ringlab_core::store::protocol::{
+    Answer, Command, Event, Outcome, Record, RequestId, RequestKind,
+};
 use ringlab_core::time::Instant;
 
 use crate::world::cluster::{Observation, Observed};
@@ -27,7 +30,7 @@ pub struct Oracle {
     requests: BTreeMap<RequestId, Request>,
     /// The writes whose context their coordinator read.
     replacing: BTreeSet<RequestId>,
-    /// The puts with a time to live.
+    /// The puts with a time to live or a deadline.
     expiring: BTreeSet<RequestId>,
 }
 
@@ -64,6 +67,8 @@ pub struct KeyHistory {
     dropped: Writes,
     /// The origins of each renewal, by request number.
     renewals: BTreeMap<u64, Writes>,
+    /// The order of a simulated server's writes, by request number.
+    orders: BTreeMap<u64, order::Order>,
 }
 
 /// A write that was assigned a dot.
@@ -241,7 +246,7 @@ impl Oracle {
     /// Like [`Self::observe`], for the simulator's own observations.
     pub(crate) fn record(&mut self, observation: &Observed) -> Result<(), String> {
         match observation {
-            Observed::Requested(_, id, request) if request.ttl().is_some() => {
+            Observed::Requested(_, id, request) if expires(request) => {
                 self.expiring.insert(*id);
             }
             Observed::Event(_, Event::DotAssigned { request, dot }) => {
@@ -290,6 +295,11 @@ impl Oracle {
     }
 }
 
+fn expires(request: &ringlab_core::store::Request) -> bool {
+    request.ttl().is_some()
+        || matches!(request.command(), Command::Put { value, .. } if value.expires_at().is_some())
+}
+
 const fn previous_leg(id: RequestId) -> RequestId {
     RequestId {
         leg: id.leg - 1,
@@ -320,6 +330,7 @@ impl KeyHistory {
         let mut known = self.covered_by(siblings);
         known.extend(&self.purged);
         self.add_ended_renewals(&mut known);
+        self.add_fenced_writes(&mut known);
         known
     }
 
@@ -369,6 +380,7 @@ impl KeyHistory {
         seen.extend(&self.purged);
         seen.extend(&self.dropped);
         self.add_ended_renewals(&mut seen);
+        self.add_fenced_writes(&mut seen);
         required.without(&seen).collect()
     }
 

@@ -350,6 +350,9 @@ impl<'a> Run<'a> {
             }
             TrialAction::CallApi(key, call) => self.call_api(key, call),
             TrialAction::InterruptWrite(downtime) => self.interrupt_next_write(index, downtime),
+            TrialAction::StallDisks(duration) => {
+                self.cluster.stall_disks(self.cluster.now() + duration)
+            }
             TrialAction::RestartProcess => self.restart_process(),
             TrialAction::StartJoiner => self.start_joiner(),
             TrialAction::SetWallClock(node, seconds) => {
@@ -378,6 +381,7 @@ impl<'a> Run<'a> {
             }
         }
         self.conditional.restart();
+        self.api.restart();
     }
 
     fn act_as_scripted(&mut self, index: usize, act: Action) {
@@ -495,6 +499,7 @@ impl<'a> Run<'a> {
         let count = disk.map_or(0, |disk| disk.borrow().fault_counts().broken_promises);
         if count > self.durability_violations {
             (self.data_was_lost, self.ever_lost) = (true, true);
+            self.api_checker.has_lost_data = true;
             self.findings.excuse(Exception::LyingDisk);
         }
         self.durability_violations = self.durability_violations.max(count);

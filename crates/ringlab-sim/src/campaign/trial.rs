@@ -101,6 +101,8 @@ pub(super) enum TrialAction {
     CallApi(ApiKey, Call),
     /// Crashes the first node to store the next write, and restarts it after the downtime.
     InterruptWrite(Duration),
+    /// Stalls all disks at once, for this long.
+    StallDisks(Duration),
     /// Kills and restarts a process that holds all nodes.
     RestartProcess,
     /// Starts a process that keeps trying to join.
@@ -441,6 +443,7 @@ impl fmt::Display for TrialAction {
             Self::InterruptWrite(downtime) => {
                 write!(f, "interrupt the next write, restart after {downtime:?}")
             }
+            Self::StallDisks(duration) => write!(f, "stall all disks for {duration:?}"),
             Self::RestartProcess => f.write_str("kill and restart all nodes"),
             Self::StartJoiner => f.write_str("start a process that joins"),
             Self::SetWallClock(node, seconds) => {

@@ -134,6 +134,8 @@ pub struct Cluster {
     batches: Option<Batches>,
     /// Latency multipliers of slow disks.
     slow_disks: SortedMap<NodeId, u32>,
+    /// No sync that starts before this instant ends before it, on any disk.
+    disks_resume_at: Instant,
     /// One client per user.
     clients: Vec<Client>,
     /// Pending requests that bypass the client library.

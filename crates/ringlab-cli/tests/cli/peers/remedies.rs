@@ -31,7 +31,7 @@ fn a_founder_that_founded_again_is_told_how_to_return() {
     let release = concat!(
         "release ",
         env!("CARGO_PKG_VERSION"),
-        ", protocol level 3: nodes 1"
+        ", protocol level 4: nodes 1"
     );
     assert!(status.contains(release), "{status}");
 }

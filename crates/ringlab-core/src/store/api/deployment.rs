@@ -130,6 +130,8 @@ impl Deployment {
         };
         let expiring = record.values().filter(|value| value.expires_at().is_some());
         let expires_at = expiring.filter(is_own).filter_map(Value::expires_at).max();
+        // A value that brought its deadline may have expired while it was written.
+        let expires_at = expires_at.or(write.object.as_ref().and_then(|object| object.expires_at));
         if record.values().count() > usize::from(write.object.is_some()) {
             return Written {
                 expires_at,

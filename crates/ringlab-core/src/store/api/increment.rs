@@ -1,8 +1,5 @@
 //! Counters. An increment is a read and a conditional write, which an [`Update`](super::Update) repeats
 //! until the condition holds.
-//!
-//! A driver should run its own increments of one key in turn, so that they do not fail each other. Those
-//! that wait can then share one write.
 
 use std::ops::RangeInclusive;
 use std::time::Duration;
@@ -142,8 +139,8 @@ impl Increment {
     }
 }
 
-/// Returns the value to add to. An increment that failed can surface as a sibling after later ones
-/// have succeeded. It was never acknowledged, so the newest value is the count.
+/// Returns the value to add to. A failed increment without a fencing token can surface as a sibling after
+/// later ones have succeeded. It was never acknowledged, so the newest value is the count.
 fn current_value(found: &Versions) -> ApiResult<Option<&Object>> {
     if found.objects.len() < 2 {
         return Ok(found.objects.first());
@@ -153,8 +150,8 @@ fn current_value(found: &Versions) -> ApiResult<Option<&Object>> {
     }
     let conflict = || {
         Code::Conflict.error(
-            "the counter has concurrent values (siblings), none newer than the others; put the \
-             right number, or delete the key",
+            "the counter has concurrent values (siblings), none newer than the others; read \
+             them and put the right number, or delete the key",
         )
     };
     found.newest.as_ref().map(Some).ok_or_else(conflict)

@@ -20,14 +20,25 @@ pub struct Update {
     expires_at: Option<u64>,
 }
 
+/// What an [`Update`] does to its key.
 #[derive(Clone, Debug)]
-enum Change {
+pub enum Change {
+    /// One or more increments of one key and quorum, in order.
     Increments(Vec<Increment>),
+    /// A touch.
     Touch(Touch),
 }
 
+impl From<Increment> for Change {
+    fn from(increment: Increment) -> Self {
+        Self::Increments(vec![increment])
+    }
+}
+
 impl Change {
-    fn key(&self) -> &[u8] {
+    /// Returns the key.
+    #[must_use]
+    pub fn key(&self) -> &[u8] {
         match self {
             Self::Increments(increments) => increments[0].key(),
             Self::Touch(touch) => touch.key(),
@@ -60,7 +71,9 @@ impl Update {
         Self::new(Change::Touch(touch))
     }
 
-    fn new(change: Change) -> Self {
+    /// Starts a change.
+    #[must_use]
+    pub fn new(change: Change) -> Self {
         Self {
             operation: Some(change.read()),
             change,

@@ -8,6 +8,7 @@ use crate::ring::PreferenceList;
 use crate::store::model::pair::Key;
 use crate::store::model::quorum::{Quorum, QuorumConfig};
 use crate::store::model::settings::{Merge, ReadRepair, Strictness};
+use crate::store::model::version::Fencing;
 use crate::store::protocol::layout::{Placement, Step};
 use crate::store::protocol::{Options, Refusal, Request};
 
@@ -24,6 +25,8 @@ pub(super) struct RequestConfig {
     pub(super) fallback_timeout: Duration,
     /// Whether this is the read or the write of a conditional request.
     pub(super) is_conditional: bool,
+    pub(super) fencing: Option<Fencing>,
+    pub(super) confirms_expiry: bool,
     /// Whether each quorum must be at least a majority.
     needs_majority: bool,
     /// Whether a read needs a quorum of the new replicas as well as of the old ones.
@@ -53,17 +56,26 @@ impl RequestConfig {
             deadline: settings.request_deadline,
             fallback_timeout: settings.fallback_patience,
             is_conditional,
+            fencing: request.fencing,
+            confirms_expiry: request.confirms_expiry,
             needs_majority: is_conditional || request.is_monotonic,
             reads_both_rings: view.may_have_missed_commit || repairs_new_ring,
             unix_millis: view.unix_millis,
         };
+        let overlap = |sizes: QuorumConfig| {
+            sizes.replication == placement.sizes.replication
+                && sizes.limited_to(placement.ring.storage_nodes()).intersect()
+        };
+        let is_strict = !config.is_sloppy() && settings.strictness == Strictness::Strict;
+        let offers_conditions = || is_strict && overlap(placement.sizes);
+        if let Some(fencing) = &mut config.fencing {
+            // Under last-writer-wins, even a write with a context replaces whatever the key holds.
+            let replaces_all = fencing.raises_fence || config.merge == Merge::LastWriterWins;
+            // With weaker quorums, a version that a read misses may have been acknowledged.
+            fencing.raises_fence = replaces_all && offers_conditions();
+        }
         if is_conditional {
-            let overlap = |sizes: QuorumConfig| {
-                sizes.replication == placement.sizes.replication
-                    && sizes.limited_to(placement.ring.storage_nodes()).intersect()
-            };
-            let is_strict = !config.is_sloppy() && settings.strictness == Strictness::Strict;
-            if !(is_strict && overlap(placement.sizes) && overlap(requested)) {
+            if !(offers_conditions() && overlap(requested)) {
                 return Err(Refusal::ConditionUnsupported);
             }
             // The client's next read must see the value that failed its condition.
@@ -117,7 +129,12 @@ impl RequestConfig {
                 size.min(n)
             }
         };
-        (size(r, cluster.r), size(w, cluster.w), list)
+        // A get is waiting for the confirmation, so it takes only the replicas that every read overlaps.
+        let default_w = match self.confirms_expiry {
+            true => cluster.w.min((n + 1).saturating_sub(cluster.r)),
+            false => cluster.w,
+        };
+        (size(r, cluster.r), size(w, default_w), list)
     }
 
     /// Returns whether hedging is enabled and the read has more replicas than it needs.

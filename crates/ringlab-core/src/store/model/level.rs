@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use crate::ring::NodeId;
+use crate::store::model::version::Siblings;
 
 use std::fmt;
 
@@ -17,8 +18,17 @@ impl Level {
     pub const V2: Self = Self(2);
     /// Adds the calls and messages that 83ff498e lacks.
     pub const V3: Self = Self(3);
+    /// Adds fencing tokens to records.
+    pub const V4: Self = Self(4);
     /// The highest level of this release.
-    pub const LATEST: Self = Self::V3;
+    pub const LATEST: Self = Self::V4;
+
+    /// Returns whether a node at this level can decode `record`.
+    #[must_use]
+    pub fn can_decode(self, record: &Siblings) -> bool {
+        (self >= Self::V2 || record.next_expiry().is_none())
+            && (self >= Self::V4 || !record.has_fencing_tokens())
+    }
 
     /// Iterates over the levels of this release, highest first.
     pub fn supported() -> impl Iterator<Item = Self> {

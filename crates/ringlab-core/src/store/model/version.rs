@@ -17,6 +17,7 @@
 mod bytes;
 mod context;
 mod expiry;
+mod fencing;
 mod renewal;
 mod vector;
 
@@ -25,6 +26,8 @@ use std::sync::Arc;
 use crate::store::model::pair::Value;
 
 pub use self::context::{ClusterId, ContextError};
+pub(crate) use self::fencing::Fencing;
+pub use self::fencing::FencingToken;
 pub(crate) use self::vector::HINT_SINCE_MIN;
 pub use self::vector::{Actor, Dot, VersionVector};
 
@@ -67,6 +70,8 @@ pub struct Version {
 pub struct Siblings {
     /// Sorted by dot.
     versions: Arc<[Version]>,
+    /// Versions with a lower token are dropped. See [`fencing`].
+    fence: FencingToken,
 }
 
 impl Siblings {
@@ -80,6 +85,7 @@ impl Siblings {
                 context,
                 value: Some(value),
             }]),
+            fence: FencingToken::default(),
         }
     }
 
@@ -87,6 +93,12 @@ impl Siblings {
     ///
     /// The merge is commutative, associative and idempotent as long as no context was truncated.
     pub fn join(&mut self, other: &Self) {
+        if self.fence > other.fence {
+            let mut other = other.clone();
+            other.raise_fence(self.fence);
+            return self.join(&other);
+        }
+        self.raise_fence(other.fence);
         if Arc::ptr_eq(&self.versions, &other.versions) {
             return;
         }
@@ -132,6 +144,8 @@ impl Siblings {
         value: Option<Value>,
         max_actors: usize,
     ) {
+        // A caller may pass the context of an old version, whose token must not be stored again.
+        let fencing = context.fencing.filter(|it| it.token >= self.fence);
         let survives = |version: &&Version| !context.includes(version.dot);
         let mut versions: Vec<Version> = self.versions.iter().filter(survives).cloned().collect();
         let index = find_dot(&versions, dot).expect_err("the caller never reuses a dot");
@@ -139,9 +153,14 @@ impl Siblings {
             let mut dots = self.versions.iter().flat_map(Version::dots);
             dots.any(|dot| dot.actor == actor)
         };
+        let mut context = context.truncated_except_origins(max_actors, dot.actor, has_version);
+        context.fencing = fencing.map(|fencing| Fencing {
+            raises_fence: false,
+            ..fencing
+        });
         let version = Version {
             dot,
-            context: context.truncated_except_origins(max_actors, dot.actor, has_version),
+            context,
             value,
         };
         self.versions = if versions.is_empty() {
@@ -150,6 +169,9 @@ impl Siblings {
             versions.insert(index, version);
             versions.into()
         };
+        if let Some(fencing) = fencing.filter(|fencing| fencing.raises_fence) {
+            self.raise_fence(fencing.token);
+        }
     }
 
     /// Returns the highest counter of `actor` in any version's dot or context, or 0.
@@ -164,8 +186,9 @@ impl Siblings {
 
     /// Returns the dots of the versions that `context` does not cover.
     pub fn unread(&self, context: &VersionVector) -> impl Iterator<Item = Dot> {
-        let dots = self.versions.iter().map(|version| version.dot);
-        dots.filter(|&dot| !context.includes(dot))
+        let kept = self.versions.iter().filter(|v| !context.fences_off(v));
+        kept.map(|version| version.dot)
+            .filter(|&dot| !context.includes(dot))
     }
 
     /// Resolves the siblings to one version whose context covers all the others.
@@ -192,6 +215,7 @@ impl Siblings {
         };
         Self {
             versions: Arc::new([version]),
+            fence: self.fence,
         }
     }
 
@@ -249,7 +273,8 @@ impl Siblings {
 impl PartialEq for Siblings {
     /// Compares pointers first, because replicas usually share the allocation.
     fn eq(&self, other: &Self) -> bool {
-        Arc::ptr_eq(&self.versions, &other.versions) || self.versions == other.versions
+        self.fence == other.fence
+            && (Arc::ptr_eq(&self.versions, &other.versions) || self.versions == other.versions)
     }
 }
 

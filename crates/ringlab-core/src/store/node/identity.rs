@@ -4,7 +4,7 @@
 //! not own and treats unknown formats as corruption. It is text, so that an operator can read it:
 //!
 //! ```text
-//! ringlab-format 4
+//! ringlab-format 5
 //! node 1
 //! cluster 00000000000004d2
 //! checksum 0123456789abcdef
@@ -26,9 +26,10 @@ use crate::store::storage::{Lsm, LsmError, RangeSet, StorageEngine, is_engine_fi
 use super::{OpenError, StartError};
 
 /// The version of all files on a disk. Raise it whenever one of them gains content that earlier
-/// releases cannot read. Version 1 had no identity file, version 3 renamed the write-ahead log, and
-/// version 4 made the manifest identify its files and gave this one a checksum.
-pub(super) const FORMAT_VERSION: u32 = 4;
+/// releases cannot read. Version 1 had no identity file, version 3 renamed the write-ahead log,
+/// version 4 made the manifest identify its files and gave this one a checksum, and version 5 added
+/// fencing tokens to records.
+pub(super) const FORMAT_VERSION: u32 = 5;
 /// The version of a disk that was never started with [`StartOptions`](super::StartOptions).
 const FORMAT_WITHOUT_CLUSTER: u32 = 2;
 const FILE: &str = "identity";
@@ -105,7 +106,7 @@ impl Identity {
     pub(super) fn claim<D: Disk>(self, mut disk: D) -> Result<D, StartError> {
         if let Some(found) = Self::read(&disk)? {
             self.check(found)?;
-            if self.cluster.is_none() || self.has_latest_format(&disk)? {
+            if self.cluster.is_none() || self.has_format(&disk, FORMAT_VERSION)? {
                 return Ok(disk);
             }
         } else {
@@ -120,11 +121,19 @@ impl Identity {
         Ok(disk)
     }
 
-    /// Returns whether `disk` records this identity in the latest format.
-    pub(super) fn has_latest_format(self, disk: &impl Disk) -> Result<bool, DiskError> {
+    /// Returns whether the format of `disk` allows a manifest that identifies its files.
+    pub(super) fn allows_file_ids(self, disk: &impl Disk) -> Result<bool, DiskError> {
+        self.has_format(disk, 4)
+    }
+
+    /// Returns whether `disk` records this identity in the format `oldest` or a later one.
+    fn has_format(self, disk: &impl Disk, oldest: u32) -> Result<bool, DiskError> {
         match disk.read_all(FILE) {
             Err(DiskError::Missing { .. }) => Ok(false),
-            read => Ok(read? == with_checksum(&self.encode(FORMAT_VERSION)).as_bytes()),
+            read => read.map(|bytes| {
+                (oldest..=FORMAT_VERSION)
+                    .any(|format| bytes == with_checksum(&self.encode(format)).as_bytes())
+            }),
         }
     }
 

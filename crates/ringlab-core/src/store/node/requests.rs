@@ -1,7 +1,8 @@
 //! Admits client requests, and passes them to the coordinator.
 
 use crate::store::coordinator::{ClusterView, refuse};
-use crate::store::model::settings::Strictness;
+use crate::store::model::settings::{Merge, Strictness};
+use crate::store::model::version::Siblings;
 use crate::store::protocol::layout::{Layout, Step};
 use crate::store::protocol::outbox::{Outbox, ReadyWrite};
 use crate::store::protocol::{Event, Message, NodeState, PeerMessage, Refusal, Request, RequestId};
@@ -27,6 +28,19 @@ impl<D: Disk> Node<D> {
         Some(PeerMessage(Message::Declined { request }))
     }
 
+    /// Starts a client's request.
+    pub(super) fn start_request(&mut self, id: RequestId, request: Request, out: &mut Outbox<'_>) {
+        // A replacing write is checked after its read instead.
+        if request.fencing.is_some()
+            && !request.is_replacing
+            && let Some(local) = self.replica.get(request.command.key())
+            && let Some(refusal) = overtaken(&request, &local)
+        {
+            return refuse(id, id, refusal, out);
+        }
+        self.coordinate(id, id, request, out);
+    }
+
     /// Starts the write of a replacing request.
     ///
     /// It also supersedes what arrived here during the read. If a key's writes share a coordinator,
@@ -38,13 +52,24 @@ impl<D: Disk> Node<D> {
             mut request,
             mut found,
         } = ready;
+        let local = match request.condition {
+            None => self.replica.get(request.command.key()),
+            Some(_) => None,
+        };
+        let refusal = overtaken(&request, &found).or_else(|| overtaken(&request, local.as_ref()?));
+        if let Some(refusal) = refusal {
+            return refuse(id, id, refusal, out);
+        }
+        if request.confirms_expiry && found.values().next().is_some() {
+            // The siblings that have not expired must stay.
+            found = found.without_values();
+            request.options.merge = Some(Merge::Siblings);
+        }
         let mut context = match request.is_renewal {
             true => found.renewal_context(),
             false => found.context(),
         };
-        if request.condition.is_none()
-            && let Some(local) = self.replica.get(request.command.key())
-        {
+        if let Some(local) = local {
             context.join(&local.context());
             found.join(&local);
         }
@@ -102,4 +127,12 @@ impl<D: Disk> Node<D> {
             _ => refuse(id, reply_to, Refusal::NotInCluster, out),
         }
     }
+}
+
+/// Refuses a write that reaches the key after one with a higher fencing token. Its client may have been
+/// told long ago that it failed, so it must not replace that write.
+fn overtaken(write: &Request, record: &Siblings) -> Option<Refusal> {
+    record
+        .token_above(write.fencing?.token)
+        .map(Refusal::Overtaken)
 }

@@ -244,7 +244,7 @@ impl<D: Disk> Node<D> {
                     let damage = Watermarks::describe_damage(&disk).map_err(JournalError::from)?;
                     warnings.extend(damage.map(|damage| format!("{damage}; it is written again")));
                 }
-                let may_upgrade = options.identity().has_latest_format(&disk);
+                let may_upgrade = options.identity().allows_file_ids(&disk);
                 safeguards = Some(Safeguards {
                     watermark: watermarks.map(|marks| marks.wal),
                     may_upgrade: may_upgrade.map_err(JournalError::from)?,

@@ -2,6 +2,7 @@
 
 use crate::ring::NodeId;
 use crate::store::model::quorum::{Fallback, QuorumConfigError};
+use crate::store::model::version::FencingToken;
 use crate::store::model::version::Siblings;
 
 /// The result of a request.
@@ -135,4 +136,8 @@ pub enum Refusal {
     /// A member runs a release that cannot store deadlines.
     #[error("a node runs a release without expiry")]
     ExpiryUnsupported,
+    /// The key has a write with this later token. The [`Sequencer`](crate::store::Sequencer) has the
+    /// refused write sent again, unless it has already failed.
+    #[error("a later write of the key arrived first")]
+    Overtaken(FencingToken),
 }

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use crate::store::model::condition::Condition;
 use crate::store::model::pair::{Key, Value};
-use crate::store::model::version::VersionVector;
+use crate::store::model::version::{Fencing, VersionVector};
 
 pub use self::command::Command;
 pub use self::options::Options;
@@ -34,6 +34,10 @@ pub struct Request {
     pub(crate) is_renewal: bool,
     /// Whether this is a read whose result must outlast a membership change, as that of a watch must.
     pub(crate) is_monotonic: bool,
+    /// Set by the sequencer.
+    pub(crate) fencing: Option<Fencing>,
+    /// Whether this is a conditional delete of only the expired versions, which makes their expiry final.
+    pub(crate) confirms_expiry: bool,
 }
 
 impl Request {
@@ -146,6 +150,8 @@ impl From<Command> for Request {
             ttl: None,
             is_renewal: false,
             is_monotonic: false,
+            fencing: None,
+            confirms_expiry: false,
         }
     }
 }

@@ -92,7 +92,9 @@ impl<D: Disk> Replica<D> {
             || self.admits_value(key.bytes().len() as u64 + siblings.bytes());
         is_admitted
             || self.get(key).is_some_and(|stored| {
-                let is_new = |new: &Version| new.value.is_some() && !stored.knows(new.dot);
+                let is_new = |new: &Version| {
+                    new.value.is_some() && !stored.knows(new.dot) && !stored.has_fenced_off(new)
+                };
                 !siblings.versions().iter().any(is_new)
             })
     }

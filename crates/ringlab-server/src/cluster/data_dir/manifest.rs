@@ -49,6 +49,12 @@ pub(super) struct Manifest {
     /// The local node's founding, in case its own file is lost.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) founding: Option<u64>,
+    /// The highest id among the `peers` of the snapshot that this directory was restored from.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) newest_in_snapshot: Option<NodeId>,
+    /// The epoch of the fencing tokens at the latest start without peers.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) epoch: Option<u32>,
 }
 
 /// The part of the manifest that every format has.
@@ -71,6 +77,8 @@ impl Manifest {
             withheld: Vec::new(),
             other_founding: None,
             founding: None,
+            newest_in_snapshot: None,
+            epoch: None,
         }
     }
 

@@ -1,12 +1,13 @@
 use std::time::Duration;
 
 use futures_util::FutureExt;
-use ringlab_core::store::Condition;
+use ringlab_core::store::{Condition, Refusal};
 
 use super::*;
 
-fn conditional() -> Request {
-    Request::delete(Key::new(b"cart").unwrap()).with_condition(Condition::Exists)
+fn conditional() -> Attempt {
+    let delete = Request::delete(Key::new(b"cart").unwrap());
+    Attempt::new(delete.with_condition(Condition::Exists), 2)
 }
 
 #[tokio::test]
@@ -23,8 +24,8 @@ async fn skips_any_number_of_waiters_that_have_gone() {
 #[tokio::test]
 async fn a_refused_attempt_leaves_nothing_in_the_queue() {
     let (order, write) = (WriteOrder::default(), conditional());
-    let first = order.try_turn(&write).unwrap();
-    assert!(order.try_turn(&write).is_none());
+    let first = order.try_turn(write.request()).unwrap();
+    assert!(order.try_turn(write.request()).is_none());
     drop(first);
     assert!(order.sequencer().is_idle());
 }
@@ -36,7 +37,7 @@ async fn a_write_keeps_its_turn_after_its_client_has_gone() {
     let (coordinator, reply) = oneshot::channel();
     let deadline = Instant::now() + Duration::from_secs(3600);
     assert!(
-        await_replies(reply, deadline, &mut turn)
+        await_replies(reply, deadline, &mut turn, &mut Rounds::new())
             .now_or_never()
             .is_none()
     );
@@ -46,4 +47,15 @@ async fn a_write_keeps_its_turn_after_its_client_has_gone() {
 
     drop(coordinator);
     assert!(order.wait_for_turn(&write).await.is_ok());
+}
+
+#[test]
+fn only_an_abandoned_write_changes_the_token_of_the_next() {
+    let (order, mut write) = (WriteOrder::default(), conditional());
+    let (round, first) = Round::start(Some(&order), &mut write);
+    assert!(!round.conclude(Some(&mut Outcome::Refused(Refusal::ConditionFailed))));
+    let (round, second) = Round::start(Some(&order), &mut write);
+    drop(round);
+    assert_eq!(second, first);
+    assert_ne!(Round::start(Some(&order), &mut write).1, first);
 }

@@ -48,7 +48,8 @@ impl Invariant for Acknowledged {
             }
             Observed::Event(node, Event::RequestBegan { request, .. }) => {
                 let layout = context.cluster.node(*node).and_then(Node::layout);
-                let needed = layout.map_or(0, write_quorum);
+                let confirms_expiry = context.oracle.confirms_expiry(*request);
+                let needed = layout.map_or(0, |layout| write_quorum(layout, confirms_expiry));
                 // A duplicated request keeps the quorum of its first arrival.
                 self.needed.entry((*node, *request)).or_insert(needed);
             }
@@ -95,8 +96,15 @@ impl Invariant for Acknowledged {
 ///
 /// A committed change requires the larger W of both layouts. Before the commit only the old W is
 /// checked: the coordinator adopts a change once it is on disk, which is not observable here.
-fn write_quorum(layout: &Layout) -> u32 {
-    let w = |placement: &Placement| placement.effective_quorum().w;
+fn write_quorum(layout: &Layout, confirms_expiry: bool) -> u32 {
+    let w = |placement: &Placement| {
+        let sizes = placement.effective_quorum();
+        match confirms_expiry {
+            // No client has asked for this write, which need only overlap every read.
+            true => sizes.w.min(sizes.replication.n + 1 - sizes.r),
+            false => sizes.w,
+        }
+    };
     let (placement, other) = layout.writes();
     let other = other.filter(|_| layout.stage().step == Step::Committed);
     w(placement).max(other.map_or(0, w))

@@ -1,4 +1,4 @@
-//! Checks the response to each call of the key-value API against the calls before it (K1 to K4).
+//! Checks the response to each call of the key-value API against the calls before it (K1 to K4, and K6).
 
 mod counters;
 mod sessions;
@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 
 use self::counters::Counter;
 use self::watches::Watched;
-use super::{Check, Violations};
+use super::Check;
 use crate::campaign::oracle::Oracle;
 use crate::campaign::workload::api::{ApiKey, Call, CallRecord};
 
@@ -19,25 +19,30 @@ pub(crate) type Checked = Result<(), (Check, String)>;
 pub(crate) struct ApiChecker {
     counters: BTreeMap<ApiKey, Counter>,
     watches: BTreeMap<ApiKey, Watched>,
+    /// Whether a disk has silently lost synced data, which breaks every quorum that includes it. A
+    /// response may then be stale, but must still be made of what clients have written.
+    pub(crate) has_lost_data: bool,
 }
 
 impl ApiChecker {
-    /// Checks the call with this index, which has just ended. `findings` takes the exceptions used.
+    /// Checks the call with this index, which has just ended.
     pub(crate) fn check(
         &mut self,
         history: &[CallRecord],
         index: usize,
         oracle: &Oracle,
-        findings: &mut Violations,
     ) -> Checked {
         let call = &history[index];
         let values = match call.key {
-            ApiKey::Counter(_) => self
-                .counters
-                .entry(call.key)
-                .or_default()
-                .check(call, findings),
-            ApiKey::Session(_) => sessions::check(history, call, findings),
+            ApiKey::Counter(_) => {
+                self.counters
+                    .entry(call.key)
+                    .or_default()
+                    .check(history, call, self.has_lost_data)
+            }
+            ApiKey::Session(_) | ApiKey::Document => {
+                sessions::check(history, call, self.has_lost_data)
+            }
         };
         if let (Call::Watch, Some(read)) = (call.call, call.read())
             && let Some(writes) = oracle.history(&call.key.key())
@@ -45,7 +50,7 @@ impl ApiChecker {
             self.watches
                 .entry(call.key)
                 .or_default()
-                .check(read, writes)?;
+                .check(read, writes, self.has_lost_data)?;
         }
         values
     }

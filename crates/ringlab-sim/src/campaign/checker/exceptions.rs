@@ -30,16 +30,16 @@ pub enum Exception {
     RemovedFiles,
     /// As a last resort, the operator removed a joiner that was gone.
     RemovedJoiner,
-    /// A failed increment became a sibling, so that the counter refused further calls.
+    /// No longer used: a counter with siblings is a violation.
     CounterConflict,
-    /// A failed increment took effect after a touch, and restored the earlier deadline.
+    /// No longer used: a failed increment that undoes a touch is a violation.
     LateIncrement,
-    /// A touch that began before a value expired took effect afterwards.
+    /// No longer used: an expired value that returns is a violation.
     LateTouch,
 }
 
 impl Exception {
-    /// All exceptions.
+    /// All exceptions that a run can use.
     pub const ALL: &[Self] = &[
         Self::LyingDisk,
         Self::StaleRead,
@@ -53,9 +53,6 @@ impl Exception {
         Self::RefilledNode,
         Self::RemovedFiles,
         Self::RemovedJoiner,
-        Self::CounterConflict,
-        Self::LateIncrement,
-        Self::LateTouch,
     ];
 }
 
@@ -74,9 +71,7 @@ impl fmt::Display for Exception {
             Self::RefilledNode => "last resort: refilled a node that had to keep a bad sector",
             Self::RemovedFiles => "last resort: removed files that were set aside",
             Self::RemovedJoiner => "last resort: removed a joiner that was gone",
-            Self::CounterConflict => "exception: a failed increment left a counter with siblings",
-            Self::LateIncrement => "exception: a failed increment took effect after a touch",
-            Self::LateTouch => "exception: a touch took effect after the old deadline",
+            Self::CounterConflict | Self::LateIncrement | Self::LateTouch => "exception: unused",
         })
     }
 }

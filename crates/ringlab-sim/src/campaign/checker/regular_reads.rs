@@ -80,7 +80,7 @@ fn check_replacing_write(
     violations: &mut Violations,
 ) {
     let (oracle, bounds) = (context.oracle, context.chosen);
-    if bounds.is_sloppy() || bounds.may_drop_writes() {
+    if bounds.is_sloppy() || bounds.may_drop_writes() || oracle.confirms_expiry(read) {
         return;
     }
     if let (Some(get), Some(put)) = (oracle.request(read), oracle.request(write))

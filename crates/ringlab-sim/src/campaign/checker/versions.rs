@@ -97,6 +97,12 @@ impl Versions {
         let returned = version.value.as_ref();
         match (write.ttl().filter(|_| value.is_some()), returned) {
             (None, _) if returned == value => {}
+            // An increment repeats its counter's deadline.
+            (None, None) if let Some(deadline) = value.and_then(Value::expires_at) => {
+                if run.cluster.unix_time() < Duration::from_millis(deadline) {
+                    return Some("which has expired early");
+                }
+            }
             (Some(_), None) if history.is_ended_renewal(version.dot, record) => {}
             (Some(ttl), None) => {
                 if self.has_exact_clocks && run.now() + ROUNDING < *sent_at + ttl {

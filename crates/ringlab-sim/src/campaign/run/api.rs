@@ -38,13 +38,8 @@ impl Run<'_> {
                     &history[index],
                 ));
             }
-            let checked = self
-                .api_checker
-                .check(history, index, &self.oracle, &mut self.findings);
-            // A disk that silently loses synced data breaks every quorum that includes it.
-            if !self.ever_lost {
-                self.report_call(index, checked);
-            }
+            let checked = self.api_checker.check(history, index, &self.oracle);
+            self.report_call(index, checked);
         }
     }
 
@@ -52,8 +47,9 @@ impl Run<'_> {
     pub(super) fn make_final_calls(&mut self) {
         self.read_api_keys();
         self.call_each_key(&[Call::Increment(1), Call::Watch], &[Call::Watch]);
-        // The error of a counter with siblings advises this.
         self.call_each_key(&[DELETE], &[DELETE]);
+        // Nothing that a disk has lost matters after those deletes.
+        self.api_checker.has_lost_data = false;
         self.call_each_key(&[Call::Increment(1); 3], &[PUT; 3]);
         self.call_each_key(&[TOUCH], &[TOUCH]);
         for index in self.read_api_keys() {
@@ -83,7 +79,7 @@ impl Run<'_> {
         for key in ApiKey::ALL {
             let calls = match key {
                 ApiKey::Counter(_) => on_counters,
-                ApiKey::Session(_) => on_sessions,
+                ApiKey::Session(_) | ApiKey::Document => on_sessions,
             };
             for &call in calls {
                 self.call_api(key, call);
@@ -94,9 +90,10 @@ impl Run<'_> {
         let calls = first..self.api.history().len();
         for index in calls.clone() {
             let CallRecord { call, result, .. } = &self.api.history()[index];
-            // The checker of counters decides whether a conflict is justified.
+            // After a disk has lost an acknowledged increment, the next one can be its sibling.
             if let Some(Err(error)) = result
-                && !matches!((call, error.code), (Call::Increment(_), Code::Conflict))
+                && !(self.api_checker.has_lost_data
+                    && matches!((call, error.code), (Call::Increment(_), Code::Conflict)))
             {
                 let message = format!("failed after the faults had ended: {error}");
                 self.report_call(index, Err((Check::RequestsSucceed, message)));

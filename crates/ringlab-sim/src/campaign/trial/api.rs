@@ -12,10 +12,13 @@ use crate::campaign::workload::api::{ApiKey, Call, LONG_TTL_SECONDS, Replaces};
 use crate::world::random::SimRng;
 
 /// The number of times at which clients call, each with up to three calls of one key.
-const BURSTS: u32 = 50;
+const BURSTS: u32 = 65;
 /// The time within which a burst's calls begin, which is short enough for them to overlap.
 const BURST_TIME: Duration = Duration::from_millis(4);
 const INTERRUPTIONS_MAX: u32 = 6;
+const STALL_MAX: Duration = Duration::from_secs(3);
+/// How long before a burst of conditional writes their client reads the key.
+const READ_AHEAD: Duration = Duration::from_millis(20);
 
 impl Trial {
     /// Generates a trial in which clients increment, touch, watch, put and delete keys through the
@@ -41,6 +44,11 @@ impl Trial {
         for _ in 0..rng.up_to(INTERRUPTIONS_MAX) {
             let interrupt = TrialAction::InterruptWrite(trial.draw_time(&mut rng) / 5);
             trial.steps.push((trial.draw_time(&mut rng), interrupt));
+        }
+        if rng.up_to(1) == 0 {
+            let at = trial.draw_time(&mut rng);
+            let stall = TrialAction::StallDisks(STALL_MAX.min((trial.setup.span - at) / 2));
+            trial.steps.push((at, stall));
         }
         trial.add_damage(trial.draw_time(&mut rng), &mut rng);
         trial.add_calls(&mut rng);
@@ -70,6 +78,10 @@ impl Trial {
         for _ in 0..BURSTS {
             let key = ApiKey::ALL[rng.up_to(ApiKey::ALL.len() as u32 - 1) as usize];
             let start = self.draw_time(rng);
+            if key == ApiKey::Document {
+                let get = TrialAction::CallApi(key, Call::Get);
+                self.steps.push((start.saturating_sub(READ_AHEAD), get));
+            }
             for _ in 0..=rng.up_to(2) {
                 let at = start + Duration::from_micros(rng.micros_up_to(BURST_TIME).into());
                 let call = TrialAction::CallApi(key, draw_call(key, rng));
@@ -99,17 +111,20 @@ fn suits_api_trial(action: TrialAction) -> bool {
 
 fn draw_call(key: ApiKey, rng: &mut SimRng) -> Call {
     let ttl = [1, 1, 2, LONG_TTL_SECONDS][rng.up_to(3) as usize];
-    let replaces = [Replaces::Current, Replaces::LastRead][rng.up_to(1) as usize];
+    let replaces = match key {
+        ApiKey::Document => Replaces::IfUnchanged,
+        _ => [Replaces::Current, Replaces::LastRead][rng.up_to(1) as usize],
+    };
     match (key, rng.up_to(9)) {
-        (ApiKey::Counter(_), 0) | (ApiKey::Session(_), 0..=2) => Call::Get,
-        (ApiKey::Counter(_), 1 | 2) => Call::Touch {
-            ttl: LONG_TTL_SECONDS,
+        (ApiKey::Counter(_), 0 | 1) | (ApiKey::Session(_), 0..=2) => Call::Get,
+        (ApiKey::Counter(_), 2 | 3) => Call::Touch {
+            ttl: 2 * key.counter_ttl(),
         },
-        // Equal amounts leave equal siblings, which merge. Different amounts can conflict.
-        (ApiKey::Counter(0), _) => Call::Increment(1),
-        (ApiKey::Counter(_), _) => Call::Increment(1 + i64::from(rng.up_to(99))),
-        (ApiKey::Session(_), 3 | 4) => Call::Put { ttl, replaces },
-        (ApiKey::Session(_), 5) => Call::Delete(replaces),
-        (ApiKey::Session(_), _) => Call::Touch { ttl },
+        // Equal amounts would hide siblings, because equal values merge.
+        (ApiKey::Counter(1), _) => Call::Increment(i64::from(rng.up_to(99)) - 20),
+        (ApiKey::Counter(_), _) => Call::Increment(1),
+        (_, 0..=4) => Call::Put { ttl, replaces },
+        (_, 5) => Call::Delete(replaces),
+        _ => Call::Touch { ttl },
     }
 }

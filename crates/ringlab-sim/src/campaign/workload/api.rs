@@ -25,10 +25,12 @@ pub(crate) const CONTENT_TYPE: &str = "a/b";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum ApiKey {
-    /// A key that is incremented and touched, and does not expire during a run.
+    /// A key that is incremented and touched. Only the last one expires during a run.
     Counter(u32),
     /// A key that is put, touched and deleted, and often expires.
     Session(u32),
+    /// Like a session, but its puts and deletes are conditional, so it never has siblings.
+    Document,
 }
 
 /// What a client asks of a key. Lifetimes are in seconds.
@@ -56,6 +58,8 @@ pub(crate) enum Replaces {
     Current,
     /// Those that the key's latest get returned, if there has been one.
     LastRead,
+    /// The same, but only if the key still has the ETag of that get.
+    IfUnchanged,
 }
 
 /// A call in the history. Times are since the Unix epoch, like deadlines.
@@ -91,12 +95,22 @@ pub(crate) struct Read {
 }
 
 impl ApiKey {
-    pub(crate) const ALL: [Self; 4] = [
+    pub(crate) const ALL: [Self; 6] = [
         Self::Counter(0),
         Self::Counter(1),
+        Self::Counter(2),
+        Self::Document,
         Self::Session(0),
         Self::Session(1),
     ];
+
+    /// Returns the lifetime in seconds that an increment gives this key if it is missing.
+    pub(crate) const fn counter_ttl(self) -> u64 {
+        match self {
+            Self::Counter(2) => 1,
+            _ => LONG_TTL_SECONDS,
+        }
+    }
 
     pub(crate) fn key(self) -> Key {
         Key::new(&self.bytes()).expect("the name is short")
@@ -115,6 +129,19 @@ impl CallRecord {
     pub(crate) fn read(&self) -> Option<&Read> {
         match self.response()? {
             Response::Read(read) => Some(read),
+            _ => None,
+        }
+    }
+
+    pub(crate) fn failed_before(&self, time: Duration) -> bool {
+        matches!(self.result, Some(Err(_))) && self.ended < time
+    }
+
+    /// Returns the values that the response says the key holds, if it says that.
+    pub(crate) fn found(&self) -> Option<&[Object]> {
+        match self.response()? {
+            Response::Read(read) => Some(&read.versions.objects),
+            Response::Touched(None) => Some(&[]),
             _ => None,
         }
     }
@@ -141,19 +168,11 @@ impl CallRecord {
     }
 }
 
-impl Read {
-    pub(crate) fn find(&self, value: &[u8]) -> Option<&Object> {
-        self.versions
-            .objects
-            .iter()
-            .find(|object| object.bytes == value)
-    }
-}
-
 impl fmt::Display for ApiKey {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Counter(number) => write!(f, "counter-{number}"),
+            Self::Document => f.write_str("document"),
             Self::Session(number) => write!(f, "session-{number}"),
         }
     }

@@ -22,13 +22,13 @@ use ringlab_core::ring::NodeId;
 use ringlab_core::sorted::{SortedMap, SortedSet};
 use ringlab_core::store::api::batch::{ResponseSize, group_by_key};
 use ringlab_core::store::api::{
-    ApiResult, Code, Deployment, Operation, REQUESTS_MAX, Reply, Update, record_of,
+    ApiResult, Code, Deployment, Operation, REQUESTS_MAX, Reply, Update, UpdateQueues, record_of,
 };
 use ringlab_core::store::model::pair::Key;
 use ringlab_core::store::model::version::{ClusterId, Siblings};
 use ringlab_core::store::protocol::contents::Message;
 use ringlab_core::store::protocol::{Command, Event};
-use ringlab_core::store::{Request, RequestId, Sequencer};
+use ringlab_core::store::{Attempt, Outcome, Request, RequestId, Sequencer};
 use ringlab_core::time::Instant;
 
 use self::history::{History, Success};
@@ -42,6 +42,8 @@ use crate::world::cluster::tap::{Packet, Payload, Tapped};
 /// The first of the request numbers that users and traffic never reach. The low 32 bits are the
 /// operation's number, and those above count its requests.
 const REQUEST_BASE: u64 = 1 << 61;
+/// Marks the request numbers of the further rounds of a read.
+const FURTHER_READ: u64 = 1 << 60;
 /// The number of latest operations whose messages are kept.
 const TRACES_MAX: usize = 32;
 
@@ -58,8 +60,7 @@ pub(crate) struct Application {
     /// The operations that may be validated and queued.
     unblocked: VecDeque<u32>,
     sequencer: Sequencer<(u32, Pending)>,
-    /// Runs the increments and touches of one key in turn.
-    updates: Sequencer<(u32, Update)>,
+    updates: UpdateQueues<u32>,
     polls: SortedMap<u32, Poll>,
     /// The operations that wait for room in `running`.
     admitted: VecDeque<(u32, Pending)>,
@@ -80,7 +81,7 @@ struct OpenCall {
     /// The number of operations that have no outcome.
     unfinished: usize,
     response: ResponseSize,
-    /// The number of requests that its increments, touches or watch have made.
+    /// The number of requests that it has made, besides the first of each get, put or delete.
     rounds: u32,
 }
 
@@ -88,7 +89,7 @@ struct OpenCall {
 #[derive(Clone, Debug)]
 struct Pending {
     id: RequestId,
-    request: Request,
+    attempt: Attempt,
     purpose: Purpose,
 }
 
@@ -96,7 +97,8 @@ struct Pending {
 enum Purpose {
     /// The only request of a get, put or delete.
     Single(Operation),
-    Update(Update),
+    /// With the further operations that share the update.
+    Update(Update, Vec<u32>),
     Watch,
 }
 
@@ -215,7 +217,10 @@ impl Application {
         for entry in tapped {
             match entry {
                 Tapped::Event(_, Event::DotAssigned { request, dot }) => {
-                    if let Some(number) = operation_of(*request) {
+                    // The tombstone with which a read confirms an expiry is no write of its client.
+                    if let Some(number) =
+                        operation_of(*request).filter(|_| request.number & FURTHER_READ == 0)
+                    {
                         self.history.record_dot(number, *dot);
                     }
                 }
@@ -235,7 +240,7 @@ impl Application {
                 }
                 Tapped::Completed(id, outcome) => {
                     if let Some(number) = operation_of(*id) {
-                        self.complete(number, record_of(outcome.clone()), engine);
+                        self.complete(number, Ok(outcome.clone()), engine);
                         has_finished = true;
                     }
                 }
@@ -294,7 +299,7 @@ impl Application {
             }
         }
         while self.running.len() < REQUESTS_MAX
-            && let Some((number, pending)) = self.admitted.pop_front()
+            && let Some((number, mut pending)) = self.admitted.pop_front()
         {
             let id = pending.id;
             self.tracers.retain(|(traced, _)| *traced != number);
@@ -303,8 +308,11 @@ impl Application {
             }
             self.tracers
                 .push_back((number, Tracer::following(id.number)));
-            let request = pending.request.clone();
             let processes = self.history.entry(number).call.processes;
+            let request = match processes {
+                true => pending.attempt.request().clone(),
+                false => self.sequencer.start(&mut pending.attempt),
+            };
             let coordinator = nodes::coordinator(request.command().key(), processes, engine);
             self.coordinators.insert(coordinator);
             self.running.insert(number, (coordinator, pending));
@@ -318,66 +326,87 @@ impl Application {
         let deployment = self.deployment(number);
         match sent.op {
             OperationKind::List => return listing::page(sent, deployment, engine).map(Some),
-            OperationKind::Increment | OperationKind::Touch => self.admit_update(number)?,
+            OperationKind::Increment | OperationKind::Touch => self.admit_update(number, engine)?,
             OperationKind::Watch => self.admit_watch(number, engine)?,
             OperationKind::Get | OperationKind::Put | OperationKind::Delete => {
                 let operation = encoding::decode(sent, engine)?;
                 self.open_call(number).1.response.admit(&operation)?;
                 let request = deployment.request(&operation)?;
-                self.submit(number, request, Purpose::Single(operation));
+                self.submit(number, request, Purpose::Single(operation), engine);
             }
         }
         Ok(None)
     }
 
     /// Queues a request of operation `number`, behind the earlier writes of its key if it is a write.
-    fn submit(&mut self, number: u32, request: Request, purpose: Purpose) {
-        let mut id = REQUEST_BASE + u64::from(number);
-        if !matches!(purpose, Purpose::Single(_)) {
-            let (_, call) = self.open_call(number);
-            call.rounds += 1;
-            id += u64::from(call.rounds) << 32;
-        }
+    fn submit(&mut self, number: u32, request: Request, purpose: Purpose, engine: &Engine) {
+        let id = match purpose {
+            Purpose::Single(_) => request_id(number, 0),
+            _ => self.next_request_id(number),
+        };
+        let key = request.command().key().clone();
         let pending = Pending {
-            id: RequestId { number: id, leg: 0 },
-            request: request.clone(),
+            id,
+            attempt: Attempt::new(request, engine.layout().placement().sizes.r),
             purpose,
         };
         if pending.is_write() {
-            self.written.insert(request.command().key().clone());
-            let admitted = self.sequencer.admit(&request, (number, pending));
-            self.admitted.extend(admitted);
-        } else {
-            self.admitted.push_back((number, pending));
+            self.written.insert(key);
         }
+        self.queue(number, pending);
     }
 
-    /// Handles the result of a request, which may finish its operation.
-    fn complete(&mut self, number: u32, record: ApiResult<Siblings>, engine: &mut Engine) {
-        let Some((
-            _,
-            Pending {
-                request, purpose, ..
-            },
-        )) = self.running.remove(&number)
-        else {
+    fn next_request_id(&mut self, number: u32) -> RequestId {
+        let (_, call) = self.open_call(number);
+        call.rounds += 1;
+        request_id(number, call.rounds)
+    }
+
+    fn queue(&mut self, number: u32, pending: Pending) {
+        let attempt = pending.attempt.clone();
+        let admitted = self.sequencer.admit_attempt(&attempt, (number, pending));
+        self.admitted.extend(admitted);
+    }
+
+    /// Handles the outcome of a request, or the error if it has none. That may finish its operation.
+    fn complete(&mut self, number: u32, mut outcome: ApiResult<Outcome>, engine: &mut Engine) {
+        let Some((_, mut pending)) = self.running.remove(&number) else {
             return;
         };
+        let had_turn = pending.attempt.needs_turn();
+        let continues = !self.history.entry(number).call.processes
+            && self
+                .sequencer
+                .conclude(&mut pending.attempt, outcome.as_mut().ok());
+        let request = pending.attempt.request();
+        if had_turn {
+            self.admitted
+                .extend(self.sequencer.finish(request.command().key()));
+        }
+        if continues {
+            pending.id = self.next_request_id(number);
+            if !pending.is_write() {
+                pending.id.number |= FURTHER_READ;
+            }
+            return self.queue(number, pending);
+        }
+        let record = outcome.and_then(record_of);
         let written = match request.command() {
             Command::Get { .. } => None,
             Command::Put { key, value, .. } => Some((key, Some(value.clone()))),
             Command::Delete { key, .. } => Some((key, None)),
         };
-        if let Some((key, value)) = written {
-            self.admitted.extend(self.sequencer.finish(key));
-            if let Ok(record) = &record {
-                self.history.record_stored(number, record, engine.now());
-                engine.record_direct_write(key, value, record.clone());
-            }
+        if let Some((key, value)) = written
+            && let Ok(record) = &record
+        {
+            self.history.record_stored(number, record, engine.now());
+            engine.record_direct_write(key, value, record.clone());
         }
-        let outcome = match purpose {
+        let outcome = match pending.purpose {
             Purpose::Single(operation) => Some(self.reply(number, &operation, record, engine)),
-            Purpose::Update(update) => self.continue_update(number, update, record, engine),
+            Purpose::Update(update, others) => {
+                return self.continue_update(number, update, others, record, engine);
+            }
             Purpose::Watch => self.continue_watch(number, record, engine),
         };
         if let Some(outcome) = outcome {
@@ -430,8 +459,13 @@ impl Application {
 
 impl Pending {
     const fn is_write(&self) -> bool {
-        !matches!(self.request.command(), Command::Get { .. })
+        !matches!(self.attempt.request().command(), Command::Get { .. })
     }
+}
+
+fn request_id(operation: u32, round: u32) -> RequestId {
+    let number = REQUEST_BASE + (u64::from(round) << 32) + u64::from(operation);
+    RequestId { number, leg: 0 }
 }
 
 /// Returns the operation that made a request, if one did.

@@ -162,6 +162,7 @@ impl Cluster {
             compacts_in_background: false,
             batches: None,
             paused: SortedMap::new(),
+            disks_resume_at: Instant::ZERO,
             slow_disks: SortedMap::new(),
             clients: vec![Client::default(); USERS],
             direct: BTreeSet::new(),

@@ -13,6 +13,7 @@ use ringlab_core::store::model::settings::Settings;
 use ringlab_core::store::model::version::Siblings;
 use ringlab_core::store::protocol::layout::Layout;
 use ringlab_core::store::protocol::{AppendId, Record};
+use ringlab_core::time::Instant;
 
 use super::{Cluster, Node, NodeDisk, Observed, ScheduledEvent, Tapped};
 use crate::world::disk::{DiskOptions, SimulatedDisk};
@@ -163,6 +164,11 @@ impl Cluster {
         self.slow_disks.insert(node, factor.max(1));
     }
 
+    /// Holds the syncs of all disks until `end`, as when the volume that they share stalls.
+    pub(crate) fn stall_disks(&mut self, end: Instant) {
+        self.disks_resume_at = self.disks_resume_at.max(end);
+    }
+
     pub(super) fn handle_append(&mut self, node: NodeId, id: AppendId, record: Record) {
         if let Some(host) = self.hosts.get_mut_near(&node, node.index()) {
             host.unsynced.bytes += DiskOptions::bytes_of(&record);
@@ -183,7 +189,7 @@ impl Cluster {
         let at = if self.completes_syncs_early() {
             self.now
         } else {
-            self.now + delay
+            self.now.max(self.disks_resume_at) + delay
         };
         let input = if self.syncs_in_background {
             Input::StartSync
@@ -210,7 +216,8 @@ impl Cluster {
     /// sometimes due before it ends.
     pub(super) fn schedule_sync_end(&mut self, node: NodeId) {
         let factor = self.slow_disks.get(&node).copied().unwrap_or(1);
-        let at = self.now + self.world.disk.sync * factor * self.rng.up_to(8) / 4;
+        let at = self.now.max(self.disks_resume_at)
+            + self.world.disk.sync * factor * self.rng.up_to(8) / 4;
         let finish = ScheduledEvent::Input(node, Input::FinishSync);
         self.schedule.push(at, finish);
     }

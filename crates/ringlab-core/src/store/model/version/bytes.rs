@@ -1,4 +1,7 @@
 //! The canonical binary encoding of a record. Each record has exactly one valid encoding.
+//!
+//! If a record has fencing tokens, they follow its last version: first the fence, and then for each
+//! version its flags, with its token unless that equals the fence.
 
 use std::sync::Arc;
 
@@ -8,7 +11,7 @@ use crate::codec::{Malformed, Reader, write_varint};
 use crate::ring::NodeId;
 use crate::store::model::pair::Value;
 
-use super::{Actor, Dot, Siblings, Version, VersionVector};
+use super::{Actor, Dot, Fencing, FencingToken, Siblings, Version, VersionVector};
 
 /// Minimum encoded size of a version: a dot of three varints, an empty context and no value.
 const VERSION_BYTES_MIN: usize = 5;
@@ -17,6 +20,11 @@ const ENTRY_BYTES_MIN: usize = 3;
 /// Takes the place of a value's length, which it exceeds, to announce a deadline. The deadline and
 /// the real length follow.
 const DEADLINE_MARKER: usize = (1 << 21) - 1;
+
+/// The flags of a version's [`Fencing`].
+const TOKEN_IS_FENCE: u8 = 1;
+const TOKEN_FOLLOWS: u8 = 2;
+const EXPIRES: u8 = 4;
 
 impl Siblings {
     /// Appends each version's dot, context and value to `out`, in dot order. O(bytes).
@@ -33,6 +41,12 @@ impl Siblings {
             let value = version.value.as_ref().map(Value::bytes);
             write_varint(out, value.map_or(0, |value| value.len() as u64 + 1));
             out.extend_from_slice(value.unwrap_or_default());
+        }
+        if self.has_fencing_tokens() {
+            write_token(out, self.fence);
+            for version in &*self.versions {
+                write_fencing(out, version.context.fencing, self.fence);
+            }
         }
     }
 
@@ -53,12 +67,21 @@ impl Siblings {
             }
             versions.push(version);
         }
+        let has_tokens = count > 0 && !reader.rest().is_empty();
+        let mut fence = FencingToken::default();
+        if has_tokens {
+            fence = read_token(reader)?;
+            for version in &mut versions {
+                version.context.fencing = read_fencing(reader, fence)?;
+            }
+        }
         reader.end()?;
         let siblings = Self {
             versions: share(versions),
+            fence,
         };
         let stale = |version: &Version| siblings.supersedes(version.dot);
-        if siblings.versions.iter().any(stale) {
+        if siblings.versions.iter().any(stale) || has_tokens != siblings.has_fencing_tokens() {
             return Err(Malformed);
         }
         Ok(siblings)
@@ -113,7 +136,56 @@ pub(super) fn read_context(reader: &mut Reader<'_>) -> Result<VersionVector, Mal
         }
         counters.push((actor, counter));
     }
-    Ok(VersionVector { counters })
+    Ok(VersionVector {
+        counters,
+        fencing: None,
+    })
+}
+
+fn write_fencing(out: &mut Vec<u8>, fencing: Option<Fencing>, fence: FencingToken) {
+    let Some(Fencing { token, expires, .. }) = fencing else {
+        return out.push(0);
+    };
+    let flags = if expires { EXPIRES } else { 0 };
+    if token == fence {
+        out.push(flags | TOKEN_IS_FENCE);
+    } else {
+        out.push(flags | TOKEN_FOLLOWS);
+        write_token(out, token);
+    }
+}
+
+fn read_fencing(
+    reader: &mut Reader<'_>,
+    fence: FencingToken,
+) -> Result<Option<Fencing>, Malformed> {
+    let flags = reader.take(1)?[0];
+    let token = match flags & !EXPIRES {
+        _ if flags == 0 => return Ok(None),
+        TOKEN_IS_FENCE => fence,
+        TOKEN_FOLLOWS => match read_token(reader)? {
+            token if token > fence => token,
+            _ => return Err(Malformed),
+        },
+        _ => return Err(Malformed),
+    };
+    Ok(Some(Fencing {
+        token,
+        raises_fence: false,
+        expires: flags & EXPIRES != 0,
+    }))
+}
+
+fn write_token(out: &mut Vec<u8>, token: FencingToken) {
+    write_varint(out, token.epoch.into());
+    write_varint(out, token.failures.into());
+}
+
+fn read_token(reader: &mut Reader<'_>) -> Result<FencingToken, Malformed> {
+    Ok(FencingToken {
+        epoch: reader.varint()?.try_into().map_err(|_| Malformed)?,
+        failures: reader.varint()?.try_into().map_err(|_| Malformed)?,
+    })
 }
 
 fn write_dot(out: &mut Vec<u8>, dot: Dot) {

@@ -245,14 +245,20 @@ fn detects_faulty_joins() {
         let new = b.versions.iter().filter(|version| !a.knows(version.dot));
         versions.extend(new.cloned());
         let versions = versions.into();
-        Siblings { versions }
+        Siblings {
+            versions,
+            ..Siblings::default()
+        }
     };
     let prefer_local: Join = |a, b| if a.is_empty() { b.clone() } else { a.clone() };
     let counted_twice: Join = |a, b| {
         let mut versions = [joined(a, b).versions, joined(b, a).versions].concat();
         versions.sort();
         let versions = versions.into();
-        Siblings { versions }
+        Siblings {
+            versions,
+            ..Siblings::default()
+        }
     };
     for join in [in_order_of_arrival, prefer_local, counted_twice] {
         assert!(is_broken(1_000, vec(op(), 1..40), check_join_laws(join)));

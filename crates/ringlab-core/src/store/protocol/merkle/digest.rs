@@ -13,12 +13,17 @@ pub(crate) fn record_digest(key: &Key, siblings: &Siblings) -> u64 {
         return 0;
     }
     let dots = versions.iter().map(|version| 1 + version.context.len());
-    let numbers = dots.map(|dots| 3 * dots + 3).sum::<usize>() + 1;
+    let numbers = dots.map(|dots| 3 * dots + 3).sum::<usize>() + 3;
     let mut bytes = Vec::with_capacity(key.bytes().len() + numbers * size_of::<u64>());
     put_u64(&mut bytes, key.bytes().len() as u64);
     bytes.extend_from_slice(key.bytes());
     for version in versions {
         put_version(&mut bytes, version);
+    }
+    // A version's token goes with its dot, but replicas with equal versions can differ in their fence.
+    if let Some(fence) = siblings.fence() {
+        put_u64(&mut bytes, fence.epoch.into());
+        put_u64(&mut bytes, fence.failures.into());
     }
     nonzero_hash(&bytes)
 }

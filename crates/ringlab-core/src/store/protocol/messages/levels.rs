@@ -17,7 +17,7 @@ impl PeerMessage {
     /// dropped.
     #[must_use]
     pub fn for_level(self, level: Level) -> Option<Self> {
-        if level < Level::V2 && self.0.has_deadline() {
+        if level < Level::LATEST && self.0.has_record_above(level) {
             let Message::ReadReply { request, .. } = self.0 else {
                 return None;
             };
@@ -29,7 +29,7 @@ impl PeerMessage {
 
 impl Message {
     /// Converts the message for a peer at protocol `level`, or returns `None` if that level has no
-    /// equivalent. Expiry deadlines in its values are not checked.
+    /// equivalent. Its records are not checked.
     pub(crate) fn for_level(self, level: Level) -> Option<Self> {
         match self {
             Self::Settings(SettingsMessage::Update(mut update)) => {
@@ -114,22 +114,24 @@ impl Message {
         }
     }
 
-    /// Returns whether the message carries a value with a deadline, which level 1 cannot decode.
-    fn has_deadline(&self) -> bool {
-        let expires = |record: &Siblings| record.next_expiry().is_some();
-        let any_expires =
-            |records: &[(Key, Siblings)]| records.iter().any(|(_, record)| expires(record));
+    /// Returns whether the message carries a value or a record that `level` cannot decode.
+    fn has_record_above(&self, level: Level) -> bool {
+        let is_newer = |record: &Siblings| !level.can_decode(record);
+        let any_is_newer =
+            |records: &[(Key, Siblings)]| records.iter().any(|(_, record)| is_newer(record));
         match self {
-            Self::Write { write, .. } => write.value.as_ref().and_then(Value::expires_at).is_some(),
+            Self::Write { write, .. } => {
+                level < Level::V2 && write.value.as_ref().and_then(Value::expires_at).is_some()
+            }
             Self::ReadReply { siblings, .. }
             | Self::Written { siblings, .. }
             | Self::Replicate { siblings, .. }
             | Self::Repair { siblings, .. }
-            | Self::Hint { siblings, .. } => expires(siblings),
-            Self::Membership(MembershipMessage::Batch(batch)) => any_expires(&batch.cells),
-            Self::AntiEntropy(message) => any_expires(message.records()),
+            | Self::Hint { siblings, .. } => is_newer(siblings),
+            Self::Membership(MembershipMessage::Batch(batch)) => any_is_newer(&batch.cells),
+            Self::AntiEntropy(message) => any_is_newer(message.records()),
             // Nested messages that are added later have a higher level, so they are never sent to
-            // a peer without deadlines.
+            // such a peer.
             Self::Membership(_)
             | Self::Read { .. }
             | Self::WrongGeneration { .. }

@@ -1,32 +1,33 @@
 //! Checks that a value lives as long as its put or its last touch said (K2), and that a touch neither
-//! changes a value nor brings one back (K3).
+//! changes a value nor brings one back (K3). A write that has failed must not disturb a later one (K6).
 
 use std::time::Duration;
 
-use ringlab_core::store::api::{Code, Object};
+use ringlab_core::store::api::Object;
 
 use super::Checked;
+use crate::campaign::checker::Check;
 use crate::campaign::checker::versions::ROUNDING;
-use crate::campaign::checker::{Check, Exception, Violations};
-use crate::campaign::workload::api::{CONTENT_TYPE, Call, CallRecord, Response};
+use crate::campaign::workload::api::{ApiKey, CONTENT_TYPE, Call, CallRecord, Replaces};
 
 /// Checks a call that has just ended, if its response says what the key holds.
-pub(super) fn check(
-    history: &[CallRecord],
-    call: &CallRecord,
-    findings: &mut Violations,
-) -> Checked {
-    let found = match call.response() {
-        Some(Response::Read(read)) => &read.versions.objects[..],
-        Some(Response::Touched(None)) => &[],
-        _ => return Ok(()),
+pub(super) fn check(history: &[CallRecord], call: &CallRecord, may_be_stale: bool) -> Checked {
+    let Some(found) = call.found() else {
+        return Ok(());
     };
+    if call.key == ApiKey::Document && found.len() > 1 && !may_be_stale {
+        return Err((
+            Check::NoFalseSibling,
+            "conditional writes became siblings".into(),
+        ));
+    }
     let is_write = |other: &CallRecord| {
         other.key == call.key
             && !other.is_refused()
             && !matches!(other.call, Call::Get | Call::Watch)
     };
-    let writes: Vec<&CallRecord> = history.iter().filter(|other| is_write(other)).collect();
+    let mut writes: Vec<&CallRecord> = history.iter().filter(|other| is_write(other)).collect();
+    writes.sort_by_key(|write| write.ended);
     let mut explained = 0;
     for (index, put) in history.iter().enumerate() {
         if !matches!(put.call, Call::Put { .. }) || !is_write(put) {
@@ -40,10 +41,14 @@ pub(super) fn check(
         let is_value =
             |object: &&Object| object.bytes == value.text && object.content_type == CONTENT_TYPE;
         let object = found.iter().find(is_value);
-        if object.is_some() {
-            explained += 1;
+        explained += usize::from(object.is_some());
+        if may_be_stale {
+            continue;
+        }
+        if let Some(object) = object {
+            value.check_not_extended(object, call)?;
             value.check_not_replaced(call)?;
-            value.check_not_revived(history, call, findings)?;
+            value.check_not_revived(history, call)?;
         }
         value.check_lifetime(object, call)?;
     }
@@ -60,7 +65,7 @@ pub(super) fn check(
 struct Value<'a> {
     text: String,
     put: &'a CallRecord,
-    /// The key's puts, deletes and touches that were not refused, in the order in which they began.
+    /// The key's puts, deletes and touches that were not refused, in the order in which they ended.
     writes: &'a [&'a CallRecord],
 }
 
@@ -75,47 +80,74 @@ impl Value<'_> {
             let message = format!("returned {}, which was replaced or deleted", self.text);
             return Err((Check::DeletedStaysDeleted, message));
         }
+        let has_passed_over = |write: &&CallRecord| {
+            let replaces_all = match write.call {
+                Call::Put { replaces, .. } | Call::Delete(replaces) => {
+                    replaces != Replaces::LastRead
+                }
+                _ => write.found().is_none() && !write.is_based_on(self.text.as_bytes()),
+            };
+            replaces_all
+                && self.put.failed_before(write.began)
+                && write.succeeded_before(read.began)
+        };
+        if self.writes.iter().any(has_passed_over) {
+            let message = format!(
+                "returned {}, whose put had failed before another write",
+                self.text
+            );
+            return Err((Check::NoFalseSibling, message));
+        }
         Ok(())
     }
 
-    /// Checks that no watch had seen the value go before `read`, which returned it.
-    fn check_not_revived(
-        &self,
-        history: &[CallRecord],
-        read: &CallRecord,
-        findings: &mut Violations,
-    ) -> Checked {
-        let misses = |other: &&CallRecord| {
-            (other.key, other.call) == (read.key, Call::Watch)
-                && self.put.succeeded_before(other.began)
-                && other.succeeded_before(read.began)
-                && other
-                    .read()
-                    .is_some_and(|found| found.find(self.text.as_bytes()).is_none())
-        };
-        let Some(miss) = history
-            .iter()
-            .rfind(misses)
-            .filter(|_| read.call == Call::Watch)
-        else {
-            return Ok(());
-        };
-        let was_undecided =
-            |touch: &CallRecord| touch.began <= miss.ended && !touch.succeeded_before(miss.began);
-        if self.touches().any(was_undecided) {
-            findings.excuse(Exception::LateTouch);
-            return Ok(());
+    /// Checks that no call had reported the value as gone before `read`, which returned it.
+    fn check_not_revived(&self, history: &[CallRecord], read: &CallRecord) -> Checked {
+        for miss in history.iter().filter(|other| other.key == read.key) {
+            let lacks_value = |found: &[Object]| found.iter().all(|it| it.bytes != self.text);
+            if !(miss.found().is_some_and(lacks_value)
+                && self.put.succeeded_before(miss.began)
+                && miss.succeeded_before(read.began))
+            {
+                continue;
+            }
+            // The call may have seen an unacknowledged put or delete instead of an expiry. A later get
+            // can miss that write. A watch cannot, unless a touch had already passed over it.
+            let may_be_undone = |write: &CallRecord| {
+                let passes_over = |touch: &CallRecord| {
+                    write.failed_before(touch.ended)
+                        && touch.began <= miss.ended
+                        && !touch.succeeded_before(miss.began)
+                };
+                let is_watched = (miss.call, read.call) == (Call::Watch, Call::Watch);
+                write.began <= miss.ended && (!is_watched || self.touches().any(passes_over))
+            };
+            if !self.possible_replacements().any(may_be_undone) {
+                let message = format!("returned {}, which had gone", self.text);
+                return Err((Check::DeletedStaysDeleted, message));
+            }
         }
-        Err((
-            Check::DeletedStaysDeleted,
-            format!("returned {}, which had gone", self.text),
-        ))
+        Ok(())
+    }
+
+    /// Checks that no touch that failed before the last acknowledged one has set the deadline.
+    fn check_not_extended(&self, found: &Object, read: &CallRecord) -> Checked {
+        let last = self.touches().last().unwrap_or(self.put);
+        if let Call::Put { ttl, .. } | Call::Touch { ttl } = last.call
+            && last.succeeded_before(read.began)
+            && found.expires_at.map(Duration::from_millis)
+                > Some(last.ended + Duration::from_secs(ttl))
+        {
+            let message = format!("{} has too late a deadline", self.text);
+            return Err((Check::NoLostUpdate, message));
+        }
+        Ok(())
     }
 
     /// Checks that `read` has `found` the value with the deadline that was acknowledged, unless it
     /// may have expired or been replaced.
     fn check_lifetime(&self, found: Option<&Object>, read: &CallRecord) -> Checked {
-        if found.is_none() && self.possible_replacements().next().is_some() {
+        if found.is_none() && self.lasting_replacements(read).next().is_some() {
             return Ok(());
         }
         let mut promised = None;
@@ -153,13 +185,22 @@ impl Value<'_> {
         })
     }
 
+    /// Returns the possible replacements, except those that failed before a touch that `read` must see.
+    fn lasting_replacements(&self, read: &CallRecord) -> impl Iterator<Item = &CallRecord> {
+        let touches = self
+            .touches()
+            .filter(|touch| touch.succeeded_before(read.began));
+        let touched = touches.map(|touch| touch.began).max().unwrap_or_default();
+        self.possible_replacements()
+            .filter(move |write| !write.failed_before(touched))
+    }
+
     /// Returns the other puts and the deletes that may have seen the value.
     fn possible_replacements(&self) -> impl Iterator<Item = &CallRecord> {
         self.writes.iter().copied().filter(|&write| {
             let may_have_seen = match write.based_on {
                 Some(_) => write.is_based_on(self.text.as_bytes()),
-                // After a timeout, the coordinator may still read the key.
-                None => write.ended >= self.put.began || write.has_failed_with(Code::Timeout),
+                None => write.ended >= self.put.began,
             };
             may_have_seen
                 && !matches!(write.call, Call::Touch { .. })

@@ -18,7 +18,12 @@ pub(super) struct Watched {
 }
 
 impl Watched {
-    pub(super) fn check(&mut self, read: &Read, history: &KeyHistory) -> Checked {
+    pub(super) fn check(
+        &mut self,
+        read: &Read,
+        history: &KeyHistory,
+        may_be_stale: bool,
+    ) -> Checked {
         if !read.is_change {
             return self.check_is_current(read);
         }
@@ -27,7 +32,7 @@ impl Watched {
         if previous == self.values {
             return Err((Check::ToldAsWritten, "the watch invented a change".into()));
         }
-        if !history.unseen(&seen, &read.record).is_empty() {
+        if !may_be_stale && !history.unseen(&seen, &read.record).is_empty() {
             let message = format!(
                 "the watch went backwards, from {previous:?} to {:?}",
                 self.values

@@ -27,8 +27,6 @@ const fn uses_max(exception: Exception) -> usize {
     match exception {
         Exception::DeclaredRestore => 90,
         Exception::LyingDisk => 35,
-        Exception::CounterConflict => 26,
-        Exception::LateIncrement | Exception::LateTouch => 6,
         _ => 2,
     }
 }
@@ -92,6 +90,18 @@ fn coverage(run: &Run<'_>) -> Vec<(&'static str, bool)> {
         (
             "failed touch",
             failed(|call| matches!(call, Call::Touch { .. })),
+        ),
+        (
+            "failed conditional put",
+            failed(|call| {
+                matches!(
+                    call,
+                    Call::Put {
+                        replaces: Replaces::IfUnchanged,
+                        ..
+                    }
+                )
+            }),
         ),
         damaged_by("wipe"),
         damaged_by("restore"),
@@ -211,7 +221,7 @@ fn a_watch_reports_no_write_that_the_new_replicas_lack() {
         panic!("three calls were made");
     };
     assert!(put.has_failed_with(Code::QuorumUnreachable), "{put:?}");
-    assert!(get.read().unwrap().find(b"0").is_some(), "{get:?}");
+    assert!(get.found().unwrap()[0].bytes == "0", "{get:?}");
     assert!(watch.has_failed_with(Code::QuorumUnreachable), "{watch:?}");
 
     run.cluster.inject(Fault::Restart(new_owner));
@@ -230,6 +240,53 @@ fn assert_caught(evidence: &str, inject: fn(&mut Hooks)) {
         violations.iter().any(|it| it.what.contains(evidence))
     });
     assert!(is_caught, "no seed reports `{evidence}`");
+}
+
+#[test]
+#[ignore = "long campaign"]
+fn catches_each_effect_of_a_failed_write_without_fencing() {
+    for evidence in [
+        "the counter has siblings",
+        "conditional writes became siblings",
+        "which had gone",
+        "did not keep the deadline",
+    ] {
+        assert_caught(evidence, |hooks| hooks.has_fencing = false);
+    }
+}
+
+#[test]
+fn catches_a_wrong_value_in_a_get_even_after_a_disk_has_lost_data() {
+    for (key, write, has_lost_data, evidence) in [
+        (
+            ApiKey::Counter(0),
+            Call::Increment(1),
+            false,
+            "counted too much",
+        ),
+        (
+            ApiKey::Counter(0),
+            Call::Increment(1),
+            true,
+            "no increments add up",
+        ),
+        (ApiKey::Session(0), PUT, true, "never put"),
+    ] {
+        let trial = three_nodes();
+        let mut run = Run::new(&trial, None);
+        run.api_checker.has_lost_data = has_lost_data;
+        run.api.hooks.on_read = |found| {
+            for object in &mut found.objects {
+                object.bytes = "7".into();
+            }
+        };
+        for call in [write, Call::Get] {
+            run.call_api(key, call);
+            wait(&mut run);
+        }
+        let violations = run.verdict().violations;
+        assert!(violations[0].what.contains(evidence), "{violations:?}");
+    }
 }
 
 #[test]
@@ -255,8 +312,8 @@ fn catches_a_failed_increment_that_is_repeated() {
 }
 
 #[test]
-fn catches_a_refused_increment_that_becomes_a_sibling() {
-    assert_caught("no increment has failed", |hooks| {
+fn catches_a_refused_increment_that_counts() {
+    assert_caught("counted too much", |hooks| {
         hooks.on_updated = |result| {
             if let Err(error) = result {
                 error.may_be_stored = false;
@@ -314,7 +371,7 @@ fn catches_a_touch_that_is_not_a_renewal() {
 }
 
 #[test]
-fn catches_a_value_that_returns_without_a_late_touch() {
+fn catches_a_value_that_vanishes_and_returns() {
     static READS: AtomicU32 = AtomicU32::new(0);
     assert_caught("had gone", |hooks| {
         hooks.on_read = |found| {

@@ -19,6 +19,8 @@ pub(crate) struct Hooks {
     pub(crate) route: fn(&Request) -> Token,
     /// Whether watches hear of writes.
     pub(crate) reports_writes: bool,
+    /// Whether writes get fencing tokens, and reads confirm an expiry.
+    pub(crate) has_fencing: bool,
 }
 
 impl Default for Hooks {
@@ -30,6 +32,7 @@ impl Default for Hooks {
             on_watch: |request| request,
             route: |request| request.command().key().token(),
             reports_writes: true,
+            has_fencing: true,
         }
     }
 }

@@ -11,7 +11,7 @@ use ringlab_core::store::model::version::Siblings;
 use ringlab_core::store::protocol::RequestKind;
 use ringlab_core::store::protocol::layout::Placement;
 use ringlab_core::store::supervision::{LocalReport, NodeReport};
-use ringlab_core::store::{Outcome, Request, RequestId, Sequencer};
+use ringlab_core::store::{Attempt, Outcome, RequestId, Sequencer};
 use ringlab_core::time::Instant;
 
 use super::Hooks;
@@ -26,7 +26,7 @@ const TIMEOUT: Duration = Duration::from_secs(2);
 /// A request of the call with this index.
 pub(super) struct Job {
     pub(super) call: usize,
-    pub(super) request: Request,
+    pub(super) attempt: Attempt,
     /// The record that a write's context or condition comes from.
     pub(super) read: Siblings,
     pub(super) is_renewal: bool,
@@ -36,6 +36,8 @@ struct Running {
     job: Job,
     coordinator: NodeId,
     deadline: Instant,
+    is_write: bool,
+    has_fencing: bool,
 }
 
 #[derive(Default)]
@@ -45,24 +47,33 @@ pub(super) struct Requests {
     running: BTreeMap<RequestId, Running>,
     results: VecDeque<(usize, ApiResult<Siblings>)>,
     sent: u64,
+    restarts: u32,
+    /// The number of restarts and failed writes, for the oracle.
+    failures: u32,
 }
 
 impl Requests {
     /// Queues a request, behind the earlier writes of its key if it is a write.
     pub(super) fn submit(&mut self, job: Job) {
-        if job.is_write() {
-            self.admitted
-                .extend(self.sequencer.admit(&job.request.clone(), job));
-        } else {
-            self.admitted.push_back(job);
-        }
+        let admitted = self.sequencer.admit_attempt(&job.attempt.clone(), job);
+        self.admitted.extend(admitted);
+    }
+
+    /// Makes the sequencer forget which writes have failed, as a new process would.
+    pub(super) fn restart(&mut self) {
+        self.restarts += 1;
+        self.failures += 1;
+        self.sequencer.begin_epoch(1 + self.restarts);
     }
 
     /// Sends the requests whose turn has come.
     pub(super) fn send(&mut self, hooks: &Hooks, cluster: &mut Cluster, oracle: &mut Oracle) {
-        while let Some(job) = self.admitted.pop_front() {
-            let Some(coordinator) = coordinator((hooks.route)(&job.request), cluster) else {
-                self.finish(&job, Err(Code::Unavailable.error("no node is serving")));
+        while let Some(mut job) = self.admitted.pop_front() {
+            let Some(coordinator) = coordinator((hooks.route)(job.attempt.request()), cluster)
+            else {
+                self.end_turn(&job.attempt);
+                let error = Code::Unavailable.error("no node is serving");
+                self.results.push_back((job.call, Err(error)));
                 continue;
             };
             let id = RequestId {
@@ -70,12 +81,20 @@ impl Requests {
                 leg: 0,
             };
             self.sent += 1;
-            let read = oracle.read(job.request.command().key(), &job.read);
-            oracle.record_server_request(id, cluster.now(), &job.request, &read);
+            let request = match hooks.has_fencing {
+                true => self.sequencer.start(&mut job.attempt),
+                false => job.attempt.request().clone(),
+            };
+            let is_write = request.command().kind() != RequestKind::Get;
+            let read = oracle.read(request.command().key(), &job.read);
+            oracle.record_server_request(id, cluster.now(), &request, &read);
+            if is_write && hooks.has_fencing {
+                oracle.record_order(id, self.failures, &request, !job.is_write());
+            }
             if job.is_renewal {
                 oracle.record_renewal(id, &job.read);
             }
-            cluster.send_alone(coordinator, id, job.request.clone());
+            cluster.send_alone(coordinator, id, request);
             let deadline = cluster.now() + TIMEOUT;
             self.running.insert(
                 id,
@@ -83,6 +102,8 @@ impl Requests {
                     job,
                     coordinator,
                     deadline,
+                    is_write,
+                    has_fencing: hooks.has_fencing,
                 },
             );
         }
@@ -95,7 +116,7 @@ impl Requests {
 
     pub(super) fn handle_reply(&mut self, id: RequestId, outcome: &Outcome) {
         if let Some(running) = self.running.remove(&id) {
-            self.finish(&running.job, record_of(outcome.clone()));
+            self.conclude(running, Some(outcome.clone()));
         }
     }
 
@@ -116,24 +137,39 @@ impl Requests {
         let expired = self
             .running
             .extract_if(.., |_, running| running.deadline <= now);
-        for (_, Running { job, .. }) in expired.collect::<Vec<_>>() {
-            let error = Code::Timeout.error("the coordinator did not answer");
-            self.finish(&job, Err(error.uncertain_if(job.is_write())));
+        for (_, running) in expired.collect::<Vec<_>>() {
+            self.conclude(running, None);
         }
     }
 
-    fn finish(&mut self, job: &Job, result: ApiResult<Siblings>) {
-        if job.is_write() {
-            self.admitted
-                .extend(self.sequencer.finish(job.request.command().key()));
+    fn conclude(&mut self, running: Running, mut outcome: Option<Outcome>) {
+        let is_certain = matches!(outcome, Some(Outcome::Stored(_) | Outcome::Refused(_)));
+        self.failures += u32::from(running.is_write && !is_certain);
+        let mut job = running.job;
+        let round = job.attempt.clone();
+        let continues =
+            running.has_fencing && self.sequencer.conclude(&mut job.attempt, outcome.as_mut());
+        self.end_turn(&round);
+        if continues {
+            return self.submit(job);
         }
-        self.results.push_back((job.call, result));
+        let timeout = Code::Timeout.error("the coordinator did not answer");
+        let outcome = outcome.ok_or(timeout.uncertain_if(job.is_write()));
+        self.results
+            .push_back((job.call, outcome.and_then(record_of)));
+    }
+
+    fn end_turn(&mut self, round: &Attempt) {
+        if round.needs_turn() {
+            self.admitted
+                .extend(self.sequencer.finish(round.request().command().key()));
+        }
     }
 }
 
 impl Job {
     fn is_write(&self) -> bool {
-        self.request.command().kind() != RequestKind::Get
+        self.attempt.request().command().kind() != RequestKind::Get
     }
 }
 

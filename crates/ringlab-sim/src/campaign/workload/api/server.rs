@@ -3,8 +3,10 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
+use ringlab_core::store::Attempt;
 use ringlab_core::store::api::{
-    ApiResult, Arguments, Code, Deployment, Increment, Operation, Quorum, Touch, Update, Versions,
+    ApiResult, Arguments, Change, Code, Deployment, Increment, Operation, Precondition, Quorum,
+    Touch, Update, UpdateQueues, Versions,
 };
 use ringlab_core::store::model::version::{ClusterId, Siblings};
 use ringlab_core::store::protocol::RequestKind;
@@ -13,11 +15,13 @@ use ringlab_core::time::Instant;
 use super::Hooks;
 use super::requests::{Job, Requests, placement};
 use super::watcher::Watcher;
-use super::{ApiKey, CONTENT_TYPE, Call, CallRecord, LONG_TTL_SECONDS, Read, Replaces, Response};
+use super::{ApiKey, CONTENT_TYPE, Call, CallRecord, Read, Replaces, Response};
 use crate::campaign::oracle::Oracle;
 use crate::world::cluster::{Cluster, Observed};
 
 const DEPLOYMENT: Deployment = Deployment::new(ClusterId(0), true);
+/// No call lowers its quorum, so every read confirms an expiry.
+const DEFAULT_R: u32 = 1;
 
 /// Calls are identified by their index in the history. After each input, the caller must call
 /// [`poll`](Self::poll) until it returns `None`.
@@ -29,7 +33,7 @@ pub(crate) struct Server {
     /// The update in progress on each key, and the calls that share it.
     updates: BTreeMap<ApiKey, (Update, Vec<usize>)>,
     /// The increments and touches that wait for that update.
-    waiting: BTreeMap<ApiKey, VecDeque<usize>>,
+    waiting: UpdateQueues<usize>,
     watchers: BTreeMap<ApiKey, Watcher>,
     /// The calls that have ended, until `poll` returns them.
     ended: VecDeque<usize>,
@@ -38,6 +42,10 @@ pub(crate) struct Server {
 impl Server {
     pub(crate) fn history(&self) -> &[CallRecord] {
         &self.history
+    }
+
+    pub(crate) fn restart(&mut self) {
+        self.requests.restart();
     }
 
     pub(crate) fn is_idle(&self) -> bool {
@@ -119,9 +127,14 @@ impl Server {
             Call::Delete(replaces) => {
                 self.start_single(index, arguments(RequestKind::Delete), replaces)
             }
-            Call::Increment(_) | Call::Touch { .. } => {
-                self.waiting.entry(key).or_default().push_back(index);
-                self.start_next_update(key);
+            Call::Increment(by) => {
+                let ttl = Some(key.counter_ttl());
+                let increment = Increment::new(key.bytes(), Some(by), ttl, Quorum::default());
+                self.queue_update(index, increment.map(Change::from));
+            }
+            Call::Touch { ttl } => {
+                let touch = Touch::new(key.bytes(), ttl, Quorum::default());
+                self.queue_update(index, touch.map(Change::Touch));
             }
             Call::Watch => self.start_watch_read(index, cluster),
         }
@@ -133,15 +146,22 @@ impl Server {
             .history
             .iter()
             .filter(|other| (other.key, other.call) == (key, Call::Get));
-        let mut record = Siblings::default();
-        if replaces == Replaces::LastRead
-            && let Some(read) = gets.rev().find_map(CallRecord::read)
-        {
-            record = read.record.clone();
-            arguments.context = Some(read.versions.context.clone());
-            self.history[index].based_on = Some(read.versions.objects.clone());
+        let read = gets.rev().find_map(CallRecord::read);
+        let read = read.filter(|_| replaces != Replaces::Current);
+        let record = read.map(|read| read.record.clone()).unwrap_or_default();
+        let mut based_on = read.map(|read| read.versions.objects.clone());
+        if replaces == Replaces::LastRead {
+            arguments.context = read.map(|read| read.versions.context.clone());
         }
-        let operation = arguments.validate().expect("the arguments are valid");
+        let mut operation = arguments.validate().expect("the arguments are valid");
+        if let (Replaces::IfUnchanged, Operation::Write(write)) = (replaces, &mut operation) {
+            write.condition = Some(match record.etag() {
+                Some(etag) => Precondition::Matches(vec![etag.to_string()]),
+                None => Precondition::Absent,
+            });
+            based_on.get_or_insert_default();
+        }
+        self.history[index].based_on = based_on;
         self.submit(index, &operation, record);
     }
 
@@ -153,47 +173,39 @@ impl Server {
         let request = DEPLOYMENT.watch_request(&self.history[index].key.bytes(), placement.sizes);
         self.requests.submit(Job {
             call: index,
-            request: (self.hooks.on_watch)(request.expect("the key is valid")),
+            attempt: Attempt::new(
+                (self.hooks.on_watch)(request.expect("the key is valid")),
+                DEFAULT_R,
+            ),
             read: Siblings::default(),
             is_renewal: false,
         });
     }
 
-    /// Starts a touch, or all the increments before the next touch, unless the key has an update.
+    fn queue_update(&mut self, index: usize, change: ApiResult<Change>) {
+        if self.waiting.push(change.expect("the call is valid"), index) {
+            self.start_next_update(self.history[index].key);
+        }
+    }
+
     fn start_next_update(&mut self, key: ApiKey) {
-        let waiting = self.waiting.entry(key).or_default();
-        let Some(&first) = waiting.front().filter(|_| !self.updates.contains_key(&key)) else {
+        let Some((change, calls)) = self.waiting.next_group(&key.bytes()) else {
             return;
         };
-        let quorum = Quorum::default();
-        let (count, update) = if let Call::Touch { ttl } = self.history[first].call {
-            let touch = Touch::new(key.bytes(), ttl, quorum);
-            (1, Update::touch(touch.expect("the touch is valid")))
-        } else {
-            let increments = waiting
-                .iter()
-                .map_while(|&index| match self.history[index].call {
-                    Call::Increment(by) => {
-                        Increment::new(key.bytes(), Some(by), Some(LONG_TTL_SECONDS), quorum).ok()
-                    }
-                    _ => None,
-                });
-            let increments: Vec<Increment> = increments.collect();
-            (increments.len(), Update::increments(increments))
-        };
-        let calls = waiting.drain(..count).collect();
+        let update = Update::new(change);
         let read = update.operation().expect("an update begins with a read");
-        self.submit(first, read, Siblings::default());
+        self.submit(calls[0], read, Siblings::default());
         self.updates.insert(key, (update, calls));
     }
 
     fn submit(&mut self, index: usize, operation: &Operation, read: Siblings) {
+        let request = DEPLOYMENT
+            .request(operation)
+            .expect("the operation is valid");
         let is_touch = matches!(self.history[index].call, Call::Touch { .. });
         self.requests.submit(Job {
             call: index,
-            request: DEPLOYMENT
-                .request(operation)
-                .expect("the operation is valid"),
+            attempt: Attempt::new(request, DEFAULT_R),
             read,
             is_renewal: is_touch && matches!(operation, Operation::Write(_)),
         });
@@ -225,15 +237,16 @@ impl Server {
 
     fn continue_update(&mut self, key: ApiKey, record: ApiResult<Siblings>, cluster: &Cluster) {
         let (mut update, calls) = self.updates.remove(&key).expect("the key has an update");
-        let results: Vec<_> = match self.advance(calls[0], &mut update, record) {
+        let results: Vec<_> = match self.advance(&calls, &mut update, record) {
             Err(error) => calls.iter().map(|_| Err(error.clone())).collect(),
             Ok(()) if update.operation().is_some() => {
                 self.updates.insert(key, (update, calls));
                 return;
             }
-            Ok(()) if matches!(self.history[calls[0]].call, Call::Touch { .. }) => {
-                vec![Ok(Response::Touched(update.expires_at()))]
-            }
+            Ok(()) if matches!(self.history[calls[0]].call, Call::Touch { .. }) => calls
+                .iter()
+                .map(|_| Ok(Response::Touched(update.expires_at())))
+                .collect(),
             Ok(()) => {
                 let counts = update.into_counts().into_iter();
                 counts.map(|count| count.map(Response::Counted)).collect()
@@ -248,10 +261,11 @@ impl Server {
     /// Passes a result to an update, and submits its next request if it has one.
     fn advance(
         &mut self,
-        index: usize,
+        calls: &[usize],
         update: &mut Update,
         record: ApiResult<Siblings>,
     ) -> ApiResult<()> {
+        let index = calls[0];
         let mut read = Siblings::default();
         if let Some(Operation::Write(write)) = update.operation() {
             let mut written = record.map(|record| DEPLOYMENT.written(write, &record));
@@ -261,7 +275,9 @@ impl Server {
             read = record?;
             let found = self.versions(self.history[index].key, &read)?;
             update.on_read(&found)?;
-            self.history[index].based_on = Some(found.objects);
+            for &call in calls {
+                self.history[call].based_on = Some(found.objects.clone());
+            }
         }
         if let Some(mut operation) = update.operation().cloned() {
             if let Operation::Write(write) = &mut operation {

@@ -1,7 +1,8 @@
-//! Carries the requests of increments and touches. Those of one key run in turn.
+//! Carries the requests of increments and touches. They wait and share writes as in the server.
 
-use ringlab_core::store::api::{ApiResult, Increment, Operation, Quorum, Reply, Touch, Update};
-use ringlab_core::store::model::pair::Key;
+use ringlab_core::store::api::{
+    ApiResult, Change, Increment, Operation, Quorum, Reply, Touch, Update,
+};
 use ringlab_core::store::model::version::Siblings;
 
 use super::history::Success;
@@ -10,52 +11,65 @@ use crate::engine::Engine;
 use crate::lab::protocol::OperationKind;
 
 impl Application {
-    pub(super) fn admit_update(&mut self, number: u32) -> ApiResult<()> {
+    pub(super) fn admit_update(&mut self, number: u32, engine: &Engine) -> ApiResult<()> {
         let sent = self.history.entry(number).operation();
         let key = sent.key.clone();
         let quorum = Quorum::new(sent.r, sent.w)?;
-        let update = match sent.op {
-            OperationKind::Touch => Update::touch(Touch::new(key, sent.ttl.unwrap_or(0), quorum)?),
-            _ => Update::increments(vec![Increment::new(key, sent.by, sent.ttl, quorum)?]),
+        let change = match sent.op {
+            OperationKind::Touch => {
+                Change::Touch(Touch::new(key.clone(), sent.ttl.unwrap_or(0), quorum)?)
+            }
+            _ => Increment::new(key.clone(), sent.by, sent.ttl, quorum)?.into(),
         };
-        if let Some((number, update)) = self.updates.admit_alone(&key_of(&update), (number, update))
-        {
-            self.start_update(number, update);
+        if self.updates.push(change, number) {
+            self.start_next_update(&key, engine);
         }
         Ok(())
     }
 
-    /// Continues an update after one of its requests. Returns its outcome once it has one.
+    /// Continues the update that operation `number` shares with `others`, after one of its requests.
     pub(super) fn continue_update(
         &mut self,
         number: u32,
         update: Update,
+        others: Vec<u32>,
         record: ApiResult<Siblings>,
         engine: &Engine,
-    ) -> Option<ApiResult<Success>> {
-        let key = key_of(&update);
-        let outcome = self.next_step(number, update, record, engine).transpose()?;
-        for (number, update) in self.updates.finish(&key) {
-            self.start_update(number, update);
+    ) {
+        let key = update.key().to_vec();
+        let outcomes = match self.next_step(number, update, &others, record, engine) {
+            Ok(None) => return,
+            Ok(Some(outcomes)) => outcomes,
+            Err(error) => vec![Err(error); 1 + others.len()],
+        };
+        for (number, outcome) in [number].into_iter().chain(others).zip(outcomes) {
+            self.finish(number, outcome, engine.now());
         }
-        Some(outcome)
+        self.start_next_update(&key, engine);
     }
 
-    fn start_update(&mut self, number: u32, update: Update) {
+    fn start_next_update(&mut self, key: &[u8], engine: &Engine) {
+        let Some((change, mut others)) = self.updates.next_group(key) else {
+            return;
+        };
+        let number = others.remove(0);
+        let update = Update::new(change);
         let read = update
             .operation()
             .and_then(|read| self.deployment(number).request(read).ok());
         let read = read.expect("an update begins with a valid read");
-        self.submit(number, read, Purpose::Update(update));
+        self.submit(number, read, Purpose::Update(update, others), engine);
     }
 
+    /// Submits the update's next request, or else returns the outcome of each of its operations.
     fn next_step(
         &mut self,
         number: u32,
         mut update: Update,
+        others: &[u32],
         record: ApiResult<Siblings>,
         engine: &Engine,
-    ) -> ApiResult<Option<Success>> {
+    ) -> ApiResult<Option<Vec<ApiResult<Success>>>> {
         let deployment = self.deployment(number);
         let answer = record.as_ref().map_err(Clone::clone);
         let write = if let Some(Operation::Write(write)) = update.operation().cloned() {
@@ -66,15 +80,17 @@ impl Application {
             None
         };
         if let Some(operation) = update.operation() {
+            let request = deployment.request(operation)?;
             self.submit(
                 number,
-                deployment.request(operation)?,
-                Purpose::Update(update),
+                request,
+                Purpose::Update(update, others.to_vec()),
+                engine,
             );
             return Ok(None);
         }
         let record = record?;
-        let mut reply = match write {
+        let reply = match write {
             Some(write) => {
                 let mut reply = Reply::from(deployment.written(&write, &record));
                 reply.status = 200;
@@ -83,19 +99,19 @@ impl Application {
             }
             None => deployment.versions(update.key(), &record)?.into(),
         };
-        // The client learns the deadline, and the value only of a counter.
+        // Each client learns the deadline, and the value only of a counter.
         let expires_at = update.expires_at();
-        let count = update.into_counts().pop().transpose()?;
-        for object in &mut reply.objects {
-            object.expires_at = expires_at;
-            if count.is_none() {
-                object.bytes.clear();
+        let mut counts = update.into_counts().into_iter();
+        let outcomes = vec![reply; 1 + others.len()].into_iter().map(|mut reply| {
+            let count = counts.next().transpose()?;
+            for object in &mut reply.objects {
+                object.expires_at = expires_at;
+                object.bytes = count
+                    .map(|count| count.value.to_string().into())
+                    .unwrap_or_default();
             }
-        }
-        Ok(Some(Success::new(record, reply, engine)))
+            Ok(Success::new(record.clone(), reply, engine))
+        });
+        Ok(Some(outcomes.collect()))
     }
-}
-
-fn key_of(update: &Update) -> Key {
-    Key::new(update.key()).expect("the key has been validated")
 }

@@ -104,6 +104,6 @@ impl Application {
         let request = request.expect("the key has been validated");
         (poll.wakes_at, poll.needs_read) = (None, false);
         self.polls.insert(number, poll);
-        self.submit(number, request, Purpose::Watch);
+        self.submit(number, request, Purpose::Watch, engine);
     }
 }
