@@ -13,6 +13,7 @@
 //! | `founding` | refusing the nodes of another cluster that has the same secret |
 //! | `strangers` | noticing that members of another cluster dial this process |
 
+mod restore;
 mod secret;
 mod connection;
 mod outbound;
@@ -62,6 +63,7 @@ pub(crate) struct Network {
     founding: OnceLock<Founding>,
     /// The address at which a node of another founding was met.
     other_founding: Mutex<Option<String>>,
+    newest_in_snapshot: OnceLock<NodeId>,
     strangers: Mutex<Strangers>,
     mailbox: Mutex<Option<Mailbox>>,
     links: Mutex<BTreeMap<NodeId, (Arc<Link>, Tasks)>>,
@@ -87,6 +89,7 @@ impl Network {
             callers: Mutex::default(),
             founding: OnceLock::new(),
             other_founding: Mutex::default(),
+            newest_in_snapshot: OnceLock::new(),
             strangers: Mutex::default(),
             mailbox: Mutex::default(),
             links: Mutex::default(),

@@ -66,7 +66,7 @@ impl DataDir {
         }
         let lock = Directory::open(path).map_err(|error| Error::directory(path, error))?;
         let mut has_lost_contacts = false;
-        let manifest = match (Manifest::read(path)?, to_join) {
+        let mut manifest = match (Manifest::read(path)?, to_join) {
             (Some(manifest), _) => manifest,
             (None, _) if !founding::existing_nodes(path)?.is_empty() => {
                 let manifest = founding::adopt(path)?;
@@ -88,6 +88,12 @@ impl DataDir {
         founding::finish(path).map_err(|error| Error::data(path, error))?;
         let node = |&id| NodeDir::new(path, manifest.cluster, NodeId(id));
         let founding = manifest.stamps.keys().find_map(|id| node(id).founding());
+        // A snapshot of a lone node has no peer that could vouch for the others.
+        if let [local, _, ..] = &manifest.peers[..]
+            && stamp::is_marked_restored(node(&local.id.0).path())
+        {
+            manifest.newest_in_snapshot = manifest.peers.iter().map(|peer| peer.id).max();
+        }
         Ok(Self {
             path: path.clone(),
             founding: founding.or(manifest.founding.map(Founding)),
@@ -168,6 +174,9 @@ impl DataDir {
         }
         if let Some(address) = &self.manifest.other_founding {
             network.note_other_founding(address);
+        }
+        if let Some(newest) = self.manifest.newest_in_snapshot {
+            network.note_restore(newest);
         }
         let mut contacts = self.contacts();
         let is_withheld = |peer: &mut Contact| self.manifest.withheld.contains(&peer.id);

@@ -21,7 +21,7 @@ impl Database {
     /// # Errors
     ///
     /// Fails like [`Self::read`], or with [`Conflict`](kv::Code::Conflict) if the key has siblings. Those arise
-    /// only from writes with a context, from failed writes, and from quorums that need not overlap.
+    /// only from writes with a context, and from quorums that need not overlap.
     pub async fn get(&self, key: impl AsRef<[u8]>) -> kv::Result<Option<Bytes>> {
         self.read(key).await?.value()
     }

@@ -107,7 +107,10 @@ impl Network {
             (Some(to), Some(local)) if to != local.id => {
                 Err(format!("it is node {}, not node {}", local.id.0, to.0))
             }
-            _ => hello.from.iter().try_for_each(|from| self.learn(from)),
+            _ => hello.from.iter().try_for_each(|from| {
+                self.check_vouched_for(from)?;
+                self.learn(from)
+            }),
         }
     }
 

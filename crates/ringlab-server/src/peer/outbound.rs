@@ -60,7 +60,10 @@ impl Network {
             let mut connection = Connection::open(stream.map_err(explain_tls)?.into()).await?;
             connection.writer.send(&hello).await?;
             match connection.reader.next().await? {
-                Packet::Frame(Frame::Welcome(Some(peer))) => self.learn(&peer).map_err(invalid)?,
+                Packet::Frame(Frame::Welcome(Some(peer))) => {
+                    self.check_vouched_for(&peer).map_err(invalid)?;
+                    self.learn(&peer).map_err(invalid)?;
+                }
                 Packet::Frame(Frame::Welcome(None)) => {}
                 Packet::Frame(Frame::Refused(reason)) if reason == OTHER_FOUNDING => {
                     self.note_other_founding(address);

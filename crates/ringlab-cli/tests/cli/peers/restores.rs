@@ -43,20 +43,7 @@ fn a_marked_process_serves_nothing_until_its_peers_are_back() {
 #[ignore = "slow"]
 fn processes_that_are_all_marked_keep_their_data_once_the_loss_is_accepted() {
     let (mut cluster, old, _) = with_snapshots();
-    for id in cluster.ids() {
-        cluster[id].shell(RESTORE);
-        cluster.restart(id, &[]);
-    }
-    let mut accepted = 0;
-    wait_until("the cluster is healthy", || {
-        let status = String::from_utf8(cluster[1].run(&["status"], b"").stdout).unwrap();
-        let advice = status.split_once("ringlab node accept-loss ");
-        if let Some((_, rest)) = advice {
-            let output = cluster[1].run(&["node", "accept-loss", &rest[..1]], b"");
-            accepted += u32::from(output.status.success());
-        }
-        advice.is_none() && accepted > 0 && !status.contains("recovering")
-    });
+    restore_all(&mut cluster);
     cluster.settle();
     assert_eq!(cluster[1].contents(), old);
 }
@@ -76,4 +63,44 @@ fn a_restore_without_the_secret_is_not_told_to_create_one() {
     cluster[2].fails(&serve, 1, "ringlab export --data");
     cluster[2].ok(&["init", "--cluster-secret=lost"]);
     cluster[2].fails(&serve, 1, "ringlab export --data");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_process_that_joined_after_the_snapshot_is_refused_until_it_is_empty() {
+    let (mut cluster, old, _) = with_snapshots();
+    (1..=3).for_each(|id| cluster.restart(id, &[]));
+    cluster.join();
+    cluster.settle();
+    (1..=4).for_each(|id| cluster.stop(id));
+    restore_all(&mut cluster);
+    cluster.spawn(4, &[]);
+    wait_until("the process is refused", || {
+        cluster[4].log().contains("move its data directory away")
+    });
+    assert_eq!(cluster[1].contents(), old);
+
+    cluster.take_down(4).kill();
+    cluster[4].shell("mv ringlab-data later");
+    cluster.restart(4, &["--join", &cluster.address(1)]);
+    cluster.settle();
+    assert_eq!(cluster[4].contents(), old);
+}
+
+/// Takes the three founders back to their snapshots, as the manual says.
+fn restore_all(cluster: &mut Processes) {
+    for id in 1..=3 {
+        cluster[id].shell(RESTORE);
+        cluster.restart(id, &[]);
+    }
+    let mut accepted = 0;
+    wait_until("the cluster is healthy", || {
+        let status = String::from_utf8(cluster[1].run(&["status"], b"").stdout).unwrap();
+        let advice = status.split_once("ringlab node accept-loss ");
+        if let Some((_, rest)) = advice {
+            let output = cluster[1].run(&["node", "accept-loss", &rest[..1]], b"");
+            accepted += u32::from(output.status.success());
+        }
+        advice.is_none() && accepted > 0 && !status.contains("recovering")
+    });
 }
