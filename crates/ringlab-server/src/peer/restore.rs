@@ -13,10 +13,14 @@ impl Network {
     }
 
     /// Refuses a later node that only introduces itself. If it is a member, then this node has recruited
-    /// it or will hear of it from a peer.
+    /// it or will hear of it from the peer that did.
     pub(super) fn check_vouched_for(&self, contact: &Contact) -> Result<(), String> {
         let newest = self.newest_in_snapshot.get();
-        if newest.is_none_or(|&newest| contact.id <= newest) || self.link(contact.id).is_some() {
+        let mut reports = self.links().into_iter().filter_map(|link| link.report());
+        if newest.is_none_or(|&newest| contact.id <= newest)
+            || self.link(contact.id).is_some()
+            || reports.any(|report| report.reaches.contains(&contact.id))
+        {
             return Ok(());
         }
         Err(format!(
