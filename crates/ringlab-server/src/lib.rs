@@ -1,6 +1,6 @@
 //! Ringlab's replicated key-value store on real disks: inside an async program, or as an HTTP server.
 //!
-//! One process runs several nodes of the [`ringlab`] core, each on its own thread and directory.
+//! One process runs several nodes of [`ringlab_core`], each on its own thread and directory.
 //! A [`Database`] or a [`Server`] is their client: it passes each request to a
 //! [coordinator](ringlab_core::store::coordinator), which finds the key's replicas on the
 //! [ring](ringlab_core::ring::Ring). The crate is for Unix only, because its durability depends on
