@@ -1,4 +1,4 @@
-//! Tests that the server reads the data formats that releases 0.2.0 to 0.4.0 introduced. All use
+//! Tests that the server reads the data formats of the releases since 0.2.0, which introduced
 //! protocol level 3.
 
 use std::fs;
@@ -9,9 +9,9 @@ use serde_json::json;
 use super::{fixture, processes, restored, siblings};
 use crate::harness::{TestServer, read_files};
 
-const RELEASES: [&str; 4] = ["f2e16b7a", "0.3.0", "0.4.0", "0.5.0"];
+const RELEASES: [&str; 5] = ["f2e16b7a", "0.3.0", "0.4.0", "0.5.0", "0.6.0"];
 /// Those that have key files, `counts` and `touch`.
-const SINCE_0_3_0: [&str; 3] = ["0.3.0", "0.4.0", "0.5.0"];
+const SINCE_0_3_0: [&str; 4] = ["0.3.0", "0.4.0", "0.5.0", "0.6.0"];
 const TOUCHED: [(&str, &str); 2] = [
     ("typed", "text/plain"),
     ("untyped", "application/octet-stream"),
