@@ -181,15 +181,15 @@ fn check_missing(possible: &States, call: &CallRecord) -> Checked {
 }
 
 fn check_among(possible: &States, found: State) -> Checked {
-    let mut equal = possible.iter().filter(|state| state.value == found.value);
-    let problem = if equal.clone().next().is_some() {
-        if equal.any(|state| (state.earliest..=state.latest).contains(&found.latest)) {
-            return Ok(());
-        }
-        "did not keep the deadline"
+    let has_deadline = |state: &&State| (state.earliest..=state.latest).contains(&found.latest);
+    let values = Vec::from_iter(possible.iter().filter(has_deadline).map(|it| it.value));
+    let problem = if values.contains(&found.value) {
+        return Ok(());
     } else if possible.is_empty() {
         "returned a counter that had gone"
-    } else if possible.iter().all(|state| state.value < found.value) {
+    } else if values.is_empty() {
+        "did not keep the deadline"
+    } else if values.iter().all(|&value| value < found.value) {
         "counted too much"
     } else {
         "lost an increment"
