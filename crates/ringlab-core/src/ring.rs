@@ -306,6 +306,7 @@ impl Ring {
     }
 
     /// Marks every id that `other` has ever used as used on this ring too.
+    #[cfg(feature = "store")]
     pub(crate) fn reserve_ids_of(&mut self, other: &Self) {
         self.nodes.raise_highest(other.nodes.highest());
     }

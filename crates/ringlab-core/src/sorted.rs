@@ -22,6 +22,7 @@ use std::{slice, vec};
 pub use self::entry::Entry;
 
 pub use self::set::SortedSet;
+#[cfg(feature = "store")]
 pub(crate) use self::sort::collect_tree;
 pub use self::sort::{sort, sort_by, sort_by_key};
 
