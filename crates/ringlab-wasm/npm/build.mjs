@@ -35,7 +35,7 @@ const MODULES = [
   },
   {
     name: 'cluster', features: 'cluster', profile: 'small', exported: 'everything.mjs', types: 'cluster.d.ts',
-    optimise: ['-Oz'],
+    optimise: ['-Os'],
   },
   {
     name: 'placement', features: 'placement', profile: 'release', exported: 'placements.mjs', types: 'placement.d.ts',
@@ -43,12 +43,12 @@ const MODULES = [
   },
   {
     name: 'plan', features: 'plan', profile: 'small', exported: 'planning.mjs', types: 'plan.d.ts',
-    optimise: ['-Oz'],
+    optimise: ['-Os'],
   },
   // Last, because it needs its own build of the planner, which then overlaps with wasm-opt on the others.
   {
     name: 'import', features: 'import', profile: 'small', exported: 'imports.mjs', types: 'import.d.ts',
-    optimise: ['-Oz'],
+    optimise: ['-Os'],
   },
 ];
 // An entry that uses the wasm of a module above, which saves compiling another.
