@@ -1,12 +1,16 @@
 //! An in-memory disk.
 
+mod file;
+
+use self::file::File;
 use super::{Disk, DiskError};
 use crate::sorted::SortedMap;
 
-/// A fault-free [`Disk`] that keeps its files in memory. They are lost when it is dropped.
+/// A fault-free [`Disk`] that keeps its files in memory. They are lost when it is dropped. A clone
+/// shares their contents.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct MemoryDisk {
-    files: SortedMap<String, Vec<u8>>,
+    files: SortedMap<String, File>,
 }
 
 impl MemoryDisk {
@@ -16,10 +20,11 @@ impl MemoryDisk {
     ///
     /// Returns [`DiskError::Missing`] if the file does not exist.
     pub fn file_mut(&mut self, name: &str) -> Result<&mut Vec<u8>, DiskError> {
-        self.files.get_mut(name).ok_or_else(|| missing(name))
+        let file = self.files.get_mut(name).ok_or_else(|| missing(name))?;
+        Ok(file.make_contiguous())
     }
 
-    fn file(&self, name: &str) -> Result<&Vec<u8>, DiskError> {
+    fn file(&self, name: &str) -> Result<&File, DiskError> {
         self.files.get(name).ok_or_else(|| missing(name))
     }
 }
@@ -29,17 +34,13 @@ impl Disk for MemoryDisk {
         if self.files.contains_key(name) {
             return Err(DiskError::Exists { name: name.into() });
         }
-        self.files.insert(name.into(), Vec::new());
+        self.files.insert(name.into(), File::default());
         Ok(())
     }
 
     fn append(&mut self, name: &str, bytes: &[u8]) -> Result<(), DiskError> {
-        let file = self.file_mut(name)?;
-        if file.capacity() - file.len() < bytes.len() {
-            // Doubling would leave up to half of a store's memory unused.
-            file.reserve_exact(bytes.len().max(file.len() / 4));
-        }
-        file.extend_from_slice(bytes);
+        let file = self.files.get_mut(name).ok_or_else(|| missing(name))?;
+        file.append(bytes);
         Ok(())
     }
 
@@ -48,7 +49,8 @@ impl Disk for MemoryDisk {
     }
 
     fn read(&self, name: &str, offset: u64, bytes: &mut [u8]) -> Result<(), DiskError> {
-        read_within(name, self.file(name)?, offset, bytes)
+        let read = self.file(name)?.read(offset, bytes);
+        read.ok_or_else(|| DiskError::PastEnd { name: name.into() })
     }
 
     fn length(&self, name: &str) -> Result<u64, DiskError> {

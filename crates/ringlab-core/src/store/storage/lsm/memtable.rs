@@ -17,7 +17,7 @@ use super::sharded_map::{Range, ShardedMap};
 const ENTRY_OVERHEAD_BYTES: u64 = 80;
 
 /// Records by key. An empty record is a deletion marker that hides the key in older tables.
-#[derive(Clone, Debug, Default)]
+#[derive(Debug, Default)]
 pub(super) struct Memtable {
     entries: ShardedMap<Entry>,
     bytes: u64,
@@ -33,6 +33,17 @@ pub(super) struct Memtable {
 pub(super) struct Entry {
     pub(super) record: Siblings,
     pub(super) bytes: u64,
+}
+
+impl Clone for Memtable {
+    /// Shares the entries, and leaves out the index that a listing can rebuild.
+    fn clone(&self) -> Self {
+        Self {
+            entries: self.entries.clone(),
+            ordered: OnceLock::new(),
+            ..*self
+        }
+    }
 }
 
 impl Memtable {

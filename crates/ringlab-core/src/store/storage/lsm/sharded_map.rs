@@ -2,10 +2,12 @@
 //!
 //! Tokens are uniform, so a lookup reads about one B-tree node instead of one on each of five levels.
 //! Unlike a hash table, it stays logarithmic if a client chooses keys with nearly equal tokens.
+//! A clone shares each group of shards until one side changes it.
 
 use std::collections::{BTreeMap, btree_map};
-use std::ops::Bound;
-use std::{fmt, slice};
+use std::fmt;
+use std::ops::{self, Bound};
+use std::sync::Arc;
 
 use crate::ring::hash::Token;
 use crate::store::model::pair::Key;
@@ -14,11 +16,15 @@ use crate::store::model::pair::Key;
 const SHARD_ENTRIES_MAX: usize = 12;
 /// Bounds the pause of a split. A full memtable of the default size has about this many shards.
 const SHARDS_MAX: usize = 1 << 13;
+/// The shards that are copied together. An allocation for each would cost every lookup a cache miss.
+const GROUP: usize = 16;
+
+type Group<V> = [BTreeMap<Key, V>; GROUP];
 
 #[derive(Clone)]
 pub(super) struct ShardedMap<V> {
-    /// Each covers an equal part of the ring. There are none before the first insertion.
-    shards: Vec<BTreeMap<Key, V>>,
+    /// Each shard covers an equal part of the ring. There are none before the first insertion.
+    groups: Vec<Arc<Group<V>>>,
     len: usize,
     /// The shards before this one are empty.
     first: usize,
@@ -27,41 +33,44 @@ pub(super) struct ShardedMap<V> {
 /// An iterator over the entries between two bounds.
 pub(super) struct Range<'a, V> {
     current: btree_map::Range<'a, Key, V>,
-    whole_shards: slice::Iter<'a, BTreeMap<Key, V>>,
+    map: &'a ShardedMap<V>,
+    whole_shards: ops::Range<usize>,
     last: Option<btree_map::Range<'a, Key, V>>,
 }
 
-impl<V> ShardedMap<V> {
+impl<V: Clone> ShardedMap<V> {
     pub(super) const fn len(&self) -> usize {
         self.len
     }
 
     pub(super) fn get(&self, key: &Key) -> Option<&V> {
-        self.shards.get(self.shard_of(key.token()))?.get(key)
+        self.shard(self.shard_of(key.token()))?.get(key)
     }
 
     /// Inserts or replaces the value of `key`. Returns the value that it replaces.
     pub(super) fn insert(&mut self, key: &Key, value: V) -> Option<V> {
-        if self.len >= SHARD_ENTRIES_MAX * self.shards.len() && self.shards.len() < SHARDS_MAX {
+        if self.len >= SHARD_ENTRIES_MAX * self.shards() && self.shards() < SHARDS_MAX {
             self.split();
         }
         let shard = self.shard_of(key.token());
         self.first = self.first.min(shard);
-        let replaced = self.shards[shard].insert(key.clone(), value);
+        let replaced = self.shard_mut(shard).insert(key.clone(), value);
         self.len += usize::from(replaced.is_none());
         replaced
     }
 
     pub(super) fn pop_first(&mut self) -> Option<(Key, V)> {
-        loop {
-            if let Some(entry) = self.shards.get_mut(self.first)?.pop_first() {
+        while self.first < self.shards() {
+            let shard = self.shard_mut(self.first);
+            if let Some(entry) = shard.pop_first() {
                 self.len -= 1;
                 return Some(entry);
             }
             // Free the shard's root now, so that dropping the map is quick.
-            self.shards[self.first].clear();
+            shard.clear();
             self.first += 1;
         }
+        None
     }
 
     /// Returns the entries between the bounds, of which `start` must not be the higher.
@@ -70,22 +79,21 @@ impl<V> ShardedMap<V> {
             Bound::Included(key) | Bound::Excluded(key) => self.shard_of(key.token()),
             Bound::Unbounded => self.shard_of(Token(unbounded)),
         };
-        let shards = self
-            .shards
-            .get(shard_or(start, 0)..=shard_or(end, u64::MAX));
-        let (current, whole_shards, last) = match shards.unwrap_or_default() {
-            [] => (Default::default(), &[][..], None),
-            [only] => (only.range::<Key, _>((start, end)), &[][..], None),
-            [first, between @ .., last] => (
-                first.range::<Key, _>((start, Bound::Unbounded)),
-                between,
-                Some(last.range::<Key, _>((Bound::Unbounded, end))),
-            ),
+        let (first, last) = (shard_or(start, 0), shard_or(end, u64::MAX));
+        let part = |index, start, end| Some(self.shard(index)?.range::<Key, _>((start, end)));
+        let (current, rest) = if first == last {
+            (part(first, start, end), None)
+        } else {
+            (
+                part(first, start, Bound::Unbounded),
+                part(last, Bound::Unbounded, end),
+            )
         };
         Range {
-            current,
-            whole_shards: whole_shards.iter(),
-            last,
+            current: current.unwrap_or_default(),
+            map: self,
+            whole_shards: first + 1..last,
+            last: rest,
         }
     }
 
@@ -94,20 +102,32 @@ impl<V> ShardedMap<V> {
     }
 
     fn shard_of(&self, token: Token) -> usize {
-        (((token.0 >> 32) * self.shards.len() as u64) >> 32) as usize
+        (((token.0 >> 32) * self.shards() as u64) >> 32) as usize
+    }
+
+    fn shards(&self) -> usize {
+        GROUP * self.groups.len()
+    }
+
+    fn shard(&self, index: usize) -> Option<&BTreeMap<Key, V>> {
+        Some(&self.groups.get(index / GROUP)?[index % GROUP])
+    }
+
+    fn shard_mut(&mut self, index: usize) -> &mut BTreeMap<Key, V> {
+        &mut Arc::make_mut(&mut self.groups[index / GROUP])[index % GROUP]
     }
 
     /// Doubles the number of shards. O(shards).
     fn split(&mut self) {
-        let old = std::mem::take(&mut self.shards);
-        let Some(half_width) = (1_u64 << 63).checked_div(old.len() as u64) else {
-            return self.shards.push(BTreeMap::new());
+        let Some(half_width) = (1_u64 << 63).checked_div(self.shards() as u64) else {
+            return self.groups.push(Arc::default());
         };
-        self.shards.reserve_exact(2 * old.len());
-        for (index, mut lower) in (0..).zip(old) {
-            let middle = Key::lowest_at(Token((2 * index + 1) * half_width));
-            let upper = lower.split_off(&middle);
-            self.shards.extend([lower, upper]);
+        let old = std::mem::take(&mut self.groups);
+        self.groups.resize_with(2 * old.len(), Arc::default);
+        for (index, mut lower) in old.into_iter().flat_map(Arc::unwrap_or_clone).enumerate() {
+            let middle = Key::lowest_at(Token((2 * index as u64 + 1) * half_width));
+            *self.shard_mut(2 * index + 1) = lower.split_off(&middle);
+            *self.shard_mut(2 * index) = lower;
         }
     }
 }
@@ -115,14 +135,14 @@ impl<V> ShardedMap<V> {
 impl<V> Default for ShardedMap<V> {
     fn default() -> Self {
         Self {
-            shards: Vec::new(),
+            groups: Vec::new(),
             len: 0,
             first: 0,
         }
     }
 }
 
-impl<V: fmt::Debug> fmt::Debug for ShardedMap<V> {
+impl<V: Clone + fmt::Debug> fmt::Debug for ShardedMap<V> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_map().entries(self.iter()).finish()
     }
@@ -132,13 +152,14 @@ impl<V> Clone for Range<'_, V> {
     fn clone(&self) -> Self {
         Self {
             current: self.current.clone(),
+            map: self.map,
             whole_shards: self.whole_shards.clone(),
             last: self.last.clone(),
         }
     }
 }
 
-impl<'a, V> Iterator for Range<'a, V> {
+impl<'a, V: Clone> Iterator for Range<'a, V> {
     type Item = (&'a Key, &'a V);
 
     fn next(&mut self) -> Option<Self::Item> {
@@ -147,7 +168,10 @@ impl<'a, V> Iterator for Range<'a, V> {
                 return Some(entry);
             }
             self.current = match self.whole_shards.next() {
-                Some(shard) => shard.range::<Key, _>((Bound::<&Key>::Unbounded, Bound::Unbounded)),
+                Some(index) => self
+                    .map
+                    .shard(index)?
+                    .range::<Key, _>((Bound::<&Key>::Unbounded, Bound::Unbounded)),
                 None => self.last.take()?,
             };
         }
@@ -178,7 +202,7 @@ mod tests {
             let (start, end) = (Bound::Excluded(&ends[0]), Bound::Included(&ends[1]));
             assert!(map.range(start, end).eq(model.range((start, end))));
         }
-        assert!(map.shards.len() >= 64);
+        assert!(map.shards() >= 64);
         assert!(map.len() == model.len() && map.iter().eq(&model));
     }
 }
