@@ -21,6 +21,12 @@ const ATTEMPTS_MAX: u32 = 3;
 
 impl Cluster {
     pub(super) async fn scan_page(&self, scan: &Scan) -> ApiResult<Page> {
+        self.scan_page_within(scan, &RangeSet::default().complement())
+            .await
+    }
+
+    /// Like [`Self::scan_page`], but a scan in token order reads only `tokens`.
+    pub(super) async fn scan_page_within(&self, scan: &Scan, tokens: &RangeSet) -> ApiResult<Page> {
         let _slot = self.limits.scans.borrow(1).await?;
         let mut attempts = 0;
         loop {
@@ -28,7 +34,7 @@ impl Cluster {
             let page = if scan.is_ordered(self.order_obstacle(&view).as_deref())? {
                 self.ordered_page(scan, &view).await
             } else {
-                self.token_order_page(scan, &view).await
+                self.token_order_page(scan, tokens, &view).await
             };
             let error = match page {
                 Err(error) if error.code == Code::QuorumUnreachable => error,
@@ -45,8 +51,13 @@ impl Cluster {
         }
     }
 
-    async fn token_order_page(&self, scan: &Scan, view: &View) -> ApiResult<Page> {
-        let plan = ScanPlan::new(scan, view.layout.placement())?;
+    async fn token_order_page(
+        &self,
+        scan: &Scan,
+        tokens: &RangeSet,
+        view: &View,
+    ) -> ApiResult<Page> {
+        let plan = ScanPlan::new(scan, view.layout.placement())?.within(tokens);
         let requests: Vec<_> = plan
             .sources()
             .map(|(id, tokens)| self.request_slice(id, view, tokens, scan))

@@ -68,6 +68,13 @@ impl<'a> ScanPlan<'a> {
         })
     }
 
+    /// Leaves out the keys that are not in `tokens`.
+    #[must_use]
+    pub fn within(mut self, tokens: &RangeSet) -> Self {
+        self.remaining = self.remaining.intersection(tokens);
+        self
+    }
+
     /// Returns the cursor of a scan that starts at `token`.
     #[must_use]
     pub fn cursor_at(token: Token) -> String {
