@@ -2,6 +2,9 @@
 
 mod builder;
 mod clock;
+mod gc;
+mod lineage;
+mod changes;
 mod keys;
 mod requests;
 #[cfg(feature = "serde")]
@@ -19,7 +22,10 @@ use std::time::Duration;
 #[cfg(feature = "serde")]
 pub use self::backup::{ImportOptions, Imported};
 pub use self::builder::ClusterBuilder;
+use self::changes::Changes;
 use self::driver::Driver;
+use self::gc::Collector;
+use self::lineage::Lineage;
 pub use self::membership::Moved;
 pub use self::moves::KeyMove;
 pub use self::requests::Route;
@@ -63,7 +69,8 @@ use crate::store::{Config, Node, Sequencer};
 /// | let time pass | [`advance`](Self::advance), [`set_time`](Self::set_time) |
 /// | save and restore the keys | `export` and `import`, with the feature `serde` |
 ///
-/// The data is gone when the cluster is dropped. A clone is an independent copy of all of it. For a
+/// The data is gone when the cluster is dropped. A clone is independent, but shares the memory of
+/// what neither has changed. Its writes get ETags and contexts of their own. For a
 /// durable store with the same methods, see `Database` in the crate `ringlab-server`. For latency,
 /// partitions and random faults, see the crate `ringlab-sim`.
 #[derive(Clone)]
@@ -81,6 +88,9 @@ pub struct Cluster {
     config: Config,
     /// Requests run one at a time, so they take only their fencing tokens from it.
     sequencer: Sequencer<()>,
+    collector: Collector,
+    lineage: Lineage,
+    changes: Changes,
     /// That of the latest request if `has_route`, and otherwise kept for its capacity.
     route: Route,
     has_route: bool,

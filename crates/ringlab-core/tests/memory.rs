@@ -57,8 +57,7 @@ fn writes_do_not_pile_up_for_a_node_that_is_down() {
 
 #[test]
 fn deleted_and_expired_keys_give_their_memory_back() {
-    // A single node has more tombstones than one check takes, and 13 hours are too few for a purge.
-    for (count, spans, span) in [(1, 1, 26 * HOUR), (3, 3, 13 * HOUR)] {
+    for count in [1, 3] {
         let mut cluster = nodes(count).build().unwrap();
         cluster.advance(HOUR);
         let counted = measure(|| {
@@ -71,9 +70,43 @@ fn deleted_and_expired_keys_give_their_memory_back() {
                     cluster.delete(&key).unwrap();
                 }
             }
-            (0..spans).for_each(|_| cluster.advance(span));
+            cluster.advance(HOUR);
         });
         assert!(counted.bytes_max > MIB, "{counted:?}");
         assert!(counted.bytes_current < 128 * KIB as i64, "{counted:?}");
     }
+}
+
+#[test]
+fn new_keys_that_expire_or_are_deleted_do_not_pile_up() {
+    for (expires, has_crash) in [(true, false), (true, true), (false, false)] {
+        let mut cluster = nodes(3).build().unwrap();
+        if has_crash {
+            cluster.crash("node-0").unwrap();
+        }
+        let brief = WriteOptions::new().ttl(Duration::from_secs(1));
+        let counted = measure(|| {
+            for key in (0..5_000).map(|number| format!("{number:01000}")) {
+                cluster.put_with(&key, "ada", brief.clone()).unwrap();
+                if expires {
+                    cluster.advance(Duration::from_millis(20));
+                } else {
+                    cluster.delete(&key).unwrap();
+                }
+            }
+        });
+        assert!(counted.bytes_max < 5 * MIB, "{counted:?}");
+    }
+}
+
+#[test]
+fn a_clone_shares_what_it_has_not_changed() {
+    let mut original = nodes(3).build().unwrap();
+    for number in 0..3_000 {
+        original.put(number.to_string(), [1; 200]).unwrap();
+    }
+    original.list("").unwrap();
+    let counted = measure(|| drop(original.clone().put("0", "changed").unwrap()));
+    assert!(counted.bytes_max < 100 * KIB, "{counted:?}");
+    assert_eq!(original.get("0").unwrap().unwrap(), &[1; 200][..]);
 }

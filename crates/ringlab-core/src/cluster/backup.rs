@@ -2,6 +2,7 @@
 
 use super::Cluster;
 use crate::kv::{Code, ReadOptions, Result};
+use crate::ring::hash::token;
 use crate::store::api::{ApiResult, Quorum, Scan, Write};
 use crate::store::backup::{self, Restored};
 use crate::store::model::settings::Merge;
@@ -88,7 +89,7 @@ impl Cluster {
     /// Replaces the keys that are in a backup, leaves the others alone, and returns the number of
     /// records. A value that has expired is left out, and a key with no other value is deleted.
     ///
-    /// The import works on a clone, so it briefly needs the cluster's memory a second time.
+    /// The imported values get new ETags and contexts.
     ///
     /// # Errors
     ///
@@ -110,6 +111,7 @@ impl Cluster {
     ) -> Result<Imported> {
         let (mut reader, mut imported) = (backup::Reader::default(), Imported::default());
         let mut draft = self.clone();
+        draft.reseed(token(backup.as_ref()).0 ^ self.unix_millis());
         for chunk in backup.as_ref().chunks(CHUNK_BYTES) {
             reader.push(chunk);
             while let Some(line) = reader.next_line()? {
@@ -126,6 +128,17 @@ impl Cluster {
         reader.finish(false)?;
         *self = draft;
         Ok(imported)
+    }
+
+    /// Restores a key from a line of [`Self::take_changes`]. Returns whether it still has a value.
+    #[doc(hidden)]
+    pub fn load_record(&mut self, encoded_key: &str, line: &[u8]) -> Result<bool> {
+        let record = Restored::from_line(encoded_key, line)?;
+        let is_live = !record.has_expired(self.unix_millis());
+        if is_live {
+            self.import_record(record, ImportOptions::new(), &mut Imported::default())?;
+        }
+        Ok(is_live)
     }
 
     fn import_record(

@@ -135,6 +135,9 @@ impl ClusterBuilder {
             config,
             route: Route::EMPTY,
             sequencer: Default::default(),
+            collector: Default::default(),
+            lineage: Default::default(),
+            changes: Default::default(),
             has_route: false,
             start,
         };
@@ -173,6 +176,7 @@ impl Cluster {
     fn start_options(&mut self, id: NodeId) -> StartOptions {
         let mut options = self.driver.start_options(id);
         options.peers = self.placement.ring.nodes().map(|node| node.id).collect();
+        options.entropy ^= self.lineage.id();
         options.traces_requests = false;
         options
     }

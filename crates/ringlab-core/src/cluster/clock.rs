@@ -7,9 +7,6 @@
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use super::Cluster;
-use crate::ring::NodeId;
-use crate::store::protocol::TimerId;
-use crate::store::{Input, Timer};
 
 const YEAR: Duration = Duration::from_secs(365 * 24 * 60 * 60);
 /// When the clock starts by default. At the Unix epoch itself, no deadline could lie in the past.
@@ -34,10 +31,10 @@ impl Cluster {
     }
 
     /// Lets virtual time pass, without sleeping. Values expire, and the nodes do their periodic
-    /// work: they detect failures, deliver hints, compare replicas and purge tombstones.
+    /// work: they detect failures, deliver hints and compare replicas.
     ///
-    /// After the first five minutes of a span they do that work only a few times, so a year costs no
-    /// more than a week. One call advances by at most 100 years.
+    /// After the first five minutes of a span they do that work only once more, so a year costs no
+    /// more than an hour. One call advances by at most 100 years.
     ///
     /// ```
     /// # use ringlab_core as ringlab;
@@ -61,19 +58,26 @@ impl Cluster {
     /// A step forward is like [`Self::advance`]. After a step back, the values that had expired stay
     /// gone, and the others keep their deadlines. That takes O(keys).
     pub fn set_time(&mut self, time: SystemTime) {
-        let time = time
-            .duration_since(UNIX_EPOCH)
-            .unwrap_or_default()
-            .min(CLOCK_MAX);
-        if time < self.unix_time() {
-            self.drop_expired();
-        }
-        let span = time.saturating_sub(self.unix_time());
-        self.driver.set_wall_clock(time);
+        let span = self.jump_to(time);
+        self.collect_for(span);
         self.driver.run_for(span.min(EXACT_SPAN));
         if span > EXACT_SPAN {
-            self.fast_forward(span - EXACT_SPAN);
+            // No setting makes a node wait for more than a year.
+            self.driver.skip((span - EXACT_SPAN).min(2 * YEAR));
+            self.driver.run_for(RECLAIM_SPAN);
         }
+    }
+
+    /// Sets the clock without running the nodes, and returns how far it has gone forward.
+    #[doc(hidden)]
+    pub fn jump_to(&mut self, time: SystemTime) -> Duration {
+        let time = time.duration_since(UNIX_EPOCH).unwrap_or_default();
+        let (before, time) = (self.unix_time(), time.min(CLOCK_MAX));
+        if time < before {
+            self.drop_expired();
+        }
+        self.driver.set_wall_clock(time);
+        time.saturating_sub(before)
     }
 
     pub(super) fn unix_time(&self) -> Duration {
@@ -81,58 +85,11 @@ impl Cluster {
     }
 
     fn drop_expired(&mut self) {
+        self.collector.expect_garbage_at(0);
         let now = self.driver.now();
         let unix_millis = self.unix_millis();
         for node in self.driver.nodes_mut().chain(self.crashed.values_mut()) {
             node.drop_expired(now, unix_millis);
-        }
-    }
-
-    /// Skips a span, stopping only for the stages of [tombstone GC](crate::store::tombstone_gc).
-    fn fast_forward(&mut self, span: Duration) {
-        let ids = Vec::from_iter(self.driver.nodes().keys().copied());
-        // A short pause must not cost a scan of a large store.
-        let slices_max = span.as_secs();
-        for &id in &ids {
-            let before = self.driver.nodes()[&id].load();
-            self.run_gc_pass(id, slices_max);
-            if self.driver.nodes()[&id].load() != before {
-                // Expired values have become tombstones, which the next pass finds.
-                self.run_gc_pass(id, slices_max);
-            }
-        }
-        // Each tombstone is checked twice. No setting makes a node wait for more than a year.
-        let grace = self.config.settings().tombstone_grace.min(span);
-        for pause in [grace, YEAR.min(span - grace)] {
-            self.driver.skip(pause);
-            for &id in &ids {
-                if self.driver.nodes()[&id].is_gc_due(self.driver.now()) {
-                    self.run_gc_pass(id, slices_max);
-                }
-            }
-        }
-        self.driver.run_for(RECLAIM_SPAN);
-    }
-
-    /// Runs a node's tombstone GC once around the ring, without the pauses between its rounds.
-    fn run_gc_pass(&mut self, id: NodeId, slices_max: u64) {
-        let mut start = self.driver.nodes()[&id].gc_cursor();
-        let mut covered = 0;
-        for _ in 0..slices_max {
-            self.driver
-                .step(id, Input::Timer(Timer(TimerId::TombstoneGc)));
-            self.driver.run_for(Duration::ZERO);
-            match (start, self.driver.nodes()[&id].gc_cursor()) {
-                (None, cursor) => start = cursor,
-                (Some(_), None) => {}
-                (Some(start), Some(cursor)) => {
-                    let distance = cursor.0.wrapping_sub(start.0);
-                    if distance <= covered {
-                        return;
-                    }
-                    covered = distance;
-                }
-            }
         }
     }
 }

@@ -98,6 +98,11 @@ impl Cluster {
         }
     }
 
+    /// Returns the running nodes, and then those that have crashed.
+    pub(super) fn all_nodes(&self) -> impl Iterator<Item = &Node> {
+        self.driver.nodes().values().chain(self.crashed.values())
+    }
+
     fn node(&self, id: NodeId) -> Option<&Node> {
         self.driver.nodes().get(&id).or(self.crashed.get(&id))
     }

@@ -251,8 +251,10 @@ impl Cluster {
             // The clock decides which write is the last, so no two may share an instant.
             self.driver.run_for(Duration::from_millis(1));
         }
-        let record = self.request(DEPLOYMENT.write_request(write)?)?;
-        Ok(DEPLOYMENT.written(write, &record))
+        let record = self.request(DEPLOYMENT.write_request(write)?);
+        let bytes = write.object.as_ref().map_or(0, |object| object.bytes.len());
+        self.collect_after_write(write.key.len() + bytes, record.as_ref().ok());
+        Ok(DEPLOYMENT.written(write, &record?))
     }
 
     fn fill(&self, mut listing: Listing) -> ApiResult<Page> {
@@ -322,7 +324,7 @@ impl Cluster {
         }
     }
 
-    fn presentation(&self) -> Presentation {
+    pub(super) fn presentation(&self) -> Presentation {
         Presentation {
             deployment: DEPLOYMENT,
             merge: self.config.settings().merge,

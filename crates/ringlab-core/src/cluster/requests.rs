@@ -9,6 +9,7 @@ use crate::ring::hash::Token;
 use crate::store::api::{self, ApiResult};
 use crate::store::model::quorum::Fallback;
 use crate::store::model::version::Siblings;
+use crate::store::protocol::RequestKind;
 use crate::store::supervision::{LocalReport, NodeReport};
 use crate::store::{Attempt, Input, Outcome, Request, RequestId};
 
@@ -41,6 +42,10 @@ impl Cluster {
         let mut attempt = Attempt::new(request, self.placement.sizes.r);
         let outcome = loop {
             let request = self.sequencer.start(&mut attempt);
+            if request.command().kind() != RequestKind::Get {
+                self.apply_lineage();
+                self.changes.note(request.command().key());
+            }
             let mut outcome = self.send(coordinator, request);
             if !self.sequencer.conclude(&mut attempt, outcome.as_mut()) {
                 break outcome;

@@ -4,6 +4,9 @@
 mod backup;
 mod clock;
 mod failed_writes;
+mod gc;
+#[cfg(feature = "serde")]
+mod lineage;
 mod model;
 
 use std::time::{Duration, UNIX_EPOCH};

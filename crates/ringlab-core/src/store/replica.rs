@@ -187,6 +187,14 @@ impl<D: Disk> Replica<D> {
         self.hints.skip_ids(self.actor_salt);
     }
 
+    /// Replaces those random bits in a running replica.
+    pub(crate) fn replace_actors(&mut self, entropy: u64) {
+        self.actor.since -= self.actor_salt;
+        self.actor_salt = entropy % (1 << 31);
+        self.actor.since += self.actor_salt;
+        self.hints.replace_actors(self.actor_salt);
+    }
+
     /// Makes the counters of all later dots exceed `floor`.
     pub(crate) fn advance_counter(&mut self, floor: u64) {
         self.counter = self.counter.max(floor);
@@ -560,25 +568,31 @@ impl<D: Disk> Replica<D> {
         records: &Arc<[(Key, Siblings)]>,
         out: &mut Outbox<'_>,
     ) {
-        let mut keys = 0;
-        for (key, siblings) in &**records {
-            let Some(before) = self.get(key) else {
-                continue;
-            };
-            let purged = self.storage.try_purge(key, siblings);
-            if self.ok_or_queue_error(purged) == Some(true) {
-                let before = merkle::record_digest(key, &before);
-                let after = self
-                    .get(key)
-                    .map(|siblings| merkle::record_digest(key, &siblings));
-                self.update_trees(key, Some(before), after);
-                keys += 1;
-            }
-        }
+        let purged = records
+            .iter()
+            .filter(|(key, siblings)| self.purge(key, siblings));
+        let keys = purged.count() as u64;
         if keys > 0 {
             out.observe(Event::TombstonesPurged { keys });
             self.append(Record::Forgotten(records.clone()), None, out);
         }
+    }
+
+    /// Purges `key` if its record still equals `siblings`, and returns whether it did.
+    fn purge(&mut self, key: &Key, siblings: &Siblings) -> bool {
+        let Some(before) = self.get(key) else {
+            return false;
+        };
+        let purged = self.storage.try_purge(key, siblings);
+        let is_purged = self.ok_or_queue_error(purged) == Some(true);
+        if is_purged {
+            let before = merkle::record_digest(key, &before);
+            let after = self
+                .get(key)
+                .map(|siblings| merkle::record_digest(key, &siblings));
+            self.update_trees(key, Some(before), after);
+        }
+        is_purged
     }
 
     /// Deletes a slice of `ranges`. Returns [`Work::Idle`] once releasing them takes no more than a

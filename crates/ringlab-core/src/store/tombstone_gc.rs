@@ -126,16 +126,6 @@ impl Collector {
         out.set_timer_with_jitter(TimerId::TombstoneGc, interval(grace));
     }
 
-    pub(crate) const fn cursor(&self) -> Token {
-        self.cursor
-    }
-
-    /// Returns whether any tracked tombstone is due for a check. O(tombstones).
-    pub(crate) fn has_due_candidate(&self, grace: Duration, now: Instant) -> bool {
-        let mut candidates = self.candidates.values();
-        candidates.any(|candidate| candidate.is_due(grace, now))
-    }
-
     /// Counts a record in which the scan found an expired value.
     pub(crate) fn count_expired(&mut self, record: &Siblings) {
         self.expired += TombstoneScan::cost(record);

@@ -10,6 +10,8 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 use crate::Cluster;
 use crate::kv::{Bytes, Code, Result};
 use crate::property::holds;
+use crate::ring::TokenRange;
+use crate::ring::hash::Token;
 
 const NAMES: [&str; 6] = ["a", "b", "c", "d", "e", "f"];
 const KEYS: u8 = 12;
@@ -87,6 +89,7 @@ fn a_key_is_available_and_current_whenever_a_majority_of_its_replicas_runs() {
                 let waited = cluster.driver.now() - before.driver.now();
                 prop_assert!(waited < Duration::from_secs(60), "{:?}: {:?}", step, waited);
             }
+            cluster.collect_in(TokenRange::whole(Token(0)));
             // Reads repair replicas, so they go to a copy.
             let mut copy = cluster.clone();
             for key in 0..KEYS {

@@ -93,7 +93,7 @@ impl Reader {
         }))
     }
 
-    /// Checks that the input may end here. Only a part of a backup `may_be_empty`.
+    /// Checks that the input may end here. Input without any line is an error unless `may_be_empty`.
     pub fn finish(&self, may_be_empty: bool) -> ApiResult<()> {
         let mut checked = self.splitter.check_ended().and(self.check_complete());
         if !self.has_lines && !may_be_empty {
@@ -157,6 +157,15 @@ impl Line<'_> {
 }
 
 impl Restored {
+    /// Decodes a line that was kept by itself, under its percent-encoded key.
+    pub(crate) fn from_line(encoded_key: &str, line: &[u8]) -> ApiResult<Self> {
+        match parse::<Record>(line) {
+            Ok(record) if record.key == encoded_key => decode(record),
+            Ok(_) => Err(ApiError::bad_request("it holds another key")),
+            Err(_) => Err(ApiError::bad_request("it is not in the format of a backup")),
+        }
+    }
+
     /// Returns whether every value has expired at `unix_millis`.
     #[must_use]
     pub fn has_expired(&self, unix_millis: u64) -> bool {

@@ -2,7 +2,8 @@
 //! or jump.
 
 use super::Node;
-use crate::ring::hash::Token;
+use crate::store::model::pair::Key;
+use crate::store::model::version::Siblings;
 use crate::store::protocol::outbox::Outbox;
 use crate::store::storage::disk::MemoryDisk;
 use crate::time::Instant;
@@ -10,7 +11,7 @@ use crate::time::Instant;
 impl Node<MemoryDisk> {
     /// Makes the node's memory follow its data: it reclaims overwritten records as it writes, and
     /// remembers no finished writes. The driver must finish each request before it starts the next,
-    /// and never duplicate a message.
+    /// never duplicate a message, and [purge the tombstones](Self::collect_garbage) itself.
     pub(crate) const fn set_in_memory(&mut self) {
         self.replica.storage_mut().engine_mut().set_in_memory();
     }
@@ -26,14 +27,20 @@ impl Node<MemoryDisk> {
         dropped.expect("a disk in memory cannot fail");
     }
 
-    /// Returns where the next round of tombstone GC starts, or `None` in the middle of one.
-    pub(crate) fn gc_cursor(&self) -> Option<Token> {
-        (!self.replica.is_scanning_tombstones()).then_some(self.tombstone_gc.cursor())
+    /// Drops the expired values of the `needed` records, and purges the records in `garbage`. The node
+    /// need not be running.
+    pub(crate) fn collect_garbage(
+        &mut self,
+        unix_millis: u64,
+        needed: Vec<(Key, Siblings)>,
+        garbage: Vec<(Key, Siblings)>,
+    ) {
+        let collected = self.replica.collect_garbage(unix_millis, needed, &garbage);
+        collected.expect("a disk in memory cannot fail");
     }
 
-    /// Returns whether tombstone GC has waited long enough to check one of its tombstones.
-    pub(crate) fn is_gc_due(&self, now: Instant) -> bool {
-        let grace = self.config.settings().tombstone_grace;
-        self.tombstone_gc.has_due_candidate(grace, now)
+    /// Makes later dots differ from those of any copy of this node that has other `entropy`.
+    pub(crate) fn replace_actors(&mut self, entropy: u64) {
+        self.replica.replace_actors(entropy);
     }
 }

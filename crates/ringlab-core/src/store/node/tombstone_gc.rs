@@ -20,6 +20,9 @@ impl<D: Disk> Node<D> {
     /// Scans one slice of storage. Starts a check of the tombstones in it, and replaces its expired
     /// values with tombstones.
     pub(super) fn run_tombstone_gc(&mut self, out: &mut Outbox<'_>) {
+        if self.replica.storage().engine().is_in_memory() {
+            return;
+        }
         let (unix_millis, mut expired) = (self.agreed_clock(out.now), Vec::new());
         let (collector, context, replica) = self.gc_context();
         let scan = |from| replica.tombstones(from, RECORDS_PER_ROUND, unix_millis, &mut expired);

@@ -1,10 +1,12 @@
-//! Drops all expired values at once, which tombstone GC otherwise does a slice at a time.
+//! Drops expired values and tombstones for a `Cluster`, whose nodes do not run tombstone GC.
 
 use std::ops::ControlFlow;
 
 use super::Replica;
 use crate::ring::TokenRange;
 use crate::ring::hash::Token;
+use crate::store::model::pair::Key;
+use crate::store::model::version::Siblings;
 use crate::store::protocol::outbox::Outbox;
 use crate::store::storage::LsmError;
 use crate::store::storage::disk::Disk;
@@ -35,6 +37,25 @@ impl<D: Disk> Replica<D> {
                 self.store_hint(key, &hint.siblings, hint.age, out);
             }
         }
+        self.commit()
+    }
+
+    /// Replaces the expired values of the `needed` records with tombstones, and purges `garbage`.
+    pub(crate) fn collect_garbage(
+        &mut self,
+        unix_millis: u64,
+        needed: Vec<(Key, Siblings)>,
+        garbage: &[(Key, Siblings)],
+    ) -> Result<(), LsmError> {
+        for (key, mut record) in needed {
+            if record.expire(unix_millis) {
+                self.join(&key, &record);
+            }
+        }
+        for (key, record) in garbage {
+            self.purge(key, record);
+        }
+        // This also syncs the journal, so that a restart cannot bring back a delivered hint.
         self.commit()
     }
 }

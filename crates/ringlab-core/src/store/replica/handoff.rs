@@ -47,6 +47,8 @@ pub(crate) struct Hints {
     bytes: u64,
     /// The source of hint IDs and actors, incremented whenever a hint is created or updated.
     sequence: u64,
+    /// The bits in which a hint's actor differs from its first ID.
+    actor_mask: u64,
     /// The last hint sent. The next round resumes after it.
     last_sent: Option<HintKey>,
     last_round: Instant,
@@ -140,6 +142,7 @@ impl Hints {
             bytes: 0,
             // Start above every ID of earlier generations.
             sequence: generation << 32,
+            actor_mask: 0,
             last_sent: None,
             last_round: Instant::ZERO,
             timer_is_set: false,
@@ -159,6 +162,14 @@ impl Hints {
     /// Skips `count` IDs and actors. Call this before restoring any hint.
     pub(crate) const fn skip_ids(&mut self, count: u64) {
         self.sequence += count;
+    }
+
+    /// Gives all present and future hints other actors, by flipping the bits of `mask`.
+    pub(crate) fn replace_actors(&mut self, mask: u64) {
+        self.actor_mask ^= mask;
+        for hint in self.hints.values_mut() {
+            hint.actor.since ^= mask;
+        }
     }
 
     /// Adds `downtime` to the age of every hint.
@@ -514,7 +525,7 @@ impl Hints {
     fn next_actor(&self) -> Actor {
         Actor {
             node: self.holder,
-            since: HINT_SINCE_MIN | (self.sequence + 1),
+            since: HINT_SINCE_MIN | ((self.sequence + 1) ^ self.actor_mask),
         }
     }
 
