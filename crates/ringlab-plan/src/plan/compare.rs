@@ -12,7 +12,7 @@ use self::trial::{Trial, members};
 use super::analysis::{Context, Task};
 use super::slots::SlotLoads;
 use super::tally::Tally;
-use super::{Analysis, Change, Options, PlanError, Step, clients, shares};
+use super::{Analysis, Change, Options, PlanError, Step, clients};
 use crate::placement::registry::{Descriptor, Family};
 use crate::placement::topology::{Edit, Node, Topology};
 
@@ -166,7 +166,6 @@ impl Task<Comparison> for Comparing {
 
 impl Comparing {
     fn report(&self, context: &Context, curve: Vec<CurvePoint>) -> Comparison {
-        let nodes = Tally::new(&context.topology, &self.after).nodes;
         let before = &context.topology;
         let mut notes =
             context.notes(&[before, if self.is_example { before } else { &self.after }]);
@@ -191,11 +190,7 @@ impl Comparing {
             input: context.input.clone(),
             notes,
             by: context.options.measure(),
-            ideal_share: shares::ideal_share(
-                nodes
-                    .iter()
-                    .map(|node| (node.share_before, node.share_after)),
-            ),
+            ideal_share: Tally::new(before, &self.after).ideal_share(),
             recommended: None,
             contenders: self.contenders.clone(),
             curve,

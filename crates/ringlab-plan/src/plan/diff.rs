@@ -7,7 +7,7 @@ use crate::placement::topology::{Node, Role, Topology};
 /// Two topologies whose nodes share one numbering: those before the change, then the new ones.
 #[derive(Debug)]
 pub(super) struct Diff {
-    before: Topology,
+    pub(super) before: Topology,
     pub(super) after: Topology,
     /// The shared number of each node of `after`.
     pub(super) numbers: Vec<usize>,

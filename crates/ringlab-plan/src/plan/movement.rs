@@ -12,7 +12,7 @@ pub(super) use self::report::{hot_key_table, node_table, slot_table};
 use super::analysis::{Context, Task};
 use super::majority::Masters;
 use super::options::no_effect;
-use super::shares::{ideal_share, peak};
+use super::shares::peak;
 use super::slots::{SlotLoads, notes_on_down_masters};
 use super::tally::Tally;
 use super::{Analysis, Change, NodeLoad, Options, PlanError, SlotMove, Step, format};
@@ -173,11 +173,7 @@ impl Planning {
                 .iter()
                 .map(|node| node.after.keys.saturating_sub(node.before.keys))
                 .sum(),
-            ideal_share: ideal_share(
-                nodes
-                    .iter()
-                    .map(|node| (node.share_before, node.share_after)),
-            ),
+            ideal_share: tally.ideal_share(),
             bandwidth: context.options.bandwidth,
             seconds: most(|node| node.sent.bytes.max(node.received.bytes))
                 .map(|bytes| bytes as f64 / context.options.bandwidth),

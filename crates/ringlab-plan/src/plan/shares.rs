@@ -28,6 +28,19 @@ pub(super) fn fair_shares(topology: &Topology) -> Vec<f64> {
     nodes.iter().map(share).collect()
 }
 
+/// Returns the [`fair_shares`], but 0 for a Redis master without slots, which takes no part yet.
+pub(super) fn shares_in_use(topology: &Topology) -> Vec<f64> {
+    let shares = fair_shares(topology);
+    let Some(slots) = topology.slots() else {
+        return shares;
+    };
+    let mut in_use = vec![0.0; shares.len()];
+    for master in slots.iter().flatten().copied().map(usize::from) {
+        in_use[master] = shares[master];
+    }
+    in_use
+}
+
 pub(super) fn serving_weight(node: &Node) -> f64 {
     if node.is_serving() { node.weight } else { 0.0 }
 }

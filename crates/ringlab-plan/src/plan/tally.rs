@@ -7,7 +7,7 @@ use ringlab_core::keyspace::Load;
 use super::Measure;
 use super::diff::Diff;
 use super::majority::{copies, default_quorum, quorum_base};
-use super::shares::fair_shares;
+use super::shares::{fair_shares, ideal_share, shares_in_use};
 use crate::placement::topology::{Node, Topology};
 
 /// A node's load, counting every copy that it holds. In Redis Cluster only masters count.
@@ -87,6 +87,23 @@ pub(super) struct Tally {
 }
 
 impl Tally {
+    /// Returns the share of copies that an ideal placement moves for this change.
+    pub(super) fn ideal_share(&self) -> f64 {
+        let mut shares = vec![(0.0, 0.0); self.nodes.len()];
+        for (row, share) in shares.iter_mut().zip(shares_in_use(&self.diff.before)) {
+            row.0 = share;
+        }
+        for (&number, share) in self
+            .diff
+            .numbers
+            .iter()
+            .zip(shares_in_use(&self.diff.after))
+        {
+            shares[number].1 = share;
+        }
+        ideal_share(shares.into_iter())
+    }
+
     pub(super) fn new(before: &Topology, after: &Topology) -> Self {
         let diff = Diff::new(before, after);
         let named = |name: &String| NodeLoad {

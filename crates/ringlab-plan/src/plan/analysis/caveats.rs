@@ -28,6 +28,7 @@ pub(crate) struct Caveats {
     pub(crate) unread: u64,
     /// The first key of each kind, and the number of such keys.
     unrouted: Option<(String, u64)>,
+    padded: Option<(String, u64)>,
     altered: Option<((String, Altered), u64)>,
     /// The type that the last unusual key seemed to have, and the number of such keys.
     suspected: Option<(&'static str, u64)>,
@@ -48,6 +49,7 @@ impl Caveats {
             empty: 0,
             unread: 0,
             unrouted: None,
+            padded: None,
             altered: None,
             suspected: None,
             partition_check: None,
@@ -74,6 +76,8 @@ impl Caveats {
                     self.altered
                         .get_or_insert_with(|| ((quoted(key), altered), 0))
                         .1 += load.keys;
+                } else if self.is_moved_by_spaces(key) {
+                    self.padded.get_or_insert_with(|| (quoted(key), 0)).1 += load.keys;
                 }
             }
             Some(Unhashed::Absent) => self.absent = self.absent.saturating_add(load.requests),
@@ -83,6 +87,14 @@ impl Caveats {
             }
         }
         unhashed.is_none()
+    }
+
+    /// Whether a text key would have another owner without the white space around it.
+    fn is_moved_by_spaces(&self, key: &[u8]) -> bool {
+        let trimmed = key.trim_ascii();
+        (1..key.len()).contains(&trimmed.len())
+            && str::from_utf8(trimmed).is_ok_and(|text| !text.contains(char::is_control))
+            && self.topology.owner(key) != self.topology.owner(trimmed)
     }
 
     /// Checks the dump's partitions, and counts its records without a key. Returns the number of
@@ -273,7 +285,15 @@ impl Caveats {
         let suspected = serializer.map(|kind| {
             format!("These keys are hashed as strings. If the producer serializes {kind}, set the key type.")
         });
-        altered.into_iter().chain(suspected).collect()
+        let padded = self.padded.as_ref().map(|(example, number)| {
+            format!(
+                "Trailing or leading spaces change the owner of {} of {}, such as {example}. If the \
+                 real keys have no such spaces, remove them from the file.",
+                count(*number),
+                plural(self.total.keys, "key"),
+            )
+        });
+        [padded, altered, suspected].into_iter().flatten().collect()
     }
 
     fn suspected_type(&self) -> Option<&'static str> {

@@ -157,3 +157,45 @@ fn a_new_address_moves_the_keys_even_if_the_name_stays() {
         (9, "cache (new:1)")
     );
 }
+
+#[test]
+fn the_ideal_counts_a_redis_master_only_while_it_has_slots() {
+    let masters = ["0-5460", "5461-10922", "10923-16383", ""]
+        .into_iter()
+        .zip(1..);
+    let line = |(slots, n): (&str, u8)| {
+        format!("{n:040} 192.0.2.{n}:80@1 master - 0 0 {n} connected {slots}\n")
+    };
+    let (topology, empty) = (parse(&String::from_iter(masters.map(line))), "192.0.2.4:80");
+    for (edit, ideal) in [
+        (Edit::Add(Node::new(empty)), 0.25),
+        (Edit::Remove(empty.into()), 0.0),
+    ] {
+        let change = Change::Edits(vec![edit]);
+        let plan = run(plan(&topology, &change, &Options::default()), &keys(99));
+        assert!(
+            (plan.ideal_share - ideal).abs() < 1e-9,
+            "{}",
+            plan.ideal_share
+        );
+    }
+}
+
+#[test]
+fn the_report_says_when_spaces_change_the_owners_of_keys() {
+    for (pattern, is_noted) in [("# ", true), ("#\t", true), ("a #", false), ("{#} ", false)] {
+        let padded = keys(99)
+            .into_iter()
+            .map(|(key, load)| (pattern.replace('#', &key), load));
+        let change = Change::Edits(vec![add()]);
+        let plan = run(
+            plan(&redis(), &change, &Options::default()),
+            &padded.collect(),
+        );
+        let has_note = plan
+            .notes
+            .iter()
+            .any(|note| note.contains("spaces change the owner"));
+        assert_eq!(has_note, is_noted, "{pattern:?}");
+    }
+}
