@@ -54,7 +54,7 @@ use ringlab_core::time::Instant;
 use self::checkpoint::Checkpoint;
 use self::contents::Contents;
 use self::faults::Faults;
-pub(crate) use self::history::{History, modulo_owners};
+pub(crate) use self::history::{Before, History, modulo_owners};
 pub(crate) use self::interactive::Hidden;
 use self::modulo::ModuloCounter;
 use self::picture::Bins;

@@ -33,6 +33,7 @@ pub mod test_run;
 mod goal;
 mod run;
 mod timeline;
+mod undo;
 mod view;
 
 #[cfg(test)]
@@ -46,27 +47,40 @@ use ringlab_core::keyspace::Keyspace;
 
 use self::goal::Goal;
 use self::protocol::{
-    ACTIONS_MAX, Action, Control, Frame, LabError, Link, LinkError, Poll, RunSummary, Watch,
+    ACTIONS_MAX, Action, ActionKind, Control, Frame, LabError, Link, LinkError, Poll, RunSummary,
+    Watch,
 };
-use self::run::Rejection;
+use self::run::{Rejection, command_label};
 use self::timeline::Timeline;
+use self::undo::{Other, Undone};
 use self::view::View;
 use crate::engine::Engine;
-use crate::engine::protocol::{ClusterSpec, Command, KeySource, Refusal, Subject, UndoAction};
+use crate::engine::protocol::{ClusterSpec, Command, KeySource, Refusal, Subject};
 use crate::world::cluster::HOLD_STEP;
 
 /// A simulated cluster driven by [`Control`]s and observed through [`Frame`]s.
 #[derive(Debug)]
 pub struct Lab {
     timeline: Timeline,
-    /// The timeline on the other side of the last [`load`](Self::load), and the command that
-    /// returns to it: undo or redo.
-    other: Option<(Command, Timeline)>,
+    other: Option<Other>,
+    /// The latest is last.
+    undone: Vec<Undone>,
+    /// The kind of the last action, if it was recorded and is still the end of the log.
+    amendable: Option<ActionKind>,
+    deferred: Option<Deferred>,
     goal: Option<Goal>,
     /// Controls that wait for the goal to be reached.
     queue: VecDeque<Control>,
     view: View,
     rejections: Vec<Rejection>,
+}
+
+/// A rebuild would complete the change in progress without a transfer, so it waits outside the log.
+#[derive(Clone, Copy, Debug)]
+struct Deferred {
+    virtual_nodes: u32,
+    /// The number of actions before it.
+    after: usize,
 }
 
 impl Lab {
@@ -87,6 +101,9 @@ impl Lab {
                 .then(|| Goal::seek(timeline.now(), target)),
             timeline,
             other: None,
+            undone: Vec::new(),
+            amendable: None,
+            deferred: None,
             queue: VecDeque::new(),
             view: View::default(),
             rejections: Vec::new(),
@@ -107,6 +124,7 @@ impl Lab {
             let until = self.timeline.now() + poll.advance;
             self.timeline.play(until, &mut has_time);
         }
+        self.apply_deferred();
         self.timeline.run.engine.continue_report();
 
         let mut frame = self.view.frame(&mut self.timeline, poll.seen, &poll.watch);
@@ -114,10 +132,13 @@ impl Lab {
         frame.seeking = self
             .goal
             .map(|goal| goal.progress(&self.timeline, &frame.snapshot));
-        if self.crosses_load(&Command::Undo) {
-            frame.snapshot.undo = Some(UndoAction::Load);
-        } else if self.crosses_load(&Command::Redo) {
-            frame.snapshot.redo = Some(UndoAction::Load);
+        self.report_undo(&mut frame);
+        if let Some(Deferred { virtual_nodes, .. }) = self.deferred {
+            frame.queued_virtual_nodes = Some(virtual_nodes);
+            frame.queued.push(command_label(
+                &Command::VirtualNodes(virtual_nodes),
+                self.engine(),
+            ));
         }
         for rejection in self.rejections.drain(..) {
             match rejection {
@@ -172,7 +193,7 @@ impl Lab {
     }
 
     /// Starts a new timeline with other keys and the current nodes, settings and workload.
-    /// [`Command::Undo`] returns to the previous timeline.
+    /// Undo returns to the previous timeline.
     pub fn load(&mut self, keys: KeySource, keyspace: Arc<Keyspace>) {
         let spec = ClusterSpec {
             keys,
@@ -180,7 +201,7 @@ impl Lab {
             ..self.engine().full_spec()
         };
         if let Some(previous) = self.start_over(spec, keyspace) {
-            self.other = Some((Command::Undo, previous));
+            self.keep_for_undo(previous, "Load keys");
             self.apply_queued();
         }
     }
@@ -214,6 +235,7 @@ impl Lab {
             && goal.pursue(&mut self.timeline, has_time)
         {
             self.goal = None;
+            self.apply_deferred();
             self.apply_queued();
         }
     }
@@ -229,7 +251,13 @@ impl Lab {
     }
 
     fn apply(&mut self, control: Control) {
+        if matches!(control, Control::Seek(_) | Control::Switch(_)) {
+            (self.deferred, self.amendable) = (None, None);
+        }
         match control {
+            Control::Undo { keep } => self.undo(keep),
+            Control::Redo => self.redo(),
+            Control::Amend(action) => self.amend(action),
             Control::Act(action) => self.act(action),
             Control::Step => self.goal = Some(Goal::Step),
             Control::Seek(target) => {
@@ -244,6 +272,7 @@ impl Lab {
             Control::ClearHistory => {
                 self.start_over(self.engine().full_spec(), self.engine().keyspace().clone());
                 self.other = None;
+                self.undone.clear();
             }
         }
     }
@@ -255,36 +284,55 @@ impl Lab {
             }
             Action::Command(Command::Settle) => self.goal = Some(Goal::settle(self.timeline.now())),
             Action::Command(command) if self.crosses_load(&command) => {
-                if let Some((_, other)) = self.other.take() {
-                    let back = if command == Command::Undo {
-                        Command::Redo
-                    } else {
-                        Command::Undo
-                    };
-                    self.other = Some((back, self.replace_timeline(other)));
-                }
+                self.undone.clear();
+                self.switch_timelines();
             }
             action => {
-                let is_about_messages = action.is_about_messages();
-                if let Err(rejection) = self.timeline.act(action) {
-                    return self.rejections.push(rejection);
-                }
-                self.other.take_if(|(command, _)| *command == Command::Redo);
-                if is_about_messages || self.timeline.run.has_held_messages() {
-                    let until = self.timeline.now() + HOLD_STEP;
-                    self.goal = Some(Goal::React { until });
+                if self.record(action) {
+                    self.forget_undone();
                 }
             }
         }
     }
 
-    /// Returns whether `command` undoes or redoes the loading of keys.
-    fn crosses_load(&self, command: &Command) -> bool {
-        let leads_to_other = self
-            .other
-            .as_ref()
-            .is_some_and(|(other, _)| other == command);
-        leads_to_other && (*command == Command::Redo || !self.engine().can_undo())
+    /// Takes an action or defers it. Returns `false` if it is rejected.
+    fn record(&mut self, action: Action) -> bool {
+        let (kind, is_about_messages) = (action.kind(), action.is_about_messages());
+        let mut deferred = None;
+        if let Action::Command(Command::VirtualNodes(virtual_nodes)) = action {
+            let after = self.timeline.taken().len();
+            (self.deferred, deferred) = (
+                None,
+                Some(Deferred {
+                    virtual_nodes,
+                    after,
+                }),
+            );
+        }
+        let result = self.timeline.act(action);
+        self.amendable = result.is_ok().then_some(kind);
+        match result {
+            Err(Rejection::Lab(LabError::RebuildDuringChange)) if deferred.is_some() => {
+                self.deferred = deferred
+            }
+            Err(rejection) => {
+                self.rejections.push(rejection);
+                return false;
+            }
+            Ok(()) if is_about_messages || self.timeline.run.has_held_messages() => {
+                let until = self.timeline.now() + HOLD_STEP;
+                self.goal = Some(Goal::React { until });
+            }
+            Ok(()) => {}
+        }
+        true
+    }
+
+    fn apply_deferred(&mut self) {
+        let is_due = self.goal.is_none() && !self.engine().is_changing();
+        if let Some(deferred) = self.deferred.take_if(|_| is_due) {
+            self.record(Command::VirtualNodes(deferred.virtual_nodes).into());
+        }
     }
 
     /// Starts a timeline from `spec`. Returns the previous one, unless the spec is rejected.
@@ -308,6 +356,7 @@ impl Lab {
     fn replace_timeline(&mut self, mut timeline: Timeline) -> Timeline {
         timeline.run.engine.continue_snapshots_of(self.engine());
         self.timeline.drop_checkpoints();
+        (self.deferred, self.amendable) = (None, None);
         (self.goal, self.view) = (None, View::default());
         std::mem::replace(&mut self.timeline, timeline)
     }

@@ -1,14 +1,21 @@
 //! Records an engine's layouts and faults as they occur. Recording never affects the cluster.
 
+mod effects;
 mod flows;
+mod members;
+mod observed;
 
 use std::sync::Arc;
 
-use ringlab_core::ring::Ring;
+use ringlab_core::ring::{NodeId, Ring};
+use ringlab_core::store::protocol::layout::Placement;
 
+pub(crate) use self::effects::Before;
 pub(crate) use self::flows::modulo_owners;
 use super::Engine;
-use super::protocol::{Cause, ClusterSpec, HISTORY_MAX, HistoryEntry, Member, Redistribution};
+use super::protocol::{
+    Cause, ClusterSpec, Condition, HISTORY_MAX, HistoryEntry, Member, Redistribution,
+};
 use super::rebuild::build_ring;
 use super::report::balance;
 
@@ -23,6 +30,8 @@ pub(crate) struct History {
     /// The engine's count of changes when it was last observed.
     changes_begun: u32,
     next_id: u32,
+    /// The nodes that the last entry waits for, if it is a fault.
+    recovering: Vec<NodeId>,
 }
 
 impl History {
@@ -33,8 +42,9 @@ impl History {
             ring: engine.ring.clone(),
             changes_begun: engine.changes_begun,
             next_id: 0,
+            recovering: Vec::new(),
         };
-        history.push(Cause::Start, None, engine);
+        history.push(Cause::Start, &Before::default(), engine);
         history
     }
 
@@ -48,8 +58,15 @@ impl History {
         (before, self.ring_at(index), &self.specs[index])
     }
 
-    /// Records a change that the cluster has begun, if there is a new one. Otherwise takes O(1).
+    /// Records a change that the cluster has begun, or the end of a recovery. Otherwise takes O(1).
     pub(crate) fn observe(&mut self, engine: &Engine) {
+        if !(self.recovering.iter()).all(|&node| effects::is_recovering(engine, node)) {
+            self.update_fault(engine);
+        }
+        self.record_change(&Before::default(), engine);
+    }
+
+    pub(crate) fn record_change(&mut self, before: &Before, engine: &Engine) {
         let is_new = !Arc::ptr_eq(&self.ring, &engine.ring);
         let Some(report) = engine.change.as_ref().filter(|_| is_new) else {
             return;
@@ -57,6 +74,7 @@ impl History {
         let is_takeover = self.changes_begun == engine.changes_begun;
         self.changes_begun = engine.changes_begun;
         let blocked = self.last_change().filter(|_| is_takeover);
+        let lost = blocked.map(|index| self.entries[index].lost.clone());
         let mut actions = match blocked.map(|index| self.retract(index)) {
             Some(Cause::Actions(actions)) => actions,
             _ => Vec::new(),
@@ -66,39 +84,69 @@ impl History {
         let cause = self
             .setting_changed(engine)
             .unwrap_or(Cause::Actions(actions));
-        self.push(cause, Some(report.to_copy.keys), engine);
+        let entry = self.push(cause, before, engine);
+        entry.copies = Some(report.to_copy.keys);
+        entry.lost.extend(lost.unwrap_or_default());
     }
 
-    /// Records a rebuild. An undo takes its change out of the history, and consecutive numbers of
-    /// virtual nodes, such as the stops of a slider, make one entry.
+    /// Records a rebuild. An undo takes its change out of the history.
     pub(crate) fn record_rebuild(&mut self, is_undo: bool, engine: &Engine) {
         let has_layout = |spec: &ClusterSpec| {
             spec.nodes == engine.spec.nodes
                 && spec.settings.virtual_nodes == engine.spec.settings.virtual_nodes
                 && spec.settings.quorum_config() == engine.spec.settings.quorum_config()
         };
-        if let Some(index) = self.last_change() {
-            let is_sliding = matches!(self.last().cause, Cause::VirtualNodes(_))
-                && matches!(self.setting_changed(engine), Some(Cause::VirtualNodes(_)));
-            if is_sliding || is_undo && has_layout(&self.specs[index - 1]) {
-                self.retract(index);
-            }
+        if let Some(index) = self.last_change()
+            && is_undo
+            && has_layout(&self.specs[index - 1])
+        {
+            self.retract(index);
         }
         if !self.specs.last().is_some_and(|spec| has_layout(spec)) {
             let action = engine.undo.undoable().filter(|_| !is_undo);
             let cause = action.map_or(Cause::Undo, |action| Cause::Actions(vec![action.clone()]));
-            self.push(self.setting_changed(engine).unwrap_or(cause), None, engine);
+            self.push(
+                self.setting_changed(engine).unwrap_or(cause),
+                &Before::default(),
+                engine,
+            );
         }
         self.ring = engine.ring.clone();
         self.changes_begun = engine.changes_begun;
     }
 
-    /// Records a fault or a recovery, if it changed which members can be reached.
-    pub(crate) fn record_fault(&mut self, label: &str, engine: &Engine) {
-        self.observe(engine);
-        if self.last().members != members(engine) {
-            self.push(Cause::Fault(label.to_owned()), None, engine);
+    /// Records a fault or a recovery, if it changed which members can be reached or have their data.
+    pub(crate) fn record_fault(&mut self, label: &str, before: &Before, engine: &Engine) {
+        let state = |member: &Member| (member.is_unreachable, member.is_wiped);
+        let (old, new) = (&self.last().members, self.members(engine));
+        if old.iter().map(state).ne(new.iter().map(state)) {
+            self.push(Cause::Fault(label.to_owned()), before, engine);
+            self.update_fault(engine);
         }
+    }
+
+    /// Measures the last entry's impact, which falls as the nodes that it brought back recover.
+    fn update_fault(&mut self, engine: &Engine) {
+        self.recovering.clear();
+        if let Some(entry) = self.entries.last_mut().filter(|entry| entry.is_fault()) {
+            let entry = Arc::make_mut(entry);
+            entry.impact[1] = effects::impact(engine);
+            for member in &mut entry.members {
+                member.is_recovering = effects::is_recovering(engine, member.id);
+                self.recovering
+                    .extend(member.is_recovering.then_some(member.id));
+            }
+        }
+    }
+
+    fn members(&self, engine: &Engine) -> Vec<Member> {
+        let previous = self.entries.last().map_or(&[][..], |entry| &entry.members);
+        let mut members = members::of(&engine.spec.nodes, previous);
+        for member in &mut members {
+            member.is_unreachable = !engine.is_reachable(member.id);
+            member.is_wiped = engine.condition(member.id) == Condition::Wiped;
+        }
+        members
     }
 
     fn last(&self) -> &HistoryEntry {
@@ -131,31 +179,48 @@ impl History {
     }
 
     /// Takes O(points + keys).
-    fn push(&mut self, cause: Cause, copies: Option<u64>, engine: &Engine) {
-        let members = members(engine);
-        let previous = self.entries.last();
+    fn push(&mut self, cause: Cause, before: &Before, engine: &Engine) -> &mut HistoryEntry {
+        let members = self.members(engine);
+        let previous = self.entries.last().map(Arc::as_ref);
         let change = flows::Change {
             rings: [&self.ring, &engine.ring],
             members: [previous.map_or(&members, |entry| &entry.members), &members],
             contents: &engine.contents,
         };
-        let entry = HistoryEntry {
-            id: self.next_id,
-            cause,
-            ring: change.on_ring(&engine.primaries),
-            modulo: change.by_modulo(previous.map(|entry| &entry.modulo)),
-            ideal: balance(&self.ring, &engine.ring, engine.contents.total()).keys,
-            copies,
-            members,
+        let moves = [
+            change.on_ring(&engine.primaries),
+            change.by_modulo(previous.map(|entry| &entry.modulo)),
+        ];
+        let old_contents = before.contents.as_ref().unwrap_or(&engine.contents);
+        let settings = &engine.spec.settings;
+        let placement = Placement {
+            ring: engine.ring.clone(),
+            sizes: settings.quorum_config(),
         };
+        let quorum = placement.effective_quorum();
+        let mut entry = HistoryEntry {
+            id: self.next_id,
+            ideal: balance(&self.ring, &engine.ring, engine.contents.total()).keys,
+            lost: effects::lost(&self.ring, [old_contents, &engine.contents]),
+            impact: [before.impact; 2],
+            quorum: (quorum.replication.n, quorum.r, quorum.w),
+            virtual_nodes: settings.virtual_nodes,
+            ..HistoryEntry::following(previous, cause, members, moves)
+        };
+        if let Some(old) = self.specs.last() {
+            entry.other_copies = effects::other_copies([
+                (&self.ring, old.settings.replication(), old_contents),
+                (&engine.ring, settings.replication(), &engine.contents),
+            ]);
+        }
         if self.entries.len() > HISTORY_MAX {
             self.entries.remove(0);
             self.specs.remove(0);
         }
-        self.entries.push(Arc::new(entry));
         self.specs.push(engine.spec.clone());
         self.ring = engine.ring.clone();
         self.next_id += 1;
+        Arc::make_mut(self.entries.push_mut(Arc::new(entry)))
     }
 
     /// Removes the last change and returns its cause. The faults since then move to the layout
@@ -168,6 +233,7 @@ impl History {
             for member in &mut members {
                 if let Some(index) = fault.index_of(member.id) {
                     member.is_unreachable = fault.members[index].is_unreachable;
+                    member.is_wiped = fault.members[index].is_wiped;
                 }
             }
             if members != base.members {
@@ -175,6 +241,9 @@ impl History {
                     members,
                     ring: unchanged(&base.ring),
                     modulo: unchanged(&base.modulo),
+                    quorum: base.quorum,
+                    virtual_nodes: base.virtual_nodes,
+                    running_totals: base.running_totals,
                     ..HistoryEntry::clone(fault)
                 }));
             }
@@ -196,19 +265,34 @@ fn unchanged(previous: &Redistribution) -> Redistribution {
     }
 }
 
-fn members(engine: &Engine) -> Vec<Member> {
-    let nodes = &engine.spec.nodes;
-    let total_weight: f64 = nodes
-        .iter()
-        .map(|it| f64::from(it.weight.thousandths()))
-        .sum();
-    let members = nodes.iter().map(|node| Member {
-        id: node.id,
-        name: node.name.clone(),
-        fair: f64::from(node.weight.thousandths()) / total_weight,
-        is_unreachable: !engine.is_reachable(node.id),
-    });
-    let mut members: Vec<_> = members.collect();
-    ringlab_core::sorted::sort_by_key(&mut members, |member| member.id);
-    members
+impl HistoryEntry {
+    /// Creates the entry after `previous`, with only the primaries that move.
+    fn following(
+        previous: Option<&Self>,
+        cause: Cause,
+        members: Vec<Member>,
+        [ring, modulo]: [Redistribution; 2],
+    ) -> Self {
+        let mut entry = Self {
+            id: previous.map_or(0, |entry| entry.id + 1),
+            cause,
+            members,
+            ring,
+            modulo,
+            ideal: 0,
+            copies: None,
+            lost: Vec::new(),
+            impact: Default::default(),
+            quorum: Default::default(),
+            virtual_nodes: 0,
+            other_copies: Vec::new(),
+            running_totals: previous.map_or([0; 2], |entry| entry.running_totals),
+            is_estimate: false,
+        };
+        if previous.is_some_and(|previous| entry.has_other_members(previous)) {
+            entry.running_totals[0] += entry.ring.moved();
+            entry.running_totals[1] += entry.modulo.moved();
+        }
+        entry
+    }
 }

@@ -43,11 +43,11 @@ pub(super) use self::tracer::to_message;
 use self::traffic::Traffic;
 use self::users::Users;
 use super::protocol::{
-    Action, ActionKind, FailedRequest, Fate, HELD_DELAY_SECONDS, LabError, Marker, Ping, Workload,
-    WrongRead,
+    Action, ActionKind, FailedRequest, Fate, HELD_DELAY_SECONDS, LabError, Marker, Ping, Skew,
+    Workload, WrongRead,
 };
 use crate::engine::protocol::{Command, CommandError, Fault, Refusal, Request, Subject};
-use crate::engine::{COORDINATOR, Engine, History};
+use crate::engine::{Before, COORDINATOR, Engine, History};
 use crate::world::cluster::tap::{Payload, Tapped};
 use crate::world::fault::Fault as WorldFault;
 use crate::world::network::{Degradation, Endpoint};
@@ -81,6 +81,7 @@ pub(super) struct Run {
     crash: Option<(NodeId, Instant)>,
     pub(super) detection: Option<(NodeId, Duration)>,
     pub(super) last_action: Option<ActionKind>,
+    pub(super) last_label: Option<String>,
     /// The latest background request that failed, and how many have.
     pub(super) last_failure: Option<FailedRequest>,
     pub(super) failures: u64,
@@ -119,6 +120,7 @@ impl Run {
             crash: None,
             detection: None,
             last_action: None,
+            last_label: None,
             last_failure: None,
             failures: 0,
             recent_writes: 0,
@@ -135,6 +137,19 @@ impl Run {
 
     pub(super) const fn workload(&self) -> Workload {
         self.traffic.workload()
+    }
+
+    /// Returns the key that the workload singles out, if it does.
+    pub(super) fn hot_key(&self) -> Option<Key> {
+        let Workload {
+            rate: 1..,
+            skew: Skew::HotKey(1..),
+            ..
+        } = self.workload()
+        else {
+            return None;
+        };
+        self.traffic.keys.hottest()
     }
 
     pub(super) const fn has_held_messages(&self) -> bool {
@@ -195,12 +210,18 @@ impl Run {
     /// Takes an action that has passed [`Action::check`].
     pub(super) fn apply(&mut self, action: &Action) -> Result<(), Rejection> {
         let (label, kind) = describe(action, &self.engine);
+        let before = match action {
+            Action::Command(command) => Before::command(command, &self.engine),
+            _ => Before::default(),
+        };
         let result = self.dispatch(action);
         if result.is_ok() {
+            self.history.record_change(&before, &self.engine);
+            self.last_label = Some(label.clone());
             (self.last_action, self.recent_writes) = (Some(action.kind()), 0);
             self.actions += 1;
             if matches!(action, Action::Command(Command::Fault(_))) {
-                self.history.record_fault(&label, &self.engine);
+                self.history.record_fault(&label, &before, &self.engine);
                 self.gossip.record_faults(&self.engine);
             }
         }
@@ -391,7 +412,7 @@ impl Run {
                     }
                     self.users.record_event(&event);
                     self.gossip.record_event(node, now, &event);
-                    self.repairs.record_event(node, now, &event);
+                    self.repairs.record_event(node, now, &event, &self.engine);
                     self.logs.record_event(node, now, event);
                 }
             }

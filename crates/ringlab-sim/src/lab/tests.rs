@@ -15,6 +15,7 @@ mod settings;
 mod test_run;
 mod timeline;
 mod touches;
+mod undo;
 
 use ringlab_core::keyspace::KeyspaceBuilder;
 use ringlab_core::ring::NodeId;

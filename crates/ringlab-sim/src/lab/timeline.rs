@@ -15,7 +15,7 @@ use ringlab_core::time::Instant;
 pub(super) use self::branch::Branch;
 use self::branch::Position;
 use self::checkpoints::Checkpoints;
-use super::protocol::{Action, BranchId, LabError, Link, TIME_MAX, TimedAction};
+use super::protocol::{Action, BranchId, BranchInfo, LabError, Link, TIME_MAX, TimedAction};
 use super::run::{Rejection, Run, describe};
 use crate::engine::protocol::{Command, CommandError};
 use crate::engine::{Engine, Hidden};
@@ -120,6 +120,36 @@ impl Timeline {
         result
     }
 
+    /// Returns the actions that the run has taken.
+    pub(super) fn taken(&self) -> &[Rc<TimedAction>] {
+        &self.branch.actions()[..self.applied]
+    }
+
+    /// Removes the last action taken, and moves to a saved state before it. The caller then seeks to the
+    /// action's time. If the branch continues past now, it is kept beside the new one.
+    pub(super) fn retract(&mut self) -> Option<Rc<TimedAction>> {
+        let last = self.taken().last()?.clone();
+        let position = self.branch.position(last.at, self.applied - 1);
+        if self.is_in_past() {
+            self.last_id += 1;
+            self.enter(self.branch.fork(self.last_id, "Undo".to_owned(), &position));
+        } else {
+            let BranchInfo {
+                id, label, start, ..
+            } = self.branch.info.clone();
+            self.branch = self.branch.fork(id, label, &position);
+            self.branch.info.start = start.min(last.at);
+        }
+        self.restore(last.at);
+        Some(last)
+    }
+
+    /// Makes it quick to return to this moment.
+    pub(super) fn save_checkpoint(&mut self) {
+        self.checkpoints
+            .save(self.position(), &self.run, &self.branch, &self.others);
+    }
+
     fn prepare(&self, command: &mut Command) -> Result<(), LabError> {
         let engine = &self.run.engine;
         if let Command::Add(nodes) = command {
@@ -185,8 +215,7 @@ impl Timeline {
         }
         self.run.finish_instant();
         if self.saves_checkpoints && self.now() == checkpoint_at {
-            self.checkpoints
-                .save(self.position(), &self.run, &self.branch, &self.others);
+            self.save_checkpoint();
         }
     }
 

@@ -162,6 +162,13 @@ impl View {
             } else {
                 Vec::new()
             },
+            undoable: None,
+            redoable: None,
+            queued_virtual_nodes: None,
+            hot_key: run.hot_key().map(|key| {
+                let replicas = engine.layout().placement().replicas(key.token());
+                (key.bytes().to_vec(), replicas.to_vec())
+            }),
             snapshot,
         }
     }

@@ -27,7 +27,7 @@ impl Change<'_> {
     /// Counts what moves on the ring. `primaries` are those after the change.
     pub(super) fn on_ring(&self, primaries: &Primaries) -> Redistribution {
         let [old, new] = self.members;
-        let mut matrix = self.empty_matrix();
+        let mut matrix = empty_matrix(self.members);
         for moved in primary_moves(self.rings[0], self.rings[1]) {
             if let Some((from, to)) = index_of(old, moved.from).zip(index_of(new, moved.to)) {
                 matrix[from][to] += self.contents.load(moved.range).keys;
@@ -38,7 +38,7 @@ impl Change<'_> {
                 matrix[from][to] = primaries.load_of(member.id).keys - column_sum(&matrix, to);
             }
         }
-        self.summarize(matrix)
+        summarize(self.members, matrix)
     }
 
     /// Counts what would move under `hash mod n`, key by key unless the `previous` count still holds.
@@ -59,7 +59,7 @@ impl Change<'_> {
                     .filter_map(|&id| index_of(self.members[side], id)),
             )
         });
-        let mut matrix = self.empty_matrix();
+        let mut matrix = empty_matrix(self.members);
         let mut count = |token: Token, added: u64, removed: u64| {
             let owner = |owners: &[usize]| owners[(token.0 % owners.len() as u64) as usize];
             let cell = &mut matrix[owner(&old)][owner(&new)];
@@ -71,59 +71,58 @@ impl Change<'_> {
         }
         self.contents
             .for_each_write(&mut |token, added, shadowed| count(token, added.keys, shadowed.keys));
-        self.summarize(matrix)
-    }
-
-    fn empty_matrix(&self) -> Matrix {
-        vec![vec![0; self.members[1].len()]; self.members[0].len()]
-    }
-
-    fn summarize(&self, mut matrix: Matrix) -> Redistribution {
-        let [old, new] = self.members;
-        let before = matrix.iter().map(|row| row.iter().sum()).collect();
-        let after = (0..new.len()).map(|to| column_sum(&matrix, to)).collect();
-        for (row, member) in matrix.iter_mut().zip(old) {
-            if let Some(same) = index_of(new, member.id) {
-                row[same] = 0;
-            }
-        }
-        let pairs = matrix.iter().flatten().filter(|&&keys| keys > 0).count();
-        let is_exact = pairs <= GROUPS_MAX.pow(2).max(old.len() + new.len());
-        let groups = |nodes: usize| {
-            let size = if is_exact {
-                1
-            } else {
-                nodes.div_ceil(GROUPS_MAX)
-            };
-            (0..nodes)
-                .step_by(size)
-                .map(move |first| first..nodes.min(first + size))
-        };
-        let mut flows = Vec::new();
-        for from in groups(old.len()) {
-            for to in groups(new.len()) {
-                let keys = matrix[from.clone()]
-                    .iter()
-                    .flat_map(|row| &row[to.clone()])
-                    .sum();
-                if keys > 0 {
-                    flows.push(Flow {
-                        from: from.clone(),
-                        to,
-                        keys,
-                    });
-                }
-            }
-        }
-        Redistribution {
-            before,
-            after,
-            flows,
-        }
+        summarize(self.members, matrix)
     }
 }
 
-fn index_of(members: &[Member], id: NodeId) -> Option<usize> {
+pub(super) fn empty_matrix([old, new]: [&[Member]; 2]) -> Matrix {
+    vec![vec![0; new.len()]; old.len()]
+}
+
+pub(super) fn summarize([old, new]: [&[Member]; 2], mut matrix: Matrix) -> Redistribution {
+    let before = matrix.iter().map(|row| row.iter().sum()).collect();
+    let after = (0..new.len()).map(|to| column_sum(&matrix, to)).collect();
+    for (row, member) in matrix.iter_mut().zip(old) {
+        if let Some(same) = index_of(new, member.id) {
+            row[same] = 0;
+        }
+    }
+    let pairs = matrix.iter().flatten().filter(|&&keys| keys > 0).count();
+    let is_exact = pairs <= GROUPS_MAX.pow(2).max(old.len() + new.len());
+    let groups = |nodes: usize| {
+        let size = if is_exact {
+            1
+        } else {
+            nodes.div_ceil(GROUPS_MAX)
+        };
+        (0..nodes)
+            .step_by(size)
+            .map(move |first| first..nodes.min(first + size))
+    };
+    let mut flows = Vec::new();
+    for from in groups(old.len()) {
+        for to in groups(new.len()) {
+            let keys = matrix[from.clone()]
+                .iter()
+                .flat_map(|row| &row[to.clone()])
+                .sum();
+            if keys > 0 {
+                flows.push(Flow {
+                    from: from.clone(),
+                    to,
+                    keys,
+                });
+            }
+        }
+    }
+    Redistribution {
+        before,
+        after,
+        flows,
+    }
+}
+
+pub(super) fn index_of(members: &[Member], id: NodeId) -> Option<usize> {
     members.binary_search_by_key(&id, |member| member.id).ok()
 }
 

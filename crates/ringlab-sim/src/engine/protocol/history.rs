@@ -29,6 +29,39 @@ pub struct HistoryEntry {
     pub ideal: u64,
     /// The number of copies that the change transfers, counting every replica. `None` for a fault or a rebuild.
     pub copies: Option<u64>,
+    /// The keys whose last copy the event destroyed, by their primaries. The other figures exclude them.
+    #[serde(default)]
+    pub lost: Vec<(NodeId, u64)>,
+    /// For a fault, the keys that were affected just before it, and those after it.
+    #[serde(default)]
+    pub impact: [Impact; 2],
+    /// N, R and W in effect.
+    #[serde(default)]
+    pub quorum: (u32, u32, u32),
+    /// Virtual nodes per unit of weight.
+    #[serde(default)]
+    pub virtual_nodes: u32,
+    /// The copies that each node keeps for other primaries, before and after. Empty in a large cluster.
+    #[serde(default)]
+    pub other_copies: Vec<(NodeId, u64, u64)>,
+    /// The keys that all joins and removals so far have moved, on the ring and under `hash mod n`.
+    #[serde(default)]
+    pub running_totals: [u64; 2],
+    /// Whether the figures come from the widths of ranges, and not from counting keys.
+    #[serde(default)]
+    pub is_estimate: bool,
+}
+
+/// The keys that failed nodes affect.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Impact {
+    /// Keys whose reads fail, or reach no replica.
+    pub unreadable: u64,
+    /// Keys whose writes fail.
+    pub unwritable: u64,
+    /// Keys with a replica that cannot serve them, including the others here.
+    pub under_replicated: u64,
 }
 
 /// The event behind a [`HistoryEntry`].
@@ -61,6 +94,15 @@ pub struct Member {
     pub fair: f64,
     /// Whether it was stopped, paused or partitioned.
     pub is_unreachable: bool,
+    /// Whether it was stopped, with an empty disk.
+    #[serde(default)]
+    pub is_wiped: bool,
+    /// Whether it had returned, but did not yet serve its keys.
+    #[serde(default)]
+    pub is_recovering: bool,
+    /// A small number from 1, which no other node has while this one is a member. It selects a colour.
+    #[serde(default)]
+    pub slot: u32,
 }
 
 /// How a change shares out the keys under one placement.
@@ -108,6 +150,19 @@ impl HistoryEntry {
     #[must_use]
     pub const fn is_fault(&self) -> bool {
         matches!(self.cause, Cause::Fault(_))
+    }
+
+    /// Returns the keys that the event destroyed.
+    #[must_use]
+    pub fn lost_keys(&self) -> u64 {
+        self.lost.iter().map(|&(_, keys)| keys).sum()
+    }
+
+    /// Returns whether a node has joined or left since the `previous` entry.
+    #[must_use]
+    pub fn has_other_members(&self, previous: &Self) -> bool {
+        let [old, new] = [previous, self].map(|entry| entry.members.iter().map(|it| it.id));
+        old.ne(new)
     }
 
     /// Returns the position of a node among the members.

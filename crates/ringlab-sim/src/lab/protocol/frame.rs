@@ -140,6 +140,18 @@ pub struct Frame {
     /// The last 64 actions, oldest first, if they are watched.
     #[serde(default)]
     pub recent_actions: Vec<Action>,
+    /// A description of what [`Control::Undo`](super::Control::Undo) would take back.
+    #[serde(default)]
+    pub undoable: Option<String>,
+    /// A description of what [`Control::Redo`](super::Control::Redo) would do again.
+    #[serde(default)]
+    pub redoable: Option<String>,
+    /// The number of virtual nodes that waits for the changes in progress.
+    #[serde(default)]
+    pub queued_virtual_nodes: Option<u32>,
+    /// The workload's [hot key](super::Skew::HotKey), and its replicas.
+    #[serde(default)]
+    pub hot_key: Option<(Vec<u8>, Vec<NodeId>)>,
 }
 
 /// What is needed to draw an earlier change on the ring.

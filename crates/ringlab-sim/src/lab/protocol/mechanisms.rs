@@ -36,6 +36,12 @@ pub struct MerkleLevel {
     pub differing: u32,
     /// Both replicas' hashes below the first parent that differs.
     pub digests: Vec<[u64; 2]>,
+    /// The position of the first of those in its level.
+    #[serde(default)]
+    pub first: u32,
+    /// The same hashes at the end of the repair, if there was one.
+    #[serde(default)]
+    pub repaired: Vec<[u64; 2]>,
 }
 
 /// What an anti-entropy exchange sent, as its initiator counted it.

@@ -42,6 +42,16 @@ pub enum Control {
     Switch(BranchId),
     /// Starts again at time zero with the current nodes, settings, written keys and workload.
     ClearHistory,
+    /// Removes the last action from the log, and returns to the moment before it. Unlike
+    /// [`Command::Undo`](crate::engine::protocol::Command::Undo), this can take back any action.
+    Undo {
+        /// The number of actions at the start of the log that must stay.
+        keep: u32,
+    },
+    /// Takes again the action that was last undone.
+    Redo,
+    /// Takes an action in place of the last one, if that is of the same kind, as a dragged slider does.
+    Amend(Action),
 }
 
 /// Selects the optional details of a frame. Watching never affects the history.

@@ -27,6 +27,10 @@ impl KeyChooser {
         Self { keyspace, hottest }
     }
 
+    pub(super) fn hottest(&self) -> Option<Key> {
+        Key::new(self.keyspace.key(self.hottest?)).ok()
+    }
+
     pub(super) fn choose(&self, skew: Skew, rng: &mut SimRng) -> Option<Key> {
         let hottest = self.hottest?;
         let (rows, requests) = (self.keyspace.len(), self.keyspace.total().requests);

@@ -45,7 +45,13 @@ impl Repairs {
         }
     }
 
-    pub(super) fn record_event(&mut self, node: NodeId, at: Instant, event: &Event) {
+    pub(super) fn record_event(
+        &mut self,
+        node: NodeId,
+        at: Instant,
+        event: &Event,
+        engine: &Engine,
+    ) {
         if !matches!(
             event,
             Event::ExchangeBegan { .. } | Event::ExchangeEnded { .. }
@@ -68,6 +74,21 @@ impl Repairs {
                 hashes: stats.digests + stats.keys,
                 records: stats.sent + stats.received,
             });
+            if let Some(trees) = trees(engine, comparison.nodes) {
+                let heights = (0..=trees[0].height()).rev();
+                for (level, height) in Rc::make_mut(&mut comparison).levels.iter_mut().zip(heights)
+                {
+                    let digests = |index| {
+                        trees
+                            .each_ref()
+                            .map(|it| it.digest(height, index).unwrap_or(0))
+                    };
+                    level.repaired = (level.first..)
+                        .take(level.digests.len())
+                        .map(digests)
+                        .collect();
+                }
+            }
             for node in comparison.nodes {
                 self.latest.insert(node, comparison.clone());
             }
@@ -115,6 +136,8 @@ pub(crate) fn compare_trees(
                 .buckets
                 .get()
                 .div_ceil(FAN_OUT.pow(height.into())),
+            first: compared[0],
+            repaired: Vec::new(),
             compared: compared.len() as u32,
             differing: indices.len() as u32,
             digests: compared

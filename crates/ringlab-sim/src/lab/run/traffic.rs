@@ -24,7 +24,7 @@ const FIRST_NUMBER: u64 = 1 << 62;
 #[derive(Clone, Debug)]
 pub(super) struct Traffic {
     workload: Workload,
-    keys: KeyChooser,
+    pub(super) keys: KeyChooser,
     /// Separate from the cluster's, so that branches with different faults get the same requests.
     rng: SimRng,
     /// When the workload was set, and the requests sent since.

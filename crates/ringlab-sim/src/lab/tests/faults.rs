@@ -151,11 +151,20 @@ fn a_rebuild_cannot_complete_a_blocked_join_but_undo_cancels_it() {
     lab.control(Fault::Crash(NodeId(3)));
     lab.then(add_node(), 1);
     lab.then(put(User::Ada, "cart", "tea"), 1);
-    for command in [Command::VirtualNodes(4), Command::Undo] {
-        let frame = lab.then(command, 1);
-        assert_eq!(frame.errors, [LabError::RebuildDuringChange]);
-        assert_eq!(frame.blockers.len(), 1);
-    }
+    assert_eq!(
+        lab.then(Command::Undo, 1).errors,
+        [LabError::RebuildDuringChange]
+    );
+    let frame = lab.then(Command::VirtualNodes(4), 1);
+    assert_eq!(
+        (frame.blockers.len(), frame.queued_virtual_nodes),
+        (1, Some(4))
+    );
+    assert!(lab.then(Fault::Heal, 60).queued.is_empty());
+    assert_eq!(
+        (lab.spec().nodes.len(), lab.spec().settings.virtual_nodes),
+        (9, 4)
+    );
 
     let mut lab = super::lab(0);
     lab.control(Fault::Crash(NodeId(3)));

@@ -85,7 +85,7 @@ fn flows_count_every_key_under_both_placements() {
 }
 
 #[test]
-fn undo_takes_a_change_out_but_leaves_a_crash_and_a_slider_makes_one_entry() {
+fn undo_takes_a_change_out_but_leaves_a_crash() {
     let mut lab = lab(0);
     let causes = |lab: &mut Lab| {
         Vec::from_iter(
@@ -168,4 +168,38 @@ fn updates_keep_a_reader_current_past_the_limit() {
     }
     assert_eq!(lab.poll(poll, || true).history, None);
     assert_eq!((known.len(), known), (HISTORY_MAX + 1, entries(&mut lab)));
+}
+
+#[test]
+fn a_drag_is_one_entry_and_the_next_move_another() {
+    let mut lab = lab(10);
+    lab.then(Command::VirtualNodes(2), 1);
+    for stop in [4, 16] {
+        lab.then(Control::Amend(Command::VirtualNodes(stop).into()), 1);
+    }
+    lab.then(Command::VirtualNodes(32), 1);
+    let all = entries(&mut lab);
+    assert!(all.iter().map(|it| it.virtual_nodes).eq([8, 16, 32]));
+    assert_eq!(entries(&mut open(lab.link())), all);
+}
+
+#[test]
+fn members_keep_distinct_low_slots_while_others_come_and_go() {
+    let mut lab = lab(0);
+    for id in 4..30 {
+        lab.then(add_node(), 1);
+        lab.then(Command::Remove(vec![NodeId(id)]), 1);
+    }
+    let mut slots = BTreeMap::new();
+    for entry in entries(&mut lab) {
+        for (index, member) in entry.members.iter().enumerate() {
+            assert!(
+                entry.members[..index]
+                    .iter()
+                    .all(|it| it.slot != member.slot)
+            );
+            assert_eq!(*slots.entry(member.id).or_insert(member.slot), member.slot);
+        }
+    }
+    assert_eq!((slots.len(), slots.values().max()), (34, Some(&12)));
 }

@@ -4,6 +4,7 @@
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use super::*;
+use crate::engine::protocol::UndoAction;
 
 #[test]
 fn acting_in_the_past_starts_a_branch_and_keeps_the_original() {
