@@ -30,10 +30,15 @@ pub(super) fn Preview(Props { id }: &Props) -> Html {
     else {
         return Html::default();
     };
+    let reading = reading.clone();
     let form = Form {
         options,
         report,
-        reread: Callback::from(move |options| sender.send(&KeysRequest::Reread(options))),
+        reread: Callback::from(move |options: Options| {
+            sender.send(&KeysRequest::Reread(options.clone()));
+            // A second correction, made while the file is being read, must keep this one.
+            reading.set((*reading).clone().map(|it| Reading { options, ..it }));
+        }),
     };
     let mut automatic = Options::default();
     automatic.hashed.clone_from(&options.hashed);
