@@ -32,3 +32,10 @@ test('translated text stays current, and keys, values and names stay as they are
   await cluster.click('GET');
   await expectTranslated(page.locator('.key-result'), /^GET city → .?Lisbon.?$/, false);
 });
+
+test('without a translator, the DOM keeps its own methods', { tag: '@long' }, async ({ cluster, page }) => {
+  await cluster.open('');
+  await cluster.click('Add node');
+  await expect(cluster.result).toContainText('keys moved');
+  expect(await page.evaluate(() => String(Node.prototype.removeChild))).toContain('[native code]');
+});
