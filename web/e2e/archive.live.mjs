@@ -215,6 +215,9 @@ test('adds and removes nodes only after confirmation', async ({ servers, ui, pag
     for (const node of nodes) expect(await keysShown(ui, node.name)).toBe(node.keys);
   }).toPass();
   await expect.poll(async () => (await dots(ringOf(ui), 'column')).length).toBe(KEYS);
+  const moved = await inColumn(ringOf(ui), 'extra');
+  await expect(ui.role('region', 'Result')).toContainText(`${moved} keys moved`);
+  await expect(ui.role('listbox', 'Changes').locator('.history-label')).toHaveText(['Start', 'Add extra']);
   await review(page, 'live');
   await page.setViewportSize({ width: 390, height: 844 });
   await ui.role('button', 'Remove node-1').scrollIntoViewIfNeeded();

@@ -203,6 +203,9 @@ test(
     await expect(figure.locator('.current strong')).toHaveText('“bread, milk, tea”');
     await follow('repair/4');
     await expect(figure).toContainText(/sent 4\d hashes and [1-9] keys?, of 1,000 keys held/);
+    await expect(figure).toContainText('The trees then agreed.');
+    await expect(figure.locator('.m-differs')).toHaveCount(0);
+    await cluster.click('Up the trees');
     await expect(figure.locator('.m-differs')).toHaveCount(8);
     await cluster.click('Up the trees');
     await expect(figure.locator('.m-differs')).toHaveCount(6);

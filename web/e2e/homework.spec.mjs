@@ -116,7 +116,8 @@ test(
     await cluster.idle();
     for (const [index, [challenge, solve]] of Object.entries(SOLUTIONS).entries()) {
       await test.step(challenge, async () => {
-        await cluster.paste(`#challenge/${challenge}?name=${NAME}`);
+        // The name carries over from the first challenge.
+        await cluster.paste(`#challenge/${challenge}${index === 0 ? `?name=${NAME}` : ''}`);
         await expect(course.heading).toHaveText(`Chapter ${index + 1} of 8, challenge`);
         await expect(course.challenge).toContainText('Not solved yet');
         await cluster.idle();
@@ -138,6 +139,7 @@ test(
     const table = teacher.role('table', 'Verdicts');
     await expect(table.locator('.badge')).toHaveText(Array(8).fill('Solved'));
     await expect(table.getByRole('row').last().getByRole('cell')).toContainText([...cells, NAME, 'Solved']);
+    await expect(teacher.role('table', 'Totals')).toContainText(`${NAME}8`);
     const [run] = await Promise.all([page.context().waitForEvent('page'), table.getByRole('link').nth(4).click()]);
     await expect(run.locator('#app .verdict')).toContainText('Solved · 5 of 6');
   },

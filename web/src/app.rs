@@ -106,6 +106,14 @@ fn Dashboard(Props { engine, state }: &Props) -> Html {
                 .map(|member| member.name.as_str()),
         )
     });
+    let slots = use_memo(state.layouts.clone(), |_| {
+        let members = state
+            .entries()
+            .last()
+            .into_iter()
+            .flat_map(|it| &it.members);
+        Vec::from_iter(members.map(|it| (it.name.to_string(), it.slot)))
+    });
     let plan = use_memo((), |()| LatestPlan::default());
     let playback = Playback {
         paused: view.playback.paused || view.route.view != View::Cluster,
@@ -127,7 +135,7 @@ fn Dashboard(Props { engine, state }: &Props) -> Html {
         <ContextProvider<EngineHandle> context={engine.clone()}>
             <ContextProvider<Dispatch> context={view.dispatcher()}>
                 <ContextProvider<CommandCount> context={state.sent}>
-                    <ContextProvider<Rc<Shared>> context={shared(state, &view, tags)}>
+                    <ContextProvider<Rc<Shared>> context={shared(state, &view, tags, slots)}>
                         <ContextProvider<LatestPlan> context={(*plan).clone()}>
                             <ContextProvider<Rc<NodeNames>> context={names}>
                                 <Page ..props />
@@ -208,11 +216,17 @@ fn is_framed() -> bool {
         .is_some_and(|parent| parent != window)
 }
 
-fn shared(state: &EngineState, view: &ViewState, tags: Rc<Tags>) -> Rc<Shared> {
+fn shared(
+    state: &EngineState,
+    view: &ViewState,
+    tags: Rc<Tags>,
+    slots: Rc<Vec<(String, u32)>>,
+) -> Rc<Shared> {
     Rc::new(Shared {
         route: view.route.clone(),
         spec: state.spec.get().cloned(),
         tags,
+        slots,
         key_count: state.nodes.get().map(|_| state.frame.loaded_keys),
         loading: state.loading.clone(),
         report: state.report.clone(),

@@ -100,3 +100,18 @@ pub(crate) fn named(address: Address) -> Link {
     link.view = view.to_string();
     link
 }
+
+/// Returns the student's own variant if `link` is the start of a challenge without a name, and else `link`.
+pub(crate) fn for_student(link: Link, student: String) -> Link {
+    match LinkedView::parse(&link.view).course {
+        Some(Course::Challenge(attempt))
+            if attempt.name.is_empty()
+                && !student.is_empty()
+                && !attempt.is_released
+                && link.actions == judge::start(&attempt).actions =>
+        {
+            named(Address::Challenge(attempt.chapter, student))
+        }
+        _ => link,
+    }
+}

@@ -128,8 +128,11 @@ impl EngineHandle {
         let control = control.into();
         let is_allowed = (self.0.borrow().attempt.as_ref()).is_none_or(|attempt| match &control {
             Control::Act(Action::Command(Command::Inspect(_) | Command::Settle)) => true,
-            Control::Act(action) => attempt.allows(action),
-            other => *other != Control::ClearHistory,
+            Control::Act(action) | Control::Amend(action) => attempt.allows(action),
+            other => !matches!(
+                other,
+                Control::ClearHistory | Control::Undo { .. } | Control::Redo
+            ),
         });
         if !is_allowed {
             return self.emit(EngineUpdate::Forbidden);

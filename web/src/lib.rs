@@ -6,6 +6,7 @@
 //! - [`app`] is the root component, which lays out the [`views`]. Plan, Compare and Live are a second
 //!   application, which is downloaded when one of them is first opened.
 //! - `picture` draws the ring, its keys and its nodes, and `request` plays a request on it.
+//! - `history` works out the result of each action, and draws it and the earlier ones.
 //! - `mechanisms` draws Merkle trees, gossip, version vectors and the load of each node.
 //! - `course` holds the chapters, their challenges and the Learn view.
 //! - [`ui`] holds plain widgets and formatting, [`state`] the selection and the open panels, and
@@ -19,6 +20,7 @@ pub mod app;
 pub mod charts;
 mod course;
 pub mod engine;
+mod history;
 pub mod hooks;
 mod mechanisms;
 mod picture;

@@ -76,7 +76,7 @@ pub(crate) fn MechanismFigure(props: &Props) -> Html {
             None if table.effective.0 == 1 => caption("With one copy of each key, there is no other replica to compare with."),
             None => caption("No two trees can be compared yet."),
         },
-        Mechanism::Load => load::draw(table, &frame.served, props.selected),
+        Mechanism::Load => load::draw(table, frame, props.selected),
         Mechanism::Versions => versions::draw(frame, table),
     });
     html! { <figure class="mechanism" aria-label={props.mechanism.title()}>{ content }</figure> }

@@ -12,6 +12,8 @@ mod hints;
 mod layers;
 pub(crate) mod layout;
 pub(crate) mod legend;
+mod colours;
+mod batches;
 mod markers;
 mod named;
 mod pin;
@@ -26,6 +28,7 @@ pub(crate) mod traffic;
 pub(crate) mod window;
 mod zones;
 
+pub(crate) use self::colours::ColoursByName;
 pub(crate) use self::scene::{Keys, Node, Pin, Presence, UserKey};
 pub(crate) use self::standalone::{ClusterDrawing, ClusterFigure, Gallery, PlacementFigure};
 pub(crate) use self::traffic::Animator;

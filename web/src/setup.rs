@@ -8,6 +8,9 @@ use ringlab_sim::engine::protocol::{
 };
 use ringlab_sim::lab::protocol::{Action, Link, Skew, TimedAction, Workload};
 
+/// The fragment that starts over with the cluster of a first visit.
+pub(crate) const NEW: &str = "new";
+
 const SEED: u64 = 42;
 /// Long enough for a request and its reply.
 const ACTION_MS: u64 = 100;

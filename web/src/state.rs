@@ -5,7 +5,7 @@ use std::rc::Rc;
 
 use ringlab_core::ring::NodeId;
 use ringlab_core::ring::hash::{Token, token};
-use ringlab_sim::lab::protocol::{Action as LabAction, WrongRead};
+use ringlab_sim::lab::protocol::{Action as LabAction, Control, WrongRead};
 use yew::Reducible;
 
 use self::linked::{Course, LinkedView, Position};
@@ -99,10 +99,12 @@ pub struct ViewState {
     pub panel: Panel,
     /// Whether the Cluster view shows its table, tabs, charts and timeline.
     pub has_details: bool,
-    /// Whether the last change is shown beside the same change under `hash mod n`.
+    /// Whether joins and removals are shown beside the same changes under `hash mod n`.
     pub is_comparing: bool,
     /// The id of the history entry that the ring shows in place of the present.
     pub past_change: Option<u32>,
+    /// Whether the first screen shows the key picker in place of the history.
+    pub picks_keys: bool,
     /// Whether the shortcuts dialog is open.
     pub shortcuts_open: bool,
     /// Whether single-character shortcuts are disabled. Speech input can trigger them by accident.
@@ -154,6 +156,8 @@ pub enum Action {
     Compare(bool),
     /// Shows an entry of the history on the ring, or returns to the present.
     ShowChange(Option<u32>),
+    /// Opens or closes the key picker.
+    PickKeys(bool),
     /// Opens or closes the shortcuts dialog.
     ToggleShortcuts,
     /// Enables or disables single-character shortcuts.
@@ -174,7 +178,7 @@ pub enum Action {
     LinkRejected(bool),
     /// Shows a view.
     Navigate(Route),
-    /// Closes the dialog, or else ends the comparison, or else clears the selection.
+    /// Closes the dialog, or else clears the selection, or else ends the comparison.
     Escape,
 }
 
@@ -246,6 +250,13 @@ impl ViewState {
             .is_none_or(|attempt| attempt.allows(&action.into()))
     }
 
+    /// Returns the control that takes back the user's last action.
+    pub(crate) fn undo(&self) -> Control {
+        Control::Undo {
+            keep: self.position().map_or(0, |position| position.since),
+        }
+    }
+
     fn apply(&mut self, action: Action) {
         // These are about the present.
         if matches!(
@@ -261,12 +272,7 @@ impl ViewState {
         ) {
             self.past_change = None;
         }
-        match action {
-            Action::Explain(_) | Action::Panel(_) => self.has_details = true,
-            // The pictures of the comparison cannot show a selection.
-            Action::Focus(Focus::Node(_) | Focus::Token(_)) => self.is_comparing = false,
-            _ => {}
-        }
+        self.has_details |= matches!(action, Action::Explain(_) | Action::Panel(_));
         match action {
             Action::Theme(theme) => self.theme = theme,
             Action::SystemDark(dark) => self.system_dark = dark,
@@ -287,9 +293,12 @@ impl ViewState {
             Action::ShowChange(None) => self.past_change = None,
             Action::ShowChange(id) => {
                 self.past_change = id;
-                self.is_comparing = false;
                 self.focus = Focus::Ring;
             }
+            Action::PickKeys(true) if self.has_details || self.course.is_some() => {
+                self.apply(Action::Panel(Panel::Keys))
+            }
+            Action::PickKeys(is_open) => self.picks_keys = is_open,
             Action::ToggleShortcuts => self.shortcuts_open = !self.shortcuts_open,
             Action::ToggleLetters => self.letters_off = !self.letters_off,
             Action::Step(position) => self.course = Some(Course::Step(position)),
@@ -301,7 +310,6 @@ impl ViewState {
                 self.focus = key
                     .as_deref()
                     .map_or(Focus::Ring, |key| Focus::Token(token(key)));
-                self.is_comparing = false;
                 self.typed = key;
             }
             Action::Adopt(view, generation) => {
@@ -312,7 +320,7 @@ impl ViewState {
             }
             Action::Navigate(route) => self.route = route,
             Action::Escape if self.shortcuts_open => self.shortcuts_open = false,
-            Action::Escape if self.is_comparing => self.is_comparing = false,
+            Action::Escape if self.focus == Focus::Ring => self.is_comparing = false,
             Action::Escape | Action::Request(_) => self.focus = Focus::Ring,
         }
     }

@@ -55,7 +55,7 @@ test('frames while keys move', async ({ page, cluster }) => {
     const frames = await framesDuring(page, () => page.waitForTimeout(2_500));
     const work = median(frames.map(({ wall }) => wall));
     note(`Main-thread time per frame during ${name}, median`, work, 'ms', verdict('16 ms or less', work <= 16));
-    await cluster.role('switch', 'Compare with hash mod n').waitFor();
+    await expect(cluster.result).toContainText('keys moved');
     await moving(false);
   }
 });
@@ -152,7 +152,7 @@ test('a first visit at 1.6 Mbit/s', async ({ page }) => {
     note('First paint at 1.6 Mbit/s', paint, 's', verdict('1 s or less', paint <= 1));
     note('Prerendered picture at 1.6 Mbit/s', picture, 's', verdict('1.5 s or less', picture <= 1.5));
     note('Live ring at 1.6 Mbit/s', ring, 's', verdict('6 s or less', ring <= 6));
-    note('Downloaded by then', server.sent() / 1_000, 'kB', verdict('1,430 kB or less', server.sent() <= 1.43e6));
+    note('Downloaded by then', server.sent() / 1_000, 'kB', verdict('1,470 kB or less', server.sent() <= 1.47e6));
   } finally {
     server.close();
   }

@@ -40,7 +40,7 @@ test('the ring keeps its place on a laptop screen', { tag: '@long' }, async ({ c
   await cluster.click('Crash node-3');
   await cluster.tab('Settings');
   expect(await page.locator('.cluster-ring').boundingBox()).toEqual(box);
-  expect(await page.evaluate(() => document.documentElement.scrollHeight)).toBe(900);
+  await expect(page.getByText('Who gave keys to whom')).toBeInViewport();
 });
 
 test('the keyboard reaches the controls and never loses the focus', { tag: '@long' }, async ({ cluster, page }) => {

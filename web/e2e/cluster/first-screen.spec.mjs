@@ -35,7 +35,7 @@ test('a first visit shows one large picture and few controls, and a put travels 
   await expect(page.locator('[data-actor]')).toHaveText(['You', 'Client', 'Coordinator']);
   const { width, height } = await page.locator('[data-layer=ranges]').boundingBox();
   expect(Math.min(width, height)).toBeGreaterThanOrEqual(640);
-  expect(await page.locator(':is(a, button, input, select, [tabindex="0"]):visible').count()).toBeLessThanOrEqual(21);
+  expect(await page.locator(':is(a, button, input, select, [tabindex="0"]):visible').count()).toBeLessThanOrEqual(22);
 
   await cluster.role('textbox', 'Key').fill('alice');
   await expect(cluster.role('list', 'Replicas').locator('bdi')).toHaveText([primary]);
@@ -106,6 +106,45 @@ test(
   },
 );
 
+test('Undo takes back a wipe, also after a reload, and Start over can be undone', async ({ cluster, page }) => {
+  await cluster.open('');
+  await clickMarker(page, 'node1');
+  await cluster.click('Wipe disk', cluster.selected);
+  await expect(cluster.result).toContainText('1,861 keys lost');
+  await cluster.click('Start over');
+  await expect(cluster.result).toContainText('How many will move?');
+  await cluster.click('Undo');
+  await expect(cluster.result).toContainText('1,861 keys lost');
+  await cluster.open(await cluster.copyLink());
+  await page.reload();
+  await cluster.idle();
+  await cluster.click('Undo');
+  await expect(page.locator('[data-count=node1]')).toHaveText('1,861');
+});
+
+test(
+  'my own keys and a weight need no Details, which shows the same result',
+  { tag: '@long' },
+  async ({ cluster, page }) => {
+    const keys = Array.from({ length: 200 }, (_, id) => `order:${id}`);
+    const owned = keys.filter((key) => clockwiseFrom(key)[0] === 'node2').length;
+    await cluster.open('');
+    await cluster.click('Use my keys');
+    await page.getByPlaceholder('Paste keys').fill(keys.join('\n'));
+    await cluster.click('Load pasted keys');
+    await expect(page.locator('[data-count=node2]')).toHaveText(String(owned));
+    await clickMarker(page, 'node2');
+    await cluster.selected.getByLabel('Weight').fill('4');
+    await page.keyboard.press('Enter');
+    await expect(cluster.result).toContainText(/\d+ keys moved/);
+    const text = await cluster.result.textContent();
+    await expect(page.locator('[data-count=node2]')).toHaveText(`${owned + parseInt(text)}+${parseInt(text)}`);
+    await cluster.role('switch', 'Details').check();
+    await expect(cluster.result).toHaveText(text);
+    await expect(cluster.role('listbox', 'Changes').getByRole('option')).toHaveCount(1);
+  },
+);
+
 test('more copies fill an upper tier', { tag: '@long' }, async ({ cluster, page }) => {
   const picture = pictureOf(page);
   await cluster.open('');
@@ -157,22 +196,20 @@ test(
   },
 );
 
-test(
-  'a refusal does not hide a blocked change, its queue or its remedy',
-  { tag: '@long' },
-  async ({ cluster, page }) => {
-    const { result } = cluster;
-    await cluster.open('');
-    await clickMarker(page, 'node3');
-    await cluster.click('Crash', cluster.selected);
-    await cluster.click('Add node');
-    await cluster.click('Add node');
-    await cluster.slide('Virtual nodes per node', 'ArrowRight');
-    await expect(result.getByRole('alert')).toContainText('must wait until the current change has finished');
-    await expect(result).toContainText('Queued: Add node6.');
-    await expect(cluster.role('button', 'Restart node3', result)).toBeVisible();
-  },
-);
+test('actions wait behind a blocked change, which offers each way out', { tag: '@long' }, async ({ cluster, page }) => {
+  const { result } = cluster;
+  await cluster.open('');
+  await clickMarker(page, 'node3');
+  await cluster.click('Crash', cluster.selected);
+  await cluster.click('Add node');
+  await cluster.click('Add node');
+  await cluster.slide('Virtual nodes per node', 'ArrowRight');
+  await expect(result).toContainText(/Queued: Add node6.*2 virtual nodes/);
+  await expect(result.getByRole('button')).toContainText(['Restart node3', 'Replace', 'Undo']);
+  await cluster.click('Restart node3', result);
+  await expect(result).toContainText('with 2 virtual nodes per node', { timeout: 60_000 });
+  await expect(result).not.toContainText(/Queued|waiting/);
+});
 
 test(
   'the Details switch is remembered, kept by a reload, and on for other links',

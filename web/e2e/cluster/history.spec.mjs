@@ -24,23 +24,24 @@ test('a change’s figures are those of an independent ring and of Plan, and sta
   await expect(cluster.result).toContainText(`${moved} keys to move`);
   await cluster.finish();
   await expect(cluster.result).toContainText(`${moved} keys moved`);
-  await expect(cluster.result).toContainText(/Ideal10,000hash mod n(39|40),\d{3}/);
+  await expect(cluster.result).toContainText(/Fair share10,000hash mod n(39|40),\d{3}/);
   await expect(page.locator('[data-count=node-5]')).toHaveText(`${moved}+${moved}`);
   await expect(page.locator('[data-count=node-1]')).toContainText(
     `${countKeys(placed, ([primary]) => primary === 'node-1')}−`,
   );
   await expect(steps.locator('.ribbon')).toHaveCount(4);
-  await cluster.click('hash mod n');
-  await expect(steps.locator('.ribbon')).toHaveCount(16);
+  await cluster.role('switch', 'Compare with hash mod n').check();
+  await expect(page.locator('.ribbon')).toHaveCount(4 + 16);
+  await cluster.role('switch', 'Compare with hash mod n').uncheck();
   await cluster.click('Table');
-  await expect(cluster.role('table', 'Changes')).toContainText(`Add node-5${moved}10,000`);
-  await cluster.click('Ring');
+  await expect(cluster.role('table', 'Changes')).toContainText(`Add node-5${moved} keys moved10,000`);
+  await cluster.click('Chart');
 
   await cluster.click('Remove node');
   await cluster.finish();
   await page.locator('#view-cluster [data-node=node-2] circle').click({ force: true });
   await cluster.click('Crash', cluster.selected);
-  await expect(cluster.result).toContainText('No keys moved');
+  await expect(cluster.result).toContainText('keys cannot be read');
   await expect(steps.last().locator('.unreachable')).toHaveText('2');
   await expect(steps.last().locator('.ribbon')).toHaveCount(0);
 
@@ -50,7 +51,7 @@ test('a change’s figures are those of an independent ring and of Plan, and sta
   await expectAccessible(page);
   await cluster.click('Back to now');
   await cluster.click('Undo');
-  await expect(steps.locator('.history-label')).toHaveText(['Add node-5', 'Crash node-2']);
+  await expect(steps.locator('.history-label')).toHaveText(['Add node-5', 'Remove node-5']);
 });
 
 test('nodes come and go until Undo stops them, and a link repeats it', { tag: '@long' }, async ({ cluster }) => {

@@ -37,6 +37,8 @@ test('a value survives a removal, and its deletion can be undone', { tag: '@long
   await cluster.request('Delete', 'semver');
   await cluster.request('Get', 'semver');
   await expect(cluster.answer).toHaveText('Get semver → Not found');
+  // The get, and then the delete.
+  await cluster.click('Undo');
   await cluster.click('Undo');
   await cluster.request('Get', 'semver');
   await expect(cluster.answer).toHaveText('Get semver → <i>blue</i>');

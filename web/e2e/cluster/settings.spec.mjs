@@ -39,6 +39,8 @@ test('a setting reaches a crashed node after its restart, and can be undone', { 
   await cluster.click('Heal all');
   await cluster.playUntil(cluster.controls, 'epoch 1 has reached 5 of 5 nodes');
   await cluster.click('Undo');
+  await expect(cluster.controls).toContainText('epoch 1 has reached 4 of 5 nodes');
+  await cluster.click('Undo');
   await expect(cluster.role('combobox', 'merge')).toHaveValue('siblings');
 });
 

@@ -31,7 +31,7 @@ const rows = (cluster) => cluster.role('table', 'Requests on the key').locator('
 test("the tutorial's failing test gets the explanation that the tutorial quotes", async ({ cluster }, info) => {
   const { files, command } = tutorialSteps().find(({ passes }) => !passes);
   mkdirSync(info.outputPath('node_modules'));
-  symlinkSync(staged, info.outputPath('node_modules/ringlab'));
+  symlinkSync(staged, info.outputPath('node_modules/ringlab'), 'junction');
   // Without a manifest of its own, the folder would resolve `ringlab` to the repository's root package.
   for (const [name, text] of Object.entries({ ...files, 'package.json': '{}' }))
     writeFileSync(info.outputPath(name), text);

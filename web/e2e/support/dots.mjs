@@ -39,7 +39,15 @@ export async function inColumn(figure, name, look, layer = 'column') {
       return { node: circle.closest('[data-node]').dataset.node, middle: x + width / 2 };
     }),
   );
-  const nearest = (x) => badges.toSorted((a, b) => Math.abs(a.middle - x) - Math.abs(b.middle - x))[0].node;
+  // Narrow columns have a count each, but not a badge.
+  const counts = await figure.locator('[data-count]').evaluateAll((texts) =>
+    texts.map((text) => {
+      const { x, width } = text.getBoundingClientRect();
+      return { node: text.dataset.count, middle: x + width / 2 };
+    }),
+  );
+  const columns = counts.length > badges.length ? counts : badges;
+  const nearest = (x) => columns.toSorted((a, b) => Math.abs(a.middle - x) - Math.abs(b.middle - x))[0].node;
   return (await dots(figure, layer, look)).filter(([x]) => nearest(x) === name).length;
 }
 

@@ -77,6 +77,10 @@ export async function expectDrawn(cluster) {
   /** @type {Record<string, string>[]} */
   const rows = await cluster.rows();
   if (!('Keys' in rows[0]) || (await picture.locator('[data-node] circle').count()) === 0) return false;
+  const labels = await Promise.all(
+    ['[data-node]:has(circle)', '[data-count]'].map((it) => picture.locator(it).count()),
+  );
+  if (Math.max(...labels) < rows.filter((row) => row.Status !== 'removed').length) return false;
   // During a change, a dot moves once its key is copied, and the table's counts only at the commit.
   const caption = (await picture.locator('.ownership-caption').textContent()) ?? '';
   const isMoving = 'Planned' in rows[0] && !caption.includes(', 0 so far');

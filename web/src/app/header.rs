@@ -41,6 +41,7 @@ pub(super) fn Header(props: &PanelProps) -> Html {
                 <Select<Theme> label="Theme" options={themes} value={view.theme} {on_change} />
                 <button
                     class="button square"
+                    hidden={!view.has_details}
                     aria-label="Keyboard shortcuts"
                     title="Keyboard shortcuts"
                     onclick={show_shortcuts}

@@ -73,9 +73,9 @@ fn handle_key(event: &KeyboardEvent, engine: &EngineHandle, view: &Handle) -> bo
         let is_undo = sees_cluster && !is_typing && key.eq_ignore_ascii_case("z");
         if is_undo {
             engine.send(if event.shift_key() {
-                Command::Redo
+                Control::Redo
             } else {
-                Command::Undo
+                view.undo()
             });
         }
         return is_undo;

@@ -98,7 +98,13 @@ pub(super) fn AddressBar(props: &Props) -> Html {
     // Playing through the past repeats actions that the URL does not have yet.
     let is_latest = state.now >= state.frame.end;
     use_saved_time((is_idle && is_latest).then_some(state.now));
-    let run = (state.generation, state.sent, state.load_count, is_latest);
+    let run = (
+        state.generation,
+        state.sent,
+        state.load_count,
+        is_latest,
+        state.frame.queued_virtual_nodes,
+    );
     let view = props.view.to_string();
     let request = LinkRequest::Encode {
         view: view.clone(),
@@ -205,6 +211,7 @@ fn use_navigation(links: &Sender<LinkChannel>, props: &Props) -> u32 {
             fragment: link.unwrap_or_default(),
             at,
             leaving: None,
+            student: progress::student_at(&fragment()),
         });
         let mut count = 0;
         let listener = EventListener::new(&window(), "popstate", move |_| {
@@ -222,6 +229,7 @@ fn use_navigation(links: &Sender<LinkChannel>, props: &Props) -> u32 {
                 current.replace();
                 let leaving = shown.borrow().clone();
                 links.send(&LinkRequest::Open {
+                    student: progress::student_at(&fragment),
                     fragment,
                     at: None,
                     leaving,

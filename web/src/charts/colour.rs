@@ -2,7 +2,7 @@
 
 use ringlab_core::ring::NodeId;
 
-use crate::ui::palette::{ColourScheme, node_colour};
+use crate::ui::palette;
 
 /// The colour of a line, bar or range.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -34,12 +34,8 @@ impl Colour {
             Self::Good => "var(--good)".to_owned(),
             Self::Warn => "var(--warn)".to_owned(),
             Self::Bad => "var(--bad)".to_owned(),
-            Self::Series(index) => Self::Node(NodeId((index as u32).wrapping_add(1))).css(),
-            Self::Node(node) => format!(
-                "light-dark({}, {})",
-                node_colour(node, ColourScheme::Light),
-                node_colour(node, ColourScheme::Dark)
-            ),
+            Self::Series(index) => palette::css(index as u32 + 1)[0].clone(),
+            Self::Node(NodeId(id)) => format!("var(--node-{id}, {})", palette::css(id)[0]),
         }
     }
 

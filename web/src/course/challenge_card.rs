@@ -89,7 +89,7 @@ pub(super) fn ChallengeCard(
             action(&dispatch, Action::Navigate(Route::new(View::Learn, ""))),
         ),
     };
-    let activity = activity(state, &engine).filter(|_| !view.has_details);
+    let activity = activity(panel, &engine).filter(|_| !view.has_details);
     html! {
         <section class={classes!("guide", "challenge", tone.class())} aria-label="Challenge">
             <div id={CHALLENGE_TEXT} class="guide-text" tabindex="-1">

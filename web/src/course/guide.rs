@@ -99,7 +99,7 @@ pub(super) fn Guide(Props { panel, player }: &Props) -> Html {
         Some(finding) => explanation(step, position.prediction, finding, is_outdated),
         None => instructions(step, position.prediction, is_playing),
     };
-    let activity = activity(state, &engine);
+    let activity = activity(panel, &engine);
     html! {
         <section class="guide" aria-label="Next step">
             <div id={STEP_TEXT} class="guide-text" aria-live="polite" tabindex="-1">{ text }</div>

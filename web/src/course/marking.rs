@@ -1,5 +1,7 @@
 //! Takes a list of links, and shows the worker's verdict on each as a table and as a CSV file.
 
+mod totals;
+
 use std::rc::Rc;
 
 use ringlab_plan::plan::format::csv_field;
@@ -30,7 +32,8 @@ struct Sheet {
     id: u32,
     is_running: bool,
     expected: usize,
-    rows: Vec<Mark>,
+    header: Vec<String>,
+    rows: Vec<Rc<Mark>>,
     refusal: Option<String>,
 }
 
@@ -58,16 +61,18 @@ impl Reducible for Sheet {
             Update::Reply(_, Reply::Refused(reason)) => {
                 (sheet.refusal, sheet.is_running) = (Some(reason), false)
             }
-            Update::Reply(_, Reply::Started(rows)) => sheet.expected = rows,
+            Update::Reply(_, Reply::Started(rows, header)) => {
+                (sheet.expected, sheet.header) = (rows, header)
+            }
             Update::Reply(_, Reply::Row(mark)) => {
                 // Nothing tells which of two equal runs is the copy.
-                let is_original = |row: &&mut Mark| {
+                let is_original = |row: &&mut Rc<Mark>| {
                     Some(row.line) == mark.same_as && row.challenge == mark.challenge
                 };
                 if let Some(original) = sheet.rows.iter_mut().find(is_original) {
-                    original.same_as.get_or_insert(mark.line);
+                    Rc::make_mut(original).same_as.get_or_insert(mark.line);
                 }
-                sheet.rows.push(mark);
+                sheet.rows.push(Rc::new(mark));
                 sheet.is_running = sheet.rows.len() < sheet.expected;
             }
         }
@@ -102,11 +107,11 @@ pub(super) fn Marking() -> Html {
             download(
                 "ringlab-marks.csv",
                 "text/csv",
-                csv(&sheet.rows, &url_for("")).as_bytes(),
+                csv(&sheet.header, &sheet.rows, &url_for("")).as_bytes(),
             )
         }
     });
-    let columns = pasted_columns(&sheet.rows);
+    let columns = Rc::new(pasted_columns(&sheet.rows));
     html! {
         <Card title="Mark homework">
             <p class="muted">
@@ -124,13 +129,30 @@ pub(super) fn Marking() -> Html {
                 }
             </div>
             if let Some(refusal) = &sheet.refusal { <Notice tone={Tone::Bad}>{ refusal }</Notice> }
+            if can_save { { totals_table(&sheet.rows) } }
             if !sheet.rows.is_empty() {
                 <Table label="Verdicts">
-                    <thead><tr>for heading in headings(&columns) { <th>{ heading }</th> }</tr></thead>
-                    <tbody>{ for sheet.rows.iter().map(|mark| row(mark, &columns)) }</tbody>
+                    <thead><tr>for heading in headings(&sheet.header, &columns) { <th>{ heading }</th> }</tr></thead>
+                    <tbody>{ for sheet.rows.iter().enumerate().map(|(index, mark)| html! { <Row key={index} {mark} columns={&columns} /> }) }</tbody>
                 </Table>
             }
         </Card>
+    }
+}
+
+fn totals_table(rows: &[Rc<Mark>]) -> Html {
+    html! {
+        <Table label="Totals">
+            <thead><tr><th>{ "Student" }</th><th>{ "Challenges solved" }</th></tr></thead>
+            <tbody>
+                for total in totals::of(rows).0 {
+                    <tr>
+                        <td><bdi class="student" translate="no">{ total.student }</bdi></td>
+                        <td>{ total.solved.len() }{ (total.shared > 0).then(|| format!(", with {} handed in more than once", total.shared)) }</td>
+                    </tr>
+                }
+            </tbody>
+        </Table>
     }
 }
 
@@ -145,7 +167,8 @@ fn tally(sheet: &Sheet) -> String {
         0 => String::new(),
         _ if sheet.is_running => format!("Marking: {done} of {all}."),
         _ if done < all => format!("Stopped after {done} of {all}, with {solved} solved."),
-        _ => format!("{solved} of {all} solved."),
+        _ if sheet.header.is_empty() => format!("{solved} of {all} solved."),
+        _ => format!("{solved} of {all} solved. The first row was read as a header."),
     }
 }
 
@@ -167,17 +190,18 @@ fn cell(mark: &Mark, column: usize) -> &str {
 }
 
 /// Returns the pasted columns that hold more than links.
-fn pasted_columns(rows: &[Mark]) -> Vec<usize> {
+fn pasted_columns(rows: &[Rc<Mark>]) -> Vec<usize> {
     let columns = rows.iter().map(|row| row.cells.len()).max().unwrap_or(0);
     (0..columns)
         .filter(|&column| rows.iter().any(|row| !cell(row, column).is_empty()))
         .collect()
 }
 
-fn headings(columns: &[usize]) -> Vec<String> {
-    let pasted = columns
-        .iter()
-        .map(|column| format!("Column {}", column + 1));
+fn headings(header: &[String], columns: &[usize]) -> Vec<String> {
+    let pasted = columns.iter().map(|&column| match header.get(column) {
+        Some(title) if !title.is_empty() => title.clone(),
+        _ => format!("Column {}", column + 1),
+    });
     ["Line".to_owned()]
         .into_iter()
         .chain(pasted)
@@ -189,12 +213,19 @@ fn actions(mark: &Mark) -> String {
     (mark.actions).map_or_else(String::new, |(used, budget)| format!("{used} of {budget}"))
 }
 
-fn row(mark: &Mark, columns: &[usize]) -> Html {
+#[derive(PartialEq, Properties)]
+struct RowProps {
+    mark: Rc<Mark>,
+    columns: Rc<Vec<usize>>,
+}
+
+#[component]
+fn Row(RowProps { mark, columns }: &RowProps) -> Html {
     let (word, tone) = verdict(mark);
     html! {
         <tr>
             <td>{ mark.line }</td>
-            for &column in columns {
+            for &column in columns.iter() {
                 <td><bdi class="student" translate="no">{ cell(mark, column) }</bdi></td>
             }
             <td><bdi class="student" translate="no">{ &mark.name }</bdi></td>
@@ -212,11 +243,17 @@ fn row(mark: &Mark, columns: &[usize]) -> Html {
 }
 
 /// `page` is the URL to which a link's fragment is added.
-fn csv(rows: &[Mark], page: &str) -> String {
+fn csv(header: &[String], rows: &[Rc<Mark>], page: &str) -> String {
     let columns = pasted_columns(rows);
+    let (totals, owners) = totals::of(rows);
+    let line =
+        |cells: &[String]| Vec::from_iter(cells.iter().map(|cell| csv_field(cell))).join(",");
     // Without the byte order mark, Excel misreads names that are not ASCII.
-    let mut csv = format!("\u{feff}{}\r\n", headings(&columns).join(","));
-    for mark in rows {
+    let mut csv = format!(
+        "\u{feff}{},Student's total\r\n",
+        line(&headings(header, &columns))
+    );
+    for (mark, owner) in rows.iter().zip(owners) {
         let mut cells = vec![mark.line.to_string()];
         cells.extend(columns.iter().map(|&column| as_text(cell(mark, column))));
         let link = mark
@@ -230,8 +267,9 @@ fn csv(rows: &[Mark], page: &str) -> String {
             actions(mark),
             mark.reason.clone(),
             link.unwrap_or_default(),
+            totals[owner].solved.len().to_string(),
         ]);
-        csv += &(Vec::from_iter(cells.iter().map(|cell| csv_field(cell))).join(",") + "\r\n");
+        csv += &(line(&cells) + "\r\n");
     }
     csv
 }
@@ -259,10 +297,10 @@ mod tests {
         });
         let expected = ["'=1+1", "'00123", "4711", "'1-2", "\"Li, \"\"Ada\"\"\""];
         assert!(
-            csv(&rows, "")
+            csv(&[], &rows.map(Rc::new), "")
                 .lines()
                 .skip(1)
-                .eq(expected.map(|name| format!("0,{name},,Not judged,,,")))
+                .eq(expected.map(|name| format!("0,{name},,Not judged,,,,0")))
         );
     }
 }

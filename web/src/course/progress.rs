@@ -46,6 +46,16 @@ pub(crate) fn name() -> String {
         .unwrap_or_default()
 }
 
+/// Returns the student's name. One who has none yet takes that in the address of a challenge.
+pub(crate) fn student_at(fragment: &str) -> String {
+    if let Some(Address::Challenge(_, given)) =
+        Address::parse(fragment).filter(|_| name().is_empty())
+    {
+        save_name(&given);
+    }
+    name()
+}
+
 pub(crate) fn save_name(name: &str) {
     store(NAME_KEY, Some(name));
 }

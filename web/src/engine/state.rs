@@ -7,7 +7,7 @@ use std::sync::Arc;
 use ringlab_core::time::Instant;
 use ringlab_sim::engine::protocol::{
     ChangeReport, ClusterSpec, CurrentSettings, HistoryEntry, Inspection, NodeTable, Snapshot,
-    Subject, Trace, TransferProgress, UndoAction,
+    Subject, Trace, TransferProgress,
 };
 use ringlab_sim::lab::protocol::{
     Action, BranchId, Control, Frame, KeySample, Ownership, PastChange, Series,
@@ -66,10 +66,6 @@ pub struct EngineState {
     pub pending: PendingEdits,
     /// The commands that the engine most recently refused.
     pub refusals: Refusals,
-    /// The action that undo would revert.
-    pub undo: Option<UndoAction>,
-    /// The action that redo would reapply.
-    pub redo: Option<UndoAction>,
     /// The progress of the running key load.
     pub loading: Option<LoadingState>,
     /// The outcome of the latest key load.
@@ -189,9 +185,10 @@ impl EngineState {
 
     fn record_sent(&mut self, control: &Control, number: u64) {
         match control {
-            Control::Act(Action::Command(command)) => {
+            Control::Act(Action::Command(command)) | Control::Amend(Action::Command(command)) => {
                 self.pending = self.pending.with(command, number)
             }
+            Control::Undo { .. } => self.pending = PendingEdits::default(),
             Control::Seek(target) => self.seek_target = Some(*target),
             _ => {}
         }
@@ -250,9 +247,9 @@ impl EngineState {
         self.inspection
             .update(generation, revisions.inspection, snapshot.inspection);
         self.transfer = snapshot.transfer;
-        self.waiting = snapshot.waiting;
-        self.undo = snapshot.undo;
-        self.redo = snapshot.redo;
+        if snapshot.waiting < std::mem::replace(&mut self.waiting, snapshot.waiting) {
+            self.refusals = self.refusals.without_full_queue();
+        }
         if !snapshot.refusals.is_empty() {
             self.refusals = snapshot.refusals.into();
         }
@@ -306,7 +303,7 @@ impl Reducible for EngineState {
                 state.clear_failure();
             }
             EngineUpdate::Loaded(report) => {
-                state.loading = None;
+                (state.loading, state.error) = (None, None);
                 state.refusals = Refusals::default();
                 state.report = Some(Rc::new(report));
                 state.load_count += 1;

@@ -21,6 +21,8 @@ pub struct Shared {
     pub spec: Option<Arc<ClusterSpec>>,
     /// The short labels of the nodes.
     pub tags: Rc<Tags>,
+    /// The name of each node, and the slot of its colour.
+    pub slots: Rc<Vec<(String, u32)>>,
     /// The number of loaded keys, without those that users wrote, once a cluster is open.
     pub key_count: Option<u64>,
     /// The progress of the running key load.
@@ -40,6 +42,7 @@ impl Shared {
         PageState {
             route: self.route.to_string(),
             spec: self.spec.clone(),
+            slots: self.slots.to_vec(),
             key_count: self.key_count,
             loading: self.loading.clone(),
             report: self.report.as_deref().cloned(),
@@ -55,6 +58,7 @@ impl Shared {
             route: Route::parse(&state.route).unwrap_or_default(),
             tags: Rc::new(Tags::new(nodes.map(|node| node.name.as_str()))),
             spec: state.spec,
+            slots: Rc::new(state.slots),
             key_count: state.key_count,
             loading: state.loading,
             report: state.report.map(Rc::new),

@@ -11,12 +11,12 @@ use super::caption;
 use crate::charts::Colour;
 use crate::charts::figure::Entry;
 use crate::charts::geometry::{Path, Point, px, rect};
-use crate::charts::labels::{label, shorten};
+use crate::charts::labels::{label, shorten, width_of};
 use crate::hooks::use_size;
 
 /// The room for the names on the left, the beliefs on the right and the time below, in pixels.
 const LEFT: f64 = 76.0;
-const RIGHT: f64 = 48.0;
+const RIGHT: f64 = 50.0;
 const BOTTOM: f64 = 14.0;
 /// The shortest time axis, in seconds, so that a new trace grows into it.
 const AXIS_MIN: f64 = 8.0;
@@ -88,7 +88,7 @@ fn draw(Props { trace, names }: &Props, (width, height): Point) -> Html {
             arrow(&mut pings, x, from, to, 2.0);
         }
     }
-    let mut lanes = Vec::new();
+    let (mut lanes, mut words) = (Vec::new(), Vec::new());
     for (lane, name) in trace.lanes.iter().zip(names) {
         let is_subject = lane.node == trace.subject;
         let middle = y(lane.node).unwrap_or_default();
@@ -113,14 +113,23 @@ fn draw(Props { trace, names }: &Props, (width, height): Point) -> Html {
         let bands = lane.beliefs.iter().zip(ends).map(|(belief, end)| {
             let (word, class) = look(belief.health, is_subject);
             let [left, right] = [x(belief.at), x(end)];
-            html! {
-                <g>
-                    { rect(class, (left, middle - pitch * 0.3), right - left, pitch * 0.6) }
-                    if right - left > 60.0 && end < trace.end {
-                        { label("o-small c-strong c-middle", (left.midpoint(right), middle), word) }
-                    }
-                </g>
+            if right - left > 60.0 && end < trace.end {
+                // The words are drawn last, each on a plate, so that no ping crosses one.
+                let (centre, width) = (left.midpoint(right), width_of(word) + 4.0);
+                words.push(rect(
+                    "g-plate",
+                    (centre - width / 2.0, middle - 6.5),
+                    width,
+                    13.0,
+                ));
+                words.push(label("o-small c-strong c-middle", (centre, middle), word));
             }
+            rect(
+                class,
+                (left, middle - pitch * 0.3),
+                right - left,
+                pitch * 0.6,
+            )
         });
         let word = lane
             .beliefs
@@ -130,7 +139,7 @@ fn draw(Props { trace, names }: &Props, (width, height): Point) -> Html {
             <g class={is_subject.then_some("o-pinned")} data-lane={name.clone()} data-belief={word}>
                 <g translate="no">{ label("c-strong c-end", (LEFT - 6.0, middle), &shorten(name, LEFT - 3.0)) }</g>
                 <g>{ for bands }</g>
-                { label("c-strong", (width - RIGHT + 5.0, middle), word) }
+                { label("c-strong", (width - RIGHT + 7.0, middle), word) }
             </g>
         });
     }
@@ -144,6 +153,7 @@ fn draw(Props { trace, names }: &Props, (width, height): Point) -> Html {
             { unanswered.draw("g-unanswered") }
             { told.draw("g-told") }
             { found.draw("o-marked") }
+            <g>{ for words }</g>
             <g>{ for ticks.map(|second| label("o-small c-middle", (x(Instant(second * 1_000_000)), height - 7.0), &format!("{second} s"))) }</g>
         </svg>
     }

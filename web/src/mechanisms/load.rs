@@ -5,17 +5,30 @@ use std::cmp::Reverse;
 use ringlab_core::ring::NodeId;
 use ringlab_core::sorted;
 use ringlab_sim::engine::protocol::NodeTable;
+use ringlab_sim::lab::protocol::{Frame, Skew};
 use yew::prelude::*;
 
 use super::caption;
 use crate::charts::Colour;
 use crate::ui::numbers::{percent, ratio};
-use crate::ui::text::plural;
+use crate::ui::text::{brief, plural};
 use crate::views::cluster::nodes::model::present;
 
 const ROWS_MAX: usize = 6;
 
-pub(super) fn draw(table: &NodeTable, served: &[(NodeId, u64)], selected: Option<NodeId>) -> Html {
+pub(super) fn draw(table: &NodeTable, frame: &Frame, selected: Option<NodeId>) -> Html {
+    let served = &frame.served;
+    let (holders, hot_share, hot) = match (&frame.hot_key, frame.workload.skew) {
+        (Some((key, replicas)), Skew::HotKey(percent)) => (
+            &replicas[..],
+            ratio(percent.into(), 100 * replicas.len() as u64),
+            format!(
+                " Hatched: the hot key “{}”, which gets {percent}% of the requests.",
+                brief(key)
+            ),
+        ),
+        _ => (&[][..], 0.0, String::new()),
+    };
     let requests = |node| served.iter().find(|it| it.0 == node).map_or(0, |it| it.1);
     let mut rows: Vec<_> = present(table)
         .map(|row| (row, [row.held.keys, requests(row.id)]))
@@ -50,14 +63,14 @@ pub(super) fn draw(table: &NodeTable, served: &[(NodeId, u64)], selected: Option
                     for (row, counts) in rows {
                         <tr style={format!("--fill: {}", Colour::Node(row.id).css())}>
                             <th scope="row" translate="no">{ row.name.as_str() }</th>
-                            for share in shares(counts) {
-                                <td style={format!("--part: {:.3}", share / largest)}>{ percent(share) }</td>
+                            for (share, hot) in shares(counts).into_iter().zip([0.0, hot_share * f64::from(holders.contains(&row.id))]) {
+                                <td style={format!("--part: {:.3}; --hot: {:.3}", share / largest, hot.min(share) / largest)}>{ percent(share) }</td>
                             }
                         </tr>
                     }
                 </tbody>
             </table>
-            { caption(&format!("Shares of {} and {}.{which}", plural(totals[0], "copy", "copies"), plural(totals[1], "request", "requests"))) }
+            { caption(&format!("Shares of {} and {}.{hot}{which}", plural(totals[0], "copy", "copies"), plural(totals[1], "request", "requests"))) }
         </>
     }
 }

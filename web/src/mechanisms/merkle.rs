@@ -31,9 +31,9 @@ pub(super) fn Merkle(props: &Props) -> Html {
     let trees = &props.trees;
     let area = use_node_ref();
     let size = use_size(&area);
-    // Each level is a step, and the keys of the leaf are the last.
+    // Each level is a step, as are the keys of the leaf, and last the trees after a repair.
     let last = if trees.levels[0].differing > 0 {
-        trees.levels.len()
+        trees.levels.len() + usize::from(!trees.levels[0].repaired.is_empty())
     } else {
         0
     };
@@ -82,6 +82,11 @@ pub(super) fn Merkle(props: &Props) -> Html {
 
 fn describe(trees: &MerkleComparison, step: usize) -> String {
     let held = plural(trees.keys, "key", "keys");
+    let outcome = match trees.levels[0].repaired[..] {
+        [[one, other]] if step > trees.levels.len() && one == other => " The trees then agreed.",
+        [_] if step > trees.levels.len() => " Only newer writes then differed.",
+        _ => "",
+    };
     match (trees.levels.get(step), trees.repair) {
         (Some(root), _) if root.differing == 0 => {
             format!("The roots are equal, so one hash settles {held}.")
@@ -94,7 +99,7 @@ fn describe(trees: &MerkleComparison, step: usize) -> String {
             count(level.compared.into())
         ),
         (None, Some(repair)) => format!(
-            "The repair at {} sent {} and {}, of {held} held.",
+            "The repair at {} sent {} and {}, of {held} held.{outcome}",
             duration(repair.at.since(Instant::ZERO)),
             plural(repair.hashes, "hash", "hashes"),
             plural(repair.records, "key", "keys")
@@ -109,16 +114,28 @@ fn describe(trees: &MerkleComparison, step: usize) -> String {
 struct Cell {
     text: String,
     differs: bool,
+    /// Whether it differed before the repair.
+    differed: bool,
 }
 
 /// Returns the boxes of one replica's row, and the width of each.
-fn row(trees: &MerkleComparison, level: usize, side: usize, width: f64) -> (Vec<Cell>, f64) {
-    let Some(MerkleLevel { digests, .. }) = trees.levels.get(level) else {
+fn row(
+    trees: &MerkleComparison,
+    level: usize,
+    side: usize,
+    width: f64,
+    is_repaired: bool,
+) -> (Vec<Cell>, f64) {
+    let Some(MerkleLevel {
+        digests, repaired, ..
+    }) = trees.levels.get(level)
+    else {
         let keys = trees.leaf.iter().take((width / 46.0) as usize);
         let each = (width / keys.len() as f64).min(CELL_WIDTH_MAX * 1.5);
         let cells = keys.map(|(key, differs)| Cell {
             text: shorten(&String::from_utf8_lossy(key), each * 1.1),
-            differs: *differs,
+            differs: *differs && !is_repaired,
+            differed: *differs,
         });
         return (cells.collect(), each);
     };
@@ -126,7 +143,9 @@ fn row(trees: &MerkleComparison, level: usize, side: usize, width: f64) -> (Vec<
     let digits = Some(((each - 3.0) / DIGIT_WIDTH) as usize)
         .filter(|&digits| digits > 1)
         .unwrap_or(0);
-    let cells = digests.iter().map(|pair| Cell {
+    let shown = if is_repaired { repaired } else { digests };
+    let cells = shown.iter().zip(digests).map(|(pair, old)| Cell {
+        differed: old[0] != old[1],
         text: format!("{:016x}", pair[side])[..digits.min(8)].to_owned(),
         differs: pair[0] != pair[1],
     });
@@ -138,6 +157,7 @@ fn draw(Props { trees, names }: &Props, step: usize, (width, height): Point) -> 
     let pitch = (height - TOP - CELL_HEIGHT - 6.0) / (rows.max(3) - 1) as f64;
     let top = |level: usize| TOP + pitch * level as f64;
     let tree_width = (width - MIDDLE) / 2.0;
+    let is_repaired = step > trees.levels.len();
     let mut shapes = Vec::new();
     for (side, centre) in [tree_width / 2.0, width - tree_width / 2.0]
         .into_iter()
@@ -151,14 +171,18 @@ fn draw(Props { trees, names }: &Props, step: usize, (width, height): Point) -> 
         // The left and right of the first box that differs in the row above.
         let mut parent = None;
         for level in 0..rows {
-            let (cells, each) = row(trees, level, side, tree_width);
+            let (cells, each) = row(trees, level, side, tree_width, is_repaired);
             let edge = |index: usize| centre + each * (index as f64 - cells.len() as f64 / 2.0);
             let y = top(level);
             let is_reached = level <= step;
             if let Some((left, right)) = parent {
                 let above = y - pitch + CELL_HEIGHT;
                 shapes.push(polyline(
-                    if is_reached { "m-descent" } else { "o-well" },
+                    if is_reached && !is_repaired {
+                        "m-descent"
+                    } else {
+                        "o-well"
+                    },
                     [
                         (left, above),
                         (right, above),
@@ -184,7 +208,7 @@ fn draw(Props { trees, names }: &Props, step: usize, (width, height): Point) -> 
             }
             parent = cells
                 .iter()
-                .position(|cell| cell.differs)
+                .position(|cell| cell.differed)
                 .map(|index| (edge(index), edge(index + 1)));
         }
     }
@@ -197,7 +221,10 @@ fn draw(Props { trees, names }: &Props, step: usize, (width, height): Point) -> 
         };
         let result = level
             .filter(|_| index <= step)
-            .map(|level| format!("{} of {} ≠", level.differing, level.compared));
+            .map(|level| match is_repaired {
+                true => "repaired".to_owned(),
+                false => format!("{} of {} ≠", level.differing, level.compared),
+            });
         [
             label("o-small c-middle", (width / 2.0, top(index) + 3.0), &name),
             label(

@@ -11,7 +11,7 @@ use crate::charts::Colour;
 use crate::charts::geometry::{Path, Point, circle, polyline, rect};
 use crate::charts::labels::{label, shorten, width_of};
 use crate::ui::numbers::short_count;
-use crate::ui::palette::{ColourScheme, node_colour};
+use crate::ui::palette;
 
 const BADGE_RADIUS: f64 = 11.0;
 /// The narrowest column, in pixels, that always has a badge.
@@ -132,6 +132,9 @@ fn names(scene: &Scene, columns: &Columns) -> Html {
     // Where the last badge and the last word in each of two rows end.
     let (mut badge_end, mut word_ends) = (f64::MIN, [f64::MIN; 2]);
     let subject = scene.subject().and_then(|node| scene.index_of(node.id));
+    // In a small ring, the second row would reach the coordinator.
+    let is_small = scene.has_actors && columns.baseline - columns.top < SMALL_HEIGHT;
+    let rows = if is_small { 1 } else { 2 };
     let mut badge_xs = Vec::new();
     for index in order {
         let (node, (x, y)) = (&scene.nodes[index], columns.anchor(index));
@@ -143,7 +146,7 @@ fn names(scene: &Scene, columns: &Columns) -> Html {
             badge_end = x + radius;
             let word = node.status.and_then(|status| {
                 let half = width_of(status) * 0.45;
-                let row = word_ends.iter().position(|&end| end <= x - half)?;
+                let row = word_ends[..rows].iter().position(|&end| end <= x - half)?;
                 word_ends[row] = x + half;
                 let class = match node.presence {
                     Presence::Down => "o-small o-alarm c-middle c-halo",
@@ -196,8 +199,7 @@ pub(crate) fn disc(scene: &Scene, node: &Node, at: Point, radius: f64) -> Html {
 
 /// Sets the node's colour, and the colour of text on it.
 pub(crate) fn node_style(node: NodeId) -> String {
-    let [light, dark] = [ColourScheme::Light, ColourScheme::Dark]
-        .map(|scheme| node_colour(node, scheme).text_colour());
-    let colour = Colour::Node(node).style();
-    format!("{colour}; --node-ink: light-dark({light}, {dark})")
+    let (colour, [_, ink]) = (Colour::Node(node).style(), palette::css(node.0));
+    format!("{colour}; --node-ink: var(--ink-{}, {ink})", node.0)
 }
+const SMALL_HEIGHT: f64 = 90.0;

@@ -13,6 +13,8 @@ use crate::ui::text::plural;
 const DIGIT_WIDTH: f64 = 0.63;
 const LINE_HEIGHT: f64 = 1.2;
 const FONT_SIZE_MIN: f64 = 9.0;
+/// The height of a replica's card, which stands on the baseline.
+const CARD_HEIGHT: f64 = 36.0;
 
 /// How the counts are written, which depends on the width of a column.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -38,7 +40,8 @@ impl Counts {
         let lengths = scene
             .nodes
             .iter()
-            .map(|node| texts(node).map(|it| it.chars().count()));
+            .flat_map(|node| [primaries(node), node.keys.other_copies])
+            .map(|keys| texts(keys).map(|it| it.chars().count()));
         let longest = lengths.clone().flatten().max().unwrap_or(1);
         let size = (pitch - 1.0) / (longest as f64 * DIGIT_WIDTH);
         if size >= FONT_SIZE_MIN {
@@ -65,8 +68,12 @@ fn font_size_max(radius: f64) -> f64 {
     (radius / 15.0).clamp(10.0, 16.0)
 }
 
+const fn primaries(node: &Node) -> (u64, i64) {
+    (node.keys.count, node.keys.gained)
+}
+
 /// Returns the count, and the signed difference unless that is zero.
-fn texts(node: &Node) -> [String; 2] {
+fn texts((keys, gained): (u64, i64)) -> [String; 2] {
     let format = |keys| {
         if keys < 100_000 {
             count(keys)
@@ -74,30 +81,39 @@ fn texts(node: &Node) -> [String; 2] {
             short_count(keys)
         }
     };
-    let gained = match node.keys.gained {
+    let gained = match gained {
         0 => String::new(),
         keys @ 1.. => format!("+{}", format(keys.unsigned_abs())),
         keys => format!("\u{2212}{}", format(keys.unsigned_abs())),
     };
-    [format(node.keys.count), gained]
+    [format(keys), gained]
 }
 
 pub(super) fn draw(scene: &Scene, columns: &Columns) -> Html {
-    let floor = columns.baseline - columns.height - 6.0;
-    let labels = scene.nodes.iter().zip(&columns.xs).filter_map(|(node, &x)| {
+    let top = columns.baseline - columns.height - 6.0;
+    let floor = (columns.copy_floor).map_or(top, |floor| floor + columns.tier_gap - 5.0);
+    let has_copies = columns.copy_floor.is_some() && matches!(columns.counts, Counts::Level(_));
+    let is_covered = scene.followed.is_some() && columns.baseline - floor < CARD_HEIGHT;
+    let places = || scene.nodes.iter().zip(&columns.xs);
+    let tiers = places()
+        .filter(|_| !is_covered)
+        .map(|it| (it, true))
+        .chain(places().filter(|_| has_copies).map(|it| (it, false)));
+    let labels = tiers.filter_map(|((node, &x), is_primary)| {
+        let (keys, floor) = if is_primary { (primaries(node), floor) } else { (node.keys.other_copies, top) };
         let (size, angle) = match columns.counts {
             Counts::Level(size) => (size, 0),
             Counts::Upright(_) => (FONT_SIZE_MIN, -90),
             Counts::Hidden | Counts::Subject => return None,
         };
-        let [count, gained] = texts(node);
+        let [count, gained] = texts(keys);
         let is_level = angle == 0;
         let x = if is_level { x } else { x + size * 0.35 };
         Some(html! {
-            <text class={if is_level { "o-count c-middle" } else { "o-count" }} data-count={node.name.clone()} font-size={px(size)}
+            <text class={if is_level { "o-count c-middle" } else { "o-count" }} data-count={is_primary.then(|| node.name.clone())} font-size={px(size)}
                 transform={format!("translate({} {}) rotate({angle})", px(x), px(floor))}>
                 <tspan>{ count }</tspan>
-                <tspan class={if node.keys.gained > 0 { "o-gained" } else { "o-given" }} x={is_level.then_some("0")} y={is_level.then(|| px(-size * LINE_HEIGHT))} dx={(!is_level).then_some("3")}>{ gained }</tspan>
+                <tspan class={if keys.1 > 0 { "o-gained" } else { "o-given" }} x={is_level.then_some("0")} y={is_level.then(|| px(-size * LINE_HEIGHT))} dx={(!is_level).then_some("3")}>{ gained }</tspan>
             </text>
         })
     });
@@ -105,7 +121,7 @@ pub(super) fn draw(scene: &Scene, columns: &Columns) -> Html {
         .subject()
         .filter(|_| columns.counts == Counts::Subject)
         .map(|node| {
-            let [_, gained] = texts(node);
+            let [_, gained] = texts(primaries(node));
             let gained = if gained.is_empty() {
                 gained
             } else {

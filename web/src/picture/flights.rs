@@ -9,11 +9,12 @@ use gloo::render::request_animation_frame;
 use ringlab_core::ring::NodeId;
 use yew::prelude::*;
 
+use super::batches::Batches;
 use super::dots::{Dot, Look, look};
 use super::layout::{Columns, CopyPlace, Layout};
 use super::scene::Scene;
 use crate::charts::Colour;
-use crate::charts::geometry::{Path, Point, along, px};
+use crate::charts::geometry::{Path, Point, along};
 use crate::ui::dom::now_ms;
 
 const FLIGHT_MS: f64 = 1_000.0;
@@ -122,7 +123,7 @@ pub(super) fn DotLayer(Props { scene, layout }: &Props) -> Html {
         columns.dot_radius()
     };
     let (mut ring, mut stacks) = (Batches::new(layout.dot_radius), Batches::new(radius));
-    let (mut trails, has_subject) = (Batches::new(radius), scene.dots.has_subject());
+    let (mut trails, has_subject) = (BTreeMap::<_, Path>::new(), scene.dots.has_subject());
     for (dot, places) in scene.dots.all.iter().zip(&layout.places) {
         let progress = departures.progress(dot, now_ms);
         if let Some(at) = places.ring {
@@ -149,11 +150,11 @@ pub(super) fn DotLayer(Props { scene, layout }: &Props) -> Html {
             let route = route(columns, before, after);
             let at = |lag: f64| along(route, ease((progress - lag * TRAIL).max(0.0)));
             let trail = [0.0, 0.2, 0.4, 0.6, 0.8, 1.0].map(at);
-            trails.path((Look::Flying, colour)).line(trail);
+            trails.entry(colour).or_default().line(trail);
             stacks.add((Look::Flying, colour), trail[0]);
         }
     }
-    let trails = trails.paths.into_iter().map(|((_, colour), path)| {
+    let trails = trails.into_iter().map(|(colour, path)| {
         html! { <g style={colour.style()}>{ path.draw("o-trail") }</g> }
     });
     html! {
@@ -208,50 +209,4 @@ fn route(columns: &Columns, from: Point, to: Point) -> [Point; 3] {
 
 fn ease(time: f64) -> f64 {
     time * time * (3.0 - 2.0 * time)
-}
-
-/// One path for all the dots that look alike, which keeps the document small.
-struct Batches {
-    radius: f64,
-    paths: BTreeMap<(Look, Colour), Path>,
-}
-
-impl Batches {
-    const fn new(radius: f64) -> Self {
-        Self {
-            radius,
-            paths: BTreeMap::new(),
-        }
-    }
-
-    fn path(&mut self, paint: (Look, Colour)) -> &mut Path {
-        self.paths.entry(paint).or_default()
-    }
-
-    fn add(&mut self, paint: (Look, Colour), (x, y): Point) {
-        let (radius, path) = (self.radius * 0.85, self.path(paint));
-        match paint.0 {
-            Look::Reserved | Look::Vacated | Look::Missing => path.circle((x, y), radius),
-            _ => path.dot((x, y)),
-        }
-    }
-
-    /// Draws the dots. Those that stand out are enlarged by the factor `emphasis`.
-    fn draw(self, emphasis: f64) -> Html {
-        let groups = self.paths.into_iter().map(|((look, colour), path)| {
-            let (class, name, width) = match look {
-                Look::Reserved => ("o-dot o-faded", "reserved", 1.0),
-                Look::Vacated => ("o-dot o-faded", "vacated", 1.0),
-                Look::Missing => ("o-dot", "missing", 1.0),
-                Look::Faded => ("o-dot o-faded", "still", self.radius * 2.0),
-                Look::Plain => ("o-dot", "still", self.radius * 2.0),
-                Look::Selected => ("o-dot", "still", self.radius * 2.0 * emphasis),
-                Look::Moved => ("o-dot", "moved", self.radius * 2.0 * emphasis),
-                Look::Flying => ("o-dot", "flying", self.radius * 2.3),
-                Look::NoQuorum => ("o-dot", "no-quorum", self.radius * 2.0 * emphasis),
-            };
-            html! { <g style={colour.style()} stroke-width={px(width)} data-look={name}>{ path.draw(class) }</g> }
-        });
-        groups.collect()
-    }
 }

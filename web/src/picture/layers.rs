@@ -191,7 +191,7 @@ fn ring_axis(scene: &Scene, layout: &Layout) -> Html {
 fn range_tags(scene: &Scene, layout: &Layout, spans: &[Span]) -> Html {
     let level = layout.levels.0.midpoint(layout.levels.1);
     let pixels = layout.projection.length(level);
-    let marked = markers::marked(scene);
+    let marked = markers::marked(scene, layout);
     let wide = spans
         .iter()
         .filter(|span| span.width() * pixels > TAGGED_WIDTH_MIN);

@@ -103,6 +103,8 @@ pub(crate) struct Columns {
     pub top: f64,
     /// The baseline of the upper tier, if there is one.
     pub copy_floor: Option<f64>,
+    /// The distance between the tiers.
+    pub tier_gap: f64,
     /// The middle of the gap that partitioned nodes are behind.
     pub cut: Option<f64>,
     /// The dots in a row of a column.
@@ -138,8 +140,15 @@ impl Columns {
         };
         let counts = Counts::fitting(scene, pitch, radius);
         let baseline = centre.1 + radius * drop;
-        let height = radius * (drop + rise) - counts.height(radius);
-        let room = height - if copies > 0 { TIER_GAP } else { 0.0 };
+        // Each tier has its counts above it, if they are level. Otherwise only the primaries do.
+        let tier_gap = if copies > 0 {
+            TIER_GAP + counts.height(radius)
+        } else {
+            0.0
+        };
+        let has_top_counts = copies == 0 || matches!(counts, Counts::Level(_));
+        let height = radius * (drop + rise) - f64::from(has_top_counts) * counts.height(radius);
+        let room = height - tier_gap;
         let dots = scene.dots.all.len().max(1) as f64;
         let fairest = scene.nodes.iter().map(|node| node.fair).fold(0.0, f64::max);
         let tallest = tallest.max((fairest * dots).ceil() as usize);
@@ -171,8 +180,9 @@ impl Columns {
             baseline,
             copy_floor: (copies > 0).then(|| {
                 let [lower, upper] = [tallest, copies].map(|dots| dots.div_ceil(across) as f64);
-                baseline - room * lower / (lower + upper) - TIER_GAP
+                baseline - room * lower / (lower + upper) - tier_gap
             }),
+            tier_gap,
             height,
             counts,
             top: centre.1 - radius * rise,
@@ -201,7 +211,7 @@ impl Columns {
     pub(crate) fn tiers(&self) -> Vec<(f64, f64)> {
         let top = self.baseline - self.height;
         match self.copy_floor {
-            Some(floor) => vec![(top, floor), (floor + TIER_GAP, self.baseline)],
+            Some(floor) => vec![(top, floor), (floor + self.tier_gap, self.baseline)],
             None => vec![(top, self.baseline)],
         }
     }
@@ -469,8 +479,11 @@ impl Layout {
         if !scene.has_markers() {
             return None;
         }
-        let points = scene.ranges.points_from(0.0);
-        let distances = points.map(|(offset, node)| (distance(self.on_band(offset), at), node));
+        let points = super::markers::marked(scene, self)
+            .into_iter()
+            .filter(|&(.., is_removed)| !is_removed);
+        let distances =
+            points.map(|(offset, node, _)| (distance(self.on_band(offset), at), node.id));
         let (distance, node) = distances.min_by(|one, other| one.0.total_cmp(&other.0))?;
         (distance <= self.marker_radius(scene)).then_some(node)
     }

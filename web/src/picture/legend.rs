@@ -35,12 +35,6 @@ pub(crate) fn entries(scene: &Scene) -> Vec<Entry> {
             Colour::Muted,
             "Not on that disk",
         ),
-        (
-            scene.shows_counts && scene.has_copies(),
-            "#",
-            Colour::Muted,
-            "The figures count primaries",
-        ),
         (has_moved, "○", Colour::Muted, "Where a key’s primary was"),
         (
             has_moved && !scene.is_crowded(),

@@ -18,7 +18,7 @@ const TICK_SPACING: f64 = 3.0;
 
 /// Returns the position of each virtual node to mark, its node, and whether it has been removed. On
 /// a crowded ring, that is only those of the node that is singled out.
-pub(super) fn marked(scene: &Scene) -> Vec<(f64, &Node, bool)> {
+pub(super) fn marked<'a>(scene: &'a Scene, layout: &Layout) -> Vec<(f64, &'a Node, bool)> {
     let subject = scene.subject().filter(|_| {
         scene.is_crowded() && scene.has_tokens && scene.has_ring() && scene.window.is_whole()
     });
@@ -42,14 +42,35 @@ pub(super) fn marked(scene: &Scene) -> Vec<(f64, &Node, bool)> {
     let mut marked: Vec<_> = points
         .filter_map(|((offset, id), is_removed)| Some((offset, scene.node(id)?, is_removed)))
         .collect();
-    // Where markers overlap, the newest node is on top.
+    sorted::sort_by(&mut marked, |one, other| one.0.total_cmp(&other.0));
+    let gap = (2.0 * layout.marker_radius(scene) + 1.0) / layout.projection.length(layout.levels.1);
+    let mut offsets = Vec::from_iter(marked.iter().map(|marker| marker.0));
+    separate(&mut offsets, gap);
+    for (marker, offset) in marked.iter_mut().zip(offsets) {
+        marker.0 = offset.rem_euclid(1.0);
+    }
+    // Where there is no room and markers still overlap, the newest node is on top.
     sorted::sort_by_key(&mut marked, |&(_, node, is_removed)| (!is_removed, node.id));
     marked
 }
 
+/// Pushes ascending offsets around the ring until they are about `gap` apart, as far as there is room.
+fn separate(offsets: &mut [f64], gap: f64) {
+    let gap = gap.min(1.0 / offsets.len() as f64);
+    for _ in 0..4 * offsets.len() {
+        for index in 0..offsets.len() {
+            let next = (index + 1) % offsets.len();
+            let distance = offsets[next] - offsets[index] + f64::from(next == 0);
+            let push = (gap - distance).max(0.0) / 2.0;
+            offsets[index] -= push;
+            offsets[next] += push;
+        }
+    }
+}
+
 pub(super) fn draw(scene: &Scene, layout: &Layout) -> Option<Html> {
     let radius = layout.marker_radius(scene);
-    let marked = marked(scene);
+    let marked = marked(scene, layout);
     let markers = marked.iter().enumerate().map(|(index, &(offset, node, is_removed))| {
         let at = layout.on_band(offset);
         let mut node = node.clone();
@@ -108,4 +129,15 @@ pub(super) fn arrows(layout: &Layout) -> Html {
         path.line(corners.map(|(along, out)| layout.projection.point(tip + along, middle + out)));
     }
     path.draw("o-arrow")
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn only_close_markers_move_apart_also_across_the_top() {
+        let mut offsets = [0.001, 0.3, 0.6, 0.6, 0.6, 0.999];
+        super::separate(&mut offsets, 0.02);
+        let thousandths = offsets.map(|offset| (offset * 1e3).round() as u32);
+        assert_eq!(thousandths, [10, 300, 580, 600, 620, 990]);
+    }
 }

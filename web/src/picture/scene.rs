@@ -43,6 +43,8 @@ pub(crate) struct Keys {
     pub count: u64,
     /// What the last change added to the count.
     pub gained: i64,
+    /// The copies that it holds for other primaries, and what the change added to those.
+    pub other_copies: (u64, i64),
     /// Whether that change added or removed the node.
     pub has_come_or_gone: bool,
 }

@@ -6,6 +6,7 @@ use ringlab_core::ring::NodeId;
 use ringlab_sim::lab::protocol::{KeySample, KeyState};
 use yew::prelude::*;
 
+use super::ColoursByName;
 use super::dots::Dots;
 use super::layout::share_scale;
 use super::legend;
@@ -34,7 +35,7 @@ pub(crate) struct PlacementProps {
 #[component]
 pub(crate) fn PlacementFigure(props: &PlacementProps) -> Html {
     let scene = use_memo(props.placement.clone(), |placement| scene_of(placement));
-    html! { <Figure title={&props.title} {scene} export={props.export} /> }
+    html! { <ColoursByName names={names(&props.placement)}><Figure title={&props.title} {scene} export={props.export} /></ColoursByName> }
 }
 
 /// The state of a running cluster.
@@ -100,8 +101,10 @@ pub(crate) fn Gallery(props: &GalleryProps) -> Html {
         <section class="stack" aria-label={&props.title}>
             <div class="row"><span class="chart-title">{ &props.title }</span>{ replay }</div>
             <div class="gallery">
-                for ((name, moved, _), scene) in pictures {
-                    <Thumbnail title={name.clone()} moved={*moved} scene={Scene { replays, reduced_motion, ..scene.clone() }} />
+                for ((name, moved, placement), scene) in pictures {
+                    <ColoursByName names={names(placement)}>
+                        <Thumbnail title={name.clone()} moved={*moved} scene={Scene { replays, reduced_motion, ..scene.clone() }} />
+                    </ColoursByName>
                 }
             </div>
         </section>
@@ -158,6 +161,14 @@ fn distinctive(name: &str) -> &str {
         return "+";
     }
     name.strip_prefix("node-").unwrap_or(name)
+}
+
+fn names(placement: &Placement) -> Vec<String> {
+    placement
+        .nodes
+        .iter()
+        .map(|node| node.name.clone())
+        .collect()
 }
 
 fn scene_of(placement: &Placement) -> Scene {

@@ -1,7 +1,6 @@
-//! Node colours. A colour depends only on the node's id, so membership changes never recolour other
-//! nodes.
+//! Node colours. A node's slot selects its colour, and is its id unless [`assignments`] says otherwise.
 //!
-//! Consecutive ids have distant hues. Lightness varies too, for users with a colour vision
+//! Consecutive slots have distant hues. Lightness varies too, for users with a colour vision
 //! deficiency. No node is red, which marks keys without a quorum.
 
 use std::fmt;
@@ -41,33 +40,63 @@ impl fmt::Display for Rgb {
 
 const CHROMA: f64 = 0.16;
 /// The Oklch hue in degrees, and the lightness on a light and on a dark background. The first entry
-/// is for id 0, so node 1 is blue.
-const COLOURS: [(f64, f64, f64); 12] = [
-    (105.0, 0.46, 0.62),
-    (258.0, 0.555, 0.70),
+/// is for slot 1.
+const COLOURS: [(f64, f64, f64); 24] = [
+    (258.0, 0.555, 0.7),
     (55.0, 0.66, 0.77),
-    (172.0, 0.62, 0.80),
-    (300.0, 0.50, 0.66),
-    (358.0, 0.64, 0.70),
+    (172.0, 0.62, 0.8),
+    (300.0, 0.5, 0.66),
+    (358.0, 0.64, 0.7),
     (222.0, 0.64, 0.84),
-    (92.0, 0.60, 0.88),
+    (92.0, 0.6, 0.88),
     (268.0, 0.42, 0.58),
     (138.0, 0.55, 0.74),
-    (325.0, 0.59, 0.80),
+    (325.0, 0.59, 0.8),
     (200.0, 0.48, 0.64),
+    (105.0, 0.46, 0.62),
+    (150.0, 0.32, 0.54),
+    (354.0, 0.4, 0.54),
+    (270.0, 0.66, 0.9),
+    (310.0, 0.38, 0.54),
+    (146.0, 0.64, 0.9),
+    (150.0, 0.58, 0.66),
+    (242.0, 0.32, 0.68),
+    (114.0, 0.32, 0.78),
+    (354.0, 0.52, 0.9),
+    (130.0, 0.64, 0.54),
+    (246.0, 0.5, 0.54),
+    (262.0, 0.34, 0.8),
 ];
-/// How far the hues turn each time the ids have used up [`COLOURS`].
+/// How far the hues turn each time the slots have used up [`COLOURS`].
 const GOLDEN_ANGLE_DEGREES: f64 = 137.508;
 /// The hues near that of `--bad` in `styles/tokens.css`. A node whose turn lands there gets the opposite.
 const RED_HUES: Range<f64> = 0.0..52.0;
 /// Above this lightness, some hues have too little contrast with white.
 const ANY_HUE_LIGHTNESS_MAX: f64 = 0.63;
 
-/// Returns the colour of `node`. O(1).
-#[must_use]
-pub fn node_colour(node: NodeId, scheme: ColourScheme) -> Rgb {
-    let round = node.0.saturating_sub(1) as usize / COLOURS.len();
-    let (hue, on_light, on_dark) = COLOURS[node.0 as usize % COLOURS.len()];
+/// Returns the CSS colours of a slot and of text on it, for both schemes.
+pub(crate) fn css(slot: u32) -> [String; 2] {
+    let [light, dark] = [ColourScheme::Light, ColourScheme::Dark].map(|it| slot_colour(slot, it));
+    [(light, dark), (light.text_colour(), dark.text_colour())]
+        .map(|(light, dark)| format!("light-dark({light}, {dark})"))
+}
+
+/// Returns a `style` attribute that gives these nodes the colours of their slots, in all descendants.
+pub(crate) fn assignments(slots: impl IntoIterator<Item = (NodeId, u32)>) -> String {
+    let mut style = String::new();
+    for (NodeId(id), slot) in slots.into_iter().filter(|(node, slot)| node.0 != *slot) {
+        let [colour, ink] = css(slot);
+        style += &format!("--node-{id}: {colour}; --ink-{id}: {ink};");
+    }
+    style
+}
+
+fn slot_colour(slot: u32, scheme: ColourScheme) -> Rgb {
+    let index = slot
+        .checked_sub(1)
+        .map_or(COLOURS.len() - 1, |it| it as usize);
+    let round = index / COLOURS.len();
+    let (hue, on_light, on_dark) = COLOURS[index % COLOURS.len()];
     let lightness = match scheme {
         ColourScheme::Light if round == 0 => on_light,
         ColourScheme::Light => on_light.min(ANY_HUE_LIGHTNESS_MAX),

@@ -7,6 +7,7 @@
 pub(crate) mod cards;
 pub(crate) mod faults;
 mod figures;
+mod remedies;
 pub(crate) mod headline;
 mod held;
 mod history;
@@ -31,7 +32,7 @@ use std::rc::Rc;
 use yew::prelude::*;
 
 use self::headline::Headline;
-use self::history::History;
+use self::history::{ClusterHistory, ClusterResult};
 use self::key_form::KeyForm;
 pub(crate) use self::lesson::{Feature, Lesson};
 use self::nodes::{Nodes, use_selection};
@@ -42,6 +43,7 @@ use self::test::{Test, use_test_tab};
 use self::traffic::Traffic;
 use super::keys::KeyPicker;
 use crate::engine::state::{EngineState, Throttled};
+use crate::history::colours;
 use crate::hooks::{use_dispatch, use_engine};
 use crate::request::{Player, use_player};
 use crate::state::{Action, Panel, ViewState};
@@ -86,6 +88,19 @@ impl PanelProps {
         self.view.has_details || self.shows(feature)
     }
 
+    /// Describes the action that Undo would take back. A lesson's preparation stays.
+    fn undoable(&self) -> Option<&str> {
+        let frame = &self.state.frame;
+        let is_own = self
+            .view
+            .position()
+            .is_none_or(|it| frame.actions > it.since);
+        frame
+            .undoable
+            .as_deref()
+            .filter(|_| is_own && self.view.attempt().is_none())
+    }
+
     fn has_history(&self) -> bool {
         !self.view.has_details && self.lesson.is_none()
     }
@@ -121,8 +136,11 @@ pub(crate) fn ClusterView(Props { frame: props, card }: &Props) -> Html {
         view.reduced_motion,
         props.lesson.is_none(),
     );
+    let colours = use_memo(props.state.layouts.clone(), |_| {
+        AttrValue::from(colours(props.state.entries()))
+    });
     html! {
-        <div class={classes!("cluster", (!view.has_details).then_some("simple"), if props.lesson.is_some() { "lesson" } else { "free" })}>
+        <div style={(*colours).clone()} class={classes!("cluster", (!view.has_details).then_some("simple"), if props.lesson.is_some() { "lesson" } else { "free" })}>
             { card.emit((props.throttled(), player.clone())) }
             <Headline ..props.throttled() />
             <div class="cluster-stage">
@@ -130,7 +148,8 @@ pub(crate) fn ClusterView(Props { frame: props, card }: &Props) -> Html {
                 <SidePanel ..props.throttled() />
             </div>
             if props.throttled().has_history() {
-                <History ..props.throttled() />
+                <ClusterResult ..props.throttled() />
+                <ClusterHistory ..props.throttled() />
             } else if let Some(mechanism) = props.lesson.and_then(Lesson::picture).filter(|_| !view.has_details) {
                 { inside::figure(&props.throttled(), mechanism) }
             }
@@ -142,6 +161,7 @@ pub(crate) fn ClusterView(Props { frame: props, card }: &Props) -> Html {
                     <PlaybackBar ..props.clone() />
                     <Charts ..props.throttled() />
                 </section>
+                <div class="card cluster-history"><ClusterHistory ..props.throttled() /></div>
             }
         </div>
     }

@@ -12,6 +12,7 @@ mod model;
 mod nodes;
 mod picture;
 mod polling;
+mod recorder;
 mod sample;
 mod simulate;
 

@@ -3,8 +3,9 @@
 use ringlab_core::ring::NodeId;
 use yew::{AttrValue, Html, Properties, component, html};
 
+use crate::charts::Colour;
 use crate::hooks::use_shared;
-use crate::ui::palette::{ColourScheme, node_colour};
+use crate::ui::palette;
 
 /// Properties of [`Swatch`].
 #[derive(Clone, Debug, PartialEq, Properties)]
@@ -13,15 +14,16 @@ pub struct Props {
     pub node: NodeId,
     /// The node's name, which determines the tag.
     pub name: AttrValue,
-    /// The active colour scheme.
-    pub scheme: ColourScheme,
 }
 
 /// Renders the node's tag on its colour.
 #[component]
 pub fn Swatch(props: &Props) -> Html {
-    let colour = node_colour(props.node, props.scheme);
-    let style = format!("--node: {colour}; --node-ink: {}", colour.text_colour());
+    let (colour, [_, ink]) = (Colour::Node(props.node).css(), palette::css(props.node.0));
+    let style = format!(
+        "--node: {colour}; --node-ink: var(--ink-{}, {ink})",
+        props.node.0
+    );
     let tag = use_shared().tags.of(&props.name);
     html! { <span class="swatch" {style} translate="no" aria-hidden="true">{ tag }</span> }
 }

@@ -22,6 +22,8 @@ pub(crate) enum LinkRequest {
         at: Option<Instant>,
         /// The view of the run that is being left, if there is one.
         leaving: Option<String>,
+        /// The name for a challenge that has none.
+        student: String,
     },
     /// Encodes the run so far, for the address bar.
     Encode { view: String, paused: bool },

@@ -5,7 +5,8 @@ use serde::{Deserialize, Serialize};
 use super::Channel;
 use crate::course::attempt::Status;
 
-pub(crate) const LINKS_MAX: usize = 200;
+/// Enough for 125 students with eight solutions each.
+pub(crate) const LINKS_MAX: usize = 1_000;
 
 pub(crate) struct MarkingChannel;
 
@@ -21,8 +22,8 @@ impl Channel for MarkingChannel {
 pub(crate) enum Marking {
     /// Nothing is judged, for this reason.
     Refused(String),
-    /// This many rows will follow.
-    Started(usize),
+    /// This many rows will follow. The cells are those of the header row, if there is one.
+    Started(usize, Vec<String>),
     Row(Mark),
 }
 

@@ -36,6 +36,7 @@ pub(crate) enum ToViews {
 pub(crate) struct PageState {
     pub route: String,
     pub spec: Option<Arc<ClusterSpec>>,
+    pub slots: Vec<(String, u32)>,
     pub key_count: Option<u64>,
     pub loading: Option<LoadingState>,
     pub report: Option<LoadOutcome>,

@@ -14,8 +14,8 @@ use super::planner::ToPlanner;
 use super::service::Service;
 use super::state::WorkerState;
 use crate::course::address::Address;
-use crate::course::named;
-use crate::setup::first_visit;
+use crate::course::{for_student, named};
+use crate::setup::{NEW, first_visit};
 use crate::wire::link::{LinkChannel, LinkReply, LinkRequest, SharedPlan};
 
 #[derive(Default)]
@@ -38,7 +38,9 @@ impl Service for Links {
                 fragment,
                 at,
                 leaving,
+                student,
             } => {
+                worker.starts_over.set(fragment == NEW);
                 if let Some(view) = leaving {
                     worker.park(&view);
                 }
@@ -46,7 +48,7 @@ impl Service for Links {
                 match parked.map_or_else(|| decode(&fragment), |link| Ok((link, None))) {
                     Ok((mut link, plan)) => {
                         link.at = link.at.max(at.unwrap_or_default());
-                        open(worker, link, plan);
+                        open(worker, for_student(link, student), plan);
                     }
                     Err(error) => reject(worker, error.to_string()),
                 }

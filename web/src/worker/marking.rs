@@ -45,12 +45,12 @@ impl Service for Marker {
         _: Option<File>,
     ) {
         let mut job = self.0.start();
-        let entries = match text.as_deref().map(pasted::parse) {
+        let (header, entries) = match text.as_deref().map(pasted::parse) {
             Some(Ok(entries)) => entries,
             Some(Err(reason)) => return Self::reply(&(id, Marking::Refused(reason))),
             None => return,
         };
-        Self::reply(&(id, Marking::Started(entries.len())));
+        Self::reply(&(id, Marking::Started(entries.len(), header)));
         spawn_local(async move {
             let mut class = Class::default();
             for entry in entries {

@@ -9,7 +9,7 @@ use ringlab_sim::lab::protocol::Link;
 
 use crate::course::address::{Address, PLAY, RESUME};
 use crate::course::named;
-use crate::setup::first_visit;
+use crate::setup::{NEW, first_visit};
 use crate::state::linked::LinkedView;
 use crate::state::route::Route;
 
@@ -42,12 +42,17 @@ impl ParkedRuns {
         }
     }
 
-    /// Returns the run that `fragment` returns to, if it leaves or resumes the course.
+    /// Returns the run that `fragment` returns to, if it starts over, or leaves or resumes the course.
     pub(super) fn find(&self, fragment: &str) -> Option<Link> {
-        if fragment == PLAY {
+        if fragment == PLAY || fragment == NEW {
             let mut fresh = first_visit().0;
             fresh.view = LinkedView::default().to_string();
-            return Some(self.own.clone().unwrap_or(fresh));
+            return Some(
+                self.own
+                    .clone()
+                    .filter(|_| fragment == PLAY)
+                    .unwrap_or(fresh),
+            );
         }
         let address = Address::parse(fragment.strip_prefix(RESUME)?)?;
         let parked = self

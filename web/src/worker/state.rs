@@ -45,6 +45,8 @@ pub(super) struct WorkerState {
     retry: RefCell<Option<(KeySource, Purpose)>>,
     /// Whether a task continues the seek between polls.
     is_catching_up: Cell<bool>,
+    /// Whether Undo in the next cluster returns to the current one.
+    pub(super) starts_over: Cell<bool>,
     pub(super) parked: RefCell<ParkedRuns>,
     pub(super) planner: PlannerHandle,
 }
@@ -205,7 +207,10 @@ impl WorkerState {
 
     fn open(self: &Rc<Self>, link: Link, keyspace: Arc<Keyspace>) {
         match Lab::open(link, keyspace) {
-            Ok(lab) => {
+            Ok(mut lab) => {
+                if let (Some(previous), true) = (self.lab.take(), self.starts_over.take()) {
+                    lab.start_after(previous);
+                }
                 self.lab.replace(Some(lab));
                 self.generation.set(self.generation.get() + 1);
                 scope::post(&FromWorker::Opened(self.generation.get()));

@@ -195,8 +195,11 @@ fn virtual_nodes_do_not_complete_a_blocked_join_that_has_a_queue() {
     for command in [crash(3), add(), add(), Command::VirtualNodes(8)] {
         page.send(command, 500);
     }
-    assert!(page.state.transfer.is_some() && page.state.error.is_some());
-    assert_eq!(page.state.frame.queued, ["Add node6"]);
+    assert!(page.state.transfer.is_some() && page.state.error.is_none());
+    assert_eq!(
+        page.state.frame.queued,
+        ["Add node6", "Use 8 virtual nodes"]
+    );
 }
 
 #[test]

@@ -59,7 +59,7 @@ impl PendingEdits {
                 let mut refusals = snapshot.refusals.iter();
                 refusals.any(|refusal| refusal.subject == edit.subject)
             };
-            // A new virtual node count is never queued behind another change.
+            // The frame itself reports a virtual node count that waits.
             let may_wait = snapshot.waiting > 0 && edit.subject != Subject::VirtualNodes;
             !is_received || (may_wait && !is_refused() && !edit.is_applied(snapshot))
         };

@@ -3,7 +3,7 @@
 
 use std::rc::Rc;
 
-use ringlab_sim::engine::protocol::{Refusal, Subject};
+use ringlab_sim::engine::protocol::{CommandError, Refusal, Subject};
 use yew::AttrValue;
 
 use crate::ui::text;
@@ -29,6 +29,14 @@ impl Refusals {
                 matches!(subject, Subject::Removal(_) | Subject::Replacement(_))
             })?,
         )
+    }
+
+    pub(super) fn without_full_queue(&self) -> Self {
+        let others = self
+            .0
+            .iter()
+            .filter(|it| it.reason != CommandError::TooManyWaiting);
+        Self(Rc::new(others.cloned().collect()))
     }
 
     pub(super) fn without(&self, subject: &Subject) -> Self {

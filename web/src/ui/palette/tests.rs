@@ -31,7 +31,7 @@ fn colours_contrast_with_background() {
             (ColourScheme::Light, BACKGROUND_LIGHT),
             (ColourScheme::Dark, BACKGROUND_DARK),
         ] {
-            let colour = node_colour(NodeId(id), scheme);
+            let colour = slot_colour(id, scheme);
             let ratio = contrast(colour, background);
             assert!(ratio >= 3.0, "node {id} {scheme:?} {colour}: {ratio:.2}");
         }
@@ -42,7 +42,7 @@ fn colours_contrast_with_background() {
 fn no_node_is_red() {
     for id in 0..1_000 {
         for scheme in [ColourScheme::Light, ColourScheme::Dark] {
-            let colour = node_colour(NodeId(id), scheme);
+            let colour = slot_colour(id, scheme);
             let [red, green, blue] = [colour.red, colour.green, colour.blue].map(f64::from);
             let hsv_hue = (3_f64.sqrt() * (green - blue)).atan2(2.0 * red - green - blue);
             assert!(
@@ -56,8 +56,9 @@ fn no_node_is_red() {
 #[test]
 fn first_eight_colours_differ_under_deuteranopia() {
     for scheme in [ColourScheme::Light, ColourScheme::Dark] {
-        let seen: Vec<[f64; 3]> = (0..8)
-            .map(|id| deuteranopia(node_colour(NodeId(id), scheme)))
+        let seen: Vec<[f64; 3]> = [12, 1, 2, 3, 4, 5, 6, 7]
+            .into_iter()
+            .map(|id| deuteranopia(slot_colour(id, scheme)))
             .collect();
         for one in 0..8 {
             for other in 0..one {
@@ -78,7 +79,7 @@ fn first_eight_colours_differ_under_deuteranopia() {
 fn tags_contrast_with_every_colour() {
     for id in 0..1_000 {
         for scheme in [ColourScheme::Light, ColourScheme::Dark] {
-            let colour = node_colour(NodeId(id), scheme);
+            let colour = slot_colour(id, scheme);
             let ratio = contrast(colour, colour.text_colour());
             assert!(ratio >= 4.5, "node {id} {scheme:?} {colour}: {ratio:.2}");
         }
@@ -86,14 +87,14 @@ fn tags_contrast_with_every_colour() {
 }
 
 #[test]
-fn colour_is_determined_by_id() {
+fn colour_is_determined_by_slot() {
     assert_eq!(
-        node_colour(NodeId(3), ColourScheme::Light),
-        node_colour(NodeId(3), ColourScheme::Light)
+        slot_colour(3, ColourScheme::Light),
+        slot_colour(3, ColourScheme::Light)
     );
     assert_ne!(
-        node_colour(NodeId(3), ColourScheme::Light),
-        node_colour(NodeId(4), ColourScheme::Light)
+        slot_colour(3, ColourScheme::Light),
+        slot_colour(4, ColourScheme::Light)
     );
     assert_eq!(
         Rgb {
@@ -104,4 +105,21 @@ fn colour_is_determined_by_id() {
         .to_string(),
         "#01a0ff"
     );
+}
+
+#[test]
+fn as_many_nodes_as_have_columns_can_be_told_apart() {
+    for scheme in [ColourScheme::Light, ColourScheme::Dark] {
+        let channels = |slot| {
+            let Rgb { red, green, blue } = slot_colour(slot, scheme);
+            [red, green, blue].map(i32::from)
+        };
+        for (one, other) in (1..=24).flat_map(|one| (1..one).map(move |other| (one, other))) {
+            let squares = (0..3).map(|at| (channels(one)[at] - channels(other)[at]).pow(2));
+            assert!(
+                squares.sum::<i32>() >= 40 * 40,
+                "{scheme:?}: {one} and {other}"
+            );
+        }
+    }
 }

@@ -47,9 +47,9 @@ pub struct SliderProps {
     pub value: u32,
     /// Formats a value with its unit.
     pub format: Callback<u32, String>,
-    /// Whether to report every stop that the slider is dragged over.
+    /// If this is set, a drag calls `on_change` at its first stop, and this at each later one.
     #[prop_or_default]
-    pub is_live: bool,
+    pub on_drag: Option<Callback<u32>>,
     /// Called when the user releases the slider.
     pub on_change: Callback<u32>,
 }
@@ -66,24 +66,30 @@ pub fn Slider(props: &SliderProps) -> Html {
             .target_unchecked_into::<HtmlInputElement>()
             .value_as_number() as usize]
     };
-    let (on_drag, on_release) = if props.is_live {
-        (props.on_change.clone(), Callback::noop())
-    } else {
-        (Callback::noop(), props.on_change.clone())
-    };
-    let (drag, release) = (dragged.setter(), dragged.setter());
-    let oninput = move |event: InputEvent| {
-        drag.set(Some(stop(&event)));
-        on_drag.emit(stop(&event));
-    };
-    let is_live = props.is_live;
-    let onchange = move |event: Event| {
-        // A refused value leaves `value` as it was, and the slider must return to it.
-        if is_live {
-            release.set(None);
+    let is_dragging = use_mut_ref(|| false);
+    let oninput = {
+        let (dragged, is_dragging) = (dragged.setter(), is_dragging.clone());
+        let (on_change, on_drag) = (props.on_change.clone(), props.on_drag.clone());
+        move |event: InputEvent| {
+            dragged.set(Some(stop(&event)));
+            match &on_drag {
+                Some(on_drag) if is_dragging.replace(true) => on_drag.emit(stop(&event)),
+                Some(_) => on_change.emit(stop(&event)),
+                None => {}
+            }
         }
-        on_release.emit(stop(&event));
     };
+    // A drag that ends where it began has no change event.
+    let end_drag = Callback::from(move |()| *is_dragging.borrow_mut() = false);
+    let onpointerdown = end_drag.reform(drop);
+    let (is_live, on_change) = (props.on_drag.is_some(), props.on_change.clone());
+    let onchange = end_drag.reform(move |event: Event| {
+        // A refused value leaves `value` as it was, and the slider must return to it.
+        dragged.set(None);
+        if !is_live {
+            on_change.emit(stop(&event));
+        }
+    });
     let text = props.format.emit(value);
     html! {
         <label class="slider">
@@ -93,6 +99,7 @@ pub fn Slider(props: &SliderProps) -> Html {
                 max={(stops.len() - 1).to_string()}
                 value={stops.partition_point(|&stop| stop < value).to_string()}
                 aria-valuetext={text.clone()}
+                {onpointerdown}
                 {oninput}
                 {onchange}
             />

@@ -6,13 +6,13 @@ use ringlab_sim::engine::protocol::{Command, Fault, NodeTable, Phase, Subject, T
 use ringlab_sim::lab::protocol::{Action as LabAction, Skew};
 use yew::prelude::*;
 
-use super::PanelProps;
 use super::cards::has_few_keys;
 use super::faults::can_heal;
 use super::nodes::current::is_planned;
 use super::nodes::model::name_of;
 use super::playback::{Replay, replay};
 use super::summary::{balance, change, health};
+use super::{PanelProps, remedies};
 use crate::engine::EngineHandle;
 use crate::engine::state::EngineState;
 use crate::hooks::{Dispatch, action, use_dispatch, use_engine};
@@ -37,9 +37,9 @@ pub(super) fn Headline(panel: &PanelProps) -> Html {
             }
             // A lesson's card shows the activity itself.
             if view.has_details && state.nodes.get().is_some() {
-                { activity(state, &engine).unwrap_or_else(|| vitals(state, &engine)) }
+                { activity(panel, &engine).unwrap_or_else(|| vitals(state, &engine)) }
             } else if panel.has_history() && !needs_attention(state) {
-                { activity(state, &engine) }
+                { activity(panel, &engine) }
             }
         </section>
     }
@@ -137,13 +137,21 @@ pub(super) fn needs_attention(state: &EngineState) -> bool {
 }
 
 /// Renders the latest error, and what the cluster is busy with.
-pub(crate) fn activity(state: &EngineState, engine: &EngineHandle) -> Option<Html> {
+pub(crate) fn activity(panel: &PanelProps, engine: &EngineHandle) -> Option<Html> {
+    let state = &panel.state;
+    let has_remedies =
+        state.error.is_some() && state.frame.blockers.is_empty() && panel.view.attempt().is_none();
     let error = error(state);
-    let work = work(state, engine);
+    let work = work(panel, engine);
     (error.is_some() || work.is_some()).then(|| {
         html! {
             <div class="activity">
-                if let Some(error) = error { <Notice tone={Tone::Bad}>{ error }</Notice> }
+                if let Some(error) = error {
+                    <Notice tone={Tone::Bad}>
+                        { error }
+                        { has_remedies.then(|| remedies::buttons(remedies::for_wiped_disk(panel), engine)) }
+                    </Notice>
+                }
                 { work }
             </div>
         }
@@ -151,7 +159,8 @@ pub(crate) fn activity(state: &EngineState, engine: &EngineHandle) -> Option<Htm
 }
 
 /// Renders the running replay or change, or what that change is waiting for.
-fn work(state: &EngineState, engine: &EngineHandle) -> Option<Html> {
+fn work(panel: &PanelProps, engine: &EngineHandle) -> Option<Html> {
+    let state = &panel.state;
     if let Some(seeking) = replay(state) {
         return Some(html! { <Replay {seeking} now={state.now} /> });
     }
@@ -167,10 +176,8 @@ fn work(state: &EngineState, engine: &EngineHandle) -> Option<Html> {
             <div class="row">
                 <strong>{ prose(&format!("The change is waiting for {names}.")) }</strong>
                 if let Some(queue) = queue(state) { <span>{ queue }</span> }
-                <button class="button primary push" onclick={engine.on_click(first.remedy.clone())}>
-                    { &first.remedy_label }
-                </button>
             </div>
+            { remedies::buttons(remedies::for_change(panel), engine) }
         </Notice>
     })
 }

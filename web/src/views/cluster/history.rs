@@ -1,86 +1,73 @@
-//! What the changes so far have moved: the result of one, and all of them as a picture or a table.
+//! Connects the result and the history to the engine's state. A picture or the key picker can take the
+//! history's place.
 
-mod change;
-mod chart;
 mod past;
-mod result;
-mod ribbons;
-mod table;
 
-use std::sync::Arc;
-
-use ringlab_sim::engine::protocol::HistoryEntry;
 use yew::prelude::*;
 
-pub(super) use self::change::Change;
-use self::change::Placement;
-use self::chart::Chart;
 pub(super) use self::past::use_past_change;
-use self::table::ChangeTable;
 use super::PanelProps;
 use super::headline::{activity, needs_attention};
 use super::inside::use_mechanism;
-use crate::engine::state::Section;
-use crate::hooks::use_engine;
+use crate::engine::state::EngineState;
+use crate::history::{Change, Entries, History, TITLE, result};
+use crate::hooks::{action, use_dispatch, use_engine};
 use crate::mechanisms::Mechanism;
-use crate::ui::widgets::Segments;
+use crate::state::Action;
+use crate::views::keys::KeyPicker;
 
-const TITLE: &str = "Who gave keys to whom";
-
-type Entries = Section<Vec<Arc<HistoryEntry>>>;
+/// Returns the id of the change in progress.
+fn pending(state: &EngineState) -> Option<u32> {
+    let latest = state.entries().iter().rfind(|entry| !entry.is_fault())?;
+    state.transfer.is_some().then_some(latest.id)
+}
 
 #[component]
-pub(super) fn History(panel: &PanelProps) -> Html {
+pub(super) fn ClusterResult(panel: &PanelProps) -> Html {
     let PanelProps { state, view, .. } = panel;
-    let mut offered = Vec::from_iter(view.selected().into_iter().flat_map(Mechanism::of_node));
-    offered.extend(
-        state
-            .frame
-            .followed
-            .is_some()
-            .then_some(Mechanism::Versions),
-    );
-    let (menu, mechanism) = use_mechanism(panel, &offered, TITLE);
-    let engine = use_engine();
-    // `None` stands for the table, which has both placements.
-    let placement = use_state_eq(|| Some(Placement::Ring));
-    let options = vec![
-        (Some(Placement::Ring), "Ring".into()),
-        (Some(Placement::Modulo), "hash mod n".into()),
-        (None, "Table".into()),
-    ];
-    let entries = state.entries();
-    let latest = entries.iter().rfind(|entry| !entry.is_fault());
-    let pending = latest
-        .filter(|_| state.transfer.is_some())
-        .map(|entry| entry.id);
+    let (engine, entries) = (use_engine(), state.entries());
     let shown = Change::find(entries, view.past_change).or_else(|| Change::last(entries));
-    let notice = needs_attention(state)
-        .then(|| activity(state, &engine))
-        .flatten();
-    let setter = placement.setter();
+    let has_notice = !view.has_details && needs_attention(state);
+    result::draw(
+        shown,
+        pending(state),
+        has_notice.then(|| activity(panel, &engine)).flatten(),
+    )
+}
+
+#[component]
+pub(super) fn ClusterHistory(panel: &PanelProps) -> Html {
+    let PanelProps { state, view, .. } = panel;
+    let dispatch = use_dispatch();
+    let mut offered = Vec::new();
+    if !view.has_details {
+        offered.extend(view.selected().into_iter().flat_map(Mechanism::of_node));
+        offered.extend(state.frame.followed.as_ref().map(|_| Mechanism::Versions));
+    }
+    let (menu, mechanism) = use_mechanism(panel, &offered, TITLE);
+    let entries = Entries(use_memo(state.layouts.clone(), |_| {
+        state.entries().to_vec()
+    }));
+    let on_select = use_callback(dispatch.clone(), |id, dispatch| {
+        dispatch.dispatch(Action::ShowChange(id))
+    });
+    // The picker would hide the next action's entry.
+    let close = action(&dispatch, Action::PickKeys(false));
+    use_effect_with(state.sent, |_| move || close.emit(()));
+    let picks_keys = view.picks_keys && !view.has_details;
+    let (title, content) = if picks_keys {
+        (
+            Some(html! { <h3>{ "The keys on the ring" }</h3> }),
+            Some(html! { <KeyPicker id="first-keys" /> }),
+        )
+    } else {
+        ((!offered.is_empty()).then_some(menu), mechanism)
+    };
     html! {
-        <>
-            { result::draw(shown, pending, notice) }
-            <section class="history" aria-label="History">
-                <header>
-                    if offered.is_empty() {
-                        <h3>{ TITLE }</h3>
-                    } else {
-                        { menu }
-                    }
-                    if shown.is_some() && mechanism.is_none() {
-                        <Segments<Option<Placement>> label="Show the history for" {options} value={*placement} on_change={move |next| setter.set(next)} />
-                    }
-                </header>
-                if let Some(mechanism) = mechanism {
-                    { mechanism }
-                } else if let Some(placement) = shown.map_or(Some(Placement::Ring), |_| *placement) {
-                    <Chart entries={state.layouts.clone()} {placement} selected={view.past_change} {pending} />
-                } else {
-                    <ChangeTable entries={state.layouts.clone()} {pending} />
-                }
-            </section>
-        </>
+        <History id="change" {entries} is_comparing={view.is_comparing} selected={view.past_change} pending={pending(state)} {on_select} {title} {content}>
+            if !view.has_details {
+                <button class="button small" onclick={action(&dispatch, Action::PickKeys(!picks_keys))}>{ if picks_keys { "Done" } else { "Use my keys" } }</button>
+            }
+        </History>
     }
 }

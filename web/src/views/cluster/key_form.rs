@@ -120,7 +120,7 @@ pub(super) fn KeyForm(Props { panel, player }: &Props) -> Html {
                 if has_users {
                     <Segments<User> label="User" options={users()} value={sender} on_change={move |next| user.set(next)} />
                 }
-                if panel.shows(Feature::Hold) {
+                if panel.shows(Feature::Hold) && (panel.lesson.is_some() || holds || !state.frame.user_requests.is_empty()) {
                     <HoldSwitch ..panel.clone() />
                 }
                 <p class="key-result" role="status">{ result(state, view, player.as_ref()) }</p>

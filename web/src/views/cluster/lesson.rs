@@ -58,6 +58,7 @@ impl Default for Lesson {
                 Feature::Requests,
                 Feature::Hold,
                 Feature::Copies,
+                Feature::NodeEditor,
             ],
             example: ["city", "Lisbon"],
             suggests_put: false,

@@ -58,7 +58,7 @@ pub(super) fn NodePanel(props: &PanelProps) -> Html {
     html! {
         <section class="stack" aria-label="Selected node">
             <div class="row">
-                <Swatch {node} name={row.name.to_string()} scheme={view.scheme()} />
+                <Swatch {node} name={row.name.to_string()} />
                 <h3 translate="no">{ row.name.as_str() }</h3>
                 <span class={classes!("badge", tone.class())}>{ label }</span>
                 <span class="muted small">{ load }</span>

@@ -67,7 +67,7 @@ struct EditorProps {
     panel: PanelProps,
 }
 
-/// Edits the node's weight or zone, in a challenge that is about them.
+/// Edits the node's weight, and in a challenge that is about zones, its zone.
 #[component]
 fn Editor(EditorProps { row, panel }: &EditorProps) -> Html {
     let (engine, node) = (use_engine(), row.id);
@@ -94,10 +94,10 @@ fn Editor(EditorProps { row, panel }: &EditorProps) -> Html {
     html! {
         <>
             if panel.view.allows(Command::Reweight(node, row.weight)) {
-                <Field id="selected-weight" class="inline short" label="Weight" value={row.weight.to_string()} {on_commit}
+                <Field id="selected-weight" class="inline short" label="Weight" value={panel.state.pending.get(&subject).unwrap_or_else(|| row.weight.to_string().into())} {on_commit}
                     refusal={panel.state.refusals.reason(&subject)} on_edit={engine.on_edit(subject)} />
             }
-            if panel.view.allows(Command::Rezone(node, row.zone.clone())) {
+            if panel.lesson.is_some() && panel.view.allows(Command::Rezone(node, row.zone.clone())) {
                 <Segments<&'static str> label="Zone" options={ZONES.map(|zone| (zone, format!("Zone {zone}").into())).to_vec()} value={zone} {on_change} />
             }
         </>

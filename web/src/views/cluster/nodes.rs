@@ -61,7 +61,6 @@ pub(super) fn Nodes(props: &PanelProps) -> Html {
                     is_measured={is_measured(state)}
                     statuses={Vec::from_iter(table.rows.iter().map(|row| status(row, &state.frame)))}
                     columns={*columns}
-                    scheme={view.scheme()}
                 />
                 { report::report(table, state.change.get(), is_measured(state)) }
             </div>

@@ -3,12 +3,10 @@
 use std::time::Duration;
 
 use ringlab_core::time::Instant;
-use ringlab_sim::engine::protocol::{Command, UndoAction};
 use ringlab_sim::lab::protocol::{BranchId, BranchInfo, Control, Marker, MarkerKind, Seeking};
 use web_sys::HtmlInputElement;
 use yew::prelude::*;
 
-use super::summary::change::describe;
 use super::{FrameProps, PanelProps};
 use crate::engine::EngineHandle;
 use crate::engine::state::EngineState;
@@ -52,9 +50,9 @@ pub(super) fn play_button(is_paused: bool, dispatch: &Dispatch) -> Html {
         ("Pause", "M2 1h3v10H2zM7 1h3v10H7z")
     };
     html! {
-        <button class={classes!("button", "play", is_paused.then_some("primary"))} onclick={action(dispatch, Action::Pause(!is_paused))}>
+        <button class={classes!("button", "play", is_paused.then_some("primary"))} aria-label={label} title={label} onclick={action(dispatch, Action::Pause(!is_paused))}>
             <svg viewBox="0 0 12 12" aria-hidden="true"><path d={icon} /></svg>
-            { label }
+            <span>{ label }</span>
         </button>
     }
 }
@@ -225,12 +223,12 @@ fn Branches(PanelProps { state, .. }: &PanelProps) -> Html {
 }
 
 #[component]
-fn History(PanelProps { state, .. }: &PanelProps) -> Html {
+fn History(panel: &PanelProps) -> Html {
     let engine = use_engine();
     html! {
         <div class="row push">
-            { history_button("Undo", state.undo.as_ref(), Command::Undo, &engine) }
-            { history_button("Redo", state.redo.as_ref(), Command::Redo, &engine) }
+            { history_button("Undo", panel.undoable(), panel.view.undo(), &engine) }
+            { history_button("Redo", panel.state.frame.redoable.as_deref(), Control::Redo, &engine) }
         </div>
     }
 }
@@ -238,16 +236,16 @@ fn History(PanelProps { state, .. }: &PanelProps) -> Html {
 /// Renders Undo or Redo. It uses `aria-disabled`, because a natively disabled button would lose focus.
 pub(super) fn history_button(
     label: &'static str,
-    done: Option<&UndoAction>,
-    command: Command,
+    done: Option<&str>,
+    control: Control,
     engine: &EngineHandle,
 ) -> Html {
     html! {
         <button
             class="button"
             aria-disabled={done.is_none().to_string()}
-            title={done.map(|done| format!("{label}: {}", describe(done)))}
-            onclick={done.map(|_| engine.callback(move |_| command.clone()))}
+            title={done.map(|done| format!("{label}: {done}"))}
+            onclick={done.map(|_| engine.callback(move |_| control.clone()))}
         >
             { label }
         </button>

@@ -11,19 +11,21 @@ use std::rc::Rc;
 use ringlab_core::ring::NodeId;
 use ringlab_core::ring::hash::token;
 use ringlab_sim::engine::protocol::{Command, Condition, Inspect, Inspection, NodeState, Setting};
+use ringlab_sim::lab::protocol::ActionKind;
 use yew::prelude::*;
 
 use self::controls::Controls;
 use self::panel::Ownership;
 use super::faults::{is_dead, status};
 use super::held::{self, HeldMessages};
-use super::history::{Change, use_past_change};
+use super::history::{ClusterResult, use_past_change};
 use super::key_form::tally;
 use super::node_actions::NodeActions;
 use super::nodes::current::{is_planned, keys_now};
 use super::{Feature, FrameProps, cards};
 use crate::engine::state::{EngineState, Throttled};
-use crate::hooks::{use_dispatch, use_engine, use_shared};
+use crate::history::Change;
+use crate::hooks::{action, use_dispatch, use_engine, use_shared};
 use crate::picture::{Animator, Keys, Node, Pin, Presence, UserKey};
 use crate::request::Player;
 use crate::state::{Action, Focus, Panel, ViewState};
@@ -75,17 +77,9 @@ pub(super) fn Ring(
     let on_window = use_callback(engine.clone(), |window, engine| {
         engine.watch(|watch| watch.window = window)
     });
-    // The comparison, or an earlier change, would hide the next change or fault.
-    let close = |action: Action| {
-        let dispatch = dispatch.clone();
-        move || dispatch.dispatch(action)
-    };
-    let (close_comparison, close_change) = (
-        close(Action::Compare(false)),
-        close(Action::ShowChange(None)),
-    );
-    use_effect_with(state.sent, |_| close_comparison);
-    use_effect_with((state.sent, state.load_count), |_| close_change);
+    // An earlier change would hide the next change or fault.
+    let close = action(&dispatch, Action::ShowChange(None));
+    use_effect_with((state.sent, state.load_count), |_| move || close.emit(()));
     let (past, past_strip) = use_past_change(props).unzip();
     let is_present = past.is_none();
     let user_keys = use_memo(Throttled(state.clone()), |state| user_keys(state));
@@ -136,14 +130,13 @@ pub(super) fn Ring(
             followed={state.frame.followed.as_ref().map(|key| brief(&key.key))}
             envelopes={if is_present { held::envelopes(&state.frame, view) } else { Vec::new() }}
             tally={tally(state, view, player.as_ref()).filter(|_| is_told && is_present)}
-            moved={compared_shares(state)}
-            is_comparing={view.is_comparing}
+            compared={shares_to_show(state, view)}
+            result={view.has_details.then(|| html! { <ClusterResult ..props.throttled() /> })}
             has_details={view.has_details}
             keys={state.frame.window.clone()}
             inspection={state.inspection.clone()}
             pin={pin(state, view)}
             focus={view.focus}
-            scheme={view.scheme()}
             reduced_motion={view.reduced_motion}
             cards={if is_present { cards } else { Rc::default() }}
             {nodes} {user_keys} {animator} {on_focus} {on_window} {on_pick} {past} {strip}
@@ -156,7 +149,24 @@ pub(super) fn Ring(
 /// Returns the fraction of the keys that the last change moved, and that `hash mod n` would have,
 /// if that change is over and altered the number of nodes.
 pub(crate) fn compared_shares(state: &EngineState) -> Option<[f64; 2]> {
-    let has_owners = state.sample.get()?.modulo.is_some() && state.transfer.is_none();
+    moved_shares(state).filter(|_| state.transfer.is_none())
+}
+
+/// Returns those fractions if the comparison is on, and would hide no selection, fault or request.
+fn shares_to_show(state: &EngineState, view: &ViewState) -> Option<[f64; 2]> {
+    let is_free = view.focus == Focus::Ring
+        && view.past_change.is_none()
+        && state.frame.blockers.is_empty()
+        && (view.course.is_some()
+            || !matches!(
+                state.frame.last_action,
+                Some(ActionKind::Request | ActionKind::Fault)
+            ));
+    (view.is_comparing && is_free).then(|| moved_shares(state))?
+}
+
+fn moved_shares(state: &EngineState) -> Option<[f64; 2]> {
+    let has_owners = state.sample.get()?.modulo.is_some();
     let entry = state.entries().iter().rfind(|entry| !entry.is_fault())?;
     let has_resized = entry.modulo.before.len() != entry.modulo.after.len();
     (has_owners && has_resized && entry.modulo.moved() > 0)
@@ -175,6 +185,11 @@ fn nodes(state: &EngineState, tags: &Tags, is_about_zones: bool) -> Vec<Node> {
     let last_change = Change::last(state.entries()).filter(|_| !is_planned(state));
     let nodes = table.rows.iter().map(|row| {
         let (word, tone) = status(row, &state.frame);
+        let count = keys_now(row, is_planned(state));
+        let changed = last_change
+            .map(|change| change.keys_of(row.id))
+            .unwrap_or_default();
+        let is_settled = state.transfer.is_none() && row.held.keys >= count;
         Node {
             id: row.id,
             name: row.name.to_string(),
@@ -187,13 +202,19 @@ fn nodes(state: &EngineState, tags: &Tags, is_about_zones: bool) -> Vec<Node> {
                 Condition::Apart => Presence::Partitioned,
                 _ => Presence::Down,
             },
-            share: ratio(keys_now(row, is_planned(state)), table.total.keys),
+            share: ratio(count, table.total.keys),
             fair: row.fair,
             keys: Keys {
-                count: keys_now(row, is_planned(state)),
-                ..last_change
-                    .map(|change| change.keys_of(row.id))
-                    .unwrap_or_default()
+                count,
+                other_copies: (
+                    row.held.keys.saturating_sub(count),
+                    if is_settled {
+                        changed.other_copies.1
+                    } else {
+                        0
+                    },
+                ),
+                ..changed
             },
             zone: has_zones.then(|| row.zone.to_string()),
         }
@@ -237,7 +258,11 @@ fn user_keys(state: &EngineState) -> Vec<UserKey> {
         name: brief(&key.key),
         token: token(&key.key),
     });
-    keys.collect()
+    let hot = state.frame.hot_key.iter().map(|(key, _)| UserKey {
+        name: brief(key),
+        token: token(key),
+    });
+    keys.chain(hot).collect()
 }
 
 /// Marks the selected token.

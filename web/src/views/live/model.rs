@@ -18,6 +18,10 @@ pub(super) struct Cluster {
     pub is_failing: bool,
     /// The ascending parts of the ring or of the slots that lack a quorum, as fractions of the whole.
     pub no_quorum: Vec<[f64; 2]>,
+    /// N, R and W in effect.
+    pub quorum: (u32, u32, u32),
+    /// The shares of the ring that are unreadable, unwritable and under-replicated.
+    pub affected: [f64; 3],
     /// What is wrong with the cluster as a whole, most serious first.
     pub problems: Vec<String>,
     pub nodes: Vec<Node>,
@@ -95,6 +99,12 @@ impl Cluster {
             description,
             is_failing,
             no_quorum,
+            quorum: (health.n, health.r, health.w),
+            affected: [
+                health.unreadable,
+                health.unwritable,
+                health.under_replicated,
+            ],
             problems: health.problems,
             nodes,
             replicas,

@@ -1,4 +1,4 @@
-//! Draws the live cluster with the picture of the simulated one.
+//! Draws the live cluster with the picture, the result and the history of the simulated one.
 
 use std::collections::BTreeMap;
 
@@ -13,11 +13,14 @@ use yew::prelude::*;
 
 use super::ClusterProps;
 use super::model::{Cluster, Node, SLOTS};
+use super::recorder::Recorder;
 use super::sample::{Keys, use_sample};
 use crate::charts::{Span, position, spans_from_points};
+use crate::history::{Change, History, colours, result};
 use crate::picture::{self, ClusterDrawing, ClusterFigure, Presence};
 use crate::ui::numbers::ratio;
 use crate::ui::tags::Tags;
+use crate::ui::widgets::Switch;
 
 /// The bits of a slot's number.
 const SLOT_BITS: u32 = 14;
@@ -36,7 +39,14 @@ pub(super) fn Picture(props: &ClusterProps) -> Html {
         (virtual_nodes, cluster.node_specs().ok()),
         |(virtual_nodes, nodes)| Ring::with_nodes((*virtual_nodes)?, nodes.clone()?).ok(),
     );
+    let recorder = use_mut_ref(Recorder::default);
     let drawing = use_memo((cluster.clone(), keys), |(cluster, keys)| {
+        // A change is recorded once it is over, and nothing while the server is silent.
+        let is_known =
+            cluster.change.is_none() && cluster.nodes.iter().any(|it| it.state != "unknown");
+        if let (Some(ring), Some(keys), true) = (&*ring, keys, is_known) {
+            recorder.borrow_mut().observe(cluster, ring, keys);
+        }
         draw(cluster, Option::as_ref(&ring), keys.as_deref())
     });
     let title = if cluster.is_ringlab() {
@@ -44,7 +54,23 @@ pub(super) fn Picture(props: &ClusterProps) -> Html {
     } else {
         "Hash slots"
     };
-    html! { <div class="card"><ClusterFigure {title} {drawing} /></div> }
+    let entries = recorder.borrow().entries.clone();
+    let (selected, is_comparing) = (use_state_eq(|| None), use_state_eq(|| false));
+    let on_select = use_callback(selected.setter(), |id, selected| selected.set(id));
+    let clear = selected.setter();
+    use_effect_with(entries.clone(), move |_| clear.set(None));
+    let shown = Change::find(&entries, *selected).or_else(|| Change::last(&entries));
+    let compare = is_comparing.setter();
+    html! {
+        <div class="card live-picture" style={colours(&entries)}>
+            { cluster.is_ringlab().then(|| result::draw(shown, None, None)) }
+            <ClusterFigure {title} {drawing} />
+            if shown.is_some() {
+                <History id="live-change" entries={entries.clone()} is_comparing={*is_comparing} selected={*selected} {on_select} />
+                <Switch label="Compare with hash mod n" is_on={*is_comparing} on_change={move |is_on| compare.set(is_on)} />
+            }
+        </div>
+    }
 }
 
 fn draw(cluster: &Cluster, ring: Option<&Ring>, keys: Option<&Keys>) -> ClusterDrawing {

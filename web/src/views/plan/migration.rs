@@ -3,12 +3,13 @@
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
+use ringlab_core::ring::NodeId;
 use ringlab_plan::plan::format::{bytes, count, duration, factor};
 use ringlab_plan::plan::{Input, Measure, NodeLoad, Plan};
 use yew::prelude::*;
 
 use crate::charts::{Bar, BarChart, Colour, Transfer, TransferMatrix, Unit};
-use crate::picture::PlacementFigure;
+use crate::picture::{ColoursByName, PlacementFigure};
 use crate::ui::widgets::{Notice, Stat, Tone};
 use crate::wire::placement::Placement;
 
@@ -107,7 +108,7 @@ pub(super) fn loads(
         fair: (capacity(node) > 0.0).then(|| total * capacity(node) / capacities),
         ..Bar::new(
             node.name.clone(),
-            Colour::Series(index),
+            Colour::Node(NodeId(index as u32 + 1)),
             by.of(node.after) as f64,
         )
     });
@@ -116,7 +117,11 @@ pub(super) fn loads(
         (true, _) => format!("Load per node, in {by} of all copies"),
         (false, _) => format!("Load per {}, in {by}", input.terms.node),
     };
-    html! { <BarChart {title} bars={bars.collect::<Vec<_>>()} unit={unit(by)} export=true /> }
+    html! {
+        <ColoursByName names={Vec::from_iter(nodes.iter().map(|node| node.name.clone()))}>
+            <BarChart {title} bars={bars.collect::<Vec<_>>()} unit={unit(by)} export=true />
+        </ColoursByName>
+    }
 }
 
 fn transfers(plan: &Plan) -> Html {

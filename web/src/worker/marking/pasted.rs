@@ -6,7 +6,7 @@ use crate::ui::numbers::count;
 use crate::wire::marking::LINKS_MAX;
 
 /// Far more than [`LINKS_MAX`] solutions take.
-const TEXT_BYTES_MAX: usize = 4 << 20;
+const TEXT_BYTES_MAX: usize = 8 << 20;
 /// The most that a row may have besides its links, because each link repeats it.
 const ROW_BYTES_MAX: usize = 32 << 10;
 const COLUMNS_MAX: usize = 100;
@@ -21,8 +21,9 @@ pub(crate) struct Entry {
     pub fragment: Option<String>,
 }
 
-/// Returns an entry for each link and for each other line that is not blank, or why there are none.
-pub(crate) fn parse(text: &str) -> Result<Vec<Entry>, String> {
+/// Returns the cells of any header row, and an entry for each link and for each other line that is not
+/// blank. Fails if there is no link.
+pub(crate) fn parse(text: &str) -> Result<(Vec<String>, Vec<Entry>), String> {
     if text.len() > TEXT_BYTES_MAX {
         return Err(format!(
             "The text has more than {} MiB. Paste only the links and the names.",
@@ -35,7 +36,8 @@ pub(crate) fn parse(text: &str) -> Result<Vec<Entry>, String> {
         .replace('\r', "\n");
     let mut rest = text.as_str();
     let mut entries = Vec::new();
-    let mut links = 0;
+    let (mut links, mut link_column) = (0, None);
+    let (mut line, mut counted) = (1, 0);
     loop {
         rest = rest.trim_start_matches('\n');
         if rest.is_empty() {
@@ -45,12 +47,19 @@ pub(crate) fn parse(text: &str) -> Result<Vec<Entry>, String> {
         let mut fragments = Vec::new();
         let cells: Vec<_> = next_row(&mut rest)
             .iter()
-            .map(|cell| take_links(cell, &mut fragments))
+            .enumerate()
+            .map(|(column, cell)| {
+                let text = take_links(cell, &mut fragments);
+                link_column = link_column.or((!fragments.is_empty()).then_some(column));
+                text
+            })
             .collect();
         if fragments.is_empty() && cells.iter().all(String::is_empty) {
             continue;
         }
-        let line = text[..start].matches('\n').count() + 1;
+        line += text[std::mem::replace(&mut counted, start)..start]
+            .matches('\n')
+            .count();
         // Markdown and mail programs write a link twice.
         fragments.dedup();
         links += fragments.len();
@@ -80,7 +89,29 @@ pub(crate) fn parse(text: &str) -> Result<Vec<Entry>, String> {
                 .to_owned(),
         );
     }
-    Ok(entries)
+    let has_header = link_column.is_some_and(|column| is_header(&entries[0], column));
+    let header = if has_header {
+        entries.remove(0).cells
+    } else {
+        Vec::new()
+    };
+    Ok((header, entries))
+}
+
+/// A header has a title over the links, where a student who handed in nothing has an empty cell.
+fn is_header(first: &Entry, link_column: usize) -> bool {
+    let title = first
+        .cells
+        .get(link_column)
+        .map_or(String::new(), |cell| cell.to_lowercase());
+    // In a single column, it could as well be a student's name.
+    let is_title = first.cells.len() > 1
+        || ["link", "url", "solution"].contains(&title.trim_end_matches([':', 's']));
+    let is_data = first
+        .cells
+        .iter()
+        .any(|cell| cell.contains('@') || cell.contains("://"));
+    first.fragment.is_none() && title.contains(char::is_alphabetic) && is_title && !is_data
 }
 
 /// Takes a row off `text`. Its cells end at tabs, or else at semicolons or commas, and may be quoted.
@@ -165,14 +196,21 @@ mod tests {
     fn links_are_found_as_people_paste_them() {
         let text = "\u{feff}Name\tLink\r\n\r\n\"Li, Ada\",\"http://host/lab/#v3.AA\"\r\nBen <https://safe/?u=x%23v8.B-_&d=1>\r\
             v3.CC. [http://h/#v3.DD](http://h/#v3.DD)\n1,5;;Cy;\"one\t#v3.E\ntwo\t#v3.F\"\n\"Di\t#v3.G\nEd\t#v3.H";
-        let entries = parse(text).unwrap();
+        let (header, entries) = parse(text).unwrap();
+        assert_eq!(header, ["Name", "Link"]);
+        for text in [
+            "Ada\t\nBen\t#v3.A",
+            "Ada\n#v3.A",
+            "ada@example.org,ill\nBen,#v3.A",
+        ] {
+            assert_eq!(parse(text).unwrap().1.len(), 2, "{text}");
+        }
         let entries = entries
             .iter()
             .map(|it| (it.line, it.cells.join("|"), it.fragment.as_deref()));
         assert_eq!(
             Vec::from_iter(entries),
             [
-                (1, "Name|Link", None),
                 (3, "Li, Ada|", Some("v3.AA")),
                 (4, "Ben", Some("v8.B-_")),
                 (5, "", Some("v3.CC")),
@@ -184,11 +222,14 @@ mod tests {
             ]
             .map(|(line, cells, link)| (line, cells.to_owned(), link))
         );
-        assert_eq!(parse(&"#v3.AA\n".repeat(200)).map(|all| all.len()), Ok(200));
+        assert_eq!(
+            parse(&"#v3.AA\n".repeat(1_000)).map(|all| all.1.len()),
+            Ok(1_000)
+        );
         assert!(
-            parse(&"#v3.AA\n".repeat(201))
+            parse(&"#v3.AA\n".repeat(1_001))
                 .unwrap_err()
-                .contains("201 links")
+                .contains("1,001 links")
         );
         assert!(parse("Ada\n").unwrap_err().contains("no link"));
     }

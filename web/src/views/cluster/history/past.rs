@@ -7,7 +7,7 @@ use ringlab_sim::engine::protocol::Member;
 use ringlab_sim::lab::protocol::PastChange;
 use yew::prelude::*;
 
-use super::Change;
+use crate::history::Change;
 use crate::hooks::{action, use_dispatch, use_engine};
 use crate::picture::dots::Dots;
 use crate::picture::scene::{self, Ranges, Scene};

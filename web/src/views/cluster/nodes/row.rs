@@ -6,10 +6,10 @@ use yew::prelude::*;
 
 use super::current::keys_now;
 use super::model::{Column, Scale, fair_keys};
+use crate::charts::Colour;
 use crate::hooks::{Dispatch, action, use_dispatch, use_engine};
 use crate::state::{Action, Focus};
 use crate::ui::numbers::{bytes, count, percent, percent_of, ratio, signed};
-use crate::ui::palette::{ColourScheme, node_colour};
 use crate::ui::widgets::Tone;
 use crate::views::cluster::faults::{crash_or_restart, is_leaving};
 use crate::views::swatch::Swatch;
@@ -23,7 +23,6 @@ pub(super) struct Props {
     pub scale: Scale,
     pub status: (&'static str, Tone),
     pub is_planned: bool,
-    pub scheme: ColourScheme,
 }
 
 /// Returns the element id of the button that selects `node`.
@@ -41,7 +40,7 @@ pub(super) fn Row(props: &Props) -> Html {
     html! {
         <tr
             class="node-row"
-            style={format!("--node: {}", node_colour(row.id, props.scheme))}
+            style={format!("--node: {}", Colour::Node(row.id).css())}
             aria-rowindex={(props.position + 2).to_string()}
         >
             { for props.columns.iter().map(|&column| cell(column, props, &dispatch)) }
@@ -78,7 +77,7 @@ fn cell(column: Column, props: &Props, dispatch: &Dispatch) -> Html {
                     aria-disabled={is_removed.to_string()}
                     onclick={(!is_removed).then(|| action(dispatch, Action::Focus(Focus::Node(row.id))))}
                 >
-                    <Swatch node={row.id} name={row.name.to_string()} scheme={props.scheme} />
+                    <Swatch node={row.id} name={row.name.to_string()} />
                     <span class="clipped" translate="no" title={row.name.to_string()}>{ row.name.as_str() }</span>
                 </button>
             </th>

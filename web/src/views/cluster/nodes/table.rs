@@ -9,7 +9,6 @@ use yew::prelude::*;
 use super::model::{Column, HEAD_HEIGHT, Order, ROW_HEIGHT, Scale, Window};
 use super::row::Row;
 use crate::hooks::{NODE_TABLE_ID, use_size};
-use crate::ui::palette::ColourScheme;
 use crate::ui::widgets::Tone;
 
 /// Rows are rendered for at least this many pixels, so that they stay while the table is hidden.
@@ -43,7 +42,6 @@ pub(super) struct Props {
     /// The status of each row.
     pub statuses: Vec<(&'static str, Tone)>,
     pub columns: Columns,
-    pub scheme: ColourScheme,
 }
 
 #[component]
@@ -73,7 +71,7 @@ pub(super) fn NodeList(props: &Props) -> Html {
     let visible = (window.first..window.end).map(|position| {
         let row = &rows[indices[position]];
         let status = props.statuses[indices[position]];
-        html! { <Row key={row.id.0} row={row.clone()} {position} {columns} {scale} {status} is_planned={props.is_planned} scheme={props.scheme} /> }
+        html! { <Row key={row.id.0} row={row.clone()} {position} {columns} {scale} {status} is_planned={props.is_planned} /> }
     });
     html! {
         <div class="node-list" id={NODE_TABLE_ID} ref={viewport} {onscroll}>

@@ -25,18 +25,18 @@ pub(super) fn Churn(PanelProps { state, view, .. }: &PanelProps) -> Html {
     // While the switch is on, the number of nodes when it was turned on.
     let base = use_state_eq(|| None::<usize>);
     // A further change would bury an error, and would make Undo useless.
-    let must_stop = state.error.is_some() || state.redo.is_some();
+    let must_stop = state.error.is_some() || state.frame.redoable.is_some();
     let stop = base.setter();
     use_effect_with(must_stop, move |&must_stop| {
         if must_stop {
             stop.set(None);
         }
     });
+    let stop = base.setter();
+    use_effect_with(state.generation, |_| move || stop.set(None));
 
-    let is_watching = view.route.view == View::Cluster
-        && !view.playback.paused
-        && !view.is_comparing
-        && view.past_change.is_none();
+    let is_watching =
+        view.route.view == View::Cluster && !view.playback.paused && view.past_change.is_none();
     let is_due = is_watching && !state.is_busy() && state.transfer.is_none();
     let spec = state.spec.get().cloned();
     let next = base

@@ -1,14 +1,16 @@
 //! The controls beside the ring: adding and removing a node, and the numbers of virtual nodes and copies.
 
 use ringlab_sim::engine::protocol::{Command, NewNode, NodeRow, Setting, Subject, WAITING_MAX};
+use ringlab_sim::lab::protocol::Control;
 use ringlab_sim::spec::VIRTUAL_NODES_MAX;
 use yew::prelude::*;
 
 use super::churn::Churn;
 use super::compared_shares;
 use crate::hooks::{use_dispatch, use_engine};
-use crate::setup::keep_copies;
+use crate::setup::{NEW, keep_copies};
 use crate::state::{Action, Panel};
+use crate::ui::dom::open_fragment;
 use crate::ui::numbers::{count, parse_integer};
 use crate::ui::text_field::inline_error;
 use crate::ui::widgets::{Slider, Switch};
@@ -43,14 +45,27 @@ pub(super) fn Controls(panel: &PanelProps) -> Html {
     let is_full = state.waiting as usize >= WAITING_MAX;
     let pending = state.pending.get(&Subject::VirtualNodes);
     let virtual_nodes = pending.and_then(|text| text.parse().ok());
-    let virtual_nodes = virtual_nodes.unwrap_or(spec.settings.virtual_nodes);
+    let virtual_nodes = virtual_nodes
+        .or(state.frame.queued_virtual_nodes)
+        .unwrap_or(spec.settings.virtual_nodes);
+    let copies = state
+        .pending
+        .get(&Subject::Setting(Setting::N))
+        .and_then(|text| text.parse().ok());
+    let copies = copies.unwrap_or(spec.settings.replication().n);
     // The Nodes tab shows these refusals itself.
     let refusals = &state.refusals;
     let membership = (refusals
         .reason(&Subject::NewNodes)
         .or_else(|| refusals.departure()))
     .filter(|_| !view.shows(Panel::Nodes));
-    let error = membership.or_else(|| refusals.reason(&Subject::VirtualNodes));
+    let error = membership
+        .or_else(|| refusals.reason(&Subject::VirtualNodes))
+        .or_else(|| {
+            refusals
+                .reason(&Subject::Setting(Setting::N))
+                .filter(|_| !view.has_details)
+        });
     let on_change = engine.callback(Command::VirtualNodes);
     let on_commit = Callback::from({
         let on_change = on_change.clone();
@@ -65,6 +80,12 @@ pub(super) fn Controls(panel: &PanelProps) -> Html {
     // Released challenges charge for each stop of the slider.
     let is_live =
         staying.len() <= LIVE_NODES_MAX && view.attempt().is_none_or(|it| !it.is_released);
+    let on_drag = is_live
+        .then(|| engine.callback(|count| Control::Amend(Command::VirtualNodes(count).into())));
+    let can_compare = view.is_comparing
+        || panel.lesson.map_or(state.entries().len() > 1, |_| {
+            compared_shares(state).is_some()
+        });
     let has_membership = panel.offers(Feature::Membership) && view.allows(add.clone());
     let on_compare = Callback::from({
         let dispatch = dispatch.clone();
@@ -82,10 +103,11 @@ pub(super) fn Controls(panel: &PanelProps) -> Html {
                     </button>
                 }
                 if panel.has_history() {
-                    { history_button("Undo", state.undo.as_ref(), Command::Undo, &engine) }
+                    { history_button("Undo", panel.undoable(), view.undo(), &engine) }
+                    { play_button(view.playback.paused, &dispatch) }
                     <Churn ..panel.clone() />
-                }
-                if !view.has_details && view.playback.paused {
+                    <button class="link start-over" onclick={|_| open_fragment(NEW)}>{ "Start over" }</button>
+                } else if !view.has_details && view.playback.paused {
                     { play_button(true, &dispatch) }
                 }
                 { inline_error("ring-error", error.as_ref()) }
@@ -93,21 +115,21 @@ pub(super) fn Controls(panel: &PanelProps) -> Html {
             <div class="ring-settings">
                 if panel.offers(Feature::VirtualNodes) && view.allows(Command::VirtualNodes(1)) {
                     <div class="virtual-nodes form-line">
-                        <Slider label="Virtual nodes per node" stops={VIRTUAL_NODE_STOPS} value={virtual_nodes} format={|value: u32| count(value.into())} {is_live} {on_change} />
+                        <Slider label="Virtual nodes per node" stops={VIRTUAL_NODE_STOPS} value={virtual_nodes} format={|value: u32| count(value.into())} {on_drag} {on_change} />
                         if view.has_details {
                             <Field id="virtual-nodes" label="Virtual nodes per node" hide_label=true is_number=true value={virtual_nodes.to_string()} {on_commit} />
                         }
                     </div>
                 }
                 if !view.has_details && panel.shows(Feature::Copies) {
-                    <Slider label="Copies of each key" stops={COPIES} value={spec.settings.get(Setting::N) as u32} format={|value: u32| value.to_string()} on_change={engine.callback(keep_copies)} />
+                    <Slider label="Copies of each key" stops={COPIES} value={copies} format={|value: u32| value.to_string()} on_change={engine.callback(keep_copies)} />
                 }
                 if !view.has_details && panel.shows(Feature::Spread) {
                     <Switch label="Spread copies over zones" is_on={spec.settings.get(Setting::Spread) == 1} on_change={engine.callback(spread)} />
                 }
                 if panel.offers(Feature::Compare) || view.is_comparing {
                     <div class="compare-switch">
-                        if compared_shares(state).is_some() {
+                        if can_compare {
                             <Switch label="Compare with hash mod n" is_on={view.is_comparing} on_change={on_compare} />
                         }
                     </div>

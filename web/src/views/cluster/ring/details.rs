@@ -76,7 +76,7 @@ pub(super) fn details(
             }
         },
         (_, Some(window)) => key_list(&window.keys, on_find),
-        _ if props.is_comparing => Html::default(),
+        _ if props.compared.is_some() => Html::default(),
         _ => overview(scene),
     };
     html! {
@@ -133,7 +133,7 @@ fn overview(scene: &Scene) -> Html {
     html! {
         <>
             <ul class="chart-legend">{ for legend::entries(scene).iter().map(Entry::draw) }</ul>
-            <p class="muted">{ "Select a node to break it." }{ (!scene.has_few_keys).then_some(" Point at a dot to see its key.") }</p>
+            <p class="muted">{ "Select a node to change or break it." }{ (!scene.has_few_keys).then_some(" Point at a dot to see its key.") }</p>
         </>
     }
 }
@@ -143,7 +143,7 @@ fn node_row(props: &Props, node: &Node) -> Html {
     html! {
         <li>
             <button type="button" class="ownership-row" onclick={props.on_focus.reform(move |_| Focus::Node(id))}>
-                <Swatch node={id} name={node.name.clone()} scheme={props.scheme} />
+                <Swatch node={id} name={node.name.clone()} />
                 <bdi translate="no">{ node.title() }</bdi>
             </button>
         </li>

@@ -22,7 +22,6 @@ use crate::picture::window::{Move, Window};
 use crate::picture::{Animator, Node, Pin, UserKey, traffic};
 use crate::request::{Envelope, NodeCards, Player, Tally};
 use crate::state::Focus;
-use crate::ui::palette::ColourScheme;
 use crate::ui::widgets::Switch;
 
 /// The expected number of keys in view after zooming to a key.
@@ -58,10 +57,10 @@ pub(super) struct Props {
     /// Whether the cards take the place of the columns.
     pub has_few_keys: bool,
     /// The fraction of the keys that the last change moved, and that `hash mod n` would have. `None`
-    /// if there is nothing to compare.
-    pub moved: Option<[f64; 2]>,
-    /// Whether to show those two side by side.
-    pub is_comparing: bool,
+    /// unless the two are to be shown side by side.
+    pub compared: Option<[f64; 2]>,
+    /// The result of the last action, which gives way to the details of a key or a range.
+    pub result: Option<Html>,
     /// An earlier change to draw in place of the present.
     pub past: Option<Scene>,
     /// Whether to offer zooming, and the figures of ranges and keys.
@@ -71,7 +70,6 @@ pub(super) struct Props {
     pub inspection: Section<Inspection>,
     pub pin: Option<Pin>,
     pub focus: Focus,
-    pub scheme: ColourScheme,
     pub reduced_motion: bool,
     pub animator: Animator,
     pub on_focus: Callback<Focus>,
@@ -124,7 +122,7 @@ pub(super) fn Ownership(props: &Props) -> Html {
             }
         }
     });
-    let compared = props.moved.filter(|_| props.is_comparing);
+    let compared = props.compared;
     let on_show = on_change.reform(|is_on| if is_on { Change::Shown } else { Change::Hidden });
     let shows_traffic = props.has_details && !props.reduced_motion;
     html! {
@@ -157,6 +155,7 @@ pub(super) fn Ownership(props: &Props) -> Html {
                     <ZoomButtons window={*window} {close_up} on_move={&on_move} />
                     <Finder {on_type} on_find={&on_find} />
                 }
+                if matches!(props.focus, Focus::Ring | Focus::Node(_)) && window.is_whole() { { props.result.clone() } }
                 { details::details(props, &scene, named, &on_find, &on_move) }
                 if shows_traffic && props.focus == Focus::Ring && window.is_whole() { { traffic::legend() } }
             </div>

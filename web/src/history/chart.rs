@@ -16,11 +16,8 @@ use super::ribbons::{self, Ribbon};
 use crate::charts::Colour;
 use crate::charts::geometry::px;
 use crate::charts::labels::{shorten, width_of};
-use crate::hooks::{action, use_dispatch};
 use crate::picture::columns::node_style;
 use crate::picture::scene::COLUMNS_MAX;
-use crate::state::Action;
-use crate::ui::numbers::{count, short_count};
 use crate::ui::prose::prose;
 use crate::ui::tags::Tags;
 
@@ -34,11 +31,16 @@ const STRIPES_MAX: usize = 128;
 
 #[derive(PartialEq, Properties)]
 pub(super) struct Props {
+    /// The prefix of element ids.
+    pub id: &'static str,
     pub entries: Entries,
     pub placement: Placement,
     /// The ids of the change that the ring shows, and of the one in progress.
     pub selected: Option<u32>,
     pub pending: Option<u32>,
+    /// Whether to name the placement, because the other one is beside it.
+    pub is_named: bool,
+    pub on_select: Callback<Option<u32>>,
 }
 
 #[component]
@@ -49,15 +51,21 @@ pub(super) fn Chart(props: &Props) -> Html {
         pending,
         ..
     } = *props;
-    let dispatch = use_dispatch();
-    let list = use_node_ref();
-    let entries = props.entries.get().map_or(&[][..], Vec::as_slice);
+    let on_select = props.on_select.clone();
+    let is_ring = placement == Placement::Ring;
+    let prefix = format!("{}-{}", props.id, placement as u8);
+    let (list, own_prefix) = (use_node_ref(), prefix.clone());
+    let entries = &props.entries;
     let ids: Vec<_> = Change::all(entries).map(|change| change.after.id).collect();
     use_effect_with(
-        (list.clone(), selected.or(ids.last().copied())),
-        |(list, id)| {
+        (
+            list.clone(),
+            selected.or(ids.last().copied()),
+            props.is_named,
+        ),
+        move |(list, id, _)| {
             if let Some((list, id)) = list.cast().zip(*id) {
-                reveal(&list, id);
+                reveal(&list, &element_id(&own_prefix, id));
             }
         },
     );
@@ -78,22 +86,22 @@ pub(super) fn Chart(props: &Props) -> Html {
             _ => return,
         };
         event.prevent_default();
-        dispatch.dispatch(Action::ShowChange(next.copied()));
+        on_select.emit(next.copied());
     };
     let steps = Change::all(entries).map(|Change { before, after }| {
         let id = Some(after.id);
-        html! { <Step key={after.id} entries={Pair(before.clone(), after.clone())} {placement} is_selected={id == selected} is_pending={id == pending} /> }
+        html! { <Step key={after.id} id={element_id(&prefix, after.id)} entries={Pair(before.clone(), after.clone())} {placement} is_selected={id == selected} is_pending={id == pending} on_select={&props.on_select} /> }
     });
     html! {
         <div class="history-chart">
             <div class="history-axis" aria-hidden="true">
-                <span />
-                <span>{ "Moved" }</span>
+                <strong>{ props.is_named.then_some(if is_ring { "Ring" } else { "hash mod n" }) }</strong>
+                <span>{ "Result" }</span>
                 <span>{ "Each node’s share of the keys" }</span>
                 <span title="The fullest node, as a multiple of its fair share">{ "Fullest" }</span>
             </div>
-            <div class="history-steps" ref={list} role={if has_changes { "listbox" } else { "group" }} aria-label="Changes" tabindex={has_changes.then_some("0")}
-                aria-orientation={has_changes.then_some("horizontal")} aria-activedescendant={selected.map(element_id)} {onkeydown}>
+            <div class="history-steps" ref={list} role={if has_changes { "listbox" } else { "group" }} aria-label={if is_ring { "Changes" } else { "Changes under hash mod n" }} tabindex={has_changes.then_some("0")}
+                aria-orientation={has_changes.then_some("horizontal")} aria-activedescendant={selected.map(|id| element_id(&prefix, id))} {onkeydown}>
                 <div class="history-step history-start" aria-hidden="true">
                     <span class="history-label">{ if first.cause == Cause::Start { "Start" } else { "…" } }</span>
                     { bar(first, placement) }
@@ -107,13 +115,13 @@ pub(super) fn Chart(props: &Props) -> Html {
     }
 }
 
-fn element_id(id: u32) -> String {
-    format!("change-{id}")
+fn element_id(prefix: &str, id: u32) -> String {
+    format!("{prefix}-{id}")
 }
 
 /// Scrolls the list, but not the page, until a change is in view.
-fn reveal(list: &Element, id: u32) {
-    if let Some(step) = gloo::utils::document().get_element_by_id(&element_id(id)) {
+fn reveal(list: &Element, id: &str) {
+    if let Some(step) = gloo::utils::document().get_element_by_id(id) {
         let step: HtmlElement = step.unchecked_into();
         let right = step.offset_left() + step.offset_width();
         list.set_scroll_left(
@@ -139,17 +147,23 @@ struct StepProps {
     placement: Placement,
     is_selected: bool,
     is_pending: bool,
+    id: String,
+    on_select: Callback<Option<u32>>,
 }
 
 #[component]
 fn Step(props: &StepProps) -> Html {
     let Pair(before, after) = &props.entries;
     let change = Change { before, after };
-    let moved = props.placement.of(after).moved();
-    let onclick = action(
-        &use_dispatch(),
-        Action::ShowChange((!props.is_selected).then_some(after.id)),
-    );
+    let (figure, word) = match props.placement {
+        Placement::Ring => change.summary(props.is_pending).entry,
+        Placement::Modulo if after.has_other_members(before) => {
+            (change.figure(after.modulo.moved()), "moved")
+        }
+        Placement::Modulo => ("–".to_owned(), ""),
+    };
+    let choice = (!props.is_selected).then_some(after.id);
+    let onclick = props.on_select.reform(move |_| choice);
     let label = Vec::from_iter(
         change
             .label()
@@ -160,19 +174,18 @@ fn Step(props: &StepProps) -> Html {
     .join(" ");
     let class = classes!(
         "history-step",
-        change.is_failure().then_some("failure"),
+        (change.is_failure() || after.lost_keys() > 0).then_some("failure"),
         props.is_pending.then_some("pending")
     );
     let name = format!(
-        "{}. Keys that move: {}. Fullest node: {} its fair share.",
+        "{}: {figure} {word}. Fullest node: {} its fair share.",
         change.label(),
-        count(moved),
         props.placement.peak(after)
     );
     html! {
-        <div id={element_id(after.id)} {class} role="option" aria-selected={props.is_selected.to_string()} aria-label={name} {onclick}>
+        <div id={props.id.clone()} {class} role="option" aria-selected={props.is_selected.to_string()} aria-label={name} {onclick}>
             <span class="history-label">{ prose(&label) }</span>
-            <strong class="history-moved">{ if moved < 1_000_000 { count(moved) } else { short_count(moved) } }</strong>
+            <span class="history-moved"><strong>{ figure }</strong>{ word }</span>
             <svg class="history-ribbons" viewBox="0 0 10 1000" preserveAspectRatio="none">{ draw_ribbons(change, props.placement) }</svg>
             { bar(after, props.placement) }
         </div>

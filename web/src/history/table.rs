@@ -17,13 +17,14 @@ pub(super) struct Props {
 
 #[component]
 pub(super) fn ChangeTable(props: &Props) -> Html {
-    let entries = props.entries.get().map_or(&[][..], Vec::as_slice);
+    let entries = &props.entries;
     html! {
         <Table label="Changes">
             <thead>
                 <tr>
                     <th scope="col">{ "Change" }</th>
-                    for heading in ["Moved", "Ideal", "hash mod n", "Fullest"] {
+                    <th scope="col">{ "Result" }</th>
+                    for heading in ["Ideal", "hash mod n", "Fullest"] {
                         <th scope="col" class="number">{ heading }</th>
                     }
                     <th scope="col">{ "From → to: keys" }</th>
@@ -41,10 +42,10 @@ fn row(change: Change<'_>, pending: Option<u32>) -> Html {
         <tr key={entry.id}>
             <th scope="row">
                 { prose(&change.label()) }
-                { (pending == Some(entry.id)).then_some(" (in progress)") }
             </th>
-            for keys in [entry.ring.moved(), entry.ideal, entry.modulo.moved()] {
-                <td class="number">{ count(keys) }</td>
+            <td>{ change.summary(pending == Some(entry.id)).headline }</td>
+            for keys in [entry.ideal, entry.modulo.moved()] {
+                <td class="number">{ if keys > 0 || entry.has_other_members(change.before) { count(keys) } else { "–".to_owned() } }</td>
             }
             <td class="number">{ Placement::Ring.peak(entry) }</td>
             <td>

@@ -29,17 +29,24 @@ impl Placement {
 
     /// Writes the most keys of any node, as a multiple of its fair share.
     pub(super) fn peak(self, entry: &HistoryEntry) -> String {
-        let total = entry.total();
-        let members = entry
-            .members
-            .iter()
-            .zip(&self.of(entry).after)
-            .filter(|(member, _)| member.fair > 0.0 && total > 0);
-        let peak = members
-            .map(|(member, &keys)| ratio(keys, total) / member.fair)
-            .reduce(f64::max);
-        peak.map_or_else(|| "–".to_owned(), |peak| format!("{peak:.2}×"))
+        peak(&entry.members, &self.of(entry).after).map_or_else(|| "–".to_owned(), multiple)
     }
+}
+
+/// Returns the most `keys` of any member, as a multiple of its fair share.
+pub(super) fn peak(members: &[Member], keys: &[u64]) -> Option<f64> {
+    let total = keys.iter().sum();
+    let storing = members
+        .iter()
+        .zip(keys)
+        .filter(|(member, _)| member.fair > 0.0 && total > 0);
+    storing
+        .map(|(member, &keys)| ratio(keys, total) / member.fair)
+        .reduce(f64::max)
+}
+
+pub(super) fn multiple(factor: f64) -> String {
+    format!("{factor:.2}×")
 }
 
 /// Two consecutive entries.
@@ -61,7 +68,7 @@ impl<'a> Change<'a> {
         Self::all(entries).next_back()
     }
 
-    pub(super) fn find(entries: &'a [Arc<HistoryEntry>], id: Option<u32>) -> Option<Self> {
+    pub(crate) fn find(entries: &'a [Arc<HistoryEntry>], id: Option<u32>) -> Option<Self> {
         Self::all(entries).find(|change| Some(change.after.id) == id)
     }
 
@@ -70,17 +77,31 @@ impl<'a> Change<'a> {
         let ring = &self.after.ring;
         let before = self.before.index_of(node).map(|index| ring.before[index]);
         let after = self.after.index_of(node).map(|index| ring.after[index]);
+        let lost = self
+            .after
+            .lost
+            .iter()
+            .filter(|it| it.0 == node)
+            .map(|it| it.1)
+            .sum::<u64>();
+        let other_copies = self.after.other_copies.iter().find(|it| it.0 == node);
         Keys {
+            other_copies: other_copies.map_or((0, 0), |&(_, before, after)| {
+                (after, after as i64 - before as i64)
+            }),
             count: after.unwrap_or(0),
-            gained: after.unwrap_or(0) as i64 - before.unwrap_or(0) as i64,
+            gained: after.unwrap_or(0) as i64 - (before.unwrap_or(0) + lost) as i64,
             has_come_or_gone: before.is_some() != after.is_some(),
         }
     }
 
-    /// Returns whether a node became unreachable.
+    /// Returns whether a node became unreachable, or lost its disk.
     pub(super) fn is_failure(self) -> bool {
         let mut members = self.before.members.iter().zip(&self.after.members);
-        self.after.is_fault() && members.any(|(old, new)| new.is_unreachable && !old.is_unreachable)
+        self.after.is_fault()
+            && members.any(|(old, new)| {
+                new.is_unreachable && !old.is_unreachable || new.is_wiped && !old.is_wiped
+            })
     }
 
     /// Describes the change as the subject of a sentence. A fault keeps its label.
@@ -88,13 +109,12 @@ impl<'a> Change<'a> {
         match &self.after.cause {
             Cause::Actions(actions) => describe_all(actions.iter()),
             Cause::VirtualNodes(_) => format!("Rebuilding the ring with {} per node", self.label()),
-            Cause::Copies(_) => format!("Keeping {} of each key", self.label()),
             _ => self.label(),
         }
     }
 
     /// Names the change in two or three words.
-    pub(super) fn label(self) -> String {
+    pub(crate) fn label(self) -> String {
         match &self.after.cause {
             Cause::Actions(actions) => match &actions[..] {
                 [action] => action_label(action),

@@ -1,0 +1,132 @@
+//! The result of each action, and all of them as a picture or a table. Cluster and Live share it.
+
+mod change;
+mod chart;
+mod outcome;
+pub(crate) mod result;
+mod ribbons;
+mod table;
+#[cfg(test)]
+mod tests;
+mod wording;
+
+use std::ops::Deref;
+use std::rc::Rc;
+use std::sync::Arc;
+
+use ringlab_core::sorted::SortedMap;
+use ringlab_sim::engine::protocol::HistoryEntry;
+use yew::prelude::*;
+
+pub(crate) use self::change::Change;
+use self::change::Placement;
+use self::chart::Chart;
+use self::table::ChangeTable;
+use crate::ui::numbers::count;
+use crate::ui::palette::assignments;
+
+pub(crate) const TITLE: &str = "Who gave keys to whom";
+
+/// The entries of a history, oldest first, compared by identity.
+#[derive(Clone, Default)]
+pub(crate) struct Entries(pub Rc<Vec<Arc<HistoryEntry>>>);
+
+impl PartialEq for Entries {
+    fn eq(&self, other: &Self) -> bool {
+        Rc::ptr_eq(&self.0, &other.0)
+    }
+}
+
+impl Deref for Entries {
+    type Target = [Arc<HistoryEntry>];
+
+    fn deref(&self) -> &Self::Target {
+        &self.0
+    }
+}
+
+/// Returns the `style` attribute that colours every node of a history.
+pub(crate) fn colours(entries: &[Arc<HistoryEntry>]) -> String {
+    let mut slots = SortedMap::new();
+    for member in entries.iter().flat_map(|entry| &entry.members) {
+        slots.insert(member.id, member.slot);
+    }
+    assignments(slots)
+}
+
+#[derive(PartialEq, Properties)]
+pub(crate) struct Props {
+    /// The prefix of element ids.
+    pub id: &'static str,
+    pub entries: Entries,
+    /// Whether to draw the same changes under `hash mod n` too.
+    pub is_comparing: bool,
+    /// The id of the selected change.
+    pub selected: Option<u32>,
+    pub on_select: Callback<Option<u32>>,
+    /// The id of the change in progress.
+    #[prop_or_default]
+    pub pending: Option<u32>,
+    /// What takes the place of the title.
+    #[prop_or_default]
+    pub title: Option<Html>,
+    /// What takes the place of the picture.
+    #[prop_or_default]
+    pub content: Option<Html>,
+    /// Further controls.
+    #[prop_or_default]
+    pub children: Html,
+}
+
+#[component]
+pub(crate) fn History(props: &Props) -> Html {
+    let Props {
+        entries,
+        selected,
+        pending,
+        on_select,
+        ..
+    } = props;
+    let wants_table = use_state_eq(|| false);
+    let has_changes = entries.len() > 1 && props.content.is_none();
+    let is_table = has_changes && *wants_table;
+    let chart = |placement| html! { <Chart id={props.id} entries={entries.clone()} {placement} is_named={props.is_comparing} selected={*selected} pending={*pending} {on_select} /> };
+    html! {
+        <section class="history" aria-label="History">
+            <header>
+                { props.title.clone().unwrap_or_else(|| html! { <h3>{ TITLE }</h3> }) }
+                <div class="row">
+                    if has_changes {
+                        <button class="button small" onclick={move |_| wants_table.set(!is_table)}>{ if is_table { "Chart" } else { "Table" } }</button>
+                    }
+                    { props.children.clone() }
+                </div>
+            </header>
+            if let Some(content) = &props.content {
+                { content.clone() }
+            } else if is_table {
+                <ChangeTable entries={entries.clone()} pending={*pending} />
+            } else {
+                <div class="history-charts">
+                    { chart(Placement::Ring) }
+                    { (props.is_comparing && has_changes).then(|| chart(Placement::Modulo)) }
+                </div>
+            }
+            { running_totals(entries).filter(|_| has_changes) }
+        </section>
+    }
+}
+
+fn running_totals(entries: &Entries) -> Option<Html> {
+    let totals = Some(entries.last()?.running_totals).filter(|&totals| totals != [0; 2])?;
+    let about = if entries.iter().any(|entry| entry.is_estimate) {
+        "≈"
+    } else {
+        ""
+    };
+    let [ring, modulo] =
+        totals.map(|keys| html! { <strong>{ format!("{about}{}", count(keys)) }</strong> });
+    Some(
+        html! { <p class="history-totals">{ "Moved by all joins and removals: ring " }{ ring }{ ", hash mod n " }{ modulo }</p> },
+    )
+}

@@ -1,0 +1,76 @@
+//! Draws all the dots that look alike as one path, which keeps the document small.
+
+use std::collections::BTreeMap;
+
+use yew::prelude::*;
+
+use super::dots::Look;
+use crate::charts::Colour;
+use crate::charts::geometry::{Path, Point, px};
+
+pub(super) struct Batches {
+    radius: f64,
+    points: BTreeMap<(Look, Colour), Vec<Point>>,
+}
+
+impl Batches {
+    pub(super) const fn new(radius: f64) -> Self {
+        Self {
+            radius,
+            points: BTreeMap::new(),
+        }
+    }
+
+    pub(super) fn add(&mut self, paint: (Look, Colour), at: Point) {
+        self.points.entry(paint).or_default().push(at);
+    }
+
+    /// Draws the dots. Those that stand out are enlarged by the factor `emphasis`.
+    pub(super) fn draw(self, emphasis: f64) -> Html {
+        let batches = self.points.into_iter().map(|((look, colour), points)| {
+            let key = format!("{look:?} {colour:?}");
+            html! { <Batch {key} {look} {colour} {points} radius={self.radius} {emphasis} /> }
+        });
+        batches.collect()
+    }
+}
+
+#[derive(PartialEq, Properties)]
+struct Props {
+    look: Look,
+    colour: Colour,
+    points: Vec<Point>,
+    radius: f64,
+    emphasis: f64,
+}
+
+/// A component of its own, so that a frame formats only the paths whose dots have moved.
+#[component]
+fn Batch(props: &Props) -> Html {
+    let Props {
+        look,
+        colour,
+        radius,
+        emphasis,
+        ..
+    } = *props;
+    let mut path = Path::default();
+    for &at in &props.points {
+        match look {
+            Look::Reserved | Look::Vacated | Look::Missing => path.circle(at, radius * 0.85),
+            _ => path.dot(at),
+        }
+    }
+    let (class, name, width) = match look {
+        Look::Reserved => ("o-dot o-faded", "reserved", 1.0),
+        Look::Vacated => ("o-dot o-faded", "vacated", 1.0),
+        Look::Missing => ("o-dot", "missing", 1.0),
+        Look::Faded => ("o-dot o-faded", "still", radius * 2.0),
+        Look::Plain => ("o-dot", "still", radius * 2.0),
+        Look::Selected => ("o-dot", "still", radius * 2.0 * emphasis),
+        Look::Moved => ("o-dot", "moved", radius * 2.0 * emphasis),
+        Look::Flying => ("o-dot", "flying", radius * 2.3),
+        Look::NoQuorum => ("o-dot", "no-quorum", radius * 2.0 * emphasis),
+    };
+    html! { <g style={colour.style()} stroke-width={px(width)} data-look={name}>{ path.draw(class) }</g> }
+}
