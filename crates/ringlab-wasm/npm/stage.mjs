@@ -11,6 +11,7 @@ import { join } from 'node:path';
 import { copyNpmManual } from '../../../packaging/manual.mjs';
 import { PLATFORMS } from './bin/platforms.mjs';
 import { buildPackage } from './build.mjs';
+import { npmCommand } from './npm-command.mjs';
 import { here, made, root, staged, testProfile } from './paths.mjs';
 
 const LICENCES = ['LICENSE-MIT', 'LICENSE-APACHE'];
@@ -69,12 +70,13 @@ export function stageBinary(archive, { forRegistry = false } = {}) {
  */
 export function pack(folder, destination) {
   mkdirSync(destination, { recursive: true });
-  const npm = process.platform === 'win32' ? 'npm.cmd' : 'npm';
-  const report = execFileSync(npm, ['pack', '--json', '--pack-destination', destination], {
+  const [npm, ...start] = npmCommand();
+  const report = execFileSync(npm, [...start, 'pack', '--json', '--pack-destination', destination], {
     cwd: folder,
     encoding: 'utf8',
   });
-  return join(destination, JSON.parse(report)[0].filename);
+  // npm 12 prints an object, and earlier versions an array.
+  return join(destination, Object.values(JSON.parse(report))[0].filename);
 }
 
 /**

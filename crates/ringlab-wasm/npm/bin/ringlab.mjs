@@ -55,7 +55,7 @@ function remedy({ version, optionalDependencies }) {
     return manager ? 'Install ringlab again, with its optional dependencies.' : 'Run `npm install --include=optional`.';
   }
   const tarball = `ringlab-${PLATFORM}-${version}.tgz`;
-  return `Copy ${tarball} from the release into your project, and run \`${manager ? `${manager} add` : 'npm install'} ./${tarball}\`.`;
+  return `Copy ${tarball} from the release into your project, and run \`${manager ? `${manager} add` : 'npm install'} ./${tarball}\`.\nWithout a release, ${BUILD_IT}.`;
 }
 
 /** Returns the path of the binary, or exits with advice on how to get one. */
@@ -65,7 +65,8 @@ function findBinary() {
   const manifest = findManifest(name);
   if (!manifest)
     fail(
-      `the ringlab command needs the package ${name}, which is not installed. The library works without it.\n${remedy(library)}`,
+      `the ringlab command needs the package ${name}, which is not installed. The library works without it.\n${remedy(library)}` +
+        (process.argv[2] === 'dashboard' ? '\nFor the dashboard alone, run `cargo xtask serve` in a clone.' : ''),
     );
   const { version } = JSON.parse(readFileSync(manifest, 'utf8'));
   if (library.version && version !== library.version) {

@@ -30,12 +30,20 @@ export function gitInstall(folder, reference, isExpected) {
     await commitCopy(repository);
     // The clone finds the modules that this run has already compiled.
     process.env.CARGO_TARGET_DIR = resolve(root, process.env.CARGO_TARGET_DIR ?? 'target');
-    await run(folder, NPM, 'install', '--prefer-offline', '--no-audit', `git+${pathToFileURL(repository)}`);
+    await run(
+      folder,
+      ...NPM,
+      'install',
+      '--allow-git=all',
+      '--prefer-offline',
+      '--no-audit',
+      `git+${pathToFileURL(repository)}`,
+    );
     isExpected(await node(folder, 'main.mjs'));
     isExpected(await node(folder, 'main.cjs'));
     await tool(folder, 'typescript/bin/tsc', '--module', 'nodenext', '--moduleResolution', 'nodenext');
     assert.ok(!existsSync(join(folder, 'node_modules/ringlab/Cargo.toml')));
-    await assert.rejects(run(folder, 'node_modules/.bin/ringlab'), /cargo xtask dist/);
+    await assert.rejects(run(folder, ...NPM, 'exec', '--offline', 'ringlab'), /cargo xtask dist|WSL/);
   });
 
   check('git: the version and every entry point are those of the tarball', () => {

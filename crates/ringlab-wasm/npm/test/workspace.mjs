@@ -7,10 +7,11 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 
+import { npmCommand } from '../npm-command.mjs';
 import { pack, stageLibrary } from '../stage.mjs';
 
 const started = promisify(execFile);
-export const NPM = process.platform === 'win32' ? 'npm.cmd' : 'npm';
+export const NPM = npmCommand();
 
 export const home = dirname(dirname(fileURLToPath(import.meta.url)));
 
@@ -70,7 +71,7 @@ export async function packed() {
     return folder;
   };
   const installed = project('installed');
-  await run(installed, NPM, 'install', '--offline', '--no-audit', '--no-fund', tarball);
+  await run(installed, ...NPM, 'install', '--offline', '--no-audit', '--no-fund', tarball);
   return {
     tarball,
     project,
