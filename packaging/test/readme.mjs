@@ -56,7 +56,8 @@ function sectionsOf(page) {
 
 /** Registers the sections that need no clone. The npm package's tests run the rest of its own README. */
 export async function readme(release) {
-  const install = testProfile ? [] : sectionsOf('crates/ringlab-wasm/npm/README.md').slice(0, 1);
+  const pages = testProfile ? [] : ['crates/ringlab-wasm/npm/README.md', 'docs/javascript.md'];
+  const install = pages.map((page) => sectionsOf(page)[0]);
   for (const section of [...sectionsOf('README.md'), ...install]) {
     if (!section.needsRust) await checkSection(section, () => userWithBuilds(release, section));
     else if (!section.needsClone && !testProfile) await checkSection(section, rustProject);
@@ -97,6 +98,7 @@ function userWithBuilds(release, { steps }) {
     user.env.PATH += `:${archive}`;
     symlinkSync(join(archive, 'docs'), join(user.folder, 'docs'));
   }
+  if (steps[0].code.startsWith('npx ')) user.ok(['npm', 'install', ...tarballs]);
   // Later sections rely on the library that an earlier one has installed.
   if (steps.some(({ language }) => language === 'js') && !steps.some(({ code }) => code.startsWith('npm install'))) {
     user.ok(['npm', 'install', tarballs.find((file) => /ringlab-\d/.test(file))]);

@@ -10,7 +10,7 @@ mod versions;
 
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use js_sys::Array;
+use js_sys::{Array, Map};
 use ringlab_core::cluster::{ImportOptions, Moved};
 use ringlab_core::kv::{
     self, Condition, IncrementOptions, ListOptions, ReadOptions, TouchOptions, WriteOptions,
@@ -63,10 +63,42 @@ impl Store {
         builder.build().map(Self).map_err(failure)
     }
 
-    /// Returns an independent copy.
+    /// Returns an independent copy that tracks no changes, with its clock at `unix_millis` if given.
     #[must_use]
-    pub fn copy(&self) -> Self {
-        Self(self.0.clone())
+    pub fn copy(&self, unix_millis: Option<f64>) -> Self {
+        let mut copy = self.0.clone();
+        copy.track_changes(false);
+        if let Some(millis) = unix_millis {
+            copy.jump_to(system_time(millis));
+        }
+        Self(copy)
+    }
+
+    /// Makes later ETags and contexts depend on `seed`.
+    pub fn reseed(&mut self, seed: f64) {
+        self.0.reseed(seed.to_bits());
+    }
+
+    /// Restores a saved record, and returns whether its key still has a value.
+    pub fn load(&mut self, key: &str, record: &str) -> Result<bool, JsValue> {
+        headroom::reserve();
+        self.0.load_record(key, record.as_bytes()).map_err(failure)
+    }
+
+    /// Starts to track changes for [`Self::take_changes`].
+    #[wasm_bindgen(js_name = trackChanges)]
+    pub fn track_changes(&mut self) {
+        self.0.track_changes(true);
+    }
+
+    /// Sets each changed key in `changes` to its record, or to `undefined` if it is missing.
+    #[wasm_bindgen(js_name = takeChanges)]
+    pub fn take_changes(&mut self, changes: &Map) -> Result<(), JsValue> {
+        for (key, line) in self.0.take_changes().map_err(failure)? {
+            let record = line.as_deref().map(String::from_utf8_lossy);
+            changes.set(&key.into(), &record.as_deref().into());
+        }
+        Ok(())
     }
 
     /// Reads a key's values, and returns their address.

@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 use crate::checkout::Checkout;
 use crate::process::{self, Failure};
 use crate::profile::Profile;
-use crate::{dashboard, node, services, tools};
+use crate::{browser, dashboard, node, services, tools};
 
 const CORE: &str = "crates/ringlab-bench/Cargo.toml";
 
@@ -166,6 +166,7 @@ fn npm(checkout: &Checkout, baseline: Option<&Path>) -> Result<(), Failure> {
         store.arg("--baseline").arg(baseline);
     }
     process::run(&mut store)?;
+    process::run(script("bench/saved.mjs").env("CHROME", browser::chromium(checkout)?))?;
     let json = checkout.path("target/bench/npm.json");
     process::run(script("bench.mjs").arg(format!("--json={}", json.display())))
 }

@@ -12,7 +12,7 @@ import { gzipSync } from 'node:zlib';
 import { here } from '../paths.mjs';
 import { median } from './median.mjs';
 
-const GZIP_BYTES_TARGET = 520_000;
+const GZIP_BYTES_TARGET = 535_000;
 const KEYS = 100_000;
 const VALUE = 'v'.repeat(100);
 const DIST = join(here, 'dist');
@@ -22,6 +22,15 @@ const WORKLOADS = [
   { name: 'The same with a node down', nodes: 3, keys: 1, bytes: 100_000, writes: 2000, hasCrash: true, target: 32 },
   { name: 'One value of 100 bytes, on 3 nodes', nodes: 3, keys: 1, bytes: 100, writes: 300_000, target: 16 },
   { name: '1,000 values of 10 kB, on 32 nodes', nodes: 32, keys: 1000, bytes: 10_000, writes: 100_000, target: 256 },
+  {
+    name: '1,000 live sessions of 200 bytes, 50 new ones a second',
+    nodes: 3,
+    keys: 1000,
+    bytes: 200,
+    writes: 2_000_000,
+    ttl: 20,
+    target: 24,
+  },
 ];
 
 const text = /** @type {const} */ ({ type: 'string' });
@@ -61,6 +70,21 @@ async function ringlab(dist) {
   return { put, get };
 }
 
+async function client() {
+  /** @type {typeof import('../src/store.js')} */
+  const { Store } = require(join(DIST, 'store.cjs'));
+  const store = new Store({ nodes: ['a', 'b', 'c'] });
+  const db = store.connect();
+  const put = await seconds(async () => {
+    for (const key of keys) await db.put(key, VALUE);
+  });
+  const get = await seconds(async () => {
+    for (const key of keys) assert.equal((await db.get(key))?.bytes.length, VALUE.length);
+  });
+  store.free();
+  return { put, get };
+}
+
 /** Without a path, this is Deno KV's implementation in JavaScript, with one copy of each key. */
 async function denoKv() {
   const kv = await createRequire(import.meta.url)('@deno/kv').openKv('');
@@ -76,7 +100,10 @@ async function denoKv() {
 
 async function speed() {
   /** @type {[string, () => Promise<Seconds>][]} */
-  const contenders = [['ringlab/store', () => ringlab(DIST)]];
+  const contenders = [
+    ['ringlab/store', () => ringlab(DIST)],
+    ['The same through connect()', client],
+  ];
   if (baseline) contenders.push(['The baseline', () => ringlab(baseline)]);
   if (native)
     contenders.push(['Native Cluster', () => JSON.parse(execFileSync(native, [String(KEYS)], { encoding: 'utf8' }))]);
@@ -89,12 +116,14 @@ async function speed() {
     for (const [index, [, run]] of contenders.entries()) samples[index].push(await run());
   }
   console.log(
-    '\n| Store | Puts per second | Gets per second | Our puts, as a multiple | Our gets, as a multiple |\n|---|--:|--:|--:|--:|',
+    '\n| Store | Puts per second | Gets per second | Puts, as a multiple of the last row | Gets, likewise |\n|---|--:|--:|--:|--:|',
   );
+  /** @type {(index: number, operation: keyof Seconds) => number} */
+  const rate = (index, operation) => KEYS / median(samples[index].map((sample) => sample[operation]));
   return contenders.map(([name], index) => {
     const [put, get] = /** @type {const} */ (['put', 'get']).map((operation) => ({
-      rate: KEYS / median(samples[index].map((sample) => sample[operation])),
-      ratio: median(samples[index].map((sample, round) => sample[operation] / samples[0][round][operation])),
+      rate: rate(index, operation),
+      ratio: rate(index, operation) / rate(contenders.length - 1, operation),
     }));
     console.log(
       `| ${name} | ${put.rate.toFixed(0)} | ${get.rate.toFixed(0)} | ${put.ratio.toFixed(2)} | ${get.ratio.toFixed(2)} |`,
@@ -106,9 +135,9 @@ async function speed() {
 /**
  * @param {string} dist
  * @param {import('./store-memory.mjs').Workload} workload
- * @returns {(number | null)[]}
+ * @returns {{ sizes: (number | null)[], slowestMs: number }}
  */
-function memoryBytes(dist, workload) {
+function runWorkload(dist, workload) {
   return JSON.parse(
     execFileSync(process.execPath, [join(here, 'bench/store-memory.mjs'), dist, JSON.stringify(workload)], {
       encoding: 'utf8',
@@ -120,16 +149,18 @@ function memory() {
   /** @param {number | null | undefined} bytes */
   const show = (bytes) => (bytes === null ? 'traps' : bytes ? (bytes / 2 ** 20).toFixed(1) : '');
   console.log(
-    '\n| WebAssembly memory, MiB | Writes | The baseline | After a tenth of the writes | After all | Target | Met |\n|---|--:|--:|--:|--:|--:|---|',
+    '\n| WebAssembly memory, MiB | Writes | After a tenth of the writes | After all | Target | Met | Slowest call, ms |\n|---|--:|--:|--:|--:|---|--:|',
   );
   return WORKLOADS.map(({ name, writes, target, ...shape }) => {
-    const [earlyBytes, bytes] = memoryBytes(DIST, { ...shape, writes: [writes / 10, writes] });
-    const [baselineBytes] = baseline ? memoryBytes(baseline, { ...shape, writes: [writes] }) : [];
+    const {
+      sizes: [earlyBytes, bytes],
+      slowestMs,
+    } = runWorkload(DIST, { ...shape, writes: [writes / 10, writes] });
     const met = bytes !== null && bytes <= target * 2 ** 20;
     console.log(
-      `| ${name} | ${writes} | ${[baselineBytes, earlyBytes, bytes].map(show).join(' | ')} | ${target} | ${verdict(met)} |`,
+      `| ${name} | ${writes} | ${[earlyBytes, bytes].map(show).join(' | ')} | ${target} | ${verdict(met)} | ${slowestMs.toFixed(0)} |`,
     );
-    return { name, writes, baselineBytes, earlyBytes, bytes, met };
+    return { name, writes, earlyBytes, bytes, met, slowestMs };
   });
 }
 

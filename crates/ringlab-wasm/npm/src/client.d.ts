@@ -1,3 +1,5 @@
+/// <reference lib="esnext.disposable" />
+
 /** 1 to 16,384 bytes. A string is encoded as UTF-8, and must not contain a lone surrogate. */
 export type Key = string | Uint8Array;
 
@@ -246,11 +248,13 @@ export interface Client<K extends Key = Key> {
   batch(operations: Iterable<BatchOperation<K>>, options?: GetOptions<K>): Promise<BatchResult[]>;
   /** Ends the watches, and resolves once the calls in progress have ended. Later calls fail with `closed`. */
   close(): Promise<void>;
+  [Symbol.asyncDispose](): Promise<void>;
 }
 
 /** The client's own codes, followed by the server's. A newer server may send others. */
 export type ClientErrorCode =
   | 'invalid_argument' | 'siblings' | 'contention' | 'aborted' | 'closed' | 'network' | 'bad_response'
+  | 'locked' | 'damaged' | 'newer_format' | 'storage_denied' | 'storage_failed'
   | 'bad_request' | 'unauthorized' | 'forbidden' | 'not_found' | 'request_timeout' | 'precondition_failed'
   | 'too_many_siblings' | 'too_large' | 'key_too_long' | 'internal' | 'unsupported' | 'overloaded'
   | 'unavailable' | 'quorum_unreachable' | 'timeout' | 'disk_full' | 'conflict' | 'not_an_integer' | 'overflow'

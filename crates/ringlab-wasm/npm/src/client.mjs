@@ -1,6 +1,6 @@
 // The entry `ringlab/client`.
 
-import { checkOptions } from './client/arguments.mjs';
+import { checkOptions, refuseStore } from './client/arguments.mjs';
 import { Client } from './client/client.mjs';
 import { ClientError, invalidArgument } from './client/errors.mjs';
 import { HttpTransport } from './client/http.mjs';
@@ -9,6 +9,7 @@ export { ClientError };
 
 /** @type {typeof import('./client.js').connect<import('./client.js').Key>} */
 export function connect(address, options = {}) {
+  refuseStore('connect', 'call store.connect() instead', address);
   checkOptions('connect', options);
   const { token, fetch, ...defaults } = options;
   // This message and the one about passwords do not quote the value, which is a secret.

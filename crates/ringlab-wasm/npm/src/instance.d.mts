@@ -1,2 +1,3 @@
 export function ready(): void;
 export function memory(): WebAssembly.Memory;
+export const loader: { init?: () => Promise<void> };

@@ -8,6 +8,9 @@ import { guard } from './traps.mjs';
 let exports;
 let trap;
 
+// An entry that fetches its module puts its `init` here.
+export const loader = {};
+
 export function startSync(module) {
   start(new WebAssembly.Instance(module, importsOf()));
 }

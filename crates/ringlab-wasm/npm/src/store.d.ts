@@ -28,8 +28,8 @@ export interface EntriesOptions<K extends Key = Key> extends ListOptions, GetOpt
 export interface PageOptions<K extends Key = Key> extends Omit<client.PageOptions<K>, 'merge'>, GetOptions<K> {}
 
 export interface StoreOptions<K extends Key = Key> {
-  /** From 1 to 64 nodes. */
-  nodes: Iterable<string | NodeSpec>;
+  /** From 1 to 64 nodes, or their number, which names them `node-1` and so on. Default: 3. */
+  nodes?: Iterable<string | NodeSpec> | number | undefined;
   /** Virtual nodes per unit of weight. Default: 160, as in a `HashRing`. */
   virtualNodes?: number | undefined;
   /** Replicas of each key, 1 to 8. Default: 3. While there are fewer nodes, their number caps N, R and W. */
@@ -49,6 +49,20 @@ export interface StoreOptions<K extends Key = Key> {
   clock?: 'virtual' | 'system' | undefined;
   /** Where the virtual clock starts, in Unix milliseconds. Default: 1 January 2000. */
   startTime?: number | undefined;
+}
+
+export interface LockOptions {
+  /** If the store is open elsewhere, waits until it is closed there, instead of failing with `locked`. */
+  wait?: boolean | undefined;
+  /** Ends that wait. */
+  signal?: AbortSignal | undefined;
+}
+
+/** `nodes` applies only to a new store. A setting that is given replaces the saved one. */
+export interface OpenOptions<K extends Key = Key> extends Omit<StoreOptions<K>, 'clock' | 'startTime'>, LockOptions {
+  clock?: 'system' | undefined;
+  /** Is told of each record that cannot be loaded, and lets the store open without it. The record stays until its key is written. */
+  onDamage?: ((error: client.ClientError) => void) | undefined;
 }
 
 export interface ExportOptions {
@@ -108,7 +122,15 @@ export interface Route {
  * `K` is the type of the keys. A `new Store<string>(...)` takes only strings, and its listings and moves give strings.
  */
 export class Store<K extends Key = Key> {
-  constructor(options: StoreOptions<K>);
+  constructor(options?: StoreOptions<K>);
+
+  /**
+   * Opens or creates a store that is saved in IndexedDB, and calls `init()` if necessary. Its clients' writes resolve once they
+   * are committed. Direct writes are committed soon after they return.
+   */
+  static open<K extends Key = Key>(name: string, options?: OpenOptions<K>): Promise<Store<K>>;
+  /** Deletes a saved store, which must not be open. It succeeds if there is none. */
+  static delete(name: string, options?: LockOptions): Promise<void>;
 
   /** Creates a client like that of `ringlab/client`, whose requests go to this store. It has the store's `merge` by default. */
   connect(options?: ClientOptions<K>): Client<K>;
@@ -140,7 +162,7 @@ export class Store<K extends Key = Key> {
    * names the line and nothing has changed.
    */
   import(backup: string | Uint8Array, options?: ImportOptions): Imported;
-  /** Gives an independent copy, with the same data, nodes, options and time. Clients stay with the original. */
+  /** Gives an independent copy, with the same data, nodes, options and time. It is not saved, and clients stay with the original. */
   clone(): Store<K>;
 
   /** Adds a node, and returns once it has its keys. Fails with `change_blocked` while a node is down. */
@@ -170,10 +192,15 @@ export class Store<K extends Key = Key> {
   readonly now: number;
   /**
    * Lets milliseconds pass, without sleeping. Values expire, and the nodes do their periodic work. A store on the system's clock
-   * then stays that far ahead of it.
+   * then stays that far ahead of it. A saved store refuses this.
    */
   advance(ms: number): void;
 
+  /** In a saved store, resolves once all writes so far are committed, including any whose commit failed before. */
+  flush(): Promise<void>;
+  /** Flushes the store, frees it, and lets another tab open it. If the flush fails, the store stays open. */
+  close(): Promise<void>;
+  [Symbol.asyncDispose](): Promise<void>;
   /** Frees the store's memory before the garbage collector does. Later calls, also those of its clients, throw `FREED`. */
   free(): void;
   [Symbol.dispose](): void;

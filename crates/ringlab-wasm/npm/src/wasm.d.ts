@@ -110,7 +110,12 @@ declare module '#wasm' {
     touch(key: Uint8Array, ttl: number, r: Maybe<number>, w: Maybe<number>): Maybe<number>;
     export(prefix: Uint8Array, r: Maybe<number>): string;
     import(backup: Uint8Array, missingOnly: boolean): { keys: number; expired: number; kept: number };
-    copy(): Store;
+    copy(unixMillis: Maybe<number>): Store;
+    free(): void;
+    reseed(seed: number): void;
+    load(key: string, record: string): boolean;
+    trackChanges(): void;
+    takeChanges(changes: Map<string, Maybe<string>>): void;
     list(prefix: Uint8Array, reply: object): void;
     page(
       prefix: Uint8Array, start: Maybe<Uint8Array>, end: Maybe<Uint8Array>, reverse: boolean,

@@ -16,6 +16,7 @@ import { expected, isExpected } from './expected.mjs';
 import { gitInstall } from './git.mjs';
 import { check, report } from './harness.mjs';
 import { reactive } from './reactive.mjs';
+import { saved } from './saved.mjs';
 import { testingWithLibraries } from './testing-libraries.mjs';
 import { home, otherRuntimes, packed, run, tool } from './workspace.mjs';
 
@@ -109,6 +110,8 @@ check('a plain page, and what a failed load says', async () => {
     assert.equal(loaded.filter((name) => name === once).length, 1, `${once} of ${loaded}`);
   }
 });
+
+saved(await install('saved', 'consumers/saved'));
 
 const snippet = await install('snippet');
 check("the README's plain page keeps its data over a reload", () => {

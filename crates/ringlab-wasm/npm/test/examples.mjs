@@ -41,21 +41,26 @@ export async function examples(folder) {
       const column = (name) => page.locator('section', { hasText: name });
       await column('node-4').waitFor();
       await page.click('#add');
+      await column('node-5').waitFor();
       const received = await column('node-5').locator('li.moved').count();
       assert.ok(received > 0);
       assert.equal(await page.textContent('#status'), `${received} copies moved.`);
       await column('node-1').getByText('Crash').click();
+      await column('node-1').getByText('Restart').waitFor();
       await page.click('#add');
       assert.match(await page.textContent('#status'), /"node-1" has crashed; restart it/);
       await column('node-1').getByText('Remove').click();
+      await column('node-1').waitFor({ state: 'detached' });
+      await page.reload();
+      await column('node-5').waitFor();
       assert.deepEqual([await page.locator('section').count(), await page.locator('li').count()], [4, 60]);
     });
   });
 }
 
-// Each block of JavaScript in the README is a program of its own.
+// Each block of JavaScript in the README and the reference is a program of its own.
 function snippets(folder) {
-  const text = readFileSync(join(home, 'README.md'), 'utf8');
+  const text = ['README.md', '../../../docs/javascript.md'].map((page) => readFileSync(join(home, page), 'utf8')).join('');
   // Those that need a server run in client/run.mjs.
   const blocks = [...text.matchAll(/^```js\n(.*?)^```/gms)].filter(([, code]) => !code.includes('http://127.0.0.1:3000'));
   assert.ok(blocks.length > 0, 'the README has no snippet');

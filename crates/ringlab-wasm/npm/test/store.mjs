@@ -5,6 +5,7 @@ import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { mock } from 'node:test';
 import { setImmediate as nextTask } from 'node:timers/promises';
+import { inspect } from 'node:util';
 
 import { check } from './harness.mjs';
 import { NODES, programs, replay } from './programs.mjs';
@@ -39,6 +40,7 @@ export function store(folder) {
   clocks(create);
   copies(create, filled, fails);
   errors(create, fails);
+  slips(require, fails);
 }
 
 function values(create, fails) {
@@ -235,6 +237,17 @@ function clients(create, folder) {
     for (let reads = 0; !(await db.get('ready')); reads += 1) assert.ok(reads < 1000);
   });
 
+  check('store: it also does so under fake timers', async () => {
+    const db = create({ nodes: 1 }).connect();
+    const giveUp = AbortSignal.timeout(1);
+    const fake = mock.method(globalThis, 'setTimeout', () => {});
+    try {
+      for (let reads = 0; !giveUp.aborted; reads += 1) assert.ok(!(await db.get('ready')) && reads < 200_000);
+    } finally {
+      fake.mock.restore();
+    }
+  });
+
   check('store: only a watch that waits for an expiry keeps Node running', async () => {
     const program = `
       import { Store } from 'ringlab/store';
@@ -285,6 +298,28 @@ function copies(create, filled, fails) {
     assert.deepEqual([copy.list('key'), (await copy.connect().get('cart')).text()], [KEYS, 'merged']);
   });
 
+  check('store: a clone that is taken at another time leaves the original as it was', () => {
+    const db = create({ clock: 'system' });
+    db.put('session', 'ada', { ttl: 3600 });
+    const tomorrow = Date.now() + 86_400_000;
+    const date = mock.method(Date, 'now', () => tomorrow);
+    const listed = db.clone().list();
+    date.mock.restore();
+    assert.deepEqual([listed, db.list()], [[], ['session']]);
+  });
+
+  check('store: clones and imports repeat no ETag, and a second run has the same ones', () => {
+    const run = () => {
+      const [db, restored] = [create(), create()];
+      const etags = ['first', 'second'].map((value) => db.put('k', value).etag);
+      restored.import(db.export());
+      etags.push(restored.get('k').etag);
+      return [...etags, ...[db.clone(), db.clone(), db, restored].map((it) => it.put('k', 'third').etag)];
+    };
+    assert.equal(new Set(run()).size, 7);
+    assert.deepEqual(run(), run());
+  });
+
   check('store: an import takes text or bytes, and all of a backup or nothing', () => {
     const backup = filled().export({ prefix: 'key-00' });
     for (const saved of [backup, Buffer.from(backup), `\uFEFF${backup.replaceAll('\n', '\r\n')}`]) {
@@ -321,7 +356,7 @@ function errors(create, fails) {
     db.crash('c');
     fails(() => db.restart('c', 'z'), 'not_found', /use one of/);
     fails(() => db.advance(NaN), 'invalid_argument');
-    fails(() => create({ nodes: 3 }), 'invalid_argument', /a list of nodes/);
+    fails(() => create({ nodes: 'abc' }), 'invalid_argument', /a list of nodes/);
     fails(() => create({ nodes: [] }), 'bad_request', /list one in `nodes`/);
     fails(() => create({ nodes: KEYS }), 'conflict', /use ringlab\/cluster/);
     fails(() => create({ startTime: 1e300 }), 'bad_request', /`startTime`/);
@@ -329,5 +364,33 @@ function errors(create, fails) {
     assert.deepEqual([db.list(), db.nodes.map(({ isRunning }) => isRunning)], [[], [true, true, false]]);
     db.free();
     assert.throws(() => db.get('k'), { code: 'FREED' });
+  });
+}
+
+function slips(require, fails) {
+  const { Store } = require('ringlab/store');
+  check('store: a likely slip works, or names its remedy', async () => {
+    const store = new Store();
+    assert.deepEqual([store.nodes.length, new Store({ nodes: 5 }).nodes.at(-1).name], [3, 'node-5']);
+    const [{ KeyvRinglab }, { ringlabDriver }] = [require('ringlab/keyv'), require('ringlab/unstorage')];
+    const calls = [() => store.update('k', String), () => require('ringlab/client').connect(store)];
+    for (const options of [store, { store }, { client: store }])
+      calls.push(
+        () => new KeyvRinglab(options),
+        () => ringlabDriver(options),
+      );
+    for (const call of calls) fails(call, 'invalid_argument', /store\.connect\(\)/);
+    await assert.rejects(Store.open('shop'), { code: 'unsupported', message: /export\(\).*ringlab serve/ });
+  });
+
+  check('store: a logged entry shows its text, and clients and stores can be disposed of', async () => {
+    const store = new Store();
+    const db = store.connect();
+    await db.put('cart', ['tea']);
+    assert.match(inspect(await db.get('cart')), /^Entry {\s+text: '\["tea"\]'/);
+    await db[Symbol.asyncDispose]();
+    await assert.rejects(db.get('cart'), { code: 'closed' });
+    await store[Symbol.asyncDispose]();
+    assert.throws(() => store.get('cart'), { code: 'FREED' });
   });
 }

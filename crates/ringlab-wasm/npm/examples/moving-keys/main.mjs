@@ -1,7 +1,7 @@
-// Shows which keys each node holds, and moves them as nodes come and go.
+// Shows which keys each node holds, and moves them as nodes come and go. Both survive a reload.
 // To run it, copy this folder into a project that has `ringlab` installed, and run `npx vite` in the copy.
 
-import { ClientError, Store, init } from 'ringlab/store';
+import { ClientError, Store } from 'ringlab/store';
 
 /** @import { KeyMove, Moved, StoreNode } from 'ringlab/store' */
 
@@ -10,10 +10,12 @@ const find = (selector, parent = document) => /** @type {HTMLElement} */ (parent
 /** @type {(key: unknown, node: string | undefined) => HTMLElement | null} */
 const copyOf = (key, node) => document.getElementById(`${key}@${node}`);
 
-await init();
-const store = new Store({ nodes: ['node-1', 'node-2', 'node-3', 'node-4'] });
-for (let id = 10; id < 30; id += 1) store.put(`user:${id}`, { id });
-let lastNumber = store.nodes.length;
+const store = await Store.open('moving-keys', { nodes: 4 }).catch((error) => {
+  find('#status').textContent = error.message;
+  throw error;
+});
+if (store.list().length === 0) for (let id = 10; id < 30; id += 1) store.put(`user:${id}`, { id });
+let lastNumber = Math.max(...store.nodes.map(({ name }) => Number(name.split('-')[1])));
 
 /** @param {StoreNode} node */
 function column({ name, isRunning }) {
@@ -50,9 +52,10 @@ function draw(moves) {
 }
 
 /** @param {() => Moved | void} action */
-function change(action) {
+async function change(action) {
   try {
     const { copies, moves } = action() ?? { copies: 0, moves: [] };
+    await store.flush();
     find('#status').textContent = `${copies} copies moved.`;
     draw(moves);
   } catch (error) {

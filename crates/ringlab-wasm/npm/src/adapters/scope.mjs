@@ -1,7 +1,7 @@
 // What the adapters share: the keys under one prefix, with one value each and failures as exceptions.
 
 import { ClientError, connect } from '../client.mjs';
-import { TTL_MAX } from '../client/arguments.mjs';
+import { TTL_MAX, refuseStore } from '../client/arguments.mjs';
 import { toBytes } from '../client/data.mjs';
 import { invalidArgument } from '../client/errors.mjs';
 
@@ -20,10 +20,11 @@ export class Scope {
    */
   constructor(options, defaultPrefix) {
     const { client, url, prefix = defaultPrefix, merge = greatest, ...rest } = /** @type {any} */ (options ?? {});
+    refuseStore('the adapter', 'pass { client: store.connect() }', client, url, rest.store);
     if ((client === undefined) === (url === undefined)) {
       throw new ClientError(
         'invalid_argument',
-        "the adapter needs either `url` or `client`, as in { url: 'http://127.0.0.1:3000' }",
+        "the adapter needs either `url` or `client`, as in { url: 'http://127.0.0.1:3000' } or { client: store.connect() }",
       );
     }
     const [unused] = Object.keys(rest);

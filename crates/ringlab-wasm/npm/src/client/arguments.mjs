@@ -32,6 +32,11 @@ export const callback = { expected: 'a function', accepts: (value) => typeof val
 export const checkedElsewhere = { expected: 'anything', accepts: () => true };
 /** @type {Rule} */
 export const flag = { expected: 'a boolean', accepts: (value) => typeof value === 'boolean' };
+/** @type {Rule} */
+export const abortSignal = {
+  expected: 'an AbortSignal',
+  accepts: (value) => typeof value?.addEventListener === 'function',
+};
 const ttl = integer(1, TTL_MAX, 'a whole number of seconds');
 
 /** @type {Record<string, Rule>} */
@@ -47,7 +52,7 @@ const REQUEST = {
 /** @type {Record<string, Rule>} */
 const CALL = {
   ...REQUEST,
-  signal: { expected: 'an AbortSignal', accepts: (value) => typeof value?.addEventListener === 'function' },
+  signal: abortSignal,
 };
 /** @type {Record<string, Rule>} */
 const PRECONDITION = {
@@ -126,6 +131,16 @@ export function checkRules(method, rules, options) {
 }
 
 /**
+ * @param {string} taker What needs a client or an address.
+ * @param {string} remedy
+ * @param {any[]} values
+ */
+export function refuseStore(taker, remedy, ...values) {
+  if (values.some((value) => value?.[Symbol.toStringTag] === 'Store'))
+    throw new ClientError('invalid_argument', `${taker} cannot take a Store; ${remedy}`);
+}
+
+/**
  * @param {'key' | 'prefix' | 'start' | 'end'} name
  * @param {unknown} key
  */
@@ -166,7 +181,7 @@ export function getOperation(key) {
  * @returns {Operation}
  */
 export function deleteOperation(key, { context, ifMatch, ifAbsent }) {
-  if ([context, ifMatch, ifAbsent].filter(Boolean).length > 1) {
+  if (context ? ifMatch || ifAbsent : ifMatch && ifAbsent) {
     throw new ClientError('invalid_argument', 'a write takes only one of context, ifMatch and ifAbsent');
   }
   return { op: 'delete', key: keyBytes('key', key), context, ifMatch, ifAbsent };

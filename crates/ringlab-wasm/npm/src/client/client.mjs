@@ -35,6 +35,8 @@ const UPDATE_BACKOFF_MS = 10;
 const WATCH_BACKOFF_MS = 100;
 /** What a watch sends for the ETag of a key that has no value. */
 const MISSING = 'none';
+/** @type {typeof Symbol.asyncDispose} Older engines lack this symbol, and compilers then use the registered one. */
+export const ASYNC_DISPOSE = Symbol.asyncDispose ?? Symbol.for('Symbol.asyncDispose');
 
 /** @implements {api.Client} */
 export class Client {
@@ -212,6 +214,10 @@ export class Client {
     await Promise.allSettled(this.#calls);
   }
 
+  [ASYNC_DISPOSE]() {
+    return this.close();
+  }
+
   /** Vue leaves an object with a tag of its own alone. Its proxy could not reach the private fields. */
   get [Symbol.toStringTag]() {
     return 'Client';
@@ -248,7 +254,9 @@ export class Client {
    * @param {api.CallOptions} options
    */
   #send(action, operation, options) {
-    return this.#call(() => this.#execute(action, operation, options));
+    // It must not overtake an earlier call.
+    const result = this.#calls.size === 0 && !this.#isClosed && this.#sender.executeNow(operation, options);
+    return result ? unwrap(action, operation, result) : this.#call(() => this.#execute(action, operation, options));
   }
 
   /**
@@ -258,11 +266,7 @@ export class Client {
    */
   async #execute(action, operation, options) {
     const [result] = await this.#sender.execute([operation], options);
-    if (!result.error) return result;
-    throw requestError(action, operation.key, {
-      ...result.error,
-      mayBeStored: operation.op !== 'get' && result.error.mayBeStored,
-    });
+    return unwrap(action, operation, result);
   }
 
   /**
@@ -365,11 +369,13 @@ export class Client {
    * @param {Success} found
    * @param {api.GetOptions} options
    */
-  async #toEntry(key, found, { merge = this.#merge }) {
+  #toEntry(key, found, { merge = this.#merge }) {
     const { siblings = [] } = found;
     if (siblings.length < 2) return siblings.length === 0 ? undefined : new Entry(siblings[0], found);
     if (!merge) throw siblingsError(key, found);
-    return mergedEntry(await merge(toSiblings(found).values, decodeKey(key)), found);
+    return Promise.resolve(merge(toSiblings(found).values, decodeKey(key))).then((merged) =>
+      mergedEntry(merged, found),
+    );
   }
 
   /**
@@ -389,6 +395,20 @@ export class Client {
       return { ok: false, error: new ClientError('siblings', message, { siblings: toSiblings(result), cause }) };
     }
   }
+}
+
+/**
+ * Throws if the operation has failed.
+ * @param {string} action
+ * @param {Operation} operation
+ * @param {Result} result
+ */
+function unwrap(action, operation, result) {
+  if (!result.error) return result;
+  throw requestError(action, operation.key, {
+    ...result.error,
+    mayBeStored: operation.op !== 'get' && result.error.mayBeStored,
+  });
 }
 
 /**

@@ -58,6 +58,16 @@ export class Sender {
   }
 
   /**
+   * Runs an operation without waiting, if the transport can. Gives undefined if it has to go through `execute`.
+   * @param {Operation} operation
+   * @param {CallOptions} options
+   */
+  executeNow(operation, { signal, r = this.#defaults.r, w = this.#defaults.w }) {
+    const result = signal?.aborted ? undefined : this.#transport.executeNow?.(operation, { r, w });
+    return result?.error && isTransient(result.error) && hadNoEffect(operation, result) ? undefined : result;
+  }
+
+  /**
    * Runs operations that fit in one request, and gives the last result of each.
    * @param {Operation[]} operations
    * @param {CallOptions} options

@@ -15,6 +15,8 @@ export interface Transport {
    * fails as a whole, as on a timeout or an abort, it gives one failure instead. An increment or a touch is always alone.
    */
   execute(operations: Operation[], request: Request): Promise<Result[] | Failed>;
+  /** Runs one operation at once. Gives undefined, and does nothing, if that would have to wait. */
+  executeNow?(operation: Operation, quorum: Pick<Request, 'r' | 'w'>): Result | undefined;
   /** Gives one page of keys, which may be empty without being the last. */
   list(query: ListQuery, request: Request): Promise<Page | Failed>;
   /** Waits up to `waitMs` until some of the keys are not in the given states. */

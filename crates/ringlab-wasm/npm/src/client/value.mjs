@@ -23,6 +23,17 @@ export class Value {
   json() {
     return JSON.parse(this.text());
   }
+
+  /**
+   * Makes `console.log` show the text in Node, Deno and Bun, unless the value is binary.
+   * @type {(depth: number, options: object, inspect?: (value: unknown, options: object) => string) => unknown}
+   */
+  [Symbol.for('nodejs.util.inspect.custom')](_depth, options, inspect) {
+    const { bytes, ...rest } = this;
+    const text = this.contentType === 'application/octet-stream' ? bytes : decodeKey(bytes);
+    const fields = typeof text === 'string' ? { text, ...rest } : { bytes, ...rest };
+    return inspect ? `${this.constructor.name} ${inspect(fields, options)}` : fields;
+  }
 }
 
 export class Entry extends Value {

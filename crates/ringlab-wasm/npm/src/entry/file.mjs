@@ -1,7 +1,7 @@
 // The wasm as a file of its own, beside this one or where the caller says. `init` loads it.
 
 import { RingError } from '../errors.mjs';
-import { ignoreFailure, startAsync } from '../instance.mjs';
+import { ignoreFailure, loader, startAsync } from '../instance.mjs';
 
 export * from '#package';
 
@@ -10,6 +10,7 @@ const BUNDLER_ADVICE = `. Some bundlers, such as esbuild, do not copy that file.
   + `or import its URL from 'ringlab${WASM_FILE.slice(1)}' (in esbuild, with --loader:.wasm=file) and pass that to init()`;
 
 let loading;
+loader.init = init;
 
 // Loads once, however often it is called; after a failure it may be tried again.
 export function init(source) {

@@ -1,6 +1,6 @@
 // Validates the arguments that only a `Store` has. Those of reads and writes are the client's.
 
-import { callback, flag, checkRules, checkedElsewhere, integer, keyBytes } from '../client/arguments.mjs';
+import { abortSignal, callback, flag, checkRules, checkedElsewhere, integer, keyBytes } from '../client/arguments.mjs';
 import { ClientError, invalidArgument } from '../client/errors.mjs';
 import { checkFields } from '../options.mjs';
 import { settingsOf } from '../settings.mjs';
@@ -8,11 +8,12 @@ import { settingsOf } from '../settings.mjs';
 /** @import { NodeSpec } from '../index.js' */
 /** @import { ExportOptions, ImportOptions, MoveOptions, StoreOptions } from '../store.js' */
 
-const NODES = 'a list of nodes, such as ["a", "b", "c"]';
-const STORE = {
+const NODE_COUNT = integer(1, 64);
+const CLUSTER = {
   nodes: {
-    expected: NODES,
-    accepts: (/** @type {any} */ value) => typeof value === 'object' && Boolean(value?.[Symbol.iterator]),
+    expected: 'a list of nodes, such as ["a", "b", "c"], or their number, from 1 to 64',
+    accepts: (/** @type {any} */ value) =>
+      NODE_COUNT.accepts(value) || (typeof value === 'object' && Boolean(value?.[Symbol.iterator])),
   },
   virtualNodes: integer(1, 0xffff_ffff),
   n: integer(1),
@@ -23,11 +24,21 @@ const STORE = {
     accepts: (/** @type {any} */ value) => typeof value === 'object' && value !== null && !value[Symbol.iterator],
   },
   merge: callback,
+};
+const STORE = {
+  ...CLUSTER,
   clock: {
     expected: '"virtual" or "system"',
     accepts: (/** @type {unknown} */ value) => value === 'virtual' || value === 'system',
   },
   startTime: integer(0, Infinity, 'a whole number of Unix milliseconds'),
+};
+export const LOCK = { wait: flag, signal: abortSignal };
+export const OPEN = {
+  ...CLUSTER,
+  ...LOCK,
+  clock: { expected: '"system" in a saved store', accepts: (/** @type {unknown} */ value) => value === 'system' },
+  onDamage: callback,
 };
 const MOVES = { limit: integer(0) };
 const IMPORT = { missingOnly: flag };
@@ -40,22 +51,12 @@ const EXPORT = { prefix: checkedElsewhere, r: integer(1) };
  */
 export function storeArguments(options) {
   checkRules('Store', STORE, options);
-  const {
-    nodes,
-    virtualNodes,
-    settings = {},
-    n = settings.n,
-    r = settings.r,
-    w = settings.w,
-    clock,
-    startTime,
-  } = options;
-  if (nodes === undefined) throw invalidArgument('nodes', NODES, nodes);
+  const { nodes = 3, virtualNodes, clock, startTime } = options;
   if (clock === 'system' && startTime !== undefined) {
     throw new ClientError('invalid_argument', "the system's clock has no start time; omit `startTime` or `clock`");
   }
-  const specs = Array.from(nodes, nodeOf);
-  const words = Object.entries({ ...settings, n, r, w }).map(([name, value]) => [
+  const specs = Array.from(typeof nodes === 'number' ? numbered(nodes) : nodes, nodeOf);
+  const words = Object.entries(mergedSettings(options)).map(([name, value]) => [
     name,
     value === true ? 'on' : value === false ? 'off' : value,
   ]);
@@ -68,6 +69,17 @@ export function storeArguments(options) {
     clock === 'system' ? Date.now() : startTime,
   ];
 }
+
+/**
+ * Gives the settings that `options` sets, including N, R and W.
+ * @param {StoreOptions} options
+ */
+export function mergedSettings({ settings = {}, n = settings.n, r = settings.r, w = settings.w }) {
+  return Object.fromEntries(Object.entries({ ...settings, n, r, w }).filter(([, value]) => value !== undefined));
+}
+
+/** @param {number} length */
+const numbered = (length) => Array.from({ length }, (_, index) => `node-${index + 1}`);
 
 /**
  * @param {string} method

@@ -5,6 +5,7 @@ import { Watches } from './watches.mjs';
 
 /** @import { Store as RawStore } from '#wasm' */
 /** @import { Operation, Success } from '../client/transport.js' */
+/** @import { Writer } from './writer.mjs' */
 
 export class Backend {
   #binding;
@@ -17,8 +18,10 @@ export class Backend {
   /**
    * @param {() => RawStore} binding It is looked up for each call, because `free` replaces it.
    * @param {number | undefined} lead
+   * @param {Writer | undefined} writer Set if the store is saved.
    */
-  constructor(binding, lead) {
+  constructor(binding, lead, writer) {
+    this.writer = writer;
     this.#binding = binding;
     this.lead = lead;
   }
@@ -34,6 +37,11 @@ export class Backend {
       this.watches.wakeExpired(time);
     }
     return cluster;
+  }
+
+  /** Copies the cluster. Only the copy reads the clock, which a test may have faked. */
+  copy() {
+    return this.#binding().copy(this.lead === undefined ? undefined : Date.now() + this.lead);
   }
 
   /** @param {number} ms */
@@ -57,6 +65,7 @@ export class Backend {
     if (op === 'get') return decodeVersions(cluster.read(key, r));
     // The watches read the key in a later microtask. Even a write that fails may have changed it.
     this.watches.wakeKey(key);
+    this.writer?.schedule();
     const { value, contentType, ttl, expiresAt, context, ifMatch, ifAbsent = false, by = 1 } = operation;
     if (op === 'increment') return cluster.increment(key, by, ttl, r, w);
     if (op === 'touch') return { expiresAt: cluster.touch(key, /** @type {number} */ (ttl), r, w) };

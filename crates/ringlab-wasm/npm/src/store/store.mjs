@@ -4,6 +4,7 @@ import { Store as RawStore } from '#wasm';
 
 import {
   checkOptions,
+  checkRules,
   deleteOperation,
   getOperation,
   keyBytes,
@@ -11,32 +12,45 @@ import {
   putOperation,
   touchOperation,
 } from '../client/arguments.mjs';
-import { Client } from '../client/client.mjs';
+import { ASYNC_DISPOSE, Client } from '../client/client.mjs';
 import { toBytes } from '../client/data.mjs';
 import { mergedEntry, siblingsError, toSiblings } from '../client/entries.mjs';
-import { invalidArgument } from '../client/errors.mjs';
+import { ClientError, invalidArgument } from '../client/errors.mjs';
 import { PAGE_LIMIT, PAGE_SIZE, openCursor, sealCursor } from '../client/listing.mjs';
 import { Entry, decodeKey } from '../client/value.mjs';
 import { Handle, RAW, alive } from '../handle.mjs';
 import { HashRing } from '../index.mjs';
 import { ready } from '../instance.mjs';
-import { exportQuery, importsMissingOnly, movesLimit, nodeName, nodeOf, storeArguments } from './arguments.mjs';
+import {
+  LOCK,
+  OPEN,
+  exportQuery,
+  importsMissingOnly,
+  movesLimit,
+  nodeName,
+  nodeOf,
+  storeArguments,
+} from './arguments.mjs';
 import { Backend } from './backend.mjs';
+import { Database } from './database.mjs';
 import { ListReply, MovesReply, copyKey, toError } from './reply.mjs';
+import { openSaved, savedNodes } from './saved.mjs';
 import { StoreTransport } from './transport.mjs';
 
 /** @import { Key, ListOptions } from '../client.js' */
 /** @import { Operation, Success } from '../client/transport.js' */
 /** @import * as api from '../store.js' */
 
-/** What a new store is made of, whether it is empty or a clone. */
+/** What a new store is made of, whether it is empty, a clone or saved. */
 class Parts {
   /**
    * @param {RawStore} binding
    * @param {Backend['lead']} lead
    * @param {api.Merge | undefined} merge
+   * @param {Backend['writer']} [writer]
    */
-  constructor(binding, lead, merge) {
+  constructor(binding, lead, merge, writer) {
+    this.writer = writer;
     this.binding = binding;
     this.lead = lead;
     this.merge = merge;
@@ -47,6 +61,7 @@ class Parts {
     const parameters = storeArguments(options);
     ready();
     const binding = call('new Store', undefined, () => new RawStore(...parameters));
+    if (options.clock === 'system') binding.reseed(Date.now());
     return new Parts(binding, options.clock === 'system' ? 0 : undefined, options.merge);
   }
 }
@@ -60,21 +75,44 @@ export class Store extends Handle {
   #backend;
   #transport;
   #merge;
+  /** @type {Promise<void> | undefined} */
+  #closing;
 
-  /** @param {api.StoreOptions | Parts} options */
+  /** @param {api.StoreOptions | Parts} [options] */
   constructor(options) {
-    const { binding, lead, merge } = options instanceof Parts ? options : Parts.create(options ?? {});
+    const { binding, lead, merge, writer } = options instanceof Parts ? options : Parts.create(options ?? {});
     super(binding);
-    this.#backend = new Backend(() => this[RAW], lead);
+    this.#backend = new Backend(() => this[RAW], lead, writer);
     this.#transport = new StoreTransport(this.#backend);
     this.#merge = merge;
+  }
+
+  /**
+   * @param {string} name
+   * @param {api.OpenOptions} [options]
+   */
+  static async open(name, options = {}) {
+    checkRules('Store.open', OPEN, options);
+    const { cluster, writer } = await openSaved(name, options, (given) => Parts.create(given).binding);
+    return new Store(new Parts(cluster, 0, options.merge, writer));
+  }
+
+  /** @type {typeof api.Store.delete} */
+  static async delete(name, options = {}) {
+    checkRules('Store.delete', LOCK, options);
+    await Database.delete(name, options);
   }
 
   /** @type {api.Store['connect']} */
   connect(options = {}) {
     checkOptions('client', options);
     alive(this);
-    return new Client(this.#transport, { ...options, merge: options.merge ?? this.#merge });
+    return new Client(this.#transport, {
+      ...options,
+      merge: options.merge ?? this.#merge,
+      // There are no connections to spare, and a limit would keep concurrent writes from sharing a transaction.
+      concurrency: options.concurrency ?? (this.#backend.writer && Number.MAX_SAFE_INTEGER),
+    });
   }
 
   /** @type {api.Store['get']} */
@@ -173,7 +211,7 @@ export class Store extends Handle {
   }
 
   clone() {
-    return new Store(new Parts(this.#backend.cluster().copy(), this.#backend.lead, this.#merge));
+    return new Store(new Parts(this.#backend.copy(), this.#backend.lead, this.#merge));
   }
 
   /** @type {api.Store['add']} */
@@ -229,10 +267,31 @@ export class Store extends Handle {
   advance(ms) {
     if (!Number.isFinite(ms) || ms < 0)
       throw invalidArgument('the argument of advance', 'a number of milliseconds, at least 0', ms);
+    if (this.#backend.writer)
+      throw new ClientError('unsupported', "a saved store keeps to the system's clock; advance its clone() instead");
     this.#backend.advance(ms);
   }
 
+  async flush() {
+    alive(this);
+    await this.#backend.writer?.flush();
+  }
+
+  async close() {
+    if (this.#backend.writer && !this.#closing) await this.flush();
+    this.free();
+    await this.#closing;
+  }
+
+  [ASYNC_DISPOSE]() {
+    return this.close();
+  }
+
   free() {
+    if (this.#backend.writer && !this.#closing) {
+      this.#closing = this.#backend.writer.close();
+      this.#closing.catch(console.error);
+    }
     super.free();
     this.#backend.watches.wakeAll();
   }
@@ -254,6 +313,7 @@ export class Store extends Handle {
    */
   #administer(action, change) {
     this.#backend.watches.wakeAll();
+    this.#backend.writer?.schedule();
     return call(action, undefined, () => change(this.#backend.cluster()));
   }
 
@@ -285,6 +345,7 @@ export class Store extends Handle {
   #change(action, options, change) {
     const [limit, reply] = [movesLimit(action, options), new MovesReply()];
     const counts = this.#administer(action, change);
+    this.#backend.writer?.setNodes(savedNodes(this[RAW]));
     if (limit > 0) this[RAW].lastMoves(limit, reply);
     return { ...counts, moves: reply.moves };
   }
@@ -313,6 +374,20 @@ export class Store extends Handle {
       return entry ? [Object.assign(entry, { key: keys[index] })] : [];
     });
   }
+}
+
+// Code that was written for a client is easily given a store.
+for (const method of ['update', 'batch', 'watch']) {
+  Object.defineProperty(Store.prototype, method, {
+    writable: true,
+    configurable: true,
+    value() {
+      throw new ClientError(
+        'invalid_argument',
+        `only a client has ${method}(); use store.connect() in place of the Store`,
+      );
+    },
+  });
 }
 
 /**

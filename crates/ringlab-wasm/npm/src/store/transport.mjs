@@ -2,17 +2,17 @@
 
 import { TIMEOUT_MAX } from '../client/arguments.mjs';
 import { aborted } from '../client/errors.mjs';
-import { builtin, inAdjacentTasks } from '../host.mjs';
+import { builtin } from '../host.mjs';
+import { Pacer } from './pacer.mjs';
 import { ListReply, decodeVersions, isFailure } from './reply.mjs';
 
-/** @import { Failed, Transport } from '../client/transport.js' */
+/** @import { Failed, Failure, Request, Transport } from '../client/transport.js' */
 /** @import { Backend } from './backend.mjs' */
+/** @import { Writer } from './writer.mjs' */
 
 /** @typedef {{ setTimeout: (callback: () => void, ms: number) => unknown, clearTimeout: (timer: any) => void }} Timers */
 /** @typedef {(fire: () => void) => () => void} Trigger Starts to wait for something, and gives a function that cancels this. */
 
-/** After this many requests the event loop gets a turn, so that a program that polls cannot starve the timer it is waiting for. */
-const REQUESTS_PER_TASK = 256;
 /** @type {Timers} Copied when the module loads, before a test installs fake ones. */
 const REAL_TIMERS = { ...(builtin('node:timers') ?? { setTimeout, clearTimeout }) };
 
@@ -22,7 +22,7 @@ export class StoreTransport {
   watchKeysMax = 1;
   watchWaitMs = Infinity;
   #backend;
-  #requests = 0;
+  #pacer = new Pacer();
 
   /** @param {Backend} backend */
   constructor(backend) {
@@ -31,7 +31,17 @@ export class StoreTransport {
 
   /** @type {Transport['execute']} */
   async execute(operations, request) {
-    return this.#respond(operations.map((operation) => attempt(() => this.#backend.execute(operation, request))));
+    const results = operations.map((operation) => attempt(() => this.#backend.execute(operation, request)));
+    const isWritten = operations.map(({ op }, index) => op !== 'get' && !results[index].error);
+    const { writer } = this.#backend;
+    const error = writer && isWritten.includes(true) && (await commit(writer, request));
+    return this.#respond(error ? results.map((result, index) => (isWritten[index] ? { error } : result)) : results);
+  }
+
+  /** @type {NonNullable<Transport['executeNow']>} */
+  executeNow(operation, quorum) {
+    if ((this.#backend.writer && operation.op !== 'get') || this.#pacer.count()) return undefined;
+    return attempt(() => this.#backend.execute(operation, quorum));
   }
 
   /** @type {Transport['list']} */
@@ -83,15 +93,28 @@ export class StoreTransport {
    * @returns {T | Promise<T>}
    */
   #respond(response) {
-    this.#requests += 1;
-    if (this.#requests % REQUESTS_PER_TASK !== 0) return response;
-    return new Promise((resolve) =>
-      inAdjacentTasks(
-        () => resolve(response),
-        () => {},
-      ),
-    );
+    return this.#pacer.count()?.then(() => response) ?? response;
   }
+}
+
+/**
+ * Waits until the writes so far are saved. They are in memory already, whatever the outcome.
+ * @param {Writer} writer
+ * @param {Request} request
+ */
+async function commit(writer, { timeout, signal }) {
+  /** @type {Failure | undefined} */
+  let failure = { code: 'timeout', message: `IndexedDB took over ${timeout} ms; wait for flush()`, mayBeStored: true };
+  /** @type {Trigger} */
+  const committed = (fire) => {
+    writer.commit().then((error) => {
+      failure = error && { code: error.code, message: error.message, cause: error.cause, mayBeStored: true };
+      fire();
+    });
+    return () => {};
+  };
+  await firstOf([committed, timer(REAL_TIMERS, timeout)], signal);
+  return failure && signal?.aborted ? aborted(signal, true) : failure;
 }
 
 /**

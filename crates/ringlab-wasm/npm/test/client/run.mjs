@@ -35,7 +35,7 @@ const linked = ['keyv', 'keyv6', 'unstorage', '@keyv/test-suite', 'timekeeper', 
 for (const [owner, name] of [...linked, [root, '@types/node']]) {
   const link = join(folder, 'node_modules', name);
   mkdirSync(dirname(link), { recursive: true });
-  symlinkSync(join(owner, 'node_modules', name), link);
+  symlinkSync(join(owner, 'node_modules', name), link, 'junction');
 }
 
 /** Registers a check that starts its own servers. */
@@ -69,7 +69,7 @@ const SERVER = 'http://127.0.0.1:3000';
 const READMES = ['README.md', 'crates/ringlab-wasm/npm/README.md'];
 
 checkWithServers("the types of the client, the adapters and the READMEs' examples", () => {
-  const examples = READMES.flatMap(examplesIn).map((code, index) => {
+  const examples = [...READMES, 'docs/javascript.md'].flatMap(examplesIn).map((code, index) => {
     writeFileSync(join(folder, `example-${index}.mts`), code);
     return `example-${index}.mts`;
   });

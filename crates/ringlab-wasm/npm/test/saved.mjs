@@ -1,0 +1,200 @@
+// Tests `Store.open` in Chromium. RINGLAB_REWRITE=1 writes the fixture, if it is missing.
+/* global Store, outcome, rows, store, acknowledge */
+
+import assert from 'node:assert/strict';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+
+import { root } from '../paths.mjs';
+import { onPage } from './browser.mjs';
+import { check } from './harness.mjs';
+
+const FIXTURE = join(root, 'crates/ringlab-compat/fixtures/indexeddb-v1.json');
+
+export function saved(folder) {
+  const test = (name, run) =>
+    check(`saved store: ${name}`, () =>
+      onPage(folder, async (first) => {
+        const context = await first.context().browser().newContext();
+        const openTab = async () => {
+          const tab = await context.newPage();
+          await tab.goto(first.url());
+          return tab;
+        };
+        await run(await openTab(), openTab);
+      }),
+    );
+  contents(test);
+  tabs(test);
+  failures(test);
+}
+
+function contents(test) {
+  test('every kind of write survives a reload, and format 1 opens', async (tab) => {
+    const before = await tab.evaluate(async () => {
+      const store = await Store.open('shop', { nodes: ['a', 'b', 'c'], virtualNodes: 4, n: 2 });
+      const other = new Store({ startTime: Date.UTC(3000, 0) });
+      other.put('a/é %', { name: 'ada' }, { ttl: 60 });
+      store.import(other.export());
+      const { context } = store.siblings('cart');
+      for (const item of ['tea', 'jam']) store.put('cart', item, { context });
+      const { etag } = await store.connect().put('visits', '1');
+      await store.connect().put('deleted', 'x');
+      store.increment('visits');
+      store.delete('deleted');
+      store.put(Uint8Array.of(0, 255), new Uint8Array());
+      store.add({ name: 'd', weight: 2, zone: 'west' });
+      store.clone().put('only in the clone', 'x');
+      const state = [store.export(), store.nodes, store.replicas('cart')];
+      store.crash('a', 'b', 'c', 'd');
+      await store.flush();
+      return { state, etag, rows: await rows('shop') };
+    });
+    if (process.env.RINGLAB_REWRITE && !existsSync(FIXTURE))
+      writeFileSync(FIXTURE, `${JSON.stringify(before.rows, null, 2)}\n`);
+    await tab.reload();
+    await tab.evaluate((fixture) => rows('fixture', fixture), JSON.parse(readFileSync(FIXTURE, 'utf8')));
+    for (const name of ['shop', 'fixture']) {
+      const [stale, ...state] = await tab.evaluate(
+        async ([name, ifMatch]) => {
+          const store = await Store.open(name, { nodes: ['a', 'b', 'c'] });
+          const stale = await outcome(store.connect().put('visits', '0', { ifMatch }));
+          return [stale, store.export(), store.nodes, store.replicas('cart')];
+        },
+        [name, before.etag],
+      );
+      assert.match(stale, /^precondition_failed/);
+      assert.deepEqual(state, before.state);
+    }
+  });
+
+  test('concurrent writes share a transaction, and expired records are deleted', async (tab) => {
+    const seen = await tab.evaluate(async () => {
+      let store = await Store.open('shop');
+      const [db, { put }, transactions] = [store.connect(), IDBObjectStore.prototype, []];
+      IDBObjectStore.prototype.put = function (...args) {
+        transactions.push(this.transaction);
+        return put.apply(this, args);
+      };
+      await Promise.all(Array.from({ length: 1200 }, (_, id) => db.put(`k${id}`, 'x', { ttl: id < 100 ? 600 : 6000 })));
+      await db.touch('k0', { ttl: 60_000 });
+      const seen = [transactions.length, new Set(transactions).size];
+      const start = Date.now();
+      Date.now = () => start + 1_000_000;
+      await db.delete('missing');
+      seen.push(Object.keys((await rows('shop')).records).length);
+      await store.close();
+      Date.now = () => start + 10_000_000;
+      store = await Store.open('shop');
+      return [...seen, store.list(), Object.keys((await rows('shop')).records)];
+    });
+    assert.deepEqual(seen, [1201, 2, 1101, ['k0'], ['k0']]);
+  });
+}
+
+function tabs(test) {
+  test('closing the page at random moments loses no acknowledged write', async (_, openTab) => {
+    const acknowledged = new Map();
+    for (let round = 0, random = 7; round < 12; round += 1) {
+      const tab = await openTab();
+      const found = await tab.evaluate(async () => {
+        window.store = await Store.open('shop', { wait: true });
+        return Object.fromEntries(store.entries().map((entry) => [entry.key, entry.json()]));
+      });
+      for (const [key, count] of acknowledged) assert.ok(found[key] >= count, `${key}: ${found[key]} < ${count}`);
+      random = (random * 48_271) % 0x7fff_ffff;
+      let [left, stop] = [1 + (random % 80)];
+      const stopped = new Promise((resolve) => (stop = resolve));
+      await tab.exposeFunction('acknowledge', (key, count) => {
+        acknowledged.set(key, count);
+        if (--left === 0) stop();
+      });
+      await tab.evaluate(() => {
+        const db = store.connect();
+        const direct = async (key) => [store.increment(key), await store.flush()][0];
+        ['a', 'b', 'c', 'direct'].forEach(async (key) => {
+          for (;;) acknowledge(key, await (key === 'direct' ? direct(key) : db.increment(key)));
+        });
+      });
+      await stopped;
+      await tab.close();
+    }
+    assert.equal(acknowledged.size, 4);
+  });
+
+  test('one tab owns it, another can wait, and it can be deleted', async (tab, openTab) => {
+    await tab.evaluate(async () => void (window.store = await Store.open('shop')));
+    const other = await openTab();
+    const [opened, deleted, aborted] = await other.evaluate(() => {
+      const briefly = { wait: true, signal: AbortSignal.timeout(10) };
+      return Promise.all([Store.open('shop'), Store.delete('shop'), Store.open('shop', briefly)].map(outcome));
+    });
+    for (const refusal of [opened, deleted]) assert.match(refusal, /^locked: .*another tab.*wait: true/);
+    assert.match(aborted, /^aborted/);
+    const listings = other.evaluate(async () => {
+      const store = await Store.open('shop', { wait: true });
+      const keys = store.list();
+      await store.close();
+      await Store.delete('shop');
+      return [keys, (await Store.open('shop')).list()];
+    });
+    await tab.evaluate(() => [store.put('cart', 'tea'), store.free()]);
+    assert.deepEqual(await listings, [['cart'], []]);
+  });
+}
+
+function failures(test) {
+  test('a full quota loses nothing, and deletes still work', async (tab) => {
+    const session = await tab.context().newCDPSession(tab);
+    const origin = new URL(tab.url()).origin;
+    await session.send('Storage.overrideQuotaForOrigin', { origin, quotaSize: 500_000 });
+    const [put, close, deleted] = await tab.evaluate(async () => {
+      window.store = await Store.open('shop');
+      const db = store.connect();
+      await Promise.all([db.put('kept', 'x'), db.put('deleted', 'x')]);
+      // The browser compresses its records.
+      const noise = new Uint8Array(900_000).map(() => 256 * Math.random());
+      return [await outcome(db.put('large', noise)), await outcome(store.close()), await outcome(db.delete('deleted'))];
+    });
+    assert.match(put, /^disk_full: put "large" .*quota.*may have taken effect/);
+    assert.match(close, /^disk_full/);
+    assert.equal(deleted, 'ok');
+    await session.send('Storage.overrideQuotaForOrigin', { origin });
+    await tab.evaluate(() => store.flush());
+    await tab.reload();
+    assert.deepEqual(await tab.evaluate(async () => (await Store.open('shop')).list()), ['kept', 'large']);
+  });
+
+  test('damage and a newer format are named, and left as they are', async (tab) => {
+    const seen = await tab.evaluate(async () => {
+      let store = await Store.open('shop');
+      store.put('cart', 'tea');
+      await store.close();
+      const { cart } = (await rows('shop')).records;
+      const before = await rows('shop', { records: { cut: cart.slice(0, 30), empty: '', moved: cart, number: 7 } });
+      const [record, reported] = [await outcome(Store.open('shop')), []];
+      await rows('shop', { metadata: { store: 'nonsense' } });
+      const metadata = await outcome(Store.open('shop'));
+      store = await Store.open('shop', { onDamage: ({ code }) => reported.push(code) });
+      const keys = store.list();
+      await store.close();
+      await rows('shop', {}, 2);
+      const newer = await outcome(Store.open('shop'));
+      return { before, record, metadata, reported, keys, newer, after: await rows('shop', {}, 2) };
+    });
+    assert.match(seen.record, /^damaged: .*the record "cut".*onDamage/);
+    assert.match(seen.metadata, /^damaged: .*its nodes and settings/);
+    assert.match(seen.newer, /^newer_format: .*upgrade/);
+    assert.deepEqual([seen.keys, seen.reported, seen.after], [['cart'], Array(5).fill('damaged'), seen.before]);
+  });
+
+  test('a sandboxed page is told that it has no storage', async (tab) => {
+    await tab.route('**/*', async (route) => {
+      const response = await route.fetch();
+      const sandbox = { 'content-security-policy': 'sandbox allow-scripts', 'access-control-allow-origin': '*' };
+      await route.fulfill({ response, headers: { ...response.headers(), ...sandbox } });
+    });
+    await tab.reload();
+    assert.match(await tab.evaluate(() => outcome(Store.open('shop'))), /^storage_denied: .*new Store\(\)/);
+  });
+}
