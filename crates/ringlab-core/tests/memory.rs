@@ -107,6 +107,7 @@ fn a_clone_shares_what_it_has_not_changed() {
     }
     original.list("").unwrap();
     let counted = measure(|| drop(original.clone().put("0", "changed").unwrap()));
-    assert!(counted.bytes_max < 100 * KIB, "{counted:?}");
+    // The values alone take 1.8 MB.
+    assert!(counted.bytes_max < 256 * KIB, "{counted:?}");
     assert_eq!(original.get("0").unwrap().unwrap(), &[1; 200][..]);
 }

@@ -168,7 +168,7 @@ fn the_ideal_counts_a_redis_master_only_while_it_has_slots() {
     };
     let (topology, empty) = (parse(&String::from_iter(masters.map(line))), "192.0.2.4:80");
     for (edit, ideal) in [
-        (Edit::Add(Node::new(empty)), 0.25),
+        (Edit::Reweight(empty.into(), 1.0), 0.25),
         (Edit::Remove(empty.into()), 0.0),
     ] {
         let change = Change::Edits(vec![edit]);
