@@ -182,7 +182,7 @@ fn each_kind_of_action_has_its_own_words() {
         (
             add().into(),
             "moved",
-            "gave it less than its fair share of 50. More virtual nodes",
+            "it got less than its fair share. More virtual nodes",
         ),
         (
             Command::VirtualNodes(64).into(),

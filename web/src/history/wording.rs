@@ -339,16 +339,16 @@ impl Change<'_> {
             share if share > FAIR[1] => "more",
             _ => return None,
         };
-        let effect = match (self.after.index_of(node.id), is_pending) {
-            (Some(_), true) => "will give it",
-            (Some(_), false) => "gave it",
-            (None, true) => "will free",
-            (None, false) => "freed",
+        let (changed, got) = match (self.after.index_of(node.id), is_pending) {
+            (Some(_), true) => ("changes", "gets"),
+            (Some(_), false) => ("changed", "got"),
+            (None, true) => ("changes", "has"),
+            (None, false) => ("changed", "had"),
         };
         Some(format!(
-            "{} {effect} {amount} than its fair share of {}. More virtual nodes even this out.",
+            "{} {changed} too {}: it {got} {amount} than its fair share. More virtual nodes fix this.",
             self.subject(),
-            count(fair)
+            if keys < fair { "little" } else { "much" }
         ))
     }
 }
