@@ -40,7 +40,8 @@ export function copyNpmManual(folder) {
 /** @returns {Layout} */
 function sharedLayout() {
   const docs = filesIn('docs').filter((file) => !CONTRIBUTOR_PAGES.includes(file));
-  const layout = new Map(['CHANGELOG.md', ...docs].map((file) => [file, file]));
+  const example = ['Cargo.toml', 'index.html', 'src/main.rs'].map((file) => `examples/yew-app/${file}`);
+  const layout = new Map(['CHANGELOG.md', ...docs, ...example].map((file) => [file, file]));
   for (const file of filesIn(`${NPM}/examples`)) layout.set(file, posix.relative(NPM, file));
   return layout.set('crates/ringlab/README.md', 'docs/crate.md');
 }

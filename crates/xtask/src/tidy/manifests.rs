@@ -22,6 +22,7 @@ const INTERNAL: &[(&str, &[&str])] = &[
     ("fuzz", &["core", "plan", "sim", "wire"]),
     ("compat", &["ringlab", "disk"]),
     ("testkit", &["client"]),
+    ("yew-app", &["ringlab"]),
     ("tools", &[]),
     ("wasm-bindgen-test-runner", &[]),
     ("xtask", &[]),
@@ -39,7 +40,7 @@ const PLATFORM: &[(&[&str], &[&str])] = &[
             "gloo",
             "yew",
         ],
-        &["ringlab-wasm", "ringlab-web"],
+        &["ringlab-wasm", "ringlab-web", "ringlab-yew-app"],
     ),
     (&["axum"], &["ringlab-server", "ringlab-loadgen"]),
     (
