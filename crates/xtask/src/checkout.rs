@@ -6,12 +6,15 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 /// The repository that xtask operates on.
+#[derive(Clone)]
 pub(crate) struct Checkout {
     root: PathBuf,
     /// The flags for rustc that replace the caller's, as Cargo encodes them.
     rustflags: Option<String>,
     /// How much lower the scheduling priority of commands is than xtask's own.
     niceness: u8,
+    /// A folder whose programs take precedence over all others.
+    programs: Option<PathBuf>,
 }
 
 impl Checkout {
@@ -32,24 +35,31 @@ impl Checkout {
             root: root.to_path_buf(),
             rustflags: None,
             niceness: 0,
+            programs: None,
         }
     }
 
     /// Makes builds use `flags` instead of `RUSTFLAGS`, which may select the builder's CPU.
     pub(crate) fn with_rustflags(&self, flags: &[String]) -> Checkout {
         Checkout {
-            root: self.root.clone(),
             rustflags: Some(flags.join("\x1f")),
-            ..*self
+            ..self.clone()
         }
     }
 
     /// Makes commands run under `nice`, on Unix. At 19, they get little more than the idle CPU time.
     pub(crate) fn with_niceness(&self, niceness: u8) -> Checkout {
         Checkout {
-            root: self.root.clone(),
-            rustflags: self.rustflags.clone(),
             niceness,
+            ..self.clone()
+        }
+    }
+
+    /// Puts `folder` first on the `PATH` of commands.
+    pub(crate) fn with_programs(&self, folder: PathBuf) -> Checkout {
+        Checkout {
+            programs: Some(folder),
+            ..self.clone()
         }
     }
 
@@ -113,8 +123,10 @@ impl Checkout {
         // Debian puts nutcracker in /usr/sbin, which only root has on its PATH.
         let services = [self.tools().join("valkey/bin"), "/usr/sbin".into()];
         env::join_paths(
-            pinned
+            self.programs
+                .clone()
                 .into_iter()
+                .chain(pinned)
                 .chain(env::split_paths(&inherited))
                 .chain(services),
         )

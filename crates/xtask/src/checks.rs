@@ -12,6 +12,7 @@ use crate::{dashboard, dist, node, output, release, services, tidy, tools, trunk
 
 /// A separate workspace, which `--workspace` does not reach.
 const BENCH_CRATE: &str = "crates/ringlab-bench/Cargo.toml";
+const YEW_EXAMPLE: &str = "examples/yew-app/Cargo.toml";
 const BENCH_BUILD: &[&str] = &[
     "--manifest-path",
     BENCH_CRATE,
@@ -32,7 +33,7 @@ pub(crate) fn setup(checkout: &Checkout) -> Result<(), Failure> {
 
 pub(crate) fn fmt(checkout: &Checkout) -> Result<Tally, Failure> {
     let mut clean = true;
-    for manifest in ["Cargo.toml", tools::MANIFEST, BENCH_CRATE] {
+    for manifest in ["Cargo.toml", tools::MANIFEST, BENCH_CRATE, YEW_EXAMPLE] {
         let args = ["fmt", "--all", "--check", "--manifest-path", manifest];
         clean &= check(checkout.cargo().args(args)).passed == 1;
     }
@@ -110,7 +111,16 @@ pub(crate) fn lint_wasm(checkout: &Checkout) -> Result<Tally, Failure> {
         "--profile",
         WASM_DEV,
     ];
-    Ok(clippy(checkout, &args))
+    let mut tally = clippy(checkout, &args);
+    let example = [
+        "--manifest-path",
+        YEW_EXAMPLE,
+        "--target-dir=target/yew-app",
+        "--target",
+        tools::WASM_TARGET,
+    ];
+    tally += clippy(checkout, &example);
+    Ok(tally)
 }
 
 pub(crate) fn lint_bench(checkout: &Checkout) -> Result<Tally, Failure> {
@@ -278,7 +288,7 @@ fn clippy(checkout: &Checkout, args: &[&str]) -> Tally {
 }
 
 /// Runs a command that counts as a single check.
-fn check(command: &mut Command) -> Tally {
+pub(crate) fn check(command: &mut Command) -> Tally {
     let outcome = process::run(command);
     if let Err(failure) = &outcome {
         output::print(failure);

@@ -17,6 +17,7 @@ mod notices;
 mod other_browsers;
 mod output;
 mod pgo;
+mod platforms;
 mod process;
 mod profile;
 mod program;

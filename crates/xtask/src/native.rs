@@ -8,7 +8,7 @@ use crate::process::{self, Failure};
 use crate::tally::Tally;
 use crate::{output, rehearsals, services};
 
-const PORTABLE: [&str; 3] = ["-pringlab-core", "-pringlab-plan", "-pringlab-wire"];
+pub(crate) const PORTABLE: [&str; 3] = ["-pringlab-core", "-pringlab-plan", "-pringlab-wire"];
 const SERVER: &str = "-pringlab-server";
 
 /// Creates the command that builds a binary in `target/debug` from the libraries that the native

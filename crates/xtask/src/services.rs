@@ -70,18 +70,20 @@ pub(crate) fn install_nginx(checkout: &Checkout) -> Result<(), Failure> {
     })
 }
 
-/// Installs a package of conda-forge in `folder`, among the tools.
+/// Installs packages of conda-forge, separated by spaces, in `folder`, among the tools.
 pub(crate) fn install_from_conda(
     checkout: &Checkout,
-    package: &str,
+    packages: &str,
     folder: &str,
 ) -> Result<(), Failure> {
-    installing(package, "20 seconds", || {
+    installing(packages, "20 seconds", || {
         process::run(
             checkout
                 .command("micromamba")
                 .args(["create", "--yes", "--quiet", "--override-channels"])
-                .args(["--channel", "conda-forge", package, "--prefix"])
+                .args(["--channel", "conda-forge"])
+                .args(packages.split(' '))
+                .arg("--prefix")
                 .arg(checkout.tools().join(folder)),
         )
     })

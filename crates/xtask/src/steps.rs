@@ -5,7 +5,7 @@ use crate::node::Channel;
 use crate::process::Failure;
 use crate::profile::Profile;
 use crate::tally::Tally;
-use crate::{checks, dashboard, native, other_browsers, rehearsals, release};
+use crate::{checks, dashboard, native, other_browsers, platforms, rehearsals, release};
 
 /// A test step. Steps are independent, so each can run alone.
 #[derive(Debug)]
@@ -193,7 +193,7 @@ pub(crate) const STEPS: &[Step] = &[
     },
     Step {
         name: "lint-wasm",
-        about: "clippy on the libraries as wasm32",
+        about: "clippy on the libraries and the Yew example as wasm32",
         suite: Suite::Extended,
         lane: Lane::Idle,
         run: checks::lint_wasm,
@@ -239,6 +239,20 @@ pub(crate) const STEPS: &[Step] = &[
         suite: Suite::Release,
         lane: Lane::Wasm,
         run: checks::npm_release,
+    },
+    Step {
+        name: "node-versions",
+        about: "`npm` on the optimized modules, with the oldest and the newest supported Node and npm",
+        suite: Suite::Release,
+        lane: Lane::Wasm,
+        run: platforms::node_versions,
+    },
+    Step {
+        name: "platforms",
+        about: "type checks for macOS and Windows",
+        suite: Suite::Release,
+        lane: Lane::Native,
+        run: platforms::type_check,
     },
     Step {
         name: "e2e-release",
