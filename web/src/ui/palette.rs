@@ -1,4 +1,4 @@
-//! Node colours. A node's slot selects its colour, and is its id unless [`assignments`] says otherwise.
+//! Node colours. A node's slot selects its colour, and is its id unless `assignments` says otherwise.
 //!
 //! Consecutive slots have distant hues. Lightness varies too, for users with a colour vision
 //! deficiency. No node is red, which marks keys without a quorum.
