@@ -47,7 +47,7 @@ function packages(user) {
 function commands(user) {
   check('npm: the dashboard opens the link of a failed test, and creates no data', async () => {
     const { stderr } = runModule(user, FAILING_TEST);
-    const [, command, link] = /start the dashboard \((.+)\) and open:\n(\S+)/.exec(stderr) ?? assert.fail(stderr);
+    const [, command, link] = /start the dashboard \(.*(npx .+)\) and open:\n(\S+)/.exec(stderr) ?? assert.fail(stderr);
     const { host, hash } = new URL(link);
     assert.ok(user.ok([...command.split(' '), '--help']).includes(`[default: ${host}]`));
     const before = readdirSync(user.folder);

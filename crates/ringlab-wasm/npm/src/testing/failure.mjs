@@ -84,11 +84,14 @@ export function simulationError(
   }
   if (file) {
     lines.push(
-      `To see the failed run, start the dashboard (cargo xtask serve in a clone of Ringlab), open ${dashboard} and drop this file on it:`,
+      `To see the failed run, start the dashboard (cargo xtask serve in a clone, or with a release npx ringlab dashboard), open ${dashboard} and drop this file on it:`,
       file,
     );
   } else if (link) {
-    lines.push('To see the failed run, start the dashboard (cargo xtask serve in a clone of Ringlab) and open:', link);
+    lines.push(
+      'To see the failed run, start the dashboard (cargo xtask serve in a clone, or with a release npx ringlab dashboard) and open:',
+      link,
+    );
   } else {
     lines.push(`The run is too long for a dashboard link, and ${problem}.`);
   }
