@@ -13,6 +13,8 @@ use crate::{dashboard, dist, node, output, release, services, tidy, tools, trunk
 /// A separate workspace, which `--workspace` does not reach.
 const BENCH_CRATE: &str = "crates/ringlab-bench/Cargo.toml";
 const YEW_EXAMPLE: &str = "examples/yew-app/Cargo.toml";
+/// Keeps Clippy and rustdoc out of `target/debug`, so that they can run beside the tests.
+const LINT_BUILD: &str = "--target-dir=target/lint";
 const BENCH_BUILD: &[&str] = &[
     "--manifest-path",
     BENCH_CRATE,
@@ -52,7 +54,8 @@ pub(crate) fn tidy(checkout: &Checkout) -> Result<Tally, Failure> {
 }
 
 pub(crate) fn lint(checkout: &Checkout) -> Result<Tally, Failure> {
-    Ok(clippy(checkout, &["--workspace", "--all-targets"]))
+    let args = ["--workspace", "--all-targets", LINT_BUILD];
+    Ok(clippy(checkout, &args))
 }
 
 pub(crate) fn doctests(checkout: &Checkout) -> Result<Tally, Failure> {
@@ -85,6 +88,7 @@ pub(crate) fn package(checkout: &Checkout) -> Result<Tally, Failure> {
         checkout
             .cargo()
             .args(args)
+            .arg(LINT_BUILD)
             .env("RUSTDOCFLAGS", "-D warnings"),
     );
     release::package_crates(checkout)?;
@@ -94,10 +98,11 @@ pub(crate) fn package(checkout: &Checkout) -> Result<Tally, Failure> {
         "-pringlab-core",
         "--no-default-features",
         "--allow-dirty",
+        LINT_BUILD,
     ];
     tally += check(checkout.cargo().args(args));
     // No other build has the store without serde.
-    tally += clippy(checkout, &["-pringlab"]);
+    tally += clippy(checkout, &["-pringlab", LINT_BUILD]);
     Ok(tally)
 }
 
@@ -115,7 +120,7 @@ pub(crate) fn lint_wasm(checkout: &Checkout) -> Result<Tally, Failure> {
     let example = [
         "--manifest-path",
         YEW_EXAMPLE,
-        "--target-dir=target/yew-app",
+        LINT_BUILD,
         "--target",
         tools::WASM_TARGET,
     ];

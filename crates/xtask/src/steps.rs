@@ -101,20 +101,6 @@ pub(crate) const STEPS: &[Step] = &[
         run: checks::tidy,
     },
     Step {
-        name: "lint",
-        about: "clippy on every crate",
-        suite: Suite::Extended,
-        lane: Lane::Native,
-        run: checks::lint,
-    },
-    Step {
-        name: "package",
-        about: "library documentation and the packaged crates",
-        suite: Suite::Extended,
-        lane: Lane::Native,
-        run: checks::package,
-    },
-    Step {
         name: "native-build",
         about: "the build for `native-rest`",
         suite: Suite::Extended,
@@ -127,13 +113,6 @@ pub(crate) const STEPS: &[Step] = &[
         suite: Suite::Extended,
         lane: Lane::Native,
         run: checks::doctests,
-    },
-    Step {
-        name: "lint-js",
-        about: "ESLint, tsc and Prettier on JavaScript",
-        suite: Suite::Extended,
-        lane: Lane::Wasm,
-        run: checks::lint_js,
     },
     Step {
         name: "trunk",
@@ -190,6 +169,27 @@ pub(crate) const STEPS: &[Step] = &[
         suite: Suite::Extended,
         lane: Lane::Last,
         run: |checkout| checks::e2e(checkout, Profile::Test, &["long"]),
+    },
+    Step {
+        name: "lint",
+        about: "clippy on every crate",
+        suite: Suite::Extended,
+        lane: Lane::Idle,
+        run: checks::lint,
+    },
+    Step {
+        name: "package",
+        about: "library documentation and the packaged crates",
+        suite: Suite::Extended,
+        lane: Lane::Idle,
+        run: checks::package,
+    },
+    Step {
+        name: "lint-js",
+        about: "ESLint, tsc and Prettier on JavaScript",
+        suite: Suite::Extended,
+        lane: Lane::Idle,
+        run: checks::lint_js,
     },
     Step {
         name: "lint-wasm",
