@@ -60,7 +60,8 @@ pub(crate) fn lint(checkout: &Checkout) -> Result<Tally, Failure> {
 
 pub(crate) fn doctests(checkout: &Checkout) -> Result<Tally, Failure> {
     let args = ["test", "--workspace", "--doc", "--no-fail-fast"];
-    process::count(checkout.cargo().args(args))
+    // The dashboard has no doctests, but Cargo would still compile it.
+    process::count(checkout.cargo().args(args).arg("--exclude=ringlab-web"))
 }
 
 pub(crate) fn lint_js(checkout: &Checkout) -> Result<Tally, Failure> {

@@ -129,13 +129,6 @@ pub(crate) const STEPS: &[Step] = &[
         run: |checkout| checks::npm_consumers(checkout, Profile::Test),
     },
     Step {
-        name: "bindings-web",
-        about: "the tests of `bindings`, in Chromium",
-        suite: Suite::Extended,
-        lane: Lane::Wasm,
-        run: checks::bindings_in_browser,
-    },
-    Step {
         name: "native-rest",
         about: "all native tests, including the simulator's, faulty processes and Valkey",
         suite: Suite::Extended,
@@ -232,6 +225,13 @@ pub(crate) const STEPS: &[Step] = &[
         suite: Suite::Release,
         lane: Lane::Wasm,
         run: checks::wasm_all,
+    },
+    Step {
+        name: "bindings-web",
+        about: "the tests of `bindings`, in Chromium",
+        suite: Suite::Release,
+        lane: Lane::Wasm,
+        run: checks::bindings_in_browser,
     },
     Step {
         name: "npm-release",
