@@ -151,8 +151,10 @@ impl Engine {
         change: &MembershipChange,
         quorum: QuorumConfig,
     ) -> (Arc<Ring>, Primaries) {
-        let Ok(ring) = change.applied_to(&self.ring) else {
-            debug_assert!(false, "the plan was validated against this ring");
+        let ring = change.applied_to(&self.ring);
+        #[cfg(any(debug_assertions, feature = "testing"))]
+        assert!(ring.is_ok(), "the plan was validated against this ring");
+        let Ok(ring) = ring else {
             return (self.ring.clone(), self.primaries.clone());
         };
         let before = ReplicatedRing {
