@@ -97,3 +97,15 @@ test('Start over works before the address has caught up with the run', async ({ 
   }, fragment);
   await expect(course.challenge).toContainText('Not solved yet · 0 of 3 actions');
 });
+
+test('with Details, a challenge’s ring stays above the timeline', { tag: '@long' }, async ({ cluster, page }) => {
+  await page.setViewportSize({ width: 1366, height: 650 });
+  await cluster.open('#challenge/zone');
+  await cluster.role('switch', 'Details').check();
+  await expect(cluster.timeline).toBeVisible();
+  const gap = async () => {
+    const ring = await page.locator('#app .cluster-ring').boundingBox();
+    return (await cluster.timeline.boundingBox()).y - (ring.y + ring.height);
+  };
+  await expect.poll(gap).toBeGreaterThan(0);
+});
