@@ -3,9 +3,7 @@
 //! They are hidden from the documentation, except under `cargo xtask semver`, which would treat a
 //! hidden item as removed. Aliases in modules that have not moved are declared in those modules.
 
-#![cfg_attr(semver_checks, allow(missing_docs, reason = "normally hidden"))]
-
-#[cfg_attr(not(semver_checks), doc(hidden))]
+#[doc(hidden)]
 pub mod client {
     pub use crate::store::client::*;
     pub use crate::store::client::{
@@ -14,7 +12,7 @@ pub mod client {
     };
 }
 
-#[cfg_attr(not(semver_checks), doc(hidden))]
+#[doc(hidden)]
 pub mod collection {
     pub use crate::store::tombstone_gc::*;
     pub use crate::store::tombstone_gc::{
@@ -24,18 +22,18 @@ pub mod collection {
     };
 }
 
-#[cfg_attr(not(semver_checks), doc(hidden))]
+#[doc(hidden)]
 pub mod coordinator {
     pub use crate::store::coordinator::TRACKED_PEERS_MAX as LIVES_MAX;
     pub use crate::store::coordinator::*;
 }
 
-#[cfg_attr(not(semver_checks), doc(hidden))]
+#[doc(hidden)]
 pub mod disk {
     pub use crate::store::storage::disk::*;
 }
 
-#[cfg_attr(not(semver_checks), doc(hidden))]
+#[doc(hidden)]
 pub mod event {
     pub use crate::store::protocol::event::*;
     pub use crate::store::protocol::event::{
@@ -44,7 +42,7 @@ pub mod event {
     };
 }
 
-#[cfg_attr(not(semver_checks), doc(hidden))]
+#[doc(hidden)]
 pub mod gossip {
     pub use crate::store::gossip::*;
     pub use crate::store::gossip::{
@@ -53,40 +51,40 @@ pub mod gossip {
     };
 }
 
-#[cfg_attr(not(semver_checks), doc(hidden))]
+#[doc(hidden)]
 pub mod handoff {
     pub use crate::store::replica::handoff::*;
 }
 
-#[cfg_attr(not(semver_checks), doc(hidden))]
+#[doc(hidden)]
 pub mod hash {
     pub use crate::ring::hash::*;
 }
 
-#[cfg_attr(not(semver_checks), doc(hidden))]
+#[doc(hidden)]
 pub mod health {
     pub use crate::store::model::health::GossipUpdate as Rumour;
     pub use crate::store::model::health::*;
 }
 
-#[cfg_attr(not(semver_checks), doc(hidden))]
+#[doc(hidden)]
 pub mod journal {
     pub use crate::store::replica::journal::*;
 }
 
-#[cfg_attr(not(semver_checks), doc(hidden))]
+#[doc(hidden)]
 pub mod layout {
     pub use crate::store::protocol::layout::PossibleDataLoss as Bereft;
     pub use crate::store::protocol::layout::*;
 }
 
-#[cfg_attr(not(semver_checks), doc(hidden))]
+#[doc(hidden)]
 pub mod merkle {
     pub use crate::store::protocol::merkle::ScopeMismatch as Incomparable;
     pub use crate::store::protocol::merkle::*;
 }
 
-#[cfg_attr(not(semver_checks), doc(hidden))]
+#[doc(hidden)]
 pub mod message {
     pub use crate::store::protocol::message::*;
     pub use crate::store::protocol::message::{
@@ -97,29 +95,29 @@ pub mod message {
     };
 }
 
-#[cfg_attr(not(semver_checks), doc(hidden))]
+#[doc(hidden)]
 pub mod movement {
     pub use crate::ring::movement::*;
 }
 
-#[cfg_attr(not(semver_checks), doc(hidden))]
+#[doc(hidden)]
 pub mod node {
     pub use crate::store::node::NodeResources as Machine;
     pub use crate::store::node::*;
 }
 
-#[cfg_attr(not(semver_checks), doc(hidden))]
+#[doc(hidden)]
 pub mod pair {
     pub use crate::store::model::pair::*;
 }
 
-#[cfg_attr(not(semver_checks), doc(hidden))]
+#[doc(hidden)]
 pub mod quorum {
     pub use crate::store::model::quorum::*;
     pub use crate::store::model::quorum::{QuorumConfig as Sizes, QuorumConfigError as SizesError};
 }
 
-#[cfg_attr(not(semver_checks), doc(hidden))]
+#[doc(hidden)]
 pub mod replica {
     pub use crate::store::replica::*;
     pub use crate::store::replica::{
@@ -128,7 +126,7 @@ pub mod replica {
     };
 }
 
-#[cfg_attr(not(semver_checks), doc(hidden))]
+#[doc(hidden)]
 pub mod settings {
     pub use crate::store::model::settings::*;
     pub use crate::store::model::settings::{
@@ -137,7 +135,7 @@ pub mod settings {
     };
 }
 
-#[cfg_attr(not(semver_checks), doc(hidden))]
+#[doc(hidden)]
 pub mod storage {
     pub use crate::store::storage::*;
     pub use crate::store::storage::{
@@ -155,13 +153,13 @@ pub mod storage {
     }
 }
 
-#[cfg_attr(not(semver_checks), doc(hidden))]
+#[doc(hidden)]
 pub mod transfer {
     pub use crate::store::membership::transfer::BATCH_TIMEOUT as BATCH_PATIENCE;
     pub use crate::store::membership::transfer::*;
 }
 
-#[cfg_attr(not(semver_checks), doc(hidden))]
+#[doc(hidden)]
 pub mod version {
     pub use crate::store::model::version::*;
 }

@@ -6,15 +6,13 @@ use crate::checkout::Checkout;
 use crate::process::{self, Failure};
 use crate::{release, tools};
 
-const LAST_RELEASE: &str = "ab9cd80a";
-/// The baseline of the crates that were split from `ringlab` after that release.
-const SPLIT: &str = "f53f7ed5";
+const LAST_RELEASE: &str = "9dd9b28b";
 
 /// Compares the library crates with the revision in `args`, or with the last release.
 pub(crate) fn run(checkout: &Checkout, args: &[OsString]) -> Result<(), Failure> {
     let revision = match args {
-        [] => None,
-        [revision] => Some(revision.as_os_str()),
+        [] => OsStr::new(LAST_RELEASE),
+        [revision] => revision,
         _ => {
             return Err(Failure::Usage(
                 "semver: expected at most one tag, branch or commit".into(),
@@ -22,13 +20,11 @@ pub(crate) fn run(checkout: &Checkout, args: &[OsString]) -> Result<(), Failure>
         }
     };
     tools::cargo_semver_checks(checkout)?;
-    for name in release::LIBRARIES {
-        let baseline = match name {
-            // The tool does not follow re-exports, so ringlab-compat imports each of this crate's paths.
-            "ringlab" => continue,
-            "ringlab-core" | "ringlab-plan" => SPLIT,
-            _ => LAST_RELEASE,
-        };
+    // The tool does not follow re-exports, so ringlab-compat imports each path of `ringlab` instead.
+    for name in release::LIBRARIES
+        .into_iter()
+        .filter(|&name| name != "ringlab")
+    {
         process::run(
             checkout
                 .cargo()
@@ -41,7 +37,7 @@ pub(crate) fn run(checkout: &Checkout, args: &[OsString]) -> Result<(), Failure>
                     name,
                 ])
                 .arg("--baseline-rev")
-                .arg(revision.unwrap_or(OsStr::new(baseline)))
+                .arg(revision)
                 // The tool treats hidden items as removed, so this makes the aliases visible to it.
                 .env("RUSTDOCFLAGS", "--cfg semver_checks"),
         )?;
