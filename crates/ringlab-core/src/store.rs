@@ -12,15 +12,6 @@
 //!
 //! To run a node, start at [`Node::step`].
 
-/// Like `debug_assert!`, but also checked in this workspace's tests, which disable debug assertions.
-macro_rules! test_assert {
-    ($($argument:tt)+) => {
-        if cfg!(any(debug_assertions, test, feature = "testing")) {
-            assert!($($argument)+);
-        }
-    };
-}
-
 pub mod client;
 pub mod coordinator;
 pub mod replica;

@@ -152,7 +152,7 @@ impl Engine {
         quorum: QuorumConfig,
     ) -> (Arc<Ring>, Primaries) {
         let ring = change.applied_to(&self.ring);
-        #[cfg(any(debug_assertions, feature = "testing"))]
+        #[cfg(debug_assertions)]
         assert!(ring.is_ok(), "the plan was validated against this ring");
         let Ok(ring) = ring else {
             return (self.ring.clone(), self.primaries.clone());

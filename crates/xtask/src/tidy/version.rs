@@ -5,11 +5,12 @@ use super::repository::Repository;
 use crate::VERSION;
 
 pub(super) fn check(repository: &Repository) -> Vec<Violation> {
-    let expected = format!("\"{VERSION}\"");
     let mut violations = Vec::new();
     for file in &repository.files {
         for (index, line) in file.text.lines().enumerate() {
-            if has_copy(&file.path, line) && !line.contains(&expected) {
+            if let Some(expected) = expected_copy(&file.path, line)
+                && !line.contains(&expected)
+            {
                 let message = format!("change this version to the workspace's, {expected}");
                 violations.push(Violation::new(&file.path, index + 1, message));
             }
@@ -18,13 +19,15 @@ pub(super) fn check(repository: &Repository) -> Vec<Violation> {
     violations
 }
 
-fn has_copy(path: &str, line: &str) -> bool {
+fn expected_copy(path: &str, line: &str) -> Option<String> {
     match path {
-        // A published crate must name the versions of the crates it depends on.
-        "Cargo.toml" => line.starts_with("ringlab") && line.contains("version ="),
+        // A published crate must name the exact versions of the crates it depends on.
+        "Cargo.toml" if line.starts_with("ringlab") && line.contains("version =") => {
+            Some(format!("\"={VERSION}\""))
+        }
         // npm reads this manifest before it builds the package from a git URL.
-        "package.json" => line.starts_with("  \"version\":"),
-        _ => false,
+        "package.json" if line.starts_with("  \"version\":") => Some(format!("\"{VERSION}\"")),
+        _ => None,
     }
 }
 
@@ -34,9 +37,10 @@ mod tests {
 
     #[test]
     fn reports_stale_copies() {
-        let stale = |version: &str| {
-            let cargo =
-                format!("crc = {{ version = \"3\" }}\nringlab = {{ version = \"{version}\" }}");
+        let stale = |operator: &str, version: &str| {
+            let cargo = format!(
+                "crc = {{ version = \"3\" }}\nringlab = {{ version = \"{operator}{version}\" }}"
+            );
             let npm = format!("  \"version\": \"{version}\",");
             let repository = Repository::from_files([("Cargo.toml", cargo), ("package.json", npm)]);
             let violations = check(&repository).into_iter();
@@ -44,7 +48,8 @@ mod tests {
                 .map(|violation| violation.line)
                 .collect::<Vec<_>>()
         };
-        assert_eq!(stale("0.0.1"), [2, 1]);
-        assert_eq!(stale(VERSION), []);
+        assert_eq!(stale("=", "0.0.1"), [2, 1]);
+        assert_eq!(stale("", VERSION), [2]);
+        assert_eq!(stale("=", VERSION), []);
     }
 }

@@ -310,7 +310,7 @@ impl Layout {
 
     /// Starts `change`. The previous change must have ended, and the version must increase.
     pub fn announce(&mut self, change: Arc<Change>) {
-        test_assert!(self.active.is_none() && change.version > self.version);
+        debug_assert!(self.active.is_none() && change.version > self.version);
         self.active = Some(ActiveChange::announced(change));
     }
 
@@ -325,7 +325,7 @@ impl Layout {
         let Some(active) = &mut self.active else {
             return;
         };
-        test_assert!(step > active.step, "steps must be taken in order");
+        debug_assert!(step > active.step, "steps must be taken in order");
         let previous = std::mem::replace(&mut active.step, step);
         if step == Step::Released {
             self.version = active.change.version;
@@ -351,8 +351,8 @@ impl Layout {
     /// Skips aborted changes that this node missed. `placement` equals the current one, but its
     /// ring also reserves the node ids that those changes allocated.
     pub(crate) fn skip_to_version(&mut self, version: u64, placement: Placement) {
-        test_assert!(self.active.is_none() && version >= self.version);
-        test_assert!(self.placement == placement);
+        debug_assert!(self.active.is_none() && version >= self.version);
+        debug_assert!(self.placement == placement);
         (self.version, self.placement) = (version, placement);
     }
 

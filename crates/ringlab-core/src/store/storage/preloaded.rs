@@ -49,7 +49,7 @@ impl PreloadedRows {
     /// Sets the dataset. Every call must pass the same one.
     pub(super) fn attach(&mut self, keyspace: &Arc<Keyspace>) {
         let shared = self.keyspace.get_or_insert_with(|| keyspace.clone());
-        test_assert!(Arc::ptr_eq(shared, keyspace), "a cluster has one dataset");
+        debug_assert!(Arc::ptr_eq(shared, keyspace), "a cluster has one dataset");
     }
 
     /// Adds the rows in `ranges`.

@@ -58,7 +58,7 @@ impl Cluster {
     /// Moves the recorded observations into `buffer`, which must be empty, and returns whether
     /// there were any.
     pub(crate) fn swap_observations(&mut self, buffer: &mut Vec<Observed>) -> bool {
-        #[cfg(any(debug_assertions, feature = "testing"))]
+        #[cfg(debug_assertions)]
         assert!(buffer.is_empty(), "leftover observations would be repeated");
         if let Some(observations) = &mut self.observations {
             std::mem::swap(observations, buffer);

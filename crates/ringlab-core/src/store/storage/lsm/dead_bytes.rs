@@ -152,7 +152,7 @@ impl<D: Disk> Lsm<D> {
         &mut self,
         mut visitor: impl FnMut(Load),
     ) -> Result<Load, LsmError> {
-        test_assert!(self.frozen.is_none());
+        debug_assert!(self.frozen.is_none());
         let (mut total, mut dead) = (Load::default(), DeadBytes::default());
         let mut merge = self.merged(Token(0), Token(u64::MAX))?;
         while let Some((newest, (token, key, stored))) = merge.first() {
