@@ -1,16 +1,18 @@
-# Runs .ci/run. That script has been run only on Debian 12, so this job uses a Debian 12 container.
+# Runs .ci/run for each change, and every test nightly. Both have been run only on Debian 12, hence the container.
 name: CI
 
 on:
   push:
     branches: [main]
   pull_request:
+  schedule:
+    - cron: '17 2 * * *'
 
 permissions:
   contents: read
 
 concurrency:
-  group: ${{ github.workflow }}-${{ github.ref }}
+  group: ${{ github.workflow }}-${{ github.event_name }}-${{ github.ref }}
   cancel-in-progress: true
 
 jobs:
@@ -19,7 +21,7 @@ jobs:
     container:
       image: rust:1.95.0-bookworm
       options: --init --shm-size=2g
-    timeout-minutes: 120
+    timeout-minutes: ${{ github.event_name == 'schedule' && 180 || 90 }}
     steps:
       - uses: actions/checkout@v5
       - uses: actions/setup-node@v5
@@ -31,4 +33,7 @@ jobs:
           init-shell: none
       # The checkout belongs to the runner's user, and the container runs as root.
       - run: chown -R root .
-      - run: .ci/run
+      - if: github.event_name != 'schedule'
+        run: .ci/run
+      - if: github.event_name == 'schedule'
+        run: cargo xtask test --all

@@ -78,7 +78,7 @@ test(
   },
 );
 
-test('a released solution is judged by its own rules', { tag: '@long' }, async ({ cluster, course }) => {
+test('a released solution is judged by its own rules', { tag: ['@long', '@ci'] }, async ({ cluster, course }) => {
   await cluster.open(`#${RELEASED[0]}`);
   await expect(course.challenge).toContainText('rules of Ringlab 0.3.0');
   await expect(course.challenge).toContainText('Solved');

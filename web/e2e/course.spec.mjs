@@ -145,7 +145,7 @@ test.describe('on a phone', () => {
   );
 });
 
-test('progress survives closing the tab', { tag: '@long' }, async ({ cluster, course }) => {
+test('progress survives closing the tab', { tag: ['@long', '@ci'] }, async ({ cluster, course }) => {
   await cluster.open('#learn/quorums');
   await course.doStep();
   await course.next();
@@ -221,7 +221,7 @@ test(
   },
 );
 
-test('released addresses lead to their subject', { tag: '@long' }, async ({ cluster, course, page }) => {
+test('released addresses lead to their subject', { tag: ['@long', '@ci'] }, async ({ cluster, course, page }) => {
   await cluster.open('#learn/merkle-repair');
   await expect(course.guide).toContainText('Merkle trees');
   for (const [address, subject] of [

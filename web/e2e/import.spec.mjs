@@ -70,7 +70,7 @@ test('bad rows are listed with their line', async ({ plan }) => {
   await expect(plan.role('list', 'Bad rows')).toHaveText(/^line 5: requests "x".*and 20 others$/);
 });
 
-test('an unreadable file is refused, and the keys stay', { tag: '@long' }, async ({ plan }, info) => {
+test('an unreadable file is refused, and the keys stay', { tag: ['@long', '@ci'] }, async ({ plan }, info) => {
   const huge = info.outputPath('huge.csv');
   writeFileSync(huge, '');
   truncateSync(huge, 500_000_001);

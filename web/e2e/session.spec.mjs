@@ -37,7 +37,7 @@ test('Back and Forward move between views and keep the run', async ({ cluster, p
   await expect(cluster.summary).toContainText('node-3 is down.');
 });
 
-test('a reload keeps the plan', { tag: '@long' }, async ({ plan, page }) => {
+test('a reload keeps the plan', { tag: ['@long', '@ci'] }, async ({ plan, page }) => {
   await plan.open();
   await plan.text.fill(TWEMPROXY);
   await plan.addNode();
@@ -55,7 +55,7 @@ test('a link carries the step of a chapter, and the prediction', { tag: '@long' 
   await expect(cluster.role('region', 'Next step')).toContainText('Not what you predicted. The get heard from');
 });
 
-test('a reload keeps the time', { tag: '@long' }, async ({ cluster, page }) => {
+test('a reload keeps the time', { tag: ['@long', '@ci'] }, async ({ cluster, page }) => {
   const seconds = async () => Number.parseFloat((await cluster.clock.textContent()) ?? '');
   await cluster.open({ paused: false });
   await cluster.choose('Speed', '60×');

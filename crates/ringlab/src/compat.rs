@@ -1,7 +1,6 @@
 //! Aliases that keep released paths and names working. New code should not use them.
 //!
-//! They are hidden from the documentation, except under `cargo xtask semver`, which would treat a
-//! hidden item as removed. Aliases in modules that have not moved are declared in those modules.
+//! Aliases in modules that have not moved are declared in those modules.
 
 #[doc(hidden)]
 pub mod client {

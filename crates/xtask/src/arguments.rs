@@ -7,7 +7,8 @@ use lexopt::{Arg, Parser, ValueExt as _};
 
 use crate::node::Channel;
 use crate::process::Failure;
-use crate::steps::{STEPS, Step, Suite};
+use crate::steps::{STEPS, Step};
+use crate::tier::Tier;
 
 /// The task selected on the command line.
 #[derive(Debug)]
@@ -16,9 +17,12 @@ pub(crate) enum Task {
     Help,
     /// Serve the dashboard, with these options of `trunk serve`.
     Serve { trunk: Vec<OsString> },
-    /// Run test steps and total their results.
-    Check { steps: Vec<&'static Step> },
-    /// Build incrementally, and run the native tests of these packages or else of all.
+    /// Run test steps, without the tests of later tiers, and total their results.
+    Check {
+        steps: Vec<&'static Step>,
+        tier: Tier,
+    },
+    /// Run the quick native tests of these packages or else of all.
     Quick { packages: Vec<String> },
     /// Run benchmarks.
     Bench { rest: Vec<OsString> },
@@ -77,8 +81,14 @@ pub(crate) fn parse(mut parser: Parser) -> Result<Task, Failure> {
         "setup-trunk" => without_options(parser, Task::SetupTrunk),
         "pack" => without_options(parser, Task::Pack),
         "release-check" => {
-            let steps = steps_of(&[Suite::Release]);
-            without_options(parser, Task::Check { steps })
+            let steps = steps_of(&[Tier::Release]);
+            without_options(
+                parser,
+                Task::Check {
+                    steps,
+                    tier: Tier::Release,
+                },
+            )
         }
         "test" => parse_test(parser, Vec::new()),
         other => parse_test(parser, vec![step(other)?]),
@@ -94,11 +104,12 @@ Usage: cargo xtask TASK
 
   serve [TRUNK OPTIONS]   Build and serve the dashboard. Options other than --port and --address
                           need Trunk, and install it
-  test                    Run the steps marked *, and print `N passed, N failed`
-  test --all              Also run those marked +; --extended runs only those
-  test --quick [-p NAME]  Rebuild incrementally and run the quick native tests, of all packages or of these
-  release-check           Run the steps marked R, which build and test the optimized artefacts
-  [test] STEP...          Run only the named steps
+  test                    Run the default steps, and print `N passed, N failed`
+  test --ci [STEP...]     Run the ci steps, or those named, without their nightly tests
+  test --all              Run the default, ci and nightly steps; --extended omits the default ones
+  test --quick [-p NAME]  Run the quick native tests, of all packages or of these
+  release-check           Run the release steps, which build and test the optimized artefacts
+  [test] STEP...          Run only the named steps, with all their tests
   bench [NAME] [OPTIONS]  Run benchmarks and write JSON to target/bench/. NAME is one of
                           ring, placement, plan, keyspace, storage, comparison, npm, client,
                           applications, database, page, crowd, crowd-worker
@@ -132,13 +143,14 @@ Steps:
 ",
     );
     for step in STEPS {
-        let mark = match step.suite {
-            Suite::Default => '*',
-            Suite::Extended => '+',
-            Suite::Release => 'R',
-        };
-        writeln!(text, "  {:<13} {mark} {}", step.name, step.about)
-            .expect("writing to a String cannot fail");
+        writeln!(
+            text,
+            "  {:<13} {:<7} {}",
+            step.name,
+            step.tier.name(),
+            step.about
+        )
+        .expect("writing to a String cannot fail");
     }
     text
 }
@@ -147,7 +159,7 @@ fn parse_test(mut parser: Parser, mut steps: Vec<&'static Step>) -> Result<Task,
     let (mut modes, mut packages) = (Vec::new(), Vec::new());
     while let Some(argument) = parser.next().map_err(usage)? {
         match argument {
-            Arg::Long(mode @ ("quick" | "all" | "extended")) => modes.push(mode.to_owned()),
+            Arg::Long(mode @ ("quick" | "ci" | "all" | "extended")) => modes.push(mode.to_owned()),
             Arg::Short('p') | Arg::Long("package") => {
                 packages.push(parser.value().and_then(OsString::string).map_err(usage)?);
             }
@@ -156,19 +168,25 @@ fn parse_test(mut parser: Parser, mut steps: Vec<&'static Step>) -> Result<Task,
             other => return Err(usage(other.unexpected())),
         }
     }
-    if modes.len() + usize::from(!steps.is_empty()) > 1 {
-        let message = "choose one of --quick, --all, --extended and step names";
+    let mode = modes.first().map(String::as_str);
+    if modes.len() > 1 || !(steps.is_empty() || matches!(mode, None | Some("ci"))) {
+        let message =
+            "choose one of --quick, --ci, --all and --extended; only --ci takes step names";
         return Err(Failure::Usage(message.into()));
     }
-    let check = |steps| Ok(Task::Check { steps });
-    match modes.first().map(String::as_str) {
-        Some("quick") => Ok(Task::Quick { packages }),
-        _ if !packages.is_empty() => Err(Failure::Usage("--package needs --quick".into())),
-        Some("all") => check(steps_of(&[Suite::Default, Suite::Extended])),
-        Some(_) => check(steps_of(&[Suite::Extended])),
-        None if steps.is_empty() => check(steps_of(&[Suite::Default])),
-        None => check(steps),
+    let (tiers, tier): (&[Tier], _) = match mode {
+        Some("quick") => return Ok(Task::Quick { packages }),
+        _ if !packages.is_empty() => return Err(Failure::Usage("--package needs --quick".into())),
+        Some("ci") => (&[Tier::Ci], Tier::Ci),
+        Some("all") => (&[Tier::Default, Tier::Ci, Tier::Nightly], Tier::Nightly),
+        Some(_) => (&[Tier::Ci, Tier::Nightly], Tier::Nightly),
+        None if steps.is_empty() => (&[Tier::Default], Tier::Default),
+        None => (&[], Tier::Nightly),
+    };
+    if steps.is_empty() {
+        steps = steps_of(tiers);
     }
+    Ok(Task::Check { steps, tier })
 }
 
 fn parse_release(mut parser: Parser) -> Result<Task, Failure> {
@@ -191,10 +209,10 @@ fn without_options(mut parser: Parser, task: Task) -> Result<Task, Failure> {
     }
 }
 
-fn steps_of(suites: &[Suite]) -> Vec<&'static Step> {
+fn steps_of(tiers: &[Tier]) -> Vec<&'static Step> {
     STEPS
         .iter()
-        .filter(|step| suites.contains(&step.suite))
+        .filter(|step| tiers.contains(&step.tier))
         .collect()
 }
 

@@ -48,7 +48,7 @@ pub(crate) fn build(checkout: &Checkout, optimization: Optimization) -> Result<P
                 &mut native::build_beside_tests(checkout, "ringlab"),
                 &site,
             ))?;
-            Ok(checkout.path("target/debug/ringlab"))
+            Ok(checkout.path(native::COMMAND))
         }
         Optimization::Release => release(checkout, &site, &checkout.path("target"), None),
         Optimization::Trained => trained(checkout, &site),

@@ -5,6 +5,8 @@ use std::ffi::{OsStr, OsString};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use crate::tier::{self, Tier};
+
 /// The repository that xtask operates on.
 #[derive(Clone)]
 pub(crate) struct Checkout {
@@ -15,6 +17,8 @@ pub(crate) struct Checkout {
     niceness: u8,
     /// A folder whose programs take precedence over all others.
     programs: Option<PathBuf>,
+    /// Steps leave out the tests that are marked for a later tier.
+    tier: Tier,
 }
 
 impl Checkout {
@@ -36,6 +40,7 @@ impl Checkout {
             rustflags: None,
             niceness: 0,
             programs: None,
+            tier: Tier::Nightly,
         }
     }
 
@@ -63,6 +68,17 @@ impl Checkout {
         }
     }
 
+    pub(crate) fn with_tier(&self, tier: Tier) -> Checkout {
+        Checkout {
+            tier,
+            ..self.clone()
+        }
+    }
+
+    pub(crate) fn tier(&self) -> Tier {
+        self.tier
+    }
+
     pub(crate) fn root(&self) -> &Path {
         &self.root
     }
@@ -85,7 +101,8 @@ impl Checkout {
         }
         command
             .current_dir(&self.root)
-            .env("PATH", self.search_path());
+            .env("PATH", self.search_path())
+            .env(tier::VARIABLE, self.tier.name());
         if let Some(flags) = &self.rustflags {
             command.env("CARGO_ENCODED_RUSTFLAGS", flags);
         }

@@ -4,22 +4,19 @@ use std::process::Command;
 
 use crate::browser;
 use crate::checkout::Checkout;
-use crate::native::build_beside_tests;
+use crate::native::{self, build_beside_tests};
 use crate::process::{self, Failure};
 use crate::profile::{Profile, WASM_DEV};
 use crate::tally::Tally;
+use crate::tier::Tier;
 use crate::{dashboard, dist, node, output, release, services, tidy, tools, trunk};
 
 /// A separate workspace, which `--workspace` does not reach.
 const BENCH_CRATE: &str = "crates/ringlab-bench/Cargo.toml";
 const YEW_EXAMPLE: &str = "examples/yew-app/Cargo.toml";
-/// Keeps Clippy and rustdoc out of `target/debug`, so that they can run beside the tests.
-const LINT_BUILD: &str = "--target-dir=target/lint";
-const BENCH_BUILD: &[&str] = &[
-    "--manifest-path",
-    BENCH_CRATE,
-    "--target-dir=target/bench-checks",
-];
+/// Lets the separate workspaces share the builds of their dependencies with this one.
+const SHARED_BUILD: &str = "--target-dir=target";
+const BENCH_BUILD: &[&str] = &["--manifest-path", BENCH_CRATE, SHARED_BUILD];
 
 /// Installs the tools for all steps.
 pub(crate) fn setup(checkout: &Checkout) -> Result<(), Failure> {
@@ -54,14 +51,8 @@ pub(crate) fn tidy(checkout: &Checkout) -> Result<Tally, Failure> {
 }
 
 pub(crate) fn lint(checkout: &Checkout) -> Result<Tally, Failure> {
-    let args = ["--workspace", "--all-targets", LINT_BUILD];
+    let args = ["--workspace", "--all-targets"];
     Ok(clippy(checkout, &args))
-}
-
-pub(crate) fn doctests(checkout: &Checkout) -> Result<Tally, Failure> {
-    let args = ["test", "--workspace", "--doc", "--no-fail-fast"];
-    // The dashboard has no doctests, but Cargo would still compile it.
-    process::count(checkout.cargo().args(args).arg("--exclude=ringlab-web"))
 }
 
 pub(crate) fn lint_js(checkout: &Checkout) -> Result<Tally, Failure> {
@@ -89,7 +80,6 @@ pub(crate) fn package(checkout: &Checkout) -> Result<Tally, Failure> {
         checkout
             .cargo()
             .args(args)
-            .arg(LINT_BUILD)
             .env("RUSTDOCFLAGS", "-D warnings"),
     );
     release::package_crates(checkout)?;
@@ -99,29 +89,21 @@ pub(crate) fn package(checkout: &Checkout) -> Result<Tally, Failure> {
         "-pringlab-core",
         "--no-default-features",
         "--allow-dirty",
-        LINT_BUILD,
     ];
     tally += check(checkout.cargo().args(args));
     // No other build has the store without serde.
-    tally += clippy(checkout, &["-pringlab", LINT_BUILD]);
+    tally += clippy(checkout, &["-pringlab"]);
     Ok(tally)
 }
 
 pub(crate) fn lint_wasm(checkout: &Checkout) -> Result<Tally, Failure> {
     tools::wasm_target(checkout)?;
-    let args = [
-        "--lib",
-        "--test=bindings",
-        "--target",
-        tools::WASM_TARGET,
-        "--profile",
-        WASM_DEV,
-    ];
+    let args = ["--lib", "--test=bindings", "--target", tools::WASM_TARGET];
     let mut tally = clippy(checkout, &args);
     let example = [
         "--manifest-path",
         YEW_EXAMPLE,
-        LINT_BUILD,
+        SHARED_BUILD,
         "--target",
         tools::WASM_TARGET,
     ];
@@ -195,6 +177,7 @@ pub(crate) fn e2e(
     if projects.contains(&"long") {
         // A test replays a link natively.
         process::run(&mut build_beside_tests(checkout, "sim"))?;
+        playwright.args((checkout.tier() == Tier::Ci).then_some("--grep=@ci"));
     }
     // Some tests open the failed runs of `ringlab/testing`.
     process::run(&mut node::script(checkout, profile, "pack.mjs")?)?;
@@ -233,7 +216,7 @@ pub(crate) fn npm_client(checkout: &Checkout) -> Result<Tally, Failure> {
     services::install_nginx(checkout)?;
     let mut tests = consumer_script(checkout, Profile::Test, "test/client/run.mjs")?;
     process::run(&mut build_beside_tests(checkout, "ringlab"))?;
-    process::count(tests.arg("target/debug/ringlab"))
+    process::count(tests.arg(native::COMMAND))
 }
 
 /// Like [`node::script`], for one that also needs other runtimes, libraries and a browser.

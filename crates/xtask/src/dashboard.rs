@@ -9,7 +9,7 @@ use std::thread;
 use crate::checkout::Checkout;
 use crate::process::{self, Failure};
 use crate::profile::{Profile, WASM_DEV};
-use crate::{browser, node, remap, tools, trunk};
+use crate::{browser, cpu_time, node, remap, tools, trunk};
 
 /// Returns the directory of a build, relative to the repository.
 pub(crate) fn directory(profile: Profile) -> &'static str {
@@ -63,8 +63,16 @@ pub(crate) fn compile(checkout: &Checkout, cargo_profile: &str) -> Result<(), Fa
         .args(["--profile", cargo_profile, "--target", tools::WASM_TARGET]);
     thread::scope(|scope| {
         // The modules are a longer chain of crates, so the tool gets the cores that they leave idle.
-        let tool = scope.spawn(|| tools::wasm_bindgen(&checkout.with_niceness(5)));
-        process::run(&mut cargo).and(tool.join().expect("the installation does not panic"))
+        let tool = scope.spawn(|| {
+            (
+                tools::wasm_bindgen(&checkout.with_niceness(5)),
+                cpu_time::take(),
+            )
+        });
+        let compiled = process::run(&mut cargo);
+        let (installed, time) = tool.join().expect("the installation does not panic");
+        cpu_time::add(time);
+        compiled.and(installed)
     })
 }
 

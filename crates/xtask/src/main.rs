@@ -7,6 +7,7 @@ mod binary;
 mod browser;
 mod checkout;
 mod checks;
+mod cpu_time;
 mod dashboard;
 mod dist;
 mod files;
@@ -32,6 +33,7 @@ mod sim;
 mod steps;
 mod tally;
 mod tidy;
+mod tier;
 mod tools;
 mod trunk;
 
@@ -54,7 +56,7 @@ fn main() -> ExitCode {
             Ok(true)
         }
         Ok(Task::Serve { trunk }) => serve::run(&checkout, &trunk).map(|()| true),
-        Ok(Task::Check { steps }) => runner::run(&checkout, &steps),
+        Ok(Task::Check { steps, tier }) => runner::run(&checkout.with_tier(tier), &steps),
         Ok(Task::Quick { packages }) => native::quick(&checkout, &packages).map(runner::conclude),
         Ok(Task::Bench { rest }) => bench::run(&checkout, &rest).map(|()| true),
         Ok(Task::Sim { rest }) => sim::run(&checkout, &rest),

@@ -3,6 +3,7 @@
 use std::fs;
 use std::path::Path;
 use std::process::Command;
+use std::sync::Mutex;
 
 use crate::checkout::Checkout;
 use crate::process::{self, Failure};
@@ -111,6 +112,9 @@ fn install(
     description: &str,
     estimate: &str,
 ) -> Result<(), Failure> {
+    // Steps in both lanes need packages.
+    static TURN: Mutex<()> = Mutex::new(());
+    let _turn = TURN.lock().expect("no installation has panicked");
     node(checkout)?;
     let folder = checkout.path(folder);
     let (lock, installed) = (folder.join("package-lock.json"), folder.join(INSTALLED));

@@ -1,13 +1,13 @@
 //! Runs child processes and counts the test results they print.
 
 use std::fmt;
-use std::io::{self, BufRead, BufReader};
+use std::io::{self, BufRead, BufReader, Read};
 use std::path::PathBuf;
 use std::process::{Command, ExitStatus, Stdio};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use crate::output;
 use crate::tally::Tally;
+use crate::{cpu_time, output};
 
 /// An error that stops a task.
 #[derive(Debug)]
@@ -41,7 +41,8 @@ impl fmt::Display for Failure {
 pub(crate) fn run(command: &mut Command) -> Result<(), Failure> {
     output::print(prompt_line(command));
     let status = output::attach(command)
-        .and_then(Command::status)
+        .and_then(Command::spawn)
+        .and_then(cpu_time::wait)
         .map_err(|error| not_started(command, error))?;
     check_status(command, status)
 }
@@ -49,11 +50,20 @@ pub(crate) fn run(command: &mut Command) -> Result<(), Failure> {
 /// Prints a command, runs it and returns its stdout.
 pub(crate) fn capture(command: &mut Command) -> Result<String, Failure> {
     output::print(prompt_line(command));
-    let output = output::attach(command)
-        .and_then(|command| command.stdout(Stdio::piped()).spawn()?.wait_with_output())
+    let mut stdout = Vec::new();
+    let status = output::attach(command)
+        .and_then(|command| {
+            let mut child = command.stdout(Stdio::piped()).spawn()?;
+            child
+                .stdout
+                .take()
+                .expect("stdout is piped")
+                .read_to_end(&mut stdout)?;
+            cpu_time::wait(child)
+        })
         .map_err(|error| not_started(command, error))?;
-    check_status(command, output.status)?;
-    Ok(String::from_utf8_lossy(&output.stdout).into_owned())
+    check_status(command, status)?;
+    Ok(String::from_utf8_lossy(&stdout).into_owned())
 }
 
 /// Replaces this process with `command` on Unix, so that signals reach it directly. Elsewhere, runs
@@ -88,7 +98,7 @@ pub(crate) fn count(command: &mut Command) -> Result<Tally, Failure> {
             failed_tests().push(line.into_owned());
         }
     }
-    let status = child.wait().map_err(|error| not_started(command, error))?;
+    let status = cpu_time::wait(child).map_err(|error| not_started(command, error))?;
     if tally.failed == 0 && (tally.passed == 0 || !status.success()) {
         let reason = if status.success() {
             "ran no test".into()

@@ -6,17 +6,17 @@ use std::{env, fs};
 use crate::checkout::Checkout;
 use crate::process::{self, Failure};
 use crate::tally::Tally;
-use crate::{apt, files, services};
+use crate::{apt, files, native, services};
 
 /// The releases that have a server.
-const RELEASES: [&str; 6] = [
-    "b63fe00", "83ff498e", "f2e16b7a", "fe354259", "7486511d", "ab9cd80a",
+const RELEASES: [&str; 7] = [
+    "b63fe00", "83ff498e", "f2e16b7a", "fe354259", "7486511d", "ab9cd80a", "9dd9b28b",
 ];
 const RELEASES_FOLDER: &str = "target/releases";
 
 /// Name filters for the tests that only these checks run.
-pub(crate) const UPGRADE_TESTS: &str = "peers::upgrade::";
-pub(crate) const POWER_CUT_TESTS: &str = "peers::power_cut::";
+const UPGRADE_TESTS: &str = "peers::upgrade::";
+const POWER_CUT_TESTS: &str = "peers::power_cut::";
 
 /// Upgrades from every release, or only from the revision in `RINGLAB_UPGRADE_FROM`.
 pub(crate) fn upgrades(checkout: &Checkout) -> Result<Tally, Failure> {
@@ -53,7 +53,8 @@ pub(crate) fn power_cuts(checkout: &Checkout) -> Result<Tally, Failure> {
 fn ignored_test(checkout: &Checkout, filter: &str) -> std::process::Command {
     let mut cargo = checkout.cargo();
     cargo
-        .args(["test", "--workspace", "--test=cli", filter])
+        .args(["test", "--test=cli", filter])
+        .args(native::OPTIMIZED)
         .args(["--", "--ignored", "--nocapture"]);
     cargo
 }

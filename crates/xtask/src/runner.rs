@@ -3,7 +3,6 @@
 use std::fs::{self, File};
 use std::io::{self, Read};
 use std::path::Path;
-use std::sync::mpsc::{self, Receiver, RecvTimeoutError};
 use std::thread;
 use std::time::{Duration, Instant};
 
@@ -11,16 +10,16 @@ use crate::checkout::Checkout;
 use crate::process::Failure;
 use crate::steps::{Lane, Step};
 use crate::tally::Tally;
-use crate::{files, output};
+use crate::{cpu_time, files, output};
 
 const FOLLOW_INTERVAL: Duration = Duration::from_millis(200);
-const WASM_LOG: &str = "target/wasm-lane.log";
-const IDLE_LOG: &str = "target/idle-lane.log";
-const IDLE_NICENESS: u8 = 19;
+const BACKGROUND_LOG: &str = "target/background.log";
+const BACKGROUND_NICENESS: u8 = 19;
 
 struct Outcome {
     step: &'static str,
     took: Duration,
+    cpu: Duration,
     tally: Tally,
 }
 
@@ -40,7 +39,12 @@ pub(crate) fn run(checkout: &Checkout, steps: &[&Step]) -> Result<bool, Failure>
     if outcomes.len() > 1 {
         println!();
         outcomes.iter().for_each(print_summary);
-        println!("-- {:<13} {:>6.1} s", "all", start.elapsed().as_secs_f64());
+        print_summary(&Outcome {
+            step: "all",
+            took: start.elapsed(),
+            cpu: outcomes.iter().map(|outcome| outcome.cpu).sum(),
+            tally: total,
+        });
     }
     Ok(conclude(total))
 }
@@ -54,64 +58,40 @@ pub(crate) fn conclude(total: Tally) -> bool {
     total.failed == 0
 }
 
-/// Runs the steps of [`Lane::Native`] and then [`Lane::Last`] on this thread. A second thread runs
-/// those of [`Lane::Wasm`] and then [`Lane::Idle`].
+/// Runs the foreground on this thread, and then shows the output of the background.
 fn run_lanes(checkout: &Checkout, steps: &[&Step]) -> Result<Vec<Outcome>, Failure> {
-    let [native, wasm, last, idle] =
-        [Lane::Native, Lane::Wasm, Lane::Last, Lane::Idle].map(|lane| {
-            let in_lane = steps.iter().filter(|step| step.lane == lane);
-            in_lane.copied().collect::<Vec<_>>()
-        });
-    let background = [
-        (create_log(checkout, WASM_LOG, &wasm)?, wasm, 0),
-        (create_log(checkout, IDLE_LOG, &idle)?, idle, IDLE_NICENESS),
-    ];
-    let (sender, finished_lanes) = mpsc::channel();
+    let (foreground, background): (Vec<&Step>, Vec<&Step>) =
+        steps.iter().partition(|step| step.lane == Lane::Foreground);
+    let names = Vec::from_iter(background.iter().map(|step| step.name)).join(", ");
+    println!("Running in the background, with output in {BACKGROUND_LOG}: {names}");
+    let path = checkout.path(BACKGROUND_LOG);
+    let log = fs::create_dir_all(checkout.path("target"))
+        .and_then(|()| File::create(&path))
+        .map_err(files::failed(&path))?;
     thread::scope(|scope| {
-        scope.spawn(move || {
-            for (log, lane, niceness) in background {
-                output::redirect(log);
-                let outcomes = run_in_turn(&checkout.with_niceness(niceness), &lane);
-                sender
-                    .send(outcomes)
-                    .expect("the receiver outlives this thread");
-            }
+        let lane = scope.spawn(|| {
+            output::redirect(log);
+            run_in_turn(&checkout.with_niceness(BACKGROUND_NICENESS), &background)
         });
-        let mut outcomes = Vec::new();
-        for (lane, log) in [(native, WASM_LOG), (last, IDLE_LOG)] {
-            outcomes.extend(run_in_turn(checkout, &lane));
-            let path = checkout.path(log);
-            outcomes.extend(follow(&path, &finished_lanes).map_err(files::failed(&path))?);
-        }
+        let mut outcomes = run_in_turn(checkout, &foreground);
+        follow(&path, || lane.is_finished()).map_err(files::failed(&path))?;
+        outcomes.extend(lane.join().expect("no background step panicked"));
         Ok(outcomes)
     })
 }
 
-fn create_log(checkout: &Checkout, log: &str, steps: &[&Step]) -> Result<File, Failure> {
-    if !steps.is_empty() {
-        let names: Vec<_> = steps.iter().map(|step| step.name).collect();
-        let names = names.join(", ");
-        println!("Running in the background, with output in {log}: {names}");
-    }
-    let path = checkout.path(log);
-    fs::create_dir_all(checkout.path("target"))
-        .and_then(|()| File::create(&path))
-        .map_err(files::failed(&path))
-}
-
-/// Prints a background lane's log as it grows. Returns the lane's outcomes when it has finished.
-fn follow(log: &Path, finished_lanes: &Receiver<Vec<Outcome>>) -> io::Result<Vec<Outcome>> {
+/// Prints a log as it grows, until it is complete.
+fn follow(log: &Path, is_complete: impl Fn() -> bool) -> io::Result<()> {
     let mut log = File::open(log)?;
     loop {
-        let received = finished_lanes.recv_timeout(FOLLOW_INTERVAL);
+        let was_complete = is_complete();
         let mut bytes = Vec::new();
         log.read_to_end(&mut bytes)?;
         print!("{}", String::from_utf8_lossy(&bytes));
-        match received {
-            Ok(outcomes) => return Ok(outcomes),
-            Err(RecvTimeoutError::Timeout) => {}
-            Err(RecvTimeoutError::Disconnected) => panic!("a background step panicked"),
+        if was_complete {
+            return Ok(());
         }
+        thread::sleep(FOLLOW_INTERVAL);
     }
 }
 
@@ -129,6 +109,7 @@ fn run_step(checkout: &Checkout, step: &Step) -> Outcome {
     let outcome = Outcome {
         step: step.name,
         took: start.elapsed(),
+        cpu: cpu_time::take(),
         tally,
     };
     print_summary(&outcome);
@@ -136,9 +117,12 @@ fn run_step(checkout: &Checkout, step: &Step) -> Outcome {
 }
 
 /// Prints a step's result. The prefix distinguishes it from the final total.
-fn print_summary(Outcome { step, took, tally }: &Outcome) {
-    let seconds = took.as_secs_f64();
-    output::print(format_args!("-- {step:<13} {seconds:>6.1} s   {tally}"));
+fn print_summary(outcome: &Outcome) {
+    let Outcome { step, tally, .. } = outcome;
+    let [took, cpu] = [outcome.took, outcome.cpu].map(|time| time.as_secs_f64());
+    output::print(format_args!(
+        "-- {step:<13} {took:>6.1} s {cpu:>7.1} CPU s   {tally}"
+    ));
 }
 
 #[cfg(all(test, unix))]

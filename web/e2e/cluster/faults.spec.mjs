@@ -3,7 +3,7 @@
 import { expect, test } from '../support/cluster.mjs';
 import { countKeys, equalNodes, place } from '../support/oracle.mjs';
 
-test('the cost of a crash matches an independent count', { tag: '@long' }, async ({ cluster }) => {
+test('the cost of a crash matches an independent count', { tag: ['@long', '@ci'] }, async ({ cluster }) => {
   const placed = place(equalNodes(8));
   const keysOn = (...nodes) => countKeys(placed, (replicas) => nodes.every((node) => replicas.includes(node)));
   await cluster.open({ keys: 'sample' });

@@ -9,33 +9,37 @@ import { firstFragment, fragment, packed } from '../support/link.mjs';
 import { linkText, runLink } from '../support/run-link.mjs';
 
 // `cargo xtask e2e` builds it, as does `cargo build`.
-const SIMULATOR = fileURLToPath(new URL('../../../target/debug/sim', import.meta.url));
+const SIMULATOR = fileURLToPath(new URL('../../../target/optimized/sim', import.meta.url));
 
-test('a link replays to the same digest in the browser and natively', { tag: '@long' }, async ({ cluster, page }) => {
-  test.slow();
-  await cluster.open({ rate: 20, seconds: 1 });
-  await cluster.click('Add node');
-  await cluster.finish();
-  await cluster.click('Crash node-3');
-  await cluster.request('Put', 'colour', 'blue');
-  await cluster.tab('Traffic');
-  await cluster.slide('Packet loss', 'ArrowRight');
-  await cluster.click('Zipf');
-  await cluster.playUntil(cluster.summary, 'hinted handoff');
-  await cluster.click('Step');
-  const digest = await cluster.digest();
-  await cluster.role('link', 'Learn').click();
-  const link = await cluster.copyLink();
+test(
+  'a link replays to the same digest in the browser and natively',
+  { tag: ['@long', '@ci'] },
+  async ({ cluster, page }) => {
+    test.slow();
+    await cluster.open({ rate: 20, seconds: 1 });
+    await cluster.click('Add node');
+    await cluster.finish();
+    await cluster.click('Crash node-3');
+    await cluster.request('Put', 'colour', 'blue');
+    await cluster.tab('Traffic');
+    await cluster.slide('Packet loss', 'ArrowRight');
+    await cluster.click('Zipf');
+    await cluster.playUntil(cluster.summary, 'hinted handoff');
+    await cluster.click('Step');
+    const digest = await cluster.digest();
+    await cluster.role('link', 'Learn').click();
+    const link = await cluster.copyLink();
 
-  await cluster.open(link);
-  await expect(page.locator('#view-learn')).toBeVisible();
-  await cluster.role('link', 'Cluster').click();
-  await expect(cluster.summary).toContainText('node-3 is down.');
-  expect(await cluster.digest()).toBe(digest);
+    await cluster.open(link);
+    await expect(page.locator('#view-learn')).toBeVisible();
+    await cluster.role('link', 'Cluster').click();
+    await expect(cluster.summary).toContainText('node-3 is down.');
+    expect(await cluster.digest()).toBe(digest);
 
-  const { stdout } = await promisify(execFile)(SIMULATOR, ['--link', link]);
-  expect(stdout).toContain(`digest ${digest}`);
-});
+    const { stdout } = await promisify(execFile)(SIMULATOR, ['--link', link]);
+    expect(stdout).toContain(`digest ${digest}`);
+  },
+);
 
 for (const [version, encode] of Object.entries({ v1: firstFragment, v2: fragment })) {
   test(`a ${version} link still opens`, async ({ cluster }) => {
@@ -46,7 +50,7 @@ for (const [version, encode] of Object.entries({ v1: firstFragment, v2: fragment
   });
 }
 
-test('a broken link is explained and keeps the open cluster', { tag: '@long' }, async ({ cluster, page }) => {
+test('a broken link is explained and keeps the open cluster', { tag: ['@long', '@ci'] }, async ({ cluster, page }) => {
   await cluster.open('#hello');
   await expect(page.getByRole('alert')).toContainText('Showing the default cluster.');
   await cluster.paste(runLink({ nodes: 3 }));

@@ -23,7 +23,7 @@ test('a request asks the preference list and needs a quorum or fallbacks', async
   await expect(cluster.answer).toHaveText(/Failed: 1 of 2 replicas|Refused: too few/);
 });
 
-test('a value survives a removal, and its deletion can be undone', { tag: '@long' }, async ({ cluster }) => {
+test('a value survives a removal, and its deletion can be undone', { tag: ['@long', '@ci'] }, async ({ cluster }) => {
   await cluster.open();
   await cluster.request('Put', 'semver', '<i>blue</i>');
   await cluster.tab('Nodes');

@@ -111,7 +111,7 @@ test(
   },
 );
 
-test('a file replays what the clients saw under faults', { tag: '@long' }, async ({ cluster }, testInfo) => {
+test('a file replays what the clients saw under faults', { tag: ['@long', '@ci'] }, async ({ cluster }, testInfo) => {
   const seen = [];
   const { file, digest } = await failure(
     async (sim) => {

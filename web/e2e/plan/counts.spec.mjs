@@ -53,7 +53,7 @@ for (const [config, ...names] of [
   [nginx, 'nginx-equal', 'nginx-removed'],
   [haproxy, 'haproxy-equal', 'haproxy-renumbered'],
 ]) {
-  test(`a removal lists the keys that real ${config.name} moved`, { tag: '@long' }, async ({ plan }) => {
+  test(`a removal lists the keys that real ${config.name} moved`, { tag: ['@long', '@ci'] }, async ({ plan }) => {
     const [before, after] = names.map(recording);
     const placed = KEYS.map((key, index) => ({ key, from: before.owners[index], to: after.owners[index] }));
     const moves = placed.filter(({ from, to }) => from !== to).map((move) => JSON.stringify(move));

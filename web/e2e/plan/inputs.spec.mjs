@@ -26,7 +26,7 @@ test('every example is drawn, and takes two suggested nodes', { tag: '@long' }, 
   }
 });
 
-test('work survives mistakes, other views and a look at an example', { tag: '@long' }, async ({ plan }) => {
+test('work survives mistakes, other views and a look at an example', { tag: ['@long', '@ci'] }, async ({ plan }) => {
   await plan.text.fill(NGINX);
   await plan.addNode('z:80 weight=x');
   await expect(plan.changes.getByRole('alert')).toContainText('"x"');

@@ -89,7 +89,7 @@ mod real_services {
     use super::*;
 
     #[test]
-    #[ignore = "needs other servers"]
+    #[ignore = "nightly: needs other servers"]
     fn a_gateway_to_a_valkey_cluster_gives_the_same_answers_to_programs_without_siblings() {
         let cluster = Cluster::start();
         let mut gateway = RealServer::gateway(&cluster.url());

@@ -84,7 +84,7 @@ fn a_full_disk_refuses_writes_and_serves_reads() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "nightly: slow"]
 fn running_out_of_descriptors_is_temporary() {
     let server = start("--set=memtable-bytes=16384,log-segment-bytes=16384");
     let http = server.http();
@@ -99,7 +99,7 @@ fn running_out_of_descriptors_is_temporary() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "nightly: slow"]
 fn a_start_without_enough_descriptors_says_so() {
     let mut server = Server::start(&["--nodes=1"]);
     let expected = server.fill(0..10, "value");

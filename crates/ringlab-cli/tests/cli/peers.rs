@@ -98,7 +98,7 @@ fn every_process_serves_keys_listings_and_administration() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "nightly: slow"]
 fn a_counter_is_refused_without_advice_that_would_lose_counts() {
     let cluster = Processes::start(2);
     let output = cluster[1].run(&["increment", "a", "--json"], b"");
@@ -111,7 +111,7 @@ fn a_counter_is_refused_without_advice_that_would_lose_counts() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "nightly: slow"]
 fn a_watch_sees_writes_through_other_processes_while_one_fails() {
     let mut cluster = Processes::start(4);
     let mut watches = [1, 2].map(|id| cluster[id].watch("a", 5));
@@ -134,7 +134,7 @@ fn a_watch_sees_writes_through_other_processes_while_one_fails() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "nightly: slow"]
 fn one_command_restores_replication_after_losing_the_lowest_id() {
     let mut cluster = Processes::start(4);
     let mut contents = cluster[1].fill(0..100, "before");
@@ -158,7 +158,7 @@ fn one_command_restores_replication_after_losing_the_lowest_id() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "nightly: slow"]
 fn nodes_find_each_other_after_all_have_moved_and_refill_a_wiped_one() {
     let mut cluster = Processes::start(3);
     let contents = cluster[1].fill(0..50, "value");
@@ -178,7 +178,7 @@ fn nodes_find_each_other_after_all_have_moved_and_refill_a_wiped_one() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "nightly: slow"]
 fn a_refilling_node_is_not_ready_and_does_not_count_as_a_copy() {
     let mut cluster = Processes::start(3);
     cluster.take_down(1).stop();
@@ -206,7 +206,7 @@ fn a_refilling_node_is_not_ready_and_does_not_count_as_a_copy() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "nightly: slow"]
 fn hints_reach_a_node_that_was_down() {
     let mut cluster = Processes::start(4);
     cluster[2].ok(&["settings", "strictness=sloppy", "fallback-patience=3s"]);
@@ -230,7 +230,7 @@ fn hints_reach_a_node_that_was_down() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "nightly: slow"]
 fn processes_that_start_together_join_one_after_another() {
     let cluster = Processes::start(1);
     let flags = [&cluster.secret_flag(), "--join", &cluster.address(1)];
@@ -240,7 +240,7 @@ fn processes_that_start_together_join_one_after_another() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "nightly: slow"]
 fn an_embedded_cluster_takes_peers_once_it_has_one_node() {
     let mut server = Server::start(&["--nodes=2"]);
     let contents = server.fill(0..20, "value");
@@ -263,7 +263,7 @@ fn an_embedded_cluster_takes_peers_once_it_has_one_node() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "nightly: slow"]
 fn mistakes_in_the_options_are_explained_and_change_nothing() {
     let (cluster, mut other) = (Processes::start(1), Processes::start(1));
     let (secret, join) = (
@@ -299,7 +299,7 @@ fn mistakes_in_the_options_are_explained_and_change_nothing() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "nightly: slow"]
 fn any_process_compacts_all_and_starts_without_writing_its_manifest() {
     let mut cluster = Processes::start(3);
     let value = "x".repeat(50_000);

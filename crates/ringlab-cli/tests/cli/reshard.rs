@@ -114,7 +114,7 @@ fn assert_refused(cli: &Server, old: &Node, reason: &str) {
 }
 
 #[test]
-#[ignore = "needs other servers"]
+#[ignore = "nightly: needs other servers"]
 fn changes_nothing_if_the_cluster_does_not_match_the_plan() {
     let (old, new) = (cluster_of_one(&[]), node(&[]));
     // This topology has no host for the node.
@@ -135,7 +135,7 @@ fn changes_nothing_if_the_cluster_does_not_match_the_plan() {
 }
 
 #[test]
-#[ignore = "needs other servers"]
+#[ignore = "nightly: needs other servers"]
 fn writes_addresses_in_the_form_that_the_client_takes() {
     let topology = tempfile::NamedTempFile::new().unwrap();
     fs::write(

@@ -232,7 +232,7 @@ fn failed_change_leaves_placement_unmodified() {
 /// For name-based algorithms, a sequence of changes must give the same mapping as building from the
 /// final node list.
 #[test]
-#[ignore = "long campaign"]
+#[ignore = "nightly: long campaign"]
 fn incremental_changes_match_rebuild() {
     let steps = prop::collection::vec((0_u8..12, 0_u32..4, any::<bool>()), 1..20);
     let property = |skip_removals: bool| {

@@ -8,7 +8,7 @@ use crate::client::{Response, head};
 use crate::harness::TestServer;
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "nightly: slow"]
 fn slow_requests_time_out() {
     let server = TestServer::with(1, |config| config.client_timeout = Duration::from_secs(2));
     let incomplete = [
@@ -22,7 +22,7 @@ fn slow_requests_time_out() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "nightly: slow"]
 fn only_the_idle_timeout_applies_between_requests() {
     const REQUEST: &str = "GET /healthz HTTP/1.1\r\nhost: localhost\r\n\r\n";
     let client_timeout = Duration::from_secs(2);
@@ -41,7 +41,7 @@ fn only_the_idle_timeout_applies_between_requests() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "nightly: slow"]
 fn an_export_outlasts_a_reader_that_pauses() {
     let mut server = TestServer::new(1);
     // More than the sockets' buffers hold.

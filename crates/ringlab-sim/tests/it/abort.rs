@@ -108,7 +108,7 @@ fn was_rolled_back(cluster: &TestCluster) -> bool {
 }
 
 #[test]
-#[ignore = "long campaign"]
+#[ignore = "nightly: long campaign"]
 fn abort_rolls_back_or_is_refused() {
     let outcomes = Cell::new([0, 0]);
     for_each_seed(SEEDS, |seed| {
@@ -126,7 +126,7 @@ fn abort_rolls_back_or_is_refused() {
 }
 
 #[test]
-#[ignore = "long campaign"]
+#[ignore = "nightly: long campaign"]
 fn abort_survives_crash() {
     for node in [0, 2, 5] {
         for_each_seed(SEEDS / 2, |seed| {
@@ -268,7 +268,7 @@ fn catches_early_deletion_on_abort() {
 /// A node leads its own removal but misses the end of the change. The next change is aborted, so
 /// the node eventually hears of a later version with the same members.
 #[test]
-#[ignore = "long campaign"]
+#[ignore = "nightly: long campaign"]
 fn leaver_learns_of_removal_from_later_version() {
     let leaver = NodeId(0);
     for_each_seed(SEEDS, |seed| {

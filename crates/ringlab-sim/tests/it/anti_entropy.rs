@@ -59,7 +59,7 @@ fn exchanges(cluster: &TestCluster) -> Vec<(ExchangeEnd, ExchangeStats)> {
 }
 
 #[test]
-#[ignore = "long campaign"]
+#[ignore = "nightly: long campaign"]
 fn converges_with_bounded_traffic() {
     for_each_seed(10, |seed| {
         let mut cluster = diverged(seed, Bug::None);
@@ -122,7 +122,7 @@ fn catches_peers_that_do_not_repair() {
 }
 
 #[test]
-#[ignore = "long campaign"]
+#[ignore = "nightly: long campaign"]
 fn converges_despite_loss_and_writes() {
     let ends = RefCell::new(Vec::new());
     for_each_seed(10, |seed| {
@@ -150,7 +150,7 @@ fn converges_despite_loss_and_writes() {
 
 /// Nodes adopt a new bucket count one at a time while clients write.
 #[test]
-#[ignore = "long campaign"]
+#[ignore = "nightly: long campaign"]
 fn converges_after_bucket_count_change() {
     for (before, after) in [(256, 8), (8, 256), (64, 1), (1, 1 << 14)] {
         for_each_seed(3, |seed| {
@@ -189,7 +189,7 @@ fn converges_after_bucket_count_change() {
 
 /// No exchange starts while data moves. Writes missed in that time are repaired afterwards.
 #[test]
-#[ignore = "long campaign"]
+#[ignore = "nightly: long campaign"]
 fn pauses_during_membership_change() {
     for_each_seed(10, |seed| {
         let mut setup = Setup::new(seed, 5);

@@ -38,7 +38,7 @@ fn catches(bug: Bug, check: impl Into<Check>) {
 }
 
 #[test]
-#[ignore = "long campaign"]
+#[ignore = "nightly: long campaign"]
 fn correct_cluster_passes() {
     for_each_seed(SEEDS / 3, |seed| run_with_bug(Bug::None, seed));
 }
@@ -72,7 +72,7 @@ fn catches_transfer_from_wrong_owner() {
 }
 
 #[test]
-#[ignore = "long campaign"]
+#[ignore = "nightly: long campaign"]
 fn catches_missing_barrier() {
     catches(Bug::NoBarrier, Invariant::NoLostUpdate);
 }

@@ -66,13 +66,13 @@ fn removes_node() {
 }
 
 #[test]
-#[ignore = "long campaign"]
+#[ignore = "nightly: long campaign"]
 fn removes_leader() {
     check(&[1_000; 5], |_| removing(&[0]));
 }
 
 #[test]
-#[ignore = "long campaign"]
+#[ignore = "nightly: long campaign"]
 fn reweights_node() {
     for weight in [200, 3_000, 0] {
         check(&[1_000; 5], |_| {
@@ -86,7 +86,7 @@ fn reweights_node() {
 }
 
 #[test]
-#[ignore = "long campaign"]
+#[ignore = "nightly: long campaign"]
 fn applies_combined_change() {
     check(&[1_000; 6], |cluster| MembershipChange {
         add: cluster.new_nodes(&[1_000, 500, 2_000]),
@@ -105,7 +105,7 @@ fn grows_from_one_node() {
 }
 
 #[test]
-#[ignore = "long campaign"]
+#[ignore = "nightly: long campaign"]
 fn grows_from_two_to_five_nodes() {
     check(&[1_000; 2], |cluster| MembershipChange {
         add: cluster.new_nodes(&[1_000; 3]),
@@ -132,7 +132,7 @@ fn replaces_all_nodes() {
 }
 
 #[test]
-#[ignore = "long campaign"]
+#[ignore = "nightly: long campaign"]
 fn adds_and_removes_zero_weight_nodes() {
     check(&[1_000, 0, 1_000, 1_000], |cluster| MembershipChange {
         add: cluster.new_nodes(&[0]),
@@ -169,7 +169,7 @@ fn reuses_name_of_removed_node() {
 /// Nodes lose ranges and regain them. Dots from an earlier period of ownership must not hide writes
 /// that the node has since deleted.
 #[test]
-#[ignore = "long campaign"]
+#[ignore = "nightly: long campaign"]
 fn applies_successive_changes() {
     for_each_seed(SEEDS, |seed| {
         let mut cluster = TestCluster::new(Setup::new(seed, 4));

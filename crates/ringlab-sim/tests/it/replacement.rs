@@ -76,7 +76,7 @@ fn replaces_dead_node_under_same_name() {
 }
 
 #[test]
-#[ignore = "long campaign"]
+#[ignore = "nightly: long campaign"]
 fn replaces_dead_claimant() {
     for_each_seed(SEEDS, |seed| replace_dead_node(NodeId(0), seed, Bug::None));
 }
@@ -181,7 +181,7 @@ fn reconnect_lost_node(seed: u64, bug: Bug) -> TestCluster {
 }
 
 #[test]
-#[ignore = "long campaign"]
+#[ignore = "nightly: long campaign"]
 fn returning_lost_node_is_fenced() {
     for_each_seed(SEEDS, |seed| {
         let cluster = reconnect_lost_node(seed, Bug::None);
@@ -256,7 +256,7 @@ fn removal_survives_restart() {
 
 /// A wiped node resyncs all its ranges before it takes part in the change.
 #[test]
-#[ignore = "long campaign"]
+#[ignore = "nightly: long campaign"]
 fn wiped_node_resyncs_during_change() {
     for wiped in [NodeId(2), LOST] {
         for_each_seed(SEEDS, |seed| {

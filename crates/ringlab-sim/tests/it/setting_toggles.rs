@@ -163,7 +163,7 @@ fn errors(cluster: &TestCluster) -> Vec<&Outcome> {
 }
 
 #[test]
-#[ignore = "long campaign"]
+#[ignore = "nightly: long campaign"]
 fn toggling_any_setting_causes_no_errors() {
     for row in &TABLE {
         let toggle = Toggle::new(row.setting);

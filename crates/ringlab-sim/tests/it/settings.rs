@@ -55,7 +55,7 @@ fn values(second: bool) -> Vec<(Setting, u64)> {
 }
 
 #[test]
-#[ignore = "long campaign"]
+#[ignore = "nightly: long campaign"]
 fn changes_all_settings_under_load() {
     for_each_seed(2, |seed| {
         let mut cluster = TestCluster::new(Setup::new(seed, NODES as usize));

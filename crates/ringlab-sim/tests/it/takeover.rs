@@ -101,7 +101,7 @@ fn assert_both_outcomes(outcomes: &Cell<[u32; 2]>) {
 }
 
 #[test]
-#[ignore = "long campaign"]
+#[ignore = "nightly: long campaign"]
 fn takes_over_from_dead_leader() {
     let outcomes = Cell::new([0, 0]);
     for_each_seed(SEEDS, |seed| {
@@ -123,7 +123,7 @@ fn takes_over_from_dead_leader() {
 }
 
 #[test]
-#[ignore = "long campaign"]
+#[ignore = "nightly: long campaign"]
 fn returning_leader_adopts_outcome() {
     let outcomes = Cell::new([0, 0]);
     for_each_seed(SEEDS, |seed| {
@@ -153,7 +153,7 @@ fn returning_leader_adopts_outcome() {
 }
 
 #[test]
-#[ignore = "long campaign"]
+#[ignore = "nightly: long campaign"]
 fn takeover_skips_dead_participant() {
     let outcomes = Cell::new([0, 0]);
     for_each_seed(SEEDS, |seed| {
@@ -178,7 +178,7 @@ fn takeover_skips_dead_participant() {
 
 /// Two operators request takeovers independently.
 #[test]
-#[ignore = "long campaign"]
+#[ignore = "nightly: long campaign"]
 fn concurrent_takeovers_converge() {
     for_each_seed(SEEDS / 2, |seed| {
         let mut cluster = start_change(seed);
@@ -206,7 +206,7 @@ fn concurrent_takeovers_converge() {
 /// A node misses a takeover. When that leader is lost too, the node first tries a term that the
 /// others have already seen.
 #[test]
-#[ignore = "long campaign"]
+#[ignore = "nightly: long campaign"]
 fn takeover_bumps_used_term() {
     let times = Cell::new([0, 0]);
     let (first, late) = (NodeId(4), NodeId(1));

@@ -18,6 +18,7 @@ import { check, report } from './harness.mjs';
 import { reactive } from './reactive.mjs';
 import { saved } from './saved.mjs';
 import { testingWithLibraries } from './testing-libraries.mjs';
+import { nightly } from './tier.mjs';
 import { home, otherRuntimes, packed, run, tool } from './workspace.mjs';
 
 const { tarball, project, install } = await packed();
@@ -29,25 +30,27 @@ check('publint finds nothing', async () => {
   const script = 'publint/src/cli.js';
   await tool(home, script, 'run', tarball, '--strict');
 });
-check('the types resolve everywhere', () =>
-  tool(
-    home,
-    '@arethetypeswrong/cli/dist/index.js',
-    tarball,
-    '--exclude-entrypoints',
-    'ring.wasm',
-    'store.wasm',
-    'cluster.wasm',
-    'placement.wasm',
-    'import.wasm',
-    'plan.wasm',
-    '--profile',
-    'node16',
-  ),
-);
+if (nightly) {
+  check('the types resolve everywhere', () =>
+    tool(
+      home,
+      '@arethetypeswrong/cli/dist/index.js',
+      tarball,
+      '--exclude-entrypoints',
+      'ring.wasm',
+      'store.wasm',
+      'cluster.wasm',
+      'placement.wasm',
+      'import.wasm',
+      'plan.wasm',
+      '--profile',
+      'node16',
+    ),
+  );
+}
 
 const plain = await install('node', 'consumers/node');
-gitInstall(project('git', 'consumers/node', 'consumers/typescript'), plain, isExpected);
+if (nightly) gitInstall(project('git', 'consumers/node', 'consumers/typescript'), plain, isExpected);
 for (const { name, command } of otherRuntimes('--allow-read')) {
   check(name, async () => isExpected(await run(plain, ...command, 'main.mjs')));
 }
@@ -147,6 +150,6 @@ check('workerd', async () => {
   }
 });
 
-await examples(await install('examples', 'examples'));
+if (nightly) await examples(await install('examples', 'examples'));
 
 process.exit((await report()) ? 0 : 1);

@@ -10,7 +10,7 @@ fn steps(line: &[&str]) -> Vec<&'static str> {
 }
 
 #[test]
-fn the_suites_run_every_step_once() {
+fn the_tiers_run_every_step_once() {
     let every: Vec<_> = STEPS.iter().map(|step| step.name).collect();
     let all = steps(&["test", "--all"]);
     assert_eq!(
@@ -18,6 +18,18 @@ fn the_suites_run_every_step_once() {
         all
     );
     assert_eq!([all, steps(&["release-check"])].concat(), every);
+}
+
+#[test]
+fn a_named_step_runs_its_nightly_tests_unless_ci_is_given() {
+    let tier = |line: &[&str]| match parse(Parser::from_args(line)) {
+        Ok(Task::Check { tier, .. }) => tier,
+        other => panic!("{other:?}"),
+    };
+    assert_eq!(tier(&["e2e-long"]), Tier::Nightly);
+    assert_eq!(tier(&["test", "--ci", "e2e-long"]), Tier::Ci);
+    assert_eq!(steps(&["test", "--ci", "e2e-long"]), ["e2e-long"]);
+    assert_eq!(tier(&["test", "--all"]), Tier::Nightly);
 }
 
 #[test]
@@ -90,11 +102,11 @@ fn help_lists_every_step() {
 
 #[test]
 fn docs_list_every_step() {
-    let docs = include_str!("../../../../docs/tests.md");
+    let docs = include_str!("../../README.md");
     for Step { name, .. } in STEPS {
         assert!(
             docs.contains(&format!("| `{name}`")),
-            "docs/tests.md lacks {name}"
+            "xtask's README lacks {name}"
         );
     }
 }

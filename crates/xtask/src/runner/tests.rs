@@ -4,13 +4,13 @@ use std::sync::Barrier;
 
 use super::*;
 use crate::process;
-use crate::steps::Suite;
+use crate::tier::Tier;
 
 fn step(lane: Lane, run: fn(&Checkout) -> Result<Tally, Failure>) -> Step {
     Step {
         name: "example",
         about: "an example",
-        suite: Suite::Default,
+        tier: Tier::Default,
         lane,
         run,
     }
@@ -29,73 +29,48 @@ fn in_scratch(name: &str, test: impl FnOnce(&Checkout)) {
 }
 
 #[test]
-fn two_lanes_overlap_and_the_last_waits_for_both() {
-    static BOTH_RUNNING: Barrier = Barrier::new(2);
-    let last = step(Lane::Last, |checkout| {
-        let finished = ["native", "wasm"].map(|name| checkout.path(name).exists());
-        Ok(Tally::one(finished == [true, true]))
-    });
-    let native = step(Lane::Native, |checkout| {
-        BOTH_RUNNING.wait();
-        script(checkout, "touch native; echo 'test result: 1 passed'")
-    });
-    let wasm = step(Lane::Wasm, |checkout| {
-        BOTH_RUNNING.wait();
-        script(checkout, "touch wasm; echo 'test result: 1 passed'")
-    });
-    in_scratch("overlap", |checkout| {
-        assert!(matches!(run(checkout, &[&last, &native, &wasm]), Ok(true)));
-    });
-}
-
-#[test]
 #[cfg(target_os = "linux")] // Only GNU's `nice` prints the niceness.
-fn the_idle_lane_runs_beside_the_last_at_the_lowest_priority() {
+fn the_background_runs_beside_the_foreground_at_the_lowest_priority() {
     static BOTH_RUNNING: Barrier = Barrier::new(2);
     fn niceness(checkout: &Checkout) -> Option<String> {
         BOTH_RUNNING.wait();
         process::stdout(&mut checkout.command("nice"))
     }
-    let last = step(Lane::Last, |checkout| {
+    let foreground = step(Lane::Foreground, |checkout| {
         let own = process::stdout(&mut std::process::Command::new("nice"));
         Ok(Tally::one(niceness(checkout) == own))
     });
-    let idle = step(Lane::Idle, |checkout| {
+    let idle = step(Lane::Background, |checkout| {
         Ok(Tally::one(niceness(checkout).as_deref() == Some("19")))
     });
     in_scratch("idle", |checkout| {
-        assert!(matches!(run(checkout, &[&idle, &last]), Ok(true)));
+        assert!(matches!(run(checkout, &[&idle, &foreground]), Ok(true)));
     });
 }
 
 #[test]
-fn the_idle_lane_waits_for_the_wasm_lane_but_not_for_the_native_one() {
-    static BOTH_RUNNING: Barrier = Barrier::new(2);
-    let native = step(Lane::Native, |_| {
-        BOTH_RUNNING.wait();
-        Ok(Tally::one(true))
+fn a_step_is_charged_for_its_own_commands_only() {
+    let busy = step(Lane::Foreground, |checkout| {
+        script(checkout, "seq 100000 | sort | tail -1")
     });
-    let wasm = step(Lane::Wasm, |checkout| {
-        script(checkout, "touch wasm; echo 'test result: 1 passed'")
-    });
-    let idle = step(Lane::Idle, |checkout| {
-        BOTH_RUNNING.wait();
-        Ok(Tally::one(checkout.path("wasm").exists()))
-    });
-    in_scratch("early", |checkout| {
-        assert!(matches!(run(checkout, &[&idle, &native, &wasm]), Ok(true)));
-    });
+    let idle = step(Lane::Foreground, |_| Ok(Tally::one(true)));
+    let outcomes = run_in_turn(&Checkout::locate(), &[&busy, &idle]);
+    assert!(outcomes[0].cpu > Duration::ZERO);
+    assert_eq!(outcomes[1].cpu, Duration::ZERO);
 }
 
 #[test]
 fn a_failure_in_the_background_fails_the_run_and_is_logged() {
-    let native = step(Lane::Native, |_| Ok(Tally::one(true)));
-    let wasm = step(Lane::Wasm, |checkout| {
+    let foreground = step(Lane::Foreground, |_| Ok(Tally::one(true)));
+    let background = step(Lane::Background, |checkout| {
         script(checkout, "echo OUT | tr A-Z a-z; echo ERR | tr A-Z a-z >&2")
     });
     in_scratch("failure", |checkout| {
-        assert!(matches!(run(checkout, &[&native, &wasm]), Ok(false)));
-        let log = fs::read_to_string(checkout.path(WASM_LOG)).expect("the lane has a log");
+        assert!(matches!(
+            run(checkout, &[&foreground, &background]),
+            Ok(false)
+        ));
+        let log = fs::read_to_string(checkout.path(BACKGROUND_LOG)).expect("the lane has a log");
         for expected in ["out", "err", "ran no test"] {
             assert!(log.contains(expected), "{expected}: {log}");
         }

@@ -21,7 +21,7 @@ const INTERNAL: &[(&str, &[&str])] = &[
     ("bench", &["ringlab", "disk", "sim"]),
     ("fuzz", &["core", "plan", "sim", "wire"]),
     ("compat", &["ringlab", "disk"]),
-    ("testkit", &["client"]),
+    ("testkit", &[]),
     ("yew-app", &["ringlab"]),
     ("tools", &[]),
     ("wasm-bindgen-test-runner", &[]),

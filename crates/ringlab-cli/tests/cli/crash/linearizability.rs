@@ -30,7 +30,7 @@ mod real_services {
     use super::*;
 
     #[test]
-    #[ignore = "needs other servers"]
+    #[ignore = "nightly: needs other servers"]
     fn a_gateway_is_linearizable() {
         let valkey = ringlab_testkit::Node::start(&[]);
         run(
@@ -41,7 +41,7 @@ mod real_services {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "nightly: slow"]
 fn the_checks_reject_unconditional_read_modify_write() {
     let server = Server::start(&[]);
     for is_conditional in [true, false] {

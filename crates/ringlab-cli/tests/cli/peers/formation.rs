@@ -123,7 +123,7 @@ fn await_refusal(server: &Server, reason: &str) {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "nightly: slow"]
 fn one_cluster_forms_whether_the_founder_starts_first_or_last() {
     for [first, second, last] in [[0, 1, 2], [2, 1, 0]] {
         let mut machines = Machines::new();
@@ -164,7 +164,7 @@ fn processes_that_lose_their_disks_refill_and_never_found() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "nightly: slow"]
 fn the_documented_steps_replace_a_machine_with_one_at_another_address() {
     let mut machines = Machines::start();
     let contents = machines.nodes[0].0.fill(0..30, "value");
@@ -196,7 +196,7 @@ fn the_documented_steps_replace_a_machine_with_one_at_another_address() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "nightly: slow"]
 fn processes_that_have_all_lost_their_nodes_say_how_to_start_afresh() {
     let mut machines = Machines::start();
     (0..3).for_each(|index| machines.kill(index));
@@ -220,7 +220,7 @@ fn processes_that_have_all_lost_their_nodes_say_how_to_start_afresh() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "nightly: slow"]
 fn the_documented_steps_add_a_machine() {
     let mut machines = Machines::start();
     let contents = machines.nodes[0].0.fill(0..30, "value");
@@ -233,7 +233,7 @@ fn the_documented_steps_add_a_machine() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "nightly: slow"]
 fn different_lists_form_no_cluster() {
     let mut machines = Machines::new();
     let [kept, dropped] = [1, 2].map(|index| machines.nodes[index].1.address);

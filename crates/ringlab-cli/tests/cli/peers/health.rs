@@ -4,7 +4,7 @@ use super::processes::Processes;
 use crate::support::wait_until;
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "nightly: slow"]
 fn a_single_node_is_not_ready_while_its_joiner_is_dead() {
     let mut cluster = Processes::start(1);
     cluster[1].fill(0..2, &"x".repeat(900_000));

@@ -54,7 +54,7 @@ impl Drop for LoopDisk {
 }
 
 #[test]
-#[ignore = "needs root; run `cargo xtask power-cuts`"]
+#[ignore = "release: needs root; run `cargo xtask power-cuts`"]
 fn no_acknowledged_write_is_lost_when_all_nodes_lose_power() {
     let disk = LoopDisk::new();
     let data = |id| format!("--data={}", disk.path(&format!("data-{id}")).display());
@@ -97,7 +97,7 @@ fn no_acknowledged_write_is_lost_when_all_nodes_lose_power() {
 }
 
 #[test]
-#[ignore = "needs root; run `cargo xtask power-cuts`"]
+#[ignore = "release: needs root; run `cargo xtask power-cuts`"]
 fn a_server_whose_disk_hangs_is_not_ready() {
     let disk = LoopDisk::new();
     let server = Server::start(&[&format!("--data={}", disk.path("data").display())]);

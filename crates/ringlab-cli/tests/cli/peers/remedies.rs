@@ -7,7 +7,7 @@ use super::{await_keys_per_node, await_log};
 use crate::support::wait_until;
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "nightly: slow"]
 fn a_founder_that_founded_again_is_told_how_to_return() {
     let mut cluster = Processes::start(3);
     let contents = cluster[1].fill(0..20, "value");
@@ -59,7 +59,7 @@ fn a_corrupt_manifest_is_rebuilt_once_it_is_moved_away() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "nightly: slow"]
 fn settings_change_again_once_the_dead_lowest_id_is_removed() {
     let mut cluster = Processes::start(3);
     cluster.destroy(1);
@@ -71,7 +71,7 @@ fn settings_change_again_once_the_dead_lowest_id_is_removed() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "nightly: slow"]
 fn a_rolled_back_joiner_tries_again_but_a_removed_node_does_not() {
     let mut cluster = Processes::start(1);
     let contents = cluster[1].fill(0..2, &"x".repeat(900_000));

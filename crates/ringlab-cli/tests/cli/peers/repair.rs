@@ -38,7 +38,7 @@ fn repairs(status: &Value) -> impl Iterator<Item = &Value> {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "nightly: slow"]
 fn a_node_catches_up_unread_after_a_restart_and_after_a_partition() {
     let mut cluster = Processes::start(3);
     cluster.take_down(3).kill();
@@ -54,7 +54,7 @@ fn a_node_catches_up_unread_after_a_restart_and_after_a_partition() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "nightly: slow"]
 fn repair_waits_for_every_node_and_names_one_that_is_down() {
     let mut cluster = Processes::start(3);
     cluster[1].fill(0..20, "v");
@@ -146,7 +146,7 @@ fn a_copy_of_a_running_node_is_refused_and_joins_once_it_is_emptied() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "nightly: slow"]
 fn repair_fails_if_a_corrupt_table_has_no_other_replica() {
     let mut cluster = Processes::start(1);
     cluster[1].fill(0..20, "v");

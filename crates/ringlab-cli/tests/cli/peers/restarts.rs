@@ -10,7 +10,7 @@ use super::processes::Processes;
 use crate::support::{Server, wait_until};
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "nightly: slow"]
 fn a_rolling_restart_fails_no_request() {
     let mut cluster = Processes::start(5);
     // Only a request that is lost, and not one that is slow, may fail.
@@ -54,7 +54,7 @@ fn a_rolling_restart_fails_no_request() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "nightly: slow"]
 fn during_the_shutdown_delay_only_readiness_fails() {
     let server = Server::start(&["--shutdown-delay=600"]);
     let http = server.http();

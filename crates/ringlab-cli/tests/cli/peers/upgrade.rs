@@ -18,7 +18,7 @@ use crate::support::{Server, binary};
 const WRITES_PER_STEP: u64 = 40;
 
 #[test]
-#[ignore = "needs a released binary; run `cargo xtask upgrades`"]
+#[ignore = "release: needs a released binary; run `cargo xtask upgrades`"]
 fn a_released_cluster_is_upgraded_under_load_and_grows_while_mixed() {
     let released = Release::from_environment().program;
     let mut cluster = Processes::start_with(3, &released);
@@ -61,7 +61,7 @@ fn a_released_cluster_is_upgraded_under_load_and_grows_while_mixed() {
 }
 
 #[test]
-#[ignore = "needs a released binary; run `cargo xtask upgrades`"]
+#[ignore = "release: needs a released binary; run `cargo xtask upgrades`"]
 fn a_released_process_is_upgraded_under_load() {
     let (release, urls) = (Release::from_environment(), Urls::default());
     // Small memtables leave records in both tables and logs.
@@ -85,7 +85,7 @@ fn a_released_process_is_upgraded_under_load() {
 }
 
 #[test]
-#[ignore = "needs a released binary; run `cargo xtask upgrades`"]
+#[ignore = "release: needs a released binary; run `cargo xtask upgrades`"]
 fn a_released_pair_of_gateways_is_upgraded_under_load() {
     let (release, urls) = (Release::from_environment(), Urls::default());
     let valkey = Node::start(&[]);

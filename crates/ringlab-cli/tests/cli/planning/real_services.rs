@@ -103,7 +103,7 @@ fn twemproxy_moves_exactly_the_planned_keys() {
 }
 
 #[test]
-#[ignore = "needs other servers"]
+#[ignore = "nightly: needs other servers"]
 fn the_commands_give_each_valkey_node_the_predicted_keys() {
     let (cli, mut cluster) = (workspace(&[]), Cluster::start());
     // Keys in the first slots of each primary keep the plan short. They are awkward for a shell.
@@ -172,7 +172,7 @@ fn the_commands_give_each_valkey_node_the_predicted_keys() {
 }
 
 #[test]
-#[ignore = "needs other servers"]
+#[ignore = "nightly: needs other servers"]
 fn no_error_shows_the_password() {
     let (cli, node) = (workspace(&[]), Node::start(&[]));
     for start in [

@@ -6,7 +6,7 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 use super::*;
 
 #[test]
-#[ignore = "long campaign"]
+#[ignore = "nightly: long campaign"]
 fn proposals_lower_the_real_peak_within_the_budget() {
     let keys = keys(2_000);
     for before in [cluster("ring"), cluster("twemproxy"), replicated(), redis()] {

@@ -45,7 +45,7 @@ fn checked_plan(before: &Topology, change: &Change, options: &Options) -> Plan {
 }
 
 #[test]
-#[ignore = "long campaign"]
+#[ignore = "nightly: long campaign"]
 fn every_placement_matches_a_count() {
     let all = Algorithm::all().map(|algorithm| Topology::new(algorithm, nodes(5)).unwrap());
     for before in all.chain([replicated()]) {

@@ -7,7 +7,7 @@ use ringlab_plan::plan::{self, Change, Options, Report, Step};
 use super::*;
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "nightly: slow"]
 fn balance_stops_once_it_has_built_its_points() {
     // Each candidate has about 160 points for each of 400 units of weight.
     let topology =
@@ -33,7 +33,7 @@ fn balance_stops_once_it_has_built_its_points() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "nightly: slow"]
 fn hot_keys_are_found_after_repeats_are_no_longer_recognized() {
     const ROWS: u64 = 400_000;
     let mut options = Options::default();
@@ -55,7 +55,7 @@ fn hot_keys_are_found_after_repeats_are_no_longer_recognized() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "nightly: slow"]
 fn the_hash_space_suits_every_kind_of_key() {
     let ring = "Datacenter: a\n10.0.0.1 r Up Normal 1 KiB ? 0\n10.0.0.2 r Up Normal 1 KiB ? 4611686018427387904\n";
     let mut options = ParseOptions::default();
@@ -77,7 +77,7 @@ fn the_hash_space_suits_every_kind_of_key() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "nightly: slow"]
 fn a_change_to_another_kind_of_key_is_estimated_or_unknown() {
     let backend = |balance| {
         parse(&format!(
@@ -100,7 +100,7 @@ fn a_change_to_another_kind_of_key_is_estimated_or_unknown() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "nightly: slow"]
 fn a_plan_for_an_empty_input_has_fair_shares_and_no_counts() {
     for text in ["a\nb\nc\n".to_owned(), fixture("redis-slots.txt")] {
         let topology = parse(&text).unwrap();
@@ -113,7 +113,7 @@ fn a_plan_for_an_empty_input_has_fair_shares_and_no_counts() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "nightly: slow"]
 fn too_many_points_name_the_heaviest_node() {
     let check = |error: String| {
         let culprit = "b:81 has the highest weight, 20000000;";

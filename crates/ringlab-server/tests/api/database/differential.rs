@@ -305,7 +305,7 @@ mod real_services {
     use super::*;
 
     #[test]
-    #[ignore = "needs other servers"]
+    #[ignore = "nightly: needs other servers"]
     fn a_database_on_valkey_gives_the_gateways_answers() {
         let nodes = [Node::start(&[]), Node::start(&[])];
         let [mut server, unused] = nodes.each_ref().map(|node| {

@@ -65,7 +65,7 @@ fn the_manuals_table_lists_the_commands_that_it_grants() {
 }
 
 #[test]
-#[ignore = "needs other servers"]
+#[ignore = "nightly: needs other servers"]
 fn the_documented_user_can_wait_for_replicas() {
     let (primary, _replica) = primary_and_replica();
     let server = gateway(create_documented_user(&primary));
@@ -84,7 +84,7 @@ fn the_documented_user_can_wait_for_replicas() {
 }
 
 #[test]
-#[ignore = "needs other servers"]
+#[ignore = "nightly: needs other servers"]
 fn the_documented_user_works_on_the_oldest_redis() {
     let node = Node::start_oldest(&[]);
     let server = gateway(create_documented_user(&node));
@@ -119,7 +119,7 @@ fn a_user_that_sufficed_for_83ff498e_still_does() {
 }
 
 #[test]
-#[ignore = "needs other servers"]
+#[ignore = "nightly: needs other servers"]
 fn a_refusal_names_the_command_also_inside_a_script() {
     for node in [Node::start(&[]), Node::start_oldest(&[])] {
         let server = gateway(node.url());
@@ -135,7 +135,7 @@ fn a_refusal_names_the_command_also_inside_a_script() {
 }
 
 #[test]
-#[ignore = "needs other servers"]
+#[ignore = "nightly: needs other servers"]
 fn a_command_that_the_script_lacks_is_not_taken_for_missing_scripts() {
     let options = ["--rename-command", "EXISTS", ""];
     for node in [Node::start(&options), Node::start_oldest(&options)] {
@@ -146,7 +146,7 @@ fn a_command_that_the_script_lacks_is_not_taken_for_missing_scripts() {
 }
 
 #[test]
-#[ignore = "needs other servers"]
+#[ignore = "nightly: needs other servers"]
 fn a_missing_wait_is_not_taken_for_missing_scripts() {
     let (primary, _replica) = with_replica(Node::start(&["--rename-command", "WAIT", ""]));
     let server = gateway(primary.url());

@@ -42,7 +42,7 @@ fn finish_listing(server: &TestServer, page: &Value) -> (Response, usize) {
 }
 
 #[test]
-#[ignore = "needs other servers"]
+#[ignore = "nightly: needs other servers"]
 fn gateways_share_keys_and_cursors() {
     let cluster = Cluster::start();
     let [first, second] = [0, 4].map(|node| gateway(cluster.nodes[node].url()));
@@ -63,7 +63,7 @@ fn gateways_share_keys_and_cursors() {
 }
 
 #[test]
-#[ignore = "needs other servers"]
+#[ignore = "nightly: needs other servers"]
 fn w_counts_the_replicas_that_confirm() {
     let cluster = Cluster::start();
     let server = gateway(cluster.url());
@@ -143,7 +143,7 @@ impl<'a> Migration<'a> {
 }
 
 #[test]
-#[ignore = "needs other servers"]
+#[ignore = "nightly: needs other servers"]
 fn no_request_fails_while_a_slot_moves() {
     let cluster = Cluster::start();
     let server = gateway(cluster.url());
@@ -182,7 +182,7 @@ fn no_request_fails_while_a_slot_moves() {
 }
 
 #[test]
-#[ignore = "needs other servers"]
+#[ignore = "nightly: needs other servers"]
 fn conditions_and_deadlines_hold_while_a_slot_moves() {
     const KEYS: usize = 6;
     let cluster = Cluster::start();
@@ -238,19 +238,19 @@ fn fails_over_after(signal: &str) {
 }
 
 #[test]
-#[ignore = "needs other servers"]
+#[ignore = "nightly: needs other servers"]
 fn survives_a_primary_that_dies() {
     fails_over_after("KILL");
 }
 
 #[test]
-#[ignore = "needs other servers"]
+#[ignore = "nightly: needs other servers"]
 fn survives_a_primary_that_goes_silent() {
     fails_over_after("STOP");
 }
 
 #[test]
-#[ignore = "needs other servers"]
+#[ignore = "nightly: needs other servers"]
 fn follows_redirects_in_a_tls_cluster_whose_certificate_has_only_a_host_name() {
     for announced in ["localhost", ""] {
         let mut server = TestServer::stopped(1);

@@ -14,7 +14,7 @@ fn begin(server: &TestServer, target: &str, body: &str) -> TcpStream {
 }
 
 #[test]
-#[ignore = "needs other servers"]
+#[ignore = "nightly: needs other servers"]
 fn the_increments_that_wait_share_one_script() {
     let node = Node::start(&[]);
     let server = gateway(node.url());
@@ -34,7 +34,7 @@ fn the_increments_that_wait_share_one_script() {
 }
 
 #[test]
-#[ignore = "needs other servers"]
+#[ignore = "nightly: needs other servers"]
 fn one_key_takes_only_its_share_of_the_requests_and_operations() {
     let node = Node::start(&[]);
     let server = TestServer::with(1, |config| {
@@ -52,7 +52,7 @@ fn one_key_takes_only_its_share_of_the_requests_and_operations() {
 }
 
 #[test]
-#[ignore = "needs other servers"]
+#[ignore = "nightly: needs other servers"]
 fn one_key_takes_only_its_share_of_the_waits_for_copies() {
     let (primary, replica) = primary_and_replica();
     let server = gateway(primary.url());
@@ -65,7 +65,7 @@ fn one_key_takes_only_its_share_of_the_waits_for_copies() {
 }
 
 #[test]
-#[ignore = "needs other servers"]
+#[ignore = "nightly: needs other servers"]
 fn an_idle_watch_fetches_no_values() {
     const BYTES: usize = 1_000_000;
     let node = Node::start(&[]);

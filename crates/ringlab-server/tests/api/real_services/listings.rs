@@ -18,7 +18,7 @@ fn fill(node: &Node, count: u32, padding: u32) {
 }
 
 #[test]
-#[ignore = "needs other servers"]
+#[ignore = "nightly: needs other servers"]
 fn each_gateway_scans_once_for_all_the_pages_and_creates_no_key() {
     let node = Node::start(&[]);
     let servers = [(); 2].map(|()| gateway(node.url()));
@@ -46,7 +46,7 @@ fn each_gateway_scans_once_for_all_the_pages_and_creates_no_key() {
 }
 
 #[test]
-#[ignore = "needs other servers"]
+#[ignore = "nightly: needs other servers"]
 fn a_listing_over_the_limit_is_refused_and_a_narrower_one_is_not() {
     let node = Node::start(&[]);
     let server = gateway(node.url());

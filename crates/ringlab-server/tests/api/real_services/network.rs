@@ -72,7 +72,7 @@ impl Relay {
 }
 
 #[test]
-#[ignore = "needs other servers"]
+#[ignore = "nightly: needs other servers"]
 fn follows_an_address_to_the_promoted_replica() {
     let (old, new) = super::primary_and_replica();
     let (relay, server) = Relay::start(&old);
@@ -88,7 +88,7 @@ fn follows_an_address_to_the_promoted_replica() {
 }
 
 #[test]
-#[ignore = "needs other servers"]
+#[ignore = "nightly: needs other servers"]
 fn follows_an_address_away_from_a_primary_that_keeps_running() {
     let (old, new) = (Node::start(&[]), Node::start(&[]));
     new.run(("SET", "a", "tea"));
@@ -99,7 +99,7 @@ fn follows_an_address_away_from_a_primary_that_keeps_running() {
 }
 
 #[test]
-#[ignore = "needs other servers"]
+#[ignore = "nightly: needs other servers"]
 fn replaces_connections_that_are_dropped_silently() {
     let (primary, _replica) = super::primary_and_replica();
     let (relay, server) = Relay::start(&primary);
@@ -118,7 +118,7 @@ fn replaces_connections_that_are_dropped_silently() {
 }
 
 #[test]
-#[ignore = "needs other servers"]
+#[ignore = "nightly: needs other servers"]
 fn a_conditional_write_that_loses_its_reply_may_be_stored() {
     let (primary, _replica) = super::primary_and_replica();
     let (relay, server) = Relay::start(&primary);
@@ -134,7 +134,7 @@ fn a_conditional_write_that_loses_its_reply_may_be_stored() {
 }
 
 #[test]
-#[ignore = "needs other servers"]
+#[ignore = "nightly: needs other servers"]
 fn a_plain_write_that_is_applied_twice_does_not_restore_an_etag() {
     let node = Node::start(&[]);
     let ((relay, server), direct) = (Relay::start(&node), gateway(node.url()));

@@ -106,7 +106,7 @@ fn observe(server: &TestServer, first_put: &Value, pair: [Operation; 2]) -> Vec<
 }
 
 #[test]
-#[ignore = "needs other servers"]
+#[ignore = "nightly: needs other servers"]
 fn overlapping_operations_end_alike_on_both_backends() {
     let node = Node::start(&[]);
     let servers = [TestServer::new(1), gateway(node.url())];

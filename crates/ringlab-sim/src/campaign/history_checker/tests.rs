@@ -178,7 +178,7 @@ fn checks_only_declared_guarantees() {
 }
 
 #[test]
-#[ignore = "long campaign"]
+#[ignore = "nightly: long campaign"]
 fn accepts_simulated_histories() {
     let mut regular = 0;
     for seed in 0..SEEDS {
@@ -196,7 +196,7 @@ fn accepts_simulated_histories() {
 }
 
 #[test]
-#[ignore = "long campaign"]
+#[ignore = "nightly: long campaign"]
 fn detects_injected_bugs() {
     for bug in [
         InjectedBug::CopyNotStored,

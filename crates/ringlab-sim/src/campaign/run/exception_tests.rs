@@ -293,7 +293,7 @@ impl Interceptor for WastedWrites {
 }
 
 #[test]
-#[ignore = "long campaign"]
+#[ignore = "nightly: long campaign"]
 fn setting_values_aside_in_slices_does_not_hide_wasted_writes() {
     let trial = Trial::from_seed(1_229_209_731);
     let keep = "33,137,204,258".parse().unwrap();

@@ -85,7 +85,7 @@ fn check_seeds(seeds: Range<u64>) {
 }
 
 #[test]
-#[ignore = "long campaign"]
+#[ignore = "nightly: long campaign"]
 fn exported_histories_pass_the_history_checker() {
     for seed in 0..SEEDS.min(100) {
         let history = Trial::from_seed(seed).run(&Keep::All).chronicle;
@@ -334,7 +334,7 @@ fn released_constructors_keep_their_histories() {
 }
 
 #[test]
-#[ignore = "long campaign"]
+#[ignore = "nightly: long campaign"]
 fn only_last_writer_wins_drops_writes() {
     let enables_lww = |&(_, action): &(Duration, TrialAction)| match action {
         TrialAction::Script(Action::Choose(Choice(values), _)) => {

@@ -27,7 +27,7 @@ fn keeps_one_of_two_sufficient_steps() {
 }
 
 #[test]
-#[ignore = "long campaign"]
+#[ignore = "nightly: long campaign"]
 fn stops_at_run_limit() {
     let mut runs = 0;
     shrink(100_000, |_| {

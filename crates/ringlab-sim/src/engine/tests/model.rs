@@ -198,7 +198,7 @@ impl Model {
 }
 
 #[test]
-#[ignore = "long campaign"]
+#[ignore = "nightly: long campaign"]
 fn random_commands_keep_siblings_tombstones_contexts_and_faults() {
     for seed in 0..SEEDS {
         println!("seed {seed}");

@@ -241,7 +241,7 @@ fn links_rewinding_and_branches_include_held_messages() {
 }
 
 #[test]
-#[ignore = "long campaign"]
+#[ignore = "nightly: long campaign"]
 fn copies_agree_with_storage_under_random_actions() {
     for seed in 1..=20_u64 {
         let mut link = start(0, &[(Setting::Strictness, seed % 2)]);

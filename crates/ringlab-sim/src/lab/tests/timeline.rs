@@ -100,7 +100,7 @@ fn a_step_delivers_one_message() {
 }
 
 #[test]
-#[ignore = "long campaign"]
+#[ignore = "nightly: long campaign"]
 fn a_long_run_has_bounded_series_and_evenly_thinned_checkpoints() {
     let mut lab = open(start(1, &[(Setting::Gossip, 0), (Setting::AntiEntropy, 0)]));
     let frame = lab.wait(3_600);

@@ -8,8 +8,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
 
 import { RECIPE_TESTS as tests } from '../../consumers/client/recipe-tests.mjs';
+import { nightly } from '../tier.mjs';
 
-const SEEDS = 1000;
+const SEEDS = nightly ? 1000 : 20;
 
 /** The recipes that need no conditional writes, and so run on a cluster of processes too. */
 const ON_PROCESSES = ['sessions', 'configuration'];
@@ -37,6 +38,7 @@ export async function recipes(check, { simulate, connect }, modules, folder) {
       });
     }
   }
+  if (!nightly) return;
   check('recipes on Valkey Cluster', async (servers) => {
     const url = await servers.clusterGateway();
     const store = {

@@ -9,6 +9,7 @@ import { parseArgs } from 'node:util';
 
 import { check, report } from '../harness.mjs';
 import { programs, replay } from '../programs.mjs';
+import { nightly } from '../tier.mjs';
 import { home, node, packed, tool } from '../workspace.mjs';
 import { adapters } from './adapters.mjs';
 import { inMemory } from './in-memory.mjs';
@@ -58,10 +59,10 @@ for (const program of programs) {
     replay(program, entries.connect(await servers.ringlab())),
   );
 }
-runtimes(checkWithServers, folder);
-isolation(checkWithServers, entries, folder);
+if (nightly) runtimes(checkWithServers, folder);
+if (nightly) isolation(checkWithServers, entries, folder);
 adapters(checkWithServers, entries, folder);
-nestjs(checkWithServers, folder);
+if (nightly) nestjs(checkWithServers, folder);
 await recipes(checkWithServers, { ...entries, ...require('ringlab/testing') }, examplesIn('docs/recipes.md'), folder);
 inMemory(checkWithServers, { ...entries, ...require('ringlab/store') }, folder);
 

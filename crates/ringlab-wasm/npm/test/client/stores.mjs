@@ -6,6 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 
 import { fails } from '../../consumers/client/assert.mjs';
 import { CONTRACT } from '../../consumers/client/contract.mjs';
+import { nightly } from '../tier.mjs';
 
 const RINGLAB = { contexts: true, conditions: true };
 const STORES = {
@@ -22,6 +23,7 @@ const STORES = {
 
 export function stores(check, { connect }) {
   for (const [store, { start, ...features }] of Object.entries(STORES)) {
+    if (!nightly && store !== 'the server') continue;
     for (const { name, run } of CONTRACT) {
       check(`${store}: ${name}`, async (servers) => {
         const url = await start(servers);
@@ -30,16 +32,18 @@ export function stores(check, { connect }) {
     }
   }
 
-  check('a gateway to Valkey Cluster: the whole contract', async (servers) => {
-    const url = await servers.clusterGateway();
-    for (const { run } of CONTRACT)
-      await run({
-        contexts: false,
-        conditions: true,
-        sleep,
-        connect: (options) => connect(url, { timeout: 120_000, ...options }),
-      });
-  });
+  if (nightly) {
+    check('a gateway to Valkey Cluster: the whole contract', async (servers) => {
+      const url = await servers.clusterGateway();
+      for (const { run } of CONTRACT)
+        await run({
+          contexts: false,
+          conditions: true,
+          sleep,
+          connect: (options) => connect(url, { timeout: 120_000, ...options }),
+        });
+    });
+  }
 
   check('a hundred updates at once all count, with two requests each', async (servers) => {
     const spy = mock.fn(fetch);

@@ -130,7 +130,7 @@ fn each_alert_fires_for_its_own_cause_and_none_on_a_healthy_cluster() {
 }
 
 #[test]
-#[ignore = "needs other servers"]
+#[ignore = "nightly: needs other servers"]
 fn failures_fire_an_alert_on_every_route_and_inside_batches() {
     let full = Node::start(&["--maxmemory", "1"]);
     for (method, path, body, expected) in [

@@ -48,7 +48,7 @@ fn detection_time(nodes: u32, seed: u64) -> u32 {
 }
 
 #[test]
-#[ignore = "long campaign"]
+#[ignore = "nightly: long campaign"]
 fn updates_spread_in_logarithmic_time() {
     // Measured: 2.5, 5.0 and 6.3 periods, at most 4, 6 and 7. Pinned at log2(nodes) + 1.
     for (size, limit) in SIZES.into_iter().zip([5, 8, 11]) {
@@ -58,7 +58,7 @@ fn updates_spread_in_logarithmic_time() {
 }
 
 #[test]
-#[ignore = "long campaign"]
+#[ignore = "nightly: long campaign"]
 fn detects_crash_soon_after_suspicion_timeout() {
     for (size, timeout) in SIZES.into_iter().zip([8, 14, 20]) {
         let periods = longest("down", size, |seed| detection_time(size.0, seed));
@@ -70,7 +70,7 @@ fn detects_crash_soon_after_suspicion_timeout() {
 }
 
 #[test]
-#[ignore = "long campaign"]
+#[ignore = "nightly: long campaign"]
 fn sends_two_messages_per_period_at_any_size() {
     for (nodes, _) in SIZES {
         let mut cluster = GossipCluster::new(nodes, 1);
