@@ -18,6 +18,7 @@ mod update;
 mod wait;
 mod stamp;
 mod scan;
+mod slot;
 mod sorted;
 mod listings;
 mod overview;

@@ -2,10 +2,10 @@
 
 use futures_util::future::join_all;
 use redis::{Value, cmd};
-use ringlab_plan::placement::redis_slot;
 
 use super::Gateway;
 use super::failure::api_error;
+use super::slot::slot_of;
 use super::topology::Node;
 
 /// Enough to find a key even for a node that has one slot.
@@ -25,7 +25,7 @@ impl Gateway {
     async fn probe(&self, node: &Node) -> Option<String> {
         let random = getrandom::u64().ok()?;
         let mut keys = (0..CANDIDATES_MAX).map(|index| format!("ringlab-probe-{random:x}-{index}"));
-        let key = keys.find(|key| node.serves(redis_slot(key.as_bytes())))?;
+        let key = keys.find(|key| node.serves(slot_of(key.as_bytes())))?;
         let command = cmd("SET").arg(key).arg("").arg("XX").clone();
         let reply = self
             .monitor

@@ -2,12 +2,10 @@
 
 use redis::InfoDict;
 use ringlab_client::{ValkeyNode, ValkeyStatus};
-use ringlab_plan::placement::redis_slot;
 
 use super::clock::Clock;
 use super::endpoint::{Address, Options};
-
-const SLOTS: u16 = 16_384;
+use super::slot::{SLOTS, slot_of};
 
 #[derive(Clone, Debug)]
 pub(crate) struct Topology {
@@ -89,7 +87,7 @@ impl Topology {
     }
 
     pub(super) fn primary_of(&self, key: &[u8]) -> Option<&Node> {
-        let slot = redis_slot(key);
+        let slot = slot_of(key);
         self.nodes.iter().find(|node| node.serves(slot))
     }
 

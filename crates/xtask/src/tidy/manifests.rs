@@ -12,7 +12,7 @@ const INTERNAL: &[(&str, &[&str])] = &[
     ("sim", &["core", "keyfile"]),
     ("disk", &["core"]),
     ("wire", &["core"]),
-    ("server", &["client", "core", "disk", "plan", "wire"]),
+    ("server", &["client", "core", "disk", "wire"]),
     ("client", &[]),
     ("cli", &["client", "core", "keyfile", "plan", "server"]),
     ("loadgen", &[]),
