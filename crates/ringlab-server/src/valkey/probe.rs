@@ -1,7 +1,9 @@
 //! Finds the primaries that refuse writes. `INFO` cannot tell, because that depends on their settings.
 
+use std::time::Duration;
+
 use futures_util::future::join_all;
-use redis::{Value, cmd};
+use redis::cmd;
 
 use super::Gateway;
 use super::failure::api_error;
@@ -10,6 +12,7 @@ use super::topology::Node;
 
 /// Enough to find a key even for a node that has one slot.
 const CANDIDATES_MAX: u32 = 1 << 18;
+const REPLY_TIME_MAX: Duration = Duration::from_secs(1);
 
 impl Gateway {
     /// Describes why each primary that is up refuses writes, if it does.
@@ -27,12 +30,10 @@ impl Gateway {
         let mut keys = (0..CANDIDATES_MAX).map(|index| format!("ringlab-probe-{random:x}-{index}"));
         let key = keys.find(|key| node.serves(slot_of(key.as_bytes())))?;
         let command = cmd("SET").arg(key).arg("").arg("XX").clone();
-        let reply = self
-            .monitor
-            .connections
-            .query(&node.address, &command)
-            .await;
-        let error = reply.and_then(Value::extract_error).err()?;
+        // While Valkey pauses writes, this blocks its connection, so no request may share that.
+        let mut connection = self.monitor.endpoint().connect(&node.address).await.ok()?;
+        connection.set_response_timeout(REPLY_TIME_MAX);
+        let error = command.exec_async(&mut connection).await.err()?;
         matches!(error.code(), Some("OOM" | "MISCONF" | "NOREPLICAS"))
             .then(|| format!("{} refuses writes: {}", node.address, api_error(error)))
     }

@@ -62,6 +62,29 @@ fn refuses_what_valkey_cannot_offer() {
 
 #[test]
 #[ignore = "needs other servers"]
+fn a_status_request_holds_up_no_read_while_writes_are_paused() {
+    let node = Node::start(&[]);
+    let server = gateway(node.url());
+    server.put("a", "tea").assert(204);
+    // The oldest is the one that requests share. The gateway would replace it if it were blocked.
+    let connections = || {
+        let clients: String = node.query(("CLIENT", "LIST"));
+        Vec::from_iter(
+            clients
+                .lines()
+                .filter_map(|line| Some(line.split_once(' ')?.0.to_owned())),
+        )
+    };
+    let shared = connections().remove(0);
+    node.run(("CLIENT", "PAUSE", 600_000, "WRITE"));
+    assert!(server.status()["write_refusals"].is_null());
+    assert_eq!(server.get("a").assert(200).text(), "tea");
+    server.call("GET /readyz").assert(200);
+    assert!(connections().contains(&shared));
+}
+
+#[test]
+#[ignore = "needs other servers"]
 fn shares_strings_with_other_clients_and_spares_other_types() {
     let node = Node::start(&[]);
     let server = gateway(node.url());
