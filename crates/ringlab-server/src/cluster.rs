@@ -24,6 +24,7 @@ mod admin;
 mod compaction;
 mod repair;
 mod membership;
+mod disk_space;
 mod plan;
 mod settings;
 mod status;

@@ -5,6 +5,7 @@
 //! part of the stable API.
 
 mod commands;
+mod disk_space;
 mod joining;
 mod local_report;
 mod problems;
@@ -22,6 +23,7 @@ use crate::store::protocol::layout::{Change, Layout, Lead, Placement, Step};
 use crate::store::storage::RangeSet;
 
 pub use self::commands::{Submission, no_node};
+pub use self::disk_space::SharedDisk;
 pub use self::joining::{JoinProgress, REJOIN_DELAY};
 pub use self::local_report::LocalReport;
 pub use self::problems::Problem;

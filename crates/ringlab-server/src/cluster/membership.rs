@@ -158,6 +158,7 @@ impl Cluster {
             return Ok((plan, change.after));
         }
         view.check_removable(&lost, options.force)?;
+        self.check_room(&view, &change.after)?;
         for node in &request.add {
             match &self.peers {
                 Some(peers) => self.recruit(peers, node.id, options.process.as_deref())?,

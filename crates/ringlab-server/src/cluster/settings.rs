@@ -32,6 +32,10 @@ pub(super) fn apply(base: Config, values: &[(String, String)]) -> Result<Config,
 }
 
 impl Cluster {
+    pub(crate) fn config(&self) -> Config {
+        self.view().config()
+    }
+
     pub(crate) fn settings(&self) -> SettingList {
         let current = self.view().config();
         let entries = Parameter::all().map(|parameter| entry(parameter, &current));
@@ -66,9 +70,12 @@ impl Cluster {
         }
         let sizes = wanted.settings().quorum_config();
         let changes_layout = sizes != current.settings().quorum_config();
+        let ring = view.layout.reads().clone();
+        let target = Placement { ring, sizes };
         if changes_layout {
             view.check_settled()?;
             view.check_unblocked(&[])?;
+            self.check_room(&view, &target)?;
         }
         let decider = view.decider(&[])?;
         if view.down().contains(&decider) {
@@ -88,8 +95,7 @@ impl Cluster {
                     .serving()
                     .all(|(_, report)| is_wanted(report.settings.config))
         })?;
-        let ring = view.layout.reads().clone();
-        Ok(changes_layout.then_some((version, Placement { ring, sizes })))
+        Ok(changes_layout.then_some((version, target)))
     }
 }
 
