@@ -2,17 +2,18 @@
 //! bar counts only stored keys.
 
 use std::fs::File;
-use std::io::{self, IsTerminal, Read};
-use std::mem::replace;
+use std::io::{self, IsTerminal, Read, Seek};
+use std::mem::take;
+use std::os::fd::AsFd;
 use std::path::{Path, PathBuf};
 use std::thread;
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Context, Result, anyhow, ensure};
 use clap::Args;
 use indicatif::ProgressBar;
-use ringlab_client::ImportResponse;
 use ringlab_client::http::{Client, Method};
-use ringlab_core::store::backup::Kind;
+use ringlab_client::{ApiError, ImportResponse};
+use ringlab_core::store::backup::{self, Kind, RepeatedKeys};
 use serde_json::json;
 
 use super::reader::read_lines;
@@ -38,16 +39,19 @@ pub(crate) struct Import {
 
 impl ClientCommand for Import {
     fn run(self, client: &Client, output: Output) -> Result<()> {
-        let source: Box<dyn Read> = if self.file == Path::new("-") {
+        let mut source = if self.file == Path::new("-") {
             ensure!(
                 !io::stdin().is_terminal(),
                 "no backup; name a file or pipe one in"
             );
-            Box::new(io::stdin())
+            File::from(io::stdin().as_fd().try_clone_to_owned()?)
         } else {
             let file = File::open(&self.file);
-            Box::new(file.with_context(|| format!("cannot read {}", self.file.display()))?)
+            file.with_context(|| format!("cannot read {}", self.file.display()))?
         };
+        if self.missing_only {
+            source = check_repeats(source).context("nothing was imported")?;
+        }
         let bar = output.progress();
         let result = self.upload(source, client, &bar);
         let keys = bar.position();
@@ -56,6 +60,36 @@ impl ClientCommand for Import {
             .with_context(|| format!("the import stopped with {} confirmed", key_count(keys)))?;
         output.print(&json!(total), &describe(&total))
     }
+}
+
+/// Looks for repeated keys before anything is stored, because a later import of missing keys would not
+/// replace the older values. Returns the backup, ready to be read again.
+fn check_repeats(mut source: File) -> Result<File> {
+    if !source.metadata()?.is_file() {
+        source = spool(source).context(
+            "cannot copy the backup to a temporary file; name a file instead, or set TMPDIR",
+        )?;
+    }
+    let start = source.stream_position()?;
+    let (mut repeated, mut checked) = (RepeatedKeys::default(), Ok(()));
+    // Damage ends this pass. The upload reports it, after it has restored the intact part.
+    let _ = read_lines(&source, |line| {
+        if let Some(record) = line.record().map_err(|error| anyhow!("{error}"))? {
+            checked = repeated.check(line.number, &record);
+        }
+        ensure!(checked.is_ok());
+        Ok(())
+    });
+    checked.map_err(|error| anyhow!("{error}"))?;
+    source.seek(io::SeekFrom::Start(start))?;
+    Ok(source)
+}
+
+fn spool(mut pipe: File) -> io::Result<File> {
+    let mut copy = tempfile::tempfile()?;
+    io::copy(&mut pipe, &mut copy)?;
+    copy.rewind()?;
+    Ok(copy)
 }
 
 fn describe(total: &ImportResponse) -> Vec<String> {
@@ -89,7 +123,7 @@ impl Import {
         let send = |lines| self.send(client, lines);
         thread::scope(|scope| {
             let mut uploads = Uploads::new(scope, &send, bar);
-            let mut batch = Lines::starting_at(1);
+            let mut batch = Lines::default();
             let read = read_lines(source, |line| {
                 if let Kind::Header(estimated_keys) = line.kind {
                     set_total(bar, bar.position().saturating_add(estimated_keys));
@@ -98,7 +132,7 @@ impl Import {
                     return Ok(());
                 };
                 if !batch.has_room_for(&line) {
-                    uploads.start(replace(&mut batch, Lines::starting_at(line.number)))?;
+                    uploads.start(take(&mut batch))?;
                 }
                 batch.add(&line, key);
                 Ok(())
@@ -112,12 +146,15 @@ impl Import {
         })
     }
 
-    fn send(&self, client: &Client, batch: Vec<u8>) -> Result<ImportResponse> {
+    fn send(&self, client: &Client, mut batch: Vec<u8>) -> Result<ImportResponse, ApiError> {
+        if batch.is_empty() {
+            batch = [backup::header(0), backup::trailer(0)].concat();
+        }
         let request = client
             .request(Method::POST, "/v1/admin/import")
             .query("w", self.w)
             .query("missing_only", self.missing_only.then_some(true))
             .query("skip_siblings", self.skip_siblings.then_some(true));
-        Ok(request.body("application/x-ndjson", batch).fetch()?)
+        request.body("application/x-ndjson", batch).fetch()
     }
 }

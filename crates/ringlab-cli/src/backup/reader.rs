@@ -22,14 +22,17 @@ pub(super) fn read_lines(
         let chunk = source.fill_buf()?;
         let length = chunk.len();
         if length == 0 {
-            return reader.finish(false).map_err(|error| anyhow!("{error}"));
+            return reader.finish().map_err(|error| anyhow!("{error}"));
         }
         reader.push(chunk);
         source.consume(length);
         while let Some(line) = reader.next_line().map_err(|error| anyhow!("{error}"))? {
             if let Kind::Error = line.kind {
-                let ErrorLine { error } = serde_json::from_slice(line.json)?;
-                bail!(anyhow!(error).context(format!("line {}", line.number)));
+                let error = match serde_json::from_slice(line.json) {
+                    Ok(ErrorLine { error }) => anyhow!(error),
+                    Err(_) => anyhow!("the export failed here; export again"),
+                };
+                bail!(error.context(format!("line {}", line.number)));
             }
             visit(line)?;
         }

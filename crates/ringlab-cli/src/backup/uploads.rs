@@ -4,25 +4,24 @@
 use std::collections::{HashSet, VecDeque};
 use std::thread::{Scope, ScopedJoinHandle};
 
-use anyhow::{Context, Result};
+use anyhow::Result;
 use indicatif::ProgressBar;
 use ringlab_client::http::decode_key;
-use ringlab_client::{Batch, ImportResponse};
+use ringlab_client::{ApiError, Batch, ImportResponse};
 use ringlab_core::store::backup::Line;
 
 /// Enough to keep the server's nodes busy, but few enough to store well within `--timeout`.
-const BATCH_LINES: u64 = 4096;
+const BATCH_LINES: usize = 4096;
 const IN_FLIGHT_MAX: usize = 2;
 
 /// Sends lines of a backup to the server.
-type Sender<'a> = &'a (dyn Fn(Vec<u8>) -> Result<ImportResponse> + Sync);
+type Sender<'a> = &'a (dyn Fn(Vec<u8>) -> Result<ImportResponse, ApiError> + Sync);
 
-/// A batch of consecutive lines.
+/// A batch of records, one on each line.
+#[derive(Default)]
 pub(super) struct Lines {
-    /// The number of the first line.
-    first: u64,
-    /// The number of the line after the last.
-    next: u64,
+    /// The line on which each starts in the file.
+    numbers: Vec<u64>,
     bytes: Vec<u8>,
     keys: HashSet<Vec<u8>>,
 }
@@ -42,34 +41,22 @@ struct Upload<'scope> {
 }
 
 impl Lines {
-    pub(super) fn starting_at(first: u64) -> Self {
-        Self {
-            first,
-            next: first,
-            bytes: Vec::new(),
-            keys: HashSet::new(),
-        }
-    }
-
     pub(super) const fn is_empty(&self) -> bool {
         self.bytes.is_empty()
     }
 
     pub(super) fn has_room_for(&self, line: &Line<'_>) -> bool {
-        let newlines = line.number.saturating_sub(self.next) as usize + 1;
-        let fits = self.bytes.len() + line.json.len() + newlines <= Batch::PROXY_BYTES_MAX;
-        line.number.max(self.next) - self.first < BATCH_LINES && (fits || self.is_empty())
+        let fits = self.bytes.len() + line.json.len() < Batch::PROXY_BYTES_MAX;
+        self.numbers.len() < BATCH_LINES && (fits || self.is_empty())
     }
 
     /// Adds a record. An invalid key is left for the server to report.
     pub(super) fn add(&mut self, line: &Line<'_>, key: &str) {
-        // Blank lines keep the server's line numbers in step with the file's.
-        self.bytes.extend((self.next..line.number).map(|_| b'\n'));
         // Servers of earlier releases need each record on one line.
         self.bytes
             .extend(line.json.iter().filter(|&&byte| byte != b'\n'));
         self.bytes.push(b'\n');
-        self.next = line.number.max(self.next) + 1;
+        self.numbers.push(line.number);
         self.keys.extend(decode_key(key.as_bytes()));
     }
 }
@@ -94,7 +81,9 @@ impl<'scope, 'env> Uploads<'scope, 'env> {
     pub(super) fn start(
         &mut self,
         Lines {
-            first, bytes, keys, ..
+            numbers,
+            bytes,
+            keys,
         }: Lines,
     ) -> Result<()> {
         let must_join =
@@ -103,7 +92,7 @@ impl<'scope, 'env> Uploads<'scope, 'env> {
             self.join_oldest()?;
         }
         let send = self.send;
-        let upload = move || send(bytes).with_context(|| format!("batch starting at line {first}"));
+        let upload = move || send(bytes).map_err(|error| renumber(error, &numbers).into());
         let thread = self.scope.spawn(upload);
         self.in_flight.push_back(Upload { keys, thread });
         Ok(())
@@ -119,7 +108,9 @@ impl<'scope, 'env> Uploads<'scope, 'env> {
 
     fn join_oldest(&mut self) -> Result<()> {
         if let Some(upload) = self.in_flight.pop_front() {
-            let response = upload.thread.join().expect("an upload does not panic")?;
+            let result = upload.thread.join().expect("an upload does not panic");
+            // The error of a later batch must not replace this one.
+            let response = result.inspect_err(|_| self.in_flight.clear())?;
             self.bar.inc(response.imported.keys + response.kept);
             self.total.imported.keys += response.imported.keys;
             self.total
@@ -131,6 +122,19 @@ impl<'scope, 'env> Uploads<'scope, 'env> {
         }
         Ok(())
     }
+}
+
+/// Replaces the line of a batch, which the server names, with that of the file.
+fn renumber(mut error: ApiError, numbers: &[u64]) -> ApiError {
+    let renumbered = error.message.strip_prefix("line ").and_then(|rest| {
+        let (line, cause) = rest.split_once(':')?;
+        let index = line.parse::<usize>().ok()?.checked_sub(1)?;
+        Some(format!("line {}:{cause}", numbers.get(index)?))
+    });
+    if let Some(message) = renumbered {
+        error.message = message;
+    }
+    error
 }
 
 #[cfg(test)]
@@ -155,7 +159,7 @@ mod tests {
         thread::scope(|scope| {
             let mut uploads = Uploads::new(scope, &send, &bar);
             for (index, key) in (0..).zip(keys) {
-                let mut lines = Lines::starting_at(1);
+                let mut lines = Lines::default();
                 let kind = Kind::Record(key.into());
                 lines.add(
                     &Line {

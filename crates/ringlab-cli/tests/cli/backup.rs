@@ -191,3 +191,77 @@ fn an_export_that_finds_nothing_sets_the_previous_backup_aside() {
     );
     assert!(!server.path("backup.aside.2").exists());
 }
+
+#[test]
+fn the_command_the_route_and_the_library_name_the_same_line() {
+    let server = Server::start(&["--nodes=1", "--set=siblings-max=1"]);
+    let cluster = ringlab_core::Cluster::builder()
+        .node("a")
+        .setting("siblings-max", "1");
+    let mut cluster = cluster.build().unwrap();
+    let good = r#"{"key":"a","siblings":[{"value":"YQ=="}]}"#;
+    let bad = good.replace("YQ", "!!");
+    // The command sends each of these in a batch of its own.
+    let padded = |record: &str| record.replacen(',', &format!(",{}", " ".repeat(600_000)), 1);
+    for (text, line) in [
+        (String::new(), 1),
+        (format!("{good}{good}\n{bad}"), 2),
+        (format!("{good}\n{{\"error\":1}}"), 2),
+        (format!("{HEADER}\n{RECORD}\n{bad}"), 2),
+        ([good, &bad, &bad, &bad, &bad].map(padded).join("\n\n"), 3),
+    ] {
+        let line = format!("line {line}: ");
+        let error = cluster.import(&text).unwrap_err().to_string();
+        assert!(error.contains(&line), "{error}");
+        fs::write(server.path("backup"), &text).unwrap();
+        let status = if text.contains(RECORD) { 4 } else { 1 };
+        server.fails(&["import", "backup"], status, &format!("confirmed: {line}"));
+        let compact = text.replace(' ', "");
+        let (_, body) = server
+            .http()
+            .send("POST", "/v1/admin/import", &compact)
+            .unwrap();
+        assert!(body.contains(&line), "{body}");
+    }
+    fs::write(
+        server.path("backup"),
+        server.ok(&["export", "--prefix=none"]),
+    )
+    .unwrap();
+    assert_eq!(server.json(&["import", "backup"])["keys"], 0);
+}
+
+#[test]
+fn an_import_of_missing_keys_stores_nothing_of_joined_backups_that_differ() {
+    let server = Server::start(&["--nodes=1"]);
+    let joined = [RECORD, &RECORD.replace("YQ", "Yw")].join(&"\n".repeat(5000));
+    let output = server.run(&["import", "--missing-only"], joined.as_bytes());
+    let (_, body) = server
+        .http()
+        .send("POST", "/v1/admin/import?missing_only=true", &joined)
+        .unwrap();
+    for message in [String::from_utf8(output.stderr).unwrap(), body] {
+        assert!(message.contains("line 5001: key"), "{message}");
+    }
+    assert!(server.contents().is_empty());
+    let output = server.run(&["import", "--missing-only"], RECORD.repeat(2).as_bytes());
+    assert!(output.status.success(), "{output:?}");
+    assert_eq!(server.contents()["cart"], ["a", "b"]);
+}
+
+#[test]
+fn an_import_of_missing_keys_can_be_repeated_with_the_limit_that_it_asked_for() {
+    for (setting, needed, status) in [
+        ("siblings-max", 2, 4),
+        ("sibling-bytes-max", 21, 4),
+        ("value-bytes-max", 12, 1),
+    ] {
+        let server = Server::start(&["--nodes=1", &format!("--set={setting}={}", needed - 1)]);
+        fs::write(server.path("backup"), RECORD.replace("Yg==", "bWlsaw==")).unwrap();
+        let import = ["import", "backup", "--missing-only"];
+        server.fails(&import, status, &format!("needs a {setting} of {needed}"));
+        server.ok(&["settings", &format!("{setting}={needed}")]);
+        server.ok(&import);
+        assert_eq!(server.contents()["cart"], ["a", "milk"]);
+    }
+}

@@ -24,6 +24,7 @@ impl ImportOptions {
     }
 
     /// Leaves the keys that have a value as they are. Deleted keys count as missing, and so come back.
+    /// A backup with two different records of one key is then refused.
     pub const fn missing_only(mut self, missing_only: bool) -> Self {
         self.missing_only = missing_only;
         self
@@ -110,6 +111,7 @@ impl Cluster {
         options: ImportOptions,
     ) -> Result<Imported> {
         let (mut reader, mut imported) = (backup::Reader::default(), Imported::default());
+        let mut repeated = backup::RepeatedKeys::default();
         let mut draft = self.clone();
         draft.reseed(token(backup.as_ref()).0 ^ self.unix_millis());
         for chunk in backup.as_ref().chunks(CHUNK_BYTES) {
@@ -118,14 +120,18 @@ impl Cluster {
                 let Some(record) = line.record()? else {
                     continue;
                 };
-                let result = draft.import_record(record, options, &mut imported);
+                if options.missing_only {
+                    repeated.check(line.number, &record)?;
+                }
+                let result = backup::check_limits(&record.objects, &self.config)
+                    .and_then(|()| draft.import_record(record, options, &mut imported));
                 result.map_err(|mut error| {
                     error.may_be_stored = false;
                     backup::at_line(line.number, error)
                 })?;
             }
         }
-        reader.finish(false)?;
+        reader.finish()?;
         *self = draft;
         Ok(imported)
     }

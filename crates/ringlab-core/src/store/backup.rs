@@ -6,12 +6,16 @@
 //!
 //! This module is public only for the server and the command. It is not part of the stable API.
 
+mod limits;
 mod reader;
+mod repeats;
 mod splitter;
 
 use serde::{Deserialize, Serialize};
 
+pub use self::limits::check_limits;
 pub use self::reader::{Kind, Line, Reader, Restored, at_line};
+pub use self::repeats::RepeatedKeys;
 use super::api::{ApiResult, Code, Entry, KEY_BYTES_MAX, Object, check_key};
 use super::text::{encode_key, encode_value};
 

@@ -107,3 +107,27 @@ fn an_import_of_missing_keys_keeps_the_others_and_counts_what_has_expired() {
     assert_eq!((imported.keys, imported.expired, imported.kept), (1, 1, 1));
     assert_eq!(cluster.get("cart").unwrap().unwrap(), "newer");
 }
+
+#[test]
+fn an_import_of_missing_keys_refuses_a_repeated_key_only_if_its_records_differ() {
+    let mut cluster = three().build().unwrap();
+    let options = crate::cluster::ImportOptions::new().missing_only(true);
+    for (old, new, message) in [
+        (
+            "dGVh",
+            "cnll",
+            "line 7: key \"cart\" has other values on line 3",
+        ),
+        ("801000", "802000", "line 6: "),
+        ("text/csv", "text/css", "line 6: "),
+    ] {
+        let later = BACKUP.replace(old, new).replace("cart", "c%61rt");
+        assert_fails(
+            cluster.import_with(BACKUP.to_owned() + &later, options),
+            Code::BadRequest,
+            message,
+        );
+    }
+    let imported = cluster.import_with(BACKUP.repeat(2), options).unwrap();
+    assert_eq!((imported.keys, imported.kept), (2, 2));
+}

@@ -93,10 +93,10 @@ impl Reader {
         }))
     }
 
-    /// Checks that the input may end here. Input without any line is an error unless `may_be_empty`.
-    pub fn finish(&self, may_be_empty: bool) -> ApiResult<()> {
+    /// Checks that the input may end here.
+    pub fn finish(&self) -> ApiResult<()> {
         let mut checked = self.splitter.check_ended().and(self.check_complete());
-        if !self.has_lines && !may_be_empty {
+        if !self.has_lines {
             checked = checked.and(Err(damaged("the backup is empty")));
         }
         checked.map_err(|error| at_line(self.splitter.line(), error))

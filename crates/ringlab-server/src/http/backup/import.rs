@@ -10,8 +10,9 @@ use axum::extract::State;
 use axum::http::Uri;
 use futures_util::future::join_all;
 use ringlab_client::ImportResponse;
+use ringlab_core::store::Config;
 use ringlab_core::store::api::{Object, Precondition, Quorum, Write};
-use ringlab_core::store::backup::{Line, Reader, Restored, at_line};
+use ringlab_core::store::backup::{Line, Reader, RepeatedKeys, Restored, at_line, check_limits};
 use tokio::time::Instant;
 
 use super::with_retries;
@@ -43,7 +44,10 @@ enum Fate {
 struct Import<'a> {
     app: &'a App,
     quorum: Quorum,
+    /// The limits on a record. A gateway has no settings.
+    config: Option<Config>,
     missing_only: bool,
+    repeated: RepeatedKeys,
     batch: Vec<Pending>,
     batch_bytes: usize,
     has_written: bool,
@@ -78,7 +82,9 @@ pub(super) async fn import_keys(
     let mut import = Import {
         app: &app,
         quorum: query.quorum()?,
+        config: app.store.cluster().map(|cluster| cluster.config()).ok(),
         missing_only: query.flag("missing_only")?,
+        repeated: RepeatedKeys::default(),
         batch: Vec::new(),
         batch_bytes: 0,
         has_written: false,
@@ -98,7 +104,10 @@ impl Import<'_> {
         let (mut reader, mut reservation) = (Reader::default(), Reservation::default());
         while let Some(chunk) = buffers.next_chunk(&mut chunks, Instant::now()).await? {
             reader.push(&chunk);
-            let held = self.batch_bytes + self.skipped_bytes + reader.buffered_bytes();
+            let held = self.batch_bytes
+                + self.skipped_bytes
+                + self.repeated.bytes()
+                + reader.buffered_bytes();
             buffers.grow(&mut reservation, held)?;
             while let Some(line) = reader.next_line()? {
                 self.add(&line)?;
@@ -107,7 +116,7 @@ impl Import<'_> {
                 }
             }
         }
-        reader.finish(true)?;
+        reader.finish()?;
         self.flush().await
     }
 
@@ -115,6 +124,16 @@ impl Import<'_> {
         let Some(record) = line.record()? else {
             return Ok(());
         };
+        if self.missing_only {
+            self.repeated
+                .check(line.number, &record)
+                .map_err(|mut error| {
+                    if self.has_written {
+                        error.message += ", after deleting the keys that this import has restored";
+                    }
+                    error
+                })?;
+        }
         // Even a value that seems to have expired is stored, so that no wrong clock can delete a key.
         let has_expired = record.has_expired(self.app.backend.unix_millis(&record.key));
         let Restored { key, mut objects } = record;
@@ -124,6 +143,9 @@ impl Import<'_> {
                 let skipped = self.skip(encode_key(&key), objects.len());
                 return skipped.map_err(|error| at_line(line.number, error));
             }
+        }
+        if let Some(config) = &self.config {
+            check_limits(&objects, config).map_err(|error| at_line(line.number, error))?;
         }
         self.batch.push(Pending {
             line: line.number,
@@ -246,9 +268,32 @@ impl Import<'_> {
         write.context = Some(found.context);
         for object in &record.objects {
             write.object = Some(object.clone());
-            with_retries(|| backend.write(&write)).await?;
+            if let Err(mut error) = with_retries(|| backend.write(&write)).await {
+                if record.objects.len() > 1 && self.remove_partial(record).await.is_err() {
+                    error.message += "; this key may have only some of its values, so delete it before you import again";
+                }
+                return Err(error);
+            }
         }
         Ok(Fate::Stored)
+    }
+
+    /// Deletes a record that was stored in part, which a repeated import would take for a newer value.
+    async fn remove_partial(&self, record: &Pending) -> ApiResult<()> {
+        let backend = &self.app.backend;
+        let found = with_retries(|| backend.read(&record.key, Quorum::default())).await?;
+        let is_imported = |found: &Object| {
+            record
+                .objects
+                .iter()
+                .any(|object| object.bytes == found.bytes)
+        };
+        if !found.objects.is_empty() && found.objects.iter().all(is_imported) {
+            let mut delete = Write::replacing(record.key.clone(), None, self.quorum);
+            delete.context = Some(found.context);
+            with_retries(|| backend.write(&delete)).await?;
+        }
+        Ok(())
     }
 
     /// Writes all values with the same context, so they replace the old ones but not each other.

@@ -1,0 +1,63 @@
+//! Finds keys that have two different records, as in joined backups.
+
+use std::collections::BTreeMap;
+use std::hash::{Hash, Hasher};
+
+use seahash::SeaHasher;
+
+use super::{Restored, at_line};
+use crate::store::api::{ApiError, ApiResult, Object};
+use crate::store::text::encode_key;
+
+/// Guards an import of missing keys. That would keep a key's first record, whereas any other import
+/// keeps its last.
+#[derive(Debug, Default)]
+pub struct RepeatedKeys {
+    /// The first record of each key, by a hash of the key.
+    first: BTreeMap<[u64; 2], Seen>,
+}
+
+#[derive(Debug)]
+struct Seen {
+    line: u64,
+    digest: u64,
+}
+
+impl RepeatedKeys {
+    /// Remembers the record on `line`. Fails if an earlier one gave its key other values.
+    pub fn check(&mut self, line: u64, record: &Restored) -> ApiResult<()> {
+        let key = [
+            seahash::hash(&record.key),
+            seahash::hash_seeded(&record.key, 1, 2, 3, 4),
+        ];
+        let digest = record.objects.iter().map(digest).fold(0, u64::wrapping_add);
+        let first = self.first.entry(key).or_insert(Seen { line, digest });
+        if first.digest == digest {
+            return Ok(());
+        }
+        let error = ApiError::bad_request(format!(
+            "key \"{:.200}\" has other values on line {}, and an import of missing keys would keep \
+             those; import the backups one at a time, newest first",
+            encode_key(&record.key),
+            first.line
+        ));
+        Err(at_line(line, error))
+    }
+
+    /// Returns roughly how much memory this holds. The nodes of a B-tree are at least half full.
+    #[must_use]
+    pub fn bytes(&self) -> usize {
+        2 * self.first.len() * size_of::<([u64; 2], Seen)>()
+    }
+}
+
+fn digest(object: &Object) -> u64 {
+    let mut hasher = SeaHasher::new();
+    (
+        object.content_type_or_default(),
+        &object.bytes,
+        object.expires_at,
+    )
+        .hash(&mut hasher);
+    hasher.finish()
+}
