@@ -255,6 +255,25 @@ impl Ring {
             .unwrap_or_else(|| self.preference_list_slow(token, count, replication.spread))
     }
 
+    /// Iterates lazily over every storage node, clockwise from `token`. Each is the primary that the
+    /// token would have without those before it. O(points passed).
+    pub fn walk(&self, token: Token) -> impl Iterator<Item = NodeId> {
+        let position = self.points.locate(&self.nodes, token);
+        let mut seen = Vec::<u64>::new();
+        let is_new = move |slot: &Slot| {
+            let (word, bit) = (usize::from(slot / 64), 1 << (slot % 64));
+            seen.resize(seen.len().max(word + 1), 0);
+            let is_new = seen[word] & bit == 0;
+            seen[word] |= bit;
+            is_new
+        };
+        let slots = self.points.clockwise(position).map(|point| point.slot);
+        slots
+            .filter(is_new)
+            .filter_map(|slot| self.nodes.id(slot))
+            .take(self.storage_nodes())
+    }
+
     /// Iterates over the nodes in id order. O(1) per node.
     pub fn nodes(&self) -> impl Iterator<Item = &NodeSpec> {
         self.nodes.slots().iter().map(|&slot| self.nodes.spec(slot))

@@ -141,6 +141,16 @@ impl HashRing {
         self.preference_list(Token(token), n, zones)
     }
 
+    /// Returns the first `count` storage nodes clockwise from `token`, or all if there are fewer.
+    #[must_use]
+    pub fn walk(&self, token: u64, count: usize) -> Vec<u32> {
+        self.ring
+            .walk(Token(token))
+            .take(count)
+            .map(|NodeId(id)| id)
+            .collect()
+    }
+
     /// Returns a node's weight in thousandths.
     #[must_use]
     pub fn weight(&self, node: u32) -> u32 {

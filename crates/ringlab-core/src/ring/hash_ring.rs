@@ -96,6 +96,22 @@ impl HashRing {
         (0..list.len()).filter_map(move |index| self.name(list[index]))
     }
 
+    /// Iterates lazily over every node with a positive weight, in the order in which `key` fails over:
+    /// each is the owner that it would have without those before it. O(virtual nodes passed).
+    ///
+    /// ```
+    /// # use ringlab_core as ringlab;
+    /// let ring = ringlab::HashRing::builder().nodes(["amber", "birch", "cedar"]).build()?;
+    /// let down = ["birch"];
+    /// assert_eq!(ring.walk("user:42").find(|node| !down.contains(node)), Some("cedar"));
+    /// # Ok::<(), ringlab::ring::RingError>(())
+    /// ```
+    pub fn walk(&self, key: impl AsRef<[u8]>) -> impl Iterator<Item = &str> {
+        self.ring
+            .walk(token(key.as_ref()))
+            .filter_map(|id| self.name(id))
+    }
+
     /// Adds a node. O(the node's virtual nodes), plus a full copy if a clone shares the ring.
     ///
     /// # Errors

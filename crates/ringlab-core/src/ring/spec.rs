@@ -102,7 +102,8 @@ pub enum RingError {
     UnknownNode(NodeId),
     /// The weight is not a number from 0 to [`WEIGHT_MAX`] with at most three decimals.
     #[error(
-        "weight {0:?}: a number from 0 to {WEIGHT_MAX} with at most three decimals is expected"
+        "weight {0:?}: a number from 0 to {WEIGHT_MAX} with at most three decimals is expected; \
+         weights are relative, so scale them all by the same factor to fit"
     )]
     Weight(String),
     /// The number of virtual nodes per unit of weight is out of range.
@@ -261,9 +262,15 @@ impl TryFrom<u32> for Weight {
 impl TryFrom<f64> for Weight {
     type Error = RingError;
 
-    /// Parses the shortest decimal representation of `weight`.
+    /// Rounds `weight` to thousandths. Only a rounding error becomes 0, because such a node owns nothing.
     fn try_from(weight: f64) -> Result<Self, RingError> {
-        weight.to_string().parse()
+        let thousandths = (weight * 1_000.0).round();
+        if weight.abs() < 1e-9 || (1.0..=f64::from(WEIGHT_MAX * 1_000)).contains(&thousandths) {
+            return Ok(Self(thousandths as u32));
+        }
+        Err(RingError::Weight(
+            weight.to_string().chars().take(32).collect(),
+        ))
     }
 }
 

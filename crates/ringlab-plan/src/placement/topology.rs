@@ -212,6 +212,12 @@ impl Topology {
     pub(crate) fn notes(&self) -> Vec<String> {
         let mut notes = [self.warnings.clone(), self.router.notes()].concat();
         notes.extend(self.about_shared_processes());
+        if let Some(algorithm @ (Algorithm::Anchor | Algorithm::Partitions)) = self.algorithm() {
+            notes.push(format!(
+                "The owners under {algorithm} depend on the order of past changes. These results hold \
+                 only for a placement that was created with the listed nodes, in that order."
+            ));
+        }
         notes
     }
 

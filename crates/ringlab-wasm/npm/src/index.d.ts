@@ -72,7 +72,7 @@ export interface PackedKeys {
 export interface NodeSpec {
   /** 1 to 128 bytes of text; its place on the ring comes from it. */
   readonly name: string;
-  /** Its part: 1 unless told, 0 to own nothing, up to 100, with at most three decimals. */
+  /** Its part: 1 unless told, 0 to own nothing, up to 100, rounded to three decimals. */
   readonly weight?: number;
   /** What may fail together: a rack, a data centre. */
   readonly zone?: string;
@@ -114,7 +114,7 @@ declare abstract class Handle {
 
 /** Nodes on a circle of tokens: which of them hold a key. */
 export class HashRing extends Handle {
-  constructor(options?: HashRingOptions);
+  constructor(options?: HashRingOptions | (Iterable<string | NodeSpec> & object));
 
   /** The node that holds a key first. Throws `EMPTY_RING` where no node stores. */
   primary(key: Key): string;
@@ -130,6 +130,11 @@ export class HashRing extends Handle {
    * store.
    */
   preferenceList(key: Key, n: number, options?: { readonly spread?: Spread }): string[];
+  /**
+   * Iterates lazily over every node with a positive weight, in the order in which the key fails over: each is
+   * the owner that it would have without those before it. Nodes may be removed meanwhile.
+   */
+  walk(key: Key): Generator<string, void, undefined>;
 
   add(node: string | NodeSpec): this;
   remove(name: string): this;

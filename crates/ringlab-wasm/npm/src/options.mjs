@@ -1,4 +1,4 @@
-// Warns about options that would otherwise be ignored silently. Throwing would break programs that
+// Warns about options and arguments that would otherwise be ignored silently. Throwing would break programs that
 // run today.
 
 /** What other libraries and the command line call our options, in normalized form. */
@@ -53,11 +53,37 @@ export function checkOptions(caller, options, known, relocate) {
  */
 export function checkFields(kind, record, known) {
   if (typeof record !== 'object' || record === null) return;
+  // The nodes of a ring report both, and may be passed on as they are.
+  if ('virtualNodes' in record && !('weight' in record) && known.includes('weight')) {
+    warnIgnored(kind, '`virtualNodes`', 'Give it a `weight`, which multiplies those of the ring.');
+  }
   for (const name in record) {
     if (known.includes(name) || !isFirstUse(kind, name)) continue;
     const meant = closest(name, known);
     if (meant && !(meant in record)) warn(kind, name, `Did you mean \`${meant}\`?`);
   }
+}
+
+/**
+ * Warns once that `caller` ignores `what`.
+ * @param {string} caller
+ * @param {string} what
+ * @param {string} advice
+ */
+export function warnIgnored(caller, what, advice) {
+  if (isFirstUse(caller, what)) console.warn(`ringlab: ${caller} ignores ${what}. ${advice}`);
+}
+
+/**
+ * Warns about the arguments after the first `count`, unless they are those of an array's callback.
+ * @param {string} caller
+ * @param {ArrayLike<unknown>} given
+ * @param {number} count
+ * @param {string} form The call that was probably meant.
+ */
+export function checkArguments(caller, given, count, form) {
+  if (given[count] === undefined || Array.isArray(given[2])) return;
+  warnIgnored(caller, `argument ${count + 1}`, `Use \`${form}\`.`);
 }
 
 /**

@@ -60,7 +60,18 @@ export interface PlacedNode extends WeightedNode {
   readonly weight: number;
 }
 
+/** A call that changed a placement: the method's name, and its arguments. */
+export type PlacementChange = ['add', WeightedNode] | ['remove', string] | ['reweight', string, number];
+
+/** The nodes that a placement was created with, and every change since. */
+export interface PlacementHistory {
+  readonly nodes: WeightedNode[];
+  readonly changes: PlacementChange[];
+}
+
 export interface PlacementOptions {
+  /** Written by `toJSON` for the algorithms whose owners depend on the order of past changes. */
+  readonly history?: PlacementHistory;
   /** With `bounded-loads`: how much of the mean a node may have; above 1, 1.25 unless told. */
   readonly loadFactor?: number;
   /** For `envoy-ring-hash` only: Envoy's `minimum_ring_size`. Defaults to 1,024. */
@@ -121,9 +132,8 @@ export class Placement {
   /** Every node, in the order in which the algorithm counts them. */
   readonly nodes: PlacedNode[];
   /**
-   * What makes the same placement again, where it came from an algorithm. Not with `anchor` and
-   * `partitions` once nodes have changed, for these place by what came and went before; `bounded-loads`
-   * counts anew.
+   * `new Placement(saved.algorithm, saved.nodes, saved)` has the same owners. The assignments of `bounded-loads`
+   * are not saved, nor are the settings of a parsed configuration.
    */
   toJSON(): PlacementOptions & { algorithm: Algorithm | 'redis' | 'cassandra'; nodes: PlacedNode[] };
 

@@ -7,18 +7,23 @@ import { attempt, listed, named, whole, wrong } from './errors.mjs';
 import { Handle, RAW, alive } from './handle.mjs';
 import { ready } from './instance.mjs';
 import { bytesOf, findMany, put } from './keys.mjs';
-import { checkFields, checkOptions } from './options.mjs';
+import { checkArguments, checkFields, checkOptions, warnIgnored } from './options.mjs';
+import { History } from './placement-history.mjs';
+
+const SIZE_OPTIONS = { minimumRingSize: 'envoy-ring-hash', tableSize: 'envoy-maglev' };
 
 export class Placement extends Handle {
   static name = 'Placement';
   // By number.
   #names;
   #options;
+  #history;
+  #isParsed;
 
   // Instead of an algorithm there may be what the wasm has made already.
   constructor(algorithm, nodes = [], options) {
     // The result of `toJSON` may be passed as the options.
-    const { algorithm: _algorithm, nodes: _nodes, ...given } = named(options);
+    const { algorithm: _algorithm, nodes: _nodes, history, ...given } = named(options);
     checkOptions('Placement', given, ['loadFactor', 'minimumRingSize', 'tableSize']);
     const { loadFactor, minimumRingSize, tableSize } = named(options);
     const chosen = { loadFactor, minimumRingSize, tableSize };
@@ -26,6 +31,24 @@ export class Placement extends Handle {
     super(algorithm instanceof RawPlacement ? algorithm : placed(algorithm, nodes, chosen));
     this.#options = Object.fromEntries(Object.entries(chosen).filter(([, value]) => value !== undefined));
     this.#know();
+    this.#isParsed = algorithm instanceof RawPlacement;
+    if (this.#isParsed) return;
+    for (const [option, user] of Object.entries(SIZE_OPTIONS)) {
+      if (option in this.#options && this.algorithm !== user) warnIgnored(this.algorithm, `\`${option}\``, `Only ${user} has it.`);
+    }
+    this.#history = History.start(this);
+    if (history !== undefined && this.#history) this.#restore(history);
+  }
+
+  #restore(history) {
+    const replayed = History.replay(history, (nodes) => new Placement(this.algorithm, nodes, this.#options));
+    if (JSON.stringify(replayed.nodes) === JSON.stringify(this.nodes)) {
+      [this[RAW], replayed[RAW]] = [replayed[RAW], this[RAW]];
+      this.#history = replayed.#history;
+    } else {
+      warnIgnored('Placement', 'a `history` that ends with other nodes', 'Pass the saved nodes, and then call `add` or `remove`.');
+    }
+    replayed.free();
   }
 
   // Every algorithm that `new Placement` knows.
@@ -36,6 +59,7 @@ export class Placement extends Handle {
 
   // The node that owns a key; undefined where none can.
   primary(key) {
+    if (arguments.length > 1) checkArguments('Placement.primary', [key, arguments[1], arguments[2]], 1, 'first(key, n)');
     const raw = this[RAW];
     const length = put(key);
     return this.#names[length < 0 ? raw.primaryOf(bytesOf(key)) : raw.primaryAt(length)];
@@ -43,6 +67,7 @@ export class Placement extends Handle {
 
   // The owners of many keys: an array of keys, or `{ bytes, ends }`.
   primaryMany(keys) {
+    checkArguments('Placement.primaryMany', arguments, 1, 'primaryMany([a, b])');
     return findMany(keys, (bytes, ends) => this.#ownersOf(bytes, ends), (key) => this.primary(key));
   }
 
@@ -56,6 +81,7 @@ export class Placement extends Handle {
 
   // The first `n` different nodes of a key, or as many as there are, its primary first.
   first(key, n) {
+    checkArguments('Placement.first', arguments, 2, 'HashRing.preferenceList(key, n, { spread })');
     whole(n, 'BAD_N', 'the number of nodes to be a non-negative integer');
     const raw = this[RAW];
     const length = put(key);
@@ -65,35 +91,45 @@ export class Placement extends Handle {
 
   // Bounded loads count what is assigned to a node, until it is released.
   assign(key) {
+    checkArguments('Placement.assign', arguments, 1, 'keys.map((key) => placement.assign(key))');
     return this.#names[this[RAW].assign(bytesOf(key))];
   }
 
   release(name) {
+    checkArguments('Placement.release', arguments, 1, 'release(a).release(b)');
     this[RAW].release(nameOf(name));
     return this;
   }
 
   // The last in order.
   add(node) {
+    checkArguments('Placement.add', arguments, 1, 'add({ name, weight }).add(next)');
     const { name, weight, id } = specOf(node);
     attempt(() => this[RAW].add(name, weight, id));
+    this.#history?.record(['add', { name, weight, ...(id > 0 && { id }) }]);
     return this.#know();
   }
 
   remove(name) {
+    checkArguments('Placement.remove', arguments, 1, 'remove(a).remove(b)');
     attempt(() => this[RAW].remove(nameOf(name)));
+    this.#history?.record(['remove', name]);
     return this.#know();
   }
 
   reweight(name, weight) {
     attempt(() => this[RAW].reweight(nameOf(name), weightOf(weight)));
+    this.#history?.record(['reweight', name, weight]);
     return this;
   }
 
   // The same placement, to be changed apart from this one.
   clone() {
     // A class that extends this one may be made of other things.
-    return Reflect.construct(Placement, [this[RAW].copy(), undefined, this.#options], this.constructor);
+    const copy = Reflect.construct(Placement, [this[RAW].copy(), undefined, this.#options], this.constructor);
+    copy.#history = this.#history?.clone();
+    copy.#isParsed = this.#isParsed;
+    return copy;
   }
 
   get algorithm() {
@@ -116,7 +152,8 @@ export class Placement extends Handle {
 
   // What makes the same placement again, where an algorithm does.
   toJSON() {
-    return { algorithm: this.algorithm, nodes: this.nodes, ...this.#options };
+    if (this.#isParsed) warnIgnored('Placement.toJSON', 'the settings of a parsed configuration', 'To get the same owners again, save its text.');
+    return { algorithm: this.algorithm, nodes: this.nodes, ...this.#options, ...this.#history?.save() };
   }
 
   #know() {
@@ -142,6 +179,7 @@ function placed(algorithm, nodes, { loadFactor, minimumRingSize, tableSize }) {
 
 function specOf(node) {
   checkFields('a node', node, ['name', 'weight', 'id']);
+  if (node?.zone) warnIgnored('Placement', "a node's `zone`", 'Use `HashRing`, which has zones.');
   const { name, weight = 1, id } = typeof node === 'string' ? { name: node } : node ?? {};
   return { name: nameOf(name), weight: weightOf(weight), id: idOf(id) };
 }

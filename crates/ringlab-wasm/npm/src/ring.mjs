@@ -8,7 +8,7 @@ import { Handle, RAW, alive, rawOf } from './handle.mjs';
 import { ready } from './instance.mjs';
 import { arePacked, findMany, left, put, token } from './keys.mjs';
 import { Movement, replication, shareOf } from './movement.mjs';
-import { checkFields, checkOptions } from './options.mjs';
+import { checkArguments, checkFields, checkOptions, warnIgnored } from './options.mjs';
 
 const RANGE_ROW = 3;
 const LIST_OPTIONS = ['spread'];
@@ -21,7 +21,9 @@ export class HashRing extends Handle {
   #cache;
   #virtualNodes;
 
-  constructor(options) {
+  constructor(given) {
+    checkArguments('HashRing', arguments, 1, 'new HashRing({ nodes, virtualNodes })');
+    const options = typeof given === 'object' && given?.[Symbol.iterator] ? { nodes: given } : given;
     const { nodes = [], virtualNodes = 160, cache = 0 } = named(options);
     checkOptions('HashRing', options, ['nodes', 'virtualNodes', 'cache']);
     const specs = Array.from(listed(nodes, 'BAD_ARGUMENT', 'a list of nodes'), specOf);
@@ -43,6 +45,7 @@ export class HashRing extends Handle {
 
   // The node that holds a key first.
   primary(key) {
+    if (arguments.length > 1) checkArguments('HashRing.primary', [key, arguments[1], arguments[2]], 1, 'preferenceList(key, n)');
     const known = this.#cache?.get(key);
     if (known !== undefined) {
       ready();
@@ -58,6 +61,7 @@ export class HashRing extends Handle {
 
   // The primaries of many keys: an array of keys, or `{ bytes, ends }`.
   primaryMany(keys) {
+    checkArguments('HashRing.primaryMany', arguments, 1, 'primaryMany([a, b])');
     return findMany(keys, (bytes, ends) => this.#primariesOf(bytes, ends), (key) => this.primary(key));
   }
 
@@ -92,7 +96,7 @@ export class HashRing extends Handle {
       : raw.preferenceListAt(length, n, zones);
     if (found === 0) this.#nobody();
     if (found < n) {
-      throw new RingError('TOO_FEW_NODES', `${n} nodes were requested, but only ${found} on this ring can store keys`);
+      throw new RingError('TOO_FEW_NODES', `${n} nodes were requested, but only ${found} on this ring can store keys; walk(key) gives as many as there are`);
     }
     const numbers = left();
     // One that grows would take room for 17 at once.
@@ -101,7 +105,25 @@ export class HashRing extends Handle {
     return list;
   }
 
+  *walk(key) {
+    if (arguments[1] !== undefined) warnIgnored('HashRing.walk', 'argument 2', 'For a count or zones, use `preferenceList`.');
+    const start = token(key);
+    // Each batch starts from the key again, so the caller may remove nodes on the way.
+    const seen = new Set();
+    for (let count = 4; ; count *= 4) {
+      const numbers = this[RAW].walk(start, count);
+      for (const number of numbers) {
+        const name = this.#names[number];
+        if (name === undefined || seen.has(name)) continue;
+        seen.add(name);
+        yield name;
+      }
+      if (numbers.length < count) return;
+    }
+  }
+
   add(node) {
+    checkArguments('HashRing.add', arguments, 1, 'add({ name, weight, zone }).add(next)');
     const { name, weight, zone } = specOf(node);
     const number = attempt(() => this[RAW].add(name, weight, zone));
     this.#names[number] = name;
@@ -111,6 +133,7 @@ export class HashRing extends Handle {
   }
 
   remove(name) {
+    checkArguments('HashRing.remove', arguments, 1, 'remove(a).remove(b)');
     const number = this.#number(name);
     attempt(() => this[RAW].remove(number));
     delete this.#names[number];
@@ -120,6 +143,7 @@ export class HashRing extends Handle {
   }
 
   reweight(name, weight) {
+    checkArguments('HashRing.reweight', arguments, 2, 'reweight(name, weight).rezone(name, zone)');
     const number = this.#number(name);
     attempt(() => this[RAW].reweight(number, weightText(weight)));
     this.#cache?.clear();
@@ -291,7 +315,9 @@ export function specOf(node) {
 
 export function weightText(weight) {
   if (typeof weight !== 'number') throw wrong('BAD_WEIGHT', 'the weight to be a number', weight);
-  return String(weight);
+  // As in `Weight::try_from`, which would add float formatting to the module.
+  const rounded = Math.round(weight * 1000) / 1000;
+  return String(rounded === 0 && Math.abs(weight) >= 1e-9 ? weight : rounded);
 }
 
 export function checkVirtualNodes(count) {

@@ -183,7 +183,7 @@ function badInput({ HashRing, Keyspace, RingError, init }) {
     ['lengths instead of ends', () => ring.primaryMany({ bytes: new Uint8Array(19), ends: Uint32Array.of(6, 6, 7) }), 'BAD_KEY', '19'],
     ['ends of other numbers', () => ring.primaryMany({ bytes: new Uint8Array(1), ends: Int32Array.of(1) }), 'BAD_KEY', 'Int32Array'],
     ['a word instead of options', () => ring.preferenceList('k', 1, 'zones'), 'BAD_OPTION', 'a string (zones)'],
-    ['nodes instead of options', () => new HashRing(['a']), 'BAD_OPTION', 'Array'],
+    ['a node instead of options', () => new HashRing('a'), 'BAD_OPTION', 'a string (a)'],
     ['a bad row among many', () => Keyspace.from(['k', { key: 'l' }, '']), 'BAD_KEY', 'row 3: '],
     ['half a request', () => Keyspace.from(['k', { key: 'l', requests: 0.5 }]), 'BAD_LOAD', 'row 2: '],
     ['a dead node instead of many', () => ring.movementTo(ring, { dead: 'ab' }), 'BAD_ARGUMENT', 'a string (ab)'],

@@ -36,7 +36,7 @@ impl Node {
         }
     }
 
-    /// Sets the node's relative weight, with at most three decimals. A node of weight 0 owns no
+    /// Sets the node's relative weight, rounded to three decimals. A node of weight 0 owns no
     /// keys.
     #[must_use]
     pub fn weight(self, weight: f64) -> Self {

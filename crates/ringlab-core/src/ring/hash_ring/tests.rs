@@ -171,3 +171,19 @@ fn serde_round_trip() {
     let error = serde_json::from_str::<HashRing>(&broken).unwrap_err();
     assert!(error.to_string().contains("was given before"), "{error}");
 }
+
+#[test]
+fn a_walk_gives_the_owners_that_removals_would() {
+    for count in [0, 1, 9, 70] {
+        let mut ring = ring_of(&Vec::from_iter(0..count));
+        ring.add(Node::named("idle").weight(0.0)).unwrap();
+        for key in (0..5).map(key) {
+            let mut rest = ring.clone();
+            for node in ring.walk(&key) {
+                assert_eq!(rest.primary(&key), Some(node));
+                rest.remove(node).unwrap();
+            }
+            assert_eq!(Vec::from_iter(rest.names()), ["idle"]);
+        }
+    }
+}

@@ -106,7 +106,17 @@ fn empty_ring_has_no_owners() {
 
 #[test]
 fn validates_weights() {
-    assert_eq!(Weight::try_from(1.5).unwrap().thousandths(), 1_500);
+    for (weight, thousandths) in [
+        (1.5, 1_500),
+        (3.0 * 0.1, 300),
+        (2.0 / 3.0, 667),
+        (0.3 - 3.0 * 0.1, 0),
+    ] {
+        assert_eq!(Weight::try_from(weight).unwrap().thousandths(), thousandths);
+    }
+    for weight in [-0.001, 0.0004, 100.001, f64::NAN, f64::INFINITY] {
+        assert!(Weight::try_from(weight).is_err(), "{weight}");
+    }
     assert!(Weight::from_thousandths(100_000).is_ok());
     assert!(Weight::from_thousandths(100_001).is_err());
 }

@@ -286,3 +286,18 @@ fn redis_master_leaves_only_once_its_slots_have_moved() {
         (4, "127.0.0.1:25103")
     );
 }
+
+#[test]
+fn a_plan_says_when_it_depends_on_past_changes() {
+    use ringlab_plan::plan::{Change, Options, plan};
+
+    for (algorithm, depends) in [("anchor", true), ("partitions", true), ("jump", false)] {
+        let mut options = ParseOptions::default();
+        options.algorithm = Some(algorithm.parse().unwrap());
+        let topology = Topology::parse(b"a\nb\n", &options).unwrap();
+        let mut analysis = plan(&topology, &Change::default(), &Options::default()).unwrap();
+        analysis.push(b"key", 1, None).unwrap();
+        let notes = analysis.finish().unwrap().notes.concat();
+        assert_eq!(notes.contains("order of past changes"), depends, "{notes}");
+    }
+}
