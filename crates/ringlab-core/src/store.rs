@@ -46,4 +46,4 @@ pub use self::protocol::{
     AdminCommand, AdminError, Effect, Event, Input, Outcome, PeerMessage, Refusal, Request,
     RequestId, Timer,
 };
-pub use self::sequencer::{Attempt, Sequencer};
+pub use self::sequencer::{Attempt, Sequencer, next_epoch};

@@ -16,6 +16,7 @@ mod view;
 mod keys;
 mod grouped_writes;
 mod ordering;
+mod epoch;
 mod limits;
 mod scan;
 mod write_logs;
@@ -37,7 +38,7 @@ mod warnings;
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
-use std::sync::atomic::AtomicBool;
+use std::sync::atomic::{AtomicBool, AtomicU32};
 use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
 
 use ringlab_client::{NewNode, Plan, Progress};
@@ -73,6 +74,8 @@ pub(crate) struct Cluster {
     peers: Option<Peers>,
     /// `None` in a cluster of processes, where no process sees all writes.
     write_order: Option<WriteOrder>,
+    /// The epoch in the manifest, so that a write need not lock `data_dir`.
+    saved_epoch: AtomicU32,
     limits: Limits,
     is_stopping: AtomicBool,
 }
@@ -113,7 +116,7 @@ impl Cluster {
                 return Err(Error::data(&config.data, problem));
             }
         };
-        let epoch = peers.is_none().then(|| data_dir.begin_epoch());
+        let epoch = peers.is_none().then(|| epoch::begin(&mut data_dir, &nodes));
         Ok(Self {
             id: data_dir.cluster(),
             path: config.data.clone(),
@@ -122,6 +125,7 @@ impl Cluster {
                 layout,
                 retired_with_set_aside_files: data_dir.retired_with_set_aside_files(),
             }),
+            saved_epoch: data_dir.epoch().unwrap_or_default().into(),
             data_dir: Arc::new(Mutex::new(data_dir)),
             transport,
             write_order: epoch.map(WriteOrder::in_epoch),

@@ -16,7 +16,8 @@
 //!
 //! A [replacing](crate::store::Request::replacing) write goes through these steps twice: first as a
 //! read, then as a write with the context that the read found. A conditional write is a replacing
-//! write that is refused after its read unless the record meets the condition.
+//! write that is refused after its read unless the record meets the condition. A read
+//! that comes from a sequencer also checks that no failed write can contradict it (`doubt.rs`).
 //!
 //! Two timers deal with slow replicas. A hedged read starts with the R fastest replicas and
 //! contacts the rest after a delay (`latencies.rs`). With a sloppy quorum, the fallback timeout
@@ -28,6 +29,7 @@
 mod candidates;
 mod config;
 mod deadlines;
+mod doubt;
 mod get;
 mod in_flight;
 mod latencies;
@@ -45,7 +47,8 @@ use crate::store::model::version::Siblings;
 use crate::store::protocol::layout::{Layout, Stage};
 use crate::store::protocol::outbox::Outbox;
 use crate::store::protocol::{
-    Command, Event, NewVersion, Outcome, OutcomeSummary, Refusal, Request, RequestId, TimerId,
+    Command, Event, NewVersion, Outcome, OutcomeSummary, Refusal, Request, RequestId, Round,
+    TimerId,
 };
 use crate::time::Instant;
 
@@ -153,6 +156,10 @@ impl Coordinator {
         };
         let stage = view.layout.stage();
         let is_sloppy = config.is_sloppy();
+        let is_up = |node| (view.health)(node) != Health::Down;
+        let can_ask_all = matches!(config.round, Round::CheckedRead { .. })
+            && config.settled_r.is_some()
+            && quorum.voters().all(is_up);
         let operation = self.dispatch(id, command, config, quorum, view, out);
         let mut in_flight = Box::new(InFlight {
             stage,
@@ -161,6 +168,8 @@ impl Coordinator {
             started_at: out.now,
             answered: false,
             is_sloppy,
+            can_ask_all,
+            awaits_all: config.awaits_all(),
             operation,
             reply_to,
             next_write,
@@ -195,12 +204,10 @@ impl Coordinator {
         let (key, mut context, value) = match command {
             Command::Get { key } => {
                 let held_back = self.held_back(id, config, &quorum, out);
-                let mut get =
-                    Get::begin(id, stage, key, quorum, config.read_repair, held_back, out);
-                if config.is_conditional {
+                let mut get = Get::begin(id, stage, key, quorum, &config, held_back, out);
+                if config.awaits_all() {
                     get.await_replicas(|node| (view.health)(node) != Health::Down);
-                    let patience = config.fallback_timeout.min(config.deadline / 2);
-                    out.set_timer(TimerId::Hedge(id), out.now + patience);
+                    out.set_timer(TimerId::Hedge(id), out.now + config.patience());
                 }
                 return Operation::Get(get);
             }
@@ -233,7 +240,7 @@ impl Coordinator {
             value,
             merge: config.merge,
             clock_pairs,
-            siblings_max: match config.confirms_expiry {
+            siblings_max: match config.round.confirms_expiry() {
                 true => u32::MAX,
                 false => view.settings.siblings_max,
             },
@@ -260,7 +267,7 @@ impl Coordinator {
         nodes.split_off(quorum.needed() as usize)
     }
 
-    /// Extends a slow read to its remaining replicas or, if it checks a condition, lets it proceed
+    /// Extends a slow read to its remaining replicas or, if it awaits them all, lets it proceed
     /// with a quorum.
     pub(crate) fn handle_hedge_timeout(&mut self, id: RequestId, out: &mut Outbox<'_>) {
         let Some(in_flight) = self.in_flight.get_mut(&id) else {
@@ -268,7 +275,7 @@ impl Coordinator {
         };
         if in_flight.ask_held_back(id, out) {
             in_flight.set_fallback_timer(id, out);
-        } else if in_flight.config.is_conditional
+        } else if in_flight.awaits_all
             && let Operation::Get(get) = &mut in_flight.operation
         {
             get.stop_awaiting(id, in_flight.stage, out);
@@ -518,7 +525,7 @@ impl Coordinator {
         if in_flight.config.is_sloppy() {
             out.cancel_timer(TimerId::Fallback(id));
         }
-        if in_flight.config.hedge_percentile > 0 || in_flight.config.is_conditional {
+        if in_flight.config.hedge_percentile > 0 || in_flight.awaits_all {
             out.cancel_timer(TimerId::Hedge(id));
         }
         let stale = in_flight.operation.stale_replicas();

@@ -32,6 +32,7 @@ pub(crate) use self::messages::{
 };
 pub use self::messages::{Difference, ExchangeHeader, HintId, NewVersion, PeerMessage};
 pub use self::outcome::{Answer, Outcome, OutcomeSummary, Refusal};
+pub(crate) use self::request::Round;
 pub use self::request::{Command, Options, Request, RequestId, RequestKind};
 pub use self::timer::Timer;
 pub(crate) use self::timer::TimerId;

@@ -343,7 +343,7 @@ impl<D: Disk> Replica<D> {
             write.clock_pairs as usize,
         );
         out.trace(|| Event::DotAssigned { request, dot });
-        let Some(record) = self.store(key, intended, &siblings, out) else {
+        let Some((record, _)) = self.store(key, intended, &siblings, out) else {
             out.send(from, Message::Declined { request });
             return None;
         };
@@ -390,7 +390,8 @@ impl<D: Disk> Replica<D> {
         AppendId(self.appends - 1)
     }
 
-    /// Stores versions whose dots another node assigned, and acknowledges after the next sync.
+    /// Stores versions whose dots another node assigned, and acknowledges after the next sync. A write
+    /// that a fence from an earlier run has dropped is declined.
     pub(crate) fn replicate(
         &mut self,
         from: NodeId,
@@ -401,9 +402,12 @@ impl<D: Disk> Replica<D> {
         out: &mut Outbox<'_>,
     ) {
         match self.store(key, intended, siblings, out) {
-            Some(record) => {
-                let replicated = Message::Replicated { request };
-                self.append(record, Some((from, replicated)), out);
+            Some((record, stored)) => {
+                let reply = match stored.is_some_and(|it| it.drops_from_later_epoch(siblings)) {
+                    true => Message::Declined { request },
+                    false => Message::Replicated { request },
+                };
+                self.append(record, Some((from, reply)), out);
             }
             None => out.send(from, Message::Declined { request }),
         }
@@ -644,15 +648,15 @@ impl<D: Disk> Replica<D> {
         self.release(&RangeSet::default().complement(), version, None, out);
     }
 
-    /// Merges `siblings` into the local record or hint. Returns the log record, or `None` after a
-    /// storage error or for lack of space.
+    /// Merges `siblings` into the local record or hint. Returns the log record and, unless it is a
+    /// hint, the result of the merge. Returns `None` after a storage error or for lack of space.
     fn store(
         &mut self,
         key: &Key,
         intended: Option<NodeId>,
         siblings: &Siblings,
         out: &mut Outbox<'_>,
-    ) -> Option<Record> {
+    ) -> Option<(Record, Option<Siblings>)> {
         self.store_with_age(key, intended, siblings, Duration::ZERO, out)
     }
 
@@ -664,19 +668,23 @@ impl<D: Disk> Replica<D> {
         siblings: &Siblings,
         age: Duration,
         out: &mut Outbox<'_>,
-    ) -> Option<Record> {
+    ) -> Option<(Record, Option<Siblings>)> {
         match intended {
             None if !self.admits(key, siblings) => None,
+            None if siblings.has_only_expiry_tombstones() && !self.has_space_to_spare() => None,
             Some(_) if !self.admits_hint(siblings) => None,
             None => {
-                self.join(key, siblings)?;
-                Some(Record::Cell(key.clone(), siblings.clone()))
+                let merged = self.join(key, siblings)?;
+                Some((Record::Cell(key.clone(), siblings.clone()), Some(merged)))
             }
-            Some(intended) => Some(self.store_hint((key.clone(), intended), siblings, age, out)),
+            Some(intended) => {
+                let record = self.store_hint((key.clone(), intended), siblings, age, out);
+                Some((record, None))
+            }
         }
     }
 
-    fn join(&mut self, key: &Key, siblings: &Siblings) -> Option<()> {
+    fn join(&mut self, key: &Key, siblings: &Siblings) -> Option<Siblings> {
         self.unsynced.insert(key.token());
         let joined = self.storage.join_record(key, siblings);
         let joined = self.ok_or_queue_error(joined)?;
@@ -688,7 +696,7 @@ impl<D: Disk> Replica<D> {
             self.trees
                 .update(key.token(), before, digest(&joined.after));
         }
-        Some(())
+        Some(joined.after)
     }
 
     /// Replaces a record's digest in the Merkle trees, or drops the trees if a digest is unknown.

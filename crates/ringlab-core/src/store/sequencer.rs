@@ -8,12 +8,14 @@
 //! write a [fencing token](FencingToken).
 
 mod attempts;
+mod epoch;
 mod recent;
 
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, VecDeque};
 
 pub use self::attempts::Attempt;
+pub use self::epoch::next_epoch;
 use self::recent::Recent;
 use crate::store::model::pair::Key;
 use crate::store::model::version::FencingToken;
@@ -57,7 +59,7 @@ struct Queue<T> {
     running: usize,
     /// The access of the running writes.
     access: Access,
-    /// Whether the running write has a condition, and has been sent.
+    /// Whether the running write has a condition or is a seal, and has been sent.
     is_updating: bool,
     waiting: VecDeque<(Access, T)>,
 }
@@ -86,17 +88,24 @@ impl<T> Default for Sequencer<T> {
         Self {
             queues: BTreeMap::new(),
             token,
-            recent: Recent::since(token),
+            recent: Recent::default(),
         }
     }
 }
 
 impl<T> Sequencer<T> {
     /// Orders all further writes after those of earlier runs. Call this at every start, with a number
-    /// that is higher than at any earlier one. A new sequencer is in epoch 1.
+    /// that is higher than at any earlier one: see [`next_epoch`]. A new sequencer is in epoch 1.
     pub fn begin_epoch(&mut self, epoch: u32) {
         self.token = self.token.max(FencingToken { epoch, failures: 0 });
         self.recent.forget_failures(self.token);
+    }
+
+    /// Returns the current epoch. It also rises when a write finds a later one on its key, so the
+    /// driver must save a new value before it sends the next write.
+    #[must_use]
+    pub const fn epoch(&self) -> u32 {
+        self.token.epoch
     }
 
     /// Returns `ticket` if `write` may be sent to a coordinator now. Otherwise a later call to

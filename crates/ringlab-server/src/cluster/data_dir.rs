@@ -88,6 +88,11 @@ impl DataDir {
         founding::finish(path).map_err(|error| Error::data(path, error))?;
         let node = |&id| NodeDir::new(path, manifest.cluster, NodeId(id));
         let founding = manifest.stamps.keys().find_map(|id| node(id).founding());
+        // A manifest that is older than a node's directory may have missed a start.
+        let is_newer = |(id, &count)| node(id).stamp().is_some_and(|it| it.count > count);
+        if manifest.stamps.iter().any(is_newer) {
+            manifest.epoch = None;
+        }
         // A snapshot of a lone node has no peer that could vouch for the others.
         if let [local, _, ..] = &manifest.peers[..]
             && stamp::is_marked_restored(node(&local.id.0).path())
@@ -262,17 +267,13 @@ impl DataDir {
         Ok(local)
     }
 
-    /// Returns an epoch for this run's fencing tokens that is above those of all earlier runs.
-    pub(super) fn begin_epoch(&mut self) -> u32 {
-        // The clock covers a restored manifest, and the counter a clock that was set back.
-        let seconds = u32::try_from(clock::local_millis() / 1000).unwrap_or_default();
-        let epoch = seconds.max(self.manifest.epoch.unwrap_or(0).saturating_add(1));
-        if let Err(error) = self.update(|manifest| manifest.epoch = Some(epoch)) {
-            // A full disk must not keep the nodes from serving reads. The next stamp saves this.
-            tracing::warn!(%error, "cannot record this start");
-            self.manifest.epoch = Some(epoch);
-        }
-        epoch
+    /// Returns the saved epoch of the fencing tokens, unless it is lost or may be outdated.
+    pub(super) fn epoch(&self) -> Option<u32> {
+        self.manifest.epoch
+    }
+
+    pub(super) fn save_epoch(&mut self, epoch: u32) -> Result<(), Error> {
+        self.update(|manifest| manifest.epoch = manifest.epoch.max(Some(epoch)))
     }
 
     pub(super) fn node(&self, id: NodeId) -> NodeDir {

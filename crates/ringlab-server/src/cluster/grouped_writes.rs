@@ -98,9 +98,9 @@ impl Cluster {
         let (mut results, mut refused) = (Vec::with_capacity(requests.len()), Vec::new());
         for (index, request) in requests {
             match outcomes.next().flatten() {
-                Some(Outcome::Refused(Refusal::NotInCluster | Refusal::Overtaken(_))) => {
-                    refused.push((index, request))
-                }
+                Some(Outcome::Refused(
+                    Refusal::NotInCluster | Refusal::Overtaken(_) | Refusal::Unreplicated(_),
+                )) => refused.push((index, request)),
                 outcome => results.push((
                     index,
                     self.result_of(&request, request.command().kind(), id, outcome),
@@ -129,6 +129,8 @@ impl Cluster {
             .iter_mut()
             .map(|attempt| Round::start(order, attempt));
         let (mut rounds, requests): (Rounds<'_>, _) = started.unzip();
+        self.save_epoch(rounds.last().map_or(0, |round| round.epoch))
+            .await?;
         let (sender, reply) = ReplyTo::channel();
         self.send(coordinator, Job::Requests(requests, sender))?;
         let mut outcomes =

@@ -124,15 +124,22 @@ impl Cluster {
     }
 
     pub(super) async fn execute(&self, request: Request) -> ApiResult<Siblings> {
-        let token = request.command().key().token();
-        let order = self.write_order.as_ref();
         let mut attempt = self.attempt(request);
+        match self.run_rounds(&mut attempt).await {
+            Err(error) if attempt.has_stored() => Err(error.uncertain_if(true)),
+            result => result,
+        }
+    }
+
+    async fn run_rounds(&self, attempt: &mut Attempt) -> ApiResult<Siblings> {
+        let token = attempt.request().command().key().token();
+        let order = self.write_order.as_ref();
         let mut departed = Vec::new();
         loop {
             // The turn comes first, so that the writes waiting for one busy key hold no slots.
             let mut turns = match order {
                 Some(order) if attempt.needs_turn() => {
-                    let turn = order.wait_for_turn(&attempt).await;
+                    let turn = order.wait_for_turn(attempt).await;
                     [turn.map_err(|error| self.name_slow_disks(error, token))?].into()
                 }
                 _ => Turns::new(),
@@ -141,7 +148,8 @@ impl Cluster {
             let (coordinator, deadline) = self
                 .pick_coordinator(token, &departed)
                 .ok_or_else(|| self.name_slow_disks(self.no_coordinator(), token))?;
-            let (round, request) = Round::start(order, &mut attempt);
+            let (round, request) = Round::start(order, attempt);
+            self.save_epoch(round.epoch).await?;
             let kind = request.command().kind();
             let mut rounds = Rounds::from([round]);
             let (sender, reply) = ReplyTo::channel();
@@ -175,6 +183,12 @@ impl Cluster {
         outcome: Option<Outcome>,
     ) -> ApiResult<Siblings> {
         let token = request.command().key().token();
+        // The reads of a write fail for lack of space if they cannot store their result.
+        let sent = if is_write(request) {
+            request.command().kind()
+        } else {
+            sent
+        };
         match outcome {
             None => Err(self
                 .name_slow_disks(no_answer(coordinator), token)

@@ -118,6 +118,8 @@ pub(super) struct Round<'a> {
     /// `None` in a cluster of processes, and once the round has been concluded.
     order: Option<&'a WriteOrder>,
     attempt: &'a mut Attempt,
+    /// The epoch that must be saved before the request is sent, or 0.
+    pub(super) epoch: u32,
 }
 
 impl<'a> Round<'a> {
@@ -126,11 +128,24 @@ impl<'a> Round<'a> {
         order: Option<&'a WriteOrder>,
         attempt: &'a mut Attempt,
     ) -> (Self, Request) {
-        let request = match order {
-            Some(order) => order.sequencer().start(attempt),
-            None => attempt.request().clone(),
+        let (request, epoch) = match order.map(WriteOrder::sequencer) {
+            Some(mut sequencer) => (sequencer.start(attempt), sequencer.epoch()),
+            None => (attempt.request().clone(), 0),
         };
-        (Self { order, attempt }, request)
+        // Only a client's write can raise a fence to a new epoch.
+        let epoch = if is_write(attempt.request()) {
+            epoch
+        } else {
+            0
+        };
+        (
+            Self {
+                order,
+                attempt,
+                epoch,
+            },
+            request,
+        )
     }
 
     /// Returns whether the attempt needs another round. Call this before ending the turn.

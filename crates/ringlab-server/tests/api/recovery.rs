@@ -163,6 +163,41 @@ fn rebuilds_a_missing_manifest() {
 }
 
 #[test]
+fn the_epoch_outlasts_a_lost_or_outdated_manifest() {
+    let mut server = TestServer::new(1);
+    let path = server.config.data.join("cluster.json");
+    let read = || serde_json::from_slice::<serde_json::Value>(&fs::read(&path).unwrap()).unwrap();
+    let epoch = || read()["epoch"].as_u64().unwrap();
+    let set_epoch = |epoch: u64| {
+        let mut manifest = read();
+        manifest["epoch"] = epoch.into();
+        fs::write(&path, manifest.to_string()).unwrap();
+    };
+    server.stop();
+    let (outdated, tomorrow) = (fs::read(&path).unwrap(), epoch() + 86_400);
+    set_epoch(tomorrow);
+    server.start();
+    server.put("a", "old").assert(204);
+
+    for replacement in [Some(outdated), None] {
+        server.stop();
+        match replacement {
+            Some(bytes) => fs::write(&path, bytes).unwrap(),
+            None => fs::remove_file(&path).unwrap(),
+        }
+        server.start();
+        assert!(epoch() > tomorrow + 1);
+    }
+
+    // Nothing shows that this epoch is too low, until a write meets a later one.
+    server.stop();
+    set_epoch(1);
+    server.start();
+    server.put("a", "new").assert(204);
+    assert!(epoch() > tomorrow + 1);
+}
+
+#[test]
 fn two_wiped_replicas_leave_a_warning_until_the_loss_is_accepted() {
     let mut server = TestServer::new(3);
     server.fill(5, "v");

@@ -6,6 +6,7 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 use super::{SECOND, three};
 use crate::kv::{ReadOptions, WriteOptions};
 use crate::store::model::pair::{Key, Value};
+use crate::store::protocol::Options;
 use crate::store::{Attempt, Outcome, Refusal, Request};
 use crate::{Cluster, ClusterBuilder};
 
@@ -15,16 +16,22 @@ fn after_failed_put(builder: ClusterBuilder) -> Cluster {
     let mut cluster = builder.build().unwrap();
     let for_a_minute = WriteOptions::new().ttl(60 * SECOND);
     cluster.put_with("k", "1", for_a_minute).unwrap();
-    let mut attempt = Attempt::new(put("100"), 2);
-    let mut request = cluster.sequencer.start(&mut attempt);
-    (request.options.r, request.options.w) = (Some(1), Some(1));
+    store_only_on_a(&mut cluster, put("100"));
+    cluster
+}
+
+/// Leaves `write` on the node `a` alone, and then only that node down.
+fn store_only_on_a(cluster: &mut Cluster, write: Request) {
     cluster.crash_all(&["b", "c"]).unwrap();
-    let stored = cluster.send(cluster.ring.id("a").unwrap(), request);
-    assert!(matches!(stored, Some(Outcome::Stored(_))));
-    cluster.sequencer.conclude(&mut attempt, None);
+    let options = Options {
+        r: Some(1),
+        ..write.options
+    };
+    let result = cluster.request(write.with_options(options));
+    assert_eq!(result.is_ok(), options.w == Some(1));
+    assert!(result.err().is_none_or(|error| error.may_be_stored));
     cluster.crash("a").unwrap();
     cluster.restart_all(&["b", "c"]).unwrap();
-    cluster
 }
 
 fn put(text: &'static str) -> Request {
@@ -73,13 +80,39 @@ fn siblings_from_contexts_stay_and_keep_it_out() {
 }
 
 #[test]
-fn a_value_that_was_reported_as_expired_stays_gone() {
-    for w in ["2", "3"] {
-        let mut cluster = after_failed_put(three().setting("w", w));
+fn no_get_or_touch_erases_a_write_with_one_copy() {
+    for merge in ["siblings", "last-writer-wins"] {
+        let mut before = three().setting("merge", merge).build().unwrap();
+        let for_a_minute = WriteOptions::new().ttl(60 * SECOND);
+        before.put_with("k", "old", for_a_minute).unwrap();
+        let mut write = put("new");
+        write.options.w = Some(1);
+        store_only_on_a(&mut before, write);
+        before.sequencer.begin_epoch(2);
+
+        let mut cluster = before.clone();
+        cluster.touch("k", 600 * SECOND).unwrap();
+        assert_eq!(values(&mut cluster), ["new"], "{merge}");
+
+        let mut cluster = before;
         cluster.advance(60 * SECOND);
         assert_eq!(cluster.get("k"), Ok(None));
-        assert!(values(&mut cluster).is_empty());
+        assert_eq!(values(&mut cluster), ["new"], "{merge}");
     }
+}
+
+#[test]
+fn a_renewal_that_reaches_its_replica_after_the_deadline_is_declined() {
+    let mut cluster = three().build().unwrap();
+    let for_a_second = WriteOptions::new().ttl(SECOND);
+    cluster.put_with("k", "1", for_a_second).unwrap();
+    let key = Key::new(b"k").unwrap();
+    let found = cluster.request(Request::get(key)).unwrap();
+    let mut late = put("1").with_context(&found.renewal_context());
+    late.is_replacing = false;
+    cluster.advance(SECOND);
+    assert!(cluster.request(late.with_ttl(60 * SECOND)).is_err());
+    assert_eq!(cluster.get("k"), Ok(None));
 }
 
 #[test]
@@ -94,8 +127,11 @@ fn confirming_an_expiry_keeps_the_other_siblings_and_writes_once() {
     cluster.advance(SECOND);
     assert_eq!(cluster.read("k").unwrap().context, written);
     cluster.sequencer.begin_epoch(2);
+    assert_eq!(cluster.read("k").unwrap().context, written);
+    cluster.crash("a").unwrap();
     let confirmed = cluster.read("k").unwrap();
     assert_ne!(confirmed.context, written);
+    cluster.sequencer.begin_epoch(3);
     assert_eq!(cluster.read("k").unwrap().context, confirmed.context);
     assert_eq!(confirmed.value().unwrap().unwrap(), "2");
 }

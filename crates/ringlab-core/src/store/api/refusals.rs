@@ -73,7 +73,11 @@ pub fn suggest_quorum(
 impl From<Refusal> for ApiError {
     fn from(refusal: Refusal) -> Self {
         match refusal {
-            Refusal::Overloaded | Refusal::Overtaken(_) => Code::Overloaded.error("too many requests; try again later"),
+            Refusal::Overloaded
+            | Refusal::Overtaken(_)
+            | Refusal::InDoubt
+            | Refusal::Unreplicated(_)
+            | Refusal::UnfinishedTouch(_) => Code::Overloaded.error("too many requests; try again later"),
             Refusal::TooFewReplicasUp => {
                 Code::QuorumUnreachable.error("too few replicas are up").advise(Remedy::SeeStatus)
             }

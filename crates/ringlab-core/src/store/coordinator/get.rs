@@ -10,18 +10,23 @@ use crate::ring::NodeId;
 use crate::store::model::pair::Key;
 use crate::store::model::quorum::{Fallback, Quorum, State};
 use crate::store::model::settings::ReadRepair;
-use crate::store::model::version::Siblings;
+use crate::store::model::version::{Seal, Siblings};
 use crate::store::protocol::layout::Stage;
 use crate::store::protocol::outbox::Outbox;
-use crate::store::protocol::{Answer, Event, Message, RequestId};
+use crate::store::protocol::{Answer, Event, Message, RequestId, Round};
 
 use super::Reply;
+use super::config::RequestConfig;
 
 #[derive(Clone, Debug)]
 pub(super) struct Get {
     key: Key,
     quorum: Quorum,
     repair: ReadRepair,
+    /// Applied to the merged replies before a blocking repair.
+    seal: Option<Seal>,
+    /// The time by which values expire.
+    unix_millis: u64,
     /// Replicas that a hedged read contacts only if the others are slow or decline.
     held_back: Vec<NodeId>,
     /// Replicas whose replies the response waits for, even once it has a quorum.
@@ -40,14 +45,19 @@ impl Get {
         stage: Stage,
         key: Key,
         quorum: Quorum,
-        repair: ReadRepair,
+        config: &RequestConfig,
         held_back: Vec<NodeId>,
         out: &mut Outbox<'_>,
     ) -> Self {
         let get = Self {
             key,
             quorum,
-            repair,
+            repair: config.read_repair,
+            seal: match config.round {
+                Round::Seal(seal) => Some(seal),
+                _ => None,
+            },
+            unix_millis: config.unix_millis,
             held_back,
             awaited: Vec::new(),
             replies: SmallVec::new(),
@@ -63,7 +73,7 @@ impl Get {
     pub(super) fn await_replicas(&mut self, is_awaited: impl Fn(NodeId) -> bool) {
         self.awaited = self
             .quorum
-            .voters()
+            .pending_voters()
             .filter(|&node| is_awaited(node))
             .collect();
     }
@@ -204,12 +214,40 @@ impl Get {
         }
     }
 
+    /// Returns the versions of the [`answer`](Self::answer).
+    pub(super) fn record(&self) -> &Siblings {
+        match self.blocking_repair.as_deref() {
+            Some((answer, _)) => &answer.siblings,
+            None => &self.merged,
+        }
+    }
+
+    /// Returns whether every replica has replied, with the same values as the answer.
+    pub(super) fn is_unanimous(&self) -> bool {
+        let etag = |record: &Siblings| record.as_of(self.unix_millis).etag();
+        let agrees = |reply| reply == self.record() || etag(reply) == etag(self.record());
+        self.replies.len() == self.quorum.voters().count()
+            && self.replies.iter().all(|(_, reply)| agrees(reply))
+    }
+
+    /// Returns whether so many replicas have the answer that no read with the cluster's R can miss it.
+    pub(super) fn is_seen_by_every_read(&self, config: &RequestConfig) -> bool {
+        let replicas = self.quorum.replicas();
+        let lacking = replicas.filter(|&node| !self.has_replied_with(node, self.record()));
+        config.settled_r > Some(lacking.count() as u32)
+    }
+
+    fn has_replied_with(&self, node: NodeId, record: &Siblings) -> bool {
+        self.reply_from(node)
+            .is_some_and(|reply| are_equal_at(self.unix_millis, reply, record))
+    }
+
     /// Returns the contacted replicas that replied with stale data or not at all.
     pub(super) fn stale_replicas(&self) -> Vec<NodeId> {
         let replicas = self.quorum.replicas();
         replicas
             .filter(|node| !self.held_back.contains(node))
-            .filter(|&node| self.reply_from(node) != Some(&self.merged))
+            .filter(|&node| !self.has_replied_with(node, &self.merged))
             .collect()
     }
 
@@ -267,7 +305,7 @@ impl Get {
         };
         let mut merged = siblings.clone();
         merged.join(&answer.siblings);
-        if merged == *siblings {
+        if are_equal_at(self.unix_millis, &merged, siblings) {
             repair_quorum.vote(node, true);
             return false;
         }
@@ -292,6 +330,9 @@ impl Get {
         let is_needed = self.repair == ReadRepair::Blocking && self.blocking_repair.is_none();
         if !is_needed || self.state() != State::Reached {
             return;
+        }
+        if let Some(seal) = self.seal {
+            self.merged.seal(seal);
         }
         self.blocking_repair = Some(Box::new((
             self.merged_answer(),
@@ -330,4 +371,9 @@ impl Get {
             .find(|entry| entry.0 == node)
             .map(|(_, siblings)| siblings)
     }
+}
+
+/// Each replica drops an expired value by itself, so one that has yet to do so needs no repair.
+fn are_equal_at(unix_millis: u64, one: &Siblings, other: &Siblings) -> bool {
+    one == other || one.as_of(unix_millis) == other.as_of(unix_millis)
 }

@@ -12,6 +12,7 @@ use crate::time::Instant;
 
 use super::candidates::fallbacks_up;
 use super::config::RequestConfig;
+use super::doubt::{self, Doubt};
 use super::get::Get;
 use super::put::Put;
 use super::{ClusterView, Reply};
@@ -25,6 +26,10 @@ pub(super) struct InFlight {
     pub(super) answered: bool,
     /// Whether fallbacks may still be contacted.
     pub(super) is_sloppy: bool,
+    /// Whether a read that is in doubt may wait for all replicas.
+    pub(super) can_ask_all: bool,
+    /// Whether the read has set the hedge timer to limit a wait for all replicas.
+    pub(super) awaits_all: bool,
     pub(super) operation: Operation,
     /// The ID under which the client expects its reply.
     pub(super) reply_to: RequestId,
@@ -56,7 +61,23 @@ impl InFlight {
         if self.answered {
             return;
         }
+        let doubt = match &self.operation {
+            Operation::Get(get) => doubt::find(get, &self.config),
+            Operation::Put(_) => None,
+        };
+        if doubt.is_some() && self.ask_all(id, out) {
+            return;
+        }
         out.trace(|| Event::QuorumReached { request: id });
+        match (self.config.round.confirms_expiry(), doubt) {
+            (false, Some(_)) => return self.answer(id, Outcome::Refused(Refusal::InDoubt), out),
+            (true, Some(Doubt::Seal(token))) => {
+                return self.answer(id, Outcome::Refused(Refusal::UnfinishedTouch(token)), out);
+            }
+            // There is nothing to confirm, so the client gets the result of this read.
+            (true, None) => self.next_write = None,
+            (true, Some(_)) | (false, None) => {}
+        }
         let mut answer = match &self.operation {
             Operation::Get(get) => self.apply_merge_policy(id, get.answer(), out),
             Operation::Put(put) => put.answer(),
@@ -71,6 +92,29 @@ impl InFlight {
             _ => Outcome::Values(answer),
         };
         self.answer(id, outcome, out);
+    }
+
+    /// Makes a read wait for its remaining replicas, once. Returns whether it does.
+    fn ask_all(&mut self, id: RequestId, out: &mut Outbox<'_>) -> bool {
+        let Operation::Get(get) = &mut self.operation else {
+            return false;
+        };
+        if !self.can_ask_all || self.awaits_all || get.quorum().all_voted() {
+            return false;
+        }
+        self.awaits_all = true;
+        get.ask_held_back(id, self.stage, out);
+        get.await_replicas(|_| true);
+        out.set_timer(TimerId::Hedge(id), out.now + self.config.patience());
+        true
+    }
+
+    fn rare_version(&self) -> Option<Dot> {
+        let (Operation::Get(get), Some(_)) = (&self.operation, self.config.fencing) else {
+            return None;
+        };
+        let dot = get.record().dots_without_token().last();
+        dot.filter(|_| !get.is_seen_by_every_read(&self.config))
     }
 
     /// Keeps only the winning version under last-writer-wins. The context still covers the hidden
@@ -142,6 +186,7 @@ impl InFlight {
                 id,
                 request: *request,
                 found: answer.siblings,
+                rare_version: self.rare_version(),
             }),
             (_, outcome) => out.reply(self.reply_to, outcome),
         }

@@ -15,6 +15,7 @@
 //!    too, because a fallback deletes the hints it has delivered.
 
 mod bytes;
+mod confirmation;
 mod context;
 mod expiry;
 mod fencing;
@@ -26,8 +27,8 @@ use std::sync::Arc;
 use crate::store::model::pair::Value;
 
 pub use self::context::{ClusterId, ContextError};
-pub(crate) use self::fencing::Fencing;
 pub use self::fencing::FencingToken;
+pub(crate) use self::fencing::{Fencing, Seal};
 pub(crate) use self::vector::HINT_SINCE_MIN;
 pub use self::vector::{Actor, Dot, VersionVector};
 
@@ -154,7 +155,8 @@ impl Siblings {
             dots.any(|dot| dot.actor == actor)
         };
         let mut context = context.truncated_except_origins(max_actors, dot.actor, has_version);
-        context.fencing = fencing.map(|fencing| Fencing {
+        let kept = fencing.filter(|fencing| fencing.keeps_token);
+        context.fencing = kept.map(|fencing| Fencing {
             raises_fence: false,
             ..fencing
         });

@@ -1,7 +1,8 @@
 //! Admits values with a deadline.
 
 use crate::store::model::level::Level;
-use crate::store::protocol::{Command, Refusal, Request};
+use crate::store::model::pair::Key;
+use crate::store::protocol::{Command, NewVersion, Refusal, Request};
 use crate::store::storage::disk::Disk;
 use crate::time::Instant;
 
@@ -29,5 +30,15 @@ impl<D: Disk> Node<D> {
             return Err(Refusal::ExpiryUnsupported);
         }
         Ok(())
+    }
+
+    /// Returns whether `write` renews a value that has expired here or is missing. A get may have
+    /// reported that expiry as final, because no replica had a renewal.
+    pub(super) fn is_late_renewal(&mut self, key: &Key, write: &NewVersion, now: Instant) -> bool {
+        write.context.renews_value()
+            && self.replica.get(key).is_some_and(|record| {
+                let record = record.as_of(self.expiry_clock(now));
+                record.would_be_revived_by(&write.context)
+            })
     }
 }

@@ -39,7 +39,9 @@ impl<D: Disk> Node<D> {
                 stage,
                 key,
                 siblings,
-            } if self.accepts(Write::Repair, &key, None, stage) => {
+            } if self.accepts(Write::Repair, &key, None, stage)
+                && self.replica.has_space_to_spare() =>
+            {
                 self.membership
                     .track_unowned(&key, None, stage, &mut self.replica, out);
                 self.replica.repair([(key, siblings)].into(), None, out);
@@ -120,6 +122,7 @@ impl<D: Disk> Node<D> {
                     // A duplicate write: the reply to the first copy stands.
                 } else if self.accepts(Write::New(key.token()), &key, intended, stage)
                     && self.has_complete_data(&key, intended, stage)
+                    && !self.is_late_renewal(&key, &write, out.now)
                 {
                     self.timestamp_next_dot(write.merge, out.now);
                     self.membership

@@ -1,11 +1,13 @@
 //! Admits client requests, and passes them to the coordinator.
 
 use crate::store::coordinator::{ClusterView, refuse};
-use crate::store::model::settings::{Merge, Strictness};
+use crate::store::model::settings::Strictness;
 use crate::store::model::version::Siblings;
 use crate::store::protocol::layout::{Layout, Step};
 use crate::store::protocol::outbox::{Outbox, ReadyWrite};
-use crate::store::protocol::{Event, Message, NodeState, PeerMessage, Refusal, Request, RequestId};
+use crate::store::protocol::{
+    Command, Event, Message, NodeState, PeerMessage, Refusal, Request, RequestId,
+};
 use crate::store::storage::disk::Disk;
 
 use super::{Node, health};
@@ -29,14 +31,26 @@ impl<D: Disk> Node<D> {
     }
 
     /// Starts a client's request.
-    pub(super) fn start_request(&mut self, id: RequestId, request: Request, out: &mut Outbox<'_>) {
+    pub(super) fn start_request(
+        &mut self,
+        id: RequestId,
+        mut request: Request,
+        out: &mut Outbox<'_>,
+    ) {
         // A replacing write is checked after its read instead.
         if request.fencing.is_some()
             && !request.is_replacing
-            && let Some(local) = self.replica.get(request.command.key())
-            && let Some(refusal) = overtaken(&request, &local)
+            && let Command::Put { key, context, .. } | Command::Delete { key, context } =
+                &request.command
+            && let Some(local) = self.replica.get(key)
         {
-            return refuse(id, id, refusal, out);
+            if let Some(refusal) = overtaken(&request, &local) {
+                return refuse(id, id, refusal, out);
+            }
+            let replaced = local
+                .dots_without_token()
+                .find(|&dot| context.includes(dot));
+            request.round.set_rare_version(replaced);
         }
         self.coordinate(id, id, request, out);
     }
@@ -51,6 +65,7 @@ impl<D: Disk> Node<D> {
             id,
             mut request,
             mut found,
+            mut rare_version,
         } = ready;
         let local = match request.condition {
             None => self.replica.get(request.command.key()),
@@ -60,19 +75,24 @@ impl<D: Disk> Node<D> {
         if let Some(refusal) = refusal {
             return refuse(id, id, refusal, out);
         }
-        if request.confirms_expiry && found.values().next().is_some() {
-            // The siblings that have not expired must stay.
+        let mut context = if request.is_renewal {
+            if found.has_expired_values(self.expiry_clock(out.now)) {
+                return refuse(id, id, Refusal::ConditionFailed, out);
+            }
+            found.renewal_context()
+        } else if request.round.confirms_expiry() {
             found = found.without_values();
-            request.options.merge = Some(Merge::Siblings);
-        }
-        let mut context = match request.is_renewal {
-            true => found.renewal_context(),
-            false => found.context(),
+            found.confirmation_context()
+        } else {
+            found.context()
         };
         if let Some(local) = local {
+            let unread = local.dots_without_token().find(|&dot| !found.knows(dot));
+            rare_version = unread.or(rare_version);
             context.join(&local.context());
             found.join(&local);
         }
+        request.round.set_rare_version(rare_version);
         out.trace(|| Event::Replacing {
             request: id,
             versions: found.versions().iter().map(|version| version.dot).collect(),

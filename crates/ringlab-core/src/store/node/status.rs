@@ -1,7 +1,11 @@
 //! Read-only views of a node's state, for drivers, dashboards and tests.
 
+use std::ops::ControlFlow;
+
 use crate::keyspace::Load;
 use crate::ring::NodeId;
+use crate::ring::TokenRange;
+use crate::ring::hash::Token;
 use crate::store::anti_entropy::shared_ranges;
 use crate::store::model::level::Level;
 use crate::store::model::pair::Key;
@@ -77,6 +81,19 @@ impl<D: Disk> Node<D> {
     #[must_use]
     pub fn cell(&self, key: &Key) -> Option<Siblings> {
         self.storage().try_get(key).ok()
+    }
+
+    /// Returns the highest epoch among the fencing tokens of this node's records, or `None` if they
+    /// cannot all be read. O(records).
+    #[must_use]
+    pub fn highest_epoch(&self) -> Option<u32> {
+        let mut highest = 0;
+        let all = TokenRange::whole(Token(0));
+        let visited = self.storage().visit(all, &mut |_, record| {
+            highest = record.highest_token().epoch.max(highest);
+            ControlFlow::Continue(())
+        });
+        visited.is_ok().then_some(highest)
     }
 
     /// Returns the versions of `key` held as hints for unreachable replicas.

@@ -30,7 +30,7 @@ impl<D: Disk> Node<D> {
         if !expired.is_empty() && replica.has_room(None) {
             for (_, record) in &mut expired {
                 collector.count_expired(record);
-                record.expire(unix_millis);
+                record.drop_expired(unix_millis);
             }
             replica.repair(expired.into(), None, out);
         }

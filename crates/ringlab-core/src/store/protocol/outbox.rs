@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 use std::time::Duration;
 
 use crate::ring::NodeId;
-use crate::store::model::version::Siblings;
+use crate::store::model::version::{Dot, Siblings};
 use crate::store::protocol::layout::ChangeError;
 use crate::store::protocol::{
     AdminError, AppendId, Effect, Event, Message, Outcome, PeerMessage, Random, Record, Request,
@@ -42,6 +42,8 @@ pub(crate) struct ReadyWrite {
     pub(crate) id: RequestId,
     pub(crate) request: Request,
     pub(crate) found: Siblings,
+    /// A version in `found` without a fencing token that another read may miss.
+    pub(crate) rare_version: Option<Dot>,
 }
 
 impl<'a> Outbox<'a> {

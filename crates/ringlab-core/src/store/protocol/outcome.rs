@@ -2,8 +2,8 @@
 
 use crate::ring::NodeId;
 use crate::store::model::quorum::{Fallback, QuorumConfigError};
-use crate::store::model::version::FencingToken;
 use crate::store::model::version::Siblings;
+use crate::store::model::version::{Dot, FencingToken};
 
 /// The result of a request.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -140,4 +140,16 @@ pub enum Refusal {
     /// refused write sent again, unless it has already failed.
     #[error("a later write of the key arrived first")]
     Overtaken(FencingToken),
+    /// A failed write could contradict the answer to a read. The [`Sequencer`](crate::store::Sequencer)
+    /// settles that in another round.
+    #[error("a failed write of the key may be on another replica")]
+    InDoubt,
+    /// A touch with this token has not finished. The [`Sequencer`](crate::store::Sequencer) finishes it
+    /// in another round.
+    #[error("a touch of the key has not finished")]
+    UnfinishedTouch(FencingToken),
+    /// The write would replace this version, which may be on too few replicas. The
+    /// [`Sequencer`](crate::store::Sequencer) first has it copied.
+    #[error("the key's value may be on too few replicas")]
+    Unreplicated(Dot),
 }

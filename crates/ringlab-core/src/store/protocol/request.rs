@@ -2,6 +2,7 @@
 
 mod command;
 mod options;
+mod round;
 
 use std::time::Duration;
 
@@ -11,6 +12,7 @@ use crate::store::model::version::{Fencing, VersionVector};
 
 pub use self::command::Command;
 pub use self::options::Options;
+pub(crate) use self::round::Round;
 
 /// A client's request, with its options.
 ///
@@ -36,8 +38,7 @@ pub struct Request {
     pub(crate) is_monotonic: bool,
     /// Set by the sequencer.
     pub(crate) fencing: Option<Fencing>,
-    /// Whether this is a conditional delete of only the expired versions, which makes their expiry final.
-    pub(crate) confirms_expiry: bool,
+    pub(crate) round: Round,
 }
 
 impl Request {
@@ -151,7 +152,7 @@ impl From<Command> for Request {
             is_renewal: false,
             is_monotonic: false,
             fencing: None,
-            confirms_expiry: false,
+            round: Round::Plain,
         }
     }
 }

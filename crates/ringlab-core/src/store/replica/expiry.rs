@@ -23,7 +23,7 @@ impl<D: Disk> Replica<D> {
         self.storage
             .visit(TokenRange::whole(Token(0)), &mut |key, record| {
                 let mut record = record.clone();
-                if record.expire(unix_millis) {
+                if record.drop_expired(unix_millis) {
                     records.push((key.clone(), record));
                 }
                 ControlFlow::Continue(())
@@ -33,7 +33,7 @@ impl<D: Disk> Replica<D> {
         }
         let hints = self.hints.snapshot_all(out.now);
         for (key, mut hint) in Vec::from_iter(hints.map(|(key, hint)| (key.clone(), hint))) {
-            if hint.siblings.expire(unix_millis) {
+            if hint.siblings.drop_expired(unix_millis) {
                 self.store_hint(key, &hint.siblings, hint.age, out);
             }
         }
@@ -48,7 +48,7 @@ impl<D: Disk> Replica<D> {
         garbage: &[(Key, Siblings)],
     ) -> Result<(), LsmError> {
         for (key, mut record) in needed {
-            if record.expire(unix_millis) {
+            if record.drop_expired(unix_millis) {
                 self.join(&key, &record);
             }
         }

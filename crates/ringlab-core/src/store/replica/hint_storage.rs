@@ -43,7 +43,7 @@ impl<D: Disk> Replica<D> {
             age,
         } = delivery;
         if self.hints.admit(siblings, out.now)
-            && let Some(record) = self.store_with_age(key, intended, siblings, age, out)
+            && let Some((record, _)) = self.store_with_age(key, intended, siblings, age, out)
         {
             self.append(record, Some((from, Message::HintStored { hint })), out);
         }
@@ -118,7 +118,7 @@ impl<D: Disk> Replica<D> {
         out: &mut Outbox<'_>,
     ) {
         for (hint, key, siblings) in self.hints.own_orphans(&owners) {
-            if let Some(record) = self.store(&key, None, &siblings, out) {
+            if let Some((record, _)) = self.store(&key, None, &siblings, out) {
                 self.append(record, None, out);
                 self.handle_hint_ack(out.id, hint, &owners, out);
             }

@@ -17,6 +17,8 @@ use super::watermarks::{WatermarkWriter, Watermarks};
 
 /// The time between two looks at the free space, the write rate and the dead bytes.
 const TICK_INTERVAL: Duration = Duration::from_secs(1);
+/// The free space below which a replica that refuses puts also stores nothing on behalf of a read.
+const SPARE_BYTES_MIN: u64 = 1 << 20;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Upkeep {
@@ -97,6 +99,14 @@ impl<D: Disk> Replica<D> {
                 };
                 !siblings.versions().iter().any(is_new)
             })
+    }
+
+    /// Returns whether there is space for what a read wants to store. A write that finds the disk full
+    /// leaves its keys without a quorum, which no read may cause.
+    pub(crate) fn has_space_to_spare(&mut self) -> bool {
+        let engine = self.storage.engine_mut();
+        let available = engine.disk().available_bytes();
+        available.is_none_or(|bytes| bytes >= SPARE_BYTES_MIN) || engine.room_for_file().is_some()
     }
 
     /// Returns whether there is space to hold `siblings` as a hint, which the journal stores twice.

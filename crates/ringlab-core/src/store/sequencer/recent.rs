@@ -1,4 +1,4 @@
-//! A bounded memory of the writes that could bring an expired value back. It takes whatever it has
+//! A bounded memory of the writes that could contradict a read or a touch. It takes whatever it has
 //! forgotten to have happened.
 
 use std::collections::VecDeque;
@@ -6,12 +6,12 @@ use std::collections::VecDeque;
 use crate::ring::hash::Token;
 use crate::sorted::SortedMap;
 use crate::store::model::pair::Key;
-use crate::store::model::version::FencingToken;
+use crate::store::model::version::{FencingToken, Siblings};
 
 const FAILURES_MAX: usize = 4_096;
 const UPDATES_MAX: usize = 256;
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct Recent {
     /// The fencing token of each key's latest failed write.
     failures: SortedMap<Token, FencingToken>,
@@ -23,15 +23,6 @@ pub(super) struct Recent {
 }
 
 impl Recent {
-    pub(super) fn since(known_from: FencingToken) -> Self {
-        Self {
-            failures: SortedMap::new(),
-            known_from,
-            updates: VecDeque::new(),
-            update_count: 0,
-        }
-    }
-
     /// `current` must be above the token of every write that has failed.
     pub(super) fn forget_failures(&mut self, current: FencingToken) {
         self.failures = SortedMap::new();
@@ -51,9 +42,15 @@ impl Recent {
         }
     }
 
-    /// Returns whether a write of `key` with this token or a higher one may have failed.
-    pub(super) fn has_failure_since(&self, key: &Key, token: FencingToken) -> bool {
-        token < self.known_from || self.failures.get(&key.token()) >= Some(&token)
+    /// Returns a token above that of every write of `key` that may have failed.
+    pub(super) fn failed_below(&self, key: &Key) -> FencingToken {
+        let latest = self.failures.get(&key.token());
+        latest.map_or(self.known_from, |failed| self.known_from.max(failed.next()))
+    }
+
+    /// Returns whether a write may have failed that the fence of `record` does not drop.
+    pub(super) fn has_unfenced_failure(&self, key: &Key, record: &Siblings) -> bool {
+        record.fence().unwrap_or_default() < self.failed_below(key)
     }
 
     pub(super) fn record_update(&mut self, key: &Key) {

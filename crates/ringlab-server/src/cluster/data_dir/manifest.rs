@@ -52,7 +52,7 @@ pub(super) struct Manifest {
     /// The highest id among the `peers` of the snapshot that this directory was restored from.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) newest_in_snapshot: Option<NodeId>,
-    /// The epoch of the fencing tokens at the latest start without peers.
+    /// The latest epoch of the fencing tokens, which only a process without peers has.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) epoch: Option<u32>,
 }

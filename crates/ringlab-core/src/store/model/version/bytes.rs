@@ -172,6 +172,7 @@ fn read_fencing(
     Ok(Some(Fencing {
         token,
         raises_fence: false,
+        keeps_token: true,
         expires: flags & EXPIRES != 0,
     }))
 }

@@ -29,17 +29,36 @@ impl Siblings {
     /// A value that was only written again by a touch also expires once a sibling has replaced or
     /// deleted the original.
     pub fn expire(&mut self, unix_millis: u64) -> bool {
-        if !self.has_expired_values(unix_millis) {
+        if !self
+            .versions
+            .iter()
+            .any(|v| self.has_expired(v, unix_millis))
+        {
             return false;
         }
         let before = self.clone();
         self.expire_where(|version| before.has_expired(version, unix_millis))
     }
 
-    /// Returns whether [`expire`](Self::expire) would change the record.
+    /// Like [`expire`](Self::expire), for a record that is then stored. An unsealed renewal ends only
+    /// at its deadline, because its seal may yet drop the version that has replaced its origin.
+    pub(crate) fn drop_expired(&mut self, unix_millis: u64) -> bool {
+        match self.unsealed_renewal() {
+            Some(_) => self.expire_where(|v| v.expires_at().is_some_and(|at| at <= unix_millis)),
+            None => self.expire(unix_millis),
+        }
+    }
+
+    /// Returns whether [`drop_expired`](Self::drop_expired) would change the record.
     pub(crate) fn has_expired_values(&self, unix_millis: u64) -> bool {
-        let mut versions = self.versions.iter();
-        versions.any(|version| self.has_expired(version, unix_millis))
+        self.next_expiry().is_some() && self.clone().drop_expired(unix_millis)
+    }
+
+    /// Returns the record as a reader sees it at `unix_millis`.
+    pub(crate) fn as_of(&self, unix_millis: u64) -> Self {
+        let mut record = self.clone();
+        record.expire(unix_millis);
+        record
     }
 
     fn has_expired(&self, version: &Version, unix_millis: u64) -> bool {

@@ -4,15 +4,23 @@
 //! two look concurrent, although the [`Sequencer`](crate::store::Sequencer) ran them in turn. So the
 //! sequencer gives each write a token, and raises the token whenever a write fails.
 //!
-//! A write that replaces whatever the key holds also raises the record's *fence* to its token, which
-//! drops every version with a lower one. That write has read a quorum, so a version that it did not see
-//! had failed or was still in progress. The fence belongs to the record, and so outlives that write.
+//! A put or delete that replaces whatever the key holds also raises the record's *fence* to its token,
+//! which drops every version with a lower one. The fence belongs to the record, and so outlives that
+//! write. A touch raises the fence in a second step, which [*seals*](Siblings::seal) its renewal.
 //!
-//! A merge takes the higher fence. It remains a join, because a write never supersedes a version with a
-//! higher token: what a dropped version had superseded is dropped too. A version without a token, from
-//! an earlier release or a cluster of processes, is never dropped.
+//! A version keeps its token only if every touch is sure to read it once it is acknowledged. One without
+//! a token is never dropped. It had a small quorum, or is from an earlier release or a cluster of
+//! processes.
+//!
+//! A merge takes the higher fence. Among versions with tokens it remains a join, because a write never
+//! supersedes a higher token: what a dropped version had superseded is dropped too. That is not so for a
+//! superseded version without a token, which survives if the fence reaches its successor first. The
+//! sequencer therefore copies such a version to a quorum before a write with a token replaces it, and
+//! whatever raises the fence has then superseded it as well.
 
-use super::{Siblings, Version, VersionVector};
+use std::sync::Arc;
+
+use super::{Dot, Siblings, Version, VersionVector};
 
 /// Orders a write after all those that had failed when it began. Writes with no failure between them
 /// share a token.
@@ -41,12 +49,23 @@ pub(crate) struct Fencing {
     pub(crate) token: FencingToken,
     /// Whether the write raises the record's fence. Never set once it is stored.
     pub(crate) raises_fence: bool,
+    /// Whether the version is stored with its token, so that a later fence can drop it.
+    pub(crate) keeps_token: bool,
     /// Whether the version has a deadline or confirms an expiry. That tells its tombstone from a delete.
     pub(crate) expires: bool,
 }
 
+/// The second step of a touch: raising the fence to the token of its renewal.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Seal {
+    pub(crate) token: FencingToken,
+    /// Whether the record's older versions take that token instead of being dropped. A read that
+    /// finishes a failed touch keeps them, because another read may have returned them.
+    pub(crate) keeps_older: bool,
+}
+
 impl Version {
-    fn token(&self) -> Option<FencingToken> {
+    pub(super) fn token(&self) -> Option<FencingToken> {
         self.context.fencing.map(|fencing| fencing.token)
     }
 }
@@ -79,8 +98,25 @@ impl Siblings {
 
     /// Returns the record's highest token if that is above `token`, whose write has then come too late.
     pub(crate) fn token_above(&self, token: FencingToken) -> Option<FencingToken> {
+        Some(self.highest_token()).filter(|&highest| highest > token)
+    }
+
+    pub(crate) fn highest_token(&self) -> FencingToken {
         let tokens = self.versions.iter().filter_map(Version::token);
-        Some(tokens.fold(self.fence, Ord::max)).filter(|&highest| highest > token)
+        tokens.fold(self.fence, Ord::max)
+    }
+
+    /// Returns whether a fence from a later epoch than any in `copy` drops one of its versions unread.
+    /// No write outlives its process, so the sender's epoch has gone back.
+    pub(crate) fn drops_from_later_epoch(&self, copy: &Self) -> bool {
+        let is_dropped = |v: &Version| self.has_fenced_off(v) && !self.knows(v.dot);
+        self.fence.epoch > copy.highest_token().epoch && copy.versions.iter().any(is_dropped)
+    }
+
+    /// Returns the dots of the written versions that have no token, and so may be on too few replicas.
+    pub(crate) fn dots_without_token(&self) -> impl Iterator<Item = Dot> {
+        let versions = self.versions.iter().filter(|v| v.token().is_none());
+        versions.map(|v| v.dot).filter(|&dot| dot != Dot::PRELOADED)
     }
 
     pub(super) fn raise_fence(&mut self, fence: FencingToken) {
@@ -91,32 +127,33 @@ impl Siblings {
         }
     }
 
-    /// Returns the lowest token among the tombstones that may stand for an expired value.
-    pub(crate) fn oldest_expired(&self) -> Option<FencingToken> {
-        let may_have_expired = |v: &&Version| v.context.fencing.is_none_or(|it| it.expires);
-        let expired = self.lone_tombstones().filter(may_have_expired);
-        expired.map(|v| v.token().unwrap_or_default()).min()
-    }
-
-    /// Returns the part of the record that a delete can replace without affecting a value.
-    pub(crate) fn without_values(&self) -> Self {
-        Self {
-            versions: self.lone_tombstones().cloned().collect(),
-            fence: self.fence,
+    /// Returns the token of a renewal whose seal would drop another version. That seal may be on its
+    /// way, or on a replica that has not answered.
+    pub(crate) fn unsealed_renewal(&self) -> Option<FencingToken> {
+        if self.versions.len() < 2 {
+            return None;
         }
+        let lowest = self.versions.iter().filter_map(Version::token).min()?;
+        self.renewal_tokens().max().filter(|&token| token > lowest)
     }
 
-    /// Iterates over the tombstones that a context can cover without covering a value or its origin.
-    fn lone_tombstones(&self) -> impl Iterator<Item = &Version> {
-        let tombstones = self.versions.iter().filter(|v| v.value.is_none());
-        tombstones.filter(|tombstone| {
-            let mut covered: VersionVector = tombstone.superseded();
-            covered.include(tombstone.dot);
-            let values = self.versions.iter().filter(|v| v.value.is_some());
-            !values
-                .flat_map(Version::dots)
-                .any(|dot| covered.includes(dot))
-        })
+    /// Raises the fence to the token of a renewal, if the record still has that renewal.
+    pub(crate) fn seal(&mut self, Seal { token, keeps_older }: Seal) {
+        if self.renewal_tokens().all(|other| other != token) {
+            return;
+        }
+        if keeps_older {
+            let versions = Arc::make_mut(&mut self.versions).iter_mut();
+            for fencing in versions.filter_map(|v| v.context.fencing.as_mut()) {
+                fencing.token = token.max(fencing.token);
+            }
+        }
+        self.raise_fence(token);
+    }
+
+    fn renewal_tokens(&self) -> impl Iterator<Item = FencingToken> {
+        let renewals = self.versions.iter().filter(|v| v.context.renews_value());
+        renewals.filter_map(Version::token)
     }
 }
 

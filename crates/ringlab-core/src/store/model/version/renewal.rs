@@ -12,6 +12,7 @@
 //! Release 0.3.0 marked a renewal in its [`envelope`] instead, and recorded no origin. Its whole
 //! context counts as such.
 
+use crate::ring::NodeId;
 use crate::store::model::envelope;
 use crate::store::model::pair::Value;
 
@@ -21,6 +22,15 @@ use super::{Actor, Dot, Siblings, Version, VersionVector};
 const COUNTER_MARK: u64 = 1 << 63;
 /// Is flipped in that entry's [`Actor::since`], to keep it apart from the actor's ordinary entry.
 const SINCE_FLIP: u64 = 1 << 62;
+/// The origin that identifies a [confirmation](super::confirmation). No version has this dot, so
+/// earlier releases take such a tombstone for an expired renewal of nothing.
+const NO_ORIGIN: Dot = Dot {
+    actor: Actor {
+        node: NodeId(u32::MAX),
+        since: 1,
+    },
+    counter: 1,
+};
 
 const fn is_marked(dot: Dot) -> bool {
     dot.counter >> 62 == COUNTER_MARK >> 62
@@ -38,9 +48,17 @@ const fn unmarked(dot: Dot) -> Dot {
 }
 
 impl VersionVector {
-    /// Returns whether this is the context of a renewal.
+    /// Returns whether this is the context of a renewal or of a confirmation.
     pub(crate) fn has_origins(&self) -> bool {
         self.origins().next().is_some()
+    }
+
+    pub(crate) fn renews_value(&self) -> bool {
+        self.origins().any(|origin| origin != NO_ORIGIN)
+    }
+
+    pub(super) fn is_confirmation(&self) -> bool {
+        self.includes(marked(NO_ORIGIN))
     }
 
     fn origins(&self) -> impl Iterator<Item = Dot> {
@@ -54,7 +72,8 @@ impl VersionVector {
 
     /// Adds the dots that a version with `context` supersedes, without marks.
     pub(super) fn join_superseded(&mut self, context: &Self) {
-        context.dots().for_each(|dot| self.include(unmarked(dot)));
+        let dots = context.dots().map(unmarked).filter(|&dot| dot != NO_ORIGIN);
+        dots.for_each(|dot| self.include(dot));
     }
 
     /// Truncates like [`truncated`](Self::truncated), but neither counts nor drops the origins.
@@ -122,6 +141,20 @@ impl Siblings {
         context
     }
 
+    /// Returns the context of a confirmation that supersedes all the versions.
+    pub(crate) fn confirmation_context(&self) -> VersionVector {
+        let mut context = self.context();
+        context.include(marked(NO_ORIGIN));
+        context
+    }
+
+    /// Returns whether a renewal with this `context` would bring back a value that the record lacks.
+    pub(crate) fn would_be_revived_by(&self, context: &VersionVector) -> bool {
+        let mut values = self.versions.iter().filter(|v| v.value.is_some());
+        !values.any(|version| context.includes(version.dot))
+            && !context.origins().all(|origin| self.has_replaced(origin))
+    }
+
     /// Extends the context of a new write to the renewals of what it replaces, so that they do not
     /// become its siblings. If that would also cover an unread version, they are left to expire.
     pub(crate) fn extend_to_renewals(&self, context: &mut VersionVector) {
@@ -166,6 +199,7 @@ impl Siblings {
         let origin = version.context.origins().map(order).max();
         (
             !self.has_ended(version) && !version.has_renewal_envelope(),
+            !version.context.is_confirmation(),
             origin.unwrap_or(order(version.dot)),
             version.value.as_ref().and_then(Value::expires_at),
             order(version.dot),

@@ -14,6 +14,7 @@ fn write(record: &Siblings, node: u32, failures: Option<u32>, raises_fence: bool
     context.fencing = failures.map(|failures| Fencing {
         token: FencingToken { epoch: 1, failures },
         raises_fence,
+        keeps_token: true,
         expires: node.is_multiple_of(2),
     });
     let node = NodeId(node);
@@ -59,6 +60,29 @@ fn a_version_that_a_write_drops_does_not_count_as_its_sibling() {
     assert_eq!(failed.unread(&context).count(), 1);
     context.fencing.as_mut().unwrap().raises_fence = true;
     assert_eq!(failed.unread(&context).count(), 0);
+}
+
+#[test]
+fn a_renewal_is_not_dropped_for_a_write_that_its_seal_may_drop() {
+    let old = write(&Siblings::default(), 1, Some(0), true);
+    let failed = write(&old, 2, Some(0), true);
+    let Version {
+        dot,
+        context,
+        value,
+    } = write(&old, 4, Some(1), false).versions[0].clone();
+    let (mut renewed, mut renewal) = (old.clone(), old.renewal_context());
+    renewal.fencing = context.fencing;
+    renewed.write(dot, renewal, value.map(|value| value.expiring_at(10)));
+
+    let mut both = joined(&failed, &renewed);
+    assert!(!both.drop_expired(0));
+    let token = both.unsealed_renewal().unwrap();
+    let seal = |keeps_older| Seal { token, keeps_older };
+    renewed.seal(seal(false));
+    assert_eq!(joined(&both, &renewed), renewed);
+    both.seal(seal(true));
+    assert_eq!(joined(&both, &renewed).as_of(0).etag(), failed.etag());
 }
 
 #[test]
