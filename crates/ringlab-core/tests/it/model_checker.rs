@@ -4,6 +4,7 @@
 //! advance. Instead, fallback timeouts may fire in any state, and in one configuration so may
 //! request deadlines.
 
+mod fencing;
 mod hashed;
 mod properties;
 mod state;
