@@ -18,6 +18,7 @@ use ringlab_core::time::Instant;
 
 use crate::world::cluster::{Observation, Observed};
 
+pub(crate) use order::Intent;
 pub use writes::Writes;
 
 /// The user number of the requests that a simulated server makes.
@@ -67,8 +68,9 @@ pub struct KeyHistory {
     dropped: Writes,
     /// The origins of each renewal, by request number.
     renewals: BTreeMap<u64, Writes>,
-    /// The order of a simulated server's writes, by request number.
+    /// A simulated server's requests, by request number.
     orders: BTreeMap<u64, order::Order>,
+    results: Writes,
 }
 
 /// A write that was assigned a dot.
@@ -205,6 +207,9 @@ impl Oracle {
         let is_from_request = |write: &Write| write.request == Some(id);
         let index = history.writes.iter().position(is_from_request)?;
         let is_known = history.covered_by(&answer.siblings).contains(index);
+        if history.may_be_missed(id) {
+            return is_known.then_some(index);
+        }
         history.acknowledged.insert(index);
         if answer.fallbacks.is_empty() {
             history.acknowledged_by_owners.insert(index);
@@ -330,7 +335,7 @@ impl KeyHistory {
         let mut known = self.covered_by(siblings);
         known.extend(&self.purged);
         self.add_ended_renewals(&mut known);
-        self.add_fenced_writes(&mut known);
+        self.add_overwritten(&mut known);
         known
     }
 
@@ -380,7 +385,7 @@ impl KeyHistory {
         seen.extend(&self.purged);
         seen.extend(&self.dropped);
         self.add_ended_renewals(&mut seen);
-        self.add_fenced_writes(&mut seen);
+        self.add_overwritten(&mut seen);
         required.without(&seen).collect()
     }
 

@@ -41,7 +41,7 @@ use crate::campaign::oracle::{KeyHistory, Oracle};
 use crate::campaign::script::{Action, Choice, Keep, Recipients, Script};
 use crate::campaign::settings_bounds::SettingsBounds;
 use crate::campaign::trial::{Trial, TrialAction};
-use crate::campaign::workload::api::Server;
+use crate::campaign::workload::api::{Restart, Server};
 use crate::campaign::workload::{ConditionalWrites, OperationRecord, Users, key_name};
 use crate::world::cluster::{Cluster, InitialState, Node, Observed, Startup, WorldOptions};
 use crate::world::fault::Fault as WorldFault;
@@ -348,12 +348,16 @@ impl<'a> Run<'a> {
                 self.conditional
                     .start_operation(&mut self.cluster, &mut self.oracle);
             }
-            TrialAction::CallApi(key, call) => self.call_api(key, call),
+            TrialAction::CallApi(key, call, quorums) => self.call_api_with(key, call, quorums),
+            TrialAction::CrashReplica(replica, downtime) => {
+                self.crash_replica(index, replica, downtime);
+            }
+            TrialAction::InterruptRepair(downtime) => self.interrupt_next_repair(index, downtime),
             TrialAction::InterruptWrite(downtime) => self.interrupt_next_write(index, downtime),
             TrialAction::StallDisks(duration) => {
                 self.cluster.stall_disks(self.cluster.now() + duration)
             }
-            TrialAction::RestartProcess => self.restart_process(),
+            TrialAction::RestartProcess(restart) => self.restart_process(restart),
             TrialAction::StartJoiner => self.start_joiner(),
             TrialAction::SetWallClock(node, seconds) => {
                 let node = self.node_at(node);
@@ -372,7 +376,11 @@ impl<'a> Run<'a> {
         nodes[index as usize % nodes.len()]
     }
 
-    fn restart_process(&mut self) {
+    fn restart_process(&mut self, restart: Restart) {
+        if restart.has_lost_epoch {
+            // Other restarts leave these in flight, which is harsher than reality.
+            self.cluster.clear_queues();
+        }
         let mut nodes: Vec<NodeId> = self.cluster.nodes().map(Node::id).collect();
         nodes.retain(|&node| self.cluster.is_up(node));
         for fault in [WorldFault::Crash, WorldFault::Restart] {
@@ -381,7 +389,7 @@ impl<'a> Run<'a> {
             }
         }
         self.conditional.restart();
-        self.api.restart();
+        self.api.restart(restart, &self.cluster);
     }
 
     fn act_as_scripted(&mut self, index: usize, act: Action) {

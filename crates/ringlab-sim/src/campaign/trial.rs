@@ -4,6 +4,7 @@
 //! release is generated here, from random numbers of its own.
 
 mod api;
+mod outages;
 mod recovery;
 
 use std::fmt;
@@ -17,7 +18,7 @@ use ringlab_core::store::model::settings::{Setting, Settings, Strictness};
 use crate::campaign::checker::Clocks;
 use crate::campaign::fault::{Fault, NodeIndex};
 use crate::campaign::script::{Action, Choice, Script, Setup};
-use crate::campaign::workload::api::{ApiKey, Call};
+use crate::campaign::workload::api::{ApiKey, Call, Quorums, Restart};
 use crate::campaign::workload::{HUGE_BYTES, Operation};
 use crate::world::cluster::Startup;
 use crate::world::disk::{LogLoss, ReadOutage};
@@ -98,13 +99,17 @@ pub(super) enum TrialAction {
     /// Reads a key, and then races conditional writes to it.
     RaceWrites,
     /// Calls the key-value API.
-    CallApi(ApiKey, Call),
+    CallApi(ApiKey, Call, Quorums),
+    /// Crashes this replica of [`ApiKey::IN_OUTAGES`], and restarts it after the downtime.
+    CrashReplica(u32, Duration),
+    /// Crashes the next coordinator that stores the result of its read, before any other node has.
+    InterruptRepair(Duration),
     /// Crashes the first node to store the next write, and restarts it after the downtime.
     InterruptWrite(Duration),
     /// Stalls all disks at once, for this long.
     StallDisks(Duration),
     /// Kills and restarts a process that holds all nodes.
-    RestartProcess,
+    RestartProcess(Restart),
     /// Starts a process that keeps trying to join.
     StartJoiner,
     /// Sets a node's wall clock this many seconds ahead of the right time.
@@ -198,7 +203,8 @@ impl Trial {
         });
         for _ in 0..rng.up_to(3) {
             let at = self.draw_time(&mut rng);
-            self.steps.push((at, TrialAction::RestartProcess));
+            self.steps
+                .push((at, TrialAction::RestartProcess(Restart::default())));
         }
         self.steps.sort_by_key(|(at, _)| *at);
         self
@@ -439,12 +445,21 @@ impl fmt::Display for TrialAction {
                 write!(f, "corrupt byte {at} of the derived files of {node}")
             }
             Self::RaceWrites => f.write_str("read a key, then race conditional writes"),
-            Self::CallApi(key, call) => write!(f, "API: {call:?} of {key}"),
+            Self::CallApi(key, call, quorums) => {
+                write!(f, "API: {call:?} of {key}, {:?}", quorums.asked)
+            }
+            Self::CrashReplica(place, downtime) => {
+                let key = ApiKey::IN_OUTAGES;
+                write!(f, "crash replica {place} of {key} for {downtime:?}")
+            }
+            Self::InterruptRepair(downtime) => {
+                write!(f, "interrupt the next repair, restart after {downtime:?}")
+            }
             Self::InterruptWrite(downtime) => {
                 write!(f, "interrupt the next write, restart after {downtime:?}")
             }
             Self::StallDisks(duration) => write!(f, "stall all disks for {duration:?}"),
-            Self::RestartProcess => f.write_str("kill and restart all nodes"),
+            Self::RestartProcess(restart) => write!(f, "kill and restart all nodes, {restart:?}"),
             Self::StartJoiner => f.write_str("start a process that joins"),
             Self::SetWallClock(node, seconds) => {
                 write!(f, "set the wall clock of {node} {seconds} s ahead")

@@ -288,7 +288,7 @@ fn lacks_write(record: &Siblings, acknowledged: &Siblings) -> bool {
             // The cluster purges tombstones that hide nothing.
             None => record.values().next().is_some(),
         };
-        is_visible && !record.knows(version.dot) && !record.has_fenced_off(version)
+        is_visible && !record.knows(version.dot)
     })
 }
 

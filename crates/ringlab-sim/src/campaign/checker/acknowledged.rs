@@ -48,8 +48,9 @@ impl Invariant for Acknowledged {
             }
             Observed::Event(node, Event::RequestBegan { request, .. }) => {
                 let layout = context.cluster.node(*node).and_then(Node::layout);
-                let confirms_expiry = context.oracle.confirms_expiry(*request);
-                let needed = layout.map_or(0, |layout| write_quorum(layout, confirms_expiry));
+                let intent = context.oracle.intent(*request).unwrap_or_default();
+                let needed = layout.map_or(0, |layout| write_quorum(layout, intent.is_read));
+                let needed = needed.min(intent.low_w.unwrap_or(needed));
                 // A duplicated request keeps the quorum of its first arrival.
                 self.needed.entry((*node, *request)).or_insert(needed);
             }

@@ -1,4 +1,4 @@
-//! Checks the response to each call of the key-value API against the calls before it (K1 to K4, and K6).
+//! Checks the response to each call of the key-value API against the calls before it (K1 to K4, K6 and K7).
 
 mod counters;
 mod sessions;
@@ -33,16 +33,15 @@ impl ApiChecker {
         oracle: &Oracle,
     ) -> Checked {
         let call = &history[index];
+        let may_be_stale = self.has_lost_data || call.quorums.has_low_r;
         let values = match call.key {
             ApiKey::Counter(_) => {
                 self.counters
                     .entry(call.key)
                     .or_default()
-                    .check(history, call, self.has_lost_data)
+                    .check(history, call, may_be_stale)
             }
-            ApiKey::Session(_) | ApiKey::Document => {
-                sessions::check(history, call, self.has_lost_data)
-            }
+            ApiKey::Session(_) | ApiKey::Document => sessions::check(history, call, may_be_stale),
         };
         if let (Call::Watch, Some(read)) = (call.call, call.read())
             && let Some(writes) = oracle.history(&call.key.key())
@@ -53,6 +52,11 @@ impl ApiChecker {
                 .check(read, writes, self.has_lost_data)?;
         }
         values
+    }
+
+    /// Checks that `get`, in a settled cluster that has lost no disk, finds every acknowledged value.
+    pub(crate) fn check_nothing_is_erased(history: &[CallRecord], get: &CallRecord) -> Checked {
+        sessions::check_nothing_is_erased(history, get)
     }
 
     /// Checks that a watch has reported the state that `get` found in a settled cluster.

@@ -72,6 +72,13 @@ impl Invariant for CleanReads {
                 self.exempt.insert(*request);
             }
             Observed::Event(_, Event::Repaired { request, .. }) => {
+                if context
+                    .oracle
+                    .intent(*request)
+                    .is_some_and(|it| it.may_seal)
+                {
+                    return;
+                }
                 let replies = self.replies.get(request);
                 let Some(replies) = replies.filter(|_| !self.exempt.contains(request)) else {
                     return;

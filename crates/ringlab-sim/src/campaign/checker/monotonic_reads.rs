@@ -8,7 +8,7 @@ use ringlab_core::store::model::pair::Key;
 use ringlab_core::store::protocol::{Outcome, RequestId};
 
 use super::{Check, CheckContext, Invariant, Violations};
-use crate::campaign::oracle::Writes;
+use crate::campaign::oracle::{KeyHistory, Writes};
 use crate::world::cluster::Observed;
 
 #[derive(Default)]
@@ -38,11 +38,13 @@ impl Invariant for MonotonicReads {
         }
         match observation {
             Observed::Requested(_, id, request) => {
-                let returned = self
-                    .returned
-                    .get(request.command().key())
-                    .cloned()
-                    .unwrap_or_default();
+                let key = request.command().key();
+                let returned = match context.oracle.intent(*id) {
+                    Some(intent) if intent.has_low_r => return,
+                    Some(_) => context.oracle.history(key).map(KeyHistory::results),
+                    None => self.returned.get(key),
+                };
+                let returned = returned.cloned().unwrap_or_default();
                 self.at_request_start.insert(*id, returned);
             }
             Observed::Replied(_, id, Outcome::Values(answer)) => {

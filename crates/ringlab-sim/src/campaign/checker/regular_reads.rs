@@ -24,7 +24,12 @@ impl Invariant for RegularReads {
         context: &CheckContext<'_>,
         violations: &mut Violations,
     ) {
-        if let Observed::Event(node, Event::RequestBegan { request, .. }) = observation {
+        if let Observed::Event(node, Event::RequestBegan { request, .. }) = observation
+            && !context
+                .oracle
+                .intent(*request)
+                .is_some_and(|it| it.has_low_r)
+        {
             let layout = context.cluster.node(*node).and_then(|node| node.layout());
             if layout.is_some_and(|layout| layout.placement().effective_quorum().intersect()) {
                 self.overlapping.insert(*request);
@@ -80,7 +85,8 @@ fn check_replacing_write(
     violations: &mut Violations,
 ) {
     let (oracle, bounds) = (context.oracle, context.chosen);
-    if bounds.is_sloppy() || bounds.may_drop_writes() || oracle.confirms_expiry(read) {
+    let confirms_expiry = oracle.intent(read).is_some_and(|it| it.is_read);
+    if bounds.is_sloppy() || bounds.may_drop_writes() || confirms_expiry {
         return;
     }
     if let (Some(get), Some(put)) = (oracle.request(read), oracle.request(write))

@@ -1,67 +1,111 @@
-//! The model of a server's order of writes. A write that replaces whatever its key holds also replaces,
-//! unseen, the writes that began before an earlier failure.
+//! The model of a server's requests, built from what its clients asked for and were told.
+//!
+//! A put, increment or delete without a context may replace, unseen, the earlier writes that had not been
+//! acknowledged when it began. Nothing else may: not a get, and not a touch.
 
-use ringlab_core::store::{Condition, Request, RequestId};
+use ringlab_core::store::RequestId;
+use ringlab_core::store::model::pair::Key;
+use ringlab_core::store::model::version::Siblings;
 
 use super::{KeyHistory, Oracle, Writes};
 
-/// A write's place in that order.
-#[derive(Clone, Copy, Debug)]
+/// What the call behind a request has asked for.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Intent {
+    /// Whether it is a put, increment or delete of whatever the key holds.
+    pub(crate) replaces_all: bool,
+    /// Whether it only reads, so that a write of it confirms an expiry.
+    pub(crate) is_read: bool,
+    /// Whether the request is a read that runs alone, as one that stores the fence of a touch does.
+    pub(crate) may_seal: bool,
+    /// Whether the request may read fewer than R replicas.
+    pub(crate) has_low_r: bool,
+    /// Its own `w`, if that may be below W.
+    pub(crate) low_w: Option<u32>,
+}
+
+#[derive(Clone, Debug)]
 pub(super) struct Order {
-    failures: u32,
-    replaces_all: bool,
-    confirms_expiry: bool,
+    intent: Intent,
+    /// The writes that had been acknowledged when the request began.
+    acknowledged: Writes,
+    has_timed_out: bool,
 }
 
 impl Oracle {
-    /// Records that `write` began after this many `failures`, and whether a get made it.
-    pub(crate) fn record_order(
-        &mut self,
-        id: RequestId,
-        failures: u32,
-        write: &Request,
-        confirms_expiry: bool,
-    ) {
-        let keeps_values = confirms_expiry && write.condition() != Some(&Condition::Absent);
+    /// Records the intent of request `id`, which is already known. Requests are numbered in order.
+    pub(crate) fn record_intent(&mut self, id: RequestId, intent: Intent) {
+        let history = self.keys.entry(self.requests[&id].key.clone()).or_default();
         let order = Order {
-            failures,
-            replaces_all: write.is_replacing() && !keeps_values,
-            confirms_expiry,
+            intent,
+            acknowledged: history.acknowledged.clone(),
+            has_timed_out: false,
         };
-        let history = self.keys.entry(write.command().key().clone()).or_default();
         history.orders.insert(id.number, order);
     }
 
-    /// Returns whether request `id` is the delete with which a get confirms an expiry.
-    pub(crate) fn confirms_expiry(&self, id: RequestId) -> bool {
-        let history = self
-            .request(id)
-            .and_then(|request| self.history(&request.key));
-        let order = history.and_then(|history| history.orders.get(&id.number));
-        order.is_some_and(|order| order.confirms_expiry)
+    /// Records that the client of request `id` was told of a failure, whatever the coordinator replies.
+    pub(crate) fn record_timeout(&mut self, id: RequestId) {
+        let history = self.keys.entry(self.requests[&id].key.clone()).or_default();
+        if let Some(order) = history.orders.get_mut(&id.number) {
+            order.has_timed_out = true;
+        }
+    }
+
+    /// Returns `None` unless request `id` belongs to a call of the API.
+    pub(crate) fn intent(&self, id: RequestId) -> Option<Intent> {
+        let history = self.history(&self.request(id)?.key)?;
+        Some(history.orders.get(&id.number)?.intent)
+    }
+
+    /// Records that a server has used `record` as the result of a read. It discards some replies.
+    pub(crate) fn record_result(&mut self, key: &Key, record: &Siblings) {
+        let history = self.keys.entry(key.clone()).or_default();
+        let covered = history.covered_by(record);
+        history.results.extend(&covered);
     }
 }
 
 impl KeyHistory {
-    /// Adds to `known` the writes that one of them has replaced by its place in the order.
-    pub(super) fn add_fenced_writes(&self, known: &mut Writes) {
+    /// Returns the writes that the results of a server's reads have covered.
+    pub(crate) const fn results(&self) -> &Writes {
+        &self.results
+    }
+
+    /// Returns whether reads may miss the write of request `id` although its coordinator has stored it.
+    /// The API's checker requires one with a low `w` once the replicas have converged.
+    pub(super) fn may_be_missed(&self, id: RequestId) -> bool {
+        let order = self.orders.get(&id.number);
+        order.is_some_and(|order| order.has_timed_out || order.intent.low_w.is_some())
+    }
+
+    /// Counts the writes that reads have made.
+    pub(crate) fn writes_by_reads(&self) -> usize {
+        let orders = (0..self.writes.len()).filter_map(|index| self.order(index));
+        orders.filter(|(_, order)| order.intent.is_read).count()
+    }
+
+    /// Adds to `known` the writes that one of them may have replaced without seeing them.
+    pub(super) fn add_overwritten(&self, known: &mut Writes) {
         if self.orders.is_empty() {
             return;
         }
-        let replacing = known.iter().filter_map(|index| self.order(index));
-        let replacing = replacing.filter(|order| order.replaces_all);
-        let fence = replacing.map(|order| order.failures).max().unwrap_or(0);
+        let later = known.iter().filter_map(|index| self.order(index));
+        let later = Vec::from_iter(later.filter(|(_, order)| order.intent.replaces_all));
         for index in 0..self.writes.len() {
-            if self
-                .order(index)
-                .is_some_and(|order| order.failures < fence)
+            if !known.contains(index)
+                && let Some((number, _)) = self.order(index)
+                && (later.iter())
+                    .any(|(other, order)| number < *other && !order.acknowledged.contains(index))
             {
                 known.insert(index);
+                known.extend(&self.writes[index].replaced);
             }
         }
     }
 
-    fn order(&self, index: usize) -> Option<&Order> {
-        self.orders.get(&self.writes[index].request?.number)
+    fn order(&self, index: usize) -> Option<(u64, &Order)> {
+        let number = self.writes[index].request?.number;
+        Some((number, self.orders.get(&number)?))
     }
 }

@@ -6,8 +6,11 @@ use std::time::Duration;
 use ringlab_core::store::api::Code;
 
 use super::{Run, trace};
-use crate::campaign::checker::{Check, Checked};
-use crate::campaign::workload::api::{ApiKey, Call, CallRecord, LONG_TTL_SECONDS, Replaces};
+use crate::campaign::checker::{ApiChecker, Check, Checked};
+use crate::campaign::oracle::KeyHistory;
+use crate::campaign::workload::api::{
+    ApiKey, Call, CallRecord, LONG_TTL_SECONDS, Quorums, Replaces, Restart, placement,
+};
 
 /// The time in which a healthy cluster usually answers.
 const CALL_TIME: Duration = Duration::from_millis(50);
@@ -22,9 +25,24 @@ const TOUCH: Call = Call::Touch {
 };
 
 impl Run<'_> {
-    pub(super) fn call_api(&mut self, key: ApiKey, call: Call) {
-        self.api.call(key, call, &self.cluster);
+    fn call_api(&mut self, key: ApiKey, call: Call) {
+        self.call_api_with(key, call, Quorums::default());
+    }
+
+    pub(super) fn call_api_with(&mut self, key: ApiKey, call: Call, quorums: Quorums) {
+        self.api.call(key, call, quorums, &self.cluster);
         self.poll_api();
+    }
+
+    /// Crashes the replica of [`ApiKey::IN_OUTAGES`] at this place in its preference list.
+    pub(super) fn crash_replica(&mut self, step: usize, place: u32, downtime: Duration) {
+        let token = ApiKey::IN_OUTAGES.key().token();
+        let replicas = placement(&self.cluster).map(|placement| placement.replicas(token));
+        let node = replicas.and_then(|replicas| replicas.get(place as usize).copied());
+        if let Some(node) = node.filter(|&node| self.cluster.is_up(node)) {
+            self.cluster.crash(node);
+            self.restart_after(step, node, downtime);
+        }
     }
 
     /// Lets the server work, and checks each call that ends.
@@ -45,7 +63,7 @@ impl Run<'_> {
 
     /// Makes every kind of call on a cluster whose replicas have converged.
     pub(super) fn make_final_calls(&mut self) {
-        self.read_api_keys();
+        self.read_after_restart();
         self.call_each_key(&[Call::Increment(1), Call::Watch], &[Call::Watch]);
         self.call_each_key(&[DELETE], &[DELETE]);
         // Nothing that a disk has lost matters after those deletes.
@@ -58,6 +76,29 @@ impl Run<'_> {
                 let message = "racing writes without a context left siblings".into();
                 self.report_call(index, Err((Check::NoFalseSibling, message)));
             }
+        }
+    }
+
+    /// Checks that the gets of a new process find every acknowledged value (K7), and write nothing (K8).
+    fn read_after_restart(&mut self) {
+        let writes_by_reads = |run: &Self| -> usize {
+            let histories = run.oracle.keys().map(|(_, history)| history);
+            histories.map(KeyHistory::writes_by_reads).sum()
+        };
+        let before = writes_by_reads(self);
+        self.api.restart(Restart::default(), &self.cluster);
+        for index in self.read_api_keys() {
+            // A write with a low `w` may have had its only copy on the victim's disk.
+            if self.victim.is_none() && self.dead.is_none() {
+                let history = self.api.history();
+                let checked = ApiChecker::check_nothing_is_erased(history, &history[index]);
+                self.report_call(index, checked);
+            }
+        }
+        if writes_by_reads(self) > before {
+            let message = "a get wrote although all replicas agreed".into();
+            self.findings
+                .report(Check::CleanReadsWriteNothing, self.cluster.now(), message);
         }
     }
 

@@ -14,7 +14,9 @@ use crate::world::cluster::{Node, Observed};
 pub(super) struct Interruption {
     step: usize,
     downtime: Duration,
-    /// The node that has assigned the write's dot.
+    /// Whether it waits for a read that stores its result on its coordinator, as a seal does.
+    is_of_repair: bool,
+    /// The first node to store the write.
     issuer: Option<NodeId>,
 }
 
@@ -23,6 +25,16 @@ impl Run<'_> {
         self.interruption = Some(Interruption {
             step,
             downtime,
+            is_of_repair: false,
+            issuer: None,
+        });
+    }
+
+    pub(super) fn interrupt_next_repair(&mut self, step: usize, downtime: Duration) {
+        self.interruption = Some(Interruption {
+            step,
+            downtime,
+            is_of_repair: true,
             issuer: None,
         });
     }
@@ -33,10 +45,16 @@ impl Run<'_> {
             (
                 Some(Interruption {
                     issuer: issuer @ None,
+                    is_of_repair,
                     ..
                 }),
-                &Observed::Event(node, Event::DotAssigned { .. }),
-            ) => {
+                &Observed::Event(node, ref event),
+            ) if match event {
+                Event::DotAssigned { .. } => !*is_of_repair,
+                Event::Repaired { replicas, .. } => *is_of_repair && replicas.contains(&node),
+                _ => false,
+            } =>
+            {
                 *issuer = Some(node);
                 for peer in self.cluster.nodes().map(Node::id).collect::<Vec<_>>() {
                     self.cluster.reset_connection(node, peer);
@@ -47,6 +65,7 @@ impl Run<'_> {
                     step,
                     downtime,
                     issuer,
+                    ..
                 }),
                 &Observed::Stored(node, _),
             ) if issuer == Some(node) => {

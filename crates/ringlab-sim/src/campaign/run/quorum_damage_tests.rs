@@ -149,7 +149,7 @@ impl Case {
         (run.victim, run.layout_changes) = (Some(self.victim), true);
         // A node that starts moves the records of its log into a table.
         wait(&mut run, DOWNTIME);
-        run.restart_process();
+        run.restart_process(Default::default());
         wait(&mut run, Duration::from_secs(1));
         let backup = run.cluster.disk(self.victim).unwrap().borrow().clone();
         use_every_key(&mut run);

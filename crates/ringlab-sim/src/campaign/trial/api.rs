@@ -2,13 +2,15 @@
 
 use std::time::Duration;
 
-use ringlab_core::store::model::settings::Setting;
+use ringlab_core::store::api::Quorum;
+use ringlab_core::store::model::settings::Setting::{self, N, R, W};
 
 use super::{SALT, SMALL_MEMTABLE_BYTES, Trial, TrialAction};
 use crate::campaign::fault::Fault;
-use crate::campaign::script::{Action, Choice};
+use crate::campaign::script::{Action, Choice, Recipients};
+use crate::campaign::settings_bounds::SettingsBounds;
 use crate::campaign::workload::Keys;
-use crate::campaign::workload::api::{ApiKey, Call, LONG_TTL_SECONDS, Replaces};
+use crate::campaign::workload::api::{ApiKey, Call, LONG_TTL_SECONDS, Quorums, Replaces};
 use crate::world::random::SimRng;
 
 /// The number of times at which clients call, each with up to three calls of one key.
@@ -19,6 +21,13 @@ const INTERRUPTIONS_MAX: u32 = 6;
 const STALL_MAX: Duration = Duration::from_secs(3);
 /// How long before a burst of conditional writes their client reads the key.
 const READ_AHEAD: Duration = Duration::from_millis(20);
+/// The quorums that an operator changes to. They all allow conditional writes.
+const QUORUM_CHOICES: [Choice; 4] = [
+    Choice(&[(N, 3), (R, 2), (W, 2)]),
+    Choice(&[(N, 3), (R, 1), (W, 3)]),
+    Choice(&[(N, 3), (R, 2), (W, 3)]),
+    Choice(&[(N, 3), (R, 3), (W, 1)]),
+];
 
 impl Trial {
     /// Generates a trial in which clients increment, touch, watch, put and delete keys through the
@@ -50,8 +59,19 @@ impl Trial {
             let stall = TrialAction::StallDisks(STALL_MAX.min((trial.setup.span - at) / 2));
             trial.steps.push((at, stall));
         }
-        trial.add_damage(trial.draw_time(&mut rng), &mut rng);
-        trial.add_calls(&mut rng);
+        for _ in 0..rng.up_to(5).saturating_sub(3) {
+            let choice = QUORUM_CHOICES[rng.up_to(QUORUM_CHOICES.len() as u32 - 1) as usize];
+            let change = TrialAction::Script(Action::Choose(choice, Recipients::All));
+            trial.steps.push((trial.draw_time(&mut rng), change));
+        }
+        if seed % 3 == 2 {
+            trial.add_outages(&mut rng);
+        } else {
+            trial.add_damage(trial.draw_time(&mut rng), &mut rng);
+        }
+        // Calls of other keys would soon show the sequencer an epoch that it has lost.
+        let bursts = if seed % 6 == 5 { 0 } else { BURSTS };
+        trial.add_calls(bursts, &mut rng);
         trial.steps.sort_by_key(|(at, _)| *at);
         if seed % 8 == 4 {
             return trial.with_read_outages();
@@ -65,26 +85,59 @@ impl Trial {
             .any(|(_, action)| matches!(action, TrialAction::CallApi(..)))
     }
 
-    fn add_calls(&mut self, rng: &mut SimRng) {
+    /// Returns the step that makes `call` with its own `r` and `w`.
+    pub(super) fn call_with(&self, key: ApiKey, call: Call, asked: Quorum) -> TrialAction {
+        let is_low = |size: Option<u32>, setting| {
+            size.is_some_and(|size| u64::from(size) < self.highest(setting))
+        };
+        let (may_lower_r, may_lower_w) = match call {
+            Call::Get => (true, false),
+            Call::Put { replaces, .. } | Call::Delete(replaces) => {
+                let is_plain = replaces != Replaces::IfUnchanged;
+                (is_plain, is_plain)
+            }
+            Call::Increment(_) | Call::Touch { .. } | Call::Watch => (false, false),
+        };
+        let quorums = Quorums {
+            asked,
+            has_low_r: may_lower_r && is_low(asked.r, R),
+            has_low_w: may_lower_w && is_low(asked.w, W),
+        };
+        TrialAction::CallApi(key, call, quorums)
+    }
+
+    /// Returns the highest value that `setting` can have during the trial.
+    fn highest(&self, setting: Setting) -> u64 {
+        let mut bounds = SettingsBounds::new(&self.setup.settings);
+        for (_, action) in &self.steps {
+            if let TrialAction::Script(Action::Choose(Choice(values), _)) = action {
+                bounds.add(values);
+            }
+        }
+        bounds.max(setting)
+    }
+
+    fn add_calls(&mut self, bursts: u32, rng: &mut SimRng) {
         // A watch repairs what it reads, so some keys go without one.
         for key in ApiKey::ALL {
             if rng.up_to(1) == 0 {
                 self.steps.push((
                     self.draw_time(rng) / 2,
-                    TrialAction::CallApi(key, Call::Watch),
+                    TrialAction::CallApi(key, Call::Watch, Quorums::default()),
                 ));
             }
         }
-        for _ in 0..BURSTS {
-            let key = ApiKey::ALL[rng.up_to(ApiKey::ALL.len() as u32 - 1) as usize];
+        let [keys @ .., _in_outages] = ApiKey::ALL;
+        for _ in 0..bursts {
+            let key = keys[rng.up_to(keys.len() as u32 - 1) as usize];
             let start = self.draw_time(rng);
             if key == ApiKey::Document {
-                let get = TrialAction::CallApi(key, Call::Get);
+                let get = TrialAction::CallApi(key, Call::Get, Quorums::default());
                 self.steps.push((start.saturating_sub(READ_AHEAD), get));
             }
             for _ in 0..=rng.up_to(2) {
                 let at = start + Duration::from_micros(rng.micros_up_to(BURST_TIME).into());
-                let call = TrialAction::CallApi(key, draw_call(key, rng));
+                let call = self.call_with(key, draw_call(key, rng), draw_quorum(rng));
                 self.steps.push((at.min(self.setup.span), call));
             }
         }
@@ -107,6 +160,12 @@ fn suits_api_trial(action: TrialAction) -> bool {
         }
         _ => true,
     }
+}
+
+/// Gives one call in five its own `r`, and one in five its own `w`.
+fn draw_quorum(rng: &mut SimRng) -> Quorum {
+    let mut size = || [1, 1, 2, 3].get(rng.up_to(19) as usize).copied();
+    Quorum::new(size(), size()).expect("the sizes are in range")
 }
 
 fn draw_call(key: ApiKey, rng: &mut SimRng) -> Call {

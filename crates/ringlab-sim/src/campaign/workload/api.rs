@@ -11,11 +11,12 @@ mod watcher;
 use std::fmt;
 use std::time::Duration;
 
-use ringlab_core::store::api::{ApiResult, Code, Counted, Object, Versions};
+use ringlab_core::store::api::{ApiResult, Code, Counted, Object, Quorum, Versions};
 use ringlab_core::store::model::pair::Key;
 use ringlab_core::store::model::version::Siblings;
 
 pub(crate) use self::hooks::Hooks;
+pub(crate) use self::requests::{Restart, placement};
 pub(crate) use self::server::Server;
 
 /// A TTL so long that the value cannot expire during a simulated run.
@@ -62,11 +63,22 @@ pub(crate) enum Replaces {
     IfUnchanged,
 }
 
+/// A call's own quorums.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Quorums {
+    pub(crate) asked: Quorum,
+    /// Whether the call may read fewer replicas than the cluster's R.
+    pub(crate) has_low_r: bool,
+    /// Whether it may be acknowledged by fewer than the cluster's W.
+    pub(crate) has_low_w: bool,
+}
+
 /// A call in the history. Times are since the Unix epoch, like deadlines.
 #[derive(Debug)]
 pub(crate) struct CallRecord {
     pub(crate) key: ApiKey,
     pub(crate) call: Call,
+    pub(crate) quorums: Quorums,
     pub(crate) began: Duration,
     /// [`Duration::MAX`] while the call is in progress.
     pub(crate) ended: Duration,
@@ -95,13 +107,16 @@ pub(crate) struct Read {
 }
 
 impl ApiKey {
-    pub(crate) const ALL: [Self; 6] = [
+    /// The key whose few calls alternate with outages of its replicas.
+    pub(crate) const IN_OUTAGES: Self = Self::Session(2);
+    pub(crate) const ALL: [Self; 7] = [
         Self::Counter(0),
         Self::Counter(1),
         Self::Counter(2),
         Self::Document,
         Self::Session(0),
         Self::Session(1),
+        Self::IN_OUTAGES,
     ];
 
     /// Returns the lifetime in seconds that an increment gives this key if it is missing.
@@ -133,8 +148,13 @@ impl CallRecord {
         }
     }
 
+    /// Returns whether the call has the cluster's quorums or more. Only such calls are ordered.
+    pub(crate) const fn has_full_quorums(&self) -> bool {
+        !self.quorums.has_low_r && !self.quorums.has_low_w
+    }
+
     pub(crate) fn failed_before(&self, time: Duration) -> bool {
-        matches!(self.result, Some(Err(_))) && self.ended < time
+        matches!(self.result, Some(Err(_))) && self.ended < time && !self.quorums.has_low_w
     }
 
     /// Returns the values that the response says the key holds, if it says that.
@@ -156,7 +176,7 @@ impl CallRecord {
     }
 
     pub(crate) fn succeeded_before(&self, time: Duration) -> bool {
-        self.response().is_some() && self.ended < time
+        self.response().is_some() && self.ended < time && self.has_full_quorums()
     }
 
     /// Returns whether `value` is among those that the call is [based on](Self::based_on).

@@ -201,11 +201,7 @@ impl Read {
 pub(super) fn misses(record: &Siblings, expected: &Siblings) -> bool {
     let has_value = record.values().next().is_some();
     let mut versions = expected.versions().iter();
-    versions.any(|version| {
-        !record.knows(version.dot)
-            && !record.has_fenced_off(version)
-            && (has_value || version.value.is_some())
-    })
+    versions.any(|version| !record.knows(version.dot) && (has_value || version.value.is_some()))
 }
 
 fn responders(answer: &Answer) -> impl Iterator<Item = NodeId> {

@@ -1,6 +1,7 @@
 //! Injection of network faults, clock faults and process pauses.
 
 use ringlab_core::ring::NodeId;
+use ringlab_core::store::Input;
 
 use super::batches::messages_in;
 use super::{Cluster, Observed, ScheduledEvent};
@@ -32,6 +33,14 @@ impl Cluster {
         };
         let lost = self.schedule.remove_matching(is_lost);
         self.network.record_lost(lost as u64);
+    }
+
+    /// Loses every message and request on its way to a node, as the end of their one process does.
+    pub(crate) fn clear_queues(&mut self) {
+        self.schedule.remove_matching(|event| {
+            matches!(event, ScheduledEvent::Input(_, input)
+                if messages_in(input).is_some() || matches!(input, Input::Request { .. }))
+        });
     }
 
     /// Pauses a node. All its inputs are queued, including timers and disk syncs.

@@ -105,7 +105,7 @@ impl Counter {
             possible.retain(|state| state.may_be_alive(read));
             return check_among(&possible, State::of(object));
         }
-        if is_quiet {
+        if is_quiet && read.has_full_quorums() {
             // No touch may bring the value back now.
             self.log.push((read.ended, [MISSING].into()));
         }

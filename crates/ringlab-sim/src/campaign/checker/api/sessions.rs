@@ -1,5 +1,6 @@
 //! Checks that a value lives as long as its put or its last touch said (K2), and that a touch neither
-//! changes a value nor brings one back (K3). A write that has failed must not disturb a later one (K6).
+//! changes a value nor brings one back (K3). A write that has failed must not disturb a later one (K6),
+//! and neither a get nor a touch may erase an acknowledged value (K7).
 
 use std::time::Duration;
 
@@ -21,23 +22,9 @@ pub(super) fn check(history: &[CallRecord], call: &CallRecord, may_be_stale: boo
             "conditional writes became siblings".into(),
         ));
     }
-    let is_write = |other: &CallRecord| {
-        other.key == call.key
-            && !other.is_refused()
-            && !matches!(other.call, Call::Get | Call::Watch)
-    };
-    let mut writes: Vec<&CallRecord> = history.iter().filter(|other| is_write(other)).collect();
-    writes.sort_by_key(|write| write.ended);
+    let writes = writes_of(history, call.key);
     let mut explained = 0;
-    for (index, put) in history.iter().enumerate() {
-        if !matches!(put.call, Call::Put { .. }) || !is_write(put) {
-            continue;
-        }
-        let value = Value {
-            text: index.to_string(),
-            put,
-            writes: &writes,
-        };
+    for value in values(history, call.key, &writes) {
         let is_value =
             |object: &&Object| object.bytes == value.text && object.content_type == CONTENT_TYPE;
         let object = found.iter().find(is_value);
@@ -59,6 +46,57 @@ pub(super) fn check(history: &[CallRecord], call: &CallRecord, may_be_stale: boo
         ));
     }
     Ok(())
+}
+
+/// Checks that `get` has found each acknowledged value, whatever its quorums were, unless it may have
+/// expired or a put or delete may have replaced it.
+pub(super) fn check_nothing_is_erased(history: &[CallRecord], get: &CallRecord) -> Checked {
+    let (Some(found), writes) = (get.found(), writes_of(history, get.key)) else {
+        return Ok(());
+    };
+    let may_have_expired = |write: &CallRecord| {
+        matches!(write.call, Call::Put { ttl, .. } | Call::Touch { ttl }
+            if write.began + Duration::from_secs(ttl) - ROUNDING <= get.ended)
+    };
+    for value in values(history, get.key, &writes) {
+        if value.put.response().is_some()
+            && found.iter().all(|object| object.bytes != value.text)
+            && !value.touches().chain([value.put]).any(may_have_expired)
+            && value.possible_replacements().next().is_none()
+        {
+            let message = format!("{} was acknowledged, and has been erased", value.text);
+            return Err((Check::NoLostUpdate, message));
+        }
+    }
+    Ok(())
+}
+
+fn is_write_of(key: ApiKey, call: &CallRecord) -> bool {
+    call.key == key && !call.is_refused() && !matches!(call.call, Call::Get | Call::Watch)
+}
+
+fn writes_of(history: &[CallRecord], key: ApiKey) -> Vec<&CallRecord> {
+    let mut writes = Vec::from_iter(history.iter().filter(|call| is_write_of(key, call)));
+    writes.sort_by_key(|write| write.ended);
+    writes
+}
+
+fn values<'a>(
+    history: &'a [CallRecord],
+    key: ApiKey,
+    writes: &'a [&'a CallRecord],
+) -> impl Iterator<Item = Value<'a>> {
+    let is_put =
+        move |call: &CallRecord| matches!(call.call, Call::Put { .. }) && is_write_of(key, call);
+    let puts = history
+        .iter()
+        .enumerate()
+        .filter(move |(_, call)| is_put(call));
+    puts.map(move |(index, put)| Value {
+        text: index.to_string(),
+        put,
+        writes,
+    })
 }
 
 /// The value of one put.
@@ -112,16 +150,9 @@ impl Value<'_> {
                 continue;
             }
             // The call may have seen an unacknowledged put or delete instead of an expiry. A later get
-            // can miss that write. A watch cannot, unless a touch had already passed over it.
-            let may_be_undone = |write: &CallRecord| {
-                let passes_over = |touch: &CallRecord| {
-                    write.failed_before(touch.ended)
-                        && touch.began <= miss.ended
-                        && !touch.succeeded_before(miss.began)
-                };
-                let is_watched = (miss.call, read.call) == (Call::Watch, Call::Watch);
-                write.began <= miss.ended && (!is_watched || self.touches().any(passes_over))
-            };
+            // can miss that write, but a watch cannot.
+            let is_watched = (miss.call, read.call) == (Call::Watch, Call::Watch);
+            let may_be_undone = |write: &CallRecord| write.began <= miss.ended && !is_watched;
             if !self.possible_replacements().any(may_be_undone) {
                 let message = format!("returned {}, which had gone", self.text);
                 return Err((Check::DeletedStaysDeleted, message));

@@ -10,6 +10,7 @@ use ringlab_core::store::api::{Write, Written};
 use ringlab_core::store::model::settings::{Setting, Settings};
 use ringlab_core::store::protocol::Options;
 use ringlab_core::store::protocol::layout::Step;
+use ringlab_core::store::{Condition, Request};
 
 use super::*;
 use crate::campaign::checker::Exception;
@@ -103,6 +104,11 @@ fn coverage(run: &Run<'_>) -> Vec<(&'static str, bool)> {
                 )
             }),
         ),
+        (
+            "low w",
+            calls().any(|call| call.quorums.has_low_w && call.response().is_some()),
+        ),
+        ("change of quorums", run.settings_bounds.changes_quorum()),
         damaged_by("wipe"),
         damaged_by("restore"),
         damaged_by("lost log"),
@@ -232,7 +238,20 @@ fn a_watch_reports_no_write_that_the_new_replicas_lack() {
 /// Injects a bug into the simulated server, and asserts that some seed then reports a violation whose
 /// message contains `evidence`.
 fn assert_caught(evidence: &str, inject: fn(&mut Hooks)) {
-    let is_caught = (0..SEEDS).any(|seed| {
+    assert_caught_among(0..SEEDS, evidence, inject);
+}
+
+/// Like [`assert_caught`], with the seeds that have outages of a key's replicas.
+fn assert_caught_in_outages(evidence: &str, inject: fn(&mut Hooks)) {
+    assert_caught_among((5..10 * SEEDS).step_by(6), evidence, inject);
+}
+
+fn assert_caught_among(
+    mut seeds: impl Iterator<Item = u64>,
+    evidence: &str,
+    inject: fn(&mut Hooks),
+) {
+    let is_caught = seeds.any(|seed| {
         let trial = Trial::api_from_seed(seed);
         let mut run = Run::new(&trial, None);
         inject(&mut run.api.hooks);
@@ -358,15 +377,46 @@ fn catches_a_touch_that_changes_the_content_type() {
     });
 }
 
+fn store_as_put(write: &mut Write) {
+    let mut put = Write::replacing(write.key.clone(), write.object.take(), write.quorum);
+    (put.ttl, put.condition) = (write.ttl, write.condition.take());
+    *write = put;
+}
+
 /// The write keeps its condition, so only an old context or a failure can expose it.
 #[test]
 fn catches_a_touch_that_is_not_a_renewal() {
     assert_caught("replaced or deleted", |hooks| {
-        hooks.on_update = |write| {
-            let mut put = Write::replacing(write.key.clone(), write.object.take(), write.quorum);
-            (put.ttl, put.condition) = (write.ttl, write.condition.take());
-            *write = put;
-        }
+        hooks.on_update = store_as_put
+    });
+}
+
+#[test]
+#[ignore = "nightly: runs seeds until one fails"]
+fn catches_a_failed_touch_whose_fence_takes_a_watch_backwards() {
+    assert_caught_in_outages("went backwards", |hooks| hooks.on_update = store_as_put);
+}
+
+#[test]
+#[ignore = "nightly: runs seeds until one fails"]
+fn catches_a_fence_that_drops_a_write_with_one_copy() {
+    assert_caught_in_outages("has been erased", |hooks| hooks.hides_low_w = true);
+}
+
+#[test]
+#[ignore = "nightly: runs seeds until one fails"]
+fn catches_an_epoch_that_goes_back() {
+    assert_caught_in_outages("does not see the write", |hooks| {
+        hooks.recovers_epoch = false
+    });
+}
+
+#[test]
+#[ignore = "nightly: runs seeds until one fails"]
+fn catches_a_get_that_always_confirms_an_expiry() {
+    assert_caught("a get wrote", |hooks| {
+        hooks.on_get =
+            |get| Request::delete(get.command().key().clone()).with_condition(Condition::Absent)
     });
 }
 
@@ -390,7 +440,8 @@ fn catches_a_replica_that_drops_a_renewal() {
     let key = ApiKey::Session(1);
     let [original, renewed] = [PUT, TOUCH].map(|call| {
         run.call_each_key(&[], &[call]);
-        let get = run.read_api_keys().last().unwrap();
+        let mut gets = run.read_api_keys();
+        let get = gets.find(|&get| run.api.history()[get].key == key).unwrap();
         run.api.history()[get].read().unwrap().record.clone()
     });
     let history = run.oracle.history(&key.key()).unwrap();

@@ -13,6 +13,8 @@ pub(crate) struct Hooks {
     pub(crate) on_update: fn(&mut Write),
     /// Alters the result of that write.
     pub(crate) on_updated: fn(&mut ApiResult<Written>),
+    /// Alters the request of a get.
+    pub(crate) on_get: fn(Request) -> Request,
     /// Alters the read of a watch.
     pub(crate) on_watch: fn(Request) -> Request,
     /// Returns the token by which a request's coordinator is chosen.
@@ -21,6 +23,11 @@ pub(crate) struct Hooks {
     pub(crate) reports_writes: bool,
     /// Whether writes get fencing tokens, and reads confirm an expiry.
     pub(crate) has_fencing: bool,
+    /// Whether a write with a low `w` is stored like any other, with its token, and only acknowledged
+    /// sooner.
+    pub(crate) hides_low_w: bool,
+    /// Whether a start without a saved epoch looks at the nodes' records.
+    pub(crate) recovers_epoch: bool,
 }
 
 impl Default for Hooks {
@@ -29,10 +36,13 @@ impl Default for Hooks {
             on_read: |_| {},
             on_update: |_| {},
             on_updated: |_| {},
+            on_get: |request| request,
             on_watch: |request| request,
             route: |request| request.command().key().token(),
             reports_writes: true,
             has_fencing: true,
+            hides_low_w: false,
+            recovers_epoch: true,
         }
     }
 }

@@ -11,17 +11,25 @@ use ringlab_core::store::model::version::Siblings;
 use ringlab_core::store::protocol::RequestKind;
 use ringlab_core::store::protocol::layout::Placement;
 use ringlab_core::store::supervision::{LocalReport, NodeReport};
-use ringlab_core::store::{Attempt, Outcome, RequestId, Sequencer};
+use ringlab_core::store::{Attempt, Outcome, RequestId, Sequencer, next_epoch};
 use ringlab_core::time::Instant;
 
-use super::Hooks;
-use crate::campaign::oracle::Oracle;
+use super::{Hooks, Quorums};
+use crate::campaign::oracle::{Intent, Oracle};
 use crate::world::cluster::{Cluster, Node};
 
 /// Keeps request numbers distinct from those of the other workloads.
 const REQUEST_NUMBER_OFFSET: u64 = 1 << 42;
 /// How long a request waits for its coordinator. The server waits longer than most runs last.
 const TIMEOUT: Duration = Duration::from_secs(2);
+
+/// The circumstances of a start of the server's process.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Restart {
+    /// How far the clock is ahead while the process chooses its epoch.
+    pub(crate) clock_error: Duration,
+    pub(crate) has_lost_epoch: bool,
+}
 
 /// A request of the call with this index.
 pub(super) struct Job {
@@ -30,13 +38,16 @@ pub(super) struct Job {
     /// The record that a write's context or condition comes from.
     pub(super) read: Siblings,
     pub(super) is_renewal: bool,
+    /// Whether the operation only reads.
+    pub(super) is_read: bool,
+    pub(super) quorums: Quorums,
 }
 
 struct Running {
+    id: RequestId,
     job: Job,
     coordinator: NodeId,
     deadline: Instant,
-    is_write: bool,
     has_fencing: bool,
 }
 
@@ -47,9 +58,8 @@ pub(super) struct Requests {
     running: BTreeMap<RequestId, Running>,
     results: VecDeque<(usize, ApiResult<Siblings>)>,
     sent: u64,
-    restarts: u32,
-    /// The number of restarts and failed writes, for the oracle.
-    failures: u32,
+    /// The requests that have timed out, until the oracle has been told.
+    timed_out: Vec<RequestId>,
 }
 
 impl Requests {
@@ -59,21 +69,39 @@ impl Requests {
         self.admitted.extend(admitted);
     }
 
-    /// Makes the sequencer forget which writes have failed, as a new process would.
-    pub(super) fn restart(&mut self) {
-        self.restarts += 1;
-        self.failures += 1;
-        self.sequencer.begin_epoch(1 + self.restarts);
+    /// Fails every request, and starts a new sequencer.
+    pub(super) fn restart(&mut self, restart: Restart, hooks: &Hooks, cluster: &Cluster) {
+        for running in std::mem::take(&mut self.running).into_values() {
+            self.conclude(running, None);
+        }
+        while let Some(job) = self.admitted.pop_front() {
+            self.fail_unsent(&job);
+        }
+        let saved = (!restart.has_lost_epoch).then(|| self.sequencer.epoch());
+        let clock = cluster.unix_time() + restart.clock_error;
+        let nodes = cluster.nodes().filter(|_| hooks.recovers_epoch);
+        let held = nodes.map(|node| cluster.is_up(node.id()).then(|| node.highest_epoch())?);
+        self.sequencer = Sequencer::default();
+        self.sequencer
+            .begin_epoch(next_epoch(saved, clock.as_secs(), held));
+    }
+
+    fn fail_unsent(&mut self, job: &Job) {
+        self.end_turn(&job.attempt);
+        let error = Code::Unavailable.error("no node is serving");
+        let error = error.uncertain_if(job.attempt.has_stored());
+        self.results.push_back((job.call, Err(error)));
     }
 
     /// Sends the requests whose turn has come.
     pub(super) fn send(&mut self, hooks: &Hooks, cluster: &mut Cluster, oracle: &mut Oracle) {
+        for id in self.timed_out.drain(..) {
+            oracle.record_timeout(id);
+        }
         while let Some(mut job) = self.admitted.pop_front() {
             let Some(coordinator) = coordinator((hooks.route)(job.attempt.request()), cluster)
             else {
-                self.end_turn(&job.attempt);
-                let error = Code::Unavailable.error("no node is serving");
-                self.results.push_back((job.call, Err(error)));
+                self.fail_unsent(&job);
                 continue;
             };
             let id = RequestId {
@@ -88,9 +116,7 @@ impl Requests {
             let is_write = request.command().kind() != RequestKind::Get;
             let read = oracle.read(request.command().key(), &job.read);
             oracle.record_server_request(id, cluster.now(), &request, &read);
-            if is_write && hooks.has_fencing {
-                oracle.record_order(id, self.failures, &request, !job.is_write());
-            }
+            oracle.record_intent(id, job.intent(is_write));
             if job.is_renewal {
                 oracle.record_renewal(id, &job.read);
             }
@@ -99,10 +125,10 @@ impl Requests {
             self.running.insert(
                 id,
                 Running {
+                    id,
                     job,
                     coordinator,
                     deadline,
-                    is_write,
                     has_fencing: hooks.has_fencing,
                 },
             );
@@ -143,8 +169,8 @@ impl Requests {
     }
 
     fn conclude(&mut self, running: Running, mut outcome: Option<Outcome>) {
-        let is_certain = matches!(outcome, Some(Outcome::Stored(_) | Outcome::Refused(_)));
-        self.failures += u32::from(running.is_write && !is_certain);
+        self.timed_out
+            .extend(outcome.is_none().then_some(running.id));
         let mut job = running.job;
         let round = job.attempt.clone();
         let continues =
@@ -168,13 +194,30 @@ impl Requests {
 }
 
 impl Job {
+    /// Describes the current round, which `writes` or else reads.
+    fn intent(&self, writes: bool) -> Intent {
+        let Quorums {
+            asked,
+            has_low_r,
+            has_low_w,
+        } = self.quorums;
+        let is_repair = self.is_write() && !writes && !self.is_renewal;
+        Intent {
+            replaces_all: self.attempt.request().is_replacing() && !self.is_renewal,
+            is_read: self.is_read,
+            may_seal: self.attempt.needs_turn() && !writes && !is_repair,
+            has_low_r: has_low_r || is_repair,
+            low_w: asked.w.filter(|_| has_low_w),
+        }
+    }
+
     fn is_write(&self) -> bool {
         self.attempt.request().command().kind() != RequestKind::Get
     }
 }
 
 /// Returns the placement of the most advanced layout that any node has.
-pub(super) fn placement(cluster: &Cluster) -> Option<&Placement> {
+pub(crate) fn placement(cluster: &Cluster) -> Option<&Placement> {
     let layouts = cluster.nodes().filter_map(Node::layout);
     Some(layouts.max_by_key(|layout| layout.stage())?.placement())
 }

@@ -5,23 +5,21 @@ use std::time::Duration;
 
 use ringlab_core::store::Attempt;
 use ringlab_core::store::api::{
-    ApiResult, Arguments, Change, Code, Deployment, Increment, Operation, Precondition, Quorum,
-    Touch, Update, UpdateQueues, Versions,
+    ApiResult, Arguments, Change, Code, Deployment, Increment, Operation, Precondition, Touch,
+    Update, UpdateQueues, Versions,
 };
 use ringlab_core::store::model::version::{ClusterId, Siblings};
 use ringlab_core::store::protocol::RequestKind;
 use ringlab_core::time::Instant;
 
 use super::Hooks;
-use super::requests::{Job, Requests, placement};
+use super::requests::{Job, Requests, Restart, placement};
 use super::watcher::Watcher;
-use super::{ApiKey, CONTENT_TYPE, Call, CallRecord, Read, Replaces, Response};
+use super::{ApiKey, CONTENT_TYPE, Call, CallRecord, Quorums, Read, Replaces, Response};
 use crate::campaign::oracle::Oracle;
 use crate::world::cluster::{Cluster, Observed};
 
 const DEPLOYMENT: Deployment = Deployment::new(ClusterId(0), true);
-/// No call lowers its quorum, so every read confirms an expiry.
-const DEFAULT_R: u32 = 1;
 
 /// Calls are identified by their index in the history. After each input, the caller must call
 /// [`poll`](Self::poll) until it returns `None`.
@@ -37,6 +35,8 @@ pub(crate) struct Server {
     watchers: BTreeMap<ApiKey, Watcher>,
     /// The calls that have ended, until `poll` returns them.
     ended: VecDeque<usize>,
+    /// The cluster's R when the latest call began.
+    default_r: u32,
 }
 
 impl Server {
@@ -44,21 +44,21 @@ impl Server {
         &self.history
     }
 
-    pub(crate) fn restart(&mut self) {
-        self.requests.restart();
+    pub(crate) fn restart(&mut self, restart: Restart, cluster: &Cluster) {
+        self.requests.restart(restart, &self.hooks, cluster);
     }
 
     pub(crate) fn is_idle(&self) -> bool {
         self.history.iter().all(|call| call.result.is_some())
     }
 
-    pub(crate) fn call(&mut self, key: ApiKey, call: Call, cluster: &Cluster) {
+    pub(crate) fn call(&mut self, key: ApiKey, call: Call, quorums: Quorums, cluster: &Cluster) {
         if call == Call::Watch {
             self.watchers
                 .entry(key)
                 .or_insert_with(|| Watcher::new(key.bytes(), cluster.now()));
         } else {
-            self.begin(key, call, cluster);
+            self.begin(key, call, quorums, cluster);
         }
     }
 
@@ -92,29 +92,39 @@ impl Server {
             for key in ApiKey::ALL {
                 let watcher = self.watchers.get_mut(&key);
                 if watcher.is_some_and(|watcher| watcher.start_read(cluster.now())) {
-                    self.begin(key, Call::Watch, cluster);
+                    self.begin(key, Call::Watch, Quorums::default(), cluster);
                 }
             }
             self.requests.send(&self.hooks, cluster, oracle);
             let Some((index, record)) = self.requests.take_result() else {
                 break;
             };
+            let call = &self.history[index];
+            if let (Call::Get | Call::Watch, Ok(record)) = (call.call, &record)
+                && call.has_full_quorums()
+            {
+                oracle.record_result(&call.key.key(), record);
+            }
             self.handle_result(index, record, cluster);
         }
         self.ended.pop_front()
     }
 
-    fn begin(&mut self, key: ApiKey, call: Call, cluster: &Cluster) {
+    fn begin(&mut self, key: ApiKey, call: Call, quorums: Quorums, cluster: &Cluster) {
+        self.default_r = placement(cluster).map_or(1, |placement| placement.sizes.r);
+        let mut quorum = quorums.asked;
+        quorum.w.take_if(|_| self.hooks.hides_low_w);
         let index = self.history.len();
         self.history.push(CallRecord {
             key,
             call,
+            quorums,
             began: cluster.unix_time(),
             ended: Duration::MAX,
             based_on: None,
             result: None,
         });
-        let arguments = |kind| Arguments::new(kind, key.bytes(), Quorum::default());
+        let arguments = |kind| Arguments::new(kind, key.bytes(), quorum);
         match call {
             Call::Get => self.start_single(index, arguments(RequestKind::Get), Replaces::Current),
             Call::Put { ttl, replaces } => {
@@ -129,11 +139,11 @@ impl Server {
             }
             Call::Increment(by) => {
                 let ttl = Some(key.counter_ttl());
-                let increment = Increment::new(key.bytes(), Some(by), ttl, Quorum::default());
+                let increment = Increment::new(key.bytes(), Some(by), ttl, quorum);
                 self.queue_update(index, increment.map(Change::from));
             }
             Call::Touch { ttl } => {
-                let touch = Touch::new(key.bytes(), ttl, Quorum::default());
+                let touch = Touch::new(key.bytes(), ttl, quorum);
                 self.queue_update(index, touch.map(Change::Touch));
             }
             Call::Watch => self.start_watch_read(index, cluster),
@@ -175,10 +185,12 @@ impl Server {
             call: index,
             attempt: Attempt::new(
                 (self.hooks.on_watch)(request.expect("the key is valid")),
-                DEFAULT_R,
+                self.default_r,
             ),
             read: Siblings::default(),
             is_renewal: false,
+            is_read: true,
+            quorums: Quorums::default(),
         });
     }
 
@@ -202,12 +214,18 @@ impl Server {
         let request = DEPLOYMENT
             .request(operation)
             .expect("the operation is valid");
+        let request = match self.history[index].call {
+            Call::Get => (self.hooks.on_get)(request),
+            _ => request,
+        };
         let is_touch = matches!(self.history[index].call, Call::Touch { .. });
         self.requests.submit(Job {
             call: index,
-            attempt: Attempt::new(request, DEFAULT_R),
+            attempt: Attempt::new(request, self.default_r),
             read,
             is_renewal: is_touch && matches!(operation, Operation::Write(_)),
+            is_read: matches!(operation, Operation::Read(..)),
+            quorums: self.history[index].quorums,
         });
     }
 
@@ -216,6 +234,9 @@ impl Server {
         let result = match call {
             Call::Increment(_) | Call::Touch { .. } => {
                 return self.continue_update(key, record, cluster);
+            }
+            Call::Put { .. } if self.hooks.hides_low_w && self.has_low_quorum(index, &record) => {
+                Ok(Response::Written)
             }
             Call::Put { .. } | Call::Delete(_) => record.map(|_| Response::Written),
             Call::Get | Call::Watch => {
@@ -233,6 +254,12 @@ impl Server {
             }
         };
         self.end(index, result, cluster);
+    }
+
+    /// Returns whether a write that asked for `w=1` has failed after one replica stored it.
+    fn has_low_quorum(&self, index: usize, result: &ApiResult<Siblings>) -> bool {
+        self.history[index].quorums.asked.w == Some(1)
+            && matches!(result, Err(error) if error.may_be_stored && error.message.starts_with("1 of"))
     }
 
     fn continue_update(&mut self, key: ApiKey, record: ApiResult<Siblings>, cluster: &Cluster) {
