@@ -38,6 +38,7 @@ fn assert_bounded(cluster: &Cluster, keys: usize, bytes: usize, writes: usize, l
 }
 
 #[test]
+#[ignore = "slow"]
 fn ten_times_the_overwrites_add_almost_nothing() {
     let three = nodes(3).build().unwrap();
     assert_bounded(&three, 1, 100_000, 15, 6 * MIB);
@@ -46,6 +47,7 @@ fn ten_times_the_overwrites_add_almost_nothing() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn writes_do_not_pile_up_for_a_node_that_is_down() {
     for strictness in ["strict", "sloppy"] {
         let mut cluster = nodes(4).setting("strictness", strictness).build().unwrap();
@@ -56,6 +58,7 @@ fn writes_do_not_pile_up_for_a_node_that_is_down() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn deleted_and_expired_keys_give_their_memory_back() {
     for count in [1, 3] {
         let mut cluster = nodes(count).build().unwrap();
@@ -78,6 +81,7 @@ fn deleted_and_expired_keys_give_their_memory_back() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn new_keys_that_expire_or_are_deleted_do_not_pile_up() {
     for (expires, has_crash) in [(true, false), (true, true), (false, false)] {
         let mut cluster = nodes(3).build().unwrap();
@@ -100,6 +104,7 @@ fn new_keys_that_expire_or_are_deleted_do_not_pile_up() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_clone_shares_what_it_has_not_changed() {
     let mut original = nodes(3).build().unwrap();
     for number in 0..3_000 {

@@ -72,6 +72,7 @@ fn picks() -> impl Strategy<Value = Vec<(u64, u64)>> {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn rows_match_model() {
     let test = "rows_match_model";
     holds(test, 200, rows(400), |rows| {
@@ -131,6 +132,7 @@ fn detects_inclusive_lower_bound() {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn hottest_matches_full_sort() {
     let test = "hottest_matches_full_sort";
     let inputs = (rows(600), picks(), 0_usize..20);
@@ -160,6 +162,7 @@ fn hottest_matches_full_sort() {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn incremental_sort_reports_progress() {
     // With this many keys some tokens share their upper 32 bits, which exercises tie-breaking.
     let keys = 300_000;

@@ -35,6 +35,7 @@ fn step() -> impl Strategy<Value = Step> {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn map_matches_btree_map() {
     let inputs = (vec(step(), 0..200), any::<u8>(), any::<u8>());
     holds("map_matches_btree_map", 500, inputs, |(steps, from, to)| {

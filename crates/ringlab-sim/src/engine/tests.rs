@@ -233,6 +233,7 @@ fn busy_run(seed: u64) -> Snapshot {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn history_is_deterministic() {
     let (once, again, other) = (busy_run(1), busy_run(1), busy_run(2));
     assert_eq!((once.events, once.history), (again.events, again.history));
@@ -242,6 +243,7 @@ fn history_is_deterministic() {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn interrupted_polls_produce_same_history() {
     let poll = |advance| PollRequest {
         commands: Vec::new(),

@@ -55,9 +55,10 @@ const SCENARIOS: &[(&str, &str)] = scenarios![
 ];
 
 /// The test guide, which lists what each scenario covers.
-const DOCUMENT: &str = include_str!("../../../../docs/tests.md");
+const DOCUMENT: &str = include_str!("../../../xtask/README.md");
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn scenarios_produce_expected_output() {
     for (name, text) in SCENARIOS {
         let scenario = Scenario::parse(text).unwrap_or_else(|error| panic!("{name}.txt: {error}"));
@@ -100,7 +101,7 @@ fn docs_list_exactly_the_scenarios() {
     for name in scenarios.clone() {
         assert!(
             documented.contains(&name),
-            "docs/tests.md does not name {name}"
+            "xtask's README does not name {name}"
         );
     }
     for name in documented {

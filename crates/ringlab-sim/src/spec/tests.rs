@@ -93,6 +93,7 @@ fn rejects_spec_too_large_for_link() {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn rejects_corrupt_fragments() {
     let good = ClusterSpec::fresh(1).to_fragment().unwrap();
     let long = format!("v2.{}", "A".repeat(FRAGMENT_BYTES_MAX));

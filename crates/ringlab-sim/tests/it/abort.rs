@@ -151,6 +151,7 @@ fn abort_survives_crash() {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn abort_skips_lost_joiner() {
     for_each_seed(SEEDS / 2, |seed| {
         let mut cluster = TestCluster::new(Setup {
@@ -229,6 +230,7 @@ fn rejects_abort_without_change() {
 
 /// A leader announces its plan only once it is durable.
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn plan_lost_in_crash_has_no_effect() {
     for_each_seed(SEEDS, |seed| {
         let mut cluster = TestCluster::new(Setup::new(seed, 4));

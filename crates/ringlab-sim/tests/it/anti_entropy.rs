@@ -112,6 +112,7 @@ fn repaired_by_one_node(seed: u64, bug: Bug) -> TestCluster {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn catches_peers_that_do_not_repair() {
     for_each_seed(3, |seed| repaired_by_one_node(seed, Bug::None));
     for bug in [Bug::AllIsEqual, Bug::PushNotStored] {

@@ -136,6 +136,7 @@ fn isolated_node_declares_no_peer_down() {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn tolerates_gossip_loss() {
     for_each_seed(SEEDS, |seed| {
         let mut setup = Setup::new(seed, 8);
@@ -150,6 +151,7 @@ fn tolerates_gossip_loss() {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn monitoring_follows_membership() {
     for_each_seed(SEEDS, |seed| {
         let mut cluster = TestCluster::new(Setup::new(seed, 4));

@@ -75,6 +75,7 @@ fn is_readable(cluster: &mut TestCluster, number: u64) -> bool {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn full_store_refuses_puts_and_recovers_through_deletes() {
     for_each_seed(SEEDS, |seed| {
         let mut cluster = recovered_cluster(seed, 3, |_| {});
@@ -98,6 +99,7 @@ fn full_store_refuses_puts_and_recovers_through_deletes() {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn nodes_start_and_serve_reads_without_a_free_byte() {
     for_each_seed(SEEDS, |seed| {
         let mut cluster = recovered_cluster(seed, 3, |_| {});
@@ -123,6 +125,7 @@ fn nodes_start_and_serve_reads_without_a_free_byte() {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn idle_nodes_reclaim_overwritten_and_deleted_values() {
     for_each_seed(SEEDS, |seed| {
         let mut cluster = recovered_cluster(seed, 3, |_| {});

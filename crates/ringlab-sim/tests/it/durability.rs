@@ -80,6 +80,7 @@ fn with_crashes(seed: u64, bug: Bug) -> TestCluster {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn acknowledged_writes_survive_crashes() {
     for_each_seed(SEEDS, |seed| with_crashes(seed, Bug::None));
 }
@@ -151,6 +152,7 @@ fn each_generation_uses_new_actor() {
 
 /// A wiped node must not act as a replica until it has refilled.
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn wiped_node_assigns_no_dots_before_its_resync() {
     for_each_seed(SEEDS, |seed| {
         let mut setup = Setup::new(seed, 4);
@@ -182,6 +184,7 @@ fn wiped_node_assigns_no_dots_before_its_resync() {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn change_survives_crash() {
     for node in [0, 3, 6] {
         for_each_seed(SEEDS, |seed| {
@@ -275,6 +278,7 @@ fn failed_sync_blocks_writes_until_restart() {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn corrupt_table_is_resynced() {
     for_each_seed(SEEDS, |seed| {
         let mut cluster = TestCluster::new(Setup::new(seed, 4));
@@ -308,6 +312,7 @@ fn corrupt_table_is_resynced() {
 /// Corrupts the tables that record the deletion of released ranges, while an older table still
 /// holds the records.
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn corruption_does_not_resurrect_released_records() {
     for_each_seed(SEEDS, |seed| {
         let mut cluster = TestCluster::new(Setup {
@@ -350,6 +355,7 @@ fn corruption_does_not_resurrect_released_records() {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn node_resyncs_after_losing_layout() {
     for_each_seed(SEEDS, |seed| {
         let mut cluster = TestCluster::new(Setup::new(seed, 4));

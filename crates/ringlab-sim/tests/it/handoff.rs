@@ -84,6 +84,7 @@ fn strict_quorum_fails_without_replicas() {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn fallbacks_store_and_deliver_hints() {
     for_each_seed(20, |seed| {
         let mut cluster = TestCluster::new(sloppy(seed, 7));
@@ -123,6 +124,7 @@ fn fallbacks_store_and_deliver_hints() {
 /// When all replicas are down, a fallback assigns the dot. Two such concurrent writes must end up
 /// as siblings.
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn keeps_writes_accepted_only_by_fallbacks() {
     for_each_seed(20, |seed| {
         let mut cluster = TestCluster::new(sloppy(seed, 8));
@@ -289,6 +291,7 @@ fn read_repairs_only_stale_replicas() {
 /// A failed write reaches one replica. Once a read has returned it, later reads must return it too,
 /// even without that replica.
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn blocking_repair_makes_reads_monotonic() {
     let read_regresses = |read_repair| {
         (0..40).any(|seed| {

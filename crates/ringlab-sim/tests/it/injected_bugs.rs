@@ -44,16 +44,19 @@ fn correct_cluster_passes() {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn catches_lying_disk() {
     catches(Bug::DiskLies, Invariant::AcknowledgedIsStored);
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn catches_skipped_transfer() {
     catches(Bug::NothingCopied, Check::QuorumsCoverWrites);
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn catches_unstored_batch() {
     catches(
         Bug::Campaign(InjectedBug::BatchNotStored),
@@ -62,11 +65,13 @@ fn catches_unstored_batch() {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn catches_writes_to_old_owners_only() {
     catches(Bug::OldOwnersOnly, Check::QuorumsCoverWrites);
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn catches_transfer_from_wrong_owner() {
     catches(Bug::WrongPairs, Check::QuorumsCoverWrites);
 }
@@ -78,11 +83,13 @@ fn catches_missing_barrier() {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn catches_stage_change_within_request() {
     catches(Bug::StageMoves, Check::OneStagePerRequest);
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn catches_deletion_before_retirement() {
     catches(Bug::NoRetirement, Check::DeletedLast);
 }

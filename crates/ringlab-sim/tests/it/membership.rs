@@ -53,6 +53,7 @@ fn removing(ids: &[u32]) -> MembershipChange {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn adds_node() {
     check(&[1_000; 5], |cluster| MembershipChange {
         add: cluster.new_nodes(&[1_000]),
@@ -61,6 +62,7 @@ fn adds_node() {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn removes_node() {
     check(&[1_000; 5], |_| removing(&[3]));
 }
@@ -97,6 +99,7 @@ fn applies_combined_change() {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn grows_from_one_node() {
     check(&[1_000], |cluster| MembershipChange {
         add: cluster.new_nodes(&[1_000]),
@@ -114,16 +117,19 @@ fn grows_from_two_to_five_nodes() {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn shrinks_below_n() {
     check(&[1_000; 4], |_| removing(&[0, 3]));
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn shrinks_to_one_node() {
     check(&[1_000; 3], |_| removing(&[0, 2]));
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn replaces_all_nodes() {
     check(&[1_000; 3], |cluster| MembershipChange {
         add: cluster.new_nodes(&[1_000; 3]),
@@ -141,6 +147,7 @@ fn adds_and_removes_zero_weight_nodes() {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn removed_node_ends_empty() {
     let cluster = run(Setup::new(7, 5), |_| removing(&[3]));
     let removed = cluster.node(NodeId(3));
@@ -149,6 +156,7 @@ fn removed_node_ends_empty() {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn reuses_name_of_removed_node() {
     let mut cluster = run(Setup::new(8, 4), |_| removing(&[2]));
     let mut specs = cluster.new_nodes(&[1_000]);

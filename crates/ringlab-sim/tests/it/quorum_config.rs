@@ -87,6 +87,7 @@ fn old_writes_stay_visible_after_lowering_r() {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn toggles_zone_spread() {
     for_each_seed(SEEDS, |seed| {
         let mut setup = Setup::new(seed, 6);
@@ -111,6 +112,7 @@ fn toggles_zone_spread() {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn n_may_exceed_node_count() {
     for_each_seed(SEEDS, |seed| {
         let mut cluster = run(seed, 2, Bug::None, &[sizes(5, 3, 3)]);

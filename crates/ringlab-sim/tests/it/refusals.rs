@@ -59,6 +59,7 @@ fn rejects_unknown_node_and_empty_change() {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn rejects_concurrent_changes() {
     for_each_seed(10, |seed| {
         let mut cluster = TestCluster::new(Setup::new(seed, 4));

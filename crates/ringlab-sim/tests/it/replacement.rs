@@ -71,6 +71,7 @@ fn replace_dead_node(lost: NodeId, seed: u64, bug: Bug) -> TestCluster {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn replaces_dead_node_under_same_name() {
     for_each_seed(SEEDS, |seed| replace_dead_node(LOST, seed, Bug::None));
 }
@@ -82,6 +83,7 @@ fn replaces_dead_claimant() {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn catches_transfer_from_single_source() {
     assert_caught(Check::QuorumsCoverWrites, 2 * SEEDS, |seed| {
         replace_dead_node(LOST, seed, Bug::OneSource)
@@ -111,11 +113,13 @@ fn lose_two_nodes(w: u32, seed: u64) -> TestCluster {
 
 /// Acknowledged writes survive the loss of any W - 1 nodes.
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn survives_two_losses_with_w_3() {
     for_each_seed(SEEDS, |seed| lose_two_nodes(3, seed));
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn catches_lost_write_with_w_2() {
     assert_caught(Invariant::NoLostUpdate, 4 * SEEDS, |seed| {
         lose_two_nodes(2, seed)
@@ -200,6 +204,7 @@ fn catches_missing_fence() {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn returning_lost_node_delivers_hints() {
     for_each_seed(SEEDS, |seed| {
         let mut cluster = TestCluster::new(Setup {
@@ -236,6 +241,7 @@ fn returning_lost_node_delivers_hints() {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn removal_survives_restart() {
     let mut cluster = reconnect_lost_node(3, Bug::None);
     cluster.crash(LOST);

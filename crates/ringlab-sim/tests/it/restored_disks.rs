@@ -42,6 +42,7 @@ fn with_rollbacks(seed: u64, start: fn(&mut TestCluster, NodeId)) -> TestCluster
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn older_copy_loses_no_write() {
     for_each_seed(SEEDS, |seed| {
         with_rollbacks(seed, |cluster, node| cluster.recover(node).unwrap())
@@ -68,6 +69,7 @@ fn disk_of_another_node_is_refused() {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn every_node_is_wiped_and_refilled_under_load() {
     for_each_seed(SEEDS, |seed| {
         let mut cluster = loaded_cluster(seed);

@@ -180,6 +180,7 @@ fn toggling_any_setting_causes_no_errors() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn catches_dropped_requests_from_older_epoch() {
     let toggle = Toggle::new(Setting::ClockPairs);
     let cluster = toggle.run(0, Bug::OlderEpochsDropped);

@@ -254,6 +254,7 @@ fn takeover_bumps_used_term() {
 /// A new leader learns that the change is over, completes it, and forgets its followers in a crash.
 /// They must learn the outcome by gossip.
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn followers_finish_after_leader_restart() {
     for_each_seed(SEEDS / 2, |seed| {
         let mut cluster = TestCluster::new(Setup::new(seed, 6));

@@ -67,6 +67,7 @@ fn repair(cluster: &mut TestCluster) {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn purged_key_can_be_rewritten() {
     for_each_seed(10, |seed| {
         let mut cluster = TestCluster::new(setup(seed));

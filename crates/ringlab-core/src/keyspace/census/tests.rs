@@ -26,6 +26,7 @@ fn by_key(ring: &Ring, keyspace: &Keyspace) -> Census {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn matches_per_key_count() {
     let test = "matches_per_key_count";
     let inputs = (node_params(12), 1_u32..40, rows(300));

@@ -67,6 +67,7 @@ fn lookups_match_inner_ring() {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn movement_matches_lookups() {
     holds(
         "movement_matches_lookups",

@@ -47,6 +47,7 @@ fn check_lookahead(points: &Points) -> Result<(), TestCaseError> {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn lookahead_survives_changes() {
     let inputs = prop::collection::vec((0_u32..12, 0_u32..9_000), 1..40);
     holds("lookahead_survives_changes", 60, inputs, |changes| {

@@ -17,6 +17,7 @@ enum Change {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn preference_lists_match_model() {
     let inputs = (
         node_params(12),
@@ -63,6 +64,7 @@ fn check_batch_lookup(ring: &Ring, tokens: &[Token]) -> Result<(), TestCaseError
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn points_and_ranges_match_model() {
     let inputs = (node_params(12), 1_u32..60);
     holds(
@@ -102,6 +104,7 @@ fn lookups_on_large_ring() {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn incremental_changes_match_rebuild() {
     let change = prop_oneof![
         3 => (200_u32..400, 0_u32..4_000, 0_u8..4).prop_map(Change::Add),

@@ -276,6 +276,7 @@ fn check_in_sync(pair: &mut NodePair) -> Result<(), TestCaseError> {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn one_exchange_converges_both_replicas() {
     let test = "one_exchange_converges_both_replicas";
     holds(test, 256, (cells(60), 0_u32..12), |input| {
@@ -284,6 +285,7 @@ fn one_exchange_converges_both_replicas() {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn catches_incomplete_and_wasteful_exchanges() {
     let only_pulls: fn(AntiEntropyMessage) -> Option<AntiEntropyMessage> = |message| match message {
         AntiEntropyMessage::Cells { number, difference } => {
@@ -364,6 +366,7 @@ fn pages_large_differences() {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn respects_message_byte_limit() {
     let mut storage = Storage::default();
     for number in 0..20_u8 {

@@ -184,6 +184,7 @@ fn check_model(model: &Model) -> Result<(), TestCaseError> {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn contents_and_load_match_model() {
     let test = "storage::tests::contents_and_load_match_model";
     holds(test, 2_000, ops(), |ops| {
@@ -253,6 +254,7 @@ fn detects_double_counted_rows() {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn range_prefix_is_maximal_within_limits() {
     let test = "storage::tests::range_prefix_is_maximal_within_limits";
     let limits = (1_u64..10, 0_u64..6_000);

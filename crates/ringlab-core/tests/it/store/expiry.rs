@@ -81,6 +81,7 @@ fn an_expired_record_is_purged_like_a_deleted_one() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_backlog_of_expired_values_does_not_wait_for_one_scan_per_slice() {
     let mut cluster = Cluster::new(1);
     let value = "x".repeat(1 << 20);

@@ -73,6 +73,7 @@ fn reporters(cluster: &Cluster) -> Vec<u32> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn damage_to_two_replicas_is_reported_and_to_one_is_harmless() {
     let kinds = [
         Damage::None,

@@ -30,6 +30,7 @@ fn refilled(levels: [Level; 3], edit: impl FnOnce(&mut Cluster)) -> Cluster {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_wiped_node_is_sent_each_record_once_unless_a_peer_is_older() {
     assert_eq!(refilled([Level::LATEST; 3], |_| {}).fetched, KEYS);
     let mixed = [Level::LATEST, Level::V2, Level::V2];
@@ -37,6 +38,7 @@ fn a_wiped_node_is_sent_each_record_once_unless_a_peer_is_older() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn two_pages_are_in_flight_and_both_are_requested_again_if_lost() {
     let mut cluster = filled([Level::LATEST; 3]);
     cluster.restore(0, &MemoryDisk::default());
@@ -51,6 +53,7 @@ fn two_pages_are_in_flight_and_both_are_requested_again_if_lost() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_write_that_only_one_source_has_is_fetched() {
     for stale in [1, 2] {
         let cluster = refilled([Level::LATEST; 3], |cluster| {

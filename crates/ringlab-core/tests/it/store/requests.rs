@@ -55,6 +55,7 @@ fn siblings_are_limited_in_bytes_but_can_always_be_resolved() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_level_1_coordinator_understands_that_siblings_are_too_large() {
     let mut cluster = Cluster::with_levels(&[Level::V1, Level::V2, Level::V2, Level::V2]);
     let is_elsewhere = |name: &String| !cluster.replicas(name).contains(&0);

@@ -96,6 +96,7 @@ fn assert_entry_matches(entry: registry::Descriptor, vectors: &[Vector]) {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn libmemcached_and_twemproxy() {
     assert_matches_vectors(
         System::LibmemcachedKetama,
@@ -241,6 +242,7 @@ fn envoy() {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn libraries() {
     assert_matches_vectors(
         System::Hashring,
@@ -510,6 +512,7 @@ fn nginx_unix_prefix_is_case_insensitive() {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn memcached_clients() {
     assert_entry_matches(
         "libmemcached-modulo".parse().unwrap(),

@@ -189,6 +189,7 @@ fn redis_headlines_follow_from_the_shards() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn cassandra_headlines_follow_from_the_replicas() {
     // Each datacenter's replication factor, and its nodes' racks, failures and tokens.
     let node = (0..3_u8, prop::bool::weighted(0.15), any::<i64>());

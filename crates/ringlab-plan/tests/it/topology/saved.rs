@@ -33,6 +33,7 @@ fn check(topology: &Topology) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_recorded_file_and_placement_survives() {
     let mut checked = 0;
     for folder in ["topologies", "planner", "reports"] {

@@ -176,6 +176,7 @@ fn catches_a_reused_version_that_restores_have_not_erased() {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn catches_a_loss_that_is_not_reported() {
     assert!(damaged_trials().any(|trial| {
         let mut run = Run::new(&trial, None);
@@ -195,6 +196,7 @@ fn catches_the_loss_of_a_write_that_follows_the_reported_loss() {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn catches_an_irregular_read_outside_the_accepted_loss() {
     assert!(damaged_trials().any(|trial| {
         let mut run = Run::new(&trial, None);
@@ -249,6 +251,7 @@ impl Interceptor for SectorNeverReplaced {
 
 /// In this run a sector stays bad, and R equals N. The operator must not step in once R is lower.
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn catches_a_node_that_keeps_a_bad_sector_which_it_could_replace() {
     let mut trial = Trial::from_seed(1_229_108_754);
     let keep = "67-68,81-84,87-88,109-110,112,114-116,123-124,141,143-146,150";
@@ -305,6 +308,7 @@ fn setting_values_aside_in_slices_does_not_hide_wasted_writes() {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn more_files_do_not_raise_the_limit_on_a_refill_without_end() {
     let trial = Trial::from_seed(1_229_209_731);
     let mut run = Run::new(&trial, None);

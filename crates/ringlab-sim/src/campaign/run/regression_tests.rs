@@ -177,6 +177,7 @@ fn peers_notice_a_copy_from_before_an_upgrade() {
 
 /// A file of the values that the restored node no longer owns does not fit on its disk.
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn restored_node_sets_less_aside_after_a_file_did_not_fit() {
     replay(
         1_155,

@@ -131,6 +131,7 @@ fn catches_conditional_writes_that_are_not_ordered() {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn catches_values_that_expire_at_the_wrong_time() {
     let fast_clock = |run: &mut Run<'_>| {
         let jump = ClockFault::Jump(1_000_000);
@@ -201,6 +202,7 @@ impl Invariant for Concurrency {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn some_seeds_have_batches_and_background_compaction() {
     let counts = Rc::<RefCell<[u32; 2]>>::default();
     for trial in [6, 13, 20].map(Trial::from_seed) {
@@ -230,6 +232,7 @@ fn catches_replacing_write_that_misses_a_version() {
 
 /// Covers both a run that differs from its repetition and one that differs from the recording.
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn catches_nondeterminism() {
     let refuses = |trial: &Trial| trial.run_with_bug(InjectedBug::RefusesAtRandom);
     let mut runs = 0;
@@ -246,6 +249,7 @@ fn catches_nondeterminism() {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn the_first_seeds_pass_and_match_their_recordings() {
     check_seeds(0..SEEDS.min(50));
 }
@@ -324,6 +328,7 @@ fn upper_seeds_are_deterministic_and_pass() {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn released_constructors_keep_their_histories() {
     for (seed, recorded) in (0..SEEDS).zip(LEGACY_HISTORIES.lines()) {
         let replay = format!("replay: cargo xtask sim --seed {seed} --legacy");

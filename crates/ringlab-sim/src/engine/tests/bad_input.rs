@@ -194,6 +194,7 @@ fn rejects_duplicate_and_reserved_names() {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn rejects_excessive_weight() {
     let mut engine = engine();
     let reweight = |weight: &str| Command::Reweight(NodeId(1), weight.parse().unwrap());

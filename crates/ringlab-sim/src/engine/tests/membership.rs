@@ -177,6 +177,7 @@ fn queue_survives_reseed_but_not_undo() {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn queued_changes_run_up_to_limit() {
     let mut engine = engine();
     for _ in 0..4 {
@@ -263,6 +264,7 @@ fn names_are_reused_but_ids_are_not() {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn scales_to_node_limit() {
     let mut spec = ClusterSpec {
         keys: own_keys(5_000),

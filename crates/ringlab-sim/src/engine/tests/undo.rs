@@ -16,6 +16,7 @@ fn visible_state(engine: &mut Engine) -> (Arc<ClusterSpec>, Vec<(NodeId, Load, L
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn undoes_and_redoes_every_action() {
     let mut engine = engine();
     let commands = [

@@ -62,6 +62,7 @@ fn watch_everything(node: NodeId) -> Watch {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn random_use_replays_from_its_link() {
     for seed in 0..8 {
         let mut rng = SimRng::new(seed);

@@ -81,6 +81,7 @@ fn probe(engine: &Engine, commands: impl Iterator<Item = StoreCommand>) -> Vec<b
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn requests_fail_exactly_where_health_says_they_do() {
     let keys = || (0..PROBED_KEYS).map(|key| Key::new(format!("key-{key}").as_bytes()).unwrap());
     let (mut failing, mut blocked, mut on_fallbacks) = (0, 0, 0);

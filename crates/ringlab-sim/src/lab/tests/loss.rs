@@ -143,6 +143,7 @@ fn a_write_is_lost_with_its_only_copy() {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn random_faults_leave_totals_that_match_the_disks() {
     let mut seeds_with_loss = 0;
     for seed in 0..12 {

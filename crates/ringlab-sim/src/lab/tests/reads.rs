@@ -21,6 +21,7 @@ fn troubled_run(r: u64, w: u64) -> Frame {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn overlapping_strict_quorums_never_read_stale() {
     for (r, w) in [(2, 2), (1, 3), (3, 1)] {
         let frame = troubled_run(r, w);

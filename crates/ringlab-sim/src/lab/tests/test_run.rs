@@ -210,6 +210,7 @@ fn a_coordinator_that_crashes_fails_its_write_and_frees_the_key() {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn a_full_run_still_fits_in_a_file() {
     let mut run = start_run(1, &[]);
     let error = std::iter::repeat_with(|| run.send("ada", vec![read()])).find_map(Result::err);

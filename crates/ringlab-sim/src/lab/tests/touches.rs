@@ -127,6 +127,7 @@ fn run_script(
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn touches_change_no_outcome_and_nothing_that_is_kept() {
     let settings: [&[_]; 3] = [&[], &[(Setting::SiblingsMax, 1)], &[(Setting::Merge, 1)]];
     for seed in 0..18 {
@@ -137,6 +138,7 @@ fn touches_change_no_outcome_and_nothing_that_is_kept() {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn under_faults_a_delete_erases_what_it_read_from_every_replica() {
     let faults = [FaultKind::Loss, FaultKind::Partition, FaultKind::Crash];
     let mut failed_touches = 0;

@@ -119,6 +119,7 @@ fn the_replacement_of_a_lost_node_fits_on_a_disk_that_is_80_percent_full() {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn a_refill_waits_at_the_reserve_and_continues_once_there_is_room() {
     let mut cluster = servers(3, KEYS, 1);
     wipe_and_start(&mut cluster, CAPACITY_BYTES / 2);
@@ -164,6 +165,7 @@ fn write_randomly(
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn damage_to_two_nodes_is_reported_for_the_keys_that_they_share_and_spares_the_others() {
     for seed in 0..20 {
         let (mut cluster, mut rng) = (servers(5, 0, seed), SimRng::new(seed));

@@ -113,6 +113,7 @@ fn is_merged<L: Ord + Clone>(
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn movements_are_exact() {
     let inputs = (
         changes(9, 16, 12),
@@ -183,6 +184,7 @@ fn exchanges_connect_all_old_and_new_replicas() {
 
 /// Covers adding and removing a node whose points shadow another's.
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn exact_with_colliding_names() {
     let nodes = named([NAME, SHIFTED, "amber", "birch", TWIN]);
     let ring = |ids: &[usize]| {

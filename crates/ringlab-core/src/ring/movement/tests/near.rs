@@ -37,6 +37,7 @@ fn agree(inputs: Inputs, tamper: fn(&mut Vec<TokenRange>)) -> Result<bool, TestC
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn local_search_matches_full_scan() {
     let local = Cell::new(0);
     holds("local_search_matches_full_scan", 600, inputs(), |inputs| {

@@ -34,6 +34,7 @@ fn down_verdicts(cluster: &GossipCluster, observer: u32) -> usize {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn refutes_suspicions_caused_by_message_loss() {
     let test = "refutes_suspicions_caused_by_message_loss";
     holds(test, CASES, any::<u64>(), |seed| {
@@ -105,6 +106,7 @@ fn indirect_probes_bypass_broken_link() {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn recovers_from_partition() {
     holds("recovers_from_partition", CASES, any::<u64>(), |seed| {
         let mut cluster = GossipCluster::new(40, seed);

@@ -183,6 +183,7 @@ fn run_model(bug: Bug) -> impl Fn(Vec<Op>) -> Result<(), TestCaseError> {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn keeps_exactly_unsuperseded_writes() {
     let test = "version::tests::keeps_exactly_unsuperseded_writes";
     holds(test, 2_000, vec(op(), 1..40), run_model(Bug::None));
@@ -232,6 +233,7 @@ fn joined(a: &Siblings, b: &Siblings) -> Siblings {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn join_obeys_semilattice_laws() {
     let test = "version::tests::join_obeys_semilattice_laws";
     holds(test, 1_000, vec(op(), 1..40), check_join_laws(joined));

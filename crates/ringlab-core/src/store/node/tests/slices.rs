@@ -63,6 +63,7 @@ fn assert_join_ends(cluster: &mut Cluster) {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn release_reports_the_load_of_all_slices() {
     let mut cluster = releasing();
     assert_join_ends(&mut cluster);
@@ -75,6 +76,7 @@ fn release_reports_the_load_of_all_slices() {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn release_resumes_after_a_crash() {
     let mut cluster = releasing();
     cluster.handle(0, Input::Sync);
@@ -84,6 +86,7 @@ fn release_resumes_after_a_crash() {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn settled_layout_from_a_peer_waits_for_the_release() {
     let mut cluster = releasing();
     let placement = cluster.nodes[1].layout().unwrap().placement().clone();
@@ -104,6 +107,7 @@ fn settled_layout_from_a_peer_waits_for_the_release() {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn regained_range_has_only_the_new_copy() {
     let mut cluster = releasing();
     let (deleted, _) = records(&cluster, 1).remove(0);
@@ -124,6 +128,7 @@ fn regained_range_has_only_the_new_copy() {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn trees_built_under_writes_find_exactly_the_difference() {
     let mut cluster = Cluster::new(2);
     let values = AntiEntropy::setting_values(Some(AntiEntropy::DEFAULT));
@@ -151,6 +156,7 @@ fn trees_built_under_writes_find_exactly_the_difference() {
 
 /// The tombstone scan finds the first corrupt block, and the rewrite finds the second.
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn corrupt_table_is_rewritten_and_resynced() {
     for crashes in [false, true] {
         let mut cluster = Cluster::new(2);

@@ -243,6 +243,7 @@ fn recover_with_flips(
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn log_tolerates_any_single_bit_flip() {
     let mut disk = written_one_by_one();
     let expected = recover(&mut disk.clone());
@@ -398,6 +399,7 @@ fn stays_usable_after_failed_compaction() {
 
 /// With a fixed threshold, every mebibyte of new hints would rewrite all existing ones.
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn compaction_rewrites_at_most_twice_the_appended_data() {
     let mut disk = MemoryDisk::default();
     Journal::format(&mut disk, &[]).unwrap();

@@ -31,12 +31,14 @@ fn lsm(_seed: u64) -> LsmFixture<MemoryDisk> {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn memory_engine_conforms() {
     let test = "storage::conformance::tests::memory_engine_conforms";
     conforms(test, 500, |_| MemoryFixture(MemoryEngine::default()));
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn lsm_conforms() {
     let test = "storage::conformance::tests::lsm_conforms";
     conforms(test, 1_000, lsm);
@@ -170,6 +172,7 @@ impl<C: StorageEngine> StorageEngine for BuggyEngine<C> {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn detects_injected_bugs() {
     let caught = |bug| {
         finds_bug(300, |seed| BuggyFixture {

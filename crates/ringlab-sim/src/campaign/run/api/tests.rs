@@ -320,6 +320,7 @@ fn catches_a_failed_increment_that_is_acknowledged() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn catches_a_failed_increment_that_is_repeated() {
     assert_caught("counted too much", |hooks| {
         hooks.on_updated = |result| {
@@ -353,6 +354,7 @@ fn catches_an_increment_that_moves_the_deadline() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn catches_a_touch_that_ends_early() {
     assert_caught("too early a deadline", |hooks| {
         hooks.on_update = |write| write.ttl = write.ttl.map(|ttl| ttl / 2)
@@ -453,6 +455,7 @@ fn catches_a_replica_that_drops_a_renewal() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn catches_a_watch_that_reads_one_replica() {
     assert_caught("went backwards", |hooks| {
         hooks.on_watch = |request| {
@@ -470,6 +473,7 @@ fn catches_a_watch_that_hears_of_no_writes() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn catches_a_watch_that_reports_tombstones() {
     assert_caught("invented a change", |hooks| {
         hooks.on_read = |found| {

@@ -112,6 +112,7 @@ fn leader_does_not_resume_a_finished_change() {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn change_survives_a_restore_at_any_step() {
     for victim in [LEADER, 4] {
         for delay in (0..8_000).step_by(800) {

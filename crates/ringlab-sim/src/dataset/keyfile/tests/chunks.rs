@@ -74,6 +74,7 @@ fn outcome(read: Result<Loaded, ImportError>) -> Outcome {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn chunking_does_not_change_result() {
     holds("chunking_does_not_change_result", 1_000, cases(), |case| {
         agree(&case, |chunk| chunk)
@@ -88,6 +89,7 @@ fn detects_dropped_byte() {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn chunking_does_not_change_gzip_errors() {
     let numbers: String = (0..3_000)
         .map(|number| format!("{}\n", number * number))

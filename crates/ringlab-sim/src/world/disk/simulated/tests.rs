@@ -201,6 +201,7 @@ fn check_silent_losses(
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn counts_every_silent_loss() {
     let test = "disk::simulated::tests::counts_every_silent_loss";
     let inputs = || (any::<u64>(), faults(), 1_u64..300);

@@ -51,6 +51,7 @@ fn round_trips_and_rejects_truncation() {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn encoding_is_canonical() {
     let test = "version::bytes::tests::encoding_is_canonical";
     let garbage = (

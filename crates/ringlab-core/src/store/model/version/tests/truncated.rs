@@ -171,12 +171,14 @@ fn run_model(bug: Bug) -> impl Fn(Vec<Op>) -> Result<(), TestCaseError> {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn converges_without_losing_writes() {
     let test = "converges_without_losing_writes";
     holds(test, 2_000, ops(), run_model(Bug::None));
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn detects_injected_bugs() {
     for bug in [Bug::CounterFromRecord, Bug::TruncateOnMerge] {
         let found = is_broken(4_000, ops(), run_model(bug));

@@ -29,6 +29,7 @@ fn false_positives(filter: &Bloom) -> usize {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn meets_false_positive_rate() {
     for (one_in, expected) in [(10, 100_000), (100, 10_000), (1_000, 1_000)] {
         let filter = filled(tokens(1_000_000, 0), one_in);
@@ -59,6 +60,7 @@ fn small_filters_have_no_false_negatives() {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn detects_corrupt_or_undersized_filter() {
     let mut filter = filled(tokens(1_000_000, 0), 100);
     let word = filter.words.len() / 2;

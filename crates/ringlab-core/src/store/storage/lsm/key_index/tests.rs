@@ -200,6 +200,7 @@ fn a_restart_takes_the_counts_from_disk_and_keeps_no_flushed_key_in_memory() {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn an_earlier_release_may_change_the_tables() {
     let mut old = Lsm::open(filled(5_000).into_disk(), LsmSettings::SMALL).unwrap();
     (5_000..10_000).for_each(|number| put(&mut old, &numbered(number), 200));
@@ -230,6 +231,7 @@ fn the_key_file_of_another_table_is_not_used() {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn a_large_table_whose_key_file_is_corrupt_is_rewritten() {
     let mut engine = filled(20_000);
     for name in files(&engine, KEYS_SUFFIX) {

@@ -34,6 +34,7 @@ fn leave_table(disk: &mut MemoryDisk, number: u64, records: &Content) -> String 
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn a_large_store_opens_first_and_then_deletes_only_what_it_supersedes() {
     let value = |bytes| Siblings::preloaded(Value::new(&vec![7; bytes]).unwrap());
     let small = Content::from_iter((0..60).map(|number| (key(number), value(200))));

@@ -193,6 +193,7 @@ fn ops() -> impl Strategy<Value = Vec<Op>> {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn keeps_records_and_counts_live_bytes_exactly() {
     holds("counts_live_bytes_exactly", 150, ops(), |ops| {
         let mut lsm = create(1 << 30, TINY);
@@ -240,6 +241,7 @@ fn keeps_records_and_counts_live_bytes_exactly() {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn idle_disk_use_follows_live_data() {
     // Each case rewrites or removes one key in so many, so many times.
     for (one_in, rounds, record) in [
@@ -265,6 +267,7 @@ fn idle_disk_use_follows_live_data() {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn busy_engine_bounds_dead_bytes() {
     let mut lsm = create(1 << 30, SETTINGS);
     for number in 0..8_000 {
@@ -291,6 +294,7 @@ fn deleting_a_fraction_makes_room_on_a_full_disk() {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn overwrites_are_never_refused_while_the_live_data_fits() {
     let mut lsm = create(2_048 * KIB, SETTINGS);
     for number in 0..6_000 {
@@ -348,6 +352,7 @@ fn crash_before_the_first_watermark_is_no_loss() {
 }
 
 #[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn every_loss_of_synced_log_is_reported() {
     let settings = LsmSettings {
         log_segment_bytes: KIB,
