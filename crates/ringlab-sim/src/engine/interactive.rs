@@ -12,6 +12,8 @@ pub(crate) enum Hidden {
     Change,
     /// The empty disk of the node with this name, which it would refill.
     WipedDisk(String),
+    /// The absence of the node with this name, whose disk it would read and write.
+    Unreachable(String),
 }
 
 impl Engine {
@@ -26,8 +28,14 @@ impl Engine {
             command,
             Command::VirtualNodes(_) | Command::Undo | Command::Redo
         );
+        let unreachable = || {
+            let is_new_ring = matches!(*command, Command::VirtualNodes(count) if count != self.spec.settings.virtual_nodes);
+            let node = is_new_ring
+                .then(|| self.spec.nodes.iter().find(|it| !self.is_reachable(it.id)))??;
+            Some(Hidden::Unreachable(node.name.to_string()))
+        };
         if !may_rebuild || !(is_changing || wiped().next().is_some()) {
-            return None;
+            return unreachable();
         }
         let mut trial = self.clone();
         if trial.execute(command.clone()).is_err() || trial.rebuilds == self.rebuilds {
@@ -41,8 +49,10 @@ impl Engine {
         if is_changing && keeps_change {
             return Some(Hidden::Change);
         }
-        let refilled = wiped().find(|node| trial.condition(node.id) == Condition::Crashed)?;
-        Some(Hidden::WipedDisk(refilled.name.to_string()))
+        let refilled = wiped().find(|node| trial.condition(node.id) == Condition::Crashed);
+        refilled
+            .map(|node| Hidden::WipedDisk(node.name.to_string()))
+            .or_else(unreachable)
     }
 
     /// Names new nodes like the existing ones, if those are all one prefix and a number.

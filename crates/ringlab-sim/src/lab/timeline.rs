@@ -158,6 +158,7 @@ impl Timeline {
         match engine.hidden_by(command) {
             Some(Hidden::Change) => Err(LabError::RebuildDuringChange),
             Some(Hidden::WipedDisk(name)) => Err(LabError::RebuildOntoWipedDisk(name)),
+            Some(Hidden::Unreachable(name)) => Err(LabError::RebuildWithoutNode(name)),
             None => Ok(()),
         }
     }

@@ -145,6 +145,11 @@ pub enum LabError {
     /// The message is not held.
     #[error("that message is no longer held: pick another")]
     NotHeld,
+    /// The action would rebuild the cluster, and so move data to and from this unreachable node.
+    #[error(
+        "a real cluster cannot move keys to or from {0} while it is unreachable: bring it back before you change the virtual nodes"
+    )]
+    RebuildWithoutNode(String),
 }
 
 impl Workload {
