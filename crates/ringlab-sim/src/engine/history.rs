@@ -1,23 +1,25 @@
 //! Records an engine's layouts and faults as they occur. Recording never affects the cluster.
 
 mod effects;
+mod entry;
 mod flows;
 mod members;
 mod observed;
 
 use std::sync::Arc;
 
-use ringlab_core::ring::{NodeId, Ring};
+use ringlab_core::ring::{NodeId, Replication, Ring};
 use ringlab_core::store::protocol::layout::Placement;
 
 pub(crate) use self::effects::Before;
 pub(crate) use self::flows::modulo_owners;
+use self::flows::{Change, Counter, Moves};
 use super::Engine;
+use super::contents::Contents;
 use super::protocol::{
-    Cause, ClusterSpec, Condition, HISTORY_MAX, HistoryEntry, Member, Redistribution,
+    Cause, ClusterSpec, Condition, HISTORY_MAX, HistoryEntry, Member, NAMED_KEYS_MAX,
 };
 use super::rebuild::build_ring;
-use super::report::balance;
 
 /// The latest layouts of an engine, oldest first. There is always at least one.
 #[derive(Clone, Debug)]
@@ -52,10 +54,14 @@ impl History {
         &self.entries
     }
 
-    /// Returns the ring before an entry, the ring after it, and its spec.
-    pub(crate) fn layouts(&self, index: usize) -> (Ring, Ring, &ClusterSpec) {
-        let before = self.ring_at(index.saturating_sub(1));
-        (before, self.ring_at(index), &self.specs[index])
+    /// Returns the ring and its replication before an entry, and after it.
+    pub(crate) fn layouts(&self, index: usize) -> [(Ring, Replication); 2] {
+        [index.saturating_sub(1), index].map(|index| {
+            (
+                self.ring_at(index),
+                self.specs[index].settings.replication(),
+            )
+        })
     }
 
     /// Records a change that the cluster has begun, or the end of a recovery. Otherwise takes O(1).
@@ -141,7 +147,8 @@ impl History {
 
     fn members(&self, engine: &Engine) -> Vec<Member> {
         let previous = self.entries.last().map_or(&[][..], |entry| &entry.members);
-        let mut members = members::of(&engine.spec.nodes, previous);
+        let copies = (engine.spec.settings.replication().n).min(engine.ring.storage_nodes() as u32);
+        let mut members = members::of(&engine.spec.nodes, copies, previous);
         for member in &mut members {
             member.is_unreachable = !engine.is_reachable(member.id);
             member.is_wiped = engine.condition(member.id) == Condition::Wiped;
@@ -182,15 +189,19 @@ impl History {
     fn push(&mut self, cause: Cause, before: &Before, engine: &Engine) -> &mut HistoryEntry {
         let members = self.members(engine);
         let previous = self.entries.last().map(Arc::as_ref);
-        let change = flows::Change {
+        let old_spec = self.specs.last().unwrap_or(&engine.spec);
+        let change = Change {
             rings: [&self.ring, &engine.ring],
+            replication: [old_spec, &engine.spec].map(|spec| spec.settings.replication()),
             members: [previous.map_or(&members, |entry| &entry.members), &members],
-            contents: &engine.contents,
         };
-        let moves = [
-            change.on_ring(&engine.primaries),
-            change.by_modulo(previous.map(|entry| &entry.modulo)),
-        ];
+        let total = engine.contents.total().keys;
+        let moves = match (previous, &cause) {
+            (Some(previous), Cause::Fault(_)) if has_same_keys(previous, engine) => {
+                previous.unchanged()
+            }
+            _ => count(change, &engine.contents),
+        };
         let old_contents = before.contents.as_ref().unwrap_or(&engine.contents);
         let settings = &engine.spec.settings;
         let placement = Placement {
@@ -200,18 +211,13 @@ impl History {
         let quorum = placement.effective_quorum();
         let mut entry = HistoryEntry {
             id: self.next_id,
-            ideal: balance(&self.ring, &engine.ring, engine.contents.total()).keys,
             lost: effects::lost(&self.ring, [old_contents, &engine.contents]),
             impact: [before.impact; 2],
             quorum: (quorum.replication.n, quorum.r, quorum.w),
-            virtual_nodes: settings.virtual_nodes,
-            ..HistoryEntry::following(previous, cause, members, moves)
+            ..HistoryEntry::following(previous, cause, change, moves)
         };
-        if let Some(old) = self.specs.last() {
-            entry.other_copies = effects::other_copies([
-                (&self.ring, old.settings.replication(), old_contents),
-                (&engine.ring, settings.replication(), &engine.contents),
-            ]);
+        if total <= NAMED_KEYS_MAX {
+            entry.held.named = change.named(&mut engine.keys_by_stride(1).map(|(key, _)| key));
         }
         if self.entries.len() > HISTORY_MAX {
             self.entries.remove(0);
@@ -237,15 +243,15 @@ impl History {
                 }
             }
             if members != base.members {
-                self.entries.push(Arc::new(HistoryEntry {
-                    members,
-                    ring: unchanged(&base.ring),
-                    modulo: unchanged(&base.modulo),
-                    quorum: base.quorum,
-                    virtual_nodes: base.virtual_nodes,
-                    running_totals: base.running_totals,
-                    ..HistoryEntry::clone(fault)
-                }));
+                let (mut entry, moves) = (HistoryEntry::clone(fault), base.unchanged());
+                entry.members = members;
+                [entry.ring, entry.modulo] = moves.primaries;
+                [entry.held.ring, entry.held.modulo] = moves.copies;
+                entry.quorum = base.quorum;
+                entry.virtual_nodes = base.virtual_nodes;
+                entry.running_totals = base.running_totals;
+                entry.held.running_totals = base.held.running_totals;
+                self.entries.push(Arc::new(entry));
             }
         }
         self.specs.truncate(index);
@@ -256,43 +262,20 @@ impl History {
     }
 }
 
-/// Returns the redistribution that leaves every key where `previous` put it.
-fn unchanged(previous: &Redistribution) -> Redistribution {
-    Redistribution {
-        before: previous.after.clone(),
-        after: previous.after.clone(),
-        flows: Vec::new(),
-    }
+/// Returns whether each node still has the number of primaries that `entry` gave it.
+fn has_same_keys(entry: &HistoryEntry, engine: &Engine) -> bool {
+    let mut counts = entry.members.iter().zip(&entry.ring.after);
+    entry.members.len() == engine.spec.nodes.len()
+        && counts.all(|(member, &keys)| engine.primaries.load_of(member.id).keys == keys)
 }
 
-impl HistoryEntry {
-    /// Creates the entry after `previous`, with only the primaries that move.
-    fn following(
-        previous: Option<&Self>,
-        cause: Cause,
-        members: Vec<Member>,
-        [ring, modulo]: [Redistribution; 2],
-    ) -> Self {
-        let mut entry = Self {
-            id: previous.map_or(0, |entry| entry.id + 1),
-            cause,
-            members,
-            ring,
-            modulo,
-            ideal: 0,
-            copies: None,
-            lost: Vec::new(),
-            impact: Default::default(),
-            quorum: Default::default(),
-            virtual_nodes: 0,
-            other_copies: Vec::new(),
-            running_totals: previous.map_or([0; 2], |entry| entry.running_totals),
-            is_estimate: false,
-        };
-        if previous.is_some_and(|previous| entry.has_other_members(previous)) {
-            entry.running_totals[0] += entry.ring.moved();
-            entry.running_totals[1] += entry.modulo.moved();
-        }
-        entry
+fn count(change: Change<'_>, contents: &Contents) -> Moves {
+    let (mut counter, keyspace) = (Counter::new(change), contents.keyspace());
+    for token in (0..keyspace.len()).map(|row| keyspace.token(row)) {
+        counter.add(token, i64::from(!contents.is_lost(token)));
     }
+    contents.for_each_write(&mut |token, added, shadowed| {
+        counter.add(token, added.keys as i64 - shadowed.keys as i64)
+    });
+    counter.finish()
 }

@@ -1,9 +1,10 @@
 //! Lists the keys from which a sample is drawn.
 
-use ringlab_core::ring::NodeId;
 use ringlab_core::ring::hash::Token;
+use ringlab_core::ring::{NodeId, PreferenceList};
 
 use super::Engine;
+use super::protocol::UndoAction;
 
 impl Engine {
     /// Iterates over every `stride`th loaded or added key, unless it was deleted or lost.
@@ -21,6 +22,16 @@ impl Engine {
         loaded
             .chain(added)
             .filter(|(key, _)| contents.deletes_len() == 0 || !contents.is_deleted(key))
+    }
+
+    /// Returns the replicas of `token` before the last change, if that was a change of nodes.
+    pub(crate) fn previous_replicas(&self, token: Token) -> Option<PreferenceList> {
+        let (ring, _) = self.before.as_ref()?;
+        let is_of_settings = matches!(
+            self.change.as_ref()?.deed,
+            UndoAction::Set(..) | UndoAction::Configure
+        );
+        (!is_of_settings).then(|| ring.preference_list(token, self.spec.settings.replication()))
     }
 
     /// Returns the replicas of `token` once the change in progress completes.

@@ -1,15 +1,12 @@
 //! Measures what an event does besides moving primaries.
 
-use ringlab_core::ring::{NodeId, Replication, Ring};
+use ringlab_core::ring::{NodeId, Ring};
 use ringlab_core::sorted::SortedMap;
 use ringlab_core::store::storage::RangeSet;
 
 use crate::engine::Engine;
 use crate::engine::contents::Contents;
 use crate::engine::protocol::{Command, Condition, Fault, Impact};
-
-/// The most nodes whose copies are counted. No picture has a column for each of more.
-const COUNTED_NODES_MAX: usize = 32;
 
 /// What the history must know of the moment before a command.
 #[derive(Default)]
@@ -60,26 +57,4 @@ pub(super) fn lost(ring: &Ring, [old, new]: [&Contents; 2]) -> Vec<(NodeId, u64)
         }
     }
     lost.into_iter().filter(|&(_, keys)| keys > 0).collect()
-}
-
-/// Counts each node's copies of other primaries' keys in two layouts.
-pub(super) fn other_copies(
-    layouts: [(&Ring, Replication, &Contents); 2],
-) -> Vec<(NodeId, u64, u64)> {
-    let mut copies = SortedMap::<NodeId, [u64; 2]>::new();
-    for (side, (ring, replication, contents)) in layouts.into_iter().enumerate() {
-        if ring.nodes().count() > COUNTED_NODES_MAX {
-            return Vec::new();
-        }
-        for (range, _) in ring.ranges().take_while(|_| replication.n > 1) {
-            let keys = contents.load(range).keys;
-            for &node in ring.preference_list(range.to, replication).iter().skip(1) {
-                copies.entry(node).or_default()[side] += keys;
-            }
-        }
-    }
-    copies
-        .into_iter()
-        .map(|(node, [old, new])| (node, old, new))
-        .collect()
 }

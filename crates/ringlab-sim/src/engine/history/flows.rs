@@ -1,92 +1,190 @@
 //! Counts the keys that each node gives to each other in a change.
 
-use ringlab_core::ring::hash::Token;
-use ringlab_core::ring::movement::primary_moves;
-use ringlab_core::ring::{NodeId, Ring};
+use ringlab_core::ring::hash::{Token, token};
+use ringlab_core::ring::{NodeId, PreferenceList, Replication, Ring, TokenRange};
 use ringlab_core::sorted;
 
-use super::unchanged;
-use crate::engine::contents::Contents;
-use crate::engine::primaries::Primaries;
-use crate::engine::protocol::{Flow, Member, Redistribution};
+use crate::engine::protocol::{Flow, KeyMove, Member, Redistribution, pair_replicas};
 
 /// The most givers, and receivers, of a change in which all nodes exchange keys.
 const GROUPS_MAX: usize = 16;
 
 /// The layouts before and after a change.
+#[derive(Clone, Copy)]
 pub(super) struct Change<'a> {
     pub(super) rings: [&'a Ring; 2],
+    pub(super) replication: [Replication; 2],
     pub(super) members: [&'a [Member]; 2],
-    pub(super) contents: &'a Contents,
 }
 
-/// A matrix of key counts, by the node that owns them before a change and the one after it.
-type Matrix = Vec<Vec<u64>>;
+/// What happens on the ring and under `hash mod n`.
+pub(super) struct Moves {
+    pub(super) primaries: [Redistribution; 2],
+    pub(super) copies: [Redistribution; 2],
+}
+
+/// Sorts keys into classes that a change treats alike, so that only the classes need to be placed.
+pub(super) struct Counter<'a> {
+    change: Change<'a>,
+    /// A token and the number of keys of each run that lies in one range of both rings.
+    runs: Vec<(Token, i64)>,
+    /// Those ranges, for the last run.
+    ranges: [Option<TokenRange>; 2],
+    owners: [Vec<NodeId>; 2],
+    /// The keys with each remainder by a common multiple of the numbers of `owners`.
+    remainders: Vec<i64>,
+}
+
+impl<'a> Counter<'a> {
+    pub(super) fn new(change: Change<'a>) -> Self {
+        let owners = modulo_owners(change.rings[0], change.rings[1]);
+        let (old, new) = (owners[0].len().max(1), owners[1].len().max(1));
+        Self {
+            change,
+            runs: Vec::new(),
+            ranges: [None; 2],
+            owners,
+            remainders: vec![0; if old == new { old } else { old * new }],
+        }
+    }
+
+    /// Counts keys at `token`, or takes some back. It is quickest if the tokens ascend.
+    pub(super) fn add(&mut self, token: Token, keys: i64) {
+        let remainder = token.0 % self.remainders.len() as u64;
+        self.remainders[remainder as usize] += keys;
+        match (self.runs.last_mut(), self.ranges) {
+            (Some(run), [Some(old), Some(new)]) if old.contains(token) && new.contains(token) => {
+                run.1 += keys
+            }
+            _ => {
+                self.ranges = self.change.rings.map(|ring| Some(ring.range_at(token)?.0));
+                self.runs.push((token, keys));
+            }
+        }
+    }
+
+    /// Makes the keys that were counted stand for `total` keys.
+    pub(super) fn scale_to(&mut self, total: u64) {
+        let counted = self.remainders.iter().sum::<i64>().max(1);
+        let scale = |keys: i64| keys * total as i64 / counted;
+        // Rounding the running sum keeps the total exact.
+        let mut sum = 0;
+        for keys in (self.runs.iter_mut().map(|run| &mut run.1)).chain(&mut self.remainders) {
+            sum += *keys;
+            *keys = scale(sum) - scale(sum - *keys);
+        }
+    }
+
+    pub(super) fn finish(&self) -> Moves {
+        let single = Change {
+            replication: [1.into(); 2],
+            ..self.change
+        };
+        let primaries = self.place(single);
+        Moves {
+            copies: if self.change.replication == single.replication {
+                primaries.clone()
+            } else {
+                self.place(self.change)
+            },
+            primaries,
+        }
+    }
+
+    fn place(&self, change: Change<'_>) -> [Redistribution; 2] {
+        let mut ring = Matrix::new(change.members);
+        for &(token, keys) in &self.runs {
+            ring.add(&change.replicas(0, token), &change.replicas(1, token), keys);
+        }
+        let ring = ring.summarize();
+        // Two laps make each key's replicas a slice.
+        let laps = [self.owners[0].repeat(2), self.owners[1].repeat(2)];
+        let mut modulo = Matrix::new(change.members);
+        for (remainder, &keys) in self.remainders.iter().enumerate().filter(|it| *it.1 != 0) {
+            let replicas = |side: usize| {
+                let nodes = self.owners[side].len();
+                &laps[side][remainder % nodes.max(1)..]
+                    [..nodes.min(change.replication[side].n as usize)]
+            };
+            modulo.add(replicas(0), replicas(1), keys);
+        }
+        [ring, modulo.summarize()]
+    }
+}
 
 impl Change<'_> {
-    /// Counts what moves on the ring. `primaries` are those after the change.
-    pub(super) fn on_ring(&self, primaries: &Primaries) -> Redistribution {
+    fn replicas(&self, side: usize, token: Token) -> PreferenceList {
+        self.rings[side].preference_list(token, self.replication[side])
+    }
+
+    /// Lists the copies of `keys` that a node receives.
+    pub(super) fn named(&self, keys: &mut dyn Iterator<Item = &[u8]>) -> Vec<KeyMove> {
+        let mut moves = Vec::new();
+        for key in keys {
+            let (old, new) = (self.replicas(0, token(key)), self.replicas(1, token(key)));
+            for [from, to] in pair_replicas(&old, &new) {
+                if let Some(to) = to.filter(|_| from != to) {
+                    moves.push(KeyMove {
+                        key: key.to_vec(),
+                        from,
+                        to,
+                    });
+                }
+            }
+        }
+        moves
+    }
+}
+
+/// Copies by the member that holds them before a change and the one after it. A last row and column
+/// count those that are made and deleted.
+struct Matrix<'a> {
+    members: [&'a [Member]; 2],
+    cells: Vec<Vec<u64>>,
+}
+
+impl<'a> Matrix<'a> {
+    fn new(members: [&'a [Member]; 2]) -> Self {
+        let cells = vec![vec![0; members[1].len() + 1]; members[0].len() + 1];
+        Self { members, cells }
+    }
+
+    fn add(&mut self, old: &[NodeId], new: &[NodeId], keys: i64) {
+        for ends in pair_replicas(old, new) {
+            let index = |side: usize| {
+                let members = self.members[side];
+                ends[side]
+                    .and_then(|id| index_of(members, id))
+                    .unwrap_or(members.len())
+            };
+            let cell = &mut self.cells[index(0)][index(1)];
+            *cell = cell.saturating_add_signed(keys);
+        }
+    }
+
+    fn summarize(mut self) -> Redistribution {
         let [old, new] = self.members;
-        let mut matrix = empty_matrix(self.members);
-        for moved in primary_moves(self.rings[0], self.rings[1]) {
-            if let Some((from, to)) = index_of(old, moved.from).zip(index_of(new, moved.to)) {
-                matrix[from][to] += self.contents.load(moved.range).keys;
+        let after = (0..new.len())
+            .map(|to| self.cells.iter().map(|row| row[to]).sum())
+            .collect();
+        self.cells.pop();
+        let before = self.cells.iter().map(|row| row.iter().sum()).collect();
+        for (row, member) in self.cells.iter_mut().zip(old) {
+            row.pop();
+            if let Some(same) = index_of(new, member.id) {
+                row[same] = 0;
             }
         }
-        for (to, member) in new.iter().enumerate() {
-            if let Some(from) = index_of(old, member.id) {
-                matrix[from][to] = primaries.load_of(member.id).keys - column_sum(&matrix, to);
-            }
+        Redistribution {
+            before,
+            after,
+            flows: flows(self.members, &self.cells),
         }
-        summarize(self.members, matrix)
-    }
-
-    /// Counts what would move under `hash mod n`, key by key unless the `previous` count still holds.
-    pub(super) fn by_modulo(&self, previous: Option<&Redistribution>) -> Redistribution {
-        let owners = modulo_owners(self.rings[0], self.rings[1]);
-        let [old_ids, new_ids] = self.members.map(|members| members.iter().map(|it| it.id));
-        if let Some(previous) = previous
-            && owners[0] == owners[1]
-            && old_ids.eq(new_ids)
-            && previous.after.iter().sum::<u64>() == self.contents.total().keys
-        {
-            return unchanged(previous);
-        }
-        let [old, new] = [0, 1].map(|side| {
-            Vec::from_iter(
-                owners[side]
-                    .iter()
-                    .filter_map(|&id| index_of(self.members[side], id)),
-            )
-        });
-        let mut matrix = empty_matrix(self.members);
-        let mut count = |token: Token, added: u64, removed: u64| {
-            let owner = |owners: &[usize]| owners[(token.0 % owners.len() as u64) as usize];
-            let cell = &mut matrix[owner(&old)][owner(&new)];
-            *cell = *cell + added - removed;
-        };
-        let keyspace = self.contents.keyspace();
-        for token in (0..keyspace.len()).map(|row| keyspace.token(row)) {
-            count(token, u64::from(!self.contents.is_lost(token)), 0);
-        }
-        self.contents
-            .for_each_write(&mut |token, added, shadowed| count(token, added.keys, shadowed.keys));
-        summarize(self.members, matrix)
     }
 }
 
-pub(super) fn empty_matrix([old, new]: [&[Member]; 2]) -> Matrix {
-    vec![vec![0; new.len()]; old.len()]
-}
-
-pub(super) fn summarize([old, new]: [&[Member]; 2], mut matrix: Matrix) -> Redistribution {
-    let before = matrix.iter().map(|row| row.iter().sum()).collect();
-    let after = (0..new.len()).map(|to| column_sum(&matrix, to)).collect();
-    for (row, member) in matrix.iter_mut().zip(old) {
-        if let Some(same) = index_of(new, member.id) {
-            row[same] = 0;
-        }
-    }
+/// Lists the cells of `matrix` that are not zero, in groups if they are many.
+fn flows([old, new]: [&[Member]; 2], matrix: &[Vec<u64>]) -> Vec<Flow> {
     let pairs = matrix.iter().flatten().filter(|&&keys| keys > 0).count();
     let is_exact = pairs <= GROUPS_MAX.pow(2).max(old.len() + new.len());
     let groups = |nodes: usize| {
@@ -115,19 +213,11 @@ pub(super) fn summarize([old, new]: [&[Member]; 2], mut matrix: Matrix) -> Redis
             }
         }
     }
-    Redistribution {
-        before,
-        after,
-        flows,
-    }
+    flows
 }
 
 pub(super) fn index_of(members: &[Member], id: NodeId) -> Option<usize> {
     members.binary_search_by_key(&id, |member| member.id).ok()
-}
-
-fn column_sum(matrix: &Matrix, column: usize) -> u64 {
-    matrix.iter().map(|row| row[column]).sum()
 }
 
 /// Returns the owner of each remainder before and after a change. A new node takes

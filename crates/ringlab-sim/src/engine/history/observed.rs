@@ -1,13 +1,12 @@
 //! Builds the history of a cluster that no engine runs, from its rings.
 
-use ringlab_core::keyspace::Load;
-use ringlab_core::ring::Ring;
 use ringlab_core::ring::hash::Token;
+use ringlab_core::ring::{Replication, Ring};
+use ringlab_core::sorted;
 
-use super::flows::{empty_matrix, index_of, summarize};
-use super::{members, modulo_owners};
-use crate::engine::protocol::{Cause, HistoryEntry};
-use crate::engine::report::balance;
+use super::flows::{Change, Counter};
+use super::members;
+use crate::engine::protocol::{Cause, HistoryEntry, NAMED_KEYS_MAX};
 
 impl HistoryEntry {
     /// Describes the step between two `rings` in a store of `total` keys, for which `tokens` stand. It is an
@@ -20,48 +19,46 @@ impl HistoryEntry {
         tokens: &[Token],
         total: u64,
     ) -> Self {
+        let layouts = rings.map(|ring| (ring, 1.into()));
+        Self::observed_with_copies(previous, cause, layouts, tokens, total, &[])
+    }
+
+    /// Like [`observed`](Self::observed), for a store that may keep several copies of a key. If `keys` are
+    /// all of its keys, and few, the entry names those that move.
+    #[must_use]
+    pub fn observed_with_copies(
+        previous: Option<&Self>,
+        cause: Cause,
+        layouts: [(&Ring, Replication); 2],
+        tokens: &[Token],
+        total: u64,
+        keys: &[Vec<u8>],
+    ) -> Self {
+        let (ring, replication) = layouts[1];
+        let copies = replication.n.min(ring.storage_nodes() as u32);
         let old = previous.map(|entry| &entry.members[..]);
         let new = members::of(
-            &Vec::from_iter(rings[1].nodes().cloned()),
+            &Vec::from_iter(ring.nodes().cloned()),
+            copies,
             old.unwrap_or_default(),
         );
-        let sides = [old.unwrap_or(&new), &new];
-        let owners = modulo_owners(rings[0], rings[1]);
-        let [ring, modulo] = [true, false].map(|is_ring| {
-            let owner = |side: usize, token: Token| {
-                let remainder = token.0.checked_rem(owners[side].len() as u64)?;
-                let id = if is_ring {
-                    rings[side].primary(token)?
-                } else {
-                    owners[side][remainder as usize]
-                };
-                index_of(sides[side], id)
-            };
-            let mut matrix = empty_matrix(sides);
-            for (from, to) in tokens
-                .iter()
-                .filter_map(|&it| owner(0, it).zip(owner(1, it)))
-            {
-                matrix[from][to] += 1;
-            }
-            // Rounding the running sum keeps the total exact.
-            let scale = |count: u64| count * total / tokens.len().max(1) as u64;
-            let mut sum = 0;
-            for cell in matrix.iter_mut().flatten() {
-                sum += *cell;
-                *cell = scale(sum) - scale(sum - *cell);
-            }
-            summarize(sides, matrix)
-        });
-        let keys = Load {
-            keys: total,
-            ..Load::default()
+        let change = Change {
+            rings: layouts.map(|layout| layout.0),
+            replication: layouts.map(|layout| layout.1),
+            members: [old.unwrap_or(&new), &new],
         };
-        Self {
-            ideal: balance(rings[0], rings[1], keys).keys,
-            virtual_nodes: rings[1].virtual_nodes(),
-            is_estimate: tokens.len() as u64 != total,
-            ..Self::following(previous, cause, new, [ring, modulo])
+        let mut ascending = tokens.to_vec();
+        sorted::sort(&mut ascending);
+        let mut counter = Counter::new(change);
+        for token in ascending {
+            counter.add(token, 1);
         }
+        counter.scale_to(total);
+        let mut entry = Self::following(previous, cause, change, counter.finish());
+        entry.is_estimate = tokens.len() as u64 != total;
+        if total <= NAMED_KEYS_MAX && keys.len() as u64 == total {
+            entry.held.named = change.named(&mut keys.iter().map(Vec::as_slice));
+        }
+        entry
     }
 }

@@ -1,4 +1,4 @@
-//! The history of a cluster's layouts, and the keys that changed primary between them.
+//! The history of a cluster's layouts, and the keys and copies that moved between them.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -10,6 +10,8 @@ use super::UndoAction;
 
 /// The most changes that a history keeps, in addition to the layout before them.
 pub const HISTORY_MAX: usize = 100;
+/// The most keys for which a history records each move by name.
+pub const NAMED_KEYS_MAX: u64 = 24;
 
 /// A layout, and the change that led to it. The figures count every key that existed at the time.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -21,7 +23,7 @@ pub struct HistoryEntry {
     pub cause: Cause,
     /// The nodes afterwards, in id order.
     pub members: Vec<Member>,
-    /// What the change did on the ring.
+    /// What the change did to the primaries on the ring.
     pub ring: Redistribution,
     /// What it would have done under `hash mod n`, which ignores weights.
     pub modulo: Redistribution,
@@ -41,7 +43,7 @@ pub struct HistoryEntry {
     /// Virtual nodes per unit of weight.
     #[serde(default)]
     pub virtual_nodes: u32,
-    /// The copies that each node keeps for other primaries, before and after. Empty in a large cluster.
+    /// The copies that each node keeps for other primaries, before and after.
     #[serde(default)]
     pub other_copies: Vec<(NodeId, u64, u64)>,
     /// The keys that all joins and removals so far have moved, on the ring and under `hash mod n`.
@@ -50,6 +52,83 @@ pub struct HistoryEntry {
     /// Whether the figures come from the widths of ranges, and not from counting keys.
     #[serde(default)]
     pub is_estimate: bool,
+    /// The same change, counting every copy of a key.
+    #[serde(default)]
+    pub held: Holdings,
+}
+
+/// What a change does to all the copies that the nodes hold.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Holdings {
+    /// What it does on the ring.
+    pub ring: Redistribution,
+    /// What it would do under `hash mod n`, with a key's other copies on the nodes after its primary.
+    pub modulo: Redistribution,
+    /// The copies that nodes would receive if each held its [fair share](fair_shares) before and after.
+    pub ideal: u64,
+    /// The copies that nodes have received in all joins and removals, on the ring and under `hash mod n`.
+    pub running_totals: [u64; 2],
+    /// Whether zones, and not only weights, decide where copies go.
+    pub spreads_over_zones: bool,
+    /// Each copy that a node receives, unless there are more than [`NAMED_KEYS_MAX`] keys.
+    pub named: Vec<KeyMove>,
+}
+
+/// A copy that a node receives in a change.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct KeyMove {
+    /// The key.
+    pub key: Vec<u8>,
+    /// The node that gives its copy up, or `None` if the key gains a copy.
+    pub from: Option<NodeId>,
+    /// The node that receives it.
+    pub to: NodeId,
+}
+
+/// Returns the fraction of all copies that each node should hold, if a key has `copies` of them.
+///
+/// The fractions follow `weights`, except that no node can hold a key twice.
+#[must_use]
+pub fn fair_shares(weights: &[f64], copies: u32) -> Vec<f64> {
+    let most = f64::from(copies.max(1)).recip();
+    let mut scale = 0.0;
+    // Each round shares out what the nodes that turned out to be full cannot take.
+    for _ in 0..copies.max(1) {
+        let (mut share_left, mut weight_left) = (1.0, 0.0);
+        for weight in weights {
+            if weight * scale >= most {
+                share_left -= most;
+            } else {
+                weight_left += weight;
+            }
+        }
+        if weight_left > 0.0 {
+            scale = share_left / weight_left;
+        }
+    }
+    weights.iter().map(|it| most.min(it * scale)).collect()
+}
+
+/// Iterates over the copies of a key whose replicas change from `old` to `new`, as the node that has
+/// each before and the one that has it after. `None` stands for a copy that is made or deleted.
+///
+/// The copies are in the order of `new`, followed by the deleted ones. As in a real transfer, the first
+/// replica that is added takes over from the first that is dropped.
+pub fn pair_replicas<'a>(
+    old: &'a [NodeId],
+    new: &'a [NodeId],
+) -> impl Iterator<Item = [Option<NodeId>; 2]> + 'a {
+    let mut dropped = old.iter().copied().filter(|node| !new.contains(node));
+    (0..old.len().max(new.len())).map(move |rank| {
+        let to = new.get(rank).copied();
+        [
+            to.filter(|node| old.contains(node))
+                .or_else(|| dropped.next()),
+            to,
+        ]
+    })
 }
 
 /// The keys that failed nodes affect.
@@ -92,6 +171,9 @@ pub struct Member {
     pub name: NodeName,
     /// The fraction of the keys that its weight calls for.
     pub fair: f64,
+    /// Its [fair share](fair_shares) of all copies.
+    #[serde(default)]
+    pub fair_held: f64,
     /// Whether it was stopped, paused or partitioned.
     pub is_unreachable: bool,
     /// Whether it was stopped, with an empty disk.
@@ -105,7 +187,8 @@ pub struct Member {
     pub slot: u32,
 }
 
-/// How a change shares out the keys under one placement.
+/// How a change shares out the keys under one placement. In [`Holdings`], it counts all copies
+/// instead of the primaries.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Redistribution {
@@ -177,6 +260,18 @@ impl Redistribution {
     #[must_use]
     pub fn moved(&self) -> u64 {
         self.flows.iter().map(|flow| flow.keys).sum()
+    }
+
+    /// Returns the number of copies that were made, or deleted if it is negative.
+    #[must_use]
+    pub fn growth(&self) -> i64 {
+        self.after.iter().sum::<u64>() as i64 - self.before.iter().sum::<u64>() as i64
+    }
+
+    /// Returns the number of copies that were moved or made.
+    #[must_use]
+    pub fn received(&self) -> u64 {
+        self.moved() + self.growth().max(0).unsigned_abs()
     }
 }
 

@@ -34,8 +34,7 @@ pub struct SampledKey {
     pub to: NodeId,
     /// Its replicas after the change, primary first.
     pub replicas: Vec<NodeId>,
-    /// Its replicas before the change, if they differ and the change was still running when the
-    /// sample was drawn.
+    /// Its replicas before the change, if they differ. A change of settings has them only while it runs.
     #[serde(default)]
     pub former: Vec<NodeId>,
 }
@@ -51,6 +50,12 @@ impl SampledKey {
             to,
             replicas: Vec::new(),
             former: Vec::new(),
+        }
+    }
+
+    pub(crate) fn set_former(&mut self, replicas: &[NodeId]) {
+        if replicas != self.replicas {
+            self.former = replicas.to_vec();
         }
     }
 }

@@ -4,7 +4,7 @@ use ringlab_core::ring::NodeId;
 use ringlab_core::store::Parameter;
 
 use crate::engine::Engine;
-use crate::engine::protocol::{Command, Fault, NewNode, Request};
+use crate::engine::protocol::{Command, Fault, NewNode, Request, Setting};
 use crate::lab::protocol::{Action, Fate, MarkerKind, Skew, Workload};
 
 /// Maximum number of characters of a key or value in a label.
@@ -80,6 +80,8 @@ pub(crate) fn command_label(command: &Command, engine: &Engine) -> String {
         Command::Rezone(node, zone) => format!("Move {} to zone {zone}", engine.name_of(*node)),
         Command::Set(values) => match values[..] {
             [(setting, value)] => set_label(setting.row().name, value),
+            [(Setting::N, 1), (Setting::R, _), (Setting::W, _)] => "Keep 1 copy".to_owned(),
+            [(Setting::N, n), (Setting::R, _), (Setting::W, _)] => format!("Keep {n} copies"),
             _ => format!("Change {} settings", values.len()),
         },
         Command::VirtualNodes(number) => format!("Use {}", count((*number).into(), "virtual node")),

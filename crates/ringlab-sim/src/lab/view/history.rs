@@ -29,15 +29,14 @@ impl SentHistory {
         if sent.is_some_and(|sent| Arc::ptr_eq(&sent, entry)) {
             return None;
         }
-        let (before, after, spec) = run.history.layouts(index);
+        let [(before, old), (after, new)] = run.history.layouts(index);
         let rings = (Some(&before), &after);
         let mut sample = sample::primaries(&run.engine, rings);
         sample.total_keys = entry.total();
         sample.lost.clear();
         for key in &mut sample.keys {
-            key.replicas = after
-                .preference_list(key.token, spec.settings.replication())
-                .to_vec();
+            key.replicas = after.preference_list(key.token, new).to_vec();
+            key.set_former(&before.preference_list(key.token, old));
         }
         Some(PastChange {
             id: entry.id,

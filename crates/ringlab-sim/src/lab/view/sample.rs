@@ -54,10 +54,10 @@ fn draw(engine: &Engine) -> KeySample {
     let mut sample = primaries(engine, engine.rings());
     for key in &mut sample.keys {
         key.replicas = engine.planned_replicas(key.token);
-        let serving = engine.layout().placement().replicas(key.token).to_vec();
-        if serving != key.replicas {
-            key.former = serving;
+        if let Some(replicas) = engine.previous_replicas(key.token) {
+            key.set_former(&replicas);
         }
+        key.set_former(&engine.layout().placement().replicas(key.token));
     }
     sample
 }
