@@ -2,6 +2,7 @@
 
 pub mod keyfile;
 pub mod loading;
+pub mod packed;
 pub mod population;
 
 /// The key file reader, which lives in [`ringlab_keyfile`].

@@ -7,6 +7,7 @@ use ringlab::ring::NodeId;
 use ringlab::store::Parameter;
 use ringlab::time::Instant;
 use ringlab_sim::dataset::loading::Loader;
+use ringlab_sim::dataset::packed::unpack;
 use ringlab_sim::engine::protocol::{ClusterSpec, Condition, KeySource};
 use ringlab_sim::lab::Lab;
 use ringlab_sim::lab::protocol::{Action, Link, Operation, OperationKind, Skew, Watch, Workload};
@@ -92,6 +93,17 @@ fn v5_link_keeps_a_setting_above_level_1() {
     assert_eq!(limit(&lab), 2 << 20);
     lab.frame(&Watch::default());
     assert_eq!(limit(&lab), 1 << 10);
+}
+
+#[test]
+fn v9_link_brings_its_keys() {
+    let link = Link::from_fragment(include_str!("../../fixtures/link-v9/link.txt").trim_end());
+    let link = link.unwrap();
+    let keys = unpack(link.keys.as_ref().unwrap()).unwrap();
+    assert!(keys.find(b"lychee").is_some());
+    let mut lab = Lab::open(link, Arc::new(keys)).unwrap();
+    let health = lab.frame(&Watch::default()).health;
+    assert_eq!((health.keys, health.nodes), (12, 5));
 }
 
 #[test]

@@ -60,6 +60,7 @@ impl Timeline {
             start: Link {
                 view: String::new(),
                 paused: false,
+                keys: None,
                 ..link
             },
             checkpoints: Checkpoints::default(),

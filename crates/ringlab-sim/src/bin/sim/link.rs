@@ -9,6 +9,7 @@ use ringlab_core::keyspace::{Keyspace, KeyspaceBuilder};
 use ringlab_core::time::Instant;
 use ringlab_sim::dataset::keyfile::KeyFile;
 use ringlab_sim::dataset::loading::{Loader, SAMPLE};
+use ringlab_sim::dataset::packed::unpack;
 use ringlab_sim::lab::Lab;
 use ringlab_sim::lab::protocol::{FILE_EXTENSION, Link, Watch, format_digest};
 use ringlab_sim::spec::KeySource;
@@ -18,7 +19,10 @@ const SMALL_SAMPLE: &[u8] = include_bytes!("../../../data/npm-downloads-5k.csv")
 /// Replays `url`, which may be just the fragment, or the path of a file that holds a run.
 pub(crate) fn replay(url: &str, key_file: Option<&str>) -> io::Result<()> {
     let link = read_link(url)?;
-    let keyspace = load_keys(&link.spec.keys, key_file)?;
+    let keyspace = match (link.keys.as_deref().and_then(unpack), key_file) {
+        (Some(keyspace), None) => Arc::new(keyspace),
+        _ => load_keys(&link.spec.keys, key_file)?,
+    };
     let frame = Lab::open(link, keyspace)
         .map_err(Error::other)?
         .frame(&Watch::default());

@@ -1,6 +1,7 @@
 //! Shareable links. Version 3 is `v3.` followed by zlib-compressed JSON in base64url.
 //! Version 4 adds the actions of an application's test, version 5 the settings that a spec cannot hold,
 //! version 6 counters, watches and the options of an ordered listing, version 7 touches, and version 8 held messages.
+//! Version 9 is followed by a dot and the user's [packed](crate::dataset::packed) keys.
 //! A link has the lowest version that can hold its run.
 //!
 //! The JSON names the fields and variants of [`Link`] and its parts, so renaming one breaks links.
@@ -17,7 +18,8 @@ use serde::{Deserialize, Serialize};
 
 use super::action::check_range;
 use super::{ACTIONS_MAX, Action, LabError, Operation, OperationKind, TimedAction, Workload};
-use crate::engine::protocol::{ClusterSpec, Command, CommandError, Setting, SpecError};
+use crate::dataset::packed::unpack;
+use crate::engine::protocol::{ClusterSpec, Command, CommandError, KeySource, Setting, SpecError};
 use crate::spec::{FRAGMENT_BYTES_MAX, FragmentError};
 
 /// The time at which a lab's clock stops: 30 days.
@@ -37,6 +39,7 @@ const SETTINGS_PREFIX: &str = "v5.";
 const COUNTERS_PREFIX: &str = "v6.";
 const TOUCH_PREFIX: &str = "v7.";
 const HOLD_PREFIX: &str = "v8.";
+const KEYS_PREFIX: &str = "v9.";
 const COMPRESSION_LEVEL: u8 = 6;
 
 /// Settings under which hints, repairs and flushes all happen within minutes of light traffic.
@@ -68,6 +71,10 @@ pub struct Link {
     /// The settings at time zero that `spec` cannot hold, where they differ from their defaults.
     #[serde(default)]
     pub(crate) later_settings: BTreeMap<String, u64>,
+    /// The [packed](crate::dataset::packed) keys that `spec` names, if the user chose to share them.
+    /// A lab never puts them into its own links.
+    #[serde(skip)]
+    pub keys: Option<String>,
 }
 
 /// The reason a link cannot be written or opened.
@@ -78,7 +85,7 @@ pub enum LinkError {
     #[error("the link exceeds the limit of {FRAGMENT_BYTES_MAX} bytes ({} MiB uncompressed): share a run with fewer actions or smaller values", JSON_BYTES_MAX >> 20)]
     TooLong,
     /// The format version is unsupported.
-    #[error("unsupported link version {0:?}; expected v1 to v8")]
+    #[error("unsupported link version {0:?}; expected v1 to v9")]
     Version(String),
     /// The link is truncated or corrupt.
     #[error("part of the link is missing or changed: copy the whole link again")]
@@ -153,6 +160,7 @@ impl Link {
             actions: Vec::new(),
             at: Instant::ZERO,
             later_settings: BTreeMap::new(),
+            keys: None,
         }
     }
 
@@ -236,7 +244,10 @@ impl Link {
             return Err(limits.error);
         }
         let prefix = self.prefix();
-        let packed = URL_SAFE_NO_PAD.encode(compress_to_vec_zlib(&json, COMPRESSION_LEVEL));
+        let mut packed = URL_SAFE_NO_PAD.encode(compress_to_vec_zlib(&json, COMPRESSION_LEVEL));
+        if let Some(keys) = &self.keys {
+            packed = format!("{packed}.{keys}");
+        }
         if prefix.len() + packed.len() > limits.text_bytes {
             return Err(limits.error);
         }
@@ -245,7 +256,9 @@ impl Link {
 
     fn prefix(&self) -> &'static str {
         let has = |is_kind: fn(&Action) -> bool| self.actions.iter().any(|at| is_kind(&at.action));
-        if has(Action::is_about_messages) {
+        if self.keys.is_some() {
+            KEYS_PREFIX
+        } else if has(Action::is_about_messages) {
             HOLD_PREFIX
         } else if has(has_touch) {
             TOUCH_PREFIX
@@ -272,10 +285,16 @@ impl Link {
             COUNTERS_PREFIX,
             TOUCH_PREFIX,
             HOLD_PREFIX,
+            KEYS_PREFIX,
         ]
         .into_iter();
         let Some(packed) = prefixes.find_map(|prefix| text.strip_prefix(prefix)) else {
             return Ok(Self::new(ClusterSpec::from_fragment(text)?));
+        };
+        let (packed, keys) = match packed.split_once('.') {
+            _ if !text.starts_with(KEYS_PREFIX) => (packed, None),
+            Some((run, keys)) => (run, Some(keys)),
+            None => return Err(LinkError::Broken),
         };
         let packed = URL_SAFE_NO_PAD
             .decode(packed)
@@ -285,7 +304,14 @@ impl Link {
             TINFLStatus::HasMoreOutput => limits.error,
             _ => LinkError::Broken,
         })?;
-        let link: Self = serde_json::from_slice(&json).map_err(|_| LinkError::Broken)?;
+        let mut link: Self = serde_json::from_slice(&json).map_err(|_| LinkError::Broken)?;
+        if let Some(packed) = keys {
+            let found = unpack(packed).ok_or(LinkError::Broken)?.total().keys;
+            if !matches!(link.spec.keys, KeySource::Own { keys, .. } if keys == found) {
+                return Err(LinkError::Broken);
+            }
+            link.keys = Some(packed.to_owned());
+        }
         link.check()?;
         Ok(link)
     }

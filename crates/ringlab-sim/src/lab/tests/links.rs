@@ -8,6 +8,7 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use miniz_oxide::deflate::compress_to_vec_zlib;
 
 use super::*;
+use crate::dataset::packed::{pack, unpack};
 
 fn decode_json(json: &str) -> Result<Link, LinkError> {
     let packed = URL_SAFE_NO_PAD.encode(compress_to_vec_zlib(json.as_bytes(), 1));
@@ -76,8 +77,8 @@ fn invalid_contents_are_explained() {
         assert!(error.contains(message), "{invalid}: {error}");
     }
     assert_eq!(
-        Link::from_fragment("v9.AA"),
-        Err(LinkError::Version("v9".into()))
+        Link::from_fragment("v99.AA"),
+        Err(LinkError::Version("v99".into()))
     );
 }
 
@@ -112,4 +113,28 @@ fn new_nodes_are_named_like_the_others_even_while_queued() {
         open(lab.link()).wait(0).snapshot.situation,
         Some(lab.spec())
     );
+}
+
+#[test]
+fn shared_keys_arrive_whole_and_stay_out_of_the_next_link() {
+    let mut link = example();
+    link.spec.keys = KeySource::Own {
+        label: "mine".into(),
+        keys: 12,
+    };
+    link.keys = pack(&keyspace(12));
+    let fragment = link.to_fragment().unwrap();
+    for end in 3..fragment.len() {
+        assert_eq!(
+            Link::from_fragment(&fragment[..end]),
+            Err(LinkError::Broken)
+        );
+    }
+    assert_eq!(Link::from_fragment(&fragment).as_ref(), Ok(&link));
+    let keys = Arc::new(unpack(link.keys.as_ref().unwrap()).unwrap());
+    let rows = |keys: &Keyspace| {
+        Vec::from_iter((0..keys.len()).map(|row| (keys.key(row).to_vec(), keys.load_of(row))))
+    };
+    assert_eq!(rows(&keys), rows(&keyspace(12)));
+    assert_eq!(Lab::open(link, keys).unwrap().link().keys, None);
 }
