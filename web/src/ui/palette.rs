@@ -76,9 +76,19 @@ const ANY_HUE_LIGHTNESS_MAX: f64 = 0.63;
 
 /// Returns the CSS colours of a slot and of text on it, for both schemes.
 pub(crate) fn css(slot: u32) -> [String; 2] {
+    thread_local! {
+        /// Finding a colour takes a search, and each frame asks for dozens.
+        static FIRST_SLOTS: Vec<[String; 2]> = (0..=COLOURS.len() as u32).map(to_css).collect();
+    }
+    FIRST_SLOTS
+        .with(|known| known.get(slot as usize).cloned())
+        .unwrap_or_else(|| to_css(slot))
+}
+
+fn to_css(slot: u32) -> [String; 2] {
     let [light, dark] = [ColourScheme::Light, ColourScheme::Dark].map(|it| slot_colour(slot, it));
     [(light, dark), (light.text_colour(), dark.text_colour())]
-        .map(|(light, dark)| format!("light-dark({light}, {dark})"))
+        .map(|(light, dark)| format!("var(--if-light, {light}) var(--if-dark, {dark})"))
 }
 
 /// Returns a `style` attribute that gives these nodes the colours of their slots, in all descendants.
