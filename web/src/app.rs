@@ -178,7 +178,7 @@ fn Page(props: &FrameProps) -> Html {
                 <a class="skip" href={format!("#{PANEL_ID}")} onclick={skip}>{ "Skip to the controls" }</a>
             }
             if !is_embedded { <Header ..props.throttled() /> }
-            <main data-ready={state.nodes.get().is_some().to_string()} data-busy={(state.is_busy() || is_opening).to_string()}>
+            <main data-run={state.generation.to_string()} data-ready={state.nodes.get().is_some().to_string()} data-busy={(state.is_busy() || is_opening).to_string()}>
                 <AddressBar ..link::Props::new(props.throttled()) />
                 if let Some(error) = state.download_error().filter(|_| uses_keys) {
                     <DownloadNotice subject="The sample keys are missing." error={error.clone()} on_retry={move |()| engine.retry_download()} />

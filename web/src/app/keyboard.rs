@@ -52,9 +52,21 @@ pub(super) fn use_shortcuts(engine: &EngineHandle, view: &Handle) {
     });
 }
 
+/// Replaces a letter of another script with what its key, `code`, has on a US keyboard.
+fn latin_key(key: String, code: &str) -> String {
+    const LAST_LATIN: char = '\u{24f}';
+    match (code, code.strip_prefix("Key")) {
+        _ if !key.starts_with(|first| first > LAST_LATIN) => key,
+        (_, Some(letter)) => letter.to_ascii_lowercase(),
+        ("Period", _) => ".".to_owned(),
+        ("Slash", _) => "/".to_owned(),
+        _ => key,
+    }
+}
+
 /// Runs the shortcut for `event`. Returns whether there was one.
 fn handle_key(event: &KeyboardEvent, engine: &EngineHandle, view: &Handle) -> bool {
-    let key = event.key();
+    let key = latin_key(event.key(), &event.code());
     if event.default_prevented() || event.alt_key() {
         return false;
     }
@@ -111,4 +123,21 @@ fn handle_cluster_key(key: &str, engine: &EngineHandle, view: &Handle) -> bool {
         _ => return false,
     }
     true
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn other_scripts_go_by_the_key_and_latin_layouts_by_the_letter() {
+        for (key, code, expected) in [
+            ("ф", "KeyA", "a"),
+            ("Я", "KeyZ", "z"),
+            ("ю", "Period", "."),
+            ("π", "KeyP", "p"),
+            ("q", "KeyA", "q"),
+            ("é", "KeyA", "é"),
+        ] {
+            assert_eq!(super::latin_key(key.to_owned(), code), expected);
+        }
+    }
 }

@@ -18,6 +18,9 @@ pub const NODE_TABLE_ID: &str = "node-table";
 
 /// Selects the containers that can take over the focus from a removed descendant.
 const CONTAINERS: &str = "#node-table, section, header, main";
+/// Selects the picture that takes the focus in place of its section.
+const STAND_IN: &str =
+    ":scope > :not([hidden]) > .ownership-surface, :scope > .side-by-side button";
 /// Selects the containers that were made focusable only for as long as they hold the focus.
 const TEMPORARILY_FOCUSABLE: &str = ":is(#node-table, section, header, main)[tabindex='-1']";
 
@@ -68,7 +71,11 @@ fn watch(document: &Document) -> Option<FocusWatcher> {
         // Removal also fires `focusout`. Defer, so that the mutation observer runs first.
         let chain_out = Rc::clone(&chain_out);
         Timeout::new(0, move || {
-            if !has_focus() {
+            let is_removed = chain_out
+                .borrow()
+                .first()
+                .is_some_and(|it| !it.is_connected());
+            if !has_focus() && !is_removed {
                 chain_out.borrow_mut().clear();
             }
         })
@@ -80,6 +87,10 @@ fn watch(document: &Document) -> Option<FocusWatcher> {
             // Take the chain first, because focusing an element overwrites it synchronously.
             let ancestors = chain.take();
             restore(&ancestors);
+            if !has_focus() {
+                // A busy page may show the picture that takes over only later, so its next change tries again.
+                chain.replace(ancestors);
+            }
         }
     });
     let observer = MutationObserver::new(on_mutation.as_ref().unchecked_ref()).ok()?;
@@ -113,6 +124,9 @@ fn restore(ancestors: &[HtmlElement]) {
     let Some(container) = connected.find(is_container) else {
         return;
     };
+    // The ring's section has no box of its own without Details, so it cannot have the focus.
+    let stand_in = container.query_selector(STAND_IN).ok().flatten();
+    let container = stand_in.as_ref().map_or(container, JsCast::unchecked_ref);
     if !container.has_attribute("tabindex") {
         // Make it focusable by script without adding it to the tab order.
         container.set_tab_index(-1);
