@@ -11,7 +11,7 @@ use super::history::{Entry, fragment, route_of, set_fragment};
 use super::views_host::LatestPlan;
 use crate::course::progress;
 use crate::engine::state::Throttled;
-use crate::hooks::{Dispatch, Sender, prefers_details, use_channel, use_dispatch};
+use crate::hooks::{Dispatch, Sender, action, prefers_details, use_channel, use_dispatch};
 use crate::state::Action;
 use crate::state::linked::LinkedView;
 use crate::state::route::View;
@@ -21,12 +21,16 @@ use crate::ui::session;
 use crate::ui::text::{plural, reason as sentence};
 use crate::ui::widgets::{Notice, Tone};
 use crate::views::cluster::PanelProps;
+use crate::wire::keys::{PASTED, own_keys};
 use crate::wire::link::{LinkChannel, LinkReply, LinkRequest};
 use crate::wire::views::ToViews;
 
 /// The delay between a change and the URL update, which browsers rate-limit.
 const WRITE_DELAY_MS: u32 = 250;
 const TIME_KEY: &str = "ringlab-time";
+const KEYS_KEY: &str = "ringlab-keys";
+/// The most keys that the user is offered to put in a link.
+const LINKED_KEYS_MAX: u64 = 100;
 
 #[derive(Clone, PartialEq, Properties)]
 pub(super) struct Props {
@@ -68,8 +72,13 @@ impl Problem {
                 format!("This link cannot be opened. {} {outcome}", sentence(reason))
             }
             Self::KeysMissing { label, keys } => format!(
-                "This link uses {} from {label}. Showing the sample until you load that file.",
-                plural(*keys, "key", "keys")
+                "This link uses {} from {label}, which neither it nor this tab holds. Showing the sample until you {}.",
+                plural(*keys, "key", "keys"),
+                if label == PASTED {
+                    "paste them again"
+                } else {
+                    "load that file"
+                }
             ),
             Self::NotShared(reason) => format!("No link was copied. {}", sentence(reason)),
             Self::TooLarge(reason) => {
@@ -114,6 +123,7 @@ pub(super) fn AddressBar(props: &Props) -> Html {
         let write = is_idle.then(|| Timeout::new(WRITE_DELAY_MS, move || links.send(&request)));
         move || drop(write)
     });
+    let pick = action(&dispatch, Action::PickKeys(true));
     let on_close = Callback::from({
         let problem = problem.clone();
         move |()| {
@@ -128,7 +138,14 @@ pub(super) fn AddressBar(props: &Props) -> Html {
     match &*problem {
         Some(Problem::KeysMissing { .. }) if !has_sample => Html::default(),
         Some(problem) => {
-            html! { <Notice tone={Tone::Bad} {on_close}>{ problem.message() }</Notice> }
+            html! {
+                <Notice tone={Tone::Bad} {on_close}>
+                    { problem.message() }
+                    if matches!(problem, Problem::KeysMissing { .. }) && props.view.route.view == View::Cluster {
+                        { " " }<button class="link" onclick={pick}>{ "Load the keys" }</button>
+                    }
+                </Notice>
+            }
         }
         None => Html::default(),
     }
@@ -168,6 +185,7 @@ fn on_reply(
             }
             problem.set(Some(Problem::Rejected { reason, kept }))
         }
+        LinkReply::Keep(keys) => session::save_text(KEYS_KEY, &keys),
         LinkReply::Encoded(Err(reason)) => problem.set(Some(Problem::TooLarge(reason))),
         LinkReply::Encoded(Ok(fragment)) => {
             if matches!(**problem, Some(Problem::TooLarge(_))) {
@@ -211,6 +229,7 @@ fn use_navigation(links: &Sender<LinkChannel>, props: &Props) -> u32 {
             fragment: link.unwrap_or_default(),
             at,
             leaving: None,
+            kept_keys: session::load_text(KEYS_KEY).filter(|_| is_return),
             student: progress::student_at(&fragment()),
         });
         let mut count = 0;
@@ -225,6 +244,7 @@ fn use_navigation(links: &Sender<LinkChannel>, props: &Props) -> u32 {
                 current.replace();
                 dispatch.dispatch(Action::Navigate(route));
             } else {
+                let kept_keys = entry.as_ref().and_then(|_| session::load_text(KEYS_KEY));
                 current = entry.unwrap_or_else(|| Entry::start(current.route.clone()));
                 current.replace();
                 let leaving = shown.borrow().clone();
@@ -233,6 +253,7 @@ fn use_navigation(links: &Sender<LinkChannel>, props: &Props) -> u32 {
                     fragment,
                     at: None,
                     leaving,
+                    kept_keys,
                 });
             }
             count += 1;
@@ -274,32 +295,68 @@ pub(super) fn CopyLink(props: &Props) -> Html {
         is_copied,
         fallback,
     } = use_clipboard();
+    // Whether the link that was last copied has the user's keys. Any further action ends the note.
+    let copied = use_state_eq(|| None);
+    let failed = copied.setter();
     // The address bar reports a run that has no link.
     let links = use_channel::<LinkChannel>(move |reply| {
         if let LinkReply::Shared(Ok(fragment)) = reply {
             copy.emit(url_for(&fragment));
+        } else if let LinkReply::Shared(Err(_)) = reply {
+            failed.set(None);
         }
     });
     let latest = use_context::<LatestPlan>().expect("App provides the plan");
     let (route, paused) = (&props.view.route, props.paused);
     let view = props.view.to_string();
     let has_plan = matches!(route.view, View::Plan | View::Compare);
-    let onclick = move |_| {
+
+    let close = Callback::from({
+        let copied = copied.setter();
+        move |()| copied.set(None)
+    });
+    use_effect_with((props.state.sent, props.state.load_count), {
+        let close = close.clone();
+        move |_| close.emit(())
+    });
+    let own = props.state.spec.get().and_then(|spec| own_keys(&spec.keys));
+    let note = own.zip(*copied);
+    let share = Callback::from(move |has_keys| {
+        copied.set(Some(has_keys));
         let plan = latest.0.borrow().clone().filter(|_| has_plan);
         links.send(&LinkRequest::Share {
+            has_keys,
             view: view.clone(),
             paused,
             plan,
         })
-    };
+    });
     let title = has_plan
         .then_some("Includes the nodes, hash settings and changes, but not the text you pasted");
     html! {
         <>
-            <button class="button" {onclick} {title} aria-live="polite">
+            <button class="button" onclick={share.reform(|_| false)} {title} aria-live="polite">
                 { if is_copied { "Link copied" } else { "Copy link" } }
             </button>
+            if let Some(((_, keys), has_keys)) = note {
+                <div class="link-note"><Notice on_close={close}>{ keys_note(keys, has_keys, &share) }</Notice></div>
+            }
             { fallback }
         </>
+    }
+}
+
+/// Says whether the link has the user's keys, and offers to add a few.
+fn keys_note(keys: u64, has_keys: bool, share: &Callback<bool>) -> Html {
+    let yours = plural(keys, "key", "keys");
+    html! {
+        if has_keys {
+            { format!("Anyone with this link can read your {yours}.") }
+        } else if keys <= LINKED_KEYS_MAX {
+            { format!("The link leaves out your {yours}. ") }
+            <button class="link" onclick={share.reform(|_| true)}>{ "Include my keys" }</button>
+        } else {
+            { format!("The link leaves out your {yours}, as it can hold only {LINKED_KEYS_MAX}. Send them along with it.") }
+        }
     }
 }

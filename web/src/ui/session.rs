@@ -10,13 +10,23 @@ fn storage() -> Option<Storage> {
 
 /// Returns the value saved under `name`, unless a release with other types saved it.
 pub(crate) fn load<T: DeserializeOwned>(name: &str) -> Option<T> {
-    serde_json::from_str(&storage()?.get_item(name).ok()??).ok()
+    serde_json::from_str(&load_text(name)?).ok()
 }
 
-/// Saves `value`. If the browser refuses it, no earlier value is left to be mistaken for it.
+pub(crate) fn load_text(name: &str) -> Option<String> {
+    storage()?.get_item(name).ok()?
+}
+
 pub(crate) fn save(name: &str, value: &impl Serialize) {
-    if let (Some(storage), Ok(json)) = (storage(), serde_json::to_string(value))
-        && storage.set_item(name, &json).is_err()
+    if let Ok(json) = serde_json::to_string(value) {
+        save_text(name, &json);
+    }
+}
+
+/// Saves `text`. If the browser refuses it, no earlier value is left to be mistaken for it.
+pub(crate) fn save_text(name: &str, text: &str) {
+    if let Some(storage) = storage()
+        && storage.set_item(name, text).is_err()
     {
         let _ = storage.remove_item(name);
     }

@@ -1,17 +1,18 @@
 //! The key picker: loads the bundled sample, generated keys, or the user's own.
 
 mod generator;
+mod own;
 mod preview;
 pub(super) mod status;
 
 use ringlab_sim::engine::protocol::KeySource;
-use web_sys::{File, HtmlTextAreaElement};
 use yew::prelude::*;
 
 use self::generator::Generator;
+use self::own::OwnKeys;
 use self::preview::Preview;
 use crate::hooks::{use_engine, use_shared};
-use crate::ui::widgets::{FileButton, Segments};
+use crate::ui::widgets::Segments;
 
 #[derive(Clone, Copy, PartialEq)]
 enum Tab {
@@ -53,33 +54,6 @@ pub fn KeyPicker(Props { id }: &Props) -> Html {
             <div hidden={*tab != Tab::Generated}><Generator {id} current={generated} /></div>
             { status }
             <Preview {id} />
-        </div>
-    }
-}
-
-#[component]
-fn OwnKeys() -> Html {
-    let (engine, area) = (use_engine(), use_node_ref());
-    let on_file = Callback::from(move |file: File| engine.load_file(&file));
-    let onclick = {
-        let area = area.clone();
-        on_file.reform(move |_| {
-            let text = area
-                .cast()
-                .map(|area: HtmlTextAreaElement| area.value())
-                .unwrap_or_default();
-            File::clone(gloo::file::File::new("Pasted text", text.as_str()).as_ref())
-        })
-    };
-    html! {
-        <div class="stack">
-            <textarea ref={area} class="input pasted" rows="3" spellcheck="false" aria-label="Keys to load"
-                placeholder="Paste keys or drop a file: lines, CSV, JSON, an access log or redis-cli output." />
-            <div class="row">
-                <button class="button" {onclick}>{ "Load pasted keys" }</button>
-                <FileButton label="Choose a file" {on_file} />
-            </div>
-            <p class="muted small">{ "Up to 5,000,000 keys or 500 MB, plain or gzip. Your file never leaves this tab." }</p>
         </div>
     }
 }

@@ -1,9 +1,24 @@
 //! Messages about the user's files.
 
 use ringlab_sim::dataset::reader::{Options, Report};
+use ringlab_sim::engine::protocol::KeySource;
 use serde::{Deserialize, Serialize};
 
 use super::Channel;
+
+/// The file name that pasted keys get.
+pub(crate) const PASTED: &str = "Pasted text";
+
+/// Returns the name and the number of keys of a source that only the user has.
+pub(crate) fn own_keys(source: &KeySource) -> Option<(&str, u64)> {
+    match source {
+        KeySource::Own {
+            label,
+            keys: keys @ 1..,
+        } if *source != KeySource::small_sample() => Some((label, *keys)),
+        _ => None,
+    }
+}
 
 pub(crate) struct KeysChannel;
 

@@ -24,11 +24,15 @@ pub(crate) enum LinkRequest {
         leaving: Option<String>,
         /// The name for a challenge that has none.
         student: String,
+        /// The last [`LinkReply::Keep`], if the tab returns to a run of its own.
+        kept_keys: Option<String>,
     },
     /// Encodes the run so far, for the address bar.
     Encode { view: String, paused: bool },
     /// Encodes the run and the plan, for the clipboard.
     Share {
+        /// Whether the user asked for their keys to be in the link.
+        has_keys: bool,
         view: String,
         paused: bool,
         plan: Option<Box<SharedPlan>>,
@@ -47,6 +51,8 @@ pub(crate) enum LinkReply {
     KeysMissing { label: String, keys: u64 },
     /// The link is invalid. `kept` says whether a cluster was already open.
     Rejected { reason: String, kept: bool },
+    /// The user's keys, for the tab to keep across a reload. Empty if they are too many.
+    Keep(String),
     /// The fragment for the address bar, or why the run does not fit in one.
     Encoded(Result<String, String>),
     /// The fragment for the clipboard, or why there is none.

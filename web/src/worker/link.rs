@@ -1,8 +1,11 @@
 //! Opens and creates links.
 
+use std::cell::RefCell;
 use std::rc::Rc;
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 
+use ringlab_core::keyspace::Keyspace;
+use ringlab_sim::dataset::packed::{pack, unpack};
 use ringlab_sim::engine::protocol::{Command, KeySource};
 use ringlab_sim::lab::protocol::{Action, FILE_BYTES_MAX, FILE_EXTENSION, Link, LinkError};
 use ringlab_sim::spec::Write;
@@ -16,18 +19,44 @@ use super::state::WorkerState;
 use crate::course::address::Address;
 use crate::course::{for_student, named};
 use crate::setup::{NEW, first_visit};
+use crate::wire::keys::own_keys;
 use crate::wire::link::{LinkChannel, LinkReply, LinkRequest, SharedPlan};
 
 #[derive(Default)]
-pub(super) struct Links;
+pub(super) struct Links {
+    /// The keys that the tab was last given to keep.
+    kept: RefCell<Weak<Keyspace>>,
+}
+
+impl Links {
+    /// Has the tab keep the user's keys, if they are new: their packed form, a space and their name.
+    fn keep_keys(&self, worker: &WorkerState) -> Option<()> {
+        let source = worker.with_lab(|lab| lab.engine().key_source().clone())?;
+        let ((label, _), keys) = own_keys(&source).zip(worker.keys())?;
+        if self.kept.replace(Arc::downgrade(&keys)).as_ptr() != Arc::as_ptr(&keys) {
+            let text = pack(&keys).map(|packed| format!("{packed} {label}"));
+            Self::reply(&LinkReply::Keep(text.unwrap_or_default()));
+        }
+        Some(())
+    }
+}
+
+/// Returns the keys that the tab kept, if they are those of `source`.
+fn restore_keys(kept: &str, source: &KeySource) -> Option<Keyspace> {
+    let ((packed, name), (label, count)) = kept.split_once(' ').zip(own_keys(source))?;
+    unpack(packed).filter(|keys| name == label && keys.total().keys == count)
+}
 
 impl Service for Links {
     type Channel = LinkChannel;
 
     fn handle(self: Rc<Self>, worker: &Rc<WorkerState>, request: LinkRequest, _: Option<File>) {
-        let run = |view, paused| {
+        let run = |view, paused, has_keys: bool| {
             let mut link = worker.link()?;
             (link.view, link.paused) = (view, paused);
+            if has_keys {
+                link.keys = pack(&*worker.keys()?);
+            }
             Some(link.to_fragment().map_err(|error| error.to_string()))
         };
         match request {
@@ -39,6 +68,7 @@ impl Service for Links {
                 at,
                 leaving,
                 student,
+                kept_keys,
             } => {
                 worker.starts_over.set(fragment == NEW);
                 if let Some(view) = leaving {
@@ -48,25 +78,34 @@ impl Service for Links {
                 match parked.map_or_else(|| decode(&fragment), |link| Ok((link, None))) {
                     Ok((mut link, plan)) => {
                         link.at = link.at.max(at.unwrap_or_default());
+                        if let Some(keys) =
+                            kept_keys.and_then(|kept| restore_keys(&kept, &link.spec.keys))
+                        {
+                            worker.cache_keys(link.spec.keys.clone(), Arc::new(keys));
+                        }
                         open(worker, for_student(link, student), plan);
                     }
                     Err(error) => reject(worker, error.to_string()),
                 }
             }
             LinkRequest::Encode { view, paused } => {
-                if let Some(fragment) = run(view, paused) {
+                if let Some(fragment) = run(view, paused, false) {
+                    self.keep_keys(worker);
                     Self::reply(&LinkReply::Encoded(fragment));
                 }
             }
-            LinkRequest::Share { view, paused, plan } => {
-                match (run(view, paused), plan.zip(worker.spec())) {
-                    (Some(Ok(run)), Some((plan, spec))) => worker
-                        .planner
-                        .send(ToPlanner::Share { plan, spec, run }, None),
-                    (Some(fragment), _) => Self::reply(&LinkReply::Shared(fragment)),
-                    (None, _) => {}
-                }
-            }
+            LinkRequest::Share {
+                has_keys,
+                view,
+                paused,
+                plan,
+            } => match (run(view, paused, has_keys), plan.zip(worker.spec())) {
+                (Some(Ok(run)), Some((plan, spec))) => worker
+                    .planner
+                    .send(ToPlanner::Share { plan, spec, run }, None),
+                (Some(fragment), _) => Self::reply(&LinkReply::Shared(fragment)),
+                (None, _) => {}
+            },
         }
     }
 }
@@ -117,6 +156,9 @@ fn open(worker: &Rc<WorkerState>, mut link: Link, plan: Option<SharedPlan>) {
         paused: link.paused,
         plan: plan.map(Box::new),
     });
+    if let Some(keys) = link.keys.take().as_deref().and_then(unpack) {
+        worker.cache_keys(link.spec.keys.clone(), Arc::new(keys));
+    }
     let missing = match link.spec.keys.clone() {
         small if small == KeySource::small_sample() => None,
         KeySource::Own { label, keys } if worker.cached_keys(&link.spec.keys).is_none() => {

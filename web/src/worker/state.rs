@@ -149,6 +149,10 @@ impl WorkerState {
         }
     }
 
+    pub(super) fn cache_keys(&self, source: KeySource, keyspace: Arc<Keyspace>) {
+        self.loaded.replace(Some((source, keyspace)));
+    }
+
     /// Caches newly loaded keys and passes them to the current cluster or a new one.
     pub(super) fn install_keys(
         self: &Rc<Self>,
@@ -156,8 +160,7 @@ impl WorkerState {
         source: KeySource,
         keyspace: Arc<Keyspace>,
     ) {
-        self.loaded
-            .replace(Some((source.clone(), Arc::clone(&keyspace))));
+        self.cache_keys(source.clone(), Arc::clone(&keyspace));
         if let Purpose::Open(link) = purpose {
             return self.open(Link::clone(link), keyspace);
         }
