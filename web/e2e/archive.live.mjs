@@ -1,6 +1,6 @@
 // The Live view, served by the binary in the release archive. `cargo xtask live` runs these.
 
-import { dots, inColumn } from './support/dots.mjs';
+import { dots, held, inColumn } from './support/dots.mjs';
 import { expect, test } from './support/server.mjs';
 import { expectAccessible, picture } from './support/test.mjs';
 
@@ -215,8 +215,9 @@ test('adds and removes nodes only after confirmation', async ({ servers, ui, pag
     for (const node of nodes) expect(await keysShown(ui, node.name)).toBe(node.keys);
   }).toPass();
   await expect.poll(async () => (await dots(ringOf(ui), 'column')).length).toBe(KEYS);
-  const moved = await inColumn(ringOf(ui), 'extra');
-  await expect(ui.role('region', 'Result')).toContainText(`${moved} keys moved`);
+  const moved = await keysShown(ui, 'extra');
+  expect(await held(ringOf(ui), 'extra')).toBe(moved);
+  await expect(ui.role('region', 'Result')).toContainText(`${moved} copies moved`);
   await expect(ui.role('listbox', 'Changes').locator('.history-label')).toHaveText(['Start', 'Add extra']);
   await review(page, 'live');
   await page.setViewportSize({ width: 390, height: 844 });

@@ -18,8 +18,8 @@ use ringlab_core::sorted::SortedMap;
 use ringlab_sim::engine::protocol::HistoryEntry;
 use yew::prelude::*;
 
-pub(crate) use self::change::Change;
 use self::change::Placement;
+pub(crate) use self::change::{Change, Pending, Progress};
 use self::chart::Chart;
 use self::table::ChangeTable;
 use crate::ui::numbers::count;
@@ -64,9 +64,8 @@ pub(crate) struct Props {
     /// The id of the selected change.
     pub selected: Option<u32>,
     pub on_select: Callback<Option<u32>>,
-    /// The id of the change in progress.
     #[prop_or_default]
-    pub pending: Option<u32>,
+    pub pending: Option<Pending>,
     /// What takes the place of the title.
     #[prop_or_default]
     pub title: Option<Html>,
@@ -112,13 +111,17 @@ pub(crate) fn History(props: &Props) -> Html {
                     { (props.is_comparing && has_changes).then(|| chart(Placement::Modulo)) }
                 </div>
             }
-            { running_totals(entries).filter(|_| has_changes) }
+            { running_totals(entries, *pending).filter(|_| has_changes) }
         </section>
     }
 }
 
-fn running_totals(entries: &Entries) -> Option<Html> {
-    let totals = Some(entries.last()?.running_totals).filter(|&totals| totals != [0; 2])?;
+/// Adds up the changes that are over.
+fn running_totals(entries: &Entries, pending: Option<Pending>) -> Option<Html> {
+    let last = entries
+        .iter()
+        .rfind(|entry| pending.is_none_or(|it| entry.id < it.id))?;
+    let totals = Some(last.held.running_totals).filter(|&totals| totals != [0; 2])?;
     let about = if entries.iter().any(|entry| entry.is_estimate) {
         "≈"
     } else {

@@ -5,6 +5,7 @@
 
 pub(crate) mod columns;
 mod counts;
+mod departures;
 pub(crate) mod dots;
 mod flights;
 mod gestures;
@@ -16,6 +17,8 @@ mod colours;
 mod batches;
 mod markers;
 mod named;
+mod names;
+mod stacks;
 mod pin;
 pub(crate) mod scene;
 pub(crate) mod side_by_side;

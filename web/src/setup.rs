@@ -11,6 +11,9 @@ use ringlab_sim::lab::protocol::{Action, Link, Skew, TimedAction, Workload};
 /// The fragment that starts over with the cluster of a first visit.
 pub(crate) const NEW: &str = "new";
 
+/// The most copies that the first screen offers.
+pub(crate) const COPIES_MAX: u32 = 5;
+
 const SEED: u64 = 42;
 /// Long enough for a request and its reply.
 const ACTION_MS: u64 = 100;
@@ -89,12 +92,13 @@ pub(crate) fn first_visit() -> Setup {
     setup
 }
 
-/// Returns the command that keeps `copies` copies of each key, with majority quorums.
+/// Returns the command that keeps `copies` copies of each key, with a majority for W and the
+/// smallest R that overlaps it.
 pub(crate) fn keep_copies(copies: u32) -> Command {
     let (n, majority) = (u64::from(copies), u64::from(copies / 2 + 1));
     Command::Set(vec![
         (Setting::N, n),
-        (Setting::R, majority),
+        (Setting::R, n + 1 - majority),
         (Setting::W, majority),
     ])
 }

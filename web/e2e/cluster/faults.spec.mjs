@@ -62,11 +62,11 @@ test('a blocked change names the node and offers the remedy', { tag: '@long' }, 
   expect((await cluster.rows()).at(-1)).toMatchObject({
     Node: 'node-9',
     Keys: '0',
-    Planned: expect.stringMatching(/^\+1\d\d$/),
+    Planned: expect.stringMatching(/^\+3\d\d$/),
   });
   await expect(cluster.report).toContainText('Copies to transfer');
   await cluster.click('Restart node-3', cluster.summary);
-  await cluster.playUntil(cluster.summary, 'All 9 nodes are up. Adding node-9 changed the primary');
+  await cluster.playUntil(cluster.summary, 'All 9 nodes are up. Adding node-9 transferred');
 });
 
 test(
@@ -80,7 +80,7 @@ test(
     await expect(cluster.row('node-5')).toContainText('dead');
     await expect(page.locator('[data-node=node-5]')).toHaveAttribute('data-status', 'dead');
     await cluster.click('Restart node-3', cluster.summary);
-    await cluster.playUntil(cluster.summary, 'All 7 nodes are up. Removing node-5 changed');
+    await cluster.playUntil(cluster.summary, 'All 7 nodes are up. Removing node-5 transferred');
     await expect(cluster.row('node-5')).toContainText('removed');
   },
 );

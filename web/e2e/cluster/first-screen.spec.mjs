@@ -145,7 +145,7 @@ test(
   },
 );
 
-test('more copies fill an upper tier', { tag: '@long' }, async ({ cluster, page }) => {
+test('more copies join the primaries in their columns', { tag: '@long' }, async ({ cluster, page }) => {
   const picture = pictureOf(page);
   await cluster.open('');
   await cluster.click('Put');
@@ -249,5 +249,23 @@ test(
     await cluster.idle();
     await expect(page.locator('#starting')).toHaveCount(0);
     await expect.poll(() => dots(pictureOf(page), 'column')).toEqual(before);
+  },
+);
+
+test(
+  'a node is selected in the comparison, and the focus survives its removal',
+  { tag: '@long' },
+  async ({ cluster, page }) => {
+    await cluster.open('');
+    await page.locator('body').dispatchEvent('keydown', { key: 'ф', code: 'KeyA' });
+    await cluster.role('switch', 'Compare with hash mod n').check();
+    await page.locator('.thumbnail [data-node=node2] circle').last().click({ force: true });
+    await expect(cluster.selected).toContainText('node2');
+    await expect(page.locator('.ownership-surface')).toBeFocused();
+    await expect(page.locator('.o-chosen')).toBeVisible();
+    await cluster.role('switch', 'Compare with hash mod n').uncheck();
+    await cluster.role('button', 'Remove', cluster.selected).press('Enter');
+    await expect(cluster.selected).toBeHidden();
+    await expect(page.locator('.ownership-surface')).toBeFocused();
   },
 );

@@ -73,7 +73,7 @@ test('among 100 nodes, the ranges and a joiner can be seen', { tag: '@long' }, a
   await cluster.click('Add node');
   await cluster.finish();
   await expect(page.locator('[data-marker]')).toHaveText(['101']);
-  await expect(page.locator('[data-layer=counts]')).toHaveText(/^node-101: (\d+) keys \(\+\1\)$/);
+  await expect(page.locator('[data-layer=counts]')).toHaveText(/^node-101: (\d+) copies \(\+\1\)$/);
   await expectLegible(page);
 });
 

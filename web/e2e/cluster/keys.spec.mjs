@@ -34,7 +34,7 @@ test(
     const [before, after] = [8, 9].map((nodes) => place(equalNodes(nodes)));
     const moving = Math.round(deserved(after, ([primary]) => primary === 'node-9'));
     const picture = pictureOf(page);
-    await cluster.open({ keys: 'sample' });
+    await cluster.open({ keys: 'sample', settings: { N: 1, R: 1, W: 1 } });
     await cluster.click('Add node');
     // Time stands still, so nothing has been transferred.
     await expect(picture).toContainText(`${moving} of ${DOTS} dots, 0 so far`);
@@ -42,7 +42,6 @@ test(
     expect(await inColumn(picture, 'node-9')).toBe(0);
     const still = await dots(picture, 'column', 'still');
     expect(still).toHaveLength(DOTS - moving);
-    // The columns are scaled again when the old copies are dropped, so positions are not compared.
     const staying = () => Promise.all(Object.keys(equalNodes(9)).map((node) => inColumn(picture, node, 'still')));
     const stayed = await staying();
 
@@ -97,7 +96,7 @@ test('the keys of a replaced node move to its replacement', { tag: '@long' }, as
   await cluster.select('node-3');
   await cluster.click('Replace');
   await keepLastChange(cluster);
-  await expect(picture).toContainText('With a new primary');
+  await expect(picture).toContainText('Moved:');
   await landed(picture);
   expect(await dots(picture, 'column')).toHaveLength(DOTS);
   expect(Math.abs((await inColumn(picture, 'node-3')) - before)).toBeLessThan(2);
@@ -171,11 +170,11 @@ test('lost keys leave the columns', { tag: '@long' }, async ({ page, cluster }) 
 });
 
 test(
-  'with 48 nodes, the node with the most primaries is named and has the tallest bar',
+  'with 48 nodes, the node with the most copies is named and has the tallest bar',
   { tag: '@long' },
   async ({ page, cluster }) => {
     await cluster.open({ nodes: 48, keys: 'sample' });
-    const [, fullest] = /(\S+) has \S+ more primaries/.exec(await cluster.summary.textContent());
+    const [, fullest] = /The fullest, (\S+), is/.exec(await cluster.summary.textContent());
     await expect(pictureOf(page)).toContainText(`Peak: ${fullest}`);
     const [marked, others] = await Promise.all(
       ['.o-marked', '.o-load'].map((bars) => pictureOf(page).locator(bars).boundingBox()),
@@ -209,7 +208,7 @@ test(
     await cluster.click('Add node');
     await expect(picture.getByRole('img')).toBeInViewport({ ratio: 1 });
     await keepLastChange(cluster);
-    await expect(picture).toContainText('With a new primary');
+    await expect(picture).toContainText('Moved:');
     expect(await picture.locator('[data-layer=dots]').getAttribute('data-moving')).toBe('false');
     expect(await inColumn(picture, 'node-9')).toBeGreaterThan(0);
   },

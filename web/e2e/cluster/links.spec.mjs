@@ -58,7 +58,7 @@ test('a broken link is explained and keeps the open cluster', { tag: ['@long', '
   for (const [link, reason] of [
     [runLink().slice(0, -9), /missing or changed/],
     ['#v2.äöü', /missing or changed/],
-    [runLink().replace('v3', 'v9'), /"v9"/],
+    [runLink().replace('v3', 'v99'), /"v99"/],
     [runLink({ rate: 1e6 }), /request rate is 1000000/],
     [fragment({ settings: { n: 9 } }), /from 1 to 8/],
     [fragment({ keys: 4e9 }), /1 to 5000000/],

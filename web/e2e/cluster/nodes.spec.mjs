@@ -18,8 +18,8 @@ async function expectCounts(cluster, weights) {
 test('keys, copies and moves match an independent count', async ({ cluster }) => {
   await cluster.open({ keys: 'sample' });
   const before = await expectCounts(cluster, equalNodes(8));
-  const excess = (Math.max(...(await cluster.column('Keys'))) / 6_250 - 1) * 100;
-  await expect(cluster.summary).toContainText(`${excess.toFixed(1)}% more primaries than its fair share`);
+  const excess = (Math.max(...(await cluster.column('Copies'))) / 18_750 - 1) * 100;
+  await expect(cluster.summary).toContainText(`${excess.toFixed(1)}% over its fair share`);
 
   await cluster.add({ name: 'big', weight: '2.5' });
   await expect(cluster.row('big')).toContainText('joining');
@@ -27,7 +27,7 @@ test('keys, copies and moves match an independent count', async ({ cluster }) =>
   const weights = { ...equalNodes(8), big: 2.5 };
   const after = await expectCounts(cluster, weights);
   const moved = countKeys(after, ([primary], index) => primary !== before[index].replicas[0]);
-  await expect(cluster.summary).toContainText(`Adding big changed the primary of ${moved} keys`);
+  await expect(cluster.summary).toContainText(`It changed the primary of ${moved} keys`);
   await expect(cluster.report).toContainText(`Copies transferred${countKeys(after, (nodes) => nodes.includes('big'))}`);
   expect(await cluster.total('Change')).toBe(0);
 

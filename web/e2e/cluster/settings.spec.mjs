@@ -12,7 +12,7 @@ test('raising N makes copies, up to the number of nodes', async ({ cluster }) =>
   await cluster.enter('n', '8');
   await expect(cluster.role('group', 'n')).toContainText('still 3');
   await cluster.finish();
-  await expect(cluster.summary).toContainText('Setting n to 8 transferred 2,000 copies.');
+  await expect(cluster.summary).toContainText('Going to 8 copies of each key transferred 2,000 copies.');
   await expect(cluster.role('group', 'n')).toContainText('5 in effect');
   await expect(cluster.controls).toContainText('R + W = 4 ≤ N = 5: a read may miss the latest write');
   expect(await cluster.total('Copies')).toBe(5_000);
@@ -27,7 +27,7 @@ test('a rebuild is not reported as a move', { tag: '@long' }, async ({ cluster }
   await field.press('Enter');
   await cluster.tab('Nodes');
   await expect(cluster.report).toContainText('750 virtual nodes');
-  await expect(cluster.summary).toContainText('more primaries than its fair share');
+  await expect(cluster.summary).toContainText('over its fair share');
 });
 
 test('a setting reaches a crashed node after its restart, and can be undone', { tag: '@long' }, async ({ cluster }) => {

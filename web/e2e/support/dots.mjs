@@ -52,6 +52,16 @@ export async function inColumn(figure, name, look, layer = 'column') {
 }
 
 /**
+ * Counts the primaries and the other copies in a node's column.
+ * @param {Locator} figure
+ * @param {string} name
+ * @param {string} [look]
+ */
+export async function held(figure, name, look) {
+  return (await inColumn(figure, name, look)) + (await inColumn(figure, name, look, 'copy'));
+}
+
+/**
  * Waits until no dot is in flight.
  * @param {Locator} figure
  */

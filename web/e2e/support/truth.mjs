@@ -48,12 +48,6 @@ export async function expectTruthful(cluster) {
   for (const row of rows.filter(({ Status }) => Status === 'wiped' || Status === 'refilling')) {
     expect(row.Copies, row.Node).toBe('0');
   }
-  const fullest = /(\S+) holds the most copies, ([\d,]+)\./.exec((await summary.locator('p').textContent()) ?? '');
-  if (fullest)
-    expect(
-      rows.filter((row) => number(row.Copies) >= number(fullest[2])).map((row) => row.Node),
-      text,
-    ).toEqual([fullest[1]]);
   if (isPlanned) return undefined;
   const all = /All ([\d,]+) nodes are up/.exec(status);
   if (all) expect(number(all[1]), status).toBe(rows.length);

@@ -1,7 +1,6 @@
 //! Points, SVG path data, and the projection of the hash space onto a circle.
 
 use std::f64::consts::TAU;
-use std::fmt::Write;
 
 use yew::{Html, html};
 
@@ -15,11 +14,21 @@ pub(crate) fn px(value: f64) -> String {
     text
 }
 
-/// Appends `value` with one decimal. Formatting integers is much cheaper than formatting floats.
+/// Appends `value` with one decimal. A frame has thousands of these, for which `format!` is too slow.
 fn push_number(text: &mut String, value: f64) {
     let tenths = (value * 10.0).round() as i32;
-    let (sign, size) = (if tenths < 0 { "-" } else { "" }, tenths.unsigned_abs());
-    let _ = write!(text, "{sign}{}.{}", size / 10, size % 10);
+    if tenths < 0 {
+        text.push('-');
+    }
+    let size = tenths.unsigned_abs();
+    let mut unit = 10_u32.pow(size.max(10).ilog10());
+    while unit > 0 {
+        if unit == 1 {
+            text.push('.');
+        }
+        text.push(char::from(b'0' + (size / unit % 10) as u8));
+        unit /= 10;
+    }
 }
 
 /// Builds one `<path>` from many shapes, which keeps the document small.

@@ -3,6 +3,7 @@
 use yew::{Html, html};
 
 use super::geometry::{Point, px};
+use crate::ui::text::abridge;
 
 /// A generous average width of a Latin character in the charts' font.
 const CHARACTER_WIDTH: f64 = 6.6;
@@ -33,12 +34,7 @@ pub(crate) fn shorten(text: &str, room: f64) -> String {
     }
     let length = text.chars().count();
     let kept = ((length as f64 * room / width) as usize).saturating_sub(1);
-    let tail = text.chars().skip(length - kept.div_ceil(2));
-    text.chars()
-        .take(kept / 2)
-        .chain(['…'])
-        .chain(tail)
-        .collect()
+    abridge(text, kept)
 }
 
 /// Draws `text`, vertically centred on a point.

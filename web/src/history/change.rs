@@ -22,8 +22,8 @@ pub(super) enum Placement {
 impl Placement {
     pub(super) const fn of(self, entry: &HistoryEntry) -> &Redistribution {
         match self {
-            Self::Ring => &entry.ring,
-            Self::Modulo => &entry.modulo,
+            Self::Ring => &entry.held.ring,
+            Self::Modulo => &entry.held.modulo,
         }
     }
 
@@ -34,19 +34,35 @@ impl Placement {
 }
 
 /// Returns the most `keys` of any member, as a multiple of its fair share.
-pub(super) fn peak(members: &[Member], keys: &[u64]) -> Option<f64> {
+fn peak(members: &[Member], keys: &[u64]) -> Option<f64> {
     let total = keys.iter().sum();
     let storing = members
         .iter()
         .zip(keys)
-        .filter(|(member, _)| member.fair > 0.0 && total > 0);
+        .filter(|(member, _)| member.fair_held > 0.0 && total > 0);
     storing
-        .map(|(member, &keys)| ratio(keys, total) / member.fair)
+        .map(|(member, &keys)| ratio(keys, total) / member.fair_held)
         .reduce(f64::max)
 }
 
 pub(super) fn multiple(factor: f64) -> String {
     format!("{factor:.2}×")
+}
+
+/// How far a change has got.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Progress {
+    /// It waits for a node that cannot be reached.
+    Blocked,
+    Running,
+    Done,
+}
+
+/// The entry whose change is not over.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Pending {
+    pub id: u32,
+    pub progress: Progress,
 }
 
 /// Two consecutive entries.
@@ -72,26 +88,44 @@ impl<'a> Change<'a> {
         Self::all(entries).find(|change| Some(change.after.id) == id)
     }
 
-    /// Returns a node's keys afterwards, and what the change did to them.
+    /// Returns the last change that is not a failure or a recovery.
+    pub(crate) fn last_of_layout(entries: &'a [Arc<HistoryEntry>]) -> Option<Self> {
+        Self::all(entries).rfind(|change| !change.after.is_fault())
+    }
+
+    pub(super) fn progress(self, pending: Option<Pending>) -> Progress {
+        pending
+            .filter(|it| it.id == self.after.id)
+            .map_or(Progress::Done, |it| it.progress)
+    }
+
+    /// Returns whether keys have several copies before the change or after it.
+    pub(crate) fn has_copies(self) -> bool {
+        self.before.quorum.0.max(self.after.quorum.0) > 1
+    }
+
+    /// Returns the fullest node's multiple of its fair share, before and after.
+    pub(crate) fn peaks(self) -> Option<(f64, f64)> {
+        let held = &self.after.held.ring;
+        peak(&self.before.members, &held.before).zip(peak(&self.after.members, &held.after))
+    }
+
+    /// Returns what a node holds afterwards, and what the change did to that.
     pub(crate) fn keys_of(self, node: NodeId) -> Keys {
-        let ring = &self.after.ring;
-        let before = self.before.index_of(node).map(|index| ring.before[index]);
-        let after = self.after.index_of(node).map(|index| ring.after[index]);
+        let (held, index) = (&self.after.held.ring, self.after.index_of(node));
+        let before = self.before.index_of(node).map(|index| held.before[index]);
+        let count = index.map_or(0, |index| held.after[index]);
+        // Losses are known by primary, which is the holder only if there is one copy.
         let lost = self
             .after
             .lost
             .iter()
-            .filter(|it| it.0 == node)
-            .map(|it| it.1)
-            .sum::<u64>();
-        let other_copies = self.after.other_copies.iter().find(|it| it.0 == node);
+            .filter(|it| it.0 == node && !self.has_copies());
         Keys {
-            other_copies: other_copies.map_or((0, 0), |&(_, before, after)| {
-                (after, after as i64 - before as i64)
-            }),
-            count: after.unwrap_or(0),
-            gained: after.unwrap_or(0) as i64 - (before.unwrap_or(0) + lost) as i64,
-            has_come_or_gone: before.is_some() != after.is_some(),
+            count,
+            primaries: index.map(|index| self.after.ring.after[index]),
+            gained: count as i64 - (before.unwrap_or(0) + lost.map(|it| it.1).sum::<u64>()) as i64,
+            has_come_or_gone: before.is_some() != index.is_some(),
         }
     }
 

@@ -11,7 +11,7 @@ use web_sys::{Element, HtmlElement};
 use yew::prelude::*;
 
 use super::Entries;
-use super::change::{Change, Placement};
+use super::change::{Change, Pending, Placement, Progress};
 use super::ribbons::{self, Ribbon};
 use crate::charts::Colour;
 use crate::charts::geometry::px;
@@ -35,9 +35,9 @@ pub(super) struct Props {
     pub id: &'static str,
     pub entries: Entries,
     pub placement: Placement,
-    /// The ids of the change that the ring shows, and of the one in progress.
+    /// The id of the change that the ring shows.
     pub selected: Option<u32>,
-    pub pending: Option<u32>,
+    pub pending: Option<Pending>,
     /// Whether to name the placement, because the other one is beside it.
     pub is_named: bool,
     pub on_select: Callback<Option<u32>>,
@@ -88,16 +88,16 @@ pub(super) fn Chart(props: &Props) -> Html {
         event.prevent_default();
         on_select.emit(next.copied());
     };
-    let steps = Change::all(entries).map(|Change { before, after }| {
+    let steps = Change::all(entries).map(|change @ Change { before, after }| {
         let id = Some(after.id);
-        html! { <Step key={after.id} id={element_id(&prefix, after.id)} entries={Pair(before.clone(), after.clone())} {placement} is_selected={id == selected} is_pending={id == pending} on_select={&props.on_select} /> }
+        html! { <Step key={after.id} id={element_id(&prefix, after.id)} entries={Pair(before.clone(), after.clone())} {placement} is_selected={id == selected} progress={change.progress(pending)} on_select={&props.on_select} /> }
     });
     html! {
         <div class="history-chart">
             <div class="history-axis" aria-hidden="true">
                 <strong>{ props.is_named.then_some(if is_ring { "Ring" } else { "hash mod n" }) }</strong>
                 <span>{ "Result" }</span>
-                <span>{ "Each node’s share of the keys" }</span>
+                <span>{ if entries.iter().any(|it| it.quorum.0 > 1) { "Each node’s share of all copies" } else { "Each node’s share of the keys" } }</span>
                 <span title="The fullest node, as a multiple of its fair share">{ "Fullest" }</span>
             </div>
             <div class="history-steps" ref={list} role={if has_changes { "listbox" } else { "group" }} aria-label={if is_ring { "Changes" } else { "Changes under hash mod n" }} tabindex={has_changes.then_some("0")}
@@ -146,7 +146,7 @@ struct StepProps {
     entries: Pair,
     placement: Placement,
     is_selected: bool,
-    is_pending: bool,
+    progress: Progress,
     id: String,
     on_select: Callback<Option<u32>>,
 }
@@ -156,10 +156,11 @@ fn Step(props: &StepProps) -> Html {
     let Pair(before, after) = &props.entries;
     let change = Change { before, after };
     let (figure, word) = match props.placement {
-        Placement::Ring => change.summary(props.is_pending).entry,
-        Placement::Modulo if after.has_other_members(before) => {
-            (change.figure(after.modulo.moved()), "moved")
-        }
+        Placement::Ring => change.summary(props.progress).entry,
+        Placement::Modulo if after.has_other_members(before) => (
+            change.figure(after.held.modulo.received()),
+            props.progress.word("to move", "moved"),
+        ),
         Placement::Modulo => ("–".to_owned(), ""),
     };
     let choice = (!props.is_selected).then_some(after.id);
@@ -175,7 +176,7 @@ fn Step(props: &StepProps) -> Html {
     let class = classes!(
         "history-step",
         (change.is_failure() || after.lost_keys() > 0).then_some("failure"),
-        props.is_pending.then_some("pending")
+        (props.progress != Progress::Done).then_some("pending")
     );
     let name = format!(
         "{}: {figure} {word}. Fullest node: {} its fair share.",

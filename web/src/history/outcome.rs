@@ -2,7 +2,7 @@
 
 use ringlab_sim::engine::protocol::{Cause, Impact, Member};
 
-use super::change::{Change, peak};
+use super::change::Change;
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(super) enum Outcome<'a> {
@@ -16,17 +16,19 @@ pub(super) enum Outcome<'a> {
     Balance { before: f64, after: f64, moved: u64 },
     /// N changed, which made this many copies, or deleted them if it is negative.
     Copies(i64),
-    /// Keys changed their primary, perhaps because a single node joined or left.
-    Moved { keys: u64, node: Option<&'a Member> },
+    /// Nodes received this many copies, perhaps because a single node joined or left.
+    Moved {
+        copies: u64,
+        node: Option<&'a Member>,
+    },
 }
 
 impl<'a> Change<'a> {
     pub(super) fn outcome(self) -> Outcome<'a> {
         let (old, new) = (&**self.before, &**self.after);
         let [before, after] = new.impact;
-        let peaks = peak(&old.members, &new.ring.before).zip(peak(&new.members, &new.ring.after));
-        let moved = new.ring.moved();
-        match (&new.cause, peaks) {
+        let moved = new.held.ring.received();
+        match (&new.cause, self.peaks()) {
             _ if new.lost_keys() > 0 => Outcome::Lost(new.lost_keys()),
             (Cause::Fault(_), _) => {
                 let is_waiting =
@@ -42,9 +44,7 @@ impl<'a> Change<'a> {
                 after,
                 moved,
             },
-            (Cause::Copies(_), _) => Outcome::Copies(
-                new.total() as i64 * (i64::from(new.quorum.0) - i64::from(old.quorum.0)),
-            ),
+            (Cause::Copies(_), _) => Outcome::Copies(new.held.ring.growth()),
             _ => {
                 let joined = new
                     .members
@@ -56,7 +56,7 @@ impl<'a> Change<'a> {
                     .filter(|it| new.index_of(it.id).is_none());
                 let mut nodes = joined.chain(left);
                 Outcome::Moved {
-                    keys: moved,
+                    copies: moved,
                     node: nodes.next().filter(|_| nodes.next().is_none()),
                 }
             }

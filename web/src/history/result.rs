@@ -2,18 +2,22 @@
 
 use yew::prelude::*;
 
-use super::Change;
-use super::wording::{Bar, Summary};
+use super::wording::{Bar, Named, Summary};
+use super::{Change, Pending};
 use crate::ui::prose::prose;
 
-/// `pending` is the id of the change in progress. A `notice` takes the place of the bars.
-pub(crate) fn draw(change: Option<Change<'_>>, pending: Option<u32>, notice: Option<Html>) -> Html {
-    let summary = change.map_or_else(invitation, |it| it.summary(pending == Some(it.after.id)));
+/// A `notice` takes the place of the bars.
+pub(crate) fn draw(
+    change: Option<Change<'_>>,
+    pending: Option<Pending>,
+    notice: Option<Html>,
+) -> Html {
+    let summary = change.map_or_else(invitation, |it| it.summary(it.progress(pending)));
     html! {
-        <section class={classes!("result", summary.is_bad.then_some("result-bad"))} aria-label="Result">
+        <section class={format!("result result-{}", summary.tone.class())} aria-label="Result">
             <div aria-live="polite">
                 <p class={classes!("result-figure", change.is_none().then_some("muted"))}>{ summary.headline }</p>
-                <p>{ prose(&summary.sentence) }</p>
+                <p>{ summary.named.iter().map(named).collect::<Html>() }{ prose(&summary.sentence) }</p>
             </div>
             if let Some(notice) = notice {
                 { notice }
@@ -27,6 +31,23 @@ pub(crate) fn draw(change: Option<Change<'_>>, pending: Option<u32>, notice: Opt
                 </dl>
             }
         </section>
+    }
+}
+
+/// Writes keys and what they did. Each is isolated, so that it cannot reorder the sentence.
+fn named(Named { keys, predicate }: &Named) -> Html {
+    let separator = |index| match keys.len() - index {
+        1 => " ",
+        2 => " and ",
+        _ => ", ",
+    };
+    html! {
+        <>
+            for (index, key) in keys.iter().enumerate() {
+                <bdi translate="no">{ key }</bdi>{ separator(index) }
+            }
+            { prose(&format!("{predicate}. ")) }
+        </>
     }
 }
 

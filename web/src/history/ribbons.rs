@@ -57,7 +57,9 @@ pub(super) fn of(change: Change<'_>, placement: Placement) -> Vec<Ribbon<'_>> {
     {
         for (from, member) in change.before.members.iter().enumerate() {
             if let Some(to) = change.after.index_of(member.id) {
-                ribbons.push(ribbon(None, [from..from + 1, to..to + 1], kept[from]));
+                // Copies that were deleted are in no flow.
+                let kept = kept[from].min(moves.after[to]);
+                ribbons.push(ribbon(None, [from..from + 1, to..to + 1], kept));
             }
         }
     }

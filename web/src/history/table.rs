@@ -3,7 +3,7 @@
 use yew::prelude::*;
 
 use super::Entries;
-use super::change::{Change, Placement};
+use super::change::{Change, Pending, Placement};
 use crate::ui::numbers::count;
 use crate::ui::prose::prose;
 use crate::ui::widgets::Table;
@@ -11,8 +11,8 @@ use crate::ui::widgets::Table;
 #[derive(PartialEq, Properties)]
 pub(super) struct Props {
     pub entries: Entries,
-    /// The id of the change in progress.
-    pub pending: Option<u32>,
+
+    pub pending: Option<Pending>,
 }
 
 #[component]
@@ -35,16 +35,23 @@ pub(super) fn ChangeTable(props: &Props) -> Html {
     }
 }
 
-fn row(change: Change<'_>, pending: Option<u32>) -> Html {
+fn row(change: Change<'_>, pending: Option<Pending>) -> Html {
     let entry = change.after;
-    let flows = Vec::from_iter(entry.ring.flows.iter().map(|flow| change.describe(flow)));
+    let flows = Vec::from_iter(
+        entry
+            .held
+            .ring
+            .flows
+            .iter()
+            .map(|flow| change.describe(flow)),
+    );
     html! {
         <tr key={entry.id}>
             <th scope="row">
                 { prose(&change.label()) }
             </th>
-            <td>{ change.summary(pending == Some(entry.id)).headline }</td>
-            for keys in [entry.ideal, entry.modulo.moved()] {
+            <td>{ change.summary(change.progress(pending)).headline }</td>
+            for keys in [entry.held.ideal, entry.held.modulo.received()] {
                 <td class="number">{ if keys > 0 || entry.has_other_members(change.before) { count(keys) } else { "–".to_owned() } }</td>
             }
             <td class="number">{ Placement::Ring.peak(entry) }</td>

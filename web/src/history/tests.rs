@@ -1,23 +1,34 @@
-//! Compares each result, and the columns' differences, with keys that are counted one by one.
+//! Checks what the results say. `random` compares their figures with the nodes' disks.
 
-use std::collections::BTreeMap;
+mod random;
 
-use ringlab_core::ring::hash::{Token, token};
-use ringlab_core::ring::{NodeId, Ring};
-use ringlab_sim::engine::protocol::{Command, Fault, NewNode};
-use ringlab_sim::lab::protocol::Control;
+use std::sync::Arc;
 
-use super::Change;
-use super::outcome::Outcome;
+use ringlab_core::keyspace::KeyspaceBuilder;
+use ringlab_core::ring::NodeId;
+use ringlab_sim::engine::protocol::{
+    Command, DatasetSpec, Fault, KeySource, NewNode, Setting, Shape, fair_shares,
+};
+use ringlab_sim::lab::protocol::{Control, TimedAction};
+
+use super::{Change, Progress};
 use crate::setup::{first_visit, keep_copies};
-use crate::worker::tests::{Page, random};
+use crate::views::cluster::history::pending;
+use crate::worker::tests::Page;
 
-/// The replicas of each key that still has a copy.
-type Placed = BTreeMap<Token, Vec<NodeId>>;
+const NODE: NodeId = NodeId(1);
 
-fn open() -> Page {
+fn open(keys: u32) -> Page {
     let mut link = first_visit().0;
     link.workload.rate = 0;
+    link.spec.keys = match keys {
+        0 => KeySource::none(),
+        _ => KeySource::Generated(DatasetSpec {
+            shape: Shape::Sequential,
+            keys,
+            seed: 1,
+        }),
+    };
     Page::open(link)
 }
 
@@ -29,188 +40,174 @@ fn last(page: &Page) -> Change<'_> {
     Change::last(page.state.entries()).expect("an action")
 }
 
-fn place(page: &Page, tokens: impl Iterator<Item = Token>) -> Placed {
-    let spec = page.lab.spec();
-    let ring = Ring::with_nodes(spec.settings.virtual_nodes, spec.nodes.clone()).unwrap();
-    tokens
-        .map(|it| {
-            (
-                it,
-                ring.preference_list(it, spec.settings.replication())
-                    .to_vec(),
-            )
-        })
-        .collect()
-}
-
-fn count(placed: &Placed, applies: impl Fn(&[NodeId]) -> bool) -> u64 {
-    placed.values().filter(|replicas| applies(replicas)).count() as u64
-}
-
-fn check_columns(page: &Page, old: &Placed, new: &Placed) {
-    for node in (1..page.lab.spec().next_id).map(NodeId) {
-        let both = |applies: &dyn Fn(&[NodeId]) -> bool| {
-            (
-                count(new, applies),
-                count(new, applies) as i64 - count(old, applies) as i64,
-            )
-        };
-        let keys = last(page).keys_of(node);
-        assert_eq!((keys.count, keys.gained), both(&|it| it[0] == node));
-        assert_eq!(keys.other_copies, both(&|it| it[1..].contains(&node)));
-    }
-}
-
-/// Breaks a node and heals it. Returns the keys that remain.
-fn check_fault(page: &mut Page, old: &Placed, node: NodeId, fault: Fault) -> Placed {
-    let mut new = old.clone();
-    new.retain(|_, replicas| fault != Fault::Wipe(node) || *replicas != [node]);
-    let r = page.lab.spec().settings.quorum_config().r as usize;
-    let unreadable = count(&new, |it| it.contains(&node) && it.len() <= r);
-    let affected = (unreadable, count(&new, |it| it.contains(&node)));
-    page.send(fault, 100);
-    match last(page).outcome() {
-        Outcome::Outage(it) if new == *old => {
-            assert_eq!((it.unreadable, it.under_replicated), affected)
-        }
-        other => assert_eq!(other, Outcome::Lost((old.len() - new.len()) as u64)),
-    }
-    check_columns(page, old, &new);
-    page.send(Fault::Heal, 20_000);
-    let Outcome::Recovery { before, after } = last(page).outcome() else {
-        panic!("{:?}", last(page).outcome());
-    };
-    assert_eq!((before.unreadable, before.under_replicated), affected);
-    assert_eq!(after, Default::default());
-    check_columns(page, &new, &new);
-    new
-}
-
-fn check_change(page: &mut Page, old: &Placed, command: Command) -> Placed {
-    let spec = page.lab.spec();
-    page.send(command.clone(), 2_000);
-    let new = place(page, old.keys().copied());
-    if page.lab.spec() == spec {
-        return new;
-    }
-    let changed = old.iter().filter(|(key, it)| it[0] != new[key][0]).count() as u64;
-    let copies = |placed: &Placed| placed.values().flatten().count() as i64;
-    let fullest = |placed| {
-        let counts = spec
-            .nodes
+/// Takes an action, and checks that its result has each of `phrases`.
+#[track_caller]
+fn says(page: &mut Page, control: impl Into<Control>, phrases: &[&str]) {
+    page.send(control, 8_000);
+    let summary = last(page).summary(last(page).progress(pending(&page.state)));
+    let named = String::from_iter(
+        summary
+            .named
             .iter()
-            .map(|node| count(placed, |it| it[0] == node.id));
-        counts.max().unwrap() as f64 * spec.nodes.len() as f64 / new.len() as f64
-    };
-    match (command, last(page).outcome()) {
-        (
-            Command::VirtualNodes(_),
-            Outcome::Balance {
-                before,
-                after,
-                moved,
-            },
-        ) => {
-            assert!((before - fullest(old)).abs() + (after - fullest(&new)).abs() < 1e-9);
-            assert_eq!(moved, changed);
-        }
-        (Command::Set(_), outcome) => {
-            assert_eq!(outcome, Outcome::Copies(copies(&new) - copies(old)))
-        }
-        (
-            Command::Add(_) | Command::Remove(_),
-            Outcome::Moved {
-                keys,
-                node: Some(_),
-            },
-        ) => assert_eq!(keys, changed),
-        other => panic!("{other:?}"),
-    }
-    check_columns(page, old, &new);
-    new
-}
-
-#[test]
-fn results_and_differences_agree_with_independent_counts_under_random_actions() {
-    for seed in 1..=8 {
-        println!("seed {seed}");
-        let (mut page, mut random) = (open(), random(seed));
-        let keys = page.lab.engine().keyspace().clone();
-        let mut placed = place(&page, (0..keys.len()).map(|row| token(keys.key(row))));
-        for _ in 0..25 {
-            let nodes = page.lab.spec().nodes.clone();
-            let node = nodes[random(nodes.len())].id;
-            let faults = [
-                Fault::Wipe(node),
-                Fault::Crash(node),
-                Fault::Partition(vec![node]),
-            ];
-            placed = match random(8) {
-                kind @ 0..3 => check_fault(&mut page, &placed, node, faults[kind].clone()),
-                3 => check_change(&mut page, &placed, Command::VirtualNodes(1 << random(5))),
-                4 => check_change(&mut page, &placed, keep_copies(1 + random(4) as u32)),
-                5 | 6 if nodes.len() > 3 => {
-                    check_change(&mut page, &placed, Command::Remove(vec![node]))
-                }
-                _ => check_change(&mut page, &placed, add()),
-            };
-        }
-    }
+            .map(|it| format!("{} {}. ", it.keys.join(", "), it.predicate)),
+    );
+    let text = format!(
+        "{}. {named}{} ({})",
+        summary.headline, summary.sentence, summary.entry.1
+    );
+    println!("{text}");
+    assert!(phrases.iter().all(|it| text.contains(it)), "{text}");
 }
 
 #[test]
 fn each_kind_of_action_has_its_own_words() {
-    let (mut page, node) = (open(), NodeId(1));
-    let steps: [(Control, &str, &str); 10] = [
-        (
-            Fault::Crash(node).into(),
-            "cannot be read",
-            "until node1 is back",
-        ),
-        (
-            Command::Replace(vec![node]).into(),
-            "keys lost",
-            "no other node had a copy",
-        ),
-        (Control::Undo { keep: 0 }, "cannot be read", "Crash node1"),
-        (
-            Fault::Restart(node).into(),
-            "readable again",
-            "none had to move",
-        ),
-        (add().into(), "keys moved", "Adding node5"),
-        (
-            add().into(),
-            "moved",
-            "it got less than its fair share. More virtual nodes",
-        ),
-        (
-            Command::VirtualNodes(64).into(),
-            "More even",
-            "with 64 virtual nodes",
-        ),
-        (
-            keep_copies(3).into(),
-            "600 copies made",
-            "loss of 2 nodes, and keeps its quorums with 1 down",
-        ),
-        (
-            Fault::Wipe(node).into(),
-            "a copy short",
-            "until node1 is restarted and refilled",
-        ),
-        (
-            Fault::Restart(node).into(),
-            "fully copied again",
-            "what other nodes have",
-        ),
-    ];
-    for (control, headline, sentence) in steps {
-        page.send(control, 20_000);
-        let summary = last(&page).summary(false);
-        assert!(
-            summary.headline.contains(headline) && summary.sentence.contains(sentence),
-            "{summary:?}"
-        );
+    let page = &mut open(300);
+    says(
+        page,
+        Fault::Crash(NODE),
+        &["cannot be read", "until node1 is back"],
+    );
+    says(
+        page,
+        Command::Replace(vec![NODE]),
+        &["keys lost", "no other node had a copy"],
+    );
+    says(page, Control::Undo { keep: 0 }, &["Crash node1"]);
+    says(
+        page,
+        Fault::Restart(NODE),
+        &["readable again", "none had to move"],
+    );
+    says(page, add(), &["keys moved", "Adding node5"]);
+    says(
+        page,
+        add(),
+        &["node6 got less than its fair share, by chance"],
+    );
+    says(
+        page,
+        Command::VirtualNodes(64),
+        &["More even", "with 64 virtual nodes"],
+    );
+    says(page, keep_copies(3), &["600 copies made", "both go on"]);
+    assert_eq!(page.state.frame.undoable.as_deref(), Some("Keep 3 copies"));
+    says(
+        page,
+        add(),
+        &[
+            "copies moved",
+            "node7 got a copy of",
+            "changed the primary of",
+        ],
+    );
+    says(
+        page,
+        Fault::Wipe(NODE),
+        &["a copy short", "restarted and refilled"],
+    );
+    says(
+        page,
+        Fault::Restart(NODE),
+        &["fully copied again", "what other nodes have"],
+    );
+}
+
+#[test]
+fn a_failure_gives_its_cause_and_a_remedy() {
+    let page = &mut open(100);
+    says(page, keep_copies(2), &["a read needs 1 and a write 2"]);
+    says(
+        page,
+        Fault::Crash(NODE),
+        &["cannot be written", "both copies", "Keeping 3 copies"],
+    );
+    says(
+        page,
+        Fault::Crash(NodeId(3)),
+        &["cannot be read", "cannot be written", "5 copies on 5 nodes"],
+    );
+    says(page, Fault::Heal, &["readable again"]);
+    says(
+        page,
+        Command::Set(vec![(Setting::N, 3), (Setting::W, 3)]),
+        &["stops writes"],
+    );
+    says(page, Fault::Pause(NODE), &["all 3 copies", "R and W of 2"]);
+    says(page, Fault::Heal, &["writable again"]);
+}
+
+#[test]
+fn a_change_that_waits_or_copies_nothing_says_why() {
+    let page = &mut open(100);
+    says(
+        page,
+        Command::Reweight(NODE, "1.1".parse().unwrap()),
+        &["No keys moved", "whole virtual nodes"],
+    );
+    says(
+        page,
+        Command::Rezone(NODE, "z".parse().unwrap()),
+        &["zones matter only"],
+    );
+    says(page, keep_copies(4), &["300 copies made"]);
+    says(page, keep_copies(5), &["No copies made", "need 5 nodes"]);
+    says(
+        page,
+        Command::VirtualNodes(2),
+        &["Just as even", "Every node holds every key"],
+    );
+    says(
+        page,
+        Command::Remove(vec![NodeId(4)]),
+        &["100 copies deleted", "already has every key"],
+    );
+    page.send(Fault::Crash(NODE), 0);
+    says(
+        page,
+        add(),
+        &["100 copies to make", "is waiting", "(waiting)"],
+    );
+    says(&mut open(0), add(), &["there are no keys"]);
+}
+
+#[test]
+fn a_few_keys_move_by_name() {
+    let (page, mut keys) = (&mut open(0), KeyspaceBuilder::new(3));
+    for key in ["lychee", "apple", "guava"] {
+        keys.push(key.as_bytes(), 1, None).unwrap();
     }
+    page.lab.load(KeySource::Sample, Arc::new(keys.finish()));
+    says(page, add(), &["guava, lychee moved from node4 to node5."]);
+    says(page, add(), &["no key hashes into"]);
+}
+
+#[test]
+fn virtual_nodes_rescue_no_keys_but_a_released_link_still_replays_that() {
+    for fault in [
+        Fault::Crash(NODE),
+        Fault::Pause(NODE),
+        Fault::Partition(vec![NODE]),
+    ] {
+        let mut page = open(100);
+        page.send(fault, 0);
+        page.send(Command::VirtualNodes(2), 0);
+        assert!(page.state.error.as_ref().unwrap().contains("node1"));
+        assert_eq!(page.lab.spec().settings.virtual_nodes, 1);
+
+        let mut link = page.lab.link();
+        link.actions
+            .push(TimedAction::new(link.at, Command::VirtualNodes(2)));
+        assert_eq!(Page::open(link).lab.spec().settings.virtual_nodes, 2);
+    }
+}
+
+#[test]
+fn no_fair_share_exceeds_one_copy_of_every_key() {
+    let shares = fair_shares(&[100.0, 10.0, 3.0, 1.0, 0.0], 3);
+    assert!(
+        shares
+            .iter()
+            .map(|it| (it * 12.0).round())
+            .eq([4.0, 4.0, 3.0, 1.0, 0.0])
+    );
 }

@@ -1,6 +1,6 @@
 //! Draws all the dots that look alike as one path, which keeps the document small.
 
-use std::collections::BTreeMap;
+use ringlab_core::sorted::SortedMap;
 
 use yew::prelude::*;
 
@@ -10,14 +10,14 @@ use crate::charts::geometry::{Path, Point, px};
 
 pub(super) struct Batches {
     radius: f64,
-    points: BTreeMap<(Look, Colour), Vec<Point>>,
+    points: SortedMap<(Look, Colour), Vec<Point>>,
 }
 
 impl Batches {
-    pub(super) const fn new(radius: f64) -> Self {
+    pub(super) fn new(radius: f64) -> Self {
         Self {
             radius,
-            points: BTreeMap::new(),
+            points: SortedMap::new(),
         }
     }
 
@@ -61,16 +61,13 @@ fn Batch(props: &Props) -> Html {
             _ => path.dot(at),
         }
     }
-    let (class, name, width) = match look {
-        Look::Reserved => ("o-dot o-faded", "reserved", 1.0),
-        Look::Vacated => ("o-dot o-faded", "vacated", 1.0),
-        Look::Missing => ("o-dot", "missing", 1.0),
-        Look::Faded => ("o-dot o-faded", "still", radius * 2.0),
-        Look::Plain => ("o-dot", "still", radius * 2.0),
-        Look::Selected => ("o-dot", "still", radius * 2.0 * emphasis),
-        Look::Moved => ("o-dot", "moved", radius * 2.0 * emphasis),
-        Look::Flying => ("o-dot", "flying", radius * 2.3),
-        Look::NoQuorum => ("o-dot", "no-quorum", radius * 2.0 * emphasis),
+    let is_faint = matches!(look, Look::Reserved | Look::Vacated | Look::Faded);
+    let class = if is_faint { "o-dot o-faded" } else { "o-dot" };
+    let width = match look {
+        Look::Reserved | Look::Vacated | Look::Missing => (radius * 0.5).min(1.0),
+        Look::Faded | Look::Plain => radius * 2.0,
+        Look::Selected | Look::Moved | Look::NoQuorum => radius * 2.0 * emphasis,
+        Look::Flying => radius * 2.3,
     };
-    html! { <g style={colour.style()} stroke-width={px(width)} data-look={name}>{ path.draw(class) }</g> }
+    html! { <g style={colour.style()} stroke-width={px(width)} data-look={look.name()}>{ path.draw(class) }</g> }
 }

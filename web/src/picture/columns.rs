@@ -4,13 +4,13 @@ use ringlab_core::ring::NodeId;
 use ringlab_core::sorted;
 use yew::{Html, html};
 
-use super::layout::Columns;
+use super::layout::{Columns, Layout};
 use super::scene::{Change, Node, Presence, Scene};
 use super::{counts, zones};
 use crate::charts::Colour;
 use crate::charts::geometry::{Path, Point, circle, polyline, rect};
 use crate::charts::labels::{label, shorten, width_of};
-use crate::ui::numbers::short_count;
+use crate::ui::numbers::{ratio, short_count};
 use crate::ui::palette;
 
 const BADGE_RADIUS: f64 = 11.0;
@@ -27,7 +27,8 @@ pub(crate) fn draw(scene: &Scene, columns: &Columns) -> Html {
             { zones::draw(scene, columns) }
             if !scene.has_few_keys {
                 if scene.is_crowded() { { bars(scene, columns) } } else { { wells(scene, columns) } }
-                { fair_shares(scene, columns) }
+                if !scene.has_names() { { fair_shares(scene, columns) } }
+                if scene.has_copies() && !scene.is_crowded() && !columns.has_names { { vacated(scene, columns) } }
                 { counts::draw(scene, columns) }
             }
             { columns.cut.map(|x| cut(columns, x)) }
@@ -37,28 +38,71 @@ pub(crate) fn draw(scene: &Scene, columns: &Columns) -> Html {
 }
 
 fn wells(scene: &Scene, columns: &Columns) -> Html {
-    let (width, tiers) = (columns.pitch * 0.92, columns.tiers());
-    let wells = scene.nodes.iter().zip(&columns.xs).flat_map(|(node, x)| {
-        let is_selected = scene.selected == Some(node.id);
-        let class = if is_selected { "c-selected" } else { "o-well" };
-        tiers.iter().map(move |(top, bottom)| {
+    let (width, top) = (
+        columns.pitch * 0.96,
+        columns.baseline - columns.height - 2.0,
+    );
+    let wells = scene.nodes.iter().zip(&columns.xs).map(|(node, x)| {
+        if scene.selected == Some(node.id) {
             rect(
-                class,
-                (x - width / 2.0, top - 2.0),
+                "o-chosen",
+                (x - width / 2.0, top),
                 width,
-                bottom - top + 4.0,
+                columns.height + if node.status.is_some() { 43.0 } else { 34.0 },
             )
-        })
+        } else {
+            rect(
+                "o-well",
+                (x - width * 0.48, top),
+                width * 0.96,
+                columns.height + 4.0,
+            )
+        }
     });
-    let key = columns.copy_floor.map(|floor| {
-        let middle = columns.xs.iter().sum::<f64>() / columns.xs.len() as f64;
+    html! { <g>{ for wells }</g> }
+}
+
+/// Outlines the part of each column that the change empties.
+fn vacated(scene: &Scene, columns: &Columns) -> Html {
+    let mut heights = vec![[0; 2]; scene.nodes.len()];
+    for replica in &scene.dots.replicas {
+        for (side, node) in [replica.from, replica.to].into_iter().enumerate() {
+            if let Some(index) = node.and_then(|node| scene.index_of(node)) {
+                heights[index][side] += 1;
+            }
+        }
+    }
+    let (mut outlines, half) = (Path::default(), columns.pitch * 0.44);
+    let total = heights.iter().map(|it| it[1]).sum();
+    for (copies, x) in heights
+        .iter()
+        .zip(&columns.xs)
+        .filter(|it| it.0[0] > it.0[1])
+    {
+        let [top, bottom] = copies.map(|copies| columns.level(ratio(copies, total)));
+        outlines.line([
+            (x - half, bottom),
+            (x - half, top),
+            (x + half, top),
+            (x + half, bottom),
+        ]);
+    }
+    outlines.draw("o-replica")
+}
+
+/// Says that nodes can be selected, where a node's status or role would otherwise be.
+pub(super) fn invitation(scene: &Scene, layout: &Layout) -> Option<Html> {
+    let (_, y) = layout.columns.as_ref()?.anchor(0);
+    let is_free = scene.selected.is_none()
+        && scene.pin.is_none()
+        && scene.nodes.iter().all(|node| node.status.is_none());
+    (scene.invites && is_free && layout.has_labels()).then(|| {
         label(
-            "o-small o-tiers c-middle",
-            (middle, floor + 7.5),
-            "↓ primaries  ·  ↑ other copies",
+            "o-invitation c-middle",
+            (layout.projection.centre.0, y + 23.0),
+            "↑ Select a node to break or change it",
         )
-    });
-    html! { <g><g>{ for wells }</g>{ key }</g> }
+    })
 }
 
 /// Draws every node's share as a bar. Those of notable nodes are widened, to be visible.

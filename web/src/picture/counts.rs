@@ -1,9 +1,9 @@
-//! Writes each node's number of keys above its column, and what the last change did to it.
+//! Writes the number of copies that each node holds above its column, and what the last change did to it.
 
 use yew::{Html, html};
 
-use super::layout::Columns;
-use super::scene::{Node, Scene};
+use super::layout::{CARD_HEIGHT, Columns};
+use super::scene::{Keys, Scene};
 use crate::charts::geometry::px;
 use crate::charts::labels::{label, shorten};
 use crate::ui::numbers::{count, short_count};
@@ -13,8 +13,6 @@ use crate::ui::text::plural;
 const DIGIT_WIDTH: f64 = 0.63;
 const LINE_HEIGHT: f64 = 1.2;
 const FONT_SIZE_MIN: f64 = 9.0;
-/// The height of a replica's card, which stands on the baseline.
-const CARD_HEIGHT: f64 = 36.0;
 
 /// How the counts are written, which depends on the width of a column.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -40,10 +38,10 @@ impl Counts {
         let lengths = scene
             .nodes
             .iter()
-            .flat_map(|node| [primaries(node), node.keys.other_copies])
-            .map(|keys| texts(keys).map(|it| it.chars().count()));
+            .map(|node| texts(node.keys).map(|it| it.chars().count()));
         let longest = lengths.clone().flatten().max().unwrap_or(1);
-        let size = (pitch - 1.0) / (longest as f64 * DIGIT_WIDTH);
+        // From five characters, one is a comma or a point, which is half as wide.
+        let size = (pitch - 2.0) / ((longest as f64 - 0.5 * f64::from(longest > 4)) * DIGIT_WIDTH);
         if size >= FONT_SIZE_MIN {
             return Self::Level(size.min(font_size_max(radius)));
         }
@@ -68,12 +66,14 @@ fn font_size_max(radius: f64) -> f64 {
     (radius / 15.0).clamp(10.0, 16.0)
 }
 
-const fn primaries(node: &Node) -> (u64, i64) {
-    (node.keys.count, node.keys.gained)
-}
-
 /// Returns the count, and the signed difference unless that is zero.
-fn texts((keys, gained): (u64, i64)) -> [String; 2] {
+fn texts(
+    Keys {
+        count: keys,
+        gained,
+        ..
+    }: Keys,
+) -> [String; 2] {
     let format = |keys| {
         if keys < 100_000 {
             count(keys)
@@ -90,30 +90,23 @@ fn texts((keys, gained): (u64, i64)) -> [String; 2] {
 }
 
 pub(super) fn draw(scene: &Scene, columns: &Columns) -> Html {
-    let top = columns.baseline - columns.height - 6.0;
-    let floor = (columns.copy_floor).map_or(top, |floor| floor + columns.tier_gap - 5.0);
-    let has_copies = columns.copy_floor.is_some() && matches!(columns.counts, Counts::Level(_));
+    let floor = columns.baseline - columns.height - 6.0;
     let is_covered = scene.followed.is_some() && columns.baseline - floor < CARD_HEIGHT;
-    let places = || scene.nodes.iter().zip(&columns.xs);
-    let tiers = places()
-        .filter(|_| !is_covered)
-        .map(|it| (it, true))
-        .chain(places().filter(|_| has_copies).map(|it| (it, false)));
-    let labels = tiers.filter_map(|((node, &x), is_primary)| {
-        let (keys, floor) = if is_primary { (primaries(node), floor) } else { (node.keys.other_copies, top) };
+    let places = scene.nodes.iter().zip(&columns.xs).filter(|_| !is_covered);
+    let labels = places.filter_map(|(node, &x)| {
         let (size, angle) = match columns.counts {
             Counts::Level(size) => (size, 0),
             Counts::Upright(_) => (FONT_SIZE_MIN, -90),
             Counts::Hidden | Counts::Subject => return None,
         };
-        let [count, gained] = texts(keys);
+        let [count, gained] = texts(node.keys);
         let is_level = angle == 0;
         let x = if is_level { x } else { x + size * 0.35 };
         Some(html! {
-            <text class={if is_level { "o-count c-middle" } else { "o-count" }} data-count={is_primary.then(|| node.name.clone())} font-size={px(size)}
+            <text class={if is_level { "o-count c-middle" } else { "o-count" }} data-count={node.name.clone()} font-size={px(size)}
                 transform={format!("translate({} {}) rotate({angle})", px(x), px(floor))}>
                 <tspan>{ count }</tspan>
-                <tspan class={if keys.1 > 0 { "o-gained" } else { "o-given" }} x={is_level.then_some("0")} y={is_level.then(|| px(-size * LINE_HEIGHT))} dx={(!is_level).then_some("3")}>{ gained }</tspan>
+                <tspan class={if node.keys.gained > 0 { "o-gained" } else { "o-given" }} x={is_level.then_some("0")} y={is_level.then(|| px(-size * LINE_HEIGHT))} dx={(!is_level).then_some("3")}>{ gained }</tspan>
             </text>
         })
     });
@@ -121,7 +114,7 @@ pub(super) fn draw(scene: &Scene, columns: &Columns) -> Html {
         .subject()
         .filter(|_| columns.counts == Counts::Subject)
         .map(|node| {
-            let [_, gained] = texts(primaries(node));
+            let [_, gained] = texts(node.keys);
             let gained = if gained.is_empty() {
                 gained
             } else {
@@ -130,7 +123,11 @@ pub(super) fn draw(scene: &Scene, columns: &Columns) -> Html {
             let text = format!(
                 "{}: {}{gained}",
                 shorten(&node.name, 80.0),
-                plural(node.keys.count, "key", "keys")
+                if scene.has_copies() {
+                    plural(node.keys.count, "copy", "copies")
+                } else {
+                    plural(node.keys.count, "key", "keys")
+                }
             );
             let middle = columns.xs.iter().sum::<f64>() / columns.xs.len() as f64;
             label("o-callout c-middle c-halo", (middle, floor - 23.0), &text)

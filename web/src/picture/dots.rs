@@ -2,13 +2,14 @@
 
 use ringlab_core::ring::NodeId;
 use ringlab_core::ring::hash::{Token, token};
-use ringlab_sim::lab::protocol::{KeySample, KeyState};
+use ringlab_sim::engine::protocol::pair_replicas;
+use ringlab_sim::lab::protocol::{KeySample, KeyState, SampledKey};
 
 use super::scene::{Change, Scene};
 use crate::charts::Colour;
 use crate::ui::text;
 
-/// A sampled key. It is drawn twice: on the ring at its token, and in its primary's column.
+/// A sampled key. It is drawn on the ring at its token, and each of its copies in a column.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Dot {
     /// A hash of the key, which identifies it from one sample to the next.
@@ -18,14 +19,41 @@ pub(crate) struct Dot {
     pub from: NodeId,
     pub to: NodeId,
     pub replicas: Vec<NodeId>,
-    /// Its replicas before a change that is in progress, if they differ.
-    pub former: Vec<NodeId>,
     pub state: KeyState,
+}
+
+/// One copy of a sampled key, and what the change does to it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Replica {
+    /// The index of its key.
+    pub dot: usize,
+    /// Its node before the change, unless the change makes it.
+    pub from: Option<NodeId>,
+    /// Its node after the change, unless the change deletes it.
+    pub to: Option<NodeId>,
+    /// Whether the change has yet to move, make or delete it.
+    pub is_pending: bool,
+    /// Whether it should be on a disk that does not have it.
+    pub is_missing: bool,
+}
+
+impl Replica {
+    /// Returns whether the change puts it on a node that did not have it.
+    pub(crate) fn moves(&self) -> bool {
+        self.to.is_some() && self.from != self.to
+    }
+
+    /// Returns the node that has it now.
+    pub(crate) const fn node(&self) -> Option<NodeId> {
+        if self.is_pending { self.from } else { self.to }
+    }
 }
 
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(crate) struct Dots {
     pub all: Vec<Dot>,
+    /// The copies of those keys, in the same order.
+    pub replicas: Vec<Replica>,
     /// The number of keys that they stand for, or `None` if there is no sample.
     pub total_keys: Option<u64>,
     /// The tokens of sampled keys that have no copy left.
@@ -39,7 +67,7 @@ pub(crate) enum Look {
     Reserved,
     /// The place that a key has left.
     Vacated,
-    /// A key that is not on its primary's disk.
+    /// A copy that is not on its node's disk.
     Missing,
     Faded,
     Plain,
@@ -48,6 +76,21 @@ pub(crate) enum Look {
     Moved,
     Flying,
     NoQuorum,
+}
+
+impl Look {
+    /// Returns the value of the `data-look` attribute.
+    pub(super) const fn name(self) -> &'static str {
+        match self {
+            Self::Reserved => "reserved",
+            Self::Vacated => "vacated",
+            Self::Missing => "missing",
+            Self::Faded | Self::Plain | Self::Selected => "still",
+            Self::Moved => "moved",
+            Self::Flying => "flying",
+            Self::NoQuorum => "no-quorum",
+        }
+    }
 }
 
 impl Dot {
@@ -68,18 +111,6 @@ impl Dot {
         }
     }
 
-    /// Iterates over the places for its copies other than the primary: those after the change, then
-    /// those that the change gives up. Each has its node, and whether a copy is there now.
-    pub(crate) fn copies(&self) -> impl Iterator<Item = (NodeId, bool)> {
-        let kept = self.replicas.get(1..).unwrap_or_default();
-        let is_copy = |node| node != self.primary();
-        let planned = (kept.iter().zip(1..))
-            .map(move |(&node, rank)| (node, is_copy(node) && !self.state.is_missing_at(rank)));
-        let former = self.former.iter().skip(1);
-        let former = former.filter(|node| self.state.is_on_former && !kept.contains(node));
-        planned.chain(former.map(move |&node| (node, is_copy(node))))
-    }
-
     pub(crate) fn name(&self) -> String {
         text::key(&String::from_utf8_lossy(&self.key))
     }
@@ -88,56 +119,128 @@ impl Dot {
 impl Dots {
     /// Combines a sample with its keys' `states`. Keys without one are available and in place.
     pub(crate) fn new(sample: &KeySample, states: &[KeyState], change: Change) -> Self {
-        let dots = sample.keys.iter().enumerate().map(|(index, key)| {
-            let mut dot = Dot {
-                id: token(&key.key).0,
-                key: key.key.clone(),
-                token: key.token,
-                from: key.from,
-                to: key.to,
-                replicas: key.replicas.clone(),
-                former: key.former.clone(),
-                state: states.get(index).copied().unwrap_or_default(),
-            };
-            match (change, &sample.modulo) {
-                (Change::Hidden, _) => (dot.from, dot.to) = (dot.primary(), dot.primary()),
-                (Change::Modulo, Some(owners)) => {
-                    [dot.from, dot.to] = owners
-                        .each_ref()
-                        .map(|owners| owners[(key.token.0 % owners.len() as u64) as usize]);
-                    (dot.replicas, dot.state) = (vec![dot.to], KeyState::default());
-                }
-                (Change::Shown | Change::Modulo, _) => {}
-            }
-            dot
-        });
-        Self {
-            all: dots.collect(),
+        let mut dots = Self {
             total_keys: Some(sample.total_keys),
             lost: sample.lost.clone(),
+            ..Self::default()
+        };
+        for (index, key) in sample.keys.iter().enumerate() {
+            match (change, &sample.modulo) {
+                (Change::Modulo, Some(owners)) => {
+                    dots.push(&by_modulo(key, owners), KeyState::default(), change)
+                }
+                _ => dots.push(key, states.get(index).copied().unwrap_or_default(), change),
+            }
         }
+        dots
     }
 
-    pub(crate) fn count(&self, is_counted: impl Fn(&Dot) -> bool) -> u64 {
-        self.all.iter().filter(|dot| is_counted(dot)).count() as u64
+    /// Shows a change that is over, and only each key's primary in the columns.
+    pub(crate) fn of_primaries(sample: &KeySample) -> Self {
+        let mut dots = Self::new(sample, &[], Change::Shown);
+        dots.replicas = dots.all.iter().enumerate().map(only_copy).collect();
+        dots
+    }
+
+    fn push(&mut self, key: &SampledKey, state: KeyState, change: Change) {
+        let mut dot = Dot {
+            id: token(&key.key).0,
+            key: key.key.clone(),
+            token: key.token,
+            from: key.from,
+            to: key.to,
+            replicas: key.replicas.clone(),
+            state,
+        };
+        if change == Change::Hidden {
+            (dot.from, dot.to) = (dot.primary(), dot.primary());
+        }
+        if former(key).len().max(key.replicas.len()) <= 1 {
+            self.replicas.push(only_copy((self.all.len(), &dot)));
+            return self.all.push(dot);
+        }
+        for (rank, [from, to]) in pair_replicas(former(key), &key.replicas).enumerate() {
+            let is_absent = to.is_none() || state.is_missing_at(rank);
+            let is_pending = from != to && state.is_on_former && is_absent;
+            let mut replica = Replica {
+                dot: self.all.len(),
+                from,
+                to,
+                is_pending,
+                is_missing: is_absent && !is_pending,
+            };
+            // A copy that is still to be made keeps its place, so that it can be seen to arrive.
+            if change == Change::Hidden && !(is_pending && from.is_none()) {
+                (replica.from, replica.to) = (replica.node(), replica.node());
+            }
+            self.replicas
+                .extend(replica.from.or(replica.to).map(|_| replica));
+        }
+        self.all.push(dot);
+    }
+
+    pub(crate) fn count(&self, is_counted: impl Fn(&Replica) -> bool) -> u64 {
+        self.replicas.iter().filter(|it| is_counted(it)).count() as u64
+    }
+
+    pub(crate) fn is_primary(&self, replica: &Replica) -> bool {
+        replica.node() == Some(self.all[replica.dot].primary())
     }
 
     /// Returns whether some dots stand out, so that the others should fade.
     pub(crate) fn has_subject(&self) -> bool {
-        self.all
+        self.replicas
             .iter()
-            .any(|dot| dot.moves() || dot.state.lacks_quorum)
+            .any(|it| it.moves() && it.node().is_some())
+            || self.all.iter().any(|dot| dot.state.lacks_quorum)
     }
 }
 
-/// Returns how to paint a dot at rest that belongs to `node`.
-pub(crate) fn look(scene: &Scene, dot: &Dot, node: NodeId, has_subject: bool) -> (Look, Colour) {
+fn only_copy((index, dot): (usize, &Dot)) -> Replica {
+    Replica {
+        dot: index,
+        from: Some(dot.from),
+        to: Some(dot.to),
+        is_pending: dot.state.is_pending,
+        is_missing: dot.is_missing(),
+    }
+}
+
+fn former(key: &SampledKey) -> &[NodeId] {
+    if key.former.is_empty() {
+        &key.replicas
+    } else {
+        &key.former
+    }
+}
+
+/// Places a key on the owner of its remainder, and its other copies on the next owners.
+fn by_modulo(key: &SampledKey, [old, new]: &[Vec<NodeId>; 2]) -> SampledKey {
+    let replicas = |owners: &[NodeId], copies: usize| {
+        let first = (key.token.0 % owners.len() as u64) as usize;
+        Vec::from_iter((0..copies.max(1)).map(|rank| owners[(first + rank) % owners.len()]))
+    };
+    let mut placed = key.clone();
+    placed.former = replicas(old, former(key).len());
+    placed.replicas = replicas(new, key.replicas.len());
+    (placed.from, placed.to) = (placed.former[0], placed.replicas[0]);
+    placed
+}
+
+/// Returns how to paint a copy at rest, in the colour of `node`.
+pub(crate) fn look(
+    scene: &Scene,
+    replica: &Replica,
+    node: NodeId,
+    has_subject: bool,
+) -> (Look, Colour) {
+    let lacks_quorum = scene.dots.all[replica.dot].state.lacks_quorum;
     let look = match scene.selected {
-        _ if dot.state.lacks_quorum && dot.is_missing() => return (Look::Missing, Colour::Bad),
-        _ if dot.state.lacks_quorum => return (Look::NoQuorum, Colour::Bad),
-        _ if dot.is_missing() => Look::Missing,
-        Some(selected) if selected != dot.primary() => Look::Faded,
-        _ if dot.moves() => Look::Moved,
+        _ if lacks_quorum && replica.is_missing => return (Look::Missing, scene.alarm()),
+        _ if lacks_quorum => return (Look::NoQuorum, scene.alarm()),
+        _ if replica.is_missing => Look::Missing,
+        Some(selected) if Some(selected) != replica.node() => Look::Faded,
+        _ if replica.moves() => Look::Moved,
         Some(_) if scene.is_crowded() => Look::Selected,
         None if has_subject => Look::Faded,
         _ => Look::Plain,

@@ -1,203 +1,306 @@
-//! Draws the dots, and flies each one to its new column once its key has arrived there.
+//! Draws the keys on the ring and their copies in the columns, at rest and in flight.
 //!
-//! A batch of keys arrives in an instant, so its dots leave one after another and take a moment.
+//! What never moves, what has left or landed, and what is in the air are three layers, so that a frame
+//! neither builds nor paints more than it changes.
 
-use std::collections::BTreeMap;
+use std::cell::RefCell;
 use std::rc::Rc;
 
 use gloo::render::request_animation_frame;
-use ringlab_core::ring::NodeId;
+use ringlab_core::sorted::SortedMap;
 use yew::prelude::*;
 
 use super::batches::Batches;
-use super::dots::{Dot, Look, look};
-use super::layout::{Columns, CopyPlace, Layout};
+use super::departures::{Departures, FLIGHT_MS, progress};
+use super::dots::{Look, Replica, look};
+use super::layout::{Columns, Layout};
+use super::names::{self, Area};
 use super::scene::Scene;
 use crate::charts::Colour;
 use crate::charts::geometry::{Path, Point, along};
 use crate::ui::dom::now_ms;
 
-const FLIGHT_MS: f64 = 1_000.0;
-/// The time over which the dots of one batch leave.
-const BATCH_SPREAD_MS: f64 = 600.0;
-/// How long a replay shows the old columns, and the time over which its dots then leave.
-const REPLAY_MS: (f64, f64) = (500.0, 1_500.0);
-/// The length of the trail behind a flying dot, as a part of its flight.
+/// The length of the trail behind a flying primary, as a part of its flight.
 const TRAIL: f64 = 0.3;
+/// The size of the dot of another copy, relative to that of a primary.
+const OTHER_COPY_SIZE: f64 = 0.62;
+/// How often dots pass between the layer at rest and the one in the air.
+const HANDOVER_MS: f64 = 200.0;
 
-/// A move of one key.
-type Move = (u64, NodeId, NodeId);
-
-/// When each moving dot leaves, or `None` while its key has yet to arrive.
-#[derive(Debug, Default)]
-pub(super) struct Departures(BTreeMap<Move, Option<f64>>);
-
-impl Departures {
-    /// Schedules the dots whose keys have arrived. One that was never seen waiting is replayed.
-    pub(super) fn update(&mut self, dots: &[Dot], now_ms: f64) {
-        let departures = dots.iter().filter(|dot| dot.moves()).map(|dot| {
-            let key = (dot.id, dot.from, dot.to);
-            let turn = turn(dot.id);
-            let departure = match self.0.get(&key) {
-                Some(&Some(scheduled)) => scheduled,
-                Some(None) => now_ms + turn * BATCH_SPREAD_MS,
-                None => now_ms + REPLAY_MS.0 + turn * REPLAY_MS.1,
-            };
-            (key, (!dot.state.is_pending).then_some(departure))
-        });
-        self.0 = departures.collect();
-    }
-
-    /// Returns how far a dot has got, from 0 to 1.
-    pub(super) fn progress(&self, dot: &Dot, now_ms: f64) -> f64 {
-        self.progress_of((dot.id, dot.from, dot.to), now_ms)
-    }
-
-    fn progress_of(&self, key: Move, now_ms: f64) -> f64 {
-        match self.0.get(&key) {
-            Some(Some(departure)) => ((now_ms - departure) / FLIGHT_MS).clamp(0.0, 1.0),
-            Some(None) => 0.0,
-            None => 1.0,
-        }
-    }
-
-    /// Schedules the copies that were missing and have now arrived.
-    fn update_copies(&mut self, dots: &[Dot], places: &[CopyPlace], now_ms: f64) {
-        let departures = places.iter().filter_map(|place| {
-            let key = (dots[place.dot].id, place.node, place.node);
-            let departure = match self.0.get(&key) {
-                _ if !place.is_held => None,
-                Some(&Some(scheduled)) => Some(scheduled),
-                Some(None) => Some(now_ms + turn(key.0) * REPLAY_MS.1),
-                None => return None,
-            };
-            Some((key, departure))
-        });
-        self.0 = departures.collect();
-    }
-
-    fn is_moving(&self, now_ms: f64) -> bool {
-        let mut departures = self.0.values().flatten();
-        departures.any(|departure| now_ms < departure + FLIGHT_MS)
-    }
-}
-
-/// Returns a dot's turn among those that leave together, from 0 to 1.
-fn turn(id: u64) -> f64 {
-    f64::from((id >> 8) as u8) / f64::from(u8::MAX)
-}
-
-#[derive(PartialEq, Properties)]
+#[derive(Clone, Properties)]
 pub(super) struct Props {
     pub scene: Scene,
     pub layout: Rc<Layout>,
 }
 
+impl PartialEq for Props {
+    fn eq(&self, other: &Self) -> bool {
+        Rc::ptr_eq(&self.layout, &other.layout) && self.scene == other.scene
+    }
+}
+
 /// Renders on every animation frame while a dot is moving, and not otherwise.
 #[component]
-pub(super) fn DotLayer(Props { scene, layout }: &Props) -> Html {
-    let departures = use_memo(scene.replays, |_| {
-        std::cell::RefCell::new(<[Departures; 2]>::default())
+pub(super) fn DotLayer(props: &Props) -> Html {
+    let scene = &props.scene;
+    let schedule = use_memo(scene.replays, |_| RefCell::<Departures>::default());
+    let departures = use_memo((scene.dots.clone(), scene.replays), |(dots, _)| {
+        schedule.borrow_mut().update(dots, now_ms())
     });
-    let [departures, arrivals] = &mut *departures.borrow_mut();
-    arrivals.update_copies(&scene.dots.all, &layout.copies, now_ms());
-    departures.update(&scene.dots.all, now_ms());
     // With reduced motion, every flight is already over.
     let now_ms = if scene.reduced_motion {
-        f64::MAX
+        f64::from(f32::MAX)
     } else {
         now_ms()
     };
-    let is_moving = departures.is_moving(now_ms) || arrivals.is_moving(now_ms);
+    let since_ms = (now_ms / HANDOVER_MS).floor() * HANDOVER_MS;
+    let is_airborne =
+        |departure: f64| (since_ms - FLIGHT_MS..since_ms + HANDOVER_MS).contains(&departure);
+    let is_moving = departures
+        .iter()
+        .flatten()
+        .any(|&it| it.is_finite() && it >= since_ms - FLIGHT_MS);
     let redraw = use_force_update();
     use_effect(move || {
         let frame = is_moving.then(|| request_animation_frame(move |_| redraw.force_update()));
         move || drop(frame)
     });
-    let Some(columns) = &layout.columns else {
-        return Html::default();
+    let draw = |paint: &dyn Fn(&mut Painter<'_>, usize, Option<f64>)| {
+        let mut painter = Painter::new(props)?;
+        for (index, &departure) in departures.iter().enumerate() {
+            paint(&mut painter, index, departure);
+        }
+        Some(painter.finish())
     };
-    let radius = if scene.is_crowded() {
-        3.0
-    } else {
-        columns.dot_radius()
-    };
-    let (mut ring, mut stacks) = (Batches::new(layout.dot_radius), Batches::new(radius));
-    let (mut trails, has_subject) = (BTreeMap::<_, Path>::new(), scene.dots.has_subject());
-    for (dot, places) in scene.dots.all.iter().zip(&layout.places) {
-        let progress = departures.progress(dot, now_ms);
-        if let Some(at) = places.ring {
-            let owner = if progress < 1.0 { dot.from } else { dot.to };
-            ring.add(look(scene, dot, owner, has_subject), at);
+    let still = use_memo(props.clone(), |_| {
+        draw(&|painter, index, departure| {
+            if departure.is_none() {
+                painter.surroundings(index, 1.0);
+                painter.copy(index, 1.0);
+            }
+        })
+    });
+    let resting = use_memo((props.clone(), since_ms), |_| {
+        draw(&|painter, index, departure| {
+            if let Some(time) = departure {
+                painter.surroundings(index, progress(departure, since_ms));
+                if !is_airborne(time) {
+                    painter.copy(index, progress(departure, since_ms));
+                }
+            }
+        })
+    });
+    let airborne = draw(&|painter, index, departure| {
+        if departure.is_some_and(is_airborne) {
+            painter.copy(index, progress(departure, now_ms));
         }
-        let Some((before, after)) = places.column else {
-            continue;
-        };
-        // In its column, a dot keeps the colour of the node that it came from.
-        let (resting, colour) = look(scene, dot, dot.from, has_subject);
-        if dot.moves() && progress > 0.0 {
-            stacks.add((Look::Vacated, scene.colour(dot.from)), before);
-        }
-        if progress < 1.0 {
-            stacks.add((Look::Reserved, Colour::Muted), after);
-        }
-        if progress == 0.0 || progress == 1.0 {
-            stacks.add(
-                (resting, colour),
-                if progress == 0.0 { before } else { after },
-            );
-        } else {
-            let route = route(columns, before, after);
-            let at = |lag: f64| along(route, ease((progress - lag * TRAIL).max(0.0)));
-            let trail = [0.0, 0.2, 0.4, 0.6, 0.8, 1.0].map(at);
-            trails.entry(colour).or_default().line(trail);
-            stacks.add((Look::Flying, colour), trail[0]);
-        }
-    }
-    let trails = trails.into_iter().map(|(colour, path)| {
-        html! { <g style={colour.style()}>{ path.draw("o-trail") }</g> }
     });
     html! {
-        <g data-layer="dots" data-moving={is_moving.to_string()}>
-            <g data-layer="ring-dots">{ ring.draw(if scene.is_crowded() { 1.7 } else { 1.25 }) }</g>
-            <g>{ for trails }</g>
-            <g data-layer="copy-dots">{ copies(scene, layout, arrivals, now_ms, radius * 0.8).draw(1.0) }</g>
-            <g data-layer="column-dots">{ stacks.draw(1.0) }</g>
-        </g>
+        if props.layout.columns.is_some() {
+            <g data-layer="dots" data-moving={is_moving.to_string()}>
+                <Layer content={still} />
+                <Layer content={resting} />
+                <Layer content={Rc::new(airborne)} />
+            </g>
+        }
     }
 }
 
-/// Places the other copies, each in its primary's colour. A new one flies from that primary.
-fn copies(
-    scene: &Scene,
-    layout: &Layout,
-    arrivals: &Departures,
-    now_ms: f64,
-    radius: f64,
-) -> Batches {
-    let (mut batches, has_subject) = (Batches::new(radius), scene.dots.has_subject());
-    for place in &layout.copies {
-        let dot = &scene.dots.all[place.dot];
-        let progress = arrivals.progress_of((dot.id, place.node, place.node), now_ms);
-        let colour = match scene.colour(place.node) {
-            Colour::Muted => Colour::Muted,
-            _ => Colour::Node(dot.primary()),
+#[derive(Properties)]
+struct LayerProps {
+    content: Rc<Option<Html>>,
+}
+
+impl PartialEq for LayerProps {
+    fn eq(&self, other: &Self) -> bool {
+        Rc::ptr_eq(&self.content, &other.content)
+    }
+}
+
+#[component]
+fn Layer(props: &LayerProps) -> Html {
+    Option::clone(&props.content).unwrap_or_default()
+}
+
+/// Collects the shapes of one layer.
+struct Painter<'a> {
+    scene: &'a Scene,
+    layout: &'a Layout,
+    columns: &'a Columns,
+    has_subject: bool,
+    /// Whether some keys lack a quorum.
+    has_outage: bool,
+    ring: Batches,
+    primaries: Batches,
+    others: Batches,
+    trails: SortedMap<Colour, Path>,
+    tiles: Vec<Html>,
+}
+
+impl<'a> Painter<'a> {
+    fn new(Props { scene, layout }: &'a Props) -> Option<Self> {
+        let columns = layout.columns.as_ref()?;
+        let radius = if scene.is_crowded() {
+            3.0
+        } else {
+            columns.dot_radius()
         };
-        if progress == 1.0 {
-            let is_faded = scene
-                .selected
-                .map_or(has_subject, |node| node != place.node);
-            let look = if is_faded { Look::Faded } else { Look::Plain };
-            batches.add((look, colour), place.at);
-            continue;
+        Some(Self {
+            scene,
+            layout,
+            columns,
+            has_subject: !scene.has_names() && scene.dots.has_subject(),
+            has_outage: scene.dots.all.iter().any(|dot| dot.state.lacks_quorum),
+            ring: Batches::new(layout.dot_radius),
+            primaries: Batches::new(radius),
+            others: Batches::new(radius * OTHER_COPY_SIZE),
+            trails: SortedMap::new(),
+            tiles: Vec::new(),
+        })
+    }
+
+    /// Returns whether the dots in the columns are too small to be told apart if they are faint or hollow.
+    fn is_dense(&self) -> bool {
+        self.scene.has_copies() && !self.columns.has_names
+    }
+
+    /// Draws the empty places at the ends of a copy's flight, and its key on the ring.
+    fn surroundings(&mut self, index: usize, progress: f64) {
+        let scene = self.scene;
+        let replica = &scene.dots.replicas[index];
+        let dot = &scene.dots.all[replica.dot];
+        if let Some(at) = self.layout.on_ring[replica.dot].filter(|_| self.stands_for_key(index)) {
+            let owner = if progress < 1.0 || dot.state.is_pending {
+                dot.from
+            } else {
+                dot.to
+            };
+            self.ring
+                .add(look(scene, replica, owner, self.has_subject), at);
         }
-        batches.add((Look::Reserved, Colour::Muted), place.at);
-        if let Some((from, _)) = layout.places[place.dot].column.filter(|_| progress > 0.0) {
-            let route = [from, (from.0, place.at.1), place.at];
-            batches.add((Look::Flying, colour), along(route, ease(progress)));
+        let Some([before, after]) = self.layout.in_columns[index].filter(|_| !self.is_dense())
+        else {
+            return;
+        };
+        let has_left = replica.from != replica.to
+            && !replica.is_pending
+            && (progress > 0.0 || replica.to.is_none());
+        if let Some(from) = replica.from.filter(|_| has_left) {
+            self.add(replica, (Look::Vacated, scene.colour(from)), before);
+        }
+        if progress < 1.0 && !replica.is_missing {
+            self.add(replica, (Look::Reserved, Colour::Muted), after);
         }
     }
-    batches
+
+    /// Returns whether a key's dot on the ring takes its look from this copy. That is the one on the
+    /// selected node, or else one that moves, or else the primary.
+    fn stands_for_key(&self, index: usize) -> bool {
+        let (replicas, selected) = (&self.scene.dots.replicas, self.scene.selected);
+        let chosen = self.siblings(index).min_by_key(|&index| {
+            let replica = &replicas[index];
+            (
+                selected.is_some() && replica.node() != selected,
+                !replica.moves() || replica.node().is_none(),
+            )
+        });
+        chosen == Some(index)
+    }
+
+    /// Returns the indices of all copies of the same key.
+    fn siblings(&self, index: usize) -> std::ops::Range<usize> {
+        let (before, after) = self.scene.dots.replicas.split_at(index);
+        let is_same = |other: &&Replica| other.dot == after[0].dot;
+        index - before.iter().rev().take_while(is_same).count()
+            ..index + after.iter().take_while(is_same).count()
+    }
+
+    fn copy(&mut self, index: usize, progress: f64) {
+        let scene = self.scene;
+        let replica = &scene.dots.replicas[index];
+        let Some(([before, after], node)) = self.layout.in_columns[index].zip(replica.node())
+        else {
+            return;
+        };
+        // A dot keeps the colour of the node that it came from.
+        let (resting, mut colour) = look(
+            scene,
+            replica,
+            replica.from.unwrap_or(node),
+            self.has_subject && (self.has_outage || !self.is_dense()),
+        );
+        if scene.has_copies() && scene.colour(node) == Colour::Muted {
+            // This tells the copy that is out of reach from those that it leaves without a quorum.
+            colour = Colour::Muted;
+        }
+        let is_new = replica.from.is_none() || !replica.moves();
+        if progress == 1.0 || replica.is_missing {
+            self.add(replica, (resting, colour), after);
+        } else if progress > 0.0 {
+            // A new copy comes from one that stays.
+            let source = self.siblings(index).find(|&other| is_new && other != index);
+            let from = source
+                .and_then(|other| self.layout.in_columns[other])
+                .map_or(before, |it| it[0]);
+            let route = route(self.columns, from, after);
+            let at = |lag: f64| along(route, ease((progress - lag * TRAIL).max(0.0)));
+            if scene.dots.is_primary(replica) {
+                self.trails
+                    .entry(colour)
+                    .or_default()
+                    .line([0.0, 0.2, 0.4, 0.6, 0.8, 1.0].map(at));
+            }
+            self.add(replica, (Look::Flying, colour), at(0.0));
+        } else if !is_new {
+            self.add(replica, (resting, colour), before);
+        }
+    }
+
+    fn add(&mut self, replica: &Replica, paint: (Look, Colour), at: Point) {
+        let dots = &self.scene.dots;
+        let dot = &dots.all[replica.dot];
+        let is_primary = match paint.0 {
+            Look::Vacated => replica.from == Some(dot.from),
+            Look::Reserved => replica.to == Some(dot.to),
+            _ => dots.is_primary(replica),
+        };
+        if self.columns.has_names {
+            // In a node that both gives and takes, another name may come to stand in the same place.
+            let is_reused = || {
+                dots.replicas
+                    .iter()
+                    .any(|it| it.moves() && it.to == replica.from)
+            };
+            if paint.0 != Look::Vacated || !is_reused() {
+                self.tiles.push(names::tile(
+                    self.scene,
+                    dot,
+                    paint,
+                    is_primary,
+                    Area::new(at, self.columns.spacing),
+                ));
+            }
+        } else if is_primary {
+            self.primaries.add(paint, at);
+        } else {
+            self.others.add(paint, at);
+        }
+    }
+
+    fn finish(self) -> Html {
+        let trails = self.trails.into_iter().map(|(colour, path)| {
+            html! { <g style={colour.style()}>{ path.draw("o-trail") }</g> }
+        });
+        html! {
+            <g class="o-layer">
+                <g data-layer="ring-dots">{ self.ring.draw(if self.scene.is_crowded() { 1.7 } else { 1.25 }) }</g>
+                <g>{ for trails }</g>
+                <g data-layer="copy-dots">{ self.others.draw(1.0) }</g>
+                <g data-layer="column-dots">{ self.primaries.draw(1.0) }</g>
+                <g data-layer="column-names">{ for self.tiles }</g>
+            </g>
+        }
+    }
 }
 
 /// Returns a curve that rises over the columns between its ends.

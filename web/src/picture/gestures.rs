@@ -20,7 +20,7 @@ const PIXELS_PER_LINE: f64 = 32.0;
 pub(super) struct Gesture {
     pointers: Vec<(i32, Point)>,
     /// Whether the latest press became a drag or a pinch, so that its release is no click.
-    pub has_moved: bool,
+    has_moved: bool,
 }
 
 impl Gesture {
@@ -28,6 +28,11 @@ impl Gesture {
         self.release(id);
         self.has_moved = !self.pointers.is_empty();
         self.pointers.push((id, at));
+    }
+
+    /// Returns whether releasing this pointer is a click.
+    pub(super) fn is_click(&self, id: i32) -> bool {
+        !self.has_moved && self.pointers.iter().any(|pointer| pointer.0 == id)
     }
 
     pub(super) fn release(&mut self, id: i32) {

@@ -10,8 +10,8 @@ use yew::{Html, Properties, component, html};
 use super::flights::DotLayer;
 use super::layout::{Layout, distance};
 use super::pin::{pin, trace};
-use super::scene::{Change, Scene};
-use super::{columns, hints, legend, markers, named};
+use super::scene::{Change, Keys, Node, Scene};
+use super::{columns, hints, legend, markers, named, names};
 use crate::charts::band::Band;
 use crate::charts::geometry::{Path, circle, px};
 use crate::charts::labels::{LINE_HEIGHT, label, shorten, spread, width_of};
@@ -22,6 +22,8 @@ use crate::request::player::Player;
 use crate::ui::numbers::count;
 use crate::ui::text::plural;
 
+/// How far above the centre the number of keys is, as a fraction of the radius.
+pub(super) const TOTAL_RISE: f64 = 0.655;
 /// The narrowest range, in pixels, that is labelled with its owner.
 const TAGGED_WIDTH_MIN: f64 = 24.0;
 
@@ -53,15 +55,30 @@ pub(super) fn Picture(props: &Props) -> Html {
         player,
         tally,
     } = props;
-    // The ranges can number a million, and do not change as the dots do.
+    // The ranges can number a million, and do not change as the dots and the counts do.
     let without_dots = Scene {
         dots: Rc::default(),
+        nodes: Rc::new(
+            scene
+                .nodes
+                .iter()
+                .map(|node| Node {
+                    share: 0.0,
+                    keys: Keys {
+                        has_come_or_gone: node.keys.has_come_or_gone,
+                        ..Keys::default()
+                    },
+                    ..node.clone()
+                })
+                .collect(),
+        ),
         ..scene.clone()
     };
     let rim = Rc::new(Layout {
         columns: None,
-        places: Vec::new(),
-        copies: Vec::new(),
+        on_ring: Vec::new(),
+        in_columns: Vec::new(),
+        labels: Vec::new(),
         ..**layout
     });
     html! {
@@ -71,6 +88,7 @@ pub(super) fn Picture(props: &Props) -> Html {
             <DotLayer scene={scene.clone()} {layout} />
             // Yew pairs children from the end, so an optional sibling would remount the layers above.
             <g>{ hints::draw(scene, layout, hints).filter(|_| !scene.has_few_keys) }</g>
+            <g>{ columns::invitation(scene, layout).filter(|_| hints.is_empty() && player.is_none() && tally.is_none()) }</g>
             <g>{ pin(scene, layout, player.is_none()) }</g>
             <g>{ markers::draw(scene, layout) }</g>
             <g>{ actors::draw(scene, layout, player.as_ref(), *tally) }</g>
@@ -114,6 +132,7 @@ fn Interior(Props { scene, layout, .. }: &Props) -> Html {
         <g>
             { layout.columns.as_ref().map(|columns| columns::draw(scene, columns)) }
             { scene.named_keys().map(|keys| named_keys(scene, layout, keys)) }
+            { names::on_ring(scene, layout) }
             { lost_keys(scene, layout) }
             { total(scene, layout).filter(|_| layout.has_labels()) }
         </g>
@@ -130,10 +149,23 @@ fn total(scene: &Scene, layout: &Layout) -> Option<Html> {
     let (x, y) = layout.projection.centre;
     let rise = match layout.columns {
         None => 0.0,
-        Some(_) if scene.has_ring() || scene.change == Change::Modulo => layout.levels.0 * 0.655,
+        Some(_) if scene.has_ring() || scene.change == Change::Modulo => {
+            layout.levels.0 * TOTAL_RISE
+        }
         Some(_) => layout.levels.0 * 0.82,
     };
     let noun = if keys == 1 { "key" } else { "keys" };
+    if scene.has_names() && layout.columns.is_some() {
+        return Some(
+            html! { <g data-layer="centre">{ label("c-strong c-middle", (x, y - rise), &format!("{keys} {noun}{suffix}")) }</g> },
+        );
+    }
+    let copies = scene.dots.all.first().map_or(0, |dot| dot.replicas.len());
+    let suffix = if scene.has_copies() && copies > 1 {
+        format!("{suffix}, {copies} copies each")
+    } else {
+        suffix
+    };
     if let Some(key) = scene
         .followed
         .as_ref()

@@ -7,7 +7,9 @@ use ringlab_core::ring::hash::Token;
 use ringlab_core::sorted;
 
 use super::counts::Counts;
+use super::names::{self, Label};
 use super::scene::{Change, Presence, Scene};
+use super::stacks::{stack, tallest};
 use crate::charts::geometry::{Point, Projection};
 use crate::charts::position;
 
@@ -32,10 +34,15 @@ const COLUMN_FILL: f64 = 0.84;
 /// The width of the cut between the sides of a partition, in pixels.
 const CUT_WIDTH: f64 = 22.0;
 /// The height of the strip below the columns in which a pointer picks a node.
-const BADGE_STRIP: f64 = 30.0;
+const BADGE_STRIP: f64 = 40.0;
 
-/// The height of the gap between the primaries and the other copies.
-const TIER_GAP: f64 = 16.0;
+/// The height of a replica's card, which stands on the baseline.
+pub(super) const CARD_HEIGHT: f64 = 40.0;
+/// How far inside the band the dots of named keys are, which keeps them clear of the markers.
+const NAMED_DEPTH: u8 = 60;
+/// The least width and height of a key's name in a column, and the greatest height.
+const NAME_SIZE_MIN: Point = (24.0, 9.0);
+const NAME_HEIGHT_MAX: f64 = 22.0;
 /// The room for the user and the client beside the ring, if they do not fit in a corner.
 const ACTOR_COLUMN: f64 = 76.0;
 /// The height of the strip for them below the ring, if they fit in neither.
@@ -62,31 +69,15 @@ pub(crate) struct Layout {
     pub dot_radius: f64,
     /// `None` while named keys take their room.
     pub columns: Option<Columns>,
-    /// The places of each dot. Empty without columns.
-    pub places: Vec<Places>,
-    /// The places in the columns' upper tier.
-    pub copies: Vec<CopyPlace>,
+    /// Each key's place on the ring, if that is in view. Empty without columns.
+    pub on_ring: Vec<Option<Point>>,
+    /// Each copy's place in a column before and after the change. A crowded picture has these only for
+    /// the copies that move.
+    pub in_columns: Vec<Option<[Point; 2]>>,
+    /// The names of the keys on the ring.
+    pub labels: Vec<Label>,
     /// Where the user, the client and the coordinator are.
     pub actors: Option<[Point; 3]>,
-}
-
-/// The place for a copy of a sampled key on a node other than its primary.
-#[derive(Clone, Copy, Debug, PartialEq)]
-pub(crate) struct CopyPlace {
-    /// The dot's index.
-    pub dot: usize,
-    pub node: NodeId,
-    pub is_held: bool,
-    pub at: Point,
-}
-
-#[derive(Clone, Copy, Debug, Default, PartialEq)]
-pub(crate) struct Places {
-    /// Its place on the ring, if that is in view.
-    pub ring: Option<Point>,
-    /// Its place in a column before and after the change. A crowded picture has these only for the
-    /// dots that move.
-    pub column: Option<(Point, Point)>,
 }
 
 /// The nodes, side by side inside the ring.
@@ -101,27 +92,32 @@ pub(crate) struct Columns {
     pub counts: Counts,
     /// The top of the counts, which are above the columns.
     pub top: f64,
-    /// The baseline of the upper tier, if there is one.
-    pub copy_floor: Option<f64>,
-    /// The distance between the tiers.
-    pub tier_gap: f64,
+    /// Whether the copies are drawn as names instead of dots.
+    pub has_names: bool,
+    /// The bottom of the first row.
+    floor: f64,
     /// The middle of the gap that partitioned nodes are behind.
     pub cut: Option<f64>,
     /// The dots in a row of a column.
     across: usize,
     /// The distance between dots along a row, and between rows.
-    spacing: Point,
-    /// The height of a column that holds every key.
+    pub spacing: Point,
+    /// The height of a column that holds every copy.
     full_height: f64,
 }
 
 impl Columns {
-    /// Fits columns of up to `tallest` primaries and `copies` other dots into a circle.
-    fn new(scene: &Scene, centre: Point, radius: f64, tallest: usize, copies: usize) -> Self {
+    /// Fits columns of up to `tallest` copies into a circle.
+    fn new(scene: &Scene, centre: Point, radius: f64, tallest: usize) -> Self {
         let (nodes, far) = (scene.nodes.len(), scene.count(Presence::Partitioned));
         let gap = if far > 0 { CUT_WIDTH } else { 0.0 };
         let widest = if scene.has_few_keys { 0.58 } else { 0.42 };
-        let pitch = ((radius * 1.6 - gap) / nodes as f64).min(radius * widest);
+        let span = if scene.has_copies() && !scene.has_names() && radius < LABELLED_RADIUS_MIN {
+            1.72
+        } else {
+            1.6
+        };
+        let pitch = ((radius * span - gap) / nodes as f64).min(radius * widest);
         let left = centre.0 - (pitch * nodes as f64 + gap) / 2.0;
         let cut = left + pitch * (nodes as f64 - far as f64);
         let is_far = |index: usize| scene.nodes[index].presence == Presence::Partitioned;
@@ -135,28 +131,25 @@ impl Columns {
         // The coordinator and its messages need room below the columns.
         let (rise, drop) = match (scene.has_few_keys, scene.has_actors) {
             (true, _) => (0.5, 0.14),
+            _ if scene.has_names() && scene.nodes[0].zone.is_none() => (0.7, 0.33),
+            (false, true) if scene.has_copies() => (0.55, 0.33),
             (false, true) => (0.55, 0.27),
             (false, false) => (0.55, 0.41),
         };
         let counts = Counts::fitting(scene, pitch, radius);
         let baseline = centre.1 + radius * drop;
-        // Each tier has its counts above it, if they are level. Otherwise only the primaries do.
-        let tier_gap = if copies > 0 {
-            TIER_GAP + counts.height(radius)
-        } else {
-            0.0
-        };
-        let has_top_counts = copies == 0 || matches!(counts, Counts::Level(_));
-        let height = radius * (drop + rise) - f64::from(has_top_counts) * counts.height(radius);
-        let room = height - tier_gap;
-        let dots = scene.dots.all.len().max(1) as f64;
+        let height = radius * (drop + rise) - counts.height(radius);
+        // A card may cover dots, but not names.
+        let lift = CARD_HEIGHT * f64::from(scene.has_names() && scene.followed.is_some());
+        let room = (height - lift).max(1.0);
+        let dots = scene.dots.count(|it| it.to.is_some()).max(1) as f64;
         let fairest = scene.nodes.iter().map(|node| node.fair).fold(0.0, f64::max);
         let tallest = tallest.max((fairest * dots).ceil() as usize);
         let tallest = tallest.max(scene.capacity).max(1);
         let spacing_for = |across: usize| {
             let (along, up) = (
                 pitch * COLUMN_FILL / across as f64,
-                room / (tallest.div_ceil(across) + copies.div_ceil(across)) as f64,
+                room / tallest.div_ceil(across) as f64,
             );
             let size = along.min(up).min(DOT_PITCH_MAX);
             // Rows that are much further apart than their dots would read as lines across the columns.
@@ -167,7 +160,9 @@ impl Columns {
             .rev()
             .max_by(|&one, &other| spacing_for(one).0.total_cmp(&spacing_for(other).0))
             .unwrap_or(1);
-        let spacing = spacing_for(across);
+        let named = name_grid((pitch * 0.92, room), tallest)
+            .filter(|_| scene.has_names() && !scene.is_crowded());
+        let (across, spacing) = named.unwrap_or((across, spacing_for(across)));
         let full_height = if scene.is_crowded() {
             let shares = scene.nodes.iter().map(|node| node.share);
             height / shares.fold(fairest, f64::max).max(f64::EPSILON)
@@ -178,11 +173,8 @@ impl Columns {
             xs,
             pitch,
             baseline,
-            copy_floor: (copies > 0).then(|| {
-                let [lower, upper] = [tallest, copies].map(|dots| dots.div_ceil(across) as f64);
-                baseline - room * lower / (lower + upper) - tier_gap
-            }),
-            tier_gap,
+            has_names: named.is_some(),
+            floor: baseline - lift,
             height,
             counts,
             top: centre.1 - radius * rise,
@@ -193,9 +185,9 @@ impl Columns {
         }
     }
 
-    /// Returns the y coordinate that a fraction of all keys reaches.
+    /// Returns the y coordinate that a fraction of all copies reaches.
     pub(crate) fn level(&self, share: f64) -> f64 {
-        self.baseline - share * self.full_height
+        self.floor - share * self.full_height
     }
 
     /// Returns the middle of a node's badge.
@@ -207,96 +199,24 @@ impl Columns {
         (self.spacing.0 * 0.43).max(1.0)
     }
 
-    /// Returns the top and the bottom of each tier.
-    pub(crate) fn tiers(&self) -> Vec<(f64, f64)> {
-        let top = self.baseline - self.height;
-        match self.copy_floor {
-            Some(floor) => vec![(top, floor), (floor + self.tier_gap, self.baseline)],
-            None => vec![(top, self.baseline)],
-        }
-    }
-
-    fn slot(&self, index: usize, slot: usize, floor: f64) -> Point {
+    fn slot(&self, index: usize, slot: usize) -> Point {
         let (row, along) = ((slot / self.across) as f64, (slot % self.across) as f64);
         (
             self.xs[index] + (along - (self.across - 1) as f64 / 2.0) * self.spacing.0,
-            floor - (row + 0.5) * self.spacing.1,
+            self.floor - (row + 0.5) * self.spacing.1,
         )
     }
 }
 
-/// A dot's node index and slot, before and after the change.
-type Slots = [(usize, usize); 2];
-
-/// Stacks the dots that stay at the bottom of each column. Above them are those that leave, and
-/// later those that arrive, grouped by where they come from.
-fn stack(scene: &Scene) -> Vec<Option<Slots>> {
-    let dots = &scene.dots.all;
-    let mut order: Vec<_> = (0..dots.len()).collect();
-    sorted::sort_by_key(&mut order, |&index| {
-        let dot = &dots[index];
-        let is_fine = !dot.state.lacks_quorum;
-        (dot.moves(), dot.from, dot.moves() || is_fine, dot.token)
-    });
-    let mut heights = [(); 2].map(|()| vec![0; scene.nodes.len()]);
-    let mut slots = vec![None; dots.len()];
-    for index in order {
-        let Some((from, to)) = scene
-            .index_of(dots[index].from)
-            .zip(scene.index_of(dots[index].to))
-        else {
-            continue;
-        };
-        slots[index] = Some([(from, heights[0][from]), (to, heights[1][to])]);
-        heights[0][from] += 1;
-        heights[1][to] += 1;
-    }
-    slots
-}
-
-fn tallest(slots: &[Option<Slots>]) -> usize {
-    let heights = slots.iter().flatten().flatten().map(|(_, slot)| slot + 1);
-    heights.max().unwrap_or(0)
-}
-
-/// Gives the scenes' columns one scale.
-pub(crate) fn share_scale(scenes: &mut [Scene]) {
-    let capacity = scenes.iter().map(|scene| tallest(&stack(scene))).max();
-    for scene in scenes {
-        scene.capacity = capacity.unwrap_or(0);
-    }
-}
-
-/// Stacks the other copies, grouped by primary. Returns each one's place, node index and slot.
-fn stack_copies(scene: &Scene) -> Vec<(CopyPlace, usize, usize)> {
-    let mut order: Vec<_> = scene.dots.all.iter().enumerate().collect();
-    sorted::sort_by_key(&mut order, |(_, dot)| (dot.replicas.first(), dot.token));
-    let mut heights = vec![0; scene.nodes.len()];
-    let mut places = Vec::new();
-    // The copies that a change gives up go on top, so that they leave no holes.
-    for is_kept in [true, false] {
-        for &(dot, key) in &order {
-            for (rank, (node, is_held)) in (1..).zip(key.copies()) {
-                if (rank < key.replicas.len()) == is_kept
-                    && let Some(index) = scene.index_of(node)
-                {
-                    let at = Point::default();
-                    places.push((
-                        CopyPlace {
-                            dot,
-                            node,
-                            is_held,
-                            at,
-                        },
-                        index,
-                        heights[index],
-                    ));
-                    heights[index] += 1;
-                }
-            }
-        }
-    }
-    places
+/// Returns the names in a row and the size of each, if this many `names` are legible in a column.
+fn name_grid((width, height): Point, names: usize) -> Option<(usize, Point)> {
+    (1..=2).find_map(|across| {
+        let size = (
+            width / across as f64,
+            (height / names.div_ceil(across) as f64).min(NAME_HEIGHT_MAX),
+        );
+        (size.0 >= NAME_SIZE_MIN.0 && size.1 >= NAME_SIZE_MIN.1).then_some((across, size))
+    })
 }
 
 /// Returns the ring's centre and radius, and the places of the actors if there are any.
@@ -349,25 +269,22 @@ impl Layout {
             levels: (outer, outer * 0.945),
             dot_radius: (outer * dot_size).max((outer / 60.0).min(2.0)),
             columns: None,
-            places: Vec::new(),
-            copies: Vec::new(),
+            on_ring: Vec::new(),
+            in_columns: Vec::new(),
+            labels: Vec::new(),
             actors,
         };
         if scene.named_keys().is_some() {
             layout.levels.1 = outer * 0.88;
         } else if !scene.nodes.is_empty() {
             layout.place_dots(scene);
+            layout.labels = names::place(scene, &layout);
         }
         layout
     }
 
     fn place_dots(&mut self, scene: &Scene) {
         let slots = stack(scene);
-        let copies = if scene.has_copies() {
-            stack_copies(scene)
-        } else {
-            Vec::new()
-        };
         // Beside a ring, modulo keeps the ring's scale.
         let radius = if scene.has_few_keys {
             self.levels.1
@@ -376,29 +293,36 @@ impl Layout {
         } else {
             self.levels.0 * 1.15
         };
-        let most = copies.iter().map(|(.., slot)| slot + 1).max().unwrap_or(0);
-        let columns = Columns::new(scene, self.projection.centre, radius, tallest(&slots), most);
-        let floor = columns.copy_floor.unwrap_or_default();
-        self.copies
-            .extend(copies.into_iter().map(|(place, index, slot)| CopyPlace {
-                at: columns.slot(index, slot, floor),
-                ..place
-            }));
+        let columns = Columns::new(scene, self.projection.centre, radius, tallest(&slots));
         let point = |(index, slot): (usize, usize)| {
             if scene.is_crowded() {
                 let node = &scene.nodes[index];
                 (columns.xs[index], columns.level(scene.share_of(node)))
             } else {
-                columns.slot(index, slot, columns.baseline)
+                columns.slot(index, slot)
             }
         };
-        let places = scene.dots.all.iter().zip(slots).map(|(dot, slots)| Places {
-            ring: (self.on_ring(scene, dot.token, dot.id as u8)).filter(|_| scene.has_ring()),
-            column: slots
-                .filter(|_| !scene.has_few_keys && (dot.moves() || !scene.is_crowded()))
-                .map(|[before, after]| (point(before), point(after))),
+        let in_columns = scene
+            .dots
+            .replicas
+            .iter()
+            .zip(slots)
+            .map(|(replica, [before, after])| {
+                let is_drawn = !scene.has_few_keys && (replica.moves() || !scene.is_crowded());
+                let before = before.or(after).filter(|_| is_drawn)?;
+                Some([point(before), point(after.unwrap_or(before))])
+            });
+        self.in_columns = in_columns.collect();
+        let on_ring = scene.dots.all.iter().map(|dot| {
+            let depth = if scene.has_names() {
+                NAMED_DEPTH
+            } else {
+                dot.id as u8
+            };
+            self.on_ring(scene, dot.token, depth)
+                .filter(|_| scene.has_ring())
         });
-        self.places = places.collect();
+        self.on_ring = on_ring.collect();
         self.columns = Some(columns);
     }
 
@@ -447,11 +371,19 @@ impl Layout {
             .is_some_and(|columns| y > columns.baseline)
     }
 
-    /// Returns where a dot rests in its primary's column.
-    pub(crate) fn in_column(&self, scene: &Scene, index: usize) -> Option<Point> {
-        let (before, after) = self.places.get(index)?.column?;
-        let is_pending = scene.dots.all[index].state.is_pending;
-        Some(if is_pending { before } else { after })
+    /// Iterates over the copies in the columns, as the index of the key and where the copy rests.
+    pub(crate) fn resting(&self, scene: &Scene) -> impl Iterator<Item = (usize, Point)> {
+        let places = scene.dots.replicas.iter().zip(&self.in_columns);
+        places.filter_map(|(replica, places)| {
+            replica.node()?;
+            Some((replica.dot, (*places)?[usize::from(!replica.is_pending)]))
+        })
+    }
+
+    /// Returns the node whose marker, column or badge is at a point.
+    pub(crate) fn node_at(&self, scene: &Scene, at: Point) -> Option<NodeId> {
+        self.marker_at(scene, at)
+            .or_else(|| Some(scene.nodes[self.column_at(at)?].id))
     }
 
     pub(crate) fn hit(&self, scene: &Scene, at: Point) -> Option<Target> {
@@ -500,12 +432,24 @@ impl Layout {
     }
 
     fn dot_near(&self, scene: &Scene, at: Point) -> Option<usize> {
-        let distances = self.places.iter().enumerate().flat_map(|(index, places)| {
-            let points = places.ring.into_iter().chain(self.in_column(scene, index));
-            points.map(move |point| (distance(point, at), index))
-        });
-        let held = self.copies.iter().filter(|copy| copy.is_held);
-        let distances = distances.chain(held.map(|copy| (distance(copy.at, at), copy.dot)));
+        if let Some(label) = self.labels.iter().find(|label| label.area.contains(at)) {
+            return Some(label.dot);
+        }
+        if let Some(columns) = self.columns.as_ref().filter(|it| it.has_names)
+            && let Some((index, _)) = self
+                .resting(scene)
+                .find(|it| names::Area::new(it.1, columns.spacing).contains(at))
+        {
+            return Some(index);
+        }
+        let on_ring = self
+            .on_ring
+            .iter()
+            .enumerate()
+            .filter_map(|(index, at)| Some((index, (*at)?)));
+        let distances = on_ring
+            .chain(self.resting(scene))
+            .map(|(index, point)| (distance(point, at), index));
         let (distance, index) = distances.min_by(|one, other| one.0.total_cmp(&other.0))?;
         (distance <= DOT_REACH).then_some(index)
     }

@@ -1,6 +1,7 @@
 //! Says in words what the picture shows.
 
-use super::dots::Dot;
+use super::dots::Replica;
+use super::layout::Layout;
 use super::scene::{Change, Presence, Scene};
 use crate::charts::Colour;
 use crate::charts::figure::Entry;
@@ -9,33 +10,34 @@ use crate::ui::text::plural;
 
 /// Explains the marks that are in the picture now.
 pub(crate) fn entries(scene: &Scene) -> Vec<Entry> {
-    let has = |is_counted: fn(&Dot) -> bool| scene.dots.all.iter().any(is_counted);
-    let has_moved = has(|dot| dot.moves() && !dot.state.is_pending);
+    let has = |is_counted: fn(&Replica) -> bool| scene.dots.replicas.iter().any(is_counted);
+    let has_moved = has(|it| it.moves() && it.from.is_some() && !it.is_pending);
+    let has_sizes = scene.has_copies() && !scene.is_crowded() && !scene.has_names();
     let entries = [
         (
-            !scene.has_few_keys,
+            !scene.has_few_keys && !scene.has_names(),
             "―",
             Colour::Muted,
-            if scene.has_copies() {
-                "Fair share of primaries"
-            } else {
-                "Fair share"
-            },
+            "Fair share",
         ),
+        (has_sizes, "●", Colour::Muted, "Primary"),
+        (has_sizes, "•", Colour::Muted, "Other copy"),
         (
-            scene.has_copies(),
-            "•",
-            Colour::Muted,
-            "A copy has its primary’s colour",
-        ),
-        (
-            !scene.has_few_keys
-                && has(|dot| dot.is_missing() || dot.copies().any(|(_, is_held)| !is_held)),
+            !scene.has_few_keys && has(|it| it.is_missing && it.to.is_some()),
             "○",
             Colour::Muted,
             "Not on that disk",
         ),
-        (has_moved, "○", Colour::Muted, "Where a key’s primary was"),
+        (
+            has_moved && !scene.has_names() && (has_sizes || !scene.has_copies()),
+            if has_sizes { "┄" } else { "○" },
+            Colour::Muted,
+            if scene.has_copies() {
+                "Before the change"
+            } else {
+                "Where a key was"
+            },
+        ),
         (
             has_moved && !scene.is_crowded(),
             "◍",
@@ -43,16 +45,20 @@ pub(crate) fn entries(scene: &Scene) -> Vec<Entry> {
             "Arrivals keep their old node’s colour",
         ),
         (
-            has(|dot| dot.moves() && dot.state.is_pending),
+            !scene.has_copies() && has(|it| it.moves() && it.is_pending),
             "·",
             Colour::Muted,
             "Yet to be transferred",
         ),
         (
-            has(|dot| dot.state.lacks_quorum),
+            scene.dots.all.iter().any(|dot| dot.state.lacks_quorum),
             "●",
-            Colour::Bad,
-            "No quorum among its replicas",
+            scene.alarm(),
+            if scene.is_readable {
+                "No quorum for writes"
+            } else {
+                "No quorum among its replicas"
+            },
         ),
         (!scene.dots.lost.is_empty(), "✕", Colour::Bad, "Lost key"),
         (
@@ -69,7 +75,7 @@ pub(crate) fn entries(scene: &Scene) -> Vec<Entry> {
 }
 
 /// Returns the line below the picture: what a dot stands for, and how many have moved.
-pub(crate) fn caption(scene: &Scene) -> String {
+pub(crate) fn caption(scene: &Scene, layout: &Layout) -> String {
     if scene.named_keys().is_some() {
         return "Every key in view, and the range that it hashes into.".to_owned();
     }
@@ -83,26 +89,46 @@ pub(crate) fn caption(scene: &Scene) -> String {
     let (dots, Some(keys)) = (scene.dots.all.len() as u64, scene.dots.total_keys) else {
         return "The keys have not been sampled yet.".to_owned();
     };
+    if layout
+        .columns
+        .as_ref()
+        .is_some_and(|columns| columns.has_names)
+    {
+        if !scene.has_tokens {
+            return "Each key is in its primary’s column.".to_owned();
+        }
+        let roles = if scene.has_copies() {
+            "Filled names are primaries. "
+        } else {
+            ""
+        };
+        return format!("{roles}Select a key to follow it clockwise.");
+    }
     let scale = match ratio(keys, dots).round() as u64 {
         _ if keys <= dots => "One dot per key.".to_owned(),
         0..=2 => format!("The dots are {} of the keys.", count(dots)),
         each => format!("One dot per {} keys.", count(each)),
     };
-    let moving = scene.dots.count(Dot::moves);
-    let arrived = scene.dots.count(|dot| dot.moves() && !dot.state.is_pending);
-    let share = format!("{} of {}", count(moving), plural(dots, "dot", "dots"));
+    let has_sizes = scene.has_copies() && !scene.is_crowded();
+    let moving = scene.dots.count(Replica::moves);
+    let arrived = scene.dots.count(|it| it.moves() && !it.is_pending);
+    let share = format!(
+        "{} of {}",
+        count(moving),
+        plural(scene.dots.count(|it| it.to.is_some()), "dot", "dots")
+    );
     match scene.change {
         Change::Hidden if scene.is_crowded() => {
-            format!("{scale} Each bar counts a node’s primaries.")
+            format!("{scale} Each bar counts what a node holds.")
+        }
+        Change::Hidden if has_sizes => {
+            format!("{scale} Large dots are primaries, small ones other copies.")
         }
         Change::Hidden if !scene.has_ring() => format!("{scale} Each is in its primary’s column."),
-        Change::Hidden if scene.has_copies() => {
-            format!("{scale} Each is on the ring and in its replicas’ columns.")
-        }
         Change::Hidden => format!("{scale} Each is on the ring and in its primary’s column."),
-        _ if arrived < moving => {
-            format!("{scale} Moving: {share}, {} so far.", count(arrived))
-        }
+        _ if arrived < moving => format!("{scale} Moving: {share}, {} so far.", count(arrived)),
+        _ if has_sizes => format!("{scale} Large dots are primaries. Moved: {share}."),
+        _ if scene.has_copies() => format!("{scale} Moved: {share}."),
         _ => format!("{scale} With a new primary: {share}."),
     }
 }
@@ -116,9 +142,9 @@ pub(crate) fn summary(scene: &Scene) -> String {
         })
         .map(|node| {
             format!(
-                " {} is furthest over its fair share, as primary for {}.",
+                " {} is furthest over its fair share: it holds {}.",
                 node.name,
-                node.load()
+                scene.load_of(node)
             )
         });
     let keys = scene

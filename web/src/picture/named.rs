@@ -3,6 +3,7 @@
 use yew::{Html, html};
 
 use super::layout::Layout;
+use super::names::Area;
 use super::scene::Scene;
 use crate::charts::geometry::{Point, circle, px};
 use crate::charts::labels::{label, shorten, width_of};
@@ -18,10 +19,16 @@ pub(super) fn draw(scene: &Scene, layout: &Layout) -> Option<Html> {
     let others = stored.filter(|&(token, _)| pinned.is_none_or(|pin| pin.0 != token));
     // On a small ring, a name would cover the cards. Their title has it.
     let has_room = layout.is_large() || !scene.has_few_keys;
-    let mut taken: Vec<(Point, f64)> = Vec::new();
+    let mut taken = Vec::from_iter(layout.labels.iter().map(|label| label.area));
     let on_ring = pinned
         .into_iter()
         .chain(others)
+        .filter(|&(token, _)| {
+            !layout
+                .labels
+                .iter()
+                .any(|it| scene.dots.all[it.dot].token == token)
+        })
         .filter_map(|(token, name)| {
             let offset = scene.window.offset_of(position(token))?;
             let text = shorten(name, layout.levels.0 * 0.4);
@@ -29,10 +36,9 @@ pub(super) fn draw(scene: &Scene, layout: &Layout) -> Option<Html> {
             let (sin, cos) = (layout.projection.turn(offset) * std::f64::consts::TAU).sin_cos();
             let depth = 6.0 + sin.abs() * half + cos.abs() * HALF_HEIGHT;
             let at = layout.projection.point(offset, layout.beyond(depth));
-            let is_free = taken.iter().all(|&((x, y), other)| {
-                (x - at.0).abs() > half + other || (y - at.1).abs() > 2.0 * HALF_HEIGHT
-            });
-            taken.extend(is_free.then_some((at, half)));
+            let area = Area::new(at, (2.0 * half, 2.0 * HALF_HEIGHT));
+            let is_free = !taken.iter().any(|other| other.overlaps(area));
+            taken.extend(is_free.then_some(area));
             Some(html! {
                 <g data-user-key={name.to_owned()}>
                     { circle("o-key", layout.on_band(offset), 6.0) }

@@ -25,8 +25,8 @@ pub(super) fn pin(scene: &Scene, layout: &Layout, names_roles: bool) -> Option<H
     // The key restarts the animation for each token.
     Some(html! {
         <g key={pin.token.0} data-layer="pin">
+            if scene.window.is_whole() && !pin.replicas.is_empty() { { walk(scene, layout, pin) } }
             if scene.has_markers() {
-                if !pin.replicas.is_empty() { { walk(scene, layout, pin) } }
                 { to_replicas(scene, layout, None, &pin.replicas) }
                 { circle("o-key", layout.on_band(offset), 6.0) }
             } else {
@@ -53,7 +53,11 @@ fn walk(scene: &Scene, layout: &Layout, pin: &Pin) -> Html {
     path.line(
         (0..=sides as u32).map(|side| layout.on_band(start + length * f64::from(side) / sides)),
     );
-    let radius = layout.marker_radius(scene);
+    let radius = if scene.has_markers() {
+        layout.marker_radius(scene)
+    } else {
+        0.0
+    };
     let stops = stops.iter().map(|&offset| {
         let reached = (offset - start) / length.max(f64::EPSILON);
         html! {
@@ -87,15 +91,19 @@ fn roles(scene: &Scene, layout: &Layout, replicas: &[NodeId]) -> Html {
     words.collect()
 }
 
-/// Circles a dot on the ring and in its column, and joins it to its replicas.
+/// Circles a dot on the ring and in its columns, and joins it to its replicas.
 pub(super) fn trace(scene: &Scene, layout: &Layout, index: usize) -> Option<Html> {
-    let (dot, on_ring) = (scene.dots.all.get(index)?, layout.places.get(index)?.ring);
-    let in_column = layout.in_column(scene, index);
-    let circles = on_ring.into_iter().chain(in_column);
+    let (dot, on_ring) = (scene.dots.all.get(index)?, *layout.on_ring.get(index)?);
+    let copies = layout
+        .resting(scene)
+        .filter(|it| it.0 == index)
+        .map(|it| it.1);
+    let has_names = layout.columns.as_ref()?.has_names;
+    let circles = Vec::from_iter(on_ring.into_iter().chain(copies.filter(|_| !has_names)));
     Some(html! {
         <g data-layer="trace">
-            { to_replicas(scene, layout, Some(on_ring.or(in_column)?), &dot.replicas) }
-            { for circles.map(|at| circle("c-cursor", at, 6.0)) }
+            { to_replicas(scene, layout, circles.first().copied(), &dot.replicas) }
+            { for circles.iter().map(|&at| circle("c-cursor", at, 6.0)) }
         </g>
     })
 }

@@ -5,13 +5,14 @@ use std::rc::Rc;
 use ringlab_core::ring::NodeId;
 use ringlab_core::ring::hash::Token;
 use ringlab_core::sorted;
-use ringlab_sim::engine::protocol::KeyLoad;
+use ringlab_sim::engine::protocol::{KeyLoad, NAMED_KEYS_MAX};
 use ringlab_sim::lab::protocol::Ownership;
 
 use super::dots::Dots;
 use super::window::Window;
 use crate::charts::{Colour, Span, position, spans_from_points};
-use crate::ui::numbers::percent;
+use crate::ui::numbers::{count, percent};
+use crate::ui::text::plural;
 
 /// With more nodes than this, a column has too few dots to show its height.
 pub(crate) const COLUMNS_MAX: usize = 24;
@@ -28,7 +29,7 @@ pub(crate) struct Node {
     /// A word such as `crashed` or `joining`, unless the node is simply up.
     pub status: Option<&'static str>,
     pub presence: Presence,
-    /// The fraction of the keys for which it is the primary now.
+    /// The fraction of all copies that it holds now.
     pub share: f64,
     /// The fraction that its weight calls for.
     pub fair: f64,
@@ -37,14 +38,14 @@ pub(crate) struct Node {
     pub zone: Option<String>,
 }
 
-/// A node's primaries, for a picture that [shows counts](Scene::shows_counts).
+/// The copies on a node, for a picture that [shows counts](Scene::shows_counts).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Keys {
     pub count: u64,
     /// What the last change added to the count.
     pub gained: i64,
-    /// The copies that it holds for other primaries, and what the change added to those.
-    pub other_copies: (u64, i64),
+    /// The keys whose primary it is, if that is known.
+    pub primaries: Option<u64>,
     /// Whether that change added or removed the node.
     pub has_come_or_gone: bool,
 }
@@ -65,10 +66,6 @@ impl Node {
             || self.name.clone(),
             |status| format!("{} ({status})", self.name),
         )
-    }
-
-    pub(crate) fn load(&self) -> String {
-        format!("{} of the keys", percent(self.share))
     }
 
     pub(crate) const fn is_unreachable(&self) -> bool {
@@ -193,8 +190,10 @@ pub(crate) struct Scene {
     pub reduced_motion: bool,
     /// Whether positions are Ringlab's tokens, so that each range ends at a virtual node.
     pub has_tokens: bool,
-    /// Whether to draw each key's other copies, above the primaries.
-    pub shows_copies: bool,
+    /// Whether the keys without a quorum lack only that for writes.
+    pub is_readable: bool,
+    /// Whether to say in the picture that nodes can be selected.
+    pub invites: bool,
     /// Whether to write the number of keys above each column.
     pub shows_counts: bool,
     /// Whether to draw the user, the client and the coordinator.
@@ -215,13 +214,36 @@ impl Scene {
         self.change != Change::Modulo && !self.ranges.all.is_empty()
     }
 
-    /// Returns whether the columns have an upper tier for the copies.
+    /// Returns whether the columns have more than each key's primary.
     pub(crate) fn has_copies(&self) -> bool {
-        let is_replicated = |dot: &super::dots::Dot| dot.replicas.len().max(dot.former.len()) > 1;
-        self.shows_copies
-            && !self.is_crowded()
+        !self.has_few_keys && self.dots.replicas.len() > self.dots.all.len()
+    }
+
+    /// Returns whether the keys are few enough to be drawn by name.
+    pub(crate) fn has_names(&self) -> bool {
+        let keys = self.dots.all.len() as u64;
+        (1..=NAMED_KEYS_MAX).contains(&keys)
+            && self.dots.total_keys == Some(keys)
             && !self.has_few_keys
-            && self.dots.all.iter().any(is_replicated)
+    }
+
+    /// Describes what a node holds.
+    pub(crate) fn load_of(&self, node: &Node) -> String {
+        let whole = if self.has_copies() {
+            "all copies"
+        } else {
+            "the keys"
+        };
+        let share = format!("{} of {whole}", percent(node.share));
+        match node.keys.primaries.filter(|_| self.has_copies()) {
+            _ if !self.shows_counts => share,
+            Some(primaries) => format!(
+                "{share} ({}), and is the primary of {}",
+                count(node.keys.count),
+                plural(primaries, "key", "keys")
+            ),
+            None => format!("{share} ({})", count(node.keys.count)),
+        }
     }
 
     pub(crate) fn index_of(&self, id: NodeId) -> Option<usize> {
@@ -294,6 +316,15 @@ impl Scene {
         (window.total_keys <= window.keys.len() as u64).then_some(&window.keys)
     }
 
+    /// Returns the colour of the keys without a quorum.
+    pub(crate) const fn alarm(&self) -> Colour {
+        if self.is_readable {
+            Colour::Warn
+        } else {
+            Colour::Bad
+        }
+    }
+
     /// Returns the colour of a node's ranges.
     pub(crate) fn range_colour(&self, id: NodeId) -> Colour {
         match self.node(id) {
@@ -339,7 +370,8 @@ impl Scene {
 /// Leaves out the removed nodes that no dot comes from.
 pub(crate) fn drawn_nodes(nodes: &[Node], dots: &Dots) -> Rc<Vec<Node>> {
     let is_drawn = |node: &&Node| {
-        node.presence != Presence::Removed || dots.all.iter().any(|dot| dot.from == node.id)
+        node.presence != Presence::Removed
+            || dots.replicas.iter().any(|it| it.from == Some(node.id))
     };
     Rc::new(nodes.iter().filter(is_drawn).cloned().collect())
 }

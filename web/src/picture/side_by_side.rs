@@ -2,12 +2,13 @@
 
 use std::rc::Rc;
 
+use ringlab_core::ring::NodeId;
 use ringlab_sim::lab::protocol::KeySample;
 use yew::prelude::*;
 
 use super::dots::Dots;
-use super::layout::share_scale;
 use super::scene::{Change, Node, Ranges, Scene, drawn_nodes};
+use super::stacks::share_scale;
 use super::thumbnail::{Thumbnail, use_replay};
 use crate::engine::state::Section;
 
@@ -16,9 +17,10 @@ pub(crate) struct Props {
     pub ranges: Rc<Ranges>,
     pub nodes: Rc<Vec<Node>>,
     pub sample: Section<KeySample>,
-    /// The fraction of the keys that change primary on the ring, and under `hash mod n`.
+    /// The fraction of the copies that move on the ring, and under `hash mod n`.
     pub moved: [f64; 2],
     pub reduced_motion: bool,
+    pub on_select: Callback<NodeId>,
 }
 
 #[component]
@@ -48,9 +50,9 @@ pub(crate) fn SideBySide(props: &Props) -> Html {
     let [ring, modulo] = scenes;
     html! {
         <div class="side-by-side">
-            <Thumbnail title="Consistent hashing" moved={props.moved[0]} scene={ring} />
-            <Thumbnail title="hash mod n" moved={props.moved[1]} scene={modulo} />
-            <p class="muted small">{ "The same keys, change and scale. The columns count primaries, and in them a dot keeps its old node’s colour. " }{ replay }</p>
+            <Thumbnail title="Consistent hashing" moved={props.moved[0]} scene={ring} on_select={props.on_select.clone()} />
+            <Thumbnail title="hash mod n" moved={props.moved[1]} scene={modulo} on_select={props.on_select.clone()} />
+            <p class="muted small">{ "The same keys, change and scale. What moves keeps its old node’s colour. Select a node to break or change it. " }{ replay }</p>
         </div>
     }
 }

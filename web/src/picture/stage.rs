@@ -24,12 +24,13 @@ use crate::request::envelopes::{self, Envelope};
 use crate::request::player::{Player, narration};
 use crate::request::story::HASH_STEP;
 use crate::state::Focus;
-use crate::ui::numbers::{count, percent, token};
+use crate::ui::numbers::{percent, token};
 use crate::ui::prose::prose;
 use crate::ui::text;
 
 const KEYBOARD_HELP: &str = "Ring. Plus and minus zoom, 0 resets, left and right pan, up and down go through the nodes, Enter selects.";
-const FIXED_KEYBOARD_HELP: &str = "Ring. Up and down go through the nodes, Enter selects.";
+const FIXED_KEYBOARD_HELP: &str =
+    "Ring. Up and down go through the nodes, Enter selects. Left and right go through named keys.";
 
 /// What the pointer or the arrow keys are on, and where its tooltip goes.
 type Hover = UseStateHandle<Option<(Target, Point)>>;
@@ -154,7 +155,7 @@ pub(crate) fn Stage(props: &Props) -> Html {
             } else if let Some(player) = &props.player {
                 { narration(player) }
             } else {
-                <p class="ownership-caption">{ prose(&caption(&scene)) }</p>
+                <p class="ownership-caption">{ prose(&caption(&scene, &layout)) }</p>
             }
         </div>
     }
@@ -196,8 +197,14 @@ fn use_pointer(
                 None => hover.set(layout.hit(&props.scene, at).map(|target| (target, at))),
             },
             kind => {
-                if kind == "pointerup" && element.has_pointer_capture(id) && !gesture.has_moved {
-                    props.pick(layout.hit(&props.scene, at));
+                if kind == "pointerup" && gesture.is_click(id) {
+                    // A finger covers many dots, so it means their column.
+                    let is_coarse = event.pointer_type() == "touch" && !props.scene.has_names();
+                    let node = layout.node_at(&props.scene, at).filter(|_| is_coarse);
+                    props.pick(
+                        node.map(Target::Node)
+                            .or_else(|| layout.hit(&props.scene, at)),
+                    );
                 }
                 gesture.release(id);
                 hover.set(None);
@@ -224,6 +231,20 @@ fn handle_key(event: &KeyboardEvent, props: &Props, layout: &Layout, hover: &Hov
         "+" | "=" => props.shift(Move::IN),
         "-" => props.shift(Move::OUT),
         "0" => props.shift(Move::Reset),
+        key @ ("ArrowLeft" | "ArrowRight") if scene.has_names() && scene.window.is_whole() => {
+            let dots = &scene.dots.all;
+            let pinned = dots
+                .iter()
+                .position(|dot| scene.pin.as_ref().is_some_and(|pin| pin.token == dot.token));
+            let step = if key == "ArrowLeft" {
+                dots.len() - 1
+            } else {
+                1
+            };
+            props.pick(Some(Target::Dot(
+                pinned.map_or(0, |index| (index + step) % dots.len()),
+            )));
+        }
         "ArrowLeft" => props.shift(Move::BACK),
         "ArrowRight" => props.shift(Move::FORWARD),
         "ArrowDown" => visit(current.map_or(0, |index| (index + 1) % nodes)),
@@ -248,15 +269,9 @@ fn tooltip(
     shows_tokens: bool,
 ) -> Option<Html> {
     let (title, detail) = match target {
-        Target::Node(id) => scene.node(id).map(|node| {
-            let keys = scene
-                .shows_counts
-                .then(|| format!(" ({})", count(node.keys.count)));
-            (
-                node.title(),
-                format!("Primary for {}{}", node.load(), keys.unwrap_or_default()),
-            )
-        })?,
+        Target::Node(id) => scene
+            .node(id)
+            .map(|node| (node.title(), format!("Holds {}", scene.load_of(node))))?,
         Target::Dot(index) => {
             let dot = scene.dots.all.get(index)?;
             (dot.name(), whereabouts(scene, dot))

@@ -8,9 +8,9 @@ use yew::prelude::*;
 
 use super::ColoursByName;
 use super::dots::Dots;
-use super::layout::share_scale;
 use super::legend;
-use super::scene::{Change, Keys, Node, Presence, Ranges, Scene};
+use super::scene::{Change, Keys, Node, Pin, Presence, Ranges, Scene};
+use super::stacks::share_scale;
 use super::stage::Stage;
 use super::thumbnail::{Thumbnail, use_replay};
 use crate::charts::figure::Entry;
@@ -47,6 +47,8 @@ pub(crate) struct ClusterDrawing {
     pub ranges: Vec<Span>,
     /// Whether the ranges are those of Ringlab's ring.
     pub has_tokens: bool,
+    /// Whether every node has said how many copies it holds.
+    pub has_counts: bool,
     /// `None` until the keys could be sampled.
     pub sample: Option<KeySample>,
     /// The state of each sampled key.
@@ -72,7 +74,7 @@ pub(crate) fn ClusterFigure(props: &ClusterProps) -> Html {
             None => Dots::default(),
         }),
         has_tokens: drawing.has_tokens,
-        shows_copies: true,
+        shows_counts: drawing.has_counts,
         ..Scene::default()
     });
     html! { <Figure title={&props.title} {scene} export=false /> }
@@ -121,19 +123,30 @@ struct FigureProps {
 #[component]
 fn Figure(props: &FigureProps) -> Html {
     let (figure, reduced_motion) = (use_node_ref(), use_shared().reduced_motion);
-    let (selected, (replays, replay)) = (use_state_eq(|| None), use_replay(reduced_motion));
+    let (focus, (replays, replay)) = (use_state_eq(Focus::default), use_replay(reduced_motion));
+    let selected = props
+        .scene
+        .nodes
+        .iter()
+        .find(|node| *focus == Focus::Node(node.id));
+    let pinned = props
+        .scene
+        .dots
+        .all
+        .iter()
+        .find(|dot| *focus == Focus::Token(dot.token));
     let scene = Scene {
-        selected: selected.filter(|&id| props.scene.node(id).is_some()),
+        selected: selected.map(|node| node.id),
+        pin: pinned.filter(|_| props.scene.has_tokens).map(|dot| Pin {
+            token: dot.token,
+            replicas: dot.replicas.clone(),
+            key: Some(dot.name()),
+        }),
         replays,
         reduced_motion,
         ..Scene::clone(&props.scene)
     };
-    let on_focus = use_callback(selected.setter(), |focus, selected| {
-        selected.set(match focus {
-            Focus::Node(node) => Some(node),
-            Focus::Ring | Focus::Token(_) => None,
-        });
-    });
+    let on_focus = use_callback(focus.setter(), |next, focus| focus.set(next));
     let listed = scene
         .nodes
         .iter()
@@ -172,7 +185,7 @@ fn names(placement: &Placement) -> Vec<String> {
 }
 
 fn scene_of(placement: &Placement) -> Scene {
-    let dots = Dots::new(&placement.sample, &[], Change::Shown);
+    let dots = Dots::of_primaries(&placement.sample);
     let tags = Tags::new(placement.nodes.iter().map(|node| distinctive(&node.name)));
     let nodes = placement.nodes.iter().zip(1..).filter_map(|(node, id)| {
         let (id, is_member) = (NodeId(id), node.fair > 0.0 || node.share > 0.0);

@@ -8,8 +8,8 @@ use ringlab_sim::lab::protocol::{self, KeySample, KeyState, SampledKey};
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
+use super::departures::{Departures, progress};
 use super::dots::Dots;
-use super::flights::Departures;
 use super::gestures::Gesture;
 use super::layout::{Layout, Target};
 use super::scene::{Change, Ranges, Scene};
@@ -129,14 +129,43 @@ fn every_node_range_and_dot_is_hit_where_it_is_drawn() {
             };
             assert_eq!(scene.owner_at(token), Some(node));
         }
-        for (index, places) in layout.places.iter().enumerate() {
-            for at in places
-                .ring
-                .into_iter()
-                .chain(layout.in_column(&scene, index))
-            {
-                assert_eq!(layout.hit(&scene, at), Some(Target::Dot(index)));
-            }
+        let on_ring = layout.on_ring.iter().flatten().copied().enumerate();
+        for (index, at) in on_ring.chain(layout.resting(&scene)) {
+            assert_eq!(layout.hit(&scene, at), Some(Target::Dot(index)));
+        }
+    }
+}
+
+#[test]
+fn two_dozen_long_names_each_get_a_place_that_selects_their_key() {
+    for (size, stride) in [
+        ((366.0, 392.0), 25),
+        ((366.0, 392.0), 4),
+        ((680.0, 514.0), 1),
+    ] {
+        let mut sample = sample(5);
+        sample.keys = sample.keys.into_iter().step_by(stride).take(24).collect();
+        sample.total_keys = 24;
+        for key in &mut sample.keys {
+            key.key.extend("W東京".repeat(9).bytes());
+        }
+        let scene = Scene {
+            dots: Rc::new(Dots::new(&sample, &[], Change::Hidden)),
+            has_actors: true,
+            ..scene(5)
+        };
+        let layout = Layout::new(&scene, size);
+        assert_eq!(layout.labels.len(), 24);
+        for (index, label) in layout.labels.iter().enumerate() {
+            assert!(
+                layout.labels[..index]
+                    .iter()
+                    .all(|other| !other.area.overlaps(label.area))
+            );
+            assert_eq!(
+                layout.hit(&scene, label.area.middle),
+                Some(Target::Dot(label.dot))
+            );
         }
     }
 }
@@ -173,15 +202,14 @@ fn dot_leaves_only_once_its_key_has_arrived() {
     let mut pending = KeyState::default();
     pending.is_pending = true;
     let [waiting, arrived] =
-        [pending, KeyState::default()].map(|state| Dots::new(&sample, &[state], Change::Shown).all);
+        [pending, KeyState::default()].map(|state| Dots::new(&sample, &[state], Change::Shown));
 
     let mut departures = Departures::default();
-    departures.update(&waiting, 0.0);
-    assert_eq!(departures.progress(&waiting[0], 60_000.0), 0.0);
-    departures.update(&arrived, 60_000.0);
-    assert_eq!(departures.progress(&arrived[0], 60_000.0), 0.0);
-    departures.update(&arrived, 62_000.0);
-    assert_eq!(departures.progress(&arrived[0], 62_000.0), 1.0);
+    let mut at = |dots, ms| progress(departures.update(dots, ms)[0], ms);
+    assert_eq!(at(&waiting, 0.0), 0.0);
+    assert_eq!(at(&waiting, 60_000.0), 0.0);
+    assert_eq!(at(&arrived, 60_000.0), 0.0);
+    assert_eq!(at(&arrived, 62_000.0), 1.0);
 }
 
 #[test]

@@ -10,7 +10,7 @@ mod figures;
 mod remedies;
 pub(crate) mod headline;
 mod held;
-mod history;
+pub(crate) mod history;
 mod inside;
 pub(crate) mod key_form;
 mod lesson;

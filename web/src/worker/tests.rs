@@ -116,7 +116,7 @@ impl Page {
         })
     }
 
-    fn rows(&self) -> Vec<NodeRow> {
+    pub(crate) fn rows(&self) -> Vec<NodeRow> {
         present(self.state.nodes.get().expect("a complete frame"))
             .cloned()
             .collect()
@@ -214,9 +214,10 @@ fn a_takeover_reports_the_join_that_it_includes() {
     let cost = change::cost(
         page.state.change.get().expect("a change"),
         &page.state.frame.merged,
+        true,
     );
     assert!(
-        cost.starts_with("Adding node5 and removing node3 changed"),
+        cost.starts_with("Adding node5 and removing node3 transferred"),
         "{cost}"
     );
 }
@@ -301,8 +302,8 @@ fn check(page: &Page, context: &str) {
         state
             .change
             .get()
-            .map(|report| change::cost(report, &state.frame.merged)),
-        balance::most_copies(table)
+            .map(|report| change::cost(report, &state.frame.merged, false)),
+        balance::fullest(table)
     );
     let context = format!("{context}: {text}");
 
@@ -344,13 +345,12 @@ fn check(page: &Page, context: &str) {
         if state.transfer.is_none() && row.condition == Condition::Well {
             assert_eq!(primaries, row.primary.keys, "{context}");
         }
-        if text.contains(&format!(
-            "{} holds the most copies, {}",
-            row.name,
-            count(row.held.keys)
-        )) {
-            let rivals = rows.iter().filter(|other| other.held.keys >= row.held.keys);
-            assert_eq!(rivals.count(), 1, "{context}");
+        if table.effective.0 > 1 && text.contains(&format!("The fullest, {},", row.name)) {
+            assert!(
+                rows.iter()
+                    .all(|it| it.fair == 0.0 || it.held.keys <= row.held.keys),
+                "{context}"
+            );
         }
     }
     if let Some(report) = state

@@ -12,13 +12,14 @@ use crate::mechanisms::versions::has_forked;
 use crate::request::{Card, CardState, NodeCards, Player};
 use crate::ui::text::{brief, list, plural};
 
-/// With up to this many keys and nodes, the cards take the place of the columns.
+/// In a cluster that began empty, the cards take the place of the columns up to this many keys and nodes.
 const FEW_KEYS: u64 = 12;
 const FEW_NODES: usize = 8;
 
 pub(crate) fn has_few_keys(state: &EngineState) -> bool {
     state.nodes.get().is_some_and(|table| {
-        table.total.keys.max(state.frame.loaded_keys) <= FEW_KEYS
+        state.frame.loaded_keys == 0
+            && table.total.keys <= FEW_KEYS
             && present(table).count() <= FEW_NODES
     })
 }

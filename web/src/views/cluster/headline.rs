@@ -8,7 +8,7 @@ use yew::prelude::*;
 
 use super::cards::has_few_keys;
 use super::faults::can_heal;
-use super::nodes::current::is_planned;
+use super::nodes::current::{has_copies, is_planned};
 use super::nodes::model::name_of;
 use super::playback::{Replay, replay};
 use super::summary::{balance, change, health};
@@ -54,7 +54,8 @@ fn sentences(
     let PanelProps { state, view, .. } = panel;
     let frame = &state.frame;
     // The history states the cost of a change, which leaves this line to the balance.
-    let change = state.change.get().filter(|_| !panel.has_history());
+    let change = change::latest(state).filter(|_| !panel.has_history());
+    let change = change.as_ref();
     let tone = health::tone(&frame.health, &frame.impairments);
     let has_failed_test = frame
         .test
@@ -62,7 +63,7 @@ fn sentences(
         .is_some_and(|test| test.failure.is_some());
     let second = match change {
         _ if tone != Tone::Good => health::impact(&frame.health),
-        Some(change) => change::cost(change, &frame.merged),
+        Some(change) => change::cost(change, &frame.merged, has_copies(state)),
         None if has_failed_test => "The application's test failed: see the Test tab.".to_owned(),
         None if has_few_keys(state) && (table.total.keys > 0 || panel.lesson.is_some()) => {
             let (n, r, w) = table.effective;
@@ -71,19 +72,15 @@ fn sentences(
                 plural(n.into(), "replica", "replicas")
             )
         }
-        None if is_planned(state) => "A change is in progress.".to_owned(),
+        None if is_planned(state) || has_copies(state) && state.transfer.is_some() => {
+            "A change is in progress.".to_owned()
+        }
         None => balance::fullest(table),
     };
     let mut details = health::details(&frame.health);
     details.extend(health::failures(table, &frame.health));
-    match change.filter(|_| tone == Tone::Good) {
-        Some(change) if change.moved.keys > 0 && table.effective.0 > 1 => {
-            details.push(change::copies(change))
-        }
-        None if tone == Tone::Good && !has_few_keys(state) => {
-            details.extend(balance::most_copies(table))
-        }
-        _ => {}
+    if tone == Tone::Good && has_copies(state) {
+        details.extend(change.and_then(change::primaries));
     }
     details.extend(state.change.get().and_then(change::data_loss));
     if view.has_details && frame.health.down.is_empty() && !has_few_keys(state) {
@@ -149,7 +146,7 @@ pub(crate) fn activity(panel: &PanelProps, engine: &EngineHandle) -> Option<Html
                 if let Some(error) = error {
                     <Notice tone={Tone::Bad}>
                         { error }
-                        { has_remedies.then(|| remedies::buttons(remedies::for_wiped_disk(panel), engine)) }
+                        { has_remedies.then(|| remedies::buttons(remedies::for_unreachable_node(panel), engine)) }
                     </Notice>
                 }
                 { work }

@@ -10,16 +10,23 @@ use super::PanelProps;
 use super::headline::{activity, needs_attention};
 use super::inside::use_mechanism;
 use crate::engine::state::EngineState;
-use crate::history::{Change, Entries, History, TITLE, result};
+use crate::history::{Change, Entries, History, Pending, Progress, TITLE, result};
 use crate::hooks::{action, use_dispatch, use_engine};
 use crate::mechanisms::Mechanism;
 use crate::state::Action;
 use crate::views::keys::KeyPicker;
 
-/// Returns the id of the change in progress.
-fn pending(state: &EngineState) -> Option<u32> {
-    let latest = state.entries().iter().rfind(|entry| !entry.is_fault())?;
-    state.transfer.is_some().then_some(latest.id)
+/// Returns the change in progress.
+pub(crate) fn pending(state: &EngineState) -> Option<Pending> {
+    state.transfer.as_ref()?;
+    Some(Pending {
+        id: Change::last_of_layout(state.entries())?.after.id,
+        progress: if state.frame.blockers.is_empty() {
+            Progress::Running
+        } else {
+            Progress::Blocked
+        },
+    })
 }
 
 #[component]

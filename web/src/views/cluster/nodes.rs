@@ -14,7 +14,7 @@ use ringlab_sim::spec::NODES_MAX;
 use yew::prelude::*;
 
 use self::add::AddNode;
-use self::current::{is_measured, is_planned, with_actual_requests};
+use self::current::{copies, is_measured, is_planned, with_actual_requests};
 use self::model::{present, row_of};
 use self::table::{Columns, NodeList};
 use super::PanelProps;
@@ -58,11 +58,12 @@ pub(super) fn Nodes(props: &PanelProps) -> Html {
                 <NodeList
                     table={table.clone()}
                     is_planned={is_planned(state)}
+                    copies={copies(table, state)}
                     is_measured={is_measured(state)}
                     statuses={Vec::from_iter(table.rows.iter().map(|row| status(row, &state.frame)))}
                     columns={*columns}
                 />
-                { report::report(table, state.change.get(), is_measured(state)) }
+                { report::report(table, state) }
             </div>
             if let Some(node) = view.selected() {
                 <NodePanel key={node.0} ..props.clone() />

@@ -32,17 +32,23 @@ pub(super) fn for_change(panel: &PanelProps) -> Vec<(String, Control)> {
     ways
 }
 
-/// Returns each way to be rid of a wiped disk, which can keep the ring from being rebuilt.
-pub(super) fn for_wiped_disk(panel: &PanelProps) -> Vec<(String, Control)> {
+/// Returns each way to be rid of an unreachable node, which keeps the ring from being rebuilt.
+pub(super) fn for_unreachable_node(panel: &PanelProps) -> Vec<(String, Control)> {
     let mut rows = panel.state.nodes.get().into_iter().flat_map(present);
-    let Some(row) = rows.find(|row| row.condition == Condition::Wiped) else {
+    let Some(row) = rows.find(|row| !matches!(row.condition, Condition::Well | Condition::Blank))
+    else {
         return Vec::new();
     };
-    let restart = (
-        format!("Restart {}", row.name),
-        Fault::Restart(row.id).into(),
-    );
-    [restart].into_iter().chain(giving_up(panel, row)).collect()
+    let (label, fault) = match row.condition {
+        Condition::Apart => ("End the partition".to_owned(), Fault::Partition(Vec::new())),
+        Condition::Paused => (format!("Resume {}", row.name), Fault::Resume(row.id)),
+        _ => (format!("Restart {}", row.name), Fault::Restart(row.id)),
+    };
+    let mut ways = vec![(label, fault.into())];
+    if is_stopped(row) {
+        ways.extend(giving_up(panel, row));
+    }
+    ways
 }
 
 /// A removal would keep waiting for a node that has the last copy of some key.

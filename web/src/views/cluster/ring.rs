@@ -10,7 +10,9 @@ use std::rc::Rc;
 
 use ringlab_core::ring::NodeId;
 use ringlab_core::ring::hash::token;
-use ringlab_sim::engine::protocol::{Command, Condition, Inspect, Inspection, NodeState, Setting};
+use ringlab_sim::engine::protocol::{
+    Command, Condition, Inspect, Inspection, NAMED_KEYS_MAX, NodeState, Setting, UndoAction,
+};
 use ringlab_sim::lab::protocol::ActionKind;
 use yew::prelude::*;
 
@@ -21,7 +23,8 @@ use super::held::{self, HeldMessages};
 use super::history::{ClusterResult, use_past_change};
 use super::key_form::tally;
 use super::node_actions::NodeActions;
-use super::nodes::current::{is_planned, keys_now};
+use super::nodes::current::{has_copies, is_planned, keys_now};
+use super::nodes::model::fair_held;
 use super::{Feature, FrameProps, cards};
 use crate::engine::state::{EngineState, Throttled};
 use crate::history::Change;
@@ -102,7 +105,18 @@ pub(super) fn Ring(
     } else {
         is_holding.then(|| html! { <HeldMessages ..props.throttled() /> })
     };
-    let moving = state.change.get().filter(|change| change.share_moved > 0.0);
+    let moving = state.change.get().filter(|change| {
+        let is_of_nodes = !matches!(change.deed, UndoAction::Set(..) | UndoAction::Configure);
+        change.share_moved > 0.0 || is_of_nodes && change.to_copy.keys > 0
+    });
+    // A new state lays the whole picture out again, and the dots of a batch leave over a longer time anyway.
+    let key_states = use_memo(
+        (Throttled(state.clone()), state.sample.clone()),
+        |(state, _)| state.frame.key_states.clone(),
+    );
+    // Where the columns name their keys, cards take room from them only during a request.
+    let has_names = !cards::has_few_keys(state) && state.frame.health.keys <= NAMED_KEYS_MAX;
+    let has_cards = is_present && (is_told || !has_names);
     let on_focus = use_callback(view.focus, move |focus, current| {
         // The action would toggle a selection that is already there.
         if focus != *current {
@@ -120,14 +134,16 @@ pub(super) fn Ring(
         <Ownership
             ring={state.ownership.clone()}
             sample={state.sample.clone()}
-            key_states={state.frame.key_states.clone()}
+            {key_states}
+            is_readable={state.frame.health.below_read_quorum == 0}
+            is_lesson={props.lesson.is_some()}
             hints={if is_present { state.frame.hints.clone() } else { Vec::new() }}
             is_changing={state.transfer.is_some()}
             change_began={moving.map(|change| change.began)}
             typed={view.typed.clone()}
             player={player.clone()}
             has_few_keys={cards::has_few_keys(state)}
-            followed={state.frame.followed.as_ref().map(|key| brief(&key.key))}
+            followed={state.frame.followed.as_ref().filter(|_| has_cards).map(|key| brief(&key.key))}
             envelopes={if is_present { held::envelopes(&state.frame, view) } else { Vec::new() }}
             tally={tally(state, view, player.as_ref()).filter(|_| is_told && is_present)}
             compared={shares_to_show(state, view)}
@@ -138,7 +154,7 @@ pub(super) fn Ring(
             pin={pin(state, view)}
             focus={view.focus}
             reduced_motion={view.reduced_motion}
-            cards={if is_present { cards } else { Rc::default() }}
+            cards={if has_cards { cards } else { Rc::default() }}
             {nodes} {user_keys} {animator} {on_focus} {on_window} {on_pick} {past} {strip}
         >
             <Controls ..props.throttled() />
@@ -146,7 +162,7 @@ pub(super) fn Ring(
     }
 }
 
-/// Returns the fraction of the keys that the last change moved, and that `hash mod n` would have,
+/// Returns the fraction of the copies that the last change moved, and that `hash mod n` would have,
 /// if that change is over and altered the number of nodes.
 pub(crate) fn compared_shares(state: &EngineState) -> Option<[f64; 2]> {
     moved_shares(state).filter(|_| state.transfer.is_none())
@@ -169,11 +185,12 @@ fn moved_shares(state: &EngineState) -> Option<[f64; 2]> {
     let has_owners = state.sample.get()?.modulo.is_some();
     let entry = state.entries().iter().rfind(|entry| !entry.is_fault())?;
     let has_resized = entry.modulo.before.len() != entry.modulo.after.len();
-    (has_owners && has_resized && entry.modulo.moved() > 0)
-        .then(|| [&entry.ring, &entry.modulo].map(|it| ratio(it.moved(), entry.total())))
+    (has_owners && has_resized && entry.modulo.moved() > 0).then(|| {
+        [&entry.held.ring, &entry.held.modulo].map(|it| ratio(it.received(), it.after.iter().sum()))
+    })
 }
 
-fn nodes(state: &EngineState, tags: &Tags, is_about_zones: bool) -> Vec<Node> {
+pub(crate) fn nodes(state: &EngineState, tags: &Tags, is_about_zones: bool) -> Vec<Node> {
     let Some(table) = state.nodes.get() else {
         return Vec::new();
     };
@@ -182,14 +199,17 @@ fn nodes(state: &EngineState, tags: &Tags, is_about_zones: bool) -> Vec<Node> {
             .spec
             .get()
             .is_some_and(|spec| spec.settings.get(Setting::Spread) == 1);
-    let last_change = Change::last(state.entries()).filter(|_| !is_planned(state));
-    let nodes = table.rows.iter().map(|row| {
+    let has_copies = has_copies(state);
+    // Old copies stay on their disks until a change is over.
+    let is_early = is_planned(state) || has_copies && state.transfer.is_some();
+    let last_change = Change::last(state.entries()).filter(|_| !is_early);
+    let nodes = table.rows.iter().zip(fair_held(table)).map(|(row, fair)| {
         let (word, tone) = status(row, &state.frame);
-        let count = keys_now(row, is_planned(state));
+        let primaries = keys_now(row, is_planned(state));
+        let count = if has_copies { row.held.keys } else { primaries };
         let changed = last_change
             .map(|change| change.keys_of(row.id))
             .unwrap_or_default();
-        let is_settled = state.transfer.is_none() && row.held.keys >= count;
         Node {
             id: row.id,
             name: row.name.to_string(),
@@ -202,18 +222,11 @@ fn nodes(state: &EngineState, tags: &Tags, is_about_zones: bool) -> Vec<Node> {
                 Condition::Apart => Presence::Partitioned,
                 _ => Presence::Down,
             },
-            share: ratio(count, table.total.keys),
-            fair: row.fair,
+            share: ratio(count, table.total.keys * u64::from(table.effective.0)),
+            fair,
             keys: Keys {
                 count,
-                other_copies: (
-                    row.held.keys.saturating_sub(count),
-                    if is_settled {
-                        changed.other_copies.1
-                    } else {
-                        0
-                    },
-                ),
+                primaries: Some(primaries),
                 ..changed
             },
             zone: has_zones.then(|| row.zone.to_string()),
@@ -226,7 +239,7 @@ fn nodes(state: &EngineState, tags: &Tags, is_about_zones: bool) -> Vec<Node> {
         .get()
         .into_iter()
         .flat_map(|sample| &sample.keys);
-    for id in sampled.map(|key| key.from) {
+    for id in sampled.flat_map(|key| key.former.iter().copied().chain([key.from])) {
         if let Err(index) = nodes.binary_search_by_key(&id, |node| node.id) {
             nodes.insert(index, replaced_node(id, is_dead(&state.frame, id)));
         }

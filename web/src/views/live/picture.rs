@@ -6,7 +6,7 @@ use ringlab_client::Placement;
 use ringlab_core::ring::hash::{Token, token};
 use ringlab_core::ring::{NodeId, Ring, Spread};
 use ringlab_plan::placement::redis_slot;
-use ringlab_sim::engine::protocol::Condition;
+use ringlab_sim::engine::protocol::{Condition, fair_shares};
 use ringlab_sim::lab::protocol::{KeySample, KeyState, SampledKey};
 use ringlab_sim::lab::sampling::SAMPLE_KEYS;
 use yew::prelude::*;
@@ -101,6 +101,11 @@ fn draw(cluster: &Cluster, ring: Option<&Ring>, keys: Option<&Keys>) -> ClusterD
             keys.is_some_and(|keys| keys.replication.spread == Spread::Zones),
         ),
         states: sample.keys.iter().map(|key| state(cluster, key)).collect(),
+        // A node that has never answered has no count.
+        has_counts: cluster
+            .nodes
+            .iter()
+            .all(|node| node.state != "down" || node.keys > 0),
         has_tokens: ring.is_some(),
         ranges,
         sample: keys.map(|_| sample),
@@ -188,12 +193,21 @@ fn nodes(cluster: &Cluster, shares: &Shares, has_zones: bool) -> Vec<picture::No
     let is_drawn = |node: &&Node| cluster.is_ringlab() || !node.slots.is_empty();
     let drawn = || cluster.nodes.iter().filter(is_drawn);
     let tags = Tags::new(drawn().map(|node| node.name.as_str()));
-    let total_weight: f64 = drawn().map(|node| node.weight).sum();
-    let nodes = drawn().map(|node| {
+    let copies = if cluster.is_ringlab() {
+        cluster.quorum.0
+    } else {
+        1
+    };
+    let fair = fair_shares(&Vec::from_iter(drawn().map(|node| node.weight)), copies);
+    let total = drawn().map(|node| node.keys).sum();
+    let nodes = drawn().zip(fair).map(|(node, fair)| {
         let words = ["joining", "leaving", "recovering", "down", "unknown"];
         let is_serving = node.condition() == Condition::Well && node.state != "unknown";
         picture::Node {
-            keys: picture::Keys::default(),
+            keys: picture::Keys {
+                count: node.keys,
+                ..Default::default()
+            },
             id: NodeId(node.id),
             name: node.name.clone(),
             // Addresses often differ only in their ports, which make no short tags.
@@ -208,8 +222,12 @@ fn nodes(cluster: &Cluster, shares: &Shares, has_zones: bool) -> Vec<picture::No
             } else {
                 Presence::Down
             },
-            share: shares.get(&NodeId(node.id)).copied().unwrap_or_default(),
-            fair: node.weight / total_weight.max(f64::MIN_POSITIVE),
+            share: if copies > 1 {
+                ratio(node.keys, total)
+            } else {
+                shares.get(&NodeId(node.id)).copied().unwrap_or_default()
+            },
+            fair,
             zone: has_zones.then(|| node.zone.clone()),
         }
     });

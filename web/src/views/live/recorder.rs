@@ -4,7 +4,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use ringlab_core::ring::hash::{Token, token};
-use ringlab_core::ring::{NodeId, NodeSpec, Ring};
+use ringlab_core::ring::{NodeId, NodeSpec, Replication, Ring};
 use ringlab_sim::engine::protocol::{
     Cause, Condition, HISTORY_MAX, HistoryEntry, Impact, UndoAction,
 };
@@ -22,8 +22,8 @@ const TOKEN_STEP: u64 = 0x9e37_79b9_7f4a_7c15;
 #[derive(Default)]
 pub(super) struct Recorder {
     pub entries: Entries,
-    /// The ring and the setting `n` of the last entry.
-    layout: Option<(Ring, u32)>,
+    /// The ring and the replication of the last entry.
+    layout: Option<(Ring, Replication)>,
     /// The affected keys at the last poll.
     impact: Impact,
 }
@@ -42,13 +42,23 @@ impl Recorder {
         let mut entries = self.entries.to_vec();
         let mut entry = match self.cause(cluster, ring) {
             Some(cause) => {
-                let old = self.layout.as_ref().map_or(ring, |(ring, _)| ring);
+                // The sample can be older than the setting.
+                let mut replication = keys.replication;
+                replication.n = cluster.replicas;
+                let new = (ring, replication);
+                let old = self.layout.as_ref().map_or(new, |old| (&old.0, old.1));
                 let previous = entries.last().map(Arc::as_ref);
-                let mut entry =
-                    HistoryEntry::observed(previous, cause, [old, ring], &tokens(keys), keys.total);
+                let mut entry = HistoryEntry::observed_with_copies(
+                    previous,
+                    cause,
+                    [old, new],
+                    &tokens(keys),
+                    keys.total,
+                    &keys.keys,
+                );
                 entry.is_estimate = !keys.is_complete() || entry.is_fault();
                 (entry.quorum, entry.impact[0]) = (cluster.quorum, before);
-                self.layout = Some((ring.clone(), cluster.replicas));
+                self.layout = Some((ring.clone(), replication));
                 entry
             }
             // A fault's impact is known only a moment after its node's state.
@@ -68,7 +78,7 @@ impl Recorder {
     }
 
     fn cause(&self, cluster: &Cluster, ring: &Ring) -> Option<Cause> {
-        let Some(((old, replicas), last)) = self.layout.as_ref().zip(self.entries.last()) else {
+        let Some(((old, replication), last)) = self.layout.as_ref().zip(self.entries.last()) else {
             return Some(Cause::Start);
         };
         let faults = Vec::from_iter(last.members.iter().filter_map(|member| {
@@ -79,7 +89,7 @@ impl Recorder {
         let actions = actions(old, ring);
         if !actions.is_empty() {
             Some(Cause::Actions(actions))
-        } else if *replicas != cluster.replicas {
+        } else if replication.n != cluster.replicas {
             Some(Cause::Copies(cluster.replicas))
         } else {
             (!faults.is_empty()).then(|| Cause::Fault(list(faults)))

@@ -57,13 +57,13 @@ fn scene_of(change: Change<'_>, past: &PastChange, reduced_motion: bool) -> Scen
         .filter(|member| has_left(member));
     let members = change.after.members.iter().chain(left);
     let tags = Tags::new(members.clone().map(|member| member.name.as_str()));
-    let total = change.after.total();
+    let total = change.after.held.ring.after.iter().sum();
     let nodes = members.map(|member| {
         let keys = change.keys_of(member.id);
         let (status, presence, fair) = match member.is_unreachable {
             _ if has_left(member) => (Some("removed"), Presence::Removed, 0.0),
-            true => (Some("down"), Presence::Down, member.fair),
-            false => (None, Presence::Up, member.fair),
+            true => (Some("down"), Presence::Down, member.fair_held),
+            false => (None, Presence::Up, member.fair_held),
         };
         Node {
             id: member.id,
@@ -87,7 +87,7 @@ fn scene_of(change: Change<'_>, past: &PastChange, reduced_motion: bool) -> Scen
         replays: past.id,
         reduced_motion,
         has_tokens: true,
-        shows_copies: true,
+
         shows_counts: true,
         has_actors: true,
         ..Scene::default()

@@ -5,7 +5,9 @@ use ringlab_core::keyspace::Imbalance;
 use ringlab_sim::engine::protocol::{NodeRow, NodeTable, Phase, UndoAction};
 use ringlab_sim::lab::protocol::Skew;
 
+use super::model::fair_held;
 use crate::engine::state::EngineState;
+use crate::history::Change;
 
 /// Returns whether a membership change has started but is not committed, so that reads still go to
 /// the old owners.
@@ -19,6 +21,43 @@ pub(crate) fn is_planned(state: &EngineState) -> bool {
         .is_some_and(|transfer| matches!(transfer.phase, Phase::Announce | Phase::Transfer));
     // The removal of a dead node can wait behind an earlier change, whose phase is reported instead.
     changes_nodes && (is_uncommitted || !state.frame.health.dead.is_empty())
+}
+
+/// Returns whether keys have several copies, or do at either end of the change in progress.
+pub(crate) fn has_copies(state: &EngineState) -> bool {
+    let running = state
+        .transfer
+        .as_ref()
+        .and_then(|_| Change::last_of_layout(state.entries()));
+    state.nodes.get().is_some_and(|table| table.effective.0 > 1)
+        || running.is_some_and(Change::has_copies)
+}
+
+/// What to compare the copies on a node with.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) struct Copies {
+    /// What the last change found there, and what it leaves.
+    pub before: u64,
+    pub after: u64,
+    pub fair: u64,
+}
+
+/// Returns those figures for each row, or nothing if keys have one copy.
+pub(super) fn copies(table: &NodeTable, state: &EngineState) -> Vec<Copies> {
+    if !has_copies(state) {
+        return Vec::new();
+    }
+    let change = Change::last_of_layout(state.entries());
+    let total = table.total.keys * u64::from(table.effective.0);
+    let rows = table.rows.iter().zip(fair_held(table)).map(|(row, fair)| {
+        let keys = change.map(|it| it.keys_of(row.id)).unwrap_or_default();
+        Copies {
+            before: keys.count.saturating_add_signed(-keys.gained),
+            after: keys.count,
+            fair: (fair * total as f64).round() as u64,
+        }
+    });
+    rows.collect()
 }
 
 /// Returns the number of keys whose primary is this node now.

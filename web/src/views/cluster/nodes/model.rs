@@ -5,7 +5,7 @@ use std::cmp::Ordering;
 use ringlab_core::keyspace::Load;
 use ringlab_core::ring::NodeId;
 use ringlab_core::sorted;
-use ringlab_sim::engine::protocol::{Condition, NodeRow, NodeState, NodeTable};
+use ringlab_sim::engine::protocol::{Condition, NodeRow, NodeState, NodeTable, fair_shares};
 
 pub use crate::ui::tags::tag;
 
@@ -145,6 +145,14 @@ impl Window {
 #[must_use]
 pub fn fair_keys(row: &NodeRow, total: u64) -> u64 {
     (row.fair * total as f64).round() as u64
+}
+
+/// Returns each row's fair share of all copies.
+pub(crate) fn fair_held(table: &NodeTable) -> Vec<f64> {
+    fair_shares(
+        &Vec::from_iter(table.rows.iter().map(|row| row.fair)),
+        table.effective.0,
+    )
 }
 
 /// Looks up the row of `node`. O(log rows).

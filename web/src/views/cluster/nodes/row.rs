@@ -4,7 +4,7 @@ use ringlab_core::ring::NodeId;
 use ringlab_sim::engine::protocol::{Command, NodeRow, NodeState};
 use yew::prelude::*;
 
-use super::current::keys_now;
+use super::current::{Copies, keys_now};
 use super::model::{Column, Scale, fair_keys};
 use crate::charts::Colour;
 use crate::hooks::{Dispatch, action, use_dispatch, use_engine};
@@ -22,6 +22,7 @@ pub(super) struct Props {
     pub columns: &'static [Column],
     pub scale: Scale,
     pub status: (&'static str, Tone),
+    pub copies: Option<Copies>,
     pub is_planned: bool,
 }
 
@@ -68,6 +69,12 @@ fn cell(column: Column, props: &Props, dispatch: &Dispatch) -> Html {
     let Props { row, scale, .. } = props;
     let is_removed = row.state == NodeState::Removed;
     let number = |text: String| html! { <td class="number">{ text }</td> };
+    let primaries = keys_now(row, props.is_planned);
+    let copies = props.copies.unwrap_or(Copies {
+        before: row.before.map_or(0, |before| before.keys),
+        after: row.primary.keys,
+        fair: fair_keys(row, scale.total.keys),
+    });
     match column {
         Column::Node => html! {
             <th scope="row">
@@ -89,11 +96,10 @@ fn cell(column: Column, props: &Props, dispatch: &Dispatch) -> Html {
         Column::Zone => {
             html! { <td><span class="clipped" translate="no">{ row.zone.as_str() }</span></td> }
         }
-        Column::Keys => keys_cell(row, keys_now(row, props.is_planned), scale),
-        Column::Delta => number(signed(
-            row.before.map_or(0, |before| before.keys),
-            row.primary.keys,
-        )),
+        Column::Held if props.copies.is_some() => keys_cell(row.held.keys, copies, scale),
+        Column::Keys if props.copies.is_some() => number(count(primaries)),
+        Column::Keys => keys_cell(primaries, copies, scale),
+        Column::Delta => number(signed(copies.before, copies.after)),
         Column::Requests => number(percent_of(row.primary.requests, scale.total.requests)),
         Column::Held => number(count(row.held.keys)),
         Column::Weight => number(row.weight.to_string()),
@@ -104,12 +110,11 @@ fn cell(column: Column, props: &Props, dispatch: &Dispatch) -> Html {
 }
 
 /// Renders the key count as a bar, the previous count as its shadow and the fair share as a tick.
-fn keys_cell(row: &NodeRow, keys: u64, scale: &Scale) -> Html {
-    let fair = fair_keys(row, scale.total.keys);
+fn keys_cell(keys: u64, Copies { before, fair, .. }: Copies, scale: &Scale) -> Html {
     let style = format!(
         "--now: {:.3}; --before: {:.3}; --fair: {:.3}",
         ratio(keys, scale.keys),
-        ratio(row.before.map_or(0, |before| before.keys), scale.keys),
+        ratio(before, scale.keys),
         ratio(fair, scale.keys),
     );
     html! {

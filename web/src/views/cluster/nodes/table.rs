@@ -2,10 +2,12 @@
 
 use std::rc::Rc;
 
+use ringlab_core::sorted;
 use ringlab_sim::engine::protocol::{NodeState, NodeTable};
 use web_sys::Element;
 use yew::prelude::*;
 
+use super::current::Copies;
 use super::model::{Column, HEAD_HEIGHT, Order, ROW_HEIGHT, Scale, Window};
 use super::row::Row;
 use crate::hooks::{NODE_TABLE_ID, use_size};
@@ -22,9 +24,11 @@ pub(super) enum Columns {
 }
 
 impl Columns {
-    const fn list(self, is_changed: bool) -> &'static [Column] {
+    const fn list(self, is_changed: bool, has_copies: bool) -> &'static [Column] {
         use Column::*;
         match self {
+            Self::Load if has_copies && is_changed => &[Node, Status, Held, Delta, Keys, Requests],
+            Self::Load if has_copies => &[Node, Status, Held, Keys, Requests],
             Self::Load if is_changed => &[Node, Status, Keys, Delta, Requests, Held],
             Self::Load => &[Node, Status, Keys, Requests, Held],
             Self::Layout => &[Node, Zone, Weight, VirtualNodes, Share, Bytes],
@@ -41,6 +45,8 @@ pub(super) struct Props {
     pub is_measured: bool,
     /// The status of each row.
     pub statuses: Vec<(&'static str, Tone)>,
+    /// Empty if keys have one copy.
+    pub copies: Vec<Copies>,
     pub columns: Columns,
 }
 
@@ -51,7 +57,14 @@ pub(super) fn NodeList(props: &Props) -> Html {
     let scrolled = use_state_eq(|| 0.0);
     let order = use_state_eq(Order::default);
     let rows = &props.table.rows;
-    let indices = order.sorted_indices(rows);
+    let has_copies = !props.copies.is_empty();
+    let mut indices = order.sorted_indices(rows);
+    if has_copies && order.column == Column::Delta {
+        let sign = if order.descending { -1 } else { 1 };
+        sorted::sort_by_key(&mut indices, |&row| {
+            sign * (props.copies[row].after as i64 - props.copies[row].before as i64)
+        });
+    }
     let joining = indices
         .iter()
         .rposition(|&row| rows[row].state == NodeState::Joining);
@@ -60,8 +73,15 @@ pub(super) fn NodeList(props: &Props) -> Html {
             reveal(&viewport, *index);
         }
     });
-    let scale = Scale::new(&props.table);
-    let columns = props.columns.list(scale.is_changed);
+    let mut scale = Scale::new(&props.table);
+    for (row, copies) in rows.iter().zip(&props.copies) {
+        scale.keys = scale
+            .keys
+            .max(row.held.keys)
+            .max(copies.before)
+            .max(copies.fair);
+    }
+    let columns = props.columns.list(scale.is_changed, has_copies);
     let window = Window::new(rows.len(), *scrolled, height.max(VIEWPORT_HEIGHT_MIN));
     let onscroll = move |event: Event| {
         // Round to whole rows, so that scrolling within a row causes no render.
@@ -71,7 +91,7 @@ pub(super) fn NodeList(props: &Props) -> Html {
     let visible = (window.first..window.end).map(|position| {
         let row = &rows[indices[position]];
         let status = props.statuses[indices[position]];
-        html! { <Row key={row.id.0} row={row.clone()} {position} {columns} {scale} {status} is_planned={props.is_planned} /> }
+        html! { <Row key={row.id.0} row={row.clone()} {position} {columns} {scale} {status} copies={props.copies.get(indices[position]).copied()} is_planned={props.is_planned} /> }
     });
     html! {
         <div class="node-list" id={NODE_TABLE_ID} ref={viewport} {onscroll}>
@@ -110,14 +130,12 @@ fn heading(column: Column, props: &Props, order: &UseStateHandle<Order>) -> Html
         Column::Weight => ("Weight", "Relative capacity"),
         Column::VirtualNodes => ("Virtual nodes", "Points on the ring"),
         Column::Zone => ("Zone", "Rack or data centre"),
-        Column::Keys => (
-            "Keys",
-            "Keys owned as primary. The tick marks the fair share.",
+        Column::Keys => ("Keys", "Keys owned as primary"),
+        Column::Delta if props.is_planned => (
+            "Planned",
+            "Copies to gain or lose when the change completes",
         ),
-        Column::Delta if props.is_planned => {
-            ("Planned", "Keys to gain or lose when the change completes")
-        }
-        Column::Delta => ("Change", "Keys gained or lost in the last change"),
+        Column::Delta => ("Change", "Copies gained or lost in the last change"),
         Column::Bytes => ("Data", "Size of the keys owned as primary"),
         Column::Requests if props.is_measured => (
             "Requests",

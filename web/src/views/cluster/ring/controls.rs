@@ -8,7 +8,7 @@ use yew::prelude::*;
 use super::churn::Churn;
 use super::compared_shares;
 use crate::hooks::{use_dispatch, use_engine};
-use crate::setup::{NEW, keep_copies};
+use crate::setup::{COPIES_MAX, NEW, keep_copies};
 use crate::state::{Action, Panel};
 use crate::ui::dom::open_fragment;
 use crate::ui::numbers::{count, parse_integer};
@@ -25,7 +25,7 @@ const LIVE_NODES_MAX: usize = 64;
 
 /// The stops of a slider for the number of virtual nodes.
 const VIRTUAL_NODE_STOPS: &[u32] = &[1, 2, 4, 8, 16, 32, 64, 128, 256, 512, 1_024];
-const COPIES: &[u32] = &[1, 2, 3, 4, 5];
+const COPIES: &[u32] = &[1, 2, 3, 4, COPIES_MAX];
 
 #[component]
 pub(super) fn Controls(panel: &PanelProps) -> Html {
@@ -98,7 +98,7 @@ pub(super) fn Controls(panel: &PanelProps) -> Html {
                     <button class={classes!("button", panel.lesson.is_none().then_some("primary"))} aria-disabled={is_full.to_string()} onclick={(!is_full).then(|| engine.callback(move |_| add.clone()))}>
                         { "Add node" }
                     </button>
-                    <button class="button" aria-disabled={(!can_remove).to_string()} title={leaver.map(|row| format!("Remove {}", row.name))} onclick={can_remove.then(|| engine.on_click(remove))}>
+                    <button class="button" aria-disabled={(!can_remove).to_string()} title={leaver.map(|row| format!("Remove {}", row.name))} onclick={can_remove.then(|| engine.callback(move |_| remove.clone()))}>
                         { "Remove node" }
                     </button>
                 }

@@ -70,7 +70,7 @@ pub(super) fn details(
             if let Some(node) = scene.node(*node) {
                 <div>
                     <strong translate="no">{ node.title() }</strong>
-                    <p>{ format!("Primary for {}, in {}.", node.load(), plural(tokens.len() as u64 + u64::from(*tokens_left_out), "range", "ranges")) }</p>
+                    <p>{ format!("Holds {}. Owns {}.", scene.load_of(node), plural(tokens.len() as u64 + u64::from(*tokens_left_out), "range", "ranges")) }</p>
                 </div>
                 if props.has_details { { key_list(hottest, on_find) } }
             }
@@ -133,7 +133,7 @@ fn overview(scene: &Scene) -> Html {
     html! {
         <>
             <ul class="chart-legend">{ for legend::entries(scene).iter().map(Entry::draw) }</ul>
-            <p class="muted">{ "Select a node to change or break it." }{ (!scene.has_few_keys).then_some(" Point at a dot to see its key.") }</p>
+            <p class="muted">{ "Select a node to change or break it." }{ (!scene.has_few_keys).then_some(" Select a key to follow it round the ring.") }</p>
         </>
     }
 }

@@ -35,12 +35,16 @@ pub(super) struct Props {
     /// The members and the nodes that the last change removed, in id order.
     pub nodes: Rc<Vec<Node>>,
     pub sample: Section<KeySample>,
-    pub key_states: Vec<KeyState>,
+    pub key_states: Rc<Vec<KeyState>>,
+    /// Whether a lesson says what to do next.
+    pub is_lesson: bool,
+    /// Whether every key has a quorum for reads.
+    pub is_readable: bool,
     /// The number of hints that each node holds.
     pub hints: Vec<(NodeId, u64)>,
     /// Whether a change is in progress.
     pub is_changing: bool,
-    /// When the last change began, if it moves primaries.
+    /// When the last change began, if it moves copies between nodes.
     pub change_began: Option<Instant>,
     /// The keys that the user has stored, the latest first.
     pub user_keys: Rc<Vec<UserKey>>,
@@ -148,7 +152,7 @@ pub(super) fn Ownership(props: &Props) -> Html {
                 strip={props.strip.clone()}
             />
             if let Some(moved) = compared {
-                <SideBySide ranges={scene.ranges.clone()} nodes={props.nodes.clone()} sample={props.sample.clone()} {moved} reduced_motion={props.reduced_motion} />
+                <SideBySide ranges={scene.ranges.clone()} nodes={props.nodes.clone()} sample={props.sample.clone()} {moved} on_select={props.on_focus.reform(Focus::Node)} reduced_motion={props.reduced_motion} />
             }
             <div class="ownership-side">
                 if props.has_details {
@@ -240,7 +244,8 @@ fn use_scene(props: &Props, window: Window, change: Change, found: Option<&[u8]>
         pin,
         reduced_motion: props.reduced_motion,
         has_tokens: true,
-        shows_copies: true,
+        is_readable: props.is_readable,
+        invites: !props.is_lesson,
         shows_counts: true,
         has_actors: !props.has_details || props.player.is_some() || props.strip.is_some(),
         has_few_keys: props.has_few_keys,

@@ -3,49 +3,39 @@
 use ringlab_core::ring::NodeId;
 use ringlab_sim::engine::protocol::{Hottest, NodeRow, NodeTable};
 
-use crate::ui::numbers::{count, percent, percent_of, ratio};
+use crate::ui::numbers::{percent, percent_of, ratio};
 use crate::ui::text::{key, plural};
-use crate::views::cluster::nodes::model::{name_of, present};
+use crate::views::cluster::nodes::model::{fair_held, name_of, present};
 
 fn storing(table: &NodeTable) -> impl Iterator<Item = &NodeRow> {
     present(table).filter(|row| row.fair > 0.0)
 }
 
-/// Names the node that is the primary of the most keys for its weight.
+/// Names the node that holds the most for its weight.
 pub(crate) fn fullest(table: &NodeTable) -> String {
-    let excess = |row: &NodeRow| ratio(row.primary.keys, table.total.keys) / row.fair - 1.0;
-    match storing(table).max_by(|one, other| excess(one).total_cmp(&excess(other))) {
+    let copies = u64::from(table.effective.0.max(1));
+    let rows = table
+        .rows
+        .iter()
+        .zip(fair_held(table))
+        .filter(|it| it.1 > 0.0);
+    let excesses = rows.map(|(row, fair)| {
+        let load = if copies > 1 { row.held } else { row.primary };
+        (
+            row,
+            ratio(load.keys, table.total.keys * copies) / fair - 1.0,
+        )
+    });
+    match excesses.max_by(|one, other| one.1.total_cmp(&other.1)) {
         _ if table.total.keys == 0 => "No keys are loaded.".to_owned(),
-        Some(row) if excess(row) > 1e-9 && table.effective.0 > 1 => {
-            format!(
-                "{} has {} more primaries than its fair share.",
-                row.name,
-                percent(excess(row))
-            )
-        }
-        Some(row) if excess(row) > 1e-9 => {
-            format!(
-                "The fullest, {}, is {} over its fair share.",
-                row.name,
-                percent(excess(row))
-            )
-        }
-        _ if storing(table).count() > 1 => "The primaries are perfectly balanced.".to_owned(),
+        Some((row, excess)) if excess > 1e-9 => format!(
+            "The fullest, {}, is {} over its fair share.",
+            row.name,
+            percent(excess)
+        ),
+        _ if storing(table).count() > 1 => "Each node holds exactly its fair share.".to_owned(),
         _ => format!("One node owns {}.", plural(table.total.keys, "key", "keys")),
     }
-}
-
-/// Names the node that holds the most copies, if keys have several.
-pub(crate) fn most_copies(table: &NodeTable) -> Option<String> {
-    let most = present(table).map(|row| row.held.keys).max()?;
-    let holders: Vec<_> = present(table).filter(|row| row.held.keys == most).collect();
-    (table.effective.0 > 1 && most > 0).then(|| match *holders {
-        [row] => format!("{} holds the most copies, {}.", row.name, count(most)),
-        _ => format!(
-            "No node holds more than {}.",
-            plural(most, "copy", "copies")
-        ),
-    })
 }
 
 /// Names the primary with the most requests in the key set, and the main cause.

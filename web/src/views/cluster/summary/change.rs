@@ -1,10 +1,24 @@
 //! Describes a membership change and its cost.
 
-use ringlab_sim::engine::protocol::{ChangeReport, UndoAction};
+use ringlab_sim::engine::protocol::{Cause, ChangeReport, Setting, UndoAction};
 
+use crate::engine::state::EngineState;
+use crate::history::Change;
 use crate::ui::numbers::{bytes, count, percent, percent_of};
 use crate::ui::settings::value_text;
 use crate::ui::text::{key, list, plural};
+
+/// Returns the report of the last change. One that set N along with R and W is named after N.
+pub(crate) fn latest(state: &EngineState) -> Option<ChangeReport> {
+    let mut report = state.change.get()?.clone();
+    if let (UndoAction::Configure, Some(change)) =
+        (&report.deed, Change::last_of_layout(state.entries()))
+        && let Cause::Copies(copies) = change.after.cause
+    {
+        report.deed = UndoAction::Set(Setting::N, copies.into());
+    }
+    Some(report)
+}
 
 /// Describes an action as the subject of a sentence.
 pub(crate) fn describe(action: &UndoAction) -> String {
@@ -19,6 +33,9 @@ pub(crate) fn describe(action: &UndoAction) -> String {
         UndoAction::Replace(count, None) => format!("Replacing {}", nodes(count)),
         UndoAction::Reweight(name) => format!("Reweighting {name}"),
         UndoAction::Rezone(name) => format!("Changing the zone of {name}"),
+        &UndoAction::Set(Setting::N, n) => {
+            format!("Going to {} of each key", plural(n, "copy", "copies"))
+        }
         &UndoAction::Set(setting, value) => format!(
             "Setting {} to {}",
             setting.row().name,
@@ -47,7 +64,7 @@ pub(crate) fn describe_all<'a>(actions: impl Iterator<Item = &'a UndoAction>) ->
 
 /// States what the change has cost, or will cost if it has not finished.
 /// `merged` are the blocked changes that it includes.
-pub(crate) fn cost(change: &ChangeReport, merged: &[UndoAction]) -> String {
+pub(crate) fn cost(change: &ChangeReport, merged: &[UndoAction], has_copies: bool) -> String {
     let action = describe_all(merged.iter().chain([&change.deed]));
     let is_done = change.ended.is_some();
     let copies = plural(change.to_copy.keys, "copy", "copies");
@@ -55,27 +72,29 @@ pub(crate) fn cost(change: &ChangeReport, merged: &[UndoAction]) -> String {
         plural(change.moved.keys, "key", "keys"),
         percent_of(change.moved.keys, change.total.keys),
     );
-    match (change.moved.keys, change.to_copy.keys, is_done) {
-        (0, 0, true) => format!("{action} transferred no copies."),
-        (0, 0, false) => format!("{action} will transfer no copies."),
-        (0, _, true) => format!("{action} transferred {copies}."),
-        (0, _, false) => format!("{action} will transfer {copies}."),
+    match (
+        has_copies || change.moved.keys == 0,
+        change.to_copy.keys,
+        is_done,
+    ) {
+        (true, 0, true) => format!("{action} transferred no copies."),
+        (true, 0, false) => format!("{action} will transfer no copies."),
+        (true, _, true) => format!("{action} transferred {copies}."),
+        (true, _, false) => format!("{action} will transfer {copies}."),
         (.., true) => format!("{action} changed the primary of {keys} ({share})."),
         (.., false) => format!("{action} will change the primary of {keys} ({share})."),
     }
 }
 
-/// States the copies that a change transfers, as opposed to the primaries that it moves.
-pub(crate) fn copies(change: &ChangeReport) -> String {
-    let verb = if change.ended.is_some() {
-        "transferred"
-    } else {
-        "will transfer"
-    };
-    format!(
-        "Counting every replica, it {verb} {}.",
-        plural(change.to_copy.keys, "copy", "copies")
-    )
+/// States the keys that get a new primary, which is the second figure if keys have several copies.
+pub(crate) fn primaries(change: &ChangeReport) -> Option<String> {
+    let verb = change.ended.map_or("will change", |_| "changed");
+    (change.moved.keys > 0).then(|| {
+        format!(
+            "It {verb} the primary of {}.",
+            plural(change.moved.keys, "key", "keys")
+        )
+    })
 }
 
 /// Describes the data that was, or may have been, lost with replaced nodes, once the change has ended.

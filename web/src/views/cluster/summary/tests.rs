@@ -211,14 +211,18 @@ fn details_mention_fallbacks_only_where_they_help() {
 fn cost_distinguishes_primaries_from_copies_and_planned_from_done() {
     let mut report = report();
     assert_eq!(
-        plain(&change::cost(&report, &[])),
+        plain(&change::cost(&report, &[], false)),
         "Adding node-9 changed the primary of 5,411 keys (10.8%)."
+    );
+    assert_eq!(
+        change::cost(&report, &[], true),
+        "Adding node-9 transferred 9,000 copies."
     );
     (report.deed, report.moved, report.ended) =
         (UndoAction::Set(Setting::N, 4), Load::default(), None);
     assert_eq!(
-        change::cost(&report, &[]),
-        "Setting n to 4 will transfer 9,000 copies."
+        change::cost(&report, &[], false),
+        "Going to 4 copies of each key will transfer 9,000 copies."
     );
 }
 

@@ -1,0 +1,89 @@
+// A handful of the user's own keys: their names in the picture, and where they are kept.
+
+import { expect, test } from '../support/cluster.mjs';
+import { WINDOWS, expectLegible } from '../support/legible.mjs';
+import { expectAccessible } from '../support/test.mjs';
+
+const LONG = { tag: '@long' };
+const NAMES = '[data-layer=ring-names] text';
+
+test.use({ contextOptions: { reducedMotion: 'reduce' } });
+
+/**
+ * @param {import('../support/cluster.mjs').Cluster} cluster
+ * @param {string} text
+ */
+async function paste(cluster, text) {
+  await cluster.open('');
+  await cluster.click('Use my keys');
+  await cluster.role('textbox', 'Keys to load').fill(text);
+  await cluster.click('Load pasted keys');
+}
+
+test('sample words move by name, survive a reload, and enter a link only on request', async ({ cluster, page }) => {
+  const moved = 'guava and lychee moved from node4 to node5.';
+  await cluster.open('');
+  await cluster.click('Use my keys');
+  await cluster.click('Try 12 sample words');
+  await expect(page.locator(NAMES)).toHaveCount(12);
+  await cluster.click('Add node');
+  await expect(cluster.result).toContainText(moved);
+  await page.locator(NAMES).getByText('guava').click({ force: true });
+  await expect(page.locator('[data-layer=walk] .o-stop')).toHaveCount(1);
+  await page.reload();
+  await expect(cluster.result).toContainText(moved);
+
+  const without = await cluster.copyLink();
+  await cluster.click('Include my keys');
+  const copied = async () => new URL(await page.evaluate(() => navigator.clipboard.readText())).hash;
+  await expect.poll(copied).toMatch(/^#v9\./);
+  await cluster.open(await copied());
+  await expect(cluster.result).toContainText(moved);
+  await expect(page).toHaveURL(/#v3\./);
+  await cluster.open(without);
+  await expect(page.getByRole('alert')).toContainText('This link uses 12 keys');
+});
+
+test('a list on one line asks how many keys it is', LONG, async ({ cluster, page }) => {
+  await paste(cluster, 'key, 42, carol');
+  await cluster.click('Yes, 3 keys');
+  await expect(page.locator(NAMES)).toHaveCount(3);
+  await cluster.click('Load pasted keys');
+  await cluster.click('No, one key');
+  await expect(page.locator(NAMES)).toHaveText(['key, 42, carol']);
+});
+
+test('two dozen odd names stay text and never overlap', LONG, async ({ cluster, page }) => {
+  const kinds = ['<img src=x>', 'W'.repeat(60), '東京タワー', 'שלום', 'Щёлково', 'a\u202eb'];
+  await paste(cluster, JSON.stringify(Array.from({ length: 24 }, (_, index) => kinds[index % 6] + index)));
+  await expect(page.locator(NAMES)).toHaveCount(24);
+  await cluster.click('Pause');
+  for (const [index, window] of WINDOWS.slice(0, 4).entries()) {
+    await page.setViewportSize(window);
+    await cluster.role('slider', 'Copies of each key').fill(String(index % 3));
+    await cluster.click('Add node');
+    await cluster.finish();
+    await expectLegible(page);
+    await expect(page.locator(NAMES)).toHaveCount(24);
+  }
+  await expect(page.locator('#app img')).toHaveCount(0);
+  await expectAccessible(page);
+});
+
+test('a reload asks for a file that was too large to keep', LONG, async ({ cluster, page }) => {
+  const keys = Array.from({ length: 12_000 }, (_, index) => `k${index}`.padEnd(200, 'x'));
+  await cluster.open('');
+  await expect(page).toHaveURL(/#v3\./);
+  const before = page.url();
+  await cluster.click('Use my keys');
+  await page
+    .getByLabel('Choose a file')
+    .setInputFiles({ name: 'big.txt', mimeType: 'text/plain', buffer: Buffer.from(keys.join('\n')) });
+  await expect(page).not.toHaveURL(before);
+  await cluster.copyLink();
+  await expect(page.locator('.link-note')).toContainText('leaves out your 12,000 keys');
+  await page.reload();
+  await expect(page.getByRole('alert')).toContainText('12,000 keys from big.txt');
+  await cluster.click('Load the keys');
+  await expect(page.getByText('Choose a file')).toBeVisible();
+});

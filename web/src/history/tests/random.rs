@@ -1,0 +1,255 @@
+//! Compares the results, the columns and the dots with the nodes' disks, under random actions.
+
+use std::collections::BTreeMap;
+
+use ringlab_core::ring::hash::Token;
+use ringlab_core::ring::{Replication, Ring};
+use ringlab_sim::engine::protocol::{Cause, HistoryEntry, NAMED_KEYS_MAX};
+
+use super::*;
+use crate::history::outcome::Outcome;
+use crate::picture::dots::Dots;
+use crate::picture::scene;
+use crate::ui::tags::Tags;
+use crate::views::cluster::ring::nodes;
+use crate::worker::tests::random;
+
+/// What the disks hold, and where the keys should be.
+struct Truth {
+    disks: BTreeMap<NodeId, u64>,
+    ring: Ring,
+    replication: Replication,
+}
+
+impl Truth {
+    fn of(page: &Page) -> Self {
+        let spec = page.lab.spec();
+        Self {
+            disks: page
+                .rows()
+                .iter()
+                .map(|row| (row.id, row.held.keys))
+                .collect(),
+            ring: Ring::with_nodes(spec.settings.virtual_nodes, spec.nodes.clone()).unwrap(),
+            replication: spec.settings.replication(),
+        }
+    }
+
+    fn on(&self, node: NodeId) -> u64 {
+        self.disks.get(&node).copied().unwrap_or(0)
+    }
+
+    fn total(&self) -> u64 {
+        self.disks.values().sum()
+    }
+
+    fn replicas(&self, token: Token) -> Vec<NodeId> {
+        self.ring.preference_list(token, self.replication).to_vec()
+    }
+
+    fn by_modulo(&self, token: Token) -> Vec<NodeId> {
+        let mut nodes = Vec::from_iter(self.disks.keys().copied());
+        nodes.rotate_left((token.0 % self.disks.len() as u64) as usize);
+        nodes.truncate(self.replication.n as usize);
+        nodes
+    }
+
+    fn fullest(&self) -> f64 {
+        (self.disks.values().max().unwrap() * self.disks.len() as u64) as f64 / self.total() as f64
+    }
+}
+
+/// Breaks one node or two, and heals them.
+fn check_faults(
+    page: &mut Page,
+    tokens: &mut Vec<Token>,
+    node: NodeId,
+    fault: Fault,
+    other: NodeId,
+) {
+    let (truth, keys) = (Truth::of(page), tokens.len());
+    let (n, r, w) = page.state.nodes.get().unwrap().effective;
+    let is_wipe = fault == Fault::Wipe(node);
+    tokens.retain(|&it| !is_wipe || truth.replicas(it) != [node]);
+    let below = |down: &[NodeId]| {
+        [r, w, n].map(|needed| {
+            let up = |token| {
+                truth
+                    .replicas(token)
+                    .iter()
+                    .filter(|it| !down.contains(it))
+                    .count()
+            };
+            tokens
+                .iter()
+                .filter(|&&it| up(it) < needed as usize)
+                .count() as u64
+        })
+    };
+    let reported = |page: &Page| match last(page).outcome() {
+        Outcome::Outage(it) => [it.unreadable, it.unwritable, it.under_replicated],
+        other => panic!("{other:?}"),
+    };
+    page.send(fault, 100);
+    if tokens.len() < keys {
+        assert_eq!(last(page).outcome(), Outcome::Lost(truth.on(node)));
+        assert_eq!(last(page).keys_of(node).gained, -(truth.on(node) as i64));
+    } else {
+        assert_eq!(reported(page), below(&[node]));
+        assert_eq!(reported(page)[2], truth.on(node));
+    }
+    if other != node && !is_wipe {
+        page.send(Fault::Crash(other), 100);
+        assert_eq!(reported(page), below(&[node, other]));
+    }
+    page.send(Fault::Heal, if is_wipe { 20_000 } else { 3_000 });
+    let outcome = last(page).outcome();
+    assert!(
+        matches!(outcome, Outcome::Recovery { after, .. } if after == Default::default()),
+        "{outcome:?}"
+    );
+}
+
+fn check_change(page: &mut Page, tokens: &[Token], command: Command) {
+    let (old, spec) = (Truth::of(page), page.lab.spec());
+    page.send(command.clone(), 0);
+    if !page.state.frame.blockers.is_empty() {
+        assert_eq!(last(page).progress(pending(&page.state)), Progress::Blocked);
+        check_dots(page, &Truth::of(page), scene::Change::Shown);
+        page.send(Fault::Heal, 0);
+    }
+    page.send(Command::Settle, 0);
+    if page.lab.spec() == spec {
+        return;
+    }
+    let (new, change) = (
+        Truth::of(page),
+        Change::last_of_layout(page.state.entries()).unwrap(),
+    );
+    let arrivals = |place: fn(&Truth, Token) -> Vec<NodeId>| {
+        let gained = |&token: &Token| {
+            let before = place(&old, token);
+            place(&new, token)
+                .iter()
+                .filter(|it| !before.contains(it))
+                .count() as u64
+        };
+        tokens.iter().map(gained).sum::<u64>()
+    };
+    let (held, received) = (&change.after.held, arrivals(Truth::replicas));
+    match change.outcome() {
+        Outcome::Balance {
+            before,
+            after,
+            moved,
+        } => {
+            assert!((before - old.fullest()).abs() + (after - new.fullest()).abs() < 1e-9);
+            assert_eq!(moved, received);
+        }
+        Outcome::Copies(made) => assert_eq!(made, new.total() as i64 - old.total() as i64),
+        Outcome::Moved { copies, .. } => {
+            let grown = new
+                .disks
+                .iter()
+                .map(|(&node, keys)| keys.saturating_sub(old.on(node)));
+            assert_eq!((copies, copies), (grown.sum(), received));
+            check_dots(page, &new, scene::Change::Shown);
+        }
+        other => panic!("{other:?}"),
+    }
+    assert_eq!(held.modulo.received(), arrivals(Truth::by_modulo));
+    assert_eq!(
+        change.after.ring.moved(),
+        arrivals(|truth, it| truth.replicas(it)[..1].to_vec())
+    );
+    if matches!(command, Command::Add(_)) {
+        assert!(held.ideal.abs_diff(new.total() / new.disks.len() as u64) <= 1);
+    }
+    if tokens.len() as u64 <= NAMED_KEYS_MAX {
+        assert_eq!(held.named.len() as u64, received);
+    }
+    for node in nodes(&page.state, &Tags::default(), false) {
+        assert_eq!(node.keys.count, new.on(node.id));
+        assert_eq!(
+            change.keys_of(node.id).gained,
+            new.on(node.id) as i64 - old.on(node.id) as i64
+        );
+    }
+    check_dots(page, &new, scene::Change::Hidden);
+
+    let layouts = [&old, &new].map(|it| (&it.ring, it.replication));
+    let live = HistoryEntry::observed_with_copies(
+        Some(change.before),
+        Cause::Start,
+        layouts,
+        tokens,
+        tokens.len() as u64,
+        &[],
+    );
+    assert_eq!((&live.held.ring, live.held.ideal), (&held.ring, held.ideal));
+}
+
+/// Checks that each copy on a disk is one dot, unless the dots are a sample.
+fn check_dots(page: &Page, truth: &Truth, change: scene::Change) {
+    let dots = Dots::new(
+        page.state.sample.get().unwrap(),
+        &page.state.frame.key_states,
+        change,
+    );
+    if dots.total_keys == Some(dots.all.len() as u64) {
+        for (&node, &copies) in &truth.disks {
+            assert_eq!(
+                dots.count(|it| it.node() == Some(node) && !it.is_missing),
+                copies
+            );
+        }
+    }
+}
+
+fn run(keys: u32, copies: u32, actions: u32) {
+    println!("{keys} keys and {copies} copies, which are also the seed");
+    let (page, mut random) = (&mut open(keys), random((keys * 5 + copies).into()));
+    let mut tokens = Vec::from_iter((0..keys).map(|row| page.lab.engine().keyspace().token(row)));
+    check_change(page, &tokens, keep_copies(copies));
+    for _ in 0..actions {
+        let nodes = page.lab.spec().nodes.clone();
+        let [node, other] = [(); 2].map(|()| nodes[random(nodes.len())].id);
+        let faults = [
+            Fault::Wipe(node),
+            Fault::Crash(node),
+            Fault::Partition(vec![node]),
+        ];
+        let command = match random(9) {
+            kind @ 0..3 => {
+                check_faults(page, &mut tokens, node, faults[kind].clone(), other);
+                continue;
+            }
+            3 => Command::VirtualNodes(1 << random(5)),
+            4 => keep_copies(1 + random(5) as u32),
+            5 | 6 if nodes.len() > 2 => Command::Remove(vec![node]),
+            _ => add(),
+        };
+        let has_crash = random(3) == 0;
+        println!("{command:?}, after a crash: {has_crash}");
+        if has_crash {
+            page.send(Fault::Crash(node), 0);
+        }
+        check_change(page, &tokens, command);
+        page.send(Fault::Heal, 2_000);
+    }
+}
+
+#[test]
+fn figures_agree_with_the_disks() {
+    run(12, 3, 12);
+}
+
+#[test]
+#[ignore = "slow: takes 300 actions on up to 5,000 keys"]
+fn figures_agree_with_the_disks_at_every_size() {
+    for keys in [0, 1, 24, 300, 5_000] {
+        for copies in 1..=5 {
+            run(keys, copies, 12);
+        }
+    }
+}

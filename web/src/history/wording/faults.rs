@@ -1,0 +1,164 @@
+//! Says what a failure costs, why, and what helps.
+
+use ringlab_sim::engine::protocol::{Impact, Member};
+
+use super::{Bar, Change, KEYS, Summary, bars};
+use crate::setup::COPIES_MAX;
+use crate::ui::numbers::percent_of;
+use crate::ui::text::plural;
+use crate::ui::widgets::Tone;
+
+impl Change<'_> {
+    pub(super) fn lost(self, keys: u64) -> Summary {
+        let left = self.after.total();
+        Summary {
+            sentence: format!(
+                "{}: no other node had a copy of {} of the keys. More copies guard against this.",
+                self.label(),
+                percent_of(keys, keys + left)
+            ),
+            bars: bars(keys + left, &[("Lost", keys), ("Left", left)]),
+            tone: Tone::Bad,
+            ..self.counting(keys, KEYS, "lost", "lost")
+        }
+    }
+
+    pub(super) fn outage(self, impact: Impact) -> Summary {
+        let is_absent = |it: &&Member| it.is_unreachable || it.is_recovering;
+        let absent = Vec::from_iter(self.after.members.iter().filter(is_absent));
+        let until = match absent[..] {
+            [only] if only.is_recovering => format!("until {} has caught up", only.name),
+            [only] if only.is_wiped => format!("until {} is restarted and refilled", only.name),
+            [only] => format!("until {} is back", only.name),
+            _ => "until enough nodes are back".to_owned(),
+        };
+        let (n, r, w) = self.after.quorum;
+        let needs = |copies| match (copies, n) {
+            (2, 2) => "both copies".to_owned(),
+            _ if copies == n => format!("all {n} copies"),
+            _ => format!("{copies} of {n} copies"),
+        };
+        let Impact {
+            unreadable,
+            unwritable,
+            under_replicated,
+            ..
+        } = impact;
+        let is_bad = unreadable + unwritable > 0;
+        let effect = match (unreadable, unwritable) {
+            (0, 0) if under_replicated == 0 => "no key has a copy there".to_owned(),
+            (0, 0) => format!("other nodes serve their reads and writes {until}"),
+            (0, _) => format!(
+                "every key can still be read, but a write needs {}, so it fails {until}",
+                needs(w)
+            ),
+            (_, 0) if n == 1 => format!(
+                "their only copy is out of reach {until}, though other nodes take their writes"
+            ),
+            (_, 0) => format!(
+                "every key can still be written, but a read needs {}, so it fails {until}",
+                needs(r)
+            ),
+            _ if n == 1 => format!("their only copy cannot be read or written {until}"),
+            _ if r == w && unreadable == unwritable => {
+                format!("reads and writes need {}, so both fail {until}", needs(r))
+            }
+            _ => format!(
+                "a read needs {} and a write {w}, so {} cannot be written {until}",
+                needs(r),
+                plural(unwritable, "key", "keys")
+            ),
+        };
+        let remedy = self.remedy(absent.len() as u32).filter(|_| is_bad);
+        let (keys, what, word) = match (unreadable, unwritable, under_replicated) {
+            (1.., ..) => (unreadable, "cannot be read", "unreadable"),
+            (_, 1.., _) => (unwritable, "cannot be written", "read-only"),
+            (.., 1..) if absent.len() > 1 => (under_replicated, "short of copies", "degraded"),
+            (.., 1..) => (under_replicated, "a copy short", "degraded"),
+            _ => (0, "affected", "affected"),
+        };
+        Summary {
+            sentence: format!(
+                "{}: {effect}. {}",
+                self.label(),
+                remedy.as_deref().unwrap_or("No key changes its owner.")
+            ),
+            bars: self.impact_bars(impact),
+            tone: match (unreadable, unwritable) {
+                (1.., _) => Tone::Bad,
+                (_, 1..) => Tone::Warn,
+                _ => Tone::Neutral,
+            },
+            ..self.counting(keys, KEYS, what, word)
+        }
+    }
+
+    /// Names the settings under which every key keeps its quorums with this many nodes `absent`.
+    fn remedy(self, absent: u32) -> Option<String> {
+        let (n, r, w) = self.after.quorum;
+        let needed = 2 * absent + 1;
+        if n >= needed {
+            (r.max(w) > n - absent)
+                .then(|| format!("R and W of {} would have prevented this.", n / 2 + 1))
+        } else if needed > self.storing_nodes() {
+            (needed <= COPIES_MAX)
+                .then(|| format!("Surviving this takes {needed} copies on {needed} nodes."))
+        } else {
+            (needed <= COPIES_MAX)
+                .then(|| format!("Keeping {needed} copies would have prevented this."))
+        }
+    }
+
+    pub(super) fn recovery(self, before: Impact, after: Impact) -> Summary {
+        let mut members = self.before.members.iter().zip(&self.after.members);
+        let was_wiped = members.any(|(old, new)| old.is_wiped && !new.is_wiped);
+        let keys = |keys| plural(keys, "key", "keys");
+        let effect = match (after.unreadable, after.unwritable, after.under_replicated) {
+            (left @ 1.., ..) => format!("{} still cannot be read", keys(left)),
+            (_, left @ 1.., _) => format!("{} still cannot be written", keys(left)),
+            (.., left @ 1..) => format!("a copy of {} is still missing", keys(left)),
+            _ if was_wiped => {
+                "a wiped node gets back only what other nodes have a copy of".to_owned()
+            }
+            _ => "a node that returns still has its keys, so none had to move".to_owned(),
+        };
+        let gains = [
+            (
+                before.unreadable.saturating_sub(after.unreadable),
+                "readable again",
+            ),
+            (
+                before.unwritable.saturating_sub(after.unwritable),
+                "writable again",
+            ),
+            (
+                before
+                    .under_replicated
+                    .saturating_sub(after.under_replicated),
+                "fully copied again",
+            ),
+        ];
+        let (keys, what) = gains
+            .into_iter()
+            .find(|gain| gain.0 > 0)
+            .unwrap_or((0, "restored"));
+        Summary {
+            sentence: format!("{}: {effect}.", self.label()),
+            bars: self.impact_bars(after),
+            ..self.counting(keys, KEYS, what, "restored")
+        }
+    }
+
+    fn impact_bars(self, impact: Impact) -> Vec<Bar> {
+        let total = self.after.total();
+        let available = total.saturating_sub(impact.unreadable.max(impact.unwritable));
+        bars(
+            total,
+            &[
+                ("Unreadable", impact.unreadable),
+                ("Unwritable", impact.unwritable),
+                ("Fully usable", available),
+            ],
+        )
+    }
+}

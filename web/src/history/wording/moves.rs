@@ -1,0 +1,177 @@
+//! Says what a change of nodes moves, and why if that is surprising.
+
+use ringlab_core::ring::NodeId;
+use ringlab_core::sorted;
+use ringlab_sim::engine::protocol::{Cause, HistoryEntry, Member, UndoAction};
+
+use super::{Change, Named, Progress, Summary, bars};
+use crate::ui::numbers::{percent_of, ratio};
+use crate::ui::text::{key_name, plural};
+
+/// The multiples of its fair share outside which a node's part is called unfair, and far from fair.
+const FAIR: [f64; 2] = [0.75, 1.3];
+const FAR: [f64; 2] = [0.6, 1.6];
+/// From this many virtual nodes, more of them are no remedy.
+const VIRTUAL_NODES_ENOUGH: u32 = 64;
+
+impl Change<'_> {
+    /// `node` is the one that joined or left, if there is just one.
+    pub(super) fn moved(self, copies: u64, node: Option<&Member>, progress: Progress) -> Summary {
+        let (held, subject) = (&self.after.held, self.subject());
+        let growth = held.ring.growth();
+        let mut summary = if growth != 0 && held.ring.moved() == 0 {
+            self.counting_copies(growth, progress)
+        } else {
+            self.counting(
+                copies,
+                self.unit(),
+                progress.tense("to move", "moved"),
+                progress.word("to move", "moved"),
+            )
+        };
+        let (primaries, changed) = (
+            self.after.ring.moved(),
+            progress.tense("will change", "changed"),
+        );
+        let second = match primaries {
+            0 => "no key’s primary".to_owned(),
+            _ if self.has_copies() => {
+                format!("the primary of {}", plural(primaries, "key", "keys"))
+            }
+            _ => format!(
+                "the primary of {} of the keys",
+                percent_of(primaries, self.after.total())
+            ),
+        };
+        summary.named = self.named(progress);
+        let unfairness = node.and_then(|node| self.unfairness(node, copies, progress));
+        summary.sentence = if copies == 0 {
+            let rerouted = (primaries > 0).then(|| format!(" It {changed} {second}."));
+            format!(
+                "{subject} {} nothing: {}.{}",
+                progress.tense("copies", "copied"),
+                self.why_nothing(node),
+                rerouted.unwrap_or_default()
+            )
+        } else if !self.has_copies() {
+            match unfairness {
+                Some(sentence) => sentence,
+                None if summary.named.is_empty() => format!("{subject} {changed} {second}."),
+                None => format!(
+                    "{subject} {} no other key.",
+                    progress.tense("moves", "moved")
+                ),
+            }
+        } else {
+            let first = node.filter(|_| summary.named.is_empty()).map(|node| {
+                unfairness.unwrap_or_else(|| self.holding(node, copies, progress)) + " "
+            });
+            format!("{}{subject} {changed} {second}.", first.unwrap_or_default())
+        };
+        let mut rows = vec![
+            ("This ring", copies),
+            (node.map_or("Ideal", |_| "Fair share"), held.ideal),
+        ];
+        // `hash mod n` has no weights or zones, so it says nothing about other changes.
+        if self.after.has_other_members(self.before) {
+            rows.push(("hash mod n", held.modulo.received()));
+        }
+        if rows.iter().any(|&(_, copies)| copies > 0) {
+            summary.bars = bars(held.ring.after.iter().sum(), &rows);
+        }
+        summary
+    }
+
+    fn verb(self, node: &Member, progress: Progress) -> &'static str {
+        match self.after.index_of(node.id) {
+            Some(_) => progress.tense("will get", "got"),
+            None => progress.tense("has", "had"),
+        }
+    }
+
+    fn holding(self, node: &Member, copies: u64, progress: Progress) -> String {
+        let keys = match self.after.total() {
+            total if copies >= total => "every key".to_owned(),
+            total => format!("{} of the keys", percent_of(copies, total)),
+        };
+        format!(
+            "{} {} a copy of {keys}.",
+            node.name,
+            self.verb(node, progress)
+        )
+    }
+
+    /// Explains a join or a removal that moved far fewer or more copies than the node's weight calls for.
+    fn unfairness(self, node: &Member, copies: u64, progress: Progress) -> Option<String> {
+        let amount = match ratio(copies, self.after.held.ideal) {
+            _ if self.has_few_keys() || self.after.held.ideal == 0 => return None,
+            share if share < FAR[0] => "far less",
+            share if share > FAR[1] => "far more",
+            share if share < FAIR[0] => "less",
+            share if share > FAIR[1] => "more",
+            _ => return None,
+        };
+        let reason = if self.after.held.spreads_over_zones && self.has_copies() {
+            ", which does not allow for zones"
+        } else if self.after.virtual_nodes < VIRTUAL_NODES_ENOUGH {
+            ", by chance. More virtual nodes even this out"
+        } else {
+            return None;
+        };
+        Some(format!(
+            "{} {} {amount} than its fair share{reason}.",
+            node.name,
+            self.verb(node, progress)
+        ))
+    }
+
+    fn why_nothing(self, node: Option<&Member>) -> &'static str {
+        let action = match &self.after.cause {
+            Cause::Actions(actions) => actions.last(),
+            _ => None,
+        };
+        match action {
+            _ if self.after.total() == 0 => "there are no keys",
+            _ if node.is_some_and(|node| node.fair == 0.0) => "a node of weight 0 holds no keys",
+            _ if self.is_everywhere() => "every node already has every key",
+            Some(UndoAction::Add(..)) => "no key hashes into the new ranges",
+            Some(UndoAction::Remove(..) | UndoAction::Replace(..)) => "no key was stored there",
+            Some(UndoAction::Reweight(_)) => {
+                "a weight adds or removes whole virtual nodes, and none with keys came or went"
+            }
+            Some(UndoAction::Rezone(_))
+                if !self.after.held.spreads_over_zones || !self.has_copies() =>
+            {
+                "zones matter only if several copies are spread over them"
+            }
+            _ => "every key stays on the same nodes",
+        }
+    }
+
+    /// Groups the named keys by the way that they go.
+    fn named(self, progress: Progress) -> Vec<Named> {
+        let member =
+            |entry: &HistoryEntry, node: NodeId| Some(entry.members[entry.index_of(node)?].clone());
+        let mut moves = Vec::from_iter(&self.after.held.named);
+        sorted::sort_by_key(&mut moves, |it| (it.to, it.from, &it.key));
+        let groups = moves.chunk_by(|one, other| (one.from, one.to) == (other.from, other.to));
+        let groups = groups.filter_map(|group| {
+            let to = member(self.after, group[0].to)?.name;
+            // The other replicas stand in for a giver that is down.
+            let giver = group[0].from.and_then(|node| member(self.before, node));
+            let predicate = match giver.filter(|it| !(it.is_unreachable && self.has_copies())) {
+                Some(from) => format!(
+                    "{} from {} to {to}",
+                    progress.tense("will move", "moved"),
+                    from.name
+                ),
+                None => format!("{} a new copy on {to}", progress.tense("will get", "got")),
+            };
+            Some(Named {
+                keys: group.iter().map(|it| key_name(&it.key)).collect(),
+                predicate,
+            })
+        });
+        groups.collect()
+    }
+}

@@ -1,0 +1,52 @@
+//! Decides when each copy flies to its new column, which is once its data has arrived there.
+//!
+//! A batch of keys arrives in an instant, so its dots leave one after another and take a moment.
+
+use ringlab_core::ring::NodeId;
+use ringlab_core::sorted::SortedMap;
+
+use super::dots::Dots;
+
+pub(super) const FLIGHT_MS: f64 = 1_000.0;
+/// The time over which the dots of one batch leave.
+const BATCH_SPREAD_MS: f64 = 600.0;
+/// How long a replay shows the old columns, and the time over which its dots then leave.
+const REPLAY_MS: (f64, f64) = (500.0, 1_500.0);
+
+/// When each copy leaves, by its key, its old node and its new one. That is infinity while it waits.
+#[derive(Debug, Default)]
+pub(super) struct Departures(SortedMap<(u64, Option<NodeId>, Option<NodeId>), f64>);
+
+impl Departures {
+    /// Returns the departure of each copy that flies. A move that was never seen waiting is replayed.
+    pub(super) fn update(&mut self, dots: &Dots, now_ms: f64) -> Vec<Option<f64>> {
+        let known = std::mem::take(&mut self.0);
+        let departures = dots.replicas.iter().map(|replica| {
+            let id = dots.all[replica.dot].id;
+            let key = (id, replica.from.or(replica.to), replica.to);
+            let turn = f64::from((id >> 8) as u8) / f64::from(u8::MAX);
+            let waits = if replica.moves() {
+                replica.is_pending
+            } else {
+                replica.is_missing
+            };
+            let departure = match known.get(&key) {
+                _ if waits => f64::INFINITY,
+                Some(&scheduled) if scheduled.is_finite() => scheduled,
+                Some(_) => now_ms + turn * BATCH_SPREAD_MS,
+                None if replica.moves() => now_ms + REPLAY_MS.0 + turn * REPLAY_MS.1,
+                None => return None,
+            };
+            self.0.insert(key, departure);
+            Some(departure)
+        });
+        departures.collect()
+    }
+}
+
+/// Returns how far a copy has got, from 0 to 1.
+pub(super) fn progress(departure: Option<f64>, now_ms: f64) -> f64 {
+    departure.map_or(1.0, |departure| {
+        ((now_ms - departure) / FLIGHT_MS).clamp(0.0, 1.0)
+    })
+}

@@ -1,0 +1,263 @@
+//! Draws a handful of keys by name, beside their dots on the ring and in the columns.
+
+use std::f64::consts::TAU;
+
+use yew::{Html, classes, html};
+
+use super::dots::{Dot, Look};
+use super::layout::{Layout, distance};
+use super::markers;
+use super::scene::Scene;
+use crate::charts::Colour;
+use crate::charts::geometry::{Path, Point, px, rect};
+use crate::ui::text::{abridge, key_name};
+
+/// The widths to try for the names on the ring, relative to the font size, until all have a place.
+const WIDTHS: [f64; 3] = [8.0, 5.0, 3.0];
+/// How many directions and distances from its dot are tried for a name, and the step in pixels.
+const DIRECTIONS: u32 = 24;
+const STEPS: u32 = 50;
+const STEP: f64 = 6.0;
+/// A smaller ring has no room for names.
+const RADIUS_MIN: f64 = 100.0;
+const FONT_SIZE_MIN: f64 = 8.0;
+
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(crate) struct Area {
+    pub middle: Point,
+    /// Half of its width and height.
+    reach: Point,
+}
+
+impl Area {
+    pub(super) const fn new(middle: Point, (width, height): Point) -> Self {
+        Self {
+            middle,
+            reach: (width / 2.0, height / 2.0),
+        }
+    }
+
+    pub(super) fn contains(self, at: Point) -> bool {
+        self.overlaps(Self::new(at, (0.0, 0.0)))
+    }
+
+    pub(super) fn overlaps(self, other: Self) -> bool {
+        (self.middle.0 - other.middle.0).abs() < self.reach.0 + other.reach.0
+            && (self.middle.1 - other.middle.1).abs() < self.reach.1 + other.reach.1
+    }
+
+    fn nearest_to(self, at: Point) -> Point {
+        let Self {
+            middle: (x, y),
+            reach,
+        } = self;
+        (
+            at.0.max(x - reach.0).min(x + reach.0),
+            at.1.max(y - reach.1).min(y + reach.1),
+        )
+    }
+
+    /// Returns whether it is within the picture, and clear of the band.
+    fn fits(self, layout: &Layout) -> bool {
+        let (
+            Self {
+                middle: (x, y),
+                reach,
+            },
+            centre,
+        ) = (self, layout.projection.centre);
+        let farthest = ((x - centre.0).abs() + reach.0).hypot((y - centre.1).abs() + reach.1);
+        let is_clear = farthest < layout.levels.1
+            || distance(self.nearest_to(centre), centre) > layout.levels.0;
+        is_clear
+            && x >= reach.0
+            && y >= reach.1
+            && x + reach.0 <= layout.size.0
+            && y + reach.1 <= layout.size.1
+    }
+}
+
+/// A key's name on the ring.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct Label {
+    /// The index of the key.
+    pub dot: usize,
+    pub area: Area,
+    text: String,
+}
+
+/// Estimates the width of any text generously, relative to the font size.
+fn width_of(text: &str) -> f64 {
+    let width = |character: char| match character {
+        'f' | 'i' | 'j' | 'l' | 'r' | 't' | 'I' | ' ' | '.' | ',' | ':' | '/' => 0.39,
+        'm' | 'w' | 'M' | 'W' | '@' | '%' | '…' | 'ж' | 'ш' | 'щ' | 'ы' | 'ю' | 'ф' | 'æ' | 'œ' => {
+            1.0
+        }
+        'a'..='z' => 0.61,
+        'A'..='Z' => 0.76,
+        '\0'..='\x7f' => 0.67,
+        '\u{80}'..='\u{52f}' if character.is_lowercase() => 0.72,
+        '\u{80}'..='\u{8ff}' => 1.05,
+        _ => 1.3,
+    };
+    text.chars().map(width).sum()
+}
+
+fn shorten(name: &str, room: f64) -> String {
+    let mut texts = (1..=name.chars().count())
+        .rev()
+        .map(|kept| abridge(name, kept));
+    texts
+        .find(|text| width_of(text) <= room)
+        .unwrap_or_else(|| "…".to_owned())
+}
+
+fn font_size(layout: &Layout) -> f64 {
+    (layout.levels.0 / 19.0).clamp(10.0, 15.0)
+}
+
+/// Gives each name the nearest free place to its dot.
+pub(super) fn place(scene: &Scene, layout: &Layout) -> Vec<Label> {
+    let mut labels = Vec::new();
+    if !scene.has_names() || layout.levels.0 < RADIUS_MIN {
+        return labels;
+    }
+    let size = font_size(layout);
+    for room in WIDTHS {
+        let mut taken = obstacles(scene, layout);
+        labels.clear();
+        for (dot, at) in layout.on_ring.iter().enumerate() {
+            let text = shorten(&key_name(&scene.dots.all[dot].key), room);
+            let extent = (width_of(&text) * size + 3.0, size * 1.3);
+            if let Some(area) = at.and_then(|at| free_area(at, extent, layout, &taken)) {
+                taken.push(area);
+                labels.push(Label { dot, area, text });
+            }
+        }
+        if labels.len() == layout.on_ring.iter().flatten().count() {
+            break;
+        }
+    }
+    // The messages of a request need the room below the columns.
+    labels.retain(|label| scene.followed.is_none() || !layout.is_below_columns(label.area.middle));
+    labels
+}
+
+fn free_area(dot: Point, size: Point, layout: &Layout, taken: &[Area]) -> Option<Area> {
+    let centre = layout.projection.centre;
+    let inward = (centre.1 - dot.1).atan2(centre.0 - dot.0);
+    let mut areas = (0..STEPS * DIRECTIONS).map(|index| {
+        let (gap, turn) = (f64::from(index / DIRECTIONS + 1) * STEP, index % DIRECTIONS);
+        let side = if turn.is_multiple_of(2) { TAU } else { -TAU };
+        let (sin, cos) =
+            (inward + side * f64::from(turn.div_ceil(2)) / f64::from(DIRECTIONS)).sin_cos();
+        Area::new(
+            (
+                dot.0 + cos * (gap + size.0 / 2.0),
+                dot.1 + sin * (gap + size.1 / 2.0),
+            ),
+            size,
+        )
+    });
+    areas.find(|area| area.fits(layout) && !taken.iter().any(|other| area.overlaps(*other)))
+}
+
+/// Returns the areas of all else that the picture draws.
+fn obstacles(scene: &Scene, layout: &Layout) -> Vec<Area> {
+    let (x, y) = layout.projection.centre;
+    let square = |at, radius: f64| Area::new(at, (2.0 * radius, 2.0 * radius));
+    let mut areas = vec![Area::new(
+        (x, y - layout.levels.0 * super::layers::TOTAL_RISE),
+        (120.0, 16.0),
+    )];
+    if let Some(columns) = &layout.columns {
+        let (top, bottom) = (
+            columns.top - 18.0 * f64::from(scene.nodes[0].zone.is_some()),
+            columns.baseline + 46.0,
+        );
+        areas.extend(
+            columns
+                .xs
+                .iter()
+                .map(|&x| Area::new((x, top.midpoint(bottom)), (columns.pitch, bottom - top))),
+        );
+        areas.push(Area::new((x, bottom - 7.0), (190.0, 14.0)));
+    }
+    match layout.actors {
+        Some(actors) => {
+            let size = if layout.is_large() {
+                (120.0, 36.0)
+            } else {
+                (92.0, 28.0)
+            };
+            areas.extend(actors.map(|at| Area::new(at, size)));
+        }
+        // The tokens that label the rim.
+        None => areas.extend(
+            [0.0, 0.25, 0.5, 0.75]
+                .map(|it| square(layout.projection.point(it, layout.levels.0 + 8.0), 14.0)),
+        ),
+    }
+    for (offset, ..) in markers::marked(scene, layout) {
+        areas.push(square(layout.on_band(offset), layout.marker_radius(scene)));
+    }
+    for &at in layout.on_ring.iter().flatten() {
+        areas.push(square(at, layout.dot_radius));
+    }
+    areas
+}
+
+fn is_pinned(scene: &Scene, dot: &Dot) -> bool {
+    scene.pin.as_ref().is_some_and(|pin| pin.token == dot.token)
+}
+
+fn text((x, y): Point, size: f64, text: &str) -> Html {
+    html! { <text x={px(x)} y={px(y + size * 0.35)} font-size={px(size)}>{ text }</text> }
+}
+
+pub(super) fn on_ring(scene: &Scene, layout: &Layout) -> Html {
+    let mut leaders = Path::default();
+    let names = layout.labels.iter().filter_map(|label| {
+        let at = layout.on_ring[label.dot]?;
+        leaders.line([at, label.area.nearest_to(at)]);
+        let moves = scene.dots.replicas.iter().any(|it| it.dot == label.dot && it.moves());
+        let is_marked = moves || is_pinned(scene, &scene.dots.all[label.dot]);
+        Some(html! { <g class={classes!("o-name", "c-halo", is_marked.then_some("o-pinned"))}>{ text(label.area.middle, font_size(layout), &label.text) }</g> })
+    });
+    let names: Html = names.collect();
+    html! { <g data-layer="ring-names" translate="no">{ leaders.draw("o-leader") }{ names }</g> }
+}
+
+/// Draws a copy as a tile, which is filled for a primary. An empty place has only an outline.
+pub(super) fn tile(
+    scene: &Scene,
+    dot: &Dot,
+    (look, colour): (Look, Colour),
+    is_primary: bool,
+    area: Area,
+) -> Html {
+    let Area {
+        middle: (x, y),
+        reach,
+    } = area;
+    let gap = (reach.1 * 0.14).min(1.5);
+    let (width, height) = (2.0 * reach.0 - 2.0, 2.0 * (reach.1 - gap));
+    let name = key_name(&dot.key);
+    let largest = (height * 0.8).min(width / 4.2).clamp(FONT_SIZE_MIN, 14.0);
+    let size = (width / width_of(&name))
+        .max(largest * 0.8)
+        .max(FONT_SIZE_MIN)
+        .min(largest);
+    let class = classes!(
+        "o-name",
+        "o-tile",
+        is_primary.then_some("o-primary"),
+        (is_pinned(scene, dot) && look != Look::Vacated).then_some("o-pinned")
+    );
+    html! {
+        <g {class} style={colour.style()} data-look={look.name()} translate="no">
+            { rect("", (x - width / 2.0, y - height / 2.0), width, height) }
+            if look != Look::Reserved { { text((x, y), size, &shorten(&name, width / size + 0.01)) } }
+        </g>
+    }
+}
