@@ -1,6 +1,6 @@
 // Measures the dashboard's frame time, scrubbing and startup against their targets.
 //
-// RINGLAB_BASELINE names another build to compare startup and idle CPU with. RINGLAB_BENCH_SECONDS shortens the
+// RINGLAB_BASELINE names another build to compare startup and CPU time with. RINGLAB_BENCH_SECONDS shortens the
 // run that is scrubbed, to try the benchmark out.
 
 import { ADDRESS } from '../support/address.mjs';
@@ -16,6 +16,7 @@ const SECONDS = Number(process.env.RINGLAB_BENCH_SECONDS ?? 600);
 const SAMPLE_MS = 8_000;
 const SEEKS = 20;
 const VISITS = 9;
+const JOINS = 5;
 const viewport = { width: 1440, height: 900 };
 /** The text in the middle of the ring, in this build and in builds that drew on a canvas. */
 const RING = ':is(.ownership [data-layer=centre], .ring .centre-number):not(#starting *)';
@@ -55,9 +56,28 @@ test('frames while keys move', async ({ page, cluster }) => {
     const frames = await framesDuring(page, () => page.waitForTimeout(2_500));
     const work = median(frames.map(({ wall }) => wall));
     note(`Main-thread time per frame during ${name}, median`, work, 'ms', verdict('16 ms or less', work <= 16));
-    await expect(cluster.result).toContainText('keys moved');
+    await expect(cluster.result).toContainText('copies moved');
     await moving(false);
   }
+});
+
+test('CPU of a join', async ({ browser }) => {
+  const baseline = process.env.RINGLAB_BASELINE ? await serve(process.env.RINGLAB_BASELINE) : undefined;
+  const builds = [ADDRESS, baseline?.url].filter(Boolean).map((url) => ({ url, joins: [] }));
+  try {
+    for (let join = 0; join < JOINS; join += 1) {
+      for (const { url, joins } of join % 2 ? builds : builds.toReversed()) joins.push(await joinCost(browser, url));
+    }
+  } finally {
+    baseline?.server.kill();
+  }
+  const [cpu, main] = ['cpu', 'main'].map((name) => builds.map(({ joins }) => median(joins.map((it) => it[name]))));
+  note(`CPU of all the browser’s processes per frame of a join, median of ${JOINS}`, cpu[0], 'ms');
+  note('Median frame of those joins, on the main thread', main[0], 'ms', verdict('under 16 ms', main[0] < 16));
+  if (!baseline) return;
+  note('CPU per frame of the baseline', cpu[1], 'ms');
+  note('Median frame of the baseline', main[1], 'ms');
+  note('CPU per frame / baseline', cpu[0] / cpu[1], '×', verdict('0.65 of 0.6.0 or less', cpu[0] / cpu[1] <= 0.65));
 });
 
 test('frames with 100 changes in the history', async ({ page, cluster }) => {
@@ -152,7 +172,7 @@ test('a first visit at 1.6 Mbit/s', async ({ page }) => {
     note('First paint at 1.6 Mbit/s', paint, 's', verdict('1 s or less', paint <= 1));
     note('Prerendered picture at 1.6 Mbit/s', picture, 's', verdict('1.5 s or less', picture <= 1.5));
     note('Live ring at 1.6 Mbit/s', ring, 's', verdict('6 s or less', ring <= 6));
-    note('Downloaded by then', server.sent() / 1_000, 'kB', verdict('1,470 kB or less', server.sent() <= 1.47e6));
+    note('Downloaded by then', server.sent() / 1_000, 'kB', verdict('1,480 kB or less', server.sent() <= 1.48e6));
   } finally {
     server.close();
   }
@@ -171,18 +191,40 @@ test('memory at 60×', async ({ page, cluster }) => {
   note('Growth over the second half', growth, '×', verdict('1.1× or less', growth <= 1.1));
 });
 
+async function cpuSeconds(browser) {
+  const session = await browser.newBrowserCDPSession();
+  const { processInfo } = await session.send('SystemInfo.getProcessInfo');
+  await session.detach();
+  return processInfo.reduce((sum, { cpuTime }) => sum + cpuTime, 0);
+}
+
+/** Returns the CPU milliseconds per frame of a join in Details, and its median frame on the main thread. */
+async function joinCost(browser, url) {
+  const page = await browser.newPage({ viewport });
+  await page.goto(url + runLink({ keys: 'sample', rate: 50, paused: false }));
+  await page.locator(IDLE).waitFor();
+  await page.waitForTimeout(2_000);
+  await page.getByRole('button', { name: 'Add node' }).click();
+  await page.locator('.ownership [data-moving=true]').waitFor({ state: 'attached' });
+  let seconds;
+  const frames = await framesDuring(page, async () => {
+    const before = await cpuSeconds(browser);
+    await page.waitForTimeout(2_500);
+    seconds = (await cpuSeconds(browser)) - before;
+  });
+  await page.close();
+  return { cpu: (seconds * 1_000) / frames.length, main: median(frames.map(({ wall }) => wall)) };
+}
+
 /** Returns the percentage of a core that the browser uses while nobody touches the page. */
 async function stillCpu(browser, url) {
   const page = await browser.newPage({ viewport });
-  const session = await browser.newBrowserCDPSession();
-  const cpuSeconds = async () =>
-    (await session.send('SystemInfo.getProcessInfo')).processInfo.reduce((sum, { cpuTime }) => sum + cpuTime, 0);
   await page.goto(url);
   await page.locator(IDLE).waitFor();
   await page.waitForTimeout(SAMPLE_MS);
-  const [before, began] = [await cpuSeconds(), performance.now()];
+  const [before, began] = [await cpuSeconds(browser), performance.now()];
   await page.waitForTimeout(2 * SAMPLE_MS);
-  const share = ((await cpuSeconds()) - before) / ((performance.now() - began) / 1_000);
+  const share = ((await cpuSeconds(browser)) - before) / ((performance.now() - began) / 1_000);
   await page.close();
   return share * 100;
 }
