@@ -23,11 +23,14 @@ impl<D: Disk> Node<D> {
             return;
         };
         let owners = |key: &Key| settled_owners(layout, key);
+        let is_down = |node| self.gossip.health(node) == Health::Down;
+        let is_leaving = self.membership.state() == NodeState::Leaving;
+        let settled = (layout.change().is_none() && !is_leaving).then(|| layout.stage());
+        self.replica.hints_mut().park(settled, is_down, owners);
         self.replica.apply_own_orphans(owners, out);
         let local = self.id;
         let downtime = self.downtime.as_ref();
         let is_allowed = |node| downtime.is_none_or(|downtime| downtime.allows(node));
-        let is_down = |node| self.gossip.health(node) == Health::Down;
         let can_receive = |key: &Key, node| !is_down(node) && layout.keeps(node, key.token());
         let receivers = |hint: &HintKey| {
             let mut receivers = owners(&hint.0);
@@ -38,7 +41,6 @@ impl<D: Disk> Node<D> {
                 .retain(|&node| node != local && is_allowed(node) && can_receive(&hint.0, node));
             receivers
         };
-        let is_leaving = self.membership.state() == NodeState::Leaving;
         let successors = |hint: &HintKey| {
             if is_leaving || is_second_copy(local, layout, hint) {
                 let chosen = successors(layout, &hint.0, hint.1, local, is_down);

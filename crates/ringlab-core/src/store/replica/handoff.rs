@@ -12,7 +12,7 @@ use std::ops::Bound;
 use std::time::Duration;
 
 use crate::ring::NodeId;
-use crate::sorted::{SortedMap, collect_tree};
+use crate::sorted::{SortedMap, SortedSet, collect_tree};
 use crate::store::model::pair::Key;
 use crate::store::model::settings::{HintSettings, TOMBSTONE_GRACE};
 use crate::store::model::version::{Actor, HINT_SINCE_MIN, Siblings};
@@ -31,6 +31,9 @@ const AGE_REFRESHES_PER_LIFETIME: u32 = 16;
 /// The minimum time between such compactions.
 const AGE_REFRESH_INTERVAL_MIN: Duration = Duration::from_secs(1);
 
+/// How many times per lifetime all hints are examined, to find those that will expire next.
+const EXPIRY_SCANS_PER_LIFETIME: u32 = 128;
+
 /// Identifies a hint by its key and intended replica.
 pub(crate) type HintKey = (Key, NodeId);
 
@@ -44,6 +47,15 @@ pub(crate) struct Hints {
     tombstone_grace: Duration,
     hints: BTreeMap<HintKey, Hint>,
     ids: BTreeMap<HintId, HintKey>,
+    /// The hints that a round visits. The others are [parked](Self::park).
+    active: BTreeSet<HintKey>,
+    /// The intended replicas of the parked hints, and the stage at which those were parked.
+    parked_for: SortedSet<NodeId>,
+    parked_at: Option<Stage>,
+    /// The hints that were near the end of their lifetime when all were last examined, in order.
+    oldest: Vec<HintKey>,
+    /// An age that no other hint exceeded at that instant, if one is known.
+    age_bound: Option<(Duration, Instant)>,
     bytes: u64,
     /// The source of hint IDs and actors, incremented whenever a hint is created or updated.
     sequence: u64,
@@ -139,6 +151,11 @@ impl Hints {
             tombstone_grace: TOMBSTONE_GRACE,
             hints: BTreeMap::new(),
             ids: BTreeMap::new(),
+            active: BTreeSet::new(),
+            parked_for: SortedSet::new(),
+            parked_at: None,
+            oldest: Vec::new(),
+            age_bound: None,
             bytes: 0,
             // Start above every ID of earlier generations.
             sequence: generation << 32,
@@ -174,6 +191,7 @@ impl Hints {
 
     /// Adds `downtime` to the age of every hint.
     pub(crate) fn age_by(&mut self, downtime: Duration) {
+        self.age_bound = None;
         for hint in self.hints.values_mut() {
             hint.age = hint.age.saturating_add(downtime);
         }
@@ -193,6 +211,7 @@ impl Hints {
 
     /// Restores hints recovered from the journal.
     pub(crate) fn restore(&mut self, stored: BTreeMap<HintKey, StoredHint>) {
+        self.age_bound = None;
         for (hint_key, StoredHint { age, siblings }) in stored {
             // Use a new actor, because dots assigned but not synced before the restart are lost.
             let actor = self.next_actor();
@@ -200,6 +219,7 @@ impl Hints {
             let id = HintId(self.sequence);
             self.bytes += siblings.bytes();
             self.ids.insert(id, hint_key.clone());
+            self.active.insert(hint_key.clone());
             let hint = Hint::new(siblings, age, NOT_STARTED, actor);
             self.hints.insert(hint_key, Hint { id, ..hint });
         }
@@ -336,12 +356,44 @@ impl Hints {
         hint.siblings.join(siblings);
         self.bytes += hint.siblings.bytes();
         self.ids.insert(hint.id, hint_key.clone());
+        self.active.insert(hint_key.clone());
+        self.age_bound = Some((self.age_bound_at(out.now).max(hint.age), out.now));
         self.hints.insert(hint_key.clone(), hint);
         out.observe(Event::HintStored {
             intended: hint_key.1,
             hints: self.hints.len() as u64,
         });
         self.set_timer(out);
+    }
+
+    /// Takes the hints that only wait for a replica that is down out of the rounds. They return when
+    /// it does, or when the stage changes. `settled` is the stage, unless hints may need successors.
+    pub(crate) fn park(
+        &mut self,
+        settled: Option<Stage>,
+        is_down: impl Fn(NodeId) -> bool,
+        owners: impl Fn(&Key) -> Vec<NodeId>,
+    ) {
+        if settled != self.parked_at || !self.parked_for.iter().all(|&node| is_down(node)) {
+            self.unpark();
+        }
+        self.parked_at = settled;
+        let is_waiting = |hint_key: &&HintKey| {
+            settled.is_some()
+                && is_down(hint_key.1)
+                && !is_orphan(hint_key, &owners(&hint_key.0))
+                && self.hints[*hint_key].successors.is_empty()
+        };
+        for hint_key in Vec::from_iter(self.active.iter().filter(is_waiting).cloned()) {
+            self.active.remove(&hint_key);
+            self.parked_for.insert(hint_key.1);
+        }
+    }
+
+    fn unpark(&mut self) {
+        if !std::mem::take(&mut self.parked_for).is_empty() {
+            self.active.extend(self.hints.keys().cloned());
+        }
     }
 
     /// Runs a delivery round and returns the keys of the hints it removed.
@@ -439,6 +491,7 @@ impl Hints {
 
     /// Clears all delivery progress after ownership changed, since a successor may now be an owner.
     pub(crate) fn reset_acks(&mut self) {
+        self.unpark();
         for hint in self.hints.values_mut() {
             hint.reset_acks();
         }
@@ -449,12 +502,16 @@ impl Hints {
         &self,
         owners: impl Fn(&Key) -> Vec<NodeId>,
     ) -> Vec<(HintId, Key, Siblings)> {
-        let is_own = |(hint_key, hint): &(&HintKey, &Hint)| {
+        let is_own = |hint_key: &&HintKey| {
             let owners = owners(&hint_key.0);
-            let is_unacked = !hint.owner_acks.contains(&self.holder);
-            is_unacked && is_orphan(hint_key, &owners) && owners.contains(&self.holder)
+            is_orphan(hint_key, &owners) && owners.contains(&self.holder)
         };
-        let own = self.hints.iter().filter(is_own);
+        let own = self
+            .active
+            .iter()
+            .filter(is_own)
+            .map(|hint_key| (hint_key, &self.hints[hint_key]));
+        let own = own.filter(|(_, hint)| !hint.owner_acks.contains(&self.holder));
         own.map(|(hint_key, hint)| (hint.id, hint_key.0.clone(), hint.siblings.clone()))
             .collect()
     }
@@ -468,19 +525,19 @@ impl Hints {
         hint_key
     }
 
-    /// Iterates over all hints once, starting after the last one sent.
+    /// Iterates over the active hints once, starting after the last one sent.
     fn in_delivery_order(&self) -> impl Iterator<Item = (&HintKey, &Hint)> {
         let after = match &self.last_sent {
             Some(hint_key) => Bound::Excluded(hint_key),
             None => Bound::Unbounded,
         };
-        let tail = self.hints.range((after, Bound::Unbounded));
-        let head = match &self.last_sent {
-            Some(hint_key) => self.hints.range(..=hint_key),
-            None => self.hints.range(..),
-        };
-        let head_limit = usize::from(self.last_sent.is_some()) * self.hints.len();
-        tail.chain(head.take(head_limit))
+        let tail = self.active.range((after, Bound::Unbounded));
+        let head = self
+            .active
+            .iter()
+            .take_while(|&hint_key| Some(hint_key) <= self.last_sent.as_ref());
+        tail.chain(head)
+            .map(|hint_key| (hint_key, &self.hints[hint_key]))
     }
 
     /// Slows the ageing of hints during a membership change, when delivery to outgoing owners
@@ -499,11 +556,25 @@ impl Hints {
         }
     }
 
+    fn age_bound_at(&self, now: Instant) -> Duration {
+        self.age_bound
+            .map_or(Duration::MAX, |(age, at)| age.saturating_add(now.since(at)))
+    }
+
     fn expire(&mut self, out: &mut Outbox<'_>) -> Vec<HintKey> {
-        let now = out.now;
-        let is_old = |hint: &Hint| hint.age(now) >= self.limits.lifetime;
-        let old = self.hints.iter().filter(|(_, hint)| is_old(hint));
-        let old: Vec<HintKey> = old.map(|(hint_key, _)| hint_key.clone()).collect();
+        let (now, lifetime) = (out.now, self.limits.lifetime);
+        if self.age_bound_at(now) >= lifetime {
+            let bound = lifetime - lifetime / EXPIRY_SCANS_PER_LIFETIME;
+            let oldest = self.hints.iter().filter(|(_, hint)| hint.age(now) >= bound);
+            self.oldest = oldest.map(|(hint_key, _)| hint_key.clone()).collect();
+            self.age_bound = Some((bound, now));
+        }
+        let is_old = |hint_key: &&HintKey| {
+            self.hints
+                .get(hint_key)
+                .is_some_and(|hint| hint.age(now) >= lifetime)
+        };
+        let old = Vec::from_iter(self.oldest.iter().filter(is_old).cloned());
         for hint_key in &old {
             self.remove(hint_key);
         }
@@ -519,6 +590,7 @@ impl Hints {
         let hint = self.hints.remove(hint_key)?;
         self.bytes -= hint.siblings.bytes();
         self.ids.remove(&hint.id);
+        self.active.remove(hint_key);
         Some(hint)
     }
 

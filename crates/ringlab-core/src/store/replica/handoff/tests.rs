@@ -397,3 +397,25 @@ fn new_write_resets_hint_age() {
     assert_eq!(expired(Instant::ZERO + lifetime), []);
     assert_eq!(expired(again + lifetime), [hint_key]);
 }
+
+#[test]
+fn rounds_pass_over_the_hints_of_a_node_while_it_is_down() {
+    let mut hints = hints();
+    // The hint for node 3 is an orphan, which the owners can take.
+    (1..=3).for_each(|node| keep(&mut hints, &hint_key(1, node), 1));
+    let mut visited = |settled, down: &[u32], now| {
+        let owners = |_: &Key| vec![NodeId(1), NodeId(2)];
+        hints.park(settled, |node| down.contains(&node.0), owners);
+        round(&mut hints, now, |_| true).len()
+    };
+    for (settled, down) in [(None, &[1, 3][..]), (Some(STAGE), &[3])] {
+        assert_eq!(visited(Some(STAGE), &[1, 3], Instant::ZERO), 2);
+        assert_eq!(visited(settled, down, Instant::ZERO), 3);
+    }
+    visited(
+        Some(STAGE),
+        &[1],
+        Instant::ZERO + HintSettings::DEFAULT.lifetime,
+    );
+    assert_eq!(hints.len(), 0);
+}
