@@ -67,6 +67,13 @@ impl Splitter {
         while let Some(&byte) = self.text.get(self.scanned) {
             self.scanned += 1;
             self.scan(byte)?;
+            if self.is_in_string && !self.is_escaped {
+                let is_plain = |byte: &&u8| !matches!(byte, b'"' | b'\\' | b'\n');
+                self.scanned += self.text[self.scanned..]
+                    .iter()
+                    .take_while(is_plain)
+                    .count();
+            }
             if self.scanned - self.start > LINE_BYTES_MAX {
                 return Err(Code::TooLarge.error(format!("longer than {LINE_BYTES_MAX} bytes")));
             }
