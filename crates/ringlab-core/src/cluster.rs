@@ -9,6 +9,8 @@ mod keys;
 mod requests;
 #[cfg(feature = "serde")]
 mod backup;
+#[cfg(feature = "serde")]
+mod load;
 mod membership;
 mod moves;
 mod inspection;

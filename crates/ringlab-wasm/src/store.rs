@@ -79,10 +79,17 @@ impl Store {
         self.0.reseed(seed.to_bits());
     }
 
-    /// Restores a saved record, and returns whether its key still has a value.
-    pub fn load(&mut self, key: &str, record: &str) -> Result<bool, JsValue> {
+    /// Restores a saved record.
+    pub fn load(&mut self, key: &str, record: &str) -> Result<(), JsValue> {
         headroom::reserve();
         self.0.load_record(key, record.as_bytes()).map_err(failure)
+    }
+
+    /// Does a slice of the work that loading has left, and returns whether that was all.
+    #[wasm_bindgen(js_name = finishLoad)]
+    pub fn finish_load(&mut self) -> bool {
+        headroom::reserve();
+        self.0.finish_load()
     }
 
     /// Starts to track changes for [`Self::take_changes`].
@@ -196,6 +203,7 @@ impl Store {
     /// Restores a backup, and returns `{ keys, expired, kept }`.
     pub fn import(&mut self, backup: &[u8], missing_only: bool) -> Result<JsValue, JsValue> {
         let options = ImportOptions::new().missing_only(missing_only);
+        headroom::reserve_for_import(backup.len());
         let imported = self.0.import_with(backup, options).map_err(failure)?;
         Ok(object([
             ("keys", (imported.keys as f64).into()),
@@ -327,10 +335,11 @@ impl Store {
         unix_millis(self.0.now())
     }
 
-    /// Sets the clock.
+    /// Sets the clock, and returns whether there are changes to take.
     #[wasm_bindgen(js_name = setTime)]
-    pub fn set_time(&mut self, unix_millis: f64) {
+    pub fn set_time(&mut self, unix_millis: f64) -> bool {
         self.0.set_time(system_time(unix_millis));
+        self.0.has_changes()
     }
 
     /// Lets virtual time pass.

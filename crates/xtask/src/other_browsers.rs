@@ -1,13 +1,14 @@
-//! The release check of the dashboard in Firefox and WebKitGTK, which it installs on Debian.
+//! The release check of the dashboard and the saved store in Firefox and WebKitGTK, which it installs on Debian.
 
 use std::env::consts::ARCH;
 use std::path::PathBuf;
+use std::process::Command;
 
 use crate::checkout::Checkout;
 use crate::process::{self, Failure};
 use crate::profile::Profile;
 use crate::tally::Tally;
-use crate::{apt, dashboard, services};
+use crate::{apt, browser, dashboard, node, services};
 
 /// Programs, and the Debian packages that have them.
 const PACKAGES: [(&str, &str); 5] = [
@@ -22,13 +23,22 @@ pub(crate) fn run(checkout: &Checkout) -> Result<Tally, Failure> {
     install(checkout)?;
     dashboard::build(checkout, Profile::Release)?;
     let playwright = dashboard::playwright(checkout, &["browsers"])?;
+    let mut tally = with_browsers(checkout, &playwright)?;
+    let mut store = node::script(checkout, Profile::Test, "test/other-browsers.mjs")?;
+    store.env("CHROME", browser::chromium(checkout)?);
+    tally += with_browsers(checkout, &store)?;
+    Ok(tally)
+}
+
+/// Runs `tests` with a display, and tells them where the browsers are.
+fn with_browsers(checkout: &Checkout, tests: &Command) -> Result<Tally, Failure> {
     let mut command = checkout.command("xvfb-run");
     command
         .args(["--auto-servernum", "--server-args=-screen 0 1600x1200x24"])
-        .arg(playwright.get_program())
-        .args(playwright.get_args())
+        .arg(tests.get_program())
+        .args(tests.get_args())
         .envs(
-            playwright
+            tests
                 .get_envs()
                 .filter_map(|(name, value)| Some((name, value?))),
         )

@@ -136,17 +136,6 @@ impl Cluster {
         Ok(imported)
     }
 
-    /// Restores a key from a line of [`Self::take_changes`]. Returns whether it still has a value.
-    #[doc(hidden)]
-    pub fn load_record(&mut self, encoded_key: &str, line: &[u8]) -> Result<bool> {
-        let record = Restored::from_line(encoded_key, line)?;
-        let is_live = !record.has_expired(self.unix_millis());
-        if is_live {
-            self.import_record(record, ImportOptions::new(), &mut Imported::default())?;
-        }
-        Ok(is_live)
-    }
-
     fn import_record(
         &mut self,
         mut record: Restored,
@@ -173,6 +162,11 @@ impl Cluster {
 
     /// Writes all values with the same context, so they replace the old ones but not each other.
     fn restore(&mut self, Restored { key, mut objects }: Restored) -> ApiResult<()> {
+        if let [object] = &objects[..]
+            && self.replace_directly(&key, object)?
+        {
+            return Ok(());
+        }
         let mut write = Write::replacing(key, None, Quorum::default());
         if objects.len() <= 1 {
             write.object = objects.pop();

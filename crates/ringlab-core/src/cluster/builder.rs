@@ -148,6 +148,7 @@ impl ClusterBuilder {
         let nodes: Vec<_> = ids.map(found).collect::<ApiResult<_>>()?;
         cluster.driver.start(nodes);
         cluster.driver.run_for(Duration::ZERO);
+        (cluster.driver.nodes_mut()).for_each(|node| node.set_replicas_agree(true));
         Ok(cluster)
     }
 }

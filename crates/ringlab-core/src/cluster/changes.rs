@@ -1,25 +1,47 @@
 //! Tracks changed keys, for a caller that keeps a copy of each in other storage. The npm package does
 //! that with IndexedDB. These methods are not part of the stable API.
 
-use std::collections::BTreeSet;
+use std::cmp::Reverse;
+use std::collections::{BTreeSet, BinaryHeap};
 
 use super::Cluster;
+use crate::kv::Code;
+use crate::store::api::ApiResult;
 use crate::store::model::pair::Key;
+use crate::store::model::version::{Siblings, VersionVector};
 #[cfg(feature = "serde")]
 use crate::{
     kv::Result,
-    store::{api::Content, backup, model::version::Siblings, text::encode_key},
+    store::{api::Content, backup, text::encode_key},
 };
 
-/// The keys that may have changed, if they are being tracked.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Changes(Option<BTreeSet<Key>>);
+pub(super) struct Changes {
+    is_tracking: bool,
+    /// The keys that may have changed.
+    keys: BTreeSet<Key>,
+    /// When the values in the caller's copy expire, in Unix milliseconds. Some have since been replaced.
+    deadlines: BinaryHeap<Reverse<(u64, Key)>>,
+    /// The number of deadlines when those of replaced values were last removed.
+    pruned_len: usize,
+}
 
 impl Changes {
     pub(super) fn note(&mut self, key: &Key) {
-        if let Some(keys) = &mut self.0 {
-            keys.insert(key.clone());
+        if self.is_tracking {
+            self.keys.insert(key.clone());
         }
+    }
+
+    pub(super) fn add_deadline(&mut self, key: &Key, deadline: u64) {
+        self.deadlines.push(Reverse((deadline, key.clone())));
+    }
+
+    /// Like [`Self::add_deadline`], for a key that has no other, and so gives no reason to prune.
+    #[cfg(feature = "serde")]
+    pub(super) fn add_first_deadline(&mut self, key: &Key, deadline: u64) {
+        self.add_deadline(key, deadline);
+        self.pruned_len += 1;
     }
 }
 
@@ -27,7 +49,16 @@ impl Changes {
 impl Cluster {
     /// Starts or stops tracking, and forgets the changes so far.
     pub fn track_changes(&mut self, is_on: bool) {
-        self.changes.0 = is_on.then(BTreeSet::new);
+        self.changes = Changes {
+            is_tracking: is_on,
+            ..Changes::default()
+        };
+    }
+
+    /// Returns whether `take_changes` has anything to return.
+    #[must_use]
+    pub fn has_changes(&self) -> bool {
+        !self.changes.keys.is_empty()
     }
 
     /// Returns each key that may have changed since the last call, percent-encoded, and its line of a
@@ -35,18 +66,75 @@ impl Cluster {
     #[cfg(feature = "serde")]
     pub fn take_changes(&mut self) -> Result<Vec<(String, Option<Vec<u8>>)>> {
         let mut changes = Vec::new();
-        for key in self.changes.0.iter().flatten() {
-            let mut record = Siblings::default();
-            for node in self.all_nodes() {
-                let stored = node.storage().try_get(key);
-                record.join(&stored.expect("a disk in memory cannot fail"));
-                record.join(&node.hinted_versions(key));
-            }
-            let entry = self.presentation().entry(key, record, Content::Values)?;
+        for key in &Vec::from_iter(self.changes.keys.iter().cloned()) {
+            let mut record = self.merge_copies(key);
+            let entry = self
+                .presentation()
+                .entry(key, record.clone(), Content::Values)?;
             let line = entry.as_ref().map(backup::record).transpose()?;
             changes.push((encode_key(key.bytes()), line));
+            record.expire(self.unix_millis());
+            if let Some(deadline) = record.next_expiry() {
+                self.changes.add_deadline(key, deadline);
+            }
         }
-        self.track_changes(self.changes.0.is_some());
+        self.changes.keys.clear();
         Ok(changes)
+    }
+
+    /// Counts each expiry as a change. The caller's copy would otherwise revive the value, if it were
+    /// loaded after the clock has gone back.
+    pub(super) fn note_expiries(&mut self) {
+        let (now, mut current) = (self.unix_millis(), Vec::new());
+        let prunes = self.changes.deadlines.len() > 2 * self.changes.pruned_len;
+        while (self.changes.deadlines.peek()).is_some_and(|Reverse((at, _))| prunes || *at <= now)
+            && let Some(Reverse(entry)) = self.changes.deadlines.pop()
+        {
+            let record = self.merge_copies(&entry.1);
+            if record
+                .values()
+                .any(|value| value.expires_at() == Some(entry.0))
+                && current.last() != Some(&entry)
+            {
+                current.push(entry);
+            }
+        }
+        if prunes {
+            self.changes.pruned_len = current.len();
+        }
+        for (deadline, key) in current {
+            if deadline <= now {
+                self.changes.note(&key);
+            } else {
+                self.changes.add_deadline(&key, deadline);
+            }
+        }
+    }
+
+    /// Refuses a delete whose context is from before the keys were loaded. Loading gives the values new
+    /// dots, so it would leave even those that its client has read.
+    pub(super) fn check_delete(&self, key: &Key, context: &VersionVector) -> ApiResult<()> {
+        if !self.changes.is_tracking || context.is_empty() {
+            return Ok(());
+        }
+        let record = self.merge_copies(key);
+        let is_related = context.dots().any(|dot| record.counter_of(dot.actor) > 0);
+        if is_related || record.values().next().is_none() {
+            return Ok(());
+        }
+        Err(Code::PreconditionFailed.error(
+            "the context covers none of the key's values, as after a reload or a change of the \
+             store's owner; read the key again",
+        ))
+    }
+
+    fn merge_copies(&self, key: &Key) -> Siblings {
+        let mut record = Siblings::default();
+        for node in self.all_nodes() {
+            let stored = node.storage().try_get(key);
+            record.join(&stored.expect("a disk in memory cannot fail"));
+            record.join(&node.hinted_versions(key));
+        }
+        record
     }
 }

@@ -77,6 +77,7 @@ impl Cluster {
             self.drop_expired();
         }
         self.driver.set_wall_clock(time);
+        self.note_expiries();
         time.saturating_sub(before)
     }
 

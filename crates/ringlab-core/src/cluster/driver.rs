@@ -104,6 +104,12 @@ impl<D: Disk, I: Interceptor> Driver<D, I> {
         self.nodes.values_mut()
     }
 
+    /// Like [`Self::nodes_mut`], for one node that must be running.
+    #[cfg(feature = "serde")]
+    pub(super) fn node_mut(&mut self, id: NodeId) -> &mut Node<D> {
+        self.nodes.get_mut(&id).expect("the node is running")
+    }
+
     /// Iterates over the inputs that have yet to be handled.
     pub fn queued_inputs(&self) -> impl Iterator<Item = &Input> {
         self.inputs.iter().map(|(_, input)| input)
@@ -215,6 +221,13 @@ impl<D: Disk, I: Interceptor> Driver<D, I> {
             return false;
         }
         true
+    }
+
+    /// Fires the next timer of a request without moving the clock. Returns whether there was one.
+    pub(super) fn hurry_request(&mut self) -> bool {
+        let next = self.timers.pop_of_request();
+        next.map(|(id, timer)| self.step(id, Input::Timer(timer)))
+            .is_some()
     }
 
     /// Passes an input to a node at once, if that is running, and carries out the effects.

@@ -2,7 +2,7 @@
 //!
 //! A server [waits for a day](crate::store::tombstone_gc), because an older version may be on its way
 //! or on a node that cannot be asked. Between two calls of a `Cluster` no message is in flight, and every
-//! disk is at hand, even that of a crashed node. So a key goes once no node has a value or a hint for it.
+//! disk is at hand, even that of a crashed node. So a key goes once no node has a value for it, even in a hint.
 //!
 //! A scan finds those keys. Writes and the passing of time pay for it, so that no call takes long.
 
@@ -111,7 +111,11 @@ impl Cluster {
         crate::sorted::sort(&mut live);
         let holders = Vec::from_iter(self.all_nodes().filter(|node| node.hints() > 0));
         let is_needed = |(key, _): &(Key, Siblings)| {
-            let has_hint = |node: &&Node| !node.hinted_versions(key).is_empty();
+            let has_hint = |node: &&Node| {
+                let mut hinted = node.hinted_versions(key);
+                hinted.expire(unix_millis);
+                hinted.values().next().is_some()
+            };
             live.binary_search(&key.token()).is_ok() || holders.iter().any(has_hint)
         };
         let split = |stale: Vec<_>| stale.into_iter().partition::<Vec<_>, _>(is_needed);

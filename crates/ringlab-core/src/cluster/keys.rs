@@ -14,6 +14,7 @@ use crate::store::api::{
     OrderedPlan, Presentation, Quorum, Reply, Scan, ScanPlan, Slice, Update, Write, suggest_quorum,
 };
 use crate::store::model::settings::Merge;
+use crate::store::protocol::Command;
 
 /// Requests run one at a time, which orders conditional writes as a sequencer would.
 const DEPLOYMENT: Deployment = Deployment::new(CLUSTER_ID, true);
@@ -251,7 +252,11 @@ impl Cluster {
             // The clock decides which write is the last, so no two may share an instant.
             self.driver.run_for(Duration::from_millis(1));
         }
-        let record = self.request(DEPLOYMENT.write_request(write)?);
+        let request = DEPLOYMENT.write_request(write)?;
+        if let Command::Delete { key, context } = request.command() {
+            self.check_delete(key, context)?;
+        }
+        let record = self.request(request);
         let bytes = write.object.as_ref().map_or(0, |object| object.bytes.len());
         self.collect_after_write(write.key.len() + bytes, record.as_ref().ok());
         Ok(DEPLOYMENT.written(write, &record?))

@@ -111,6 +111,7 @@ impl Cluster {
             self.crashed
                 .extend(self.driver.stop(id).map(|node| (id, node)));
         }
+        (self.driver.nodes_mut()).for_each(|node| node.set_replicas_agree(false));
         Ok(())
     }
 
@@ -134,8 +135,8 @@ impl Cluster {
         let mut nodes = Vec::new();
         for name in names {
             let id = self.id(name)?;
-            if let Some(crashed) = self.crashed.get(&id) {
-                let disk = crashed.storage().engine().disk().clone();
+            if let Some(crashed) = self.crashed.get_mut(&id) {
+                let disk = crashed.disk_for_restart();
                 nodes.push(self.recover(id, disk)?);
                 self.crashed.remove(&id);
             }

@@ -7,11 +7,13 @@ use crate::kv::Code;
 use crate::ring::NodeId;
 use crate::ring::hash::Token;
 use crate::store::api::{self, ApiResult};
+use crate::store::model::health::Health;
 use crate::store::model::quorum::Fallback;
 use crate::store::model::version::Siblings;
 use crate::store::protocol::RequestKind;
 use crate::store::supervision::{LocalReport, NodeReport};
 use crate::store::{Attempt, Input, Outcome, Request, RequestId};
+use crate::time::Instant;
 
 /// The nodes that served a request.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -71,11 +73,20 @@ impl Cluster {
         // Its read and its write each have the coordinator's deadline.
         let end = self.driver.now() + 3 * self.config.settings().request_deadline;
         while self.driver.nodes()[&coordinator].requests_in_flight() > 0
-            && self.driver.handle_next(end)
+            && self.fire_next_timer(coordinator, end)
         {
             self.driver.run_for(Duration::ZERO);
         }
         self.driver.await_outcome(id, end - self.driver.now())
+    }
+
+    /// Lets time pass only until the coordinator has detected every crash. After that, each wait would
+    /// just cost the nodes' periodic work, and age their hints.
+    fn fire_next_timer(&mut self, coordinator: NodeId, end: Instant) -> bool {
+        let node = &self.driver.nodes()[&coordinator];
+        let is_down = |&id: &NodeId| node.health(id) == Health::Down;
+        let has_detected = !self.crashed.is_empty() && self.crashed.keys().all(is_down);
+        (has_detected && self.driver.hurry_request()) || self.driver.handle_next(end)
     }
 
     fn pick_coordinator(&self, token: Token) -> ApiResult<NodeId> {

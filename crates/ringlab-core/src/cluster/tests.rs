@@ -7,6 +7,8 @@ mod failed_writes;
 mod gc;
 #[cfg(feature = "serde")]
 mod lineage;
+#[cfg(feature = "serde")]
+mod load;
 mod model;
 
 use std::time::{Duration, UNIX_EPOCH};

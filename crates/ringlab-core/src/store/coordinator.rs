@@ -106,6 +106,8 @@ pub(crate) struct Coordinator {
     /// Dot issuers that timed out and have not acknowledged a write since. This catches crashes and
     /// hung disks that gossip has not detected.
     unresponsive: SortedSet<NodeId>,
+    /// Set by a driver in memory while every replica answers at once and has had every write.
+    pub(super) replicas_agree: bool,
 }
 
 /// A replica's reply to the coordinator.
@@ -249,7 +251,7 @@ impl Coordinator {
     }
 
     /// Sets the hedge timer and returns the slower replicas to hold back until it fires. Returns
-    /// none if the read is not hedged.
+    /// none if the read is not hedged, unless the replicas are known to agree.
     fn held_back(
         &self,
         id: RequestId,
@@ -257,6 +259,9 @@ impl Coordinator {
         quorum: &Quorum,
         out: &mut Outbox<'_>,
     ) -> Vec<NodeId> {
+        if self.replicas_agree && !config.awaits_all() && !config.round.writes_back() {
+            return quorum.voters().skip(quorum.needed() as usize).collect();
+        }
         let delay = self.latencies.percentile(config.hedge_percentile);
         let (true, Some(delay)) = (config.should_hedge(quorum), delay) else {
             return Vec::new();

@@ -54,7 +54,7 @@ export interface StoreOptions<K extends Key = Key> {
 export interface LockOptions {
   /** If the store is open elsewhere, waits until it is closed there, instead of failing with `locked`. */
   wait?: boolean | undefined;
-  /** Ends that wait. */
+  /** Ends any wait of the call with `aborted`. */
   signal?: AbortSignal | undefined;
 }
 
@@ -63,6 +63,12 @@ export interface OpenOptions<K extends Key = Key> extends Omit<StoreOptions<K>, 
   clock?: 'system' | undefined;
   /** Is told of each record that cannot be loaded, and lets the store open without it. The record stays until its key is written. */
   onDamage?: ((error: client.ClientError) => void) | undefined;
+}
+
+/** The client's options apply to this client. Those of the store, including `r` and `w`, apply when this page loads it as its owner. */
+export interface ConnectOptions<K extends Key = Key> extends Omit<OpenOptions<K>, 'merge'>, Omit<ClientOptions<K>, 'r' | 'w'> {
+  /** If false, the page never loads the store, and relies on a worker or another page that has connected. Default: true. */
+  canOwn?: boolean | undefined;
 }
 
 export interface ExportOptions {
@@ -125,11 +131,17 @@ export class Store<K extends Key = Key> {
   constructor(options?: StoreOptions<K>);
 
   /**
-   * Opens or creates a store that is saved in IndexedDB, and calls `init()` if necessary. Its clients' writes resolve once they
-   * are committed. Direct writes are committed soon after they return.
+   * Gives a client of a store that is saved in IndexedDB, in any number of tabs and workers. One of them owns the store, and another
+   * takes over when that goes. A write resolves once it is committed. It needs neither `init()` nor `close()`.
+   */
+  static connect<K extends Key = Key>(name: string, options?: ConnectOptions<K>): Promise<Client<K>>;
+  /**
+   * Opens or creates a saved store for this caller alone, and calls `init()` if necessary. Its clients' writes resolve once they
+   * are committed. Direct writes are committed soon after they return. After the Back button, direct calls throw `unavailable`
+   * until the store has loaded again, which `flush()` waits for.
    */
   static open<K extends Key = Key>(name: string, options?: OpenOptions<K>): Promise<Store<K>>;
-  /** Deletes a saved store, which must not be open. It succeeds if there is none. */
+  /** Deletes a saved store, which must not be open or connected. It succeeds if there is none. */
   static delete(name: string, options?: LockOptions): Promise<void>;
 
   /** Creates a client like that of `ringlab/client`, whose requests go to this store. It has the store's `merge` by default. */

@@ -113,7 +113,8 @@ declare module '#wasm' {
     copy(unixMillis: Maybe<number>): Store;
     free(): void;
     reseed(seed: number): void;
-    load(key: string, record: string): boolean;
+    load(key: string, record: string): void;
+    finishLoad(): boolean;
     trackChanges(): void;
     takeChanges(changes: Map<string, Maybe<string>>): void;
     list(prefix: Uint8Array, reply: object): void;
@@ -133,7 +134,7 @@ declare module '#wasm' {
     lastRoute(): import('./store.js').Route | undefined;
     now(): number;
     advance(millis: number): void;
-    setTime(unixMillis: number): void;
+    setTime(unixMillis: number): boolean;
   }
 
   export function render(document: Document, asMarkdown: boolean, maxRows: number): string;

@@ -16,7 +16,7 @@ const KINDS = {
   '.wasm': 'application/wasm',
 };
 
-function serve(folder) {
+export function serve(folder) {
   const server = createServer(async ({ url }, response) => {
     const path = join(folder, new URL(url, 'http://any').pathname.replace(/\/$/, '/index.html'));
     const bytes = await readFile(path).catch(() => undefined);

@@ -15,8 +15,11 @@ import { examples } from './examples.mjs';
 import { expected, isExpected } from './expected.mjs';
 import { gitInstall } from './git.mjs';
 import { check, report } from './harness.mjs';
+import { hotReload } from './hot-reload.mjs';
 import { reactive } from './reactive.mjs';
+import { savedFaults } from './saved-faults.mjs';
 import { saved } from './saved.mjs';
+import { tabs } from './tabs.mjs';
 import { testingWithLibraries } from './testing-libraries.mjs';
 import { nightly } from './tier.mjs';
 import { home, otherRuntimes, packed, run, tool } from './workspace.mjs';
@@ -114,7 +117,11 @@ check('a plain page, and what a failed load says', async () => {
   }
 });
 
-saved(await install('saved', 'consumers/saved'));
+const savedPage = await install('saved', 'consumers/client', 'consumers/saved');
+saved(savedPage);
+savedFaults(savedPage);
+tabs(savedPage);
+if (nightly) hotReload(await install('hot-reload', 'examples/vite'));
 
 const snippet = await install('snippet');
 check("the README's plain page keeps its data over a reload", () => {

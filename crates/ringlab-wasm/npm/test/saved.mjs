@@ -1,5 +1,5 @@
 // Tests `Store.open` in Chromium. RINGLAB_REWRITE=1 writes the fixture, if it is missing.
-/* global Store, outcome, rows, store, acknowledge */
+/* global Store, outcome, rows, store, noise, acknowledge */
 
 import assert from 'node:assert/strict';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
@@ -11,9 +11,10 @@ import { check } from './harness.mjs';
 
 const FIXTURE = join(root, 'crates/ringlab-compat/fixtures/indexeddb-v1.json');
 
-export function saved(folder) {
-  const test = (name, run) =>
-    check(`saved store: ${name}`, () =>
+/** Gives a function that adds a test, which gets a tab and a way to open others with the same storage. */
+export function inTabs(folder, subject) {
+  return (name, run) =>
+    check(`${subject}: ${name}`, () =>
       onPage(folder, async (first) => {
         const context = await first.context().browser().newContext();
         const openTab = async () => {
@@ -24,6 +25,10 @@ export function saved(folder) {
         await run(await openTab(), openTab);
       }),
     );
+}
+
+export function saved(folder) {
+  const test = inTabs(folder, 'saved store');
   contents(test);
   tabs(test);
   failures(test);
@@ -152,9 +157,11 @@ function failures(test) {
       window.store = await Store.open('shop');
       const db = store.connect();
       await Promise.all([db.put('kept', 'x'), db.put('deleted', 'x')]);
-      // The browser compresses its records.
-      const noise = new Uint8Array(900_000).map(() => 256 * Math.random());
-      return [await outcome(db.put('large', noise)), await outcome(store.close()), await outcome(db.delete('deleted'))];
+      return [
+        await outcome(db.put('large', noise(900_000))),
+        await outcome(store.close()),
+        await outcome(db.delete('deleted')),
+      ];
     });
     assert.match(put, /^disk_full: put "large" .*quota.*may have taken effect/);
     assert.match(close, /^disk_full/);

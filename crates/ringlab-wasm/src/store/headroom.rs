@@ -6,6 +6,8 @@
 use std::cell::Cell;
 use std::hint::black_box;
 
+const IMPORT_BYTES_MAX: usize = 512 << 20;
+
 thread_local! {
     /// The size of the memory after the last reservation.
     static RESERVED: Cell<usize> = const { Cell::new(0) };
@@ -15,11 +17,20 @@ thread_local! {
 pub(super) fn reserve() {
     let bytes = memory_bytes();
     if bytes != RESERVED.get() {
-        let mut block = Vec::<u8>::new();
-        let _ = block.try_reserve_exact(bytes / 4);
-        drop(black_box(block));
-        RESERVED.set(memory_bytes());
+        reserve_bytes(bytes / 4);
     }
+}
+
+/// Makes room for roughly what a backup of this size adds to three replicas.
+pub(super) fn reserve_for_import(backup_bytes: usize) {
+    reserve_bytes(backup_bytes.saturating_mul(4).min(IMPORT_BYTES_MAX));
+}
+
+fn reserve_bytes(bytes: usize) {
+    let mut block = Vec::<u8>::new();
+    let _ = block.try_reserve_exact(bytes);
+    drop(black_box(block));
+    RESERVED.set(memory_bytes());
 }
 
 #[cfg(target_arch = "wasm32")]

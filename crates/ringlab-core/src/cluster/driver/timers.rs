@@ -49,12 +49,29 @@ impl Timers {
     }
 
     pub(super) fn pop_due(&mut self, end: Instant) -> Option<(Instant, NodeId, Timer)> {
-        while let Some((node, timer, at)) = self.recent.pop() {
-            self.enqueue(node, timer, at);
-        }
+        self.enqueue_recent();
         let &(at, node, timer) = self.queue.first().filter(|(at, ..)| *at <= end)?;
         self.cancel(node, timer);
         Some((at, node, timer))
+    }
+
+    /// Removes the earliest timer that belongs to a request.
+    pub(super) fn pop_of_request(&mut self) -> Option<(NodeId, Timer)> {
+        self.enqueue_recent();
+        let &(_, node, timer) = self.queue.iter().find(|(.., timer)| {
+            matches!(
+                timer.0,
+                TimerId::Request(_) | TimerId::Fallback(_) | TimerId::Hedge(_)
+            )
+        })?;
+        self.cancel(node, timer);
+        Some((node, timer))
+    }
+
+    fn enqueue_recent(&mut self) {
+        while let Some((node, timer, at)) = self.recent.pop() {
+            self.enqueue(node, timer, at);
+        }
     }
 
     fn enqueue(&mut self, node: NodeId, timer: Timer, at: Instant) {

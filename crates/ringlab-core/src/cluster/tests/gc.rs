@@ -55,3 +55,22 @@ fn a_hint_on_a_crashed_node_revives_nothing() {
     (0..2).for_each(|_| cluster.advance(60 * SECOND));
     assert_eq!(records(&cluster, "key"), 0);
 }
+
+#[test]
+fn hinted_writes_take_no_time_and_expired_hints_keep_no_tombstone() {
+    let builder = three().n(2).w(2).setting("strictness", "sloppy");
+    let mut cluster = builder.build().unwrap();
+    let owner = cluster.replicas("key")[0].to_owned();
+    cluster.put("key", "ada").unwrap();
+    cluster.delete("key").unwrap();
+    cluster.crash(&owner).unwrap();
+    cluster.advance(60 * SECOND);
+    let (start, brief) = (cluster.driver.now(), WriteOptions::new().ttl(SECOND));
+    cluster.put_with("key", "grace", brief).unwrap();
+    assert_eq!(cluster.driver.now(), start);
+    cluster.advance(60 * SECOND);
+    assert_eq!(records(&cluster, "key"), 0);
+    cluster.set_time(cluster.now() - 60 * SECOND);
+    cluster.restart(&owner).unwrap();
+    assert_eq!(cluster.get("key"), Ok(None));
+}

@@ -6,14 +6,38 @@ use crate::store::model::pair::Key;
 use crate::store::model::version::Siblings;
 use crate::store::protocol::outbox::Outbox;
 use crate::store::storage::disk::MemoryDisk;
+#[cfg(feature = "serde")]
+use crate::store::{
+    model::version::Dot,
+    replica::WORK_BYTES,
+    storage::{StorageEngine, Work},
+};
 use crate::time::Instant;
 
 impl Node<MemoryDisk> {
     /// Makes the node's memory follow its data: it reclaims overwritten records as it writes, and
     /// remembers no finished writes. The driver must finish each request before it starts the next,
     /// never duplicate a message, and [purge the tombstones](Self::collect_garbage) itself.
-    pub(crate) const fn set_in_memory(&mut self) {
+    pub(crate) fn set_in_memory(&mut self) {
         self.replica.storage_mut().engine_mut().set_in_memory();
+    }
+
+    /// Returns a copy of the disk that has all of the node's writes.
+    pub(crate) fn disk_for_restart(&mut self) -> MemoryDisk {
+        let engine = self.replica.storage_mut().engine_mut();
+        engine
+            .log_memtables()
+            .expect("a disk in memory cannot fail");
+        engine.disk().clone()
+    }
+
+    /// Tells the node whether every replica has had every write. If so, there is nothing to repair: a read
+    /// asks only R of them, and writes have no Merkle trees to update.
+    pub(crate) fn set_replicas_agree(&mut self, agree: bool) {
+        self.coordinator.replicas_agree = agree;
+        if agree {
+            self.replica.clear_merkle_trees();
+        }
     }
 
     /// Drops the values that have expired at `unix_millis`, so that the clock can go back without
@@ -42,5 +66,30 @@ impl Node<MemoryDisk> {
     /// Makes later dots differ from those of any copy of this node that has other `entropy`.
     pub(crate) fn replace_actors(&mut self, entropy: u64) {
         self.replica.replace_actors(entropy);
+    }
+}
+
+#[cfg(feature = "serde")]
+impl Node<MemoryDisk> {
+    /// Assigns the dot of a new version of `record`, which this node must then load.
+    pub(crate) fn next_dot(&mut self, record: &Siblings) -> Dot {
+        self.replica.next_dot(record)
+    }
+
+    /// Merges a record while no request is in flight.
+    pub(crate) fn load_record(&mut self, key: &Key, record: &Siblings) {
+        self.replica.load_record(key, record);
+    }
+
+    /// Frees the space of the records that loading has replaced, if there are enough.
+    pub(crate) fn reclaim(&mut self) {
+        let reclaimed = self.replica.storage_mut().engine_mut().keep_up();
+        reclaimed.expect("a disk in memory cannot fail");
+    }
+
+    /// Does a slice of the storage engine's pending work.
+    pub(crate) fn work_after_load(&mut self) -> Work {
+        let work = self.replica.storage_mut().engine_mut().work(WORK_BYTES);
+        work.expect("a disk in memory cannot fail")
     }
 }

@@ -15,6 +15,7 @@ mod settings;
 mod error;
 mod bloom;
 mod sharded_map;
+mod ordered_keys;
 mod memtable;
 mod sstable;
 mod cache;
@@ -157,7 +158,8 @@ pub struct Lsm<D> {
     first_log: u64,
     /// The oldest segment with writes in `memtable`.
     memtable_log: u64,
-    /// Total length of the closed segments that belong to `memtable`.
+    /// Total length of the closed segments that belong to `memtable`, and of the writes that an engine in
+    /// memory has not logged.
     logged: u64,
     /// The live tables, oldest first.
     tables: Vec<Arc<Table>>,
@@ -453,6 +455,17 @@ impl<D: Disk> Lsm<D> {
         self.dead.thaw();
     }
 
+    /// Writes the log of an engine [in memory](Self::set_in_memory), so that its disk can be opened.
+    pub(crate) fn log_memtables(&mut self) -> Result<(), LsmError> {
+        for memtable in self.frozen.as_deref().into_iter().chain([&self.memtable]) {
+            for (key, entry) in memtable.after(None) {
+                encode(&entry.record, &mut self.encoded);
+                log_write(&mut self.log, key, &self.encoded);
+            }
+        }
+        self.sync().map(drop)
+    }
+
     fn rotate_log(&mut self) -> Result<(), LsmError> {
         self.sync()?;
         let (next, previous) = (self.log.number() + 1, self.log.bytes());
@@ -507,14 +520,15 @@ impl<D: Disk> StorageEngine for Lsm<D> {
         encode(siblings, &mut self.encoded);
         self.throttle((key.bytes().len() + self.encoded.len()) as u64)?;
         self.make_room()?;
-        let encoded = &self.encoded;
-        self.log.append(|out| {
-            out.push(KIND_WRITE);
-            write_bytes(out, key.bytes());
-            out.extend_from_slice(encoded);
-        });
-        self.written_end = self.log.end();
-        self.reclaim.count_write(key.bytes().len() + encoded.len());
+        let bytes = key.bytes().len() + self.encoded.len();
+        if self.is_in_memory() {
+            // The size of the log also decides when a flush drops the deletion markers.
+            self.logged += bytes as u64;
+        } else {
+            log_write(&mut self.log, key, &self.encoded);
+            self.written_end = self.log.end();
+        }
+        self.reclaim.count_write(bytes);
         let entry = Entry {
             record: siblings.clone(),
             bytes: self.encoded.len() as u64,
@@ -581,6 +595,14 @@ impl<D: Disk> StorageEngine for Lsm<D> {
     fn work(&mut self, budget: u64) -> Result<Work, LsmError> {
         self.run_slice(budget, false)
     }
+}
+
+fn log_write(log: &mut Log, key: &Key, encoded: &[u8]) {
+    log.append(|out| {
+        out.push(KIND_WRITE);
+        write_bytes(out, key.bytes());
+        out.extend_from_slice(encoded);
+    });
 }
 
 /// Encodes `record` into `bytes`. An empty record becomes a deletion marker of zero bytes.

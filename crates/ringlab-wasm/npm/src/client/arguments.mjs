@@ -61,7 +61,7 @@ const PRECONDITION = {
   ifAbsent: flag,
 };
 const VALUE = { ttl, contentType: text(/^[!-~]([ -~]*[!-~])?$/, 'printable ASCII, such as "application/json"') };
-const CLIENT = { ...REQUEST, merge: callback, concurrency: integer(1) };
+export const CLIENT = { ...REQUEST, merge: callback, concurrency: integer(1) };
 const RANGE = { ...CALL, start: checkedElsewhere, end: checkedElsewhere, reverse: flag };
 const LIST = { ...RANGE, limit: integer(0), pageSize: integer(1, 10_000) };
 const OPERATION = { op: checkedElsewhere, key: checkedElsewhere };
@@ -191,10 +191,11 @@ export function deleteOperation(key, { context, ifMatch, ifAbsent }) {
  * @param {unknown} key
  * @param {unknown} data
  * @param {Precondition & ValueOptions} options
+ * @param {boolean} [mayBorrow] See `toBytes`.
  * @returns {Operation & { value: Uint8Array, contentType: string }}
  */
-export function putOperation(key, data, options) {
-  const { value, contentType } = encodeData('the value', data);
+export function putOperation(key, data, options, mayBorrow) {
+  const { value, contentType } = encodeData('the value', data, mayBorrow);
   // The server would close the connection during the upload, which leaves the outcome unknown.
   if (value.length > VALUE_BYTES_MAX) {
     throw new ClientError('too_large', `the value has ${value.length} bytes; the limit is ${VALUE_BYTES_MAX}`);

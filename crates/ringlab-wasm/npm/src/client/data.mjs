@@ -1,7 +1,7 @@
 // Turns the application's strings, bytes and objects into bytes. Whatever would not come back the same is refused.
 
 import { ClientError, invalidArgument } from './errors.mjs';
-import { encoder, shortAscii } from './text.mjs';
+import { encodeBorrowed, encoder, shortAscii } from './text.mjs';
 
 export const JSON_TYPE = 'application/json';
 const LONE_SURROGATE = /\p{Surrogate}/u;
@@ -18,9 +18,10 @@ const isContainer = (value) => Array.isArray(value) || typeOf(value) === 'Object
 /**
  * @param {string} name
  * @param {unknown} data
+ * @param {boolean} [mayBorrow] Whether the caller is done with the bytes before any other code runs.
  * @returns {Uint8Array}
  */
-export function toBytes(name, data) {
+export function toBytes(name, data, mayBorrow) {
   if (typeof data !== 'string') {
     if (typeOf(data) === 'Uint8Array') return /** @type {Uint8Array} */ (data);
     throw invalidArgument(name, 'a string or a Uint8Array', data);
@@ -30,17 +31,19 @@ export function toBytes(name, data) {
   // The encoder would replace it with U+FFFD.
   if (LONE_SURROGATE.test(data))
     throw invalidArgument(name, 'bytes or a string without lone surrogates, which UTF-8 cannot encode', data);
-  return encoder.encode(data);
+  return mayBorrow ? encodeBorrowed(data) : encoder.encode(data);
 }
 
 /**
  * Gives a value's bytes, and its default content type.
  * @param {string} name
  * @param {unknown} data
+ * @param {boolean} [mayBorrow] See `toBytes`.
  */
-export function encodeData(name, data) {
-  if (typeof data === 'string') return { value: toBytes(name, data), contentType: 'text/plain; charset=utf-8' };
-  if (isContainer(data)) return { value: toBytes(name, toJson(name, data)), contentType: JSON_TYPE };
+export function encodeData(name, data, mayBorrow) {
+  if (typeof data === 'string')
+    return { value: toBytes(name, data, mayBorrow), contentType: 'text/plain; charset=utf-8' };
+  if (isContainer(data)) return { value: toBytes(name, toJson(name, data), mayBorrow), contentType: JSON_TYPE };
   if (typeOf(data) === 'Uint8Array') return { value: toBytes(name, data), contentType: 'application/octet-stream' };
   throw new ClientError(
     'invalid_argument',

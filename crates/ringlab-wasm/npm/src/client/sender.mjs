@@ -6,7 +6,7 @@ import { Semaphore, Semaphores, acquireWithin, link } from './semaphore.mjs';
 /** @import { CallOptions, ClientOptions } from '../client.js' */
 /** @import { Changes, Failed, Failure, ListQuery, Operation, Page, Request, Result, Transport, WatchedKey } from './transport.js' */
 
-const TIMEOUT_MS = 10_000;
+export const TIMEOUT_MS = 10_000;
 /** The longest delay that `setTimeout` takes. */
 const TIMEOUT_MAX_MS = 2 ** 31 - 1;
 const RETRIES = 3;

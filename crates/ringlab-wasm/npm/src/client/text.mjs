@@ -24,3 +24,14 @@ export function shortAscii(text) {
   }
   return bytes;
 }
+
+const scratch = new Uint8Array(1 << 14);
+
+/**
+ * Encodes a string without allocating a buffer, if it is short enough. The bytes last until the next call.
+ * @param {string} text
+ */
+export function encodeBorrowed(text) {
+  if (3 * text.length > scratch.length) return encoder.encode(text);
+  return scratch.subarray(0, encoder.encodeInto(text, scratch).written);
+}

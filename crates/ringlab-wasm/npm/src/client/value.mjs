@@ -6,8 +6,10 @@ import { lenientDecoder, strictDecoder } from './text.mjs';
 /** @import { Sibling } from './transport.js' */
 
 export class Value {
-  // The entries with WebAssembly are minified.
-  static name = 'Value';
+  // The entries with WebAssembly are minified. A static field would make V8 construct these several times as slowly.
+  static get name() {
+    return 'Value';
+  }
 
   /** @param {Sibling} sibling */
   constructor({ value, contentType, expiresAt }) {
@@ -37,7 +39,9 @@ export class Value {
 }
 
 export class Entry extends Value {
-  static name = 'Entry';
+  static get name() {
+    return 'Entry';
+  }
 
   /**
    * @param {Sibling} sibling

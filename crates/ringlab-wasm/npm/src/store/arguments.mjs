@@ -1,6 +1,15 @@
 // Validates the arguments that only a `Store` has. Those of reads and writes are the client's.
 
-import { abortSignal, callback, flag, checkRules, checkedElsewhere, integer, keyBytes } from '../client/arguments.mjs';
+import {
+  CLIENT,
+  abortSignal,
+  callback,
+  flag,
+  checkRules,
+  checkedElsewhere,
+  integer,
+  keyBytes,
+} from '../client/arguments.mjs';
 import { ClientError, invalidArgument } from '../client/errors.mjs';
 import { checkFields } from '../options.mjs';
 import { settingsOf } from '../settings.mjs';
@@ -40,6 +49,7 @@ export const OPEN = {
   clock: { expected: '"system" in a saved store', accepts: (/** @type {unknown} */ value) => value === 'system' },
   onDamage: callback,
 };
+export const CONNECT = { ...CLIENT, ...OPEN, canOwn: flag };
 const MOVES = { limit: integer(0) };
 const IMPORT = { missingOnly: flag };
 const EXPORT = { prefix: checkedElsewhere, r: integer(1) };

@@ -1,11 +1,24 @@
 // What a `Store` and its clients share: the cluster in the WebAssembly, its clock, and the watches that wait on it.
 
-import { decodeVersions } from './reply.mjs';
+import { Store as RawStore } from '#wasm';
+
+import { ready } from '../instance.mjs';
+import { storeArguments } from './arguments.mjs';
+import { call, decodeVersions } from './reply.mjs';
 import { Watches } from './watches.mjs';
 
-/** @import { Store as RawStore } from '#wasm' */
 /** @import { Operation, Success } from '../client/transport.js' */
-/** @import { Writer } from './writer.mjs' */
+/** @import { StoreOptions } from '../store.js' */
+/** @import { SavedStore } from './saved/saved.mjs' */
+
+/** @param {StoreOptions} options */
+export function createCluster(options) {
+  const parameters = storeArguments(options);
+  ready();
+  const cluster = call('new Store', undefined, () => new RawStore(...parameters));
+  if (options.clock === 'system') cluster.reseed(Date.now());
+  return cluster;
+}
 
 export class Backend {
   #binding;
@@ -18,21 +31,30 @@ export class Backend {
   /**
    * @param {() => RawStore} binding It is looked up for each call, because `free` replaces it.
    * @param {number | undefined} lead
-   * @param {Writer | undefined} writer Set if the store is saved.
+   * @param {SavedStore | undefined} saved
    */
-  constructor(binding, lead, writer) {
-    this.writer = writer;
+  constructor(binding, lead, saved) {
+    this.saved = saved;
     this.#binding = binding;
     this.lead = lead;
   }
 
+  /** Gives the cluster, unless its data may be out of date. */
+  current() {
+    const staleness = this.saved?.staleness;
+    if (!staleness) return this.#binding();
+    this.saved?.reload();
+    throw staleness;
+  }
+
   /** Gives the cluster, once it has caught up with its clock. Nothing runs between calls, so an idle store needs no timer. */
   cluster() {
-    const cluster = this.#binding();
+    const cluster = this.current();
     if (this.lead === undefined) return cluster;
     const time = Date.now() + this.lead;
     if (time !== this.#time) {
-      cluster.setTime(time);
+      // A value that has expired leaves the database too, or it would return if the clock went back.
+      if (cluster.setTime(time)) this.saved?.writer.schedule();
       this.#time = time;
       this.watches.wakeExpired(time);
     }
@@ -41,7 +63,7 @@ export class Backend {
 
   /** Copies the cluster. Only the copy reads the clock, which a test may have faked. */
   copy() {
-    return this.#binding().copy(this.lead === undefined ? undefined : Date.now() + this.lead);
+    return this.current().copy(this.lead === undefined ? undefined : Date.now() + this.lead);
   }
 
   /** @param {number} ms */
@@ -65,7 +87,7 @@ export class Backend {
     if (op === 'get') return decodeVersions(cluster.read(key, r));
     // The watches read the key in a later microtask. Even a write that fails may have changed it.
     this.watches.wakeKey(key);
-    this.writer?.schedule();
+    this.saved?.writer.schedule();
     const { value, contentType, ttl, expiresAt, context, ifMatch, ifAbsent = false, by = 1 } = operation;
     if (op === 'increment') return cluster.increment(key, by, ttl, r, w);
     if (op === 'touch') return { expiresAt: cluster.touch(key, /** @type {number} */ (ttl), r, w) };

@@ -102,7 +102,7 @@ export function isFailure(thrown) {
  * @param {string} action
  * @param {Uint8Array} [key]
  */
-export function toError(thrown, action, key) {
+function toError(thrown, action, key) {
   if (!isFailure(thrown)) return thrown;
   const failure = { ...thrown, status: undefined };
   return key
@@ -114,4 +114,19 @@ export function toError(thrown, action, key) {
 export function copyKey(borrowed) {
   const key = decodeKey(borrowed);
   return typeof key === 'string' ? key : key.slice();
+}
+
+/**
+ * Calls the binding, and throws its failure as a `ClientError`.
+ * @template T
+ * @param {string} action The method to name in the error.
+ * @param {Uint8Array | undefined} key
+ * @param {() => T} binding
+ */
+export function call(action, key, binding) {
+  try {
+    return binding();
+  } catch (thrown) {
+    throw toError(thrown, action, key);
+  }
 }

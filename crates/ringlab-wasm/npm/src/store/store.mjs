@@ -1,7 +1,5 @@
 // The core's `Cluster`, with the arguments, results and errors of `ringlab/client`.
 
-import { Store as RawStore } from '#wasm';
-
 import {
   checkOptions,
   checkRules,
@@ -20,23 +18,16 @@ import { PAGE_LIMIT, PAGE_SIZE, openCursor, sealCursor } from '../client/listing
 import { Entry, decodeKey } from '../client/value.mjs';
 import { Handle, RAW, alive } from '../handle.mjs';
 import { HashRing } from '../index.mjs';
-import { ready } from '../instance.mjs';
-import {
-  LOCK,
-  OPEN,
-  exportQuery,
-  importsMissingOnly,
-  movesLimit,
-  nodeName,
-  nodeOf,
-  storeArguments,
-} from './arguments.mjs';
-import { Backend } from './backend.mjs';
-import { Database } from './database.mjs';
-import { ListReply, MovesReply, copyKey, toError } from './reply.mjs';
-import { openSaved, savedNodes } from './saved.mjs';
+import { LOCK, OPEN, exportQuery, importsMissingOnly, movesLimit, nodeName, nodeOf } from './arguments.mjs';
+import { Backend, createCluster } from './backend.mjs';
+import { ListReply, MovesReply, call, copyKey } from './reply.mjs';
+import { announceClose } from './saved/lock.mjs';
+import { SavedStore } from './saved/saved.mjs';
+import { SavedTransport } from './saved/transport.mjs';
+import { connect } from './tabs/connect.mjs';
 import { StoreTransport } from './transport.mjs';
 
+/** @import { Store as RawStore } from '#wasm' */
 /** @import { Key, ListOptions } from '../client.js' */
 /** @import { Operation, Success } from '../client/transport.js' */
 /** @import * as api from '../store.js' */
@@ -47,10 +38,10 @@ class Parts {
    * @param {RawStore} binding
    * @param {Backend['lead']} lead
    * @param {api.Merge | undefined} merge
-   * @param {Backend['writer']} [writer]
+   * @param {SavedStore} [saved]
    */
-  constructor(binding, lead, merge, writer) {
-    this.writer = writer;
+  constructor(binding, lead, merge, saved) {
+    this.saved = saved;
     this.binding = binding;
     this.lead = lead;
     this.merge = merge;
@@ -58,11 +49,7 @@ class Parts {
 
   /** @param {api.StoreOptions} options */
   static create(options) {
-    const parameters = storeArguments(options);
-    ready();
-    const binding = call('new Store', undefined, () => new RawStore(...parameters));
-    if (options.clock === 'system') binding.reseed(Date.now());
-    return new Parts(binding, options.clock === 'system' ? 0 : undefined, options.merge);
+    return new Parts(createCluster(options), options.clock === 'system' ? 0 : undefined, options.merge);
   }
 }
 
@@ -75,16 +62,30 @@ export class Store extends Handle {
   #backend;
   #transport;
   #merge;
-  /** @type {Promise<void> | undefined} */
+  /** @type {Promise<unknown> | undefined} */
   #closing;
 
   /** @param {api.StoreOptions | Parts} [options] */
   constructor(options) {
-    const { binding, lead, merge, writer } = options instanceof Parts ? options : Parts.create(options ?? {});
+    const { binding, lead, merge, saved } = options instanceof Parts ? options : Parts.create(options ?? {});
     super(binding);
-    this.#backend = new Backend(() => this[RAW], lead, writer);
-    this.#transport = new StoreTransport(this.#backend);
+    this.#backend = new Backend(() => this[RAW], lead, saved);
+    this.#transport = saved ? new SavedTransport(this.#backend, saved) : new StoreTransport(this.#backend);
     this.#merge = merge;
+    if (saved) {
+      saved.onChange = () => {
+        this[RAW] = saved.cluster;
+        this.#backend.watches.wakeAll();
+      };
+    }
+  }
+
+  /**
+   * @param {string} name
+   * @param {api.ConnectOptions} [options]
+   */
+  static connect(name, options = {}) {
+    return connect(name, options);
   }
 
   /**
@@ -93,14 +94,14 @@ export class Store extends Handle {
    */
   static async open(name, options = {}) {
     checkRules('Store.open', OPEN, options);
-    const { cluster, writer } = await openSaved(name, options, (given) => Parts.create(given).binding);
-    return new Store(new Parts(cluster, 0, options.merge, writer));
+    const saved = await SavedStore.open(name, options);
+    return new Store(new Parts(saved.cluster, 0, options.merge, saved));
   }
 
   /** @type {typeof api.Store.delete} */
   static async delete(name, options = {}) {
     checkRules('Store.delete', LOCK, options);
-    await Database.delete(name, options);
+    await SavedStore.delete(name, options);
   }
 
   /** @type {api.Store['connect']} */
@@ -111,7 +112,7 @@ export class Store extends Handle {
       ...options,
       merge: options.merge ?? this.#merge,
       // There are no connections to spare, and a limit would keep concurrent writes from sharing a transaction.
-      concurrency: options.concurrency ?? (this.#backend.writer && Number.MAX_SAFE_INTEGER),
+      concurrency: options.concurrency ?? (this.#backend.saved && Number.MAX_SAFE_INTEGER),
     });
   }
 
@@ -130,7 +131,7 @@ export class Store extends Handle {
   /** @type {api.Store['put']} */
   put(key, value, options = {}) {
     checkOptions('put', options);
-    const { context, etag } = this.#execute('put', putOperation(key, value, options), options);
+    const { context, etag } = this.#execute('put', putOperation(key, value, options, true), options);
     return { context, etag };
   }
 
@@ -236,7 +237,7 @@ export class Store extends Handle {
   }
 
   get nodes() {
-    return this[RAW].nodes();
+    return this.#backend.current().nodes();
   }
 
   ring() {
@@ -245,7 +246,7 @@ export class Store extends Handle {
 
   /** @type {api.Store['replicas']} */
   replicas(key) {
-    return this[RAW].replicas(keyBytes('key', key));
+    return this.#backend.current().replicas(keyBytes('key', key));
   }
 
   /** @type {api.Store['keysOn']} */
@@ -267,19 +268,23 @@ export class Store extends Handle {
   advance(ms) {
     if (!Number.isFinite(ms) || ms < 0)
       throw invalidArgument('the argument of advance', 'a number of milliseconds, at least 0', ms);
-    if (this.#backend.writer)
+    if (this.#backend.saved)
       throw new ClientError('unsupported', "a saved store keeps to the system's clock; advance its clone() instead");
     this.#backend.advance(ms);
   }
 
   async flush() {
     alive(this);
-    await this.#backend.writer?.flush();
+    await this.#backend.saved?.flush();
   }
 
   async close() {
-    if (this.#backend.writer && !this.#closing) await this.flush();
-    this.free();
+    const { saved } = this.#backend;
+    if (saved && !this.#closing) {
+      const freed = this.flush().then(() => this.free());
+      announceClose(saved.name, freed);
+      await freed;
+    } else this.free();
     await this.#closing;
   }
 
@@ -288,8 +293,8 @@ export class Store extends Handle {
   }
 
   free() {
-    if (this.#backend.writer && !this.#closing) {
-      this.#closing = this.#backend.writer.close();
+    if (this.#backend.saved && !this.#closing) {
+      this.#closing = this.#backend.saved.close();
       this.#closing.catch(console.error);
     }
     super.free();
@@ -313,7 +318,7 @@ export class Store extends Handle {
    */
   #administer(action, change) {
     this.#backend.watches.wakeAll();
-    this.#backend.writer?.schedule();
+    this.#backend.saved?.writer.schedule();
     return call(action, undefined, () => change(this.#backend.cluster()));
   }
 
@@ -345,7 +350,7 @@ export class Store extends Handle {
   #change(action, options, change) {
     const [limit, reply] = [movesLimit(action, options), new MovesReply()];
     const counts = this.#administer(action, change);
-    this.#backend.writer?.setNodes(savedNodes(this[RAW]));
+    this.#backend.saved?.saveNodes();
     if (limit > 0) this[RAW].lastMoves(limit, reply);
     return { ...counts, moves: reply.moves };
   }
@@ -388,19 +393,4 @@ for (const method of ['update', 'batch', 'watch']) {
       );
     },
   });
-}
-
-/**
- * Calls the binding, and throws its failure as a `ClientError`.
- * @template T
- * @param {string} action The method to name in the error.
- * @param {Uint8Array | undefined} key
- * @param {() => T} binding
- */
-function call(action, key, binding) {
-  try {
-    return binding();
-  } catch (thrown) {
-    throw toError(thrown, action, key);
-  }
 }

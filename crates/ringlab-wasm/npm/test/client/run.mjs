@@ -93,7 +93,7 @@ checkWithServers("the types of the client, the adapters and the READMEs' example
 });
 
 // The other examples of the package's README need no store, and run in ../examples.mjs.
-for (const page of [...READMES, 'docs/client.md', 'docs/javascript.md']) {
+for (const page of [...READMES, 'docs/client.md']) {
   checkWithServers(`the examples in ${page}`, async (servers) => {
     const examples = examplesIn(page).filter((code) => code.includes(SERVER) || code.includes("'ringlab/store'"));
     assert.ok(examples.length > 0);

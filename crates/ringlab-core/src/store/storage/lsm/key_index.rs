@@ -16,7 +16,7 @@ mod listing;
 mod merge;
 
 use std::ops::Range;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use smallvec::SmallVec;
 
@@ -45,8 +45,8 @@ const RUNS_SUFFIX: &str = ".runs";
 #[derive(Clone, Debug, Default)]
 pub(super) struct KeyIndex {
     files: SortedMap<u64, Arc<KeyFile>>,
-    /// The tables without a key file that a listing has needed.
-    in_memory: SortedMap<u64, Arc<KeyBuffer>>,
+    /// The tables without a key file that a listing has needed, or may need.
+    in_memory: SortedMap<u64, Arc<OnceLock<Arc<KeyBuffer>>>>,
     /// The tables to rewrite because their key file failed to read.
     lost: SortedSet<u64>,
     gaps: Gaps,
@@ -55,6 +55,11 @@ pub(super) struct KeyIndex {
 impl KeyIndex {
     pub(super) fn add_file(&mut self, table: u64, file: Arc<KeyFile>) {
         self.files.insert(table, file);
+    }
+
+    /// Lets clones share a table's keys, whichever of them sorts those first.
+    pub(super) fn add_unsorted(&mut self, table: u64) {
+        self.in_memory.insert(table, Arc::default());
     }
 
     pub(super) fn remove_table(&mut self, table: u64) {

@@ -1,8 +1,7 @@
 //! The memtable: a sorted buffer of recent writes that have not been flushed to a table.
 
-use std::collections::{BTreeMap, btree_map};
+use std::collections::btree_map;
 use std::ops::{Bound, RangeBounds};
-use std::sync::OnceLock;
 
 use crate::store::model::pair::Key;
 use crate::store::model::version::Siblings;
@@ -10,6 +9,7 @@ use crate::store::model::version::Siblings;
 use super::super::key_range::{KeyRange, has_value};
 use super::dead_bytes::Amount;
 use super::key_index::InlineKey;
+use super::ordered_keys::OrderedKeys;
 use super::sharded_map::{Range, ShardedMap};
 
 /// Estimated memory overhead per entry: the map slot and two allocations. Records are kept decoded,
@@ -17,15 +17,14 @@ use super::sharded_map::{Range, ShardedMap};
 const ENTRY_OVERHEAD_BYTES: u64 = 80;
 
 /// Records by key. An empty record is a deletion marker that hides the key in older tables.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct Memtable {
     entries: ShardedMap<Entry>,
     bytes: u64,
     stored_bytes: u64,
     /// The total of the entries that mark a key as deleted.
     markers: Amount,
-    /// Whether each key has a value, in byte order. It is kept from the first ordered listing on.
-    ordered: OnceLock<BTreeMap<InlineKey, bool>>,
+    ordered: OrderedKeys,
 }
 
 /// A record and its encoded size.
@@ -35,23 +34,9 @@ pub(super) struct Entry {
     pub(super) bytes: u64,
 }
 
-impl Clone for Memtable {
-    /// Shares the entries, and leaves out the index that a listing can rebuild.
-    fn clone(&self) -> Self {
-        Self {
-            entries: self.entries.clone(),
-            ordered: OnceLock::new(),
-            ..*self
-        }
-    }
-}
-
 impl Memtable {
     /// Inserts or replaces the entry for `key`. Returns the entry that it replaces.
     pub(super) fn insert(&mut self, key: &Key, entry: Entry) -> Option<Entry> {
-        if let Some(ordered) = self.ordered.get_mut() {
-            ordered.insert(key.bytes().into(), has_value(&entry.record));
-        }
         let key_bytes = key.bytes().len() as u64;
         let added = key_bytes + entry.bytes;
         self.bytes += added + ENTRY_OVERHEAD_BYTES;
@@ -59,7 +44,11 @@ impl Memtable {
         if entry.record.is_empty() {
             self.markers += Amount::one(key_bytes);
         }
-        let existing = self.entries.insert(key, entry)?;
+        let is_live = has_value(&entry.record);
+        let existing = self.entries.insert(key, entry);
+        let was_live = existing.as_ref().map(|entry| has_value(&entry.record));
+        self.ordered.insert(key.bytes(), was_live, is_live);
+        let existing = existing?;
         let freed = key_bytes + existing.bytes;
         self.bytes -= freed + ENTRY_OVERHEAD_BYTES;
         self.stored_bytes -= freed;
@@ -71,7 +60,7 @@ impl Memtable {
 
     /// Drops the first entries until about `bytes` of memory are freed.
     pub(super) fn shrink_by(&mut self, bytes: u64) {
-        self.ordered.take();
+        self.ordered = OrderedKeys::default();
         let target = self.bytes.saturating_sub(bytes);
         while self.bytes > target
             && let Some((key, entry)) = self.entries.pop_first()
@@ -92,16 +81,15 @@ impl Memtable {
     }
 
     /// Returns the keys in `range` in ascending byte order, and whether each has a value.
-    pub(super) fn keys_in(&self, range: &KeyRange) -> btree_map::Range<'_, InlineKey, bool> {
-        let ordered = self.ordered.get_or_init(|| {
-            let entries = self.entries.iter();
-            let keys = entries.map(|(key, entry)| (key.bytes().into(), has_value(&entry.record)));
-            keys.collect()
-        });
+    /// The first range overrides the second.
+    pub(super) fn keys_in(&self, range: &KeyRange) -> [btree_map::Range<'_, InlineKey, bool>; 2] {
+        let entries = self.entries.iter();
+        let keys = entries.map(|(key, entry)| (key.bytes().into(), has_value(&entry.record)));
         let start = &range.start[..];
         let end = range.end.as_deref().map(|end| end.max(start));
         let end = end.map_or(Bound::Unbounded, Bound::Excluded);
-        ordered.range::<[u8], _>((Bound::Included(start), end))
+        let layers = self.ordered.layers(keys);
+        layers.map(|layer| layer.range::<[u8], _>((Bound::Included(start), end)))
     }
 
     pub(super) const fn markers(&self) -> Amount {

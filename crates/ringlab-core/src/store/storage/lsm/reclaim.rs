@@ -89,8 +89,13 @@ impl<D: Disk> Lsm<D> {
 
     /// Tells the engine that its disk is in memory, where space is scarce and rewriting is cheap. The
     /// caller then runs [`Self::keep_up`] after each sync.
-    pub(crate) const fn set_in_memory(&mut self) {
+    ///
+    /// Only a restart reads the log, so writes skip it until [`Self::log_memtables`].
+    pub(crate) fn set_in_memory(&mut self) {
         self.reclaim.is_in_memory = true;
+        for table in &self.tables {
+            self.keys.get_mut().add_unsorted(table.number());
+        }
     }
 
     pub(crate) const fn is_in_memory(&self) -> bool {

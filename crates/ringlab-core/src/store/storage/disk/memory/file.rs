@@ -2,9 +2,12 @@
 
 use std::sync::Arc;
 
+/// The size from which a part no longer grows, because that may copy all of it.
+const PART_BYTES: usize = 256 << 10;
+
 #[derive(Clone, Debug, Default)]
 pub(super) struct File {
-    /// Each part with its offset. An append starts a new part if the last one is shared.
+    /// Each part with its offset. An append starts a new part if the last one is shared or full.
     parts: Vec<(usize, Arc<Vec<u8>>)>,
 }
 
@@ -15,7 +18,8 @@ impl File {
     }
 
     pub(super) fn append(&mut self, bytes: &[u8]) {
-        let last = self.parts.last_mut();
+        let has_room = |part: &Vec<u8>| part.len() + bytes.len() <= part.capacity().max(PART_BYTES);
+        let last = self.parts.last_mut().filter(|(_, part)| has_room(part));
         let Some(part) = last.and_then(|(_, part)| Arc::get_mut(part)) else {
             return self.parts.push((self.len(), Arc::new(bytes.to_vec())));
         };

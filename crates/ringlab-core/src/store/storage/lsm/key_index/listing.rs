@@ -189,15 +189,16 @@ impl<D: Disk> Lsm<D> {
     fn keys_in(&self, range: &KeyRange) -> Result<Keys<'_>, Failure> {
         let mut sources: Vec<Source<'_>> = Vec::new();
         for memtable in [&self.memtable].into_iter().chain(self.frozen.as_deref()) {
-            let entries = memtable.keys_in(range);
-            let entries = entries.map(|(key, has_value)| (key.clone(), *has_value));
-            sources.push(directed(entries, range.reverse));
+            for entries in memtable.keys_in(range) {
+                let entries = entries.map(|(key, has_value)| (key.clone(), *has_value));
+                sources.push(directed(entries, range.reverse));
+            }
         }
         for table in self.tables.iter().rev() {
             sources.push(self.table_keys(table, range)?);
         }
+        let count = sources.len();
         let read = |source: usize| sources[source].next().transpose();
-        let count = self.tables.len() + 1 + usize::from(self.frozen.is_some());
         let merge = KeyMerge::new(count, range.reverse, read)?;
         Ok(Keys { sources, merge })
     }
@@ -211,14 +212,17 @@ impl<D: Disk> Lsm<D> {
                 entry.or(Err(Failure::KeyFile(number))).transpose()
             })));
         }
-        if !index.in_memory.contains_key(&number) {
-            if index.lost.contains(&number) && table.bytes() > SMALL_JOB_BYTES {
+        let keys = match index.in_memory.get(&number).and_then(|keys| keys.get()) {
+            Some(keys) => keys.clone(),
+            None if index.lost.contains(&number) && table.bytes() > SMALL_JOB_BYTES => {
                 return Err(Failure::Unavailable);
             }
-            let keys = sorted_keys(&self.disk, table).or(Err(Failure::Unavailable))?;
-            index.in_memory.insert(number, keys.into());
-        }
-        let keys = index.in_memory[&number].clone();
+            None => {
+                let keys = sorted_keys(&self.disk, table).or(Err(Failure::Unavailable))?;
+                let shared = index.in_memory.entry(number).or_default();
+                shared.get_or_init(|| keys.into()).clone()
+            }
+        };
         let entries = keys.positions(range).map(move |index| keys.get(index));
         Ok(directed(entries, range.reverse))
     }

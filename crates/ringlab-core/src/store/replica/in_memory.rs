@@ -1,4 +1,4 @@
-//! Drops expired values and tombstones for a `Cluster`, whose nodes do not run tombstone GC.
+//! What a `Cluster` does to a replica directly: it loads records, and drops expired values and tombstones.
 
 use std::ops::ControlFlow;
 
@@ -6,6 +6,8 @@ use super::Replica;
 use crate::ring::TokenRange;
 use crate::ring::hash::Token;
 use crate::store::model::pair::Key;
+#[cfg(feature = "serde")]
+use crate::store::model::version::Dot;
 use crate::store::model::version::Siblings;
 use crate::store::protocol::outbox::Outbox;
 use crate::store::storage::LsmError;
@@ -57,5 +59,24 @@ impl<D: Disk> Replica<D> {
         }
         // This also syncs the journal, so that a restart cannot bring back a delivered hint.
         self.commit()
+    }
+}
+
+#[cfg(feature = "serde")]
+impl<D: Disk> Replica<D> {
+    /// Assigns the dot of a new version of `record`.
+    pub(crate) fn next_dot(&mut self, record: &Siblings) -> Dot {
+        self.counter = self.counter.max(record.counter_of(self.actor)) + 1;
+        Dot {
+            actor: self.actor,
+            counter: self.counter,
+        }
+    }
+
+    /// Merges a record while no request is in flight.
+    pub(crate) fn load_record(&mut self, key: &Key, record: &Siblings) {
+        self.join(key, record);
+        // An engine in memory has nothing to sync, so reads need not wait.
+        self.unsynced.remove(&key.token());
     }
 }

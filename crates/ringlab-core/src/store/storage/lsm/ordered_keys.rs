@@ -1,0 +1,94 @@
+//! A memtable's keys in byte order, and whether each has a value.
+//!
+//! The first ordered listing builds this index. Clones share it, whichever of them builds it, and each
+//! keeps its own first changes apart.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, OnceLock};
+
+use super::key_index::InlineKey;
+use crate::sorted::collect_tree;
+
+/// The number of changed keys at which a clone stops sharing.
+const CHANGES_MAX: usize = 256;
+
+type Keys = BTreeMap<InlineKey, bool>;
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct OrderedKeys {
+    shared: Arc<OnceLock<Keys>>,
+    /// Overrides `shared`.
+    changes: Keys,
+    /// What `shared` has, or will have, for the keys in `changes`.
+    originals: Vec<(InlineKey, bool)>,
+}
+
+impl OrderedKeys {
+    /// Records a write. `had_value` is `None` if the key is new.
+    pub(super) fn insert(&mut self, key: &[u8], had_value: Option<bool>, has_value: bool) {
+        if had_value == Some(has_value) {
+            return;
+        }
+        if Arc::strong_count(&self.shared) > 1 && self.changes.len() < CHANGES_MAX {
+            if self.changes.insert(key.into(), has_value).is_none() {
+                self.originals
+                    .extend(had_value.map(|had| (key.into(), had)));
+            }
+            return;
+        }
+        if let Some(keys) = Arc::make_mut(&mut self.shared).get_mut() {
+            for (key, &has_value) in &self.changes {
+                keys.insert(key.clone(), has_value);
+            }
+            keys.insert(key.into(), has_value);
+        }
+        if !self.changes.is_empty() {
+            self.changes.clear();
+            self.originals.clear();
+        }
+    }
+
+    /// Returns the index as two maps, of which the first overrides the second. If it has to be built,
+    /// `entries` supplies all keys of the memtable.
+    pub(super) fn layers(&self, entries: impl Iterator<Item = (InlineKey, bool)>) -> [&Keys; 2] {
+        let shared = self.shared.get_or_init(|| {
+            let unchanged = entries.filter(|(key, _)| !self.changes.contains_key(key));
+            collect_tree(unchanged.chain(self.originals.iter().cloned()))
+        });
+        [&self.changes, shared]
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
+    use wasm_bindgen_test::wasm_bindgen_test as test;
+
+    use super::*;
+
+    fn write((index, model): &mut (OrderedKeys, Keys), keys: usize, period: usize) {
+        for number in 0..keys {
+            let (key, has_value) = (&number.to_le_bytes()[..], number % period == 0);
+            index.insert(key, model.insert(key.into(), has_value), has_value);
+        }
+    }
+
+    #[test]
+    fn clones_sort_once_and_see_only_their_own_changes() {
+        let mut original = Default::default();
+        write(&mut original, 10, 2);
+        let (mut clones, mut sorted) = ([0; 3].map(|_| original.clone()), 0);
+        for (clone, keys) in clones.iter_mut().zip([20, 0, 2 * CHANGES_MAX]) {
+            write(clone, keys, 3);
+            write(clone, keys, 5);
+            let (index, model) = clone;
+            let [changes, shared] =
+                index.layers(model.clone().into_iter().inspect(|_| sorted += 1));
+            assert_eq!(
+                Keys::from_iter(shared.clone().into_iter().chain(changes.clone())),
+                *model
+            );
+        }
+        assert_eq!(sorted, 20);
+    }
+}

@@ -1,0 +1,273 @@
+// One owner's access to a store's IndexedDB database. It reconnects when the browser closes the connection.
+//
+// Format 1 is version 1 of the database `ringlab:NAME`. Its object store `records` maps each percent-encoded key to that
+// key's line of a backup. Its object store `metadata` has the nodes and the settings, under the key `store`. The other keys
+// there are those of `fence.mjs`. They are optional, and release 0.6.0 ignores them.
+
+import { storeError } from './errors.mjs';
+import { Fence } from './fence.mjs';
+
+/** @import { ClientError } from '../../client/errors.mjs' */
+/** @import { StoreOptions } from '../../store.js' */
+
+/** @typedef {Pick<StoreOptions, 'nodes' | 'virtualNodes' | 'settings'>} Metadata */
+/** @typedef {[key: string, record: string | Metadata | undefined]} Change `undefined` deletes the record. */
+/** @typedef {'cleared' | 'taken'} Loss The database was deleted, or has another owner. */
+
+/** The key of a change to the metadata. No record has it. */
+export const METADATA = '';
+/** For how long a check of ownership is trusted. Whoever replaces a running owner waits as long. */
+export const LEASE_MS = 250;
+const FORMAT_VERSION = 1;
+const TABLES = ['records', 'metadata'];
+
+export class Database {
+  #fence = new Fence();
+  /** @type {IDBDatabase | undefined} */
+  #connection;
+  /** @type {Promise<IDBDatabase> | undefined} */
+  #connecting;
+  #hasExisted = false;
+  #isClosed = false;
+  /** When the latest transaction that proved ownership began. */
+  #confirmedAt = -Infinity;
+  /** @type {ClientError | undefined} What every call throws after a loss. */
+  loss;
+  /** @type {(loss: Loss) => void} */
+  onLoss = () => {};
+
+  /**
+   * Connects when it is first used.
+   * @param {string} name
+   */
+  constructor(name) {
+    this.name = name;
+  }
+
+  /** @param {string} name */
+  static delete(name) {
+    return resultOf(indexedDB.deleteDatabase(idOf(name)));
+  }
+
+  get hasLease() {
+    return !this.loss && performance.now() - this.#confirmedAt < LEASE_MS;
+  }
+
+  /** Becomes the owner. */
+  async claim() {
+    await this.#retrying(() => this.#transact('readwrite', (_, metadata) => this.#fence.claim(metadata))).catch(
+      (error) => {
+        if (!isOverQuota(error)) throw error;
+        // A full store must still open. Its first put that fits completes the claim.
+        return this.#transact('readwrite', (_, metadata) => this.#fence.evict(metadata));
+      },
+    );
+  }
+
+  /** Finds out whether there has been a loss. If IndexedDB does not work, that stays unknown. */
+  async confirm() {
+    const start = performance.now();
+    await this.#retrying(() =>
+      this.#transact('readonly', (_, metadata) => {
+        this.#fence.check(metadata, (isOwner) => (isOwner ? (this.#confirmedAt = start) : this.#lose('taken')));
+        metadata.transaction.commit();
+      }),
+    ).catch(() => {});
+  }
+
+  /**
+   * Gives the results of the requests that `issue` makes.
+   * @param {(records: IDBObjectStore, metadata: IDBObjectStore) => IDBRequest[]} issue
+   * @returns {Promise<any[]>}
+   */
+  read(issue) {
+    return this.#retrying(async () => {
+      const transaction = (this.#connection ?? (await this.#connect())).transaction(TABLES);
+      return Promise.all(issue(...tablesOf(transaction)).map(resultOf));
+    });
+  }
+
+  /**
+   * Commits all of the changes or none. If it throws `loss` itself, the changes were certainly not committed.
+   * @param {Change[]} changes
+   */
+  async write(changes) {
+    const start = performance.now();
+    const needsSpace = changes.some(([, record]) => record !== undefined);
+    let isUncertain = false;
+    if (this.loss) throw this.loss;
+    if (this.#fence.isClaimed) {
+      try {
+        await this.writeAtOnce(changes);
+        this.#confirmedAt = start;
+        return;
+      } catch (/** @type {any} */ error) {
+        if (isOverQuota(error) && needsSpace) throw error;
+        isUncertain = error?.name !== 'ConstraintError';
+      }
+    }
+    // Unlike the constraint, this needs no space, and tells a loss from other failures.
+    await this.#retrying(() => this.#checkAndWrite(changes, needsSpace)).catch((error) => {
+      if (!this.loss) throw error;
+      throw isUncertain || !this.#fence.isClaimed ? lossError(this.name, true) : this.loss;
+    });
+  }
+
+  /**
+   * Hands a transaction to the browser, which completes it even if the page runs no other task.
+   * @param {Change[]} changes
+   */
+  writeAtOnce(changes) {
+    if (!this.#fence.isClaimed) return this.#checkAndWrite(changes, false);
+    return this.#transact('readwrite', (records, metadata) => {
+      this.#fence.guard(metadata);
+      apply(changes, records, metadata);
+      records.transaction.commit();
+    });
+  }
+
+  /** Transactions that have begun still complete. */
+  close() {
+    this.#isClosed = true;
+    this.#disconnect();
+  }
+
+  /**
+   * @param {Change[]} changes
+   * @param {boolean} mayClaim
+   */
+  #checkAndWrite(changes, mayClaim) {
+    return this.#transact('readwrite', (records, metadata, abort) =>
+      this.#fence.check(metadata, (isOwner) => {
+        try {
+          if (!isOwner) throw this.#lose('taken');
+          apply(changes, records, metadata);
+          if (mayClaim && !this.#fence.isClaimed) this.#fence.claim(metadata);
+          else records.transaction.commit();
+        } catch (error) {
+          abort(error);
+        }
+      }),
+    );
+  }
+
+  /**
+   * @param {IDBTransactionMode} mode
+   * @param {(records: IDBObjectStore, metadata: IDBObjectStore, abort: (error: unknown) => void) => void} issue
+   */
+  async #transact(mode, issue) {
+    const transaction = (this.#connection ?? (await this.#connect())).transaction(TABLES, mode);
+    await new Promise((resolve, reject) => {
+      /** @type {DOMException | null | undefined} After `commit`, WebKit has the cause only on the request. */
+      let cause;
+      /** @param {unknown} error */
+      const abort = (error) => {
+        reject(error);
+        transaction.abort();
+      };
+      transaction.onerror = ({ target }) => void (cause ??= /** @type {IDBRequest} */ (target).error);
+      transaction.onabort = () =>
+        reject(transaction.error ?? cause ?? new DOMException('a transaction was aborted', 'AbortError'));
+      try {
+        issue(...tablesOf(transaction), abort);
+      } catch (error) {
+        abort(error);
+      }
+      transaction.oncomplete = () => (cause ? reject(cause) : resolve(undefined));
+    });
+  }
+
+  /**
+   * Tries once more on a new connection, because a browser can break one without closing it.
+   * @template T
+   * @param {() => Promise<T>} attempt
+   */
+  #retrying(attempt) {
+    return attempt().catch((error) => {
+      if (isOverQuota(error)) throw error;
+      this.#disconnect();
+      return attempt();
+    });
+  }
+
+  #connect() {
+    return (this.#connecting ??= this.#open().finally(() => (this.#connecting = undefined)));
+  }
+
+  async #open() {
+    if (this.#isClosed) throw this.loss ?? lossError(this.name, true);
+    const request = indexedDB.open(idOf(this.name), FORMAT_VERSION);
+    request.onupgradeneeded = () => {
+      if (this.#hasExisted) this.#lose('cleared');
+      if (this.#isClosed) request.transaction?.abort();
+      else for (const table of TABLES) request.result.createObjectStore(table);
+    };
+    const connection = await resultOf(request);
+    connection.onversionchange = ({ newVersion }) => (newVersion === null ? this.#lose('cleared') : this.#disconnect());
+    connection.onclose = () => {
+      this.#disconnect();
+      this.confirm();
+    };
+    [this.#connection, this.#hasExisted] = [connection, true];
+    if (this.#isClosed) this.#disconnect();
+    return connection;
+  }
+
+  #disconnect() {
+    this.#connection?.close();
+    [this.#connection, this.#confirmedAt] = [undefined, -Infinity];
+  }
+
+  /** @param {Loss} loss */
+  #lose(loss) {
+    this.loss ??= lossError(this.name, false);
+    if (!this.#isClosed) {
+      this.close();
+      this.onLoss(loss);
+    }
+    return this.loss;
+  }
+}
+
+/** @param {string} name */
+const idOf = (name) => `ringlab:${name}`;
+
+/** @param {any} error */
+const isOverQuota = (error) => error?.name === 'QuotaExceededError';
+
+/** @type {(transaction: IDBTransaction) => [records: IDBObjectStore, metadata: IDBObjectStore]} */
+const tablesOf = (transaction) => [transaction.objectStore('records'), transaction.objectStore('metadata')];
+
+/**
+ * @param {string} name
+ * @param {boolean} mayBeStored
+ */
+function lossError(name, mayBeStored) {
+  const problem = 'was cleared, or taken over by another page, while this page was using it; read it again';
+  return storeError(name, 'unavailable', problem, { mayBeStored });
+}
+
+/**
+ * @param {Change[]} changes
+ * @param {IDBObjectStore} records
+ * @param {IDBObjectStore} metadata
+ */
+function apply(changes, records, metadata) {
+  for (const [key, record] of changes) {
+    if (key === METADATA) metadata.put(record, 'store');
+    else if (record === undefined) records.delete(key);
+    else records.put(record, key);
+  }
+}
+
+/**
+ * @template T
+ * @param {IDBRequest<T>} request
+ */
+async function resultOf(request) {
+  await new Promise((resolve, reject) => {
+    request.onsuccess = resolve;
+    request.onerror = () => reject(request.error);
+  });
+  return request.result;
+}

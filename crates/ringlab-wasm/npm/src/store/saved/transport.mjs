@@ -1,0 +1,106 @@
+// Carries a client's requests to a saved store on the same thread. A write is answered once it is committed.
+
+import { StoreTransport } from '../transport.mjs';
+import { firstOf, steppedTimer, within } from '../waiting.mjs';
+import { toFailure } from './errors.mjs';
+
+/** @import { Failed, Request, Transport } from '../../client/transport.js' */
+/** @import { Backend } from '../backend.mjs' */
+/** @import { SavedStore } from './saved.mjs' */
+
+export class SavedTransport extends StoreTransport {
+  #saved;
+
+  /**
+   * @param {Backend} backend
+   * @param {SavedStore} saved
+   */
+  constructor(backend, saved) {
+    super(backend);
+    this.#saved = saved;
+  }
+
+  /** @type {Transport['execute']} */
+  async execute(operations, request) {
+    const stale = this.#saved.staleness && (await this.#reload(request));
+    if (stale) return stale;
+    const results = this.executeAll(operations, request);
+    const written = [...operations.keys()].filter((index) => operations[index].op !== 'get' && !results[index].error);
+    const keys = written.map((index) => operations[index].key);
+    const [failures, unconfirmed] = await Promise.all([
+      keys.length > 0 ? awaitStorage(this.#saved.writer.commit(keys), request, true) : [],
+      keys.length < operations.length ? this.#confirm(request) : undefined,
+    ]);
+    const outcomes = results.map((result) => unconfirmed ?? result);
+    for (const [position, index] of written.entries()) {
+      const error = Array.isArray(failures) ? failures[position] : failures.error;
+      outcomes[index] = error ? { error } : results[index];
+    }
+    return this.respond(outcomes);
+  }
+
+  /** @type {NonNullable<Transport['executeNow']>} */
+  executeNow(operation, quorum) {
+    const mustWait = operation.op !== 'get' || this.#saved.staleness || this.#saved.needsConfirmation;
+    return mustWait ? undefined : super.executeNow(operation, quorum);
+  }
+
+  /** @type {Transport['list']} */
+  list(query, request) {
+    return this.#read(() => super.list(query, request), request);
+  }
+
+  /** @type {Transport['watch']} */
+  watch(keys, waitMs, request) {
+    return this.#read(() => super.watch(keys, waitMs, request), request);
+  }
+
+  /** @type {Transport['sleep']} */
+  sleep(ms, signal) {
+    return firstOf([steppedTimer(ms)], signal);
+  }
+
+  now() {
+    return Date.now();
+  }
+
+  /**
+   * @template {{ error?: unknown }} T
+   * @param {() => Promise<T>} read
+   * @param {Request} request
+   */
+  async #read(read, request) {
+    const result = (this.#saved.staleness && (await this.#reload(request))) ?? (await read());
+    return result.error ? result : ((await this.#confirm(request)) ?? result);
+  }
+
+  /**
+   * @param {Request} request
+   * @returns {Promise<Failed | undefined>}
+   */
+  async #reload(request) {
+    const failed = await awaitStorage(this.#saved.reload(), request, false);
+    const { staleness } = this.#saved;
+    return failed ?? (staleness && { error: toFailure(staleness, false) });
+  }
+
+  /** @param {Request} request */
+  #confirm(request) {
+    if (!this.#saved.needsConfirmation) return undefined;
+    const confirmed = this.#saved.confirm().then((loss) => loss && { error: toFailure(loss, false) });
+    return awaitStorage(confirmed, request, false);
+  }
+}
+
+/**
+ * @template T
+ * @param {Promise<T>} promise
+ * @param {Request} request
+ * @param {boolean} mayBeStored
+ */
+function awaitStorage(promise, request, mayBeStored) {
+  return within(promise, request, () => ({
+    message: `IndexedDB took over ${request.timeout} ms; raise \`timeout\`, or wait for flush()`,
+    mayBeStored,
+  }));
+}

@@ -1,0 +1,160 @@
+// The elected owner of a store: it loads the data, and runs the calls of all peers.
+
+import { Backend } from '../backend.mjs';
+import { LEASE_MS } from '../saved/database.mjs';
+import { storageError, toFailure } from '../saved/errors.mjs';
+import { SavedStore } from '../saved/saved.mjs';
+import { SavedTransport } from '../saved/transport.mjs';
+import { REAL_TIMERS, firstOf, timer } from '../waiting.mjs';
+import { PROTOCOL, inboxName } from './names.mjs';
+
+/** @import { OpenOptions } from '../../store.js' */
+/** @import { Announcement, Task, ToOwner, ToPeer } from './protocol.js' */
+
+/** How long a watch is held. A tab that crashes does not cancel its own. */
+const WATCH_MS = 30_000;
+/** Nor does it say that it has gone, so the peer that was heard from longest ago makes room. */
+const PEERS_MAX = 64;
+
+export class Owner {
+  id = crypto.randomUUID();
+  #name;
+  #onDeposed;
+  #closed = new AbortController();
+  /** @type {Promise<unknown> | undefined} */
+  #loading;
+  /** @type {{ saved: SavedStore, transport: SavedTransport } | undefined} */
+  #store;
+  /** @type {Map<string, { inbox: BroadcastChannel, lastNumber: number }>} */
+  #peers = new Map();
+  #hasForgottenPeers = false;
+  /** @type {Map<string, AbortController>} By peer and number. */
+  #watches = new Map();
+  /** @type {Set<Promise<unknown>>} */
+  #calls = new Set();
+  #isServing = true;
+
+  /**
+   * @param {string} name
+   * @param {() => void} onDeposed Is called when it can no longer serve.
+   */
+  constructor(name, onDeposed) {
+    this.#name = name;
+    this.#onDeposed = onDeposed;
+  }
+
+  /** @returns {Announcement} */
+  get announcement() {
+    return { type: 'owner', id: this.id, protocol: PROTOCOL, isReady: this.#store !== undefined };
+  }
+
+  /**
+   * @param {OpenOptions} options
+   * @param {boolean} mayHaveRival Whether the previous owner may still be running.
+   */
+  load(options, mayHaveRival) {
+    const { signal } = this.#closed;
+    const opening = SavedStore.open(this.#name, { ...options, signal }, this.#onDeposed);
+    return (this.#loading = opening.then(async (saved) => {
+      if (mayHaveRival) await firstOf([timer(REAL_TIMERS, LEASE_MS)], signal);
+      const backend = new Backend(() => saved.cluster, 0, saved);
+      saved.onChange = () => backend.watches.wakeAll();
+      this.#store = { saved, transport: new SavedTransport(backend, saved) };
+    }));
+  }
+
+  /** @param {ToOwner} message From another peer. */
+  receive(message) {
+    if (!this.#isServing || (message.type !== 'ping' && message.to !== this.id)) return;
+    const { from } = message;
+    if (message.type === 'ping') return this.#send(from, { ...this.announcement, view: message.view });
+    if (message.type === 'call') this.#peer(from).lastNumber = message.number;
+    this.handle(message, (answer) => this.#send(from, answer));
+  }
+
+  /**
+   * @param {Exclude<ToOwner, { type: 'ping' }>} message
+   * @param {(answer: ToPeer) => void} reply
+   */
+  handle(message, reply) {
+    const { from, number } = message;
+    if (message.type === 'cancel') return this.#watches.get(`${from}:${number}`)?.abort();
+    const call = this.#run(message.task, `${from}:${number}`)
+      .catch((cause) => {
+        // The WebAssembly has trapped. Another peer's may still work.
+        this.#onDeposed();
+        return { error: toFailure(storageError(this.#name, cause), true) };
+      })
+      .then((outcome) => {
+        this.#calls.delete(call);
+        reply({ type: 'answer', id: this.id, number, outcome });
+      });
+    this.#calls.add(call);
+  }
+
+  /** Tells the other peers which of their calls to take to the next owner. Calls from this page still run. */
+  resign() {
+    this.#isServing = false;
+    for (const { inbox, lastNumber } of this.#peers.values())
+      inbox.postMessage({ type: 'resigned', id: this.id, lastNumber });
+  }
+
+  /** Answers the calls that have begun, and releases the store. */
+  async close() {
+    this.#isServing = false;
+    this.#closed.abort();
+    for (const watch of this.#watches.values()) watch.abort();
+    await Promise.allSettled([this.#loading, ...this.#calls]);
+    this.resign();
+    for (const { inbox } of this.#peers.values()) inbox.close();
+    const closed = this.#store?.saved.close();
+    this.#store?.saved.cluster.free();
+    // A write that fails here has failed before, and its client was told.
+    await closed?.catch(() => {});
+  }
+
+  /**
+   * @param {Task} task
+   * @param {string} id
+   */
+  async #run(task, id) {
+    const { transport } = /** @type {{ transport: SavedTransport }} Peers wait for `isReady`. */ (this.#store);
+    // The caller keeps the time.
+    const request = { address: 0, timeout: Infinity, r: task.r, w: task.w };
+    if (task.method === 'execute') return transport.execute(task.operations, request);
+    if (task.method === 'list') return transport.list(task.query, request);
+    const watch = new AbortController();
+    const cancel = timer(REAL_TIMERS, WATCH_MS)(() => watch.abort());
+    this.#watches.set(id, watch);
+    try {
+      const outcome = await transport.watch(task.keys, WATCH_MS, { ...request, signal: watch.signal });
+      return watch.signal.aborted ? { changes: [] } : outcome;
+    } finally {
+      cancel();
+      this.#watches.delete(id);
+    }
+  }
+
+  /**
+   * @param {string} to
+   * @param {ToPeer} message
+   */
+  #send(to, message) {
+    this.#peer(to).inbox.postMessage(message);
+  }
+
+  /** @param {string} id */
+  #peer(id) {
+    const lastNumber = this.#hasForgottenPeers ? Infinity : 0;
+    const peer = this.#peers.get(id) ?? { inbox: new BroadcastChannel(inboxName(id)), lastNumber };
+    this.#peers.delete(id);
+    this.#peers.set(id, peer);
+    if (this.#peers.size > PEERS_MAX) {
+      const [[oldest, { inbox }]] = this.#peers;
+      inbox.close();
+      this.#peers.delete(oldest);
+      this.#hasForgottenPeers = true;
+    }
+    return peer;
+  }
+}

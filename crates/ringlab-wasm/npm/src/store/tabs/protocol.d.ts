@@ -1,0 +1,47 @@
+// The messages between the pages and workers that have called `Store.connect`. Each of those is a *peer*, and one is the owner.
+//
+// All peers listen on the store's channel. Each also has a channel of its own, so that only it gets the answers to its calls.
+// Releases meet when a site is updated. So `Ping`, `Announcement` and the names in `names.mjs` must never change, and a change
+// to anything else needs a new `PROTOCOL`.
+
+import type { ListQuery, Operation, WatchedKey } from '../../client/transport.js';
+
+/** Asks the owner to announce itself. */
+export interface Ping {
+  type: 'ping';
+  from: string;
+  /** How often the peer's owner has changed. The answer repeats it, which exposes one from a former owner. */
+  view: number;
+}
+
+export interface Announcement {
+  type: 'owner';
+  /** New for each election. */
+  id: string;
+  protocol: number;
+  /** False while it is loading the store. */
+  isReady: boolean;
+  view?: number;
+}
+
+export type Task = { r?: number; w?: number } & (
+  | { method: 'execute'; operations: Operation[] }
+  | { method: 'list'; query: ListQuery }
+  | { method: 'watch'; keys: WatchedKey[] }
+);
+
+export type ToOwner =
+  | Ping
+  /** A peer's numbers rise with each call that it sends. */
+  | { type: 'call'; from: string; to: string; number: number; task: Task }
+  | { type: 'cancel'; from: string; to: string; number: number };
+
+export type ToPeer =
+  | Announcement
+  | { type: 'answer'; id: string; number: number; outcome: unknown }
+  /** The owner takes no more calls, and has not begun this peer's after `lastNumber`. */
+  | { type: 'resigned'; id: string; lastNumber: number }
+  /** From a peer that may not own the store, and so cannot replace a silent owner itself. */
+  | { type: 'unanswered' };
+
+export type Message = ToOwner | ToPeer;

@@ -1,0 +1,220 @@
+// Tests a saved store in Chromium against what browsers do to pages and their storage.
+/* global Store, outcome, rows, store, noise, block */
+
+import assert from 'node:assert/strict';
+import { readdirSync, rmSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+
+import { chromium } from '@playwright/test';
+
+import { inTabs } from './saved.mjs';
+import { temporaryFolder } from './workspace.mjs';
+
+export function savedFaults(folder) {
+  const test = inTabs(folder, 'saved store');
+  ownership(test);
+  storage(test);
+  time(test);
+}
+
+async function devtools(tab, command, parameters) {
+  const session = await tab.context().newCDPSession(tab);
+  await session.send(command, { origin: new URL(tab.url()).origin, ...parameters });
+}
+
+/** Gives a profile on disk, and a function that runs a script in a new browser with that profile. */
+function onDisk(url) {
+  const profile = temporaryFolder();
+  const visit = async (script, quotaSize) => {
+    const executablePath = process.env.CHROME ?? '/usr/bin/chromium';
+    const context = await chromium.launchPersistentContext(profile, { executablePath });
+    try {
+      const [tab] = context.pages();
+      await tab.goto(url);
+      await devtools(tab, 'Storage.overrideQuotaForOrigin', { quotaSize });
+      return await tab.evaluate(script);
+    } finally {
+      await context.close();
+    }
+  };
+  return { profile, visit };
+}
+
+function ownership(test) {
+  test('a page that has lost its lock neither writes nor reads its old data', async (tab) => {
+    const seen = await tab.evaluate(async () => {
+      const store = await Store.open('shop');
+      const dropLock = () => navigator.locks.request('ringlab:shop', { steal: true }, () => {});
+      const counts = [];
+      // Each number of earlier transactions leaves the fence in another state.
+      for (let writes = 0; writes < 10; writes += 1) {
+        for (let done = 0; done < writes; done += 1) await store.connect().put('other', 'x');
+        await dropLock();
+        const next = await Store.open('shop');
+        next.increment('count');
+        await next.close();
+        counts.push(await store.connect().increment('count'));
+      }
+      // Release 0.6.0 writes without a claim.
+      dispatchEvent(new Event('pagehide'));
+      await dropLock();
+      await rows('shop', { records: { count: '{"key":"count","siblings":[{"value":"OTk="}]}' } });
+      dispatchEvent(new Event('pageshow'));
+      const direct = await outcome((async () => store.get('count'))());
+      counts.push((await store.connect().get('count')).json());
+
+      await dropLock();
+      const next = await Store.open('shop');
+      store.put('count', '0');
+      const [flush, get] = [await outcome(store.flush()), await outcome(store.connect().get('count'))];
+      await next.close();
+      counts.push((await store.connect().get('count')).json());
+      return [counts, [direct, flush, get, await outcome(store.close())].map((text) => text.split(':')[0])];
+    });
+    assert.deepEqual(seen, [
+      [2, 4, 6, 8, 10, 12, 14, 16, 18, 20, 99, 99],
+      ['unavailable', 'unavailable', 'locked', 'ok'],
+    ]);
+  });
+
+  test('writes on pagehide are saved, even behind a running transaction', async (tab) => {
+    await tab.evaluate(async () => {
+      addEventListener('pagehide', () => store.put('a', 'x'), true);
+      window.store = await Store.open('shop');
+      addEventListener('pagehide', () => store.connect().update('b', () => 'x'));
+      addEventListener('pagehide', () => [store.put('c', 'x'), store.free()]);
+    });
+    await tab.reload();
+    assert.deepEqual(await tab.evaluate(async () => (await Store.open('shop', { wait: true })).list()), [
+      'a',
+      'b',
+      'c',
+    ]);
+  });
+
+  test('a context from before a reload cannot delete, and lower limits damage nothing', async (tab) => {
+    const [stale, ...rest] = await tab.evaluate(async () => {
+      let store = await Store.open('shop');
+      const { context } = store.put('cart', 'old');
+      for (const item of ['tea', 'jam']) store.put('cart', item.repeat(100), { context });
+      await store.close();
+      store = await Store.open('shop', { settings: { 'value-bytes-max': '64 B', 'siblings-max': 1 } });
+      const [stale, found] = [await outcome(store.connect().delete('cart', { context })), store.siblings('cart')];
+      store.delete('cart', { context: found.context });
+      return [stale, found.values.length, store.list()];
+    });
+    assert.match(stale, /^precondition_failed: .*read the key again/);
+    assert.deepEqual(rest, [2, []]);
+  });
+}
+
+function storage(test) {
+  test('it reconnects, and what the user has cleared stays gone', async (tab) => {
+    const saved = () => tab.evaluate(async () => Object.keys((await rows('shop')).records));
+    await tab.evaluate(async () => {
+      window.store = await Store.open('shop', { nodes: 2 });
+      await store.connect().put('a', '1');
+      const { transaction } = IDBDatabase.prototype;
+      IDBDatabase.prototype.transaction = function (...args) {
+        IDBDatabase.prototype.transaction = transaction;
+        this.close();
+        return this.transaction(...args);
+      };
+      await store.connect().put('b', '1');
+    });
+    assert.deepEqual(await saved(), ['a', 'b']);
+    for (const clear of [
+      () => devtools(tab, 'Storage.clearDataForOrigin', { storageTypes: 'indexeddb' }),
+      () => tab.evaluate(() => void indexedDB.deleteDatabase('ringlab:shop')),
+    ]) {
+      await clear();
+      await tab.waitForFunction(() => store.list().length === 0);
+      assert.equal(await tab.evaluate(() => store.connect().increment('a')), 1);
+      assert.deepEqual(await saved(), ['a']);
+    }
+    assert.equal(await tab.evaluate(async () => (await store.close(), await Store.open('shop')).nodes.length), 2);
+  });
+
+  test('a write over the quota fails alone', async (tab) => {
+    // A private window can count a refused transaction towards its usage.
+    const seen = await onDisk(tab.url()).visit(async () => {
+      const store = await Store.open('shop');
+      const db = store.connect();
+      await db.put('deleted', 'x');
+      store.put('direct', noise(900_000));
+      store.delete('deleted');
+      const outcomes = await Promise.all([db.put('é %', noise(900_000)), db.put('small', 'x')].map(outcome));
+      outcomes.push(await outcome(db.put('later', 'x')), await outcome(store.flush()));
+      return [outcomes.map((text) => text.split(':')[0]), Object.keys((await rows('shop')).records)];
+    }, 500_000);
+    assert.deepEqual(seen, [
+      ['disk_full', 'ok', 'ok', 'disk_full'],
+      ['later', 'small'],
+    ]);
+  });
+
+  test('it opens and deletes without any space, and without the file of a large value', async (first) => {
+    const { profile, visit } = onDisk(first.url());
+    await visit(async () => {
+      const store = await Store.open('shop');
+      for (const key of ['a', 'photo', 'z']) store.put(key, noise(key === 'photo' ? 200_000 : 1));
+      await store.close();
+    });
+    for (const path of readdirSync(profile, { recursive: true }).map((path) => join(profile, path)))
+      if (path.includes('.indexeddb.blob') && statSync(path).isFile()) rmSync(path);
+    const [refusal, put, keys] = await visit(async () => {
+      const refusal = await outcome(Store.open('shop'));
+      const db = await Store.connect('shop', { onDamage() {} });
+      const put = await outcome(db.put('new', 'x'));
+      await Promise.all([db.delete('photo'), db.close()]);
+      return [refusal, put, (await Store.open('shop')).list()];
+    }, 1);
+    assert.match(refusal, /^damaged: .*"photo": the browser cannot read it/);
+    assert.match(put, /^disk_full/);
+    assert.deepEqual(keys, ['a', 'z']);
+  });
+}
+
+function time(test) {
+  test('a blocked page times nothing out, and a clock that goes back revives nothing', async (tab) => {
+    const keys = await tab.evaluate(async () => {
+      const [store, { now }] = [await Store.open('shop'), Date];
+      const db = store.connect({ timeout: 3000 });
+      const writes = [db.put('brief', 'x', { ttl: 60 }), ...['1', '2'].map((value) => db.update('kept', () => value))];
+      block(3100);
+      await Promise.all(writes);
+      Date.now = () => now() + 60_000;
+      store.get('brief');
+      Date.now = now;
+      await store.close();
+      return (await Store.open('shop')).list();
+    });
+    assert.deepEqual(keys, ['kept']);
+  });
+
+  test('open waits for a slow close, and every wait obeys its signal', async (tab) => {
+    const seen = await tab.evaluate(async () => {
+      let store = await Store.open('shop');
+      const request = indexedDB.open('ringlab:shop');
+      await new Promise((resolve) => (request.onsuccess = resolve));
+      const stall = () => {
+        const records = request.result.transaction('records', 'readwrite').objectStore('records');
+        const spin = () => (records.get('').onsuccess = spin);
+        spin();
+        return () => records.transaction.abort();
+      };
+      const briefly = (method) => outcome(Store[method]('shop', { signal: AbortSignal.timeout(50) }));
+      const outcomes = [await briefly('open'), await briefly('connect')];
+      setTimeout(stall(), 1500);
+      store.put('cart', 'tea');
+      store.close();
+      store = await Store.open('shop');
+      const keys = store.list();
+      await store.close();
+      stall();
+      outcomes.push(await briefly('open'), await briefly('delete'), await briefly('open'));
+      return [keys, outcomes.map((text) => text.split(':')[0])];
+    });
+    assert.deepEqual(seen, [['cart'], Array(5).fill('aborted')]);
+  });
+}
