@@ -1,4 +1,4 @@
-// Measures `Store.open` in Chromium, with a profile on disk: awaited puts beside idb-keyval, and the time to open.
+// Measures a saved store in Chromium, with a profile on disk, beside idb-keyval. The contenders take turns in each round.
 // Usage, after `node build.mjs`: CHROME=PROGRAM node saved.mjs
 
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -11,43 +11,67 @@ import { here } from '../paths.mjs';
 import { median } from './median.mjs';
 
 const MODULES = ['/dist/store.js', '/node_modules/idb-keyval/dist/index.js'];
+const STORES = [
+  { count: 1000, bytes: 100 },
+  { count: 100_000, bytes: 100 },
+  { count: 500, bytes: 100_000 },
+];
+const [OPEN_ROUNDS, PUT_ROUNDS] = [3, 9];
 
 /**
- * Runs in the page. The contenders take turns in each round.
- * @param {{ count: number, modules: string[] }} options
+ * Runs in a page, and gives what can be done there.
+ * @param {{ count: number, bytes: number, modules: string[] }} options
  */
-async function measure({ count, modules }) {
-  const [ROUNDS, PUTS, VALUE] = [9, 500, 'v'.repeat(100)];
-  const [{ Store }, keyval] = await Promise.all(modules.map((url) => import(url)));
-  const keys = Array.from({ length: count }, (_, number) => `key:${String(number).padStart(12, '0')}`);
-  const theirs = keyval.createStore(`keyval-${count}`, 'keyval');
-  await keyval.setMany(
-    keys.map((key) => [key, VALUE]),
-    theirs,
-  );
-  let store = await Store.open(`${count}`);
-  for (const key of keys) store.put(key, VALUE);
-  const openMs = [];
-  for (let round = 0; round < 3; round += 1) {
-    await store.close();
+async function prepare({ count, bytes, modules }) {
+  const [PUTS, name, value] = [300, `${count}`, 'v'.repeat(bytes)];
+  const [{ Store, init }, keyval] = await Promise.all(modules.map((url) => import(url)));
+  await init();
+  const theirs = keyval.createStore(name, 'keyval');
+  const keyOf = (/** @type {number} */ number) => `key:${String(number).padStart(12, '0')}`;
+  let puts = 0;
+  /** @param {() => Promise<unknown>} task */
+  const time = async (task) => {
     const start = performance.now();
-    store = await Store.open(`${count}`);
-    openMs.push(performance.now() - start);
-  }
-  const db = store.connect();
-  /** @type {((key: string) => Promise<unknown>)[]} */
-  const contenders = [(key) => db.put(key, VALUE), (key) => keyval.set(key, VALUE, theirs)];
-  /** @type {number[][]} */
-  const rates = [[], []];
-  for (let round = 0; round < ROUNDS; round += 1) {
-    for (const [index, put] of contenders.entries()) {
-      const start = performance.now();
-      for (let done = 0; done < PUTS; done += 1) await put(keys[((round * PUTS + done) * 7919) % count]);
-      rates[index].push((1000 * PUTS) / (performance.now() - start));
-    }
-  }
-  await store.close();
-  return { openMs, rates };
+    await task();
+    return performance.now() - start;
+  };
+  return {
+    async fill() {
+      const [store, entries] = [await Store.open(name), Array.from({ length: count }, (_, at) => [keyOf(at), value])];
+      for (const entry of entries) store.put(...entry);
+      await store.close();
+      await keyval.setMany(entries, theirs);
+    },
+    /** The longest gap between two ticks of a timer bounds the longest task, also below the 50 ms that browsers report. */
+    async open() {
+      let [last, gap] = [performance.now(), 0];
+      const tick = () => ([last, gap] = [performance.now(), Math.max(gap, performance.now() - last)]);
+      const timer = setInterval(tick, 4);
+      const ms = await time(async () => (await Store.open(name, { wait: true })).get(keyOf(0)));
+      clearInterval(timer);
+      tick();
+      return { ms, gap };
+    },
+    entries: () => time(() => keyval.entries(theirs)),
+    /** @param {boolean} isOurs */
+    async putRate(isOurs) {
+      const db = await Store.connect(name, { wait: true });
+      const put = (/** @type {string} */ key) => (isOurs ? db.put(key, value) : keyval.set(key, value, theirs));
+      const ms = await time(async () => {
+        for (const end = puts + PUTS; puts < end; puts += 1) await put(keyOf((puts * 7919) % count));
+      });
+      return (1000 * PUTS) / ms;
+    },
+  };
+}
+
+/**
+ * @param {import('@playwright/test').Page} page
+ * @param {(typeof STORES)[number]} store
+ */
+async function visit(page, store) {
+  await page.goto('http://localhost/');
+  return page.evaluateHandle(prepare, { ...store, modules: MODULES });
 }
 
 const profile = mkdtempSync(join(tmpdir(), 'ringlab-'));
@@ -58,16 +82,40 @@ try {
     const isFile = /\.(js|wasm)$/.test(pathname);
     return route.fulfill(isFile ? { path: join(here, pathname) } : { contentType: 'text/html', body: '' });
   });
-  const page = await context.newPage();
+  const [page, otherPage] = [await context.newPage(), await context.newPage()];
   console.log(
-    '\n| Keys saved | Open, ms | Awaited puts per second | idb-keyval | Ratio; target 0.7 |\n|--:|--:|--:|--:|--:|',
+    '\n| Keys | Bytes each | Open, ms | entries(), ms | Ratio; target 2.5 | Longest pause, ms; target 50 |\n|--:|--:|--:|--:|--:|--:|',
   );
-  for (const count of [1000, 10_000, 100_000]) {
-    await page.goto('http://localhost/');
-    const { openMs, rates } = await page.evaluate(measure, { count, modules: MODULES });
-    const [open, ours, theirs] = [openMs, ...rates].map((samples) => Math.round(median(samples)));
-    console.log(`| ${count} | ${open} | ${ours} | ${theirs} | ${(ours / theirs).toFixed(2)} |`);
+  for (const store of STORES) {
+    await (await visit(page, store)).evaluate((it) => it.fill());
+    /** @type {number[][]} */
+    const [opens, reads] = [[], []];
+    let longest = 0;
+    for (let round = 0; round < OPEN_ROUNDS; round += 1) {
+      const { ms, gap } = await (await visit(page, store)).evaluate((it) => it.open());
+      opens.push(ms);
+      longest = Math.max(longest, gap);
+      reads.push(await (await visit(page, store)).evaluate((it) => it.entries()));
+    }
+    const [ours, theirs] = [opens, reads].map(median);
+    const cells = [ours.toFixed(0), theirs.toFixed(0), (ours / theirs).toFixed(2), longest.toFixed(0)];
+    console.log(`| ${store.count} | ${store.bytes} | ${cells.join(' | ')} |`);
   }
+
+  const [owner, other] = [await visit(page, STORES[0]), await visit(otherPage, STORES[0])];
+  const contenders = [
+    { name: 'The owner; target 0.55', tab: owner, isOurs: true },
+    { name: 'Another tab; target 0.4', tab: other, isOurs: true },
+    { name: 'idb-keyval', tab: owner, isOurs: false },
+  ].map((contender) => ({ ...contender, rates: /** @type {number[]} */ ([]) }));
+  for (let round = 0; round < PUT_ROUNDS; round += 1)
+    for (const { tab, isOurs, rates } of contenders)
+      rates.push(await tab.evaluate((it, ours) => it.putRate(ours), isOurs));
+  console.log('\n| Awaited puts | Per second | Ratio |\n|---|--:|--:|');
+  for (const { name, rates } of contenders)
+    console.log(
+      `| ${name} | ${median(rates).toFixed(0)} | ${(median(rates) / median(contenders[2].rates)).toFixed(2)} |`,
+    );
 } finally {
   await context.close();
   rmSync(profile, { recursive: true });

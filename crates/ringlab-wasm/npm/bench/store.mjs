@@ -1,5 +1,5 @@
 // Measures the speed, the memory and the download of `ringlab/store`. The contenders take turns in each round.
-// Usage, after `node build.mjs`: node store.mjs RESULTS_FOLDER [--native=BINARY] [--baseline=DIST_FOLDER] [--rounds=7] [--only=speed|memory]
+// Usage, after `node build.mjs`: node store.mjs RESULTS_FOLDER [--native=BINARY] [--baseline=DIST_FOLDER] [--rounds=7] [--only=speed|costs|memory]
 
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
@@ -11,13 +11,15 @@ import { gzipSync } from 'node:zlib';
 
 import { here } from '../paths.mjs';
 import { median } from './median.mjs';
+import { costs } from './store-costs.mjs';
 
-const GZIP_BYTES_TARGET = 535_000;
+const GZIP_BYTES_TARGET = 545_000;
 const KEYS = 100_000;
 const VALUE = 'v'.repeat(100);
 const DIST = join(here, 'dist');
 /** The targets are in MiB. */
 const WORKLOADS = [
+  { name: '100,000 values of 100 bytes, on 3 nodes', nodes: 3, keys: KEYS, bytes: 100, writes: KEYS, target: 136 },
   { name: 'One value of 100 kB, on 3 nodes', nodes: 3, keys: 1, bytes: 100_000, writes: 2000, target: 32 },
   { name: 'The same with a node down', nodes: 3, keys: 1, bytes: 100_000, writes: 2000, hasCrash: true, target: 32 },
   { name: 'One value of 100 bytes, on 3 nodes', nodes: 3, keys: 1, bytes: 100, writes: 300_000, target: 16 },
@@ -168,10 +170,15 @@ const gzipBytes = ['store.wasm', 'store.js'].reduce(
   (sum, file) => sum + gzipSync(readFileSync(join(DIST, file)), { level: 9 }).length,
   0,
 );
+/** @param {string} part */
+const runs = (part) => (only ?? part) === part;
+/** @param {string} dist */
+const storeOf = (dist) => require(resolve(dist, 'store.cjs')).Store;
 const results = {
   keys: KEYS,
-  speed: only === 'memory' ? [] : await speed(),
-  memory: only === 'speed' ? [] : memory(),
+  speed: runs('speed') ? await speed() : [],
+  costs: runs('costs') ? costs(storeOf(DIST), baseline && storeOf(baseline)) : [],
+  memory: runs('memory') ? memory() : [],
   gzipBytes,
 };
 console.log(
