@@ -102,6 +102,7 @@ fn undo_takes_a_change_out_but_leaves_a_crash() {
     assert_eq!(causes(&mut lab), [(crash.clone(), 8)]);
     for command in [
         Command::Redo,
+        Command::Fault(Fault::Restart(NodeId(2))),
         Command::VirtualNodes(16),
         Command::VirtualNodes(32),
         Command::Undo,
@@ -113,6 +114,7 @@ fn undo_takes_a_change_out_but_leaves_a_crash() {
         [
             (crash, 8),
             (joined[1].cause.clone(), 9),
+            (Cause::Fault("Restart node-2".to_owned()), 9),
             (Cause::VirtualNodes(16), 9)
         ]
     );

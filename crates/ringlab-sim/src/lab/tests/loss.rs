@@ -183,9 +183,9 @@ fn a_rebuild_never_refills_a_wiped_disk() {
         let mut lab = lab(0);
         (1..=3).for_each(|node| lab.control(Fault::Wipe(NodeId(node))));
         let frame = lab.then(Command::VirtualNodes(virtual_nodes), 0);
-        if let [error] = &frame.errors[..] {
-            assert!(matches!(error, LabError::RebuildOntoWipedDisk(_)));
-            refusals += 1;
+        match &frame.errors[..] {
+            [LabError::RebuildOntoWipedDisk(_)] => refusals += 1,
+            other => assert_eq!(other, [LabError::RebuildWithoutNode("node-1".into())]),
         }
         for row in &frame.snapshot.nodes.unwrap().rows[..3] {
             assert_eq!((row.condition, row.held.keys), (Condition::Wiped, 0));
