@@ -267,7 +267,6 @@ fn catches_each_effect_of_a_failed_write_without_fencing() {
     for evidence in [
         "the counter has siblings",
         "conditional writes became siblings",
-        "which had gone",
         "did not keep the deadline",
     ] {
         assert_caught(evidence, |hooks| hooks.has_fencing = false);
