@@ -271,6 +271,8 @@ fn clippy(checkout: &Checkout, args: &[&str]) -> Tally {
         checkout
             .cargo()
             .arg("clippy")
+            // CI checks each crate once, so saving its state would only cost time.
+            .envs((checkout.tier() == Tier::Ci).then_some(("CARGO_INCREMENTAL", "0")))
             .args(args)
             .args(["--", "-D", "warnings"]),
     )
