@@ -7,6 +7,7 @@ import { join, resolve } from 'node:path';
 import { runInNewContext } from 'node:vm';
 
 import { check } from './harness.mjs';
+import { nightly } from './tier.mjs';
 import { home } from './workspace.mjs';
 
 const VECTORS = resolve(home, '../../ringlab-core/vectors');
@@ -232,7 +233,7 @@ function memory({ HashRing, Keyspace }) {
     assert.deepEqual(numbered(100).map((key) => ring.preferenceList(key, 2)[0]), before);
     large.free();
   });
-  check('a million rings that are freed, and as many that are not, leave no memory behind', async () => {
+  if (nightly) check('a million rings that are freed, and as many that are not, leave no memory behind', async () => {
     const ring = new HashRing({ nodes: ['a'], virtualNodes: 1 });
     const rss = () => process.memoryUsage().rss / 2 ** 20;
     for (let turn = 0; turn < 10_000; turn += 1) ring.clone().free();

@@ -6,6 +6,7 @@ import { createRequire } from 'node:module';
 import { join, resolve } from 'node:path';
 
 import { check } from './harness.mjs';
+import { nightly } from './tier.mjs';
 import { home } from './workspace.mjs';
 
 const VECTORS = resolve(home, '../../ringlab-plan/vectors/systems');
@@ -315,7 +316,7 @@ function badInput(Placement) {
   ]) {
     check(`a placement refuses ${name}`, () => assert.throws(call, refusal(code, words)));
   }
-  check('no algorithm fails but by a code, however heavy a node is', () => {
+  if (nightly) check('no algorithm fails but by a code, however heavy a node is', () => {
     for (const algorithm of Placement.names) {
       for (const weight of [0, 7, 0xffff_ffff]) {
         try {
