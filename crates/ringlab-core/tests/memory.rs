@@ -27,6 +27,7 @@ fn peak(cluster: &Cluster, keys: usize, bytes: usize, writes: usize) -> u64 {
     measure(|| (0..writes).for_each(write)).bytes_max
 }
 
+/// `writes` must be enough to reach the first compactions, during which the memory peaks.
 #[track_caller]
 fn assert_bounded(cluster: &Cluster, keys: usize, bytes: usize, writes: usize, limit: u64) {
     let early = peak(cluster, keys, bytes, writes);
@@ -41,8 +42,8 @@ fn assert_bounded(cluster: &Cluster, keys: usize, bytes: usize, writes: usize, l
 #[ignore = "slow"]
 fn ten_times_the_overwrites_add_almost_nothing() {
     let three = nodes(3).build().unwrap();
-    assert_bounded(&three, 1, 100_000, 15, 6 * MIB);
-    assert_bounded(&three, 1, 1_000, 600, 3 * MIB);
+    assert_bounded(&three, 1, 100_000, 150, 6 * MIB);
+    assert_bounded(&three, 1, 1_000, 6_000, MIB);
     assert_bounded(&nodes(4).build().unwrap(), 40, 20_000, 150, 12 * MIB);
 }
 
@@ -53,7 +54,7 @@ fn writes_do_not_pile_up_for_a_node_that_is_down() {
         let mut cluster = nodes(4).setting("strictness", strictness).build().unwrap();
         let replica = cluster.replicas("0")[1].to_owned();
         cluster.crash(&replica).unwrap();
-        assert_bounded(&cluster, 1, 100_000, 20, 10 * MIB);
+        assert_bounded(&cluster, 1, 100_000, 200, 10 * MIB);
     }
 }
 
