@@ -45,7 +45,14 @@ fn a_missed_quorum_says_whether_the_write_may_be_stored() {
         .put("a", "y")
         .assert_refused(503, "quorum_unreachable");
     assert!(message.contains("node 2 is down"), "{message}");
-    let write = server.send("PUT /v1/keys/a", &[&context], "z").assert(503);
+    // A value with a low `w` must reach a quorum before it is replaced.
+    server
+        .send("PUT /v1/keys/a", &[&context], "z")
+        .assert_refused(503, "quorum_unreachable");
+    assert_eq!(server.get("a?r=1").assert(200).text(), "x");
+
+    let context = server.get("b?r=1").assert(404).context();
+    let write = server.send("PUT /v1/keys/b", &[&context], "z").assert(503);
     assert_eq!(write.json()["error"]["may_be_stored"], true);
 }
 
