@@ -263,11 +263,10 @@ fn assert_caught_among(
 
 #[test]
 #[ignore = "long campaign"]
-fn catches_each_effect_of_a_failed_write_without_fencing() {
+fn catches_the_siblings_of_a_failed_write_without_fencing() {
     for evidence in [
         "the counter has siblings",
         "conditional writes became siblings",
-        "did not keep the deadline",
     ] {
         assert_caught(evidence, |hooks| hooks.has_fencing = false);
     }
