@@ -162,7 +162,9 @@ impl Coordinator {
         let can_ask_all = matches!(config.round, Round::CheckedRead { .. })
             && config.settled_r.is_some()
             && quorum.voters().all(is_up);
-        let operation = self.dispatch(id, command, config, quorum, view, out);
+        let Some(operation) = self.dispatch(id, command, config, quorum, view, out) else {
+            return refuse(id, reply_to, Refusal::Unordered, out);
+        };
         let mut in_flight = Box::new(InFlight {
             stage,
             config,
@@ -192,7 +194,8 @@ impl Coordinator {
         }
     }
 
-    /// Sends the first messages of a request and returns its state.
+    /// Sends the first messages of a request and returns its state, or `None` for a racing write whose
+    /// dot would come from another node.
     fn dispatch(
         &self,
         id: RequestId,
@@ -201,7 +204,7 @@ impl Coordinator {
         quorum: Quorum,
         view: ClusterView<'_>,
         out: &mut Outbox<'_>,
-    ) -> Operation {
+    ) -> Option<Operation> {
         let stage = view.layout.stage();
         let (key, mut context, value) = match command {
             Command::Get { key } => {
@@ -211,7 +214,7 @@ impl Coordinator {
                     get.await_replicas(|node| (view.health)(node) != Health::Down);
                     out.set_timer(TimerId::Hedge(id), out.now + config.patience());
                 }
-                return Operation::Get(get);
+                return Some(Operation::Get(get));
             }
             Command::Put {
                 key,
@@ -222,6 +225,9 @@ impl Coordinator {
         };
         let rank = |node| (self.unresponsive.contains(&node), node != out.id);
         let candidates = dot_issuers(&quorum, view, &key, config.is_sloppy(), rank);
+        if config.round.is_racing() && candidates.first().is_some_and(|it| it.0 != out.id) {
+            return None;
+        }
         let to_issuer = |(node, intended)| DotIssuer {
             node,
             intended,
@@ -247,7 +253,8 @@ impl Coordinator {
                 false => view.settings.siblings_max,
             },
         };
-        Operation::Put(Put::begin(id, stage, key, write, quorum, issuers, out))
+        let put = Put::begin(id, stage, key, write, quorum, issuers, out);
+        Some(Operation::Put(put))
     }
 
     /// Sets the hedge timer and returns the slower replicas to hold back until it fires. Returns
@@ -306,6 +313,12 @@ impl Coordinator {
             return;
         };
         let accepted = !matches!(reply, Reply::Declined);
+        if !accepted
+            && in_flight.config.round.is_racing()
+            && in_flight.operation.pending_issuer() == Some(from)
+        {
+            return self.handle_refusal(from, id, Refusal::Unordered, out);
+        }
         let is_read = matches!(
             (&reply, &in_flight.operation),
             (Reply::Record(_), Operation::Get(_))

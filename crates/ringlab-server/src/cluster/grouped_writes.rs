@@ -99,7 +99,10 @@ impl Cluster {
         for (index, request) in requests {
             match outcomes.next().flatten() {
                 Some(Outcome::Refused(
-                    Refusal::NotInCluster | Refusal::Overtaken(_) | Refusal::Unreplicated(_),
+                    Refusal::NotInCluster
+                    | Refusal::Overtaken(_)
+                    | Refusal::Unreplicated(_)
+                    | Refusal::Unordered,
                 )) => refused.push((index, request)),
                 outcome => results.push((
                     index,

@@ -57,6 +57,7 @@ impl WriteOrder {
     pub(super) async fn wait_for_turn(&self, attempt: &Attempt) -> ApiResult<Turn> {
         let request = attempt.request();
         if is_write(request)
+            && !attempt.has_started()
             && let Some(turn) = self.try_turn(request)
         {
             return Ok(turn);

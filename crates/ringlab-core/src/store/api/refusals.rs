@@ -77,6 +77,7 @@ impl From<Refusal> for ApiError {
             | Refusal::Overtaken(_)
             | Refusal::InDoubt
             | Refusal::Unreplicated(_)
+            | Refusal::Unordered
             | Refusal::UnfinishedTouch(_) => Code::Overloaded.error("too many requests; try again later"),
             Refusal::TooFewReplicasUp => {
                 Code::QuorumUnreachable.error("too few replicas are up").advise(Remedy::SeeStatus)

@@ -89,9 +89,13 @@ impl RequestConfig {
             Round::CheckedRead { .. } if !offers_conditions() => config.round = Round::Plain,
             Round::CheckedWrite {
                 rare_version: Some(dot),
+                ..
             } if config.fencing.is_some_and(|it| it.keeps_token) => {
                 return Err(Refusal::Unreplicated(dot));
             }
+            Round::CheckedWrite {
+                ref mut is_racing, ..
+            } => *is_racing &= offers_conditions(),
             _ => {}
         }
         if is_conditional && !(offers_conditions() && overlap(requested)) {

@@ -152,4 +152,8 @@ pub enum Refusal {
     /// [`Sequencer`](crate::store::Sequencer) first has it copied.
     #[error("the key's value may be on too few replicas")]
     Unreplicated(Dot),
+    /// The coordinator cannot store the write first, so it could become the sibling of a concurrent
+    /// one. The [`Sequencer`](crate::store::Sequencer) runs it again, alone.
+    #[error("the coordinator cannot order concurrent writes to the key")]
+    Unordered,
 }

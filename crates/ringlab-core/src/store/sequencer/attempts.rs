@@ -7,6 +7,7 @@
 //! | touch | that a write may have failed since the key's fence was raised | seals its renewal |
 //! | watch | a failed write beside a renewal that is not sealed | seals both |
 //! | put or delete | a version without a token that is on few replicas | copies it to a quorum |
+//! | put or delete | that its coordinator cannot store it first | writes again, alone |
 //!
 //! A touch must drop the writes that failed before it, but only if it succeeds: it brings no new value,
 //! so dropping one that a watch has reported would take the key backwards. It therefore works like the
@@ -43,6 +44,8 @@ pub struct Attempt {
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Step {
     Write,
+    /// Writes while no other write of the key runs.
+    WriteAlone,
     /// Copies the key's record to a quorum, for the sake of this version.
     Repair(Dot),
     WriteAfterRepair,
@@ -90,6 +93,12 @@ impl Attempt {
         !matches!(self.step, Step::Read | Step::ReadUnconfirmed)
     }
 
+    /// Returns whether a round has started. Until then, [`Sequencer::try_admit`] can admit a write.
+    #[must_use]
+    pub const fn has_started(&self) -> bool {
+        self.rounds > 0
+    }
+
     /// Returns whether an earlier round has stored the client's write. If the driver gives up now, its
     /// error must say that the write may take effect.
     #[must_use]
@@ -103,11 +112,14 @@ impl Attempt {
         let seal = |token, keeps_older| Round::Seal(Seal { token, keeps_older });
         let (request, round) = match self.step {
             // The read of a conditional write repairs the replicas anyway.
-            Step::Write if self.request.condition.is_none() => {
-                let round = Round::CheckedWrite { rare_version: None };
+            Step::Write | Step::WriteAlone if self.request.condition.is_none() => {
+                let round = Round::CheckedWrite {
+                    rare_version: None,
+                    is_racing: self.step == Step::Write && self.request.is_replacing,
+                };
                 (self.request.clone(), round)
             }
-            Step::Write | Step::WriteAfterRepair | Step::ReadUnconfirmed => {
+            Step::Write | Step::WriteAlone | Step::WriteAfterRepair | Step::ReadUnconfirmed => {
                 (self.request.clone(), Round::Plain)
             }
             Step::Read | Step::ReadAlone => {
@@ -134,8 +146,12 @@ impl<T> Sequencer<T> {
     pub fn admit_attempt(&mut self, attempt: &Attempt, ticket: T) -> Option<T> {
         let access = match attempt.step {
             Step::Read | Step::ReadUnconfirmed | Step::SealOwn(..) => return Some(ticket),
-            Step::Write | Step::Repair(_) | Step::WriteAfterRepair => Access::of(&attempt.request),
-            Step::ReadAlone | Step::Confirm | Step::SealOther(_) => Access::Exclusive,
+            Step::Write | Step::Repair(_) => Access::of(&attempt.request),
+            Step::WriteAlone
+            | Step::WriteAfterRepair
+            | Step::ReadAlone
+            | Step::Confirm
+            | Step::SealOther(_) => Access::Exclusive,
         };
         self.enqueue(attempt.request.command.key().clone(), access, ticket)
     }
@@ -233,7 +249,8 @@ impl<T> Sequencer<T> {
                 }
                 Some(step.clone())
             }
-            (Step::Write, Refusal::Unreplicated(dot)) => Some(Step::Repair(dot)),
+            (Step::Write, Refusal::Unordered) => Some(Step::WriteAlone),
+            (Step::Write | Step::WriteAlone, Refusal::Unreplicated(dot)) => Some(Step::Repair(dot)),
             (Step::Read | Step::ReadAlone, Refusal::InDoubt) => Some(Step::Confirm),
             (Step::Confirm, Refusal::UnfinishedTouch(token)) => Some(Step::SealOther(token)),
             (Step::Confirm, Refusal::ConditionUnsupported) => Some(Step::ReadUnconfirmed),

@@ -16,16 +16,25 @@ pub(crate) enum Round {
     Seal(Seal),
     /// A write, which is refused if it would keep its token and replace a `rare_version`: one without
     /// a token that a touch may miss. Its node fills that in.
-    CheckedWrite { rare_version: Option<Dot> },
+    CheckedWrite {
+        rare_version: Option<Dot>,
+        /// Whether it must replace the writes that run beside it. A coordinator sees those in time only
+        /// if it assigns their dots itself, so it refuses to leave that to another replica.
+        is_racing: bool,
+    },
     /// A get that stores its result on enough replicas for every touch to see it.
     Repair,
 }
 
 impl Round {
     pub(crate) const fn set_rare_version(&mut self, dot: Option<Dot>) {
-        if let Self::CheckedWrite { rare_version } = self {
+        if let Self::CheckedWrite { rare_version, .. } = self {
             *rare_version = dot;
         }
+    }
+
+    pub(crate) const fn is_racing(self) -> bool {
+        matches!(self, Self::CheckedWrite { is_racing, .. } if is_racing)
     }
 
     pub(crate) const fn confirms_expiry(self) -> bool {

@@ -193,6 +193,29 @@ fn a_watch_reads_again_when_its_key_is_transferred() {
     assert!(reads.iter().all(|call| !call.read().unwrap().is_change));
 }
 
+/// After a timeout on its own disk, a coordinator lets another replica assign the dots.
+#[test]
+fn racing_puts_overwrite_each_other_after_a_stall() {
+    let trial = three_nodes();
+    let mut run = Run::new(&trial, None);
+    let key = ApiKey::Session(0);
+    wait(&mut run);
+    run.cluster
+        .stall_disks(run.cluster.now() + Duration::from_millis(2500));
+    for calls in [&[PUT][..], &[PUT; 3], &[Call::Get]] {
+        for &call in calls {
+            run.call_api(key, call);
+        }
+        wait(&mut run);
+    }
+    let [stalled, racing @ .., get] = run.api.history() else {
+        panic!("five calls were made");
+    };
+    assert!(stalled.response().is_none(), "{stalled:?}");
+    assert!(racing.iter().all(|put| put.response().is_some()));
+    assert_eq!(get.found().unwrap().len(), 1, "{get:?}");
+}
+
 /// The write is on a majority of the old replicas, but a change may end without copying it.
 #[test]
 fn a_watch_reports_no_write_that_the_new_replicas_lack() {
