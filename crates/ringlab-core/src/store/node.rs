@@ -28,8 +28,8 @@ pub(crate) mod testing;
 mod tombstone_gc;
 mod v1;
 
-use std::collections::BTreeMap;
 
+use crate::sorted::SortedMap;
 use crate::ring::NodeId;
 use crate::store::anti_entropy::{AntiEntropyState, SharedRanges};
 use crate::store::coordinator::{ClusterView, Coordinator, Reply};
@@ -103,7 +103,7 @@ pub struct Node<D = MemoryDisk> {
     /// The highest protocol level that this node uses.
     level: Level,
     /// The levels that the driver has agreed with peers, or `None` for one that it has not reached.
-    peer_levels: BTreeMap<NodeId, Option<Level>>,
+    peer_levels: SortedMap<NodeId, Option<Level>>,
     /// The operator's command that awaits its reply.
     pending_command: Option<PendingCommand>,
     membership: MembershipState,
@@ -123,7 +123,7 @@ pub struct Node<D = MemoryDisk> {
     /// The last arguments of [`Node::set_wall_clock`].
     wall_clock: Option<Reading>,
     /// The last reading of each peer's wall clock, or `None` while the driver waits for the first.
-    peer_clocks: BTreeMap<NodeId, Option<Reading>>,
+    peer_clocks: SortedMap<NodeId, Option<Reading>>,
     /// Present while hints from before the restart may remain.
     downtime: Option<Downtime>,
 }
@@ -144,7 +144,7 @@ impl<D: Disk> Node<D> {
             config,
             epoch,
             level: Level::V1,
-            peer_levels: BTreeMap::new(),
+            peer_levels: SortedMap::new(),
             pending_command: None,
             membership,
             replica,
@@ -159,7 +159,7 @@ impl<D: Disk> Node<D> {
             options: None,
             started_at: Instant::ZERO,
             wall_clock: None,
-            peer_clocks: BTreeMap::new(),
+            peer_clocks: SortedMap::new(),
             downtime: None,
         }
     }

@@ -1,7 +1,8 @@
 //! The timers of all of a driver's nodes.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
+use crate::sorted::SortedMap;
 use crate::ring::NodeId;
 use crate::store::Timer;
 use crate::store::protocol::TimerId;
@@ -12,10 +13,10 @@ const RECENT_MAX: usize = 8;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Timers {
-    deadlines: BTreeMap<(NodeId, Timer), Instant>,
+    deadlines: SortedMap<(NodeId, Timer), Instant>,
     queue: BTreeSet<(Instant, NodeId, Timer)>,
     /// The deadlines of new requests. Each is set only once, and most are cancelled before any timer
-    /// can fire, so they enter the trees only then.
+    /// can fire, so they enter the queue only then.
     recent: Vec<(NodeId, Timer, Instant)>,
 }
 

@@ -1,9 +1,6 @@
 //! Finds keys that have two different records, as in joined backups.
 
 use std::collections::BTreeMap;
-use std::hash::{Hash, Hasher};
-
-use seahash::SeaHasher;
 
 use super::{Restored, at_line};
 use crate::store::api::{ApiError, ApiResult, Object};
@@ -52,12 +49,8 @@ impl RepeatedKeys {
 }
 
 fn digest(object: &Object) -> u64 {
-    let mut hasher = SeaHasher::new();
-    (
-        object.content_type_or_default(),
-        &object.bytes,
-        object.expires_at,
-    )
-        .hash(&mut hasher);
-    hasher.finish()
+    let content_type = seahash::hash(object.content_type_or_default().as_bytes());
+    let deadline = object.expires_at.unwrap_or(u64::MAX);
+    let fields = [seahash::hash(&object.bytes), content_type, deadline];
+    seahash::hash(fields.map(u64::to_le_bytes).as_flattened())
 }

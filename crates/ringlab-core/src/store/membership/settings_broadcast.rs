@@ -3,11 +3,10 @@
 //! Gossip also spreads settings, since a node corrects any peer with an older epoch. The broadcast
 //! matters for joining nodes and when gossip is disabled.
 
-use std::collections::BTreeSet;
 use std::time::Duration;
 
+use crate::sorted::SortedSet;
 use crate::ring::NodeId;
-use crate::sorted::collect_tree;
 use crate::store::model::config::VersionedConfig;
 use crate::store::model::settings::Epoch;
 use crate::store::protocol::outbox::Outbox;
@@ -22,7 +21,7 @@ const ACK_DOUBLINGS_MAX: u32 = 6;
 /// Tracks the nodes that have not acknowledged the latest settings.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct SettingsBroadcast {
-    waiting: BTreeSet<NodeId>,
+    waiting: SortedSet<NodeId>,
     retries: u32,
 }
 
@@ -35,7 +34,7 @@ impl SettingsBroadcast {
         out: &mut Outbox<'_>,
     ) {
         let peers = nodes.iter().copied().filter(|&node| node != out.id);
-        (self.waiting, self.retries) = (collect_tree(peers), 0);
+        (self.waiting, self.retries) = (peers.collect(), 0);
         self.send(settings, out);
     }
 

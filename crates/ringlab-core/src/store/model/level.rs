@@ -1,7 +1,7 @@
 //! Protocol levels, which let nodes of different releases work together.
 
-use std::collections::BTreeMap;
 
+use crate::sorted::SortedMap;
 use crate::ring::NodeId;
 use crate::store::model::version::Siblings;
 
@@ -54,7 +54,7 @@ pub(crate) struct PeerLevels<'a> {
     /// The highest level that the node itself uses.
     pub(crate) own: Level,
     /// The levels that the driver has agreed with peers, or `None` for one that it has not reached.
-    pub(crate) reported: &'a BTreeMap<NodeId, Option<Level>>,
+    pub(crate) reported: &'a SortedMap<NodeId, Option<Level>>,
 }
 
 impl PeerLevels<'_> {

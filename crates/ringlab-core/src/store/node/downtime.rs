@@ -5,9 +5,9 @@
 //! with hints sends them only to peers that know no later layout. If it learns that it was removed,
 //! it adds its downtime to their age.
 
-use std::collections::BTreeSet;
 use std::time::Duration;
 
+use crate::sorted::SortedSet;
 use crate::ring::NodeId;
 use crate::store::protocol::layout::Layout;
 use crate::store::protocol::outbox::Outbox;
@@ -23,7 +23,7 @@ use super::Node;
 pub(super) struct Downtime {
     duration: Duration,
     /// The peers that have confirmed this node's layout since it started.
-    confirmed_by: BTreeSet<NodeId>,
+    confirmed_by: SortedSet<NodeId>,
 }
 
 impl<D: Disk> Node<D> {
@@ -31,7 +31,7 @@ impl<D: Disk> Node<D> {
     pub(super) fn measure_downtime(&mut self, heartbeat: Option<Duration>, unix_time: Duration) {
         self.downtime = (self.hints() > 0).then(|| Downtime {
             duration: unix_time.saturating_sub(heartbeat.unwrap_or(unix_time)),
-            confirmed_by: BTreeSet::new(),
+            confirmed_by: SortedSet::new(),
         });
     }
 

@@ -12,7 +12,7 @@ use std::ops::Bound;
 use std::time::Duration;
 
 use crate::ring::NodeId;
-use crate::sorted::{SortedMap, SortedSet, collect_tree};
+use crate::sorted::{SortedMap, SortedSet};
 use crate::store::model::pair::Key;
 use crate::store::model::settings::{HintSettings, TOMBSTONE_GRACE};
 use crate::store::model::version::{Actor, HINT_SINCE_MIN, Siblings};
@@ -90,11 +90,11 @@ struct Hint {
     /// delivered versions, and a later dot of the same actor would appear to cover them.
     actor: Actor,
     /// The nodes most recently asked to take over the hint.
-    successors: BTreeSet<NodeId>,
+    successors: SortedSet<NodeId>,
     /// The successors that have acknowledged it.
-    successor_acks: BTreeSet<NodeId>,
+    successor_acks: SortedSet<NodeId>,
     /// The owners that have acknowledged it, if it is an orphan.
-    owner_acks: BTreeSet<NodeId>,
+    owner_acks: SortedSet<NodeId>,
 }
 
 /// Stops restored hints from ageing until the node starts and has a clock.
@@ -108,9 +108,9 @@ impl Hint {
             age,
             since,
             actor,
-            successors: BTreeSet::new(),
-            successor_acks: BTreeSet::new(),
-            owner_acks: BTreeSet::new(),
+            successors: SortedSet::new(),
+            successor_acks: SortedSet::new(),
+            owner_acks: SortedSet::new(),
         }
     }
 
@@ -417,7 +417,7 @@ impl Hints {
             let is_unacked = |to: &NodeId| !hint.owner_acks.contains(to);
             let receivers = receivers(hint_key).into_iter().filter(is_unacked);
             let receivers = receivers.map(|to| (to, None));
-            let successors: BTreeSet<_> = collect_tree(successors(hint_key).into_iter());
+            let successors = SortedSet::from_iter(successors(hint_key));
             let pending = successors
                 .iter()
                 .filter(|successor| !hint.successor_acks.contains(successor));
