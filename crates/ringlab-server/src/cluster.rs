@@ -25,6 +25,7 @@ mod admin;
 mod compaction;
 mod repair;
 mod membership;
+#[cfg(unix)]
 mod disk_space;
 mod plan;
 mod settings;

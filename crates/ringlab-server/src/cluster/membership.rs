@@ -158,6 +158,7 @@ impl Cluster {
             return Ok((plan, change.after));
         }
         view.check_removable(&lost, options.force)?;
+        #[cfg(unix)]
         self.check_room(&view, &change.after)?;
         for node in &request.add {
             match &self.peers {

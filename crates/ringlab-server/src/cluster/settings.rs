@@ -75,6 +75,7 @@ impl Cluster {
         if changes_layout {
             view.check_settled()?;
             view.check_unblocked(&[])?;
+            #[cfg(unix)]
             self.check_room(&view, &target)?;
         }
         let decider = view.decider(&[])?;
