@@ -24,7 +24,7 @@ use crate::{Config, Error};
 
 /// What to do about a build without the dashboard.
 pub const NOT_INCLUDED: &str = "this build of Ringlab does not include the dashboard; use \
-    the binary from the release archive or from npm, or run `cargo xtask dist` in a clone of the \
+    the binary from the release archive, or run `cargo xtask dist` in a clone of the \
     repository and unpack the archive that it writes to target/dist/";
 
 /// A server for the dashboard alone. It has no API and writes no files: the page simulates a
