@@ -98,16 +98,12 @@ pub(crate) fn package(checkout: &Checkout) -> Result<Tally, Failure> {
 
 pub(crate) fn lint_wasm(checkout: &Checkout) -> Result<Tally, Failure> {
     tools::wasm_target(checkout)?;
-    let args = ["--lib", "--test=bindings", "--target", tools::WASM_TARGET];
-    let mut tally = clippy(checkout, &args);
-    let example = [
-        "--manifest-path",
-        YEW_EXAMPLE,
-        SHARED_BUILD,
-        "--target",
-        tools::WASM_TARGET,
-    ];
-    tally += clippy(checkout, &example);
+    // The other crates have the same code on both targets.
+    let bindings = ["-pringlab-wasm", "--lib", "--test=bindings"];
+    let example = ["--manifest-path", YEW_EXAMPLE, SHARED_BUILD];
+    let target = ["--no-deps", "--target", tools::WASM_TARGET];
+    let mut tally = clippy(checkout, &[bindings, target].concat());
+    tally += clippy(checkout, &[example, target].concat());
     Ok(tally)
 }
 
@@ -273,6 +269,8 @@ fn clippy(checkout: &Checkout, args: &[&str]) -> Tally {
             .arg("clippy")
             // CI checks each crate once, so saving its state would only cost time.
             .envs((checkout.tier() == Tier::Ci).then_some(("CARGO_INCREMENTAL", "0")))
+            // With the same setting, the separate workspaces reuse this one's procedural macros.
+            .env("CARGO_PROFILE_DEV_DEBUG", "false")
             .args(args)
             .args(["--", "-D", "warnings"]),
     )

@@ -100,7 +100,7 @@ pub(crate) const STEPS: &[Step] = &[
     },
     Step {
         name: "lint-wasm",
-        about: "clippy on the libraries and the Yew example as wasm32",
+        about: "clippy on the bindings and the Yew example as wasm32",
         tier: Tier::Ci,
         lane: Lane::Background,
         run: checks::lint_wasm,

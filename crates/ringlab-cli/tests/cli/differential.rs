@@ -27,6 +27,7 @@ fn random_sequential_programs_get_the_same_answers() {
 }
 
 #[test]
+#[ignore = "nightly: large input"]
 fn both_stop_at_the_same_number_and_size_of_siblings() {
     let mut server = RealServer::start(SETTINGS);
     for (bytes, allowed) in [(1, 100), (1_000_000, 8)] {
@@ -37,6 +38,7 @@ fn both_stop_at_the_same_number_and_size_of_siblings() {
 }
 
 #[test]
+#[ignore = "nightly: large input"]
 fn both_stop_reading_when_the_response_of_a_batch_is_full() {
     let statuses = compare(
         &mut RealServer::start(SETTINGS),

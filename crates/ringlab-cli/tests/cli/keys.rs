@@ -241,6 +241,7 @@ fn a_batch_prints_a_result_for_each_line() {
 }
 
 #[test]
+#[ignore = "nightly: large input"]
 fn a_batch_may_exceed_the_limits_of_one_request() {
     let server = Server::start(&["--nodes=1"]);
     let value = BASE64_STANDARD.encode(vec![7; 1 << 20]);

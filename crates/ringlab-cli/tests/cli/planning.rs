@@ -56,6 +56,7 @@ fn lists_each_moving_key_from_stdin_once() {
 }
 
 #[test]
+#[ignore = "nightly: large input"]
 fn a_long_listing_has_every_key_in_every_format() {
     let keys: Vec<_> = (100_000..112_000).map(|n| n.to_string()).collect();
     let cli = workspace(&[("keys", &keys.join("\n"))]);

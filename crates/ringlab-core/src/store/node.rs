@@ -28,9 +28,8 @@ pub(crate) mod testing;
 mod tombstone_gc;
 mod v1;
 
-
-use crate::sorted::SortedMap;
 use crate::ring::NodeId;
+use crate::sorted::SortedMap;
 use crate::store::anti_entropy::{AntiEntropyState, SharedRanges};
 use crate::store::coordinator::{ClusterView, Coordinator, Reply};
 use crate::store::gossip::Gossip;

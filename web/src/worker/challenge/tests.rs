@@ -314,6 +314,7 @@ fn every_variant_can_be_solved() {
 }
 
 #[test]
+#[ignore = "nightly: long campaign"]
 fn random_actions_find_no_cheap_win() {
     for chapter in Chapter::ALL {
         // Fewer actions than the idea takes never win, and as many or more rarely do.

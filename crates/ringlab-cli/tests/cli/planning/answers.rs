@@ -27,6 +27,7 @@ fn cli() -> Server {
 }
 
 #[test]
+#[ignore = "nightly: runs many plans"]
 fn headlines_say_what_matters_first() {
     let cli = cli();
     for (command, expected) in [

@@ -113,6 +113,7 @@ fn ignored(cli: &Server, base: &(Value, String), command: &str, name: &str) -> O
 }
 
 #[test]
+#[ignore = "nightly: runs many plans"]
 fn no_system_ignores_a_flag_or_an_attribute() {
     let (cli, mut complaints) = (cli(), Vec::new());
     for (index, System(text, needed, old, new)) in SYSTEMS.into_iter().enumerate() {
@@ -146,6 +147,7 @@ fn no_system_ignores_a_flag_or_an_attribute() {
 }
 
 #[test]
+#[ignore = "nightly: runs many plans"]
 fn no_algorithm_ignores_an_attribute_in_a_node_list() {
     let (cli, mut complaints) = (cli(), Vec::new());
     fs::write(cli.path("plain"), "a:81\nb:81\nc:81\n").unwrap();
@@ -219,6 +221,7 @@ fn flags_without_their_input_are_refused_or_noted() {
 }
 
 #[test]
+#[ignore = "nightly: runs many plans"]
 fn without_keys_every_system_gives_shares_of_the_hash_space() {
     let cli = workspace(&[]);
     for System(text, needed, old, _) in SYSTEMS {

@@ -99,6 +99,7 @@ fn owners_are_those_of_the_real_programs() {
 
 #[test]
 #[rustfmt::skip]
+#[ignore = "nightly: runs many plans"]
 fn headlines_answer_the_question() {
     let cli = cli();
     for (command, start, rest) in [

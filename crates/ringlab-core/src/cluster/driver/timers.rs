@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use crate::sorted::SortedMap;
 use crate::ring::NodeId;
+use crate::sorted::SortedMap;
 use crate::store::Timer;
 use crate::store::protocol::TimerId;
 use crate::time::Instant;

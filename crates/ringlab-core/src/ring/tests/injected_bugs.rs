@@ -103,7 +103,7 @@ fn detects_size_dependent_tokens() {
 }
 
 #[test]
-#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
+#[cfg_attr(not(target_family = "wasm"), ignore = "nightly: slow")]
 fn detects_ignored_weights() {
     assert!(!shares_follow_weights::<BuggyRing<WEIGHTLESS>>([
         250, 500, 1_000, 1_000, 2_000, 4_000

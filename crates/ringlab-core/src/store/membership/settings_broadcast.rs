@@ -5,8 +5,8 @@
 
 use std::time::Duration;
 
-use crate::sorted::SortedSet;
 use crate::ring::NodeId;
+use crate::sorted::SortedSet;
 use crate::store::model::config::VersionedConfig;
 use crate::store::model::settings::Epoch;
 use crate::store::protocol::outbox::Outbox;

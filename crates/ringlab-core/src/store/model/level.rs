@@ -1,8 +1,7 @@
 //! Protocol levels, which let nodes of different releases work together.
 
-
-use crate::sorted::SortedMap;
 use crate::ring::NodeId;
+use crate::sorted::SortedMap;
 use crate::store::model::version::Siblings;
 
 use std::fmt;

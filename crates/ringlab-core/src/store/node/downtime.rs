@@ -7,8 +7,8 @@
 
 use std::time::Duration;
 
-use crate::sorted::SortedSet;
 use crate::ring::NodeId;
+use crate::sorted::SortedSet;
 use crate::store::protocol::layout::Layout;
 use crate::store::protocol::outbox::Outbox;
 use crate::store::protocol::{MembershipMessage, NodeState};

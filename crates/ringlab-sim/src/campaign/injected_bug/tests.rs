@@ -10,7 +10,7 @@ use crate::campaign::trial::Trial;
 const SEEDS: u64 = 500;
 
 #[test]
-#[ignore = "long campaign"]
+#[ignore = "nightly: long campaign"]
 fn every_bug_is_caught() {
     for &(bug, check) in CAUGHT_BY {
         let catches = |seed| {

@@ -43,7 +43,7 @@ fn restored_source_declines_a_write_that_skips_the_new_owners() {
 /// In the first a joiner is gone before its aborted change ends. In the second, files that were set
 /// aside fill a disk.
 #[test]
-#[ignore = "long campaign"]
+#[ignore = "nightly: long campaign"]
 fn the_advice_of_last_resort_ends_stuck_runs() {
     for (seed, remedy) in [
         (1_639, Exception::RemovedJoiner),

@@ -316,13 +316,13 @@ fn a_run_reports_the_exceptions_that_it_used() {
 }
 
 #[test]
-#[ignore = "long campaign"]
+#[ignore = "nightly: long campaign"]
 fn lower_seeds_are_deterministic_and_pass() {
     check_seeds(0..SEEDS / 2);
 }
 
 #[test]
-#[ignore = "long campaign"]
+#[ignore = "nightly: long campaign"]
 fn upper_seeds_are_deterministic_and_pass() {
     check_seeds(SEEDS / 2..SEEDS);
 }

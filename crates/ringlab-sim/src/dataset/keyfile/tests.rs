@@ -203,7 +203,7 @@ fn recovers_from_stray_quote_with_cr_endings() {
 /// Every line leaves a quote open. Without the replay budget, each would be read up to the row size
 /// limit, which would take minutes.
 #[test]
-#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
+#[cfg_attr(not(target_family = "wasm"), ignore = "nightly: large input")]
 fn repeated_stray_quotes_parse_in_linear_time() {
     let lines = 1 << 18;
     let text = format!("key\ncat\n{}", "a\"b,\"c\n".repeat(lines));

@@ -138,7 +138,7 @@ fn rejects_out_of_range_parameters() {
 }
 
 #[test]
-#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
+#[cfg_attr(not(target_family = "wasm"), ignore = "nightly: large input")]
 fn largest_datasets_stay_within_load_limit() {
     // Compute only the totals, without generating the keys.
     let keys = crate::spec::KEYS_MAX;

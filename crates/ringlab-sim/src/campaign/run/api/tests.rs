@@ -285,13 +285,16 @@ fn assert_caught_among(
 }
 
 #[test]
-#[ignore = "long campaign"]
-fn catches_the_siblings_of_a_failed_write_without_fencing() {
+#[ignore = "nightly: long campaign"]
+fn catches_each_effect_of_a_failed_write_without_fencing() {
     for evidence in [
         "the counter has siblings",
         "conditional writes became siblings",
     ] {
         assert_caught(evidence, |hooks| hooks.has_fencing = false);
+    }
+    for evidence in ["did not keep the deadline", "which had gone"] {
+        assert_caught_among(0..20 * SEEDS, evidence, |hooks| hooks.has_fencing = false);
     }
 }
 

@@ -22,7 +22,7 @@ fn wait(run: &mut Run<'_>, seconds: u64) {
 }
 
 #[test]
-#[ignore = "long campaign"]
+#[ignore = "nightly: long campaign"]
 fn catches_a_node_that_trusts_its_wrong_clock() {
     let sets_clock = |(_, action): &(_, _)| matches!(action, TrialAction::SetWallClock(..));
     let trials = (0..1_000).map(Trial::from_seed);

@@ -89,7 +89,7 @@ fn detects_dropped_byte() {
 }
 
 #[test]
-#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
+#[cfg_attr(not(target_family = "wasm"), ignore = "nightly: slow")]
 fn chunking_does_not_change_gzip_errors() {
     let numbers: String = (0..3_000)
         .map(|number| format!("{}\n", number * number))

@@ -197,7 +197,7 @@ fn concatenates_gzip_members() {
 }
 
 #[test]
-#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
+#[cfg_attr(not(target_family = "wasm"), ignore = "nightly: large input")]
 fn huge_line_is_one_bad_row() {
     let mut file = KeyFile::new("keys", None);
     let chunk = vec![b'x'; 1_000_000];
@@ -215,7 +215,7 @@ fn huge_line_is_one_bad_row() {
 }
 
 #[test]
-#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
+#[cfg_attr(not(target_family = "wasm"), ignore = "nightly: large input")]
 fn rejects_oversized_file() {
     let too_large = "the file is larger than 500000000 bytes, before or after decompression";
     let mut known_size = KeyFile::new("keys", Some(500_000_001));
@@ -231,7 +231,7 @@ fn rejects_oversized_file() {
 }
 
 #[test]
-#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
+#[cfg_attr(not(target_family = "wasm"), ignore = "nightly: large input")]
 fn reports_line_of_excess_key() {
     let mut file = KeyFile::new("keys", None);
     let mut result = Ok(());
