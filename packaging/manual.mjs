@@ -10,7 +10,7 @@ import { root } from '../crates/ringlab-wasm/npm/paths.mjs';
 /** @typedef {Map<string, string>} Layout Maps a file's path in the repository to its path in a package. */
 
 const NPM = 'crates/ringlab-wasm/npm';
-const CONTRIBUTOR_PAGES = ['docs/invariants.md', 'docs/tests.md'];
+const CONTRIBUTOR_PAGES = ['docs/tests.md'];
 /** The row of the README's index that links to pages which are not shipped. */
 const CONTRIBUTOR_ROW = /^\| Contributors \|.*\n/m;
 /** What running an example leaves in its folder. */

@@ -53,7 +53,7 @@ pub use v1::{Checker, all};
 /// Maximum number of violations recorded per invariant and run. More would be repetitive.
 const VIOLATIONS_MAX: usize = 5;
 
-/// An invariant of the store. Labels such as D1 refer to the list in `docs/invariants.md`.
+/// An invariant of the store. Labels such as D1 refer to the list in `campaign/INVARIANTS.md`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Check {
     /// D1: at an acknowledgement, W nodes have the write on disk.
@@ -298,7 +298,7 @@ impl Violations {
     }
 
     /// Reports each lost write as a violation, unless a data-loss warning covers its key and its time.
-    /// This is invariant D5 in `docs/invariants.md`.
+    /// This is invariant D5 in `campaign/INVARIANTS.md`.
     pub(crate) fn reject_silent_losses(&mut self, warned: &AcceptedLosses) {
         for (write, Violation { check, at, what }) in self.losses.take().into_iter().flatten() {
             let reason = match warned.before(write.token) {

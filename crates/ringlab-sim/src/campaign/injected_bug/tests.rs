@@ -28,7 +28,7 @@ fn every_bug_is_caught() {
     }
 }
 
-const DOCUMENT: &str = include_str!("../../../../../docs/invariants.md");
+const DOCUMENT: &str = include_str!("../INVARIANTS.md");
 
 /// The number of invariants in each lettered group.
 const INVARIANTS: [(char, u32); 11] = [
@@ -66,7 +66,7 @@ fn docs_pair_every_bug_with_its_check() {
         let (bug, check) = (format!("`{bug:?}`"), format!("[`{check:?}`]"));
         let mut lines = DOCUMENT.lines();
         let is_listed = lines.any(|line| line.contains(&check) && line.contains(&bug));
-        assert!(is_listed, "docs/invariants.md: {check} {bug}");
+        assert!(is_listed, "INVARIANTS.md: {check} {bug}");
     }
 }
 

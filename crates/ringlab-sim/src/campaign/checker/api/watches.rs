@@ -1,4 +1,4 @@
-//! Checks invariant K4 of `docs/invariants.md`: a watch reports only changes, never reports an older
+//! Checks invariant K4 of `campaign/INVARIANTS.md`: a watch reports only changes, never reports an older
 //! state after a newer one, and eventually reports the key's final state.
 
 use ringlab_core::store::model::version::Dot;
