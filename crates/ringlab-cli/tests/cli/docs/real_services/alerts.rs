@@ -6,9 +6,9 @@ use std::fs;
 use ringlab_testkit::{Node, tool};
 use serde_json::json;
 
-use crate::docs::{OPERATIONS, block};
 use crate::support::{Server, wait_until};
 
+const RULES: &str = include_str!("../../../../../../docs/examples/alerts.yml");
 /// How long each state lasts. It exceeds the longest `for` of a rule.
 const MINUTES: u32 = 7 * 60;
 const BATCH: &str = r#"{"operations":[{"op":"put","key":"k","value":"eA=="}]}"#;
@@ -16,10 +16,6 @@ const INCREMENT: &str = r#"{"key":"k"}"#;
 
 /// Metrics whose values are replaced, each with promtool's notation for a start and a step.
 type Overrides = &'static [(&'static str, &'static str)];
-
-fn rules() -> &'static str {
-    block(OPERATIONS, "- alert:")
-}
 
 fn scrape(server: &Server) -> String {
     let (status, metrics) = server.http().send("GET", "/metrics", "").unwrap();
@@ -53,7 +49,7 @@ fn assert_firing(metrics: &str, overrides: Overrides, expected: &[&str]) {
         "tests": [{"interval": "1m", "input_series": Vec::from_iter(series), "promql_expr_test": [check]}],
     });
     let workspace = Server::new(&[]);
-    fs::write(workspace.path("rules.yml"), rules()).unwrap();
+    fs::write(workspace.path("rules.yml"), RULES).unwrap();
     fs::write(workspace.path("test.yml"), test.to_string()).unwrap();
     let mut promtool = workspace.command(tool("promtool"));
     let output = promtool
@@ -117,7 +113,7 @@ fn each_alert_fires_for_its_own_cause_and_none_on_a_healthy_cluster() {
         (&[REPAIRING, (REPAIRED, "0+60")], &[]),
     ];
     let metrics = healthy_metrics();
-    let mut untested: BTreeSet<_> = rules()
+    let mut untested: BTreeSet<_> = RULES
         .lines()
         .filter_map(|line| line.trim().strip_prefix("- alert: "))
         .collect();
