@@ -10,7 +10,6 @@ import { root } from '../crates/ringlab-wasm/npm/paths.mjs';
 /** @typedef {Map<string, string>} Layout Maps a file's path in the repository to its path in a package. */
 
 const NPM = 'crates/ringlab-wasm/npm';
-const CONTRIBUTOR_PAGES = ['docs/tests.md'];
 /** The row of the README's index that links to pages which are not shipped. */
 const CONTRIBUTOR_ROW = /^\| Contributors \|.*\n/m;
 /** What running an example leaves in its folder. */
@@ -39,7 +38,7 @@ export function copyNpmManual(folder) {
 
 /** @returns {Layout} */
 function sharedLayout() {
-  const docs = filesIn('docs').filter((file) => !CONTRIBUTOR_PAGES.includes(file));
+  const docs = filesIn('docs');
   const example = ['Cargo.toml', 'index.html', 'src/main.rs'].map((file) => `examples/yew-app/${file}`);
   const layout = new Map(['CHANGELOG.md', ...docs, ...example].map((file) => [file, file]));
   for (const file of filesIn(`${NPM}/examples`)) layout.set(file, posix.relative(NPM, file));
