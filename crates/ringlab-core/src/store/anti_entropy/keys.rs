@@ -1,12 +1,12 @@
 //! Reads keys and records in pages that fit into one anti-entropy message.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use crate::ring::TokenRange;
 use crate::ring::hash::Token;
-use crate::sorted::collect_tree;
+use crate::sorted::SortedMap;
 use crate::store::model::pair::Key;
 use crate::store::model::version::Siblings;
 use crate::store::protocol::Difference;
@@ -52,20 +52,21 @@ pub(super) fn compare<C: StorageEngine>(
     tokens: &RangeSet,
     remote: &[(Key, u64)],
 ) -> Result<Difference, C::Error> {
-    let mut missing: BTreeMap<&Key, u64> =
-        collect_tree(remote.iter().map(|(key, digest)| (key, *digest)));
+    // A key's digest is taken once the key has been found here.
+    let mut digests = SortedMap::from_iter(remote.iter().map(|(key, digest)| (key, Some(*digest))));
     let mut cells = Vec::new();
     let until = fill(storage, tokens.ranges(), |budget, key, siblings| {
         let digest = record_digest(key, siblings);
-        if digest != 0 && missing.remove(key) != Some(digest) {
+        if digest != 0 && digests.get_mut(key).and_then(Option::take) != Some(digest) {
             budget.charge(key.bytes().len() as u64 + siblings.bytes());
             cells.push((key.clone(), siblings.clone()));
         }
     })?;
+    digests.retain(|_, digest| digest.is_some());
     let compared = |key: &&Key| until.is_none_or(|until| key.token() <= until);
     Ok(Difference {
         until,
-        lacking: missing.into_keys().filter(compared).cloned().collect(),
+        lacking: digests.into_keys().filter(compared).cloned().collect(),
         cells,
     })
 }
