@@ -16,14 +16,14 @@ const STORES = [
   { count: 100_000, bytes: 100 },
   { count: 500, bytes: 100_000 },
 ];
-const [OPEN_ROUNDS, PUT_ROUNDS] = [3, 9];
+const [OPEN_ROUNDS, PUT_ROUNDS] = [3, 21];
 
 /**
  * Runs in a page, and gives what can be done there.
  * @param {{ count: number, bytes: number, modules: string[] }} options
  */
 async function prepare({ count, bytes, modules }) {
-  const [PUTS, name, value] = [300, `${count}`, 'v'.repeat(bytes)];
+  const [PUTS, name, value] = [50, `${count}`, 'v'.repeat(bytes)];
   const [{ Store, init }, keyval] = await Promise.all(modules.map((url) => import(url)));
   await init();
   const theirs = keyval.createStore(name, 'keyval');
@@ -42,15 +42,21 @@ async function prepare({ count, bytes, modules }) {
       await store.close();
       await keyval.setMany(entries, theirs);
     },
-    /** The longest gap between two ticks of a timer bounds the longest task, also below the 50 ms that browsers report. */
+    /** Browsers report only the tasks that take over 50 ms. */
     async open() {
-      let [last, gap] = [performance.now(), 0];
-      const tick = () => ([last, gap] = [performance.now(), Math.max(gap, performance.now() - last)]);
-      const timer = setInterval(tick, 4);
+      const tasks = [0];
+      new PerformanceObserver((list) => tasks.push(...list.getEntries().map(({ duration }) => duration))).observe({
+        type: 'longtask',
+      });
       const ms = await time(async () => (await Store.open(name, { wait: true })).get(keyOf(0)));
-      clearInterval(timer);
-      tick();
-      return { ms, gap };
+      await new Promise((resolve) => setTimeout(resolve, 100));
+      return { ms, task: Math.max(...tasks) };
+    },
+    /** Has the browser optimize the code of a put. */
+    async warmUp() {
+      const db = await Store.connect(name, { wait: true });
+      for (let round = 0; round < 10; round += 1)
+        await Promise.all(Array.from({ length: count }, (_, at) => db.put(keyOf(at), value)));
     },
     entries: () => time(() => keyval.entries(theirs)),
     /** @param {boolean} isOurs */
@@ -74,6 +80,27 @@ async function visit(page, store) {
   return page.evaluateHandle(prepare, { ...store, modules: MODULES });
 }
 
+/**
+ * @param {string} title
+ * @param {Awaited<ReturnType<typeof visit>>} owner
+ * @param {typeof owner} other
+ */
+async function awaitedPuts(title, owner, other) {
+  const contenders = [
+    { name: 'The owner; target 0.55', tab: owner, isOurs: true },
+    { name: 'Another tab; target 0.4', tab: other, isOurs: true },
+    { name: 'idb-keyval', tab: owner, isOurs: false },
+  ].map((contender) => ({ ...contender, rates: /** @type {number[]} */ ([]) }));
+  for (let round = 0; round < PUT_ROUNDS; round += 1)
+    for (const { tab, isOurs, rates } of contenders)
+      rates.push(await tab.evaluate((it, ours) => it.putRate(ours), isOurs));
+  console.log(`\n| ${title} | Per second | Ratio |\n|---|--:|--:|`);
+  for (const { name, rates } of contenders)
+    console.log(
+      `| ${name} | ${median(rates).toFixed(0)} | ${(median(rates) / median(contenders[2].rates)).toFixed(2)} |`,
+    );
+}
+
 const profile = mkdtempSync(join(tmpdir(), 'ringlab-'));
 const context = await chromium.launchPersistentContext(profile, { executablePath: process.env.CHROME });
 try {
@@ -84,7 +111,7 @@ try {
   });
   const [page, otherPage] = [await context.newPage(), await context.newPage()];
   console.log(
-    '\n| Keys | Bytes each | Open, ms | entries(), ms | Ratio; target 2.5 | Longest pause, ms; target 50 |\n|--:|--:|--:|--:|--:|--:|',
+    '\n| Keys | Bytes each | Open, ms | entries(), ms | Ratio; target 2.5 | Longest task, ms; target 50 |\n|--:|--:|--:|--:|--:|--:|',
   );
   for (const store of STORES) {
     await (await visit(page, store)).evaluate((it) => it.fill());
@@ -92,30 +119,20 @@ try {
     const [opens, reads] = [[], []];
     let longest = 0;
     for (let round = 0; round < OPEN_ROUNDS; round += 1) {
-      const { ms, gap } = await (await visit(page, store)).evaluate((it) => it.open());
+      const { ms, task } = await (await visit(page, store)).evaluate((it) => it.open());
       opens.push(ms);
-      longest = Math.max(longest, gap);
+      longest = Math.max(longest, task);
       reads.push(await (await visit(page, store)).evaluate((it) => it.entries()));
     }
     const [ours, theirs] = [opens, reads].map(median);
-    const cells = [ours.toFixed(0), theirs.toFixed(0), (ours / theirs).toFixed(2), longest.toFixed(0)];
+    const cells = [ours.toFixed(0), theirs.toFixed(0), (ours / theirs).toFixed(2), longest || 'under 50'];
     console.log(`| ${store.count} | ${store.bytes} | ${cells.join(' | ')} |`);
   }
 
   const [owner, other] = [await visit(page, STORES[0]), await visit(otherPage, STORES[0])];
-  const contenders = [
-    { name: 'The owner; target 0.55', tab: owner, isOurs: true },
-    { name: 'Another tab; target 0.4', tab: other, isOurs: true },
-    { name: 'idb-keyval', tab: owner, isOurs: false },
-  ].map((contender) => ({ ...contender, rates: /** @type {number[]} */ ([]) }));
-  for (let round = 0; round < PUT_ROUNDS; round += 1)
-    for (const { tab, isOurs, rates } of contenders)
-      rates.push(await tab.evaluate((it, ours) => it.putRate(ours), isOurs));
-  console.log('\n| Awaited puts | Per second | Ratio |\n|---|--:|--:|');
-  for (const { name, rates } of contenders)
-    console.log(
-      `| ${name} | ${median(rates).toFixed(0)} | ${(median(rates) / median(contenders[2].rates)).toFixed(2)} |`,
-    );
+  await awaitedPuts('Awaited puts in a new page', owner, other);
+  await owner.evaluate((it) => it.warmUp());
+  await awaitedPuts('After 10,000 more puts', owner, other);
 } finally {
   await context.close();
   rmSync(profile, { recursive: true });

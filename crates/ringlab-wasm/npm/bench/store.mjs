@@ -15,6 +15,8 @@ import { costs } from './store-costs.mjs';
 
 const GZIP_BYTES_TARGET = 545_000;
 const KEYS = 100_000;
+/** The host's speed changes within a second, so the stores take turns after this many keys. */
+const KEYS_PER_TURN = 5000;
 const VALUE = 'v'.repeat(100);
 const DIST = join(here, 'dist');
 /** The targets are in MiB. */
@@ -47,6 +49,7 @@ const require = createRequire(import.meta.url);
 const keys = Array.from({ length: KEYS }, (_, number) => `key:${String(number).padStart(12, '0')}`);
 
 /** @typedef {{ put: number, get: number }} Seconds */
+/** @typedef {Record<keyof Seconds, (part: string[]) => unknown> & { close: () => void }} Contender */
 
 /** @param {boolean} met */
 const verdict = (met) => (met ? 'yes' : '**no**');
@@ -61,68 +64,92 @@ async function seconds(task) {
 /**
  * Does what the native program does.
  * @param {string} dist
+ * @returns {Contender}
  */
-async function ringlab(dist) {
+function ringlab(dist) {
   /** @type {typeof import('../src/store.js')} */
   const { Store } = require(resolve(dist, 'store.cjs'));
   const store = new Store({ nodes: ['a', 'b', 'c'] });
-  const put = await seconds(() => keys.forEach((key) => store.put(key, VALUE)));
-  const get = await seconds(() => keys.forEach((key) => assert.equal(store.get(key)?.bytes.length, VALUE.length)));
-  store.free();
-  return { put, get };
+  return {
+    put: (part) => part.forEach((key) => store.put(key, VALUE)),
+    get: (part) => part.forEach((key) => assert.equal(store.get(key)?.bytes.length, VALUE.length)),
+    close: () => store.free(),
+  };
 }
 
-async function client() {
+/** @returns {Contender} */
+function client() {
   /** @type {typeof import('../src/store.js')} */
   const { Store } = require(join(DIST, 'store.cjs'));
   const store = new Store({ nodes: ['a', 'b', 'c'] });
   const db = store.connect();
-  const put = await seconds(async () => {
-    for (const key of keys) await db.put(key, VALUE);
-  });
-  const get = await seconds(async () => {
-    for (const key of keys) assert.equal((await db.get(key))?.bytes.length, VALUE.length);
-  });
-  store.free();
-  return { put, get };
+  return {
+    async put(part) {
+      for (const key of part) await db.put(key, VALUE);
+    },
+    async get(part) {
+      for (const key of part) assert.equal((await db.get(key))?.bytes.length, VALUE.length);
+    },
+    close: () => store.free(),
+  };
 }
 
-/** Without a path, this is Deno KV's implementation in JavaScript, with one copy of each key. */
+/**
+ * Without a path, this is Deno KV's implementation in JavaScript, with one copy of each key.
+ * @returns {Promise<Contender>}
+ */
 async function denoKv() {
   const kv = await createRequire(import.meta.url)('@deno/kv').openKv('');
-  const put = await seconds(async () => {
-    for (const key of keys) await kv.set([key], VALUE);
+  return {
+    async put(part) {
+      for (const key of part) await kv.set([key], VALUE);
+    },
+    async get(part) {
+      for (const key of part) assert.equal((await kv.get([key])).value.length, VALUE.length);
+    },
+    close: () => kv.close(),
+  };
+}
+
+/** Fills and reads a new store of each kind. */
+async function speedRound() {
+  const stores = Object.entries({
+    'ringlab/store': ringlab(DIST),
+    'The same through connect()': client(),
+    ...(baseline && { 'The baseline': ringlab(baseline) }),
+    '@deno/kv in memory': await denoKv(),
   });
-  const get = await seconds(async () => {
-    for (const key of keys) assert.equal((await kv.get([key])).value.length, VALUE.length);
-  });
-  kv.close();
-  return { put, get };
+  const times = stores.map(([name]) => ({ name, put: 0, get: 0 }));
+  for (const operation of /** @type {const} */ (['put', 'get'])) {
+    for (let start = 0; start < KEYS; start += KEYS_PER_TURN) {
+      const part = keys.slice(start, start + KEYS_PER_TURN);
+      for (const [index, [, store]] of stores.entries())
+        times[index][operation] += await seconds(() => store[operation](part));
+    }
+  }
+  for (const [, store] of stores) store.close();
+  if (native)
+    times.unshift({
+      name: 'Native Cluster',
+      ...JSON.parse(execFileSync(native, [String(KEYS)], { encoding: 'utf8' })),
+    });
+  return times;
 }
 
 async function speed() {
-  /** @type {[string, () => Promise<Seconds>][]} */
-  const contenders = [
-    ['ringlab/store', () => ringlab(DIST)],
-    ['The same through connect()', client],
-  ];
-  if (baseline) contenders.push(['The baseline', () => ringlab(baseline)]);
-  if (native)
-    contenders.push(['Native Cluster', () => JSON.parse(execFileSync(native, [String(KEYS)], { encoding: 'utf8' }))]);
-  contenders.push(['@deno/kv in memory', denoKv]);
   // The engine optimizes each contender during its first run.
-  for (const [, run] of contenders) await run();
+  const contenders = await speedRound();
   /** @type {Seconds[][]} */
   const samples = contenders.map(() => []);
   for (let round = 0; round < Number(rounds); round += 1) {
-    for (const [index, [, run]] of contenders.entries()) samples[index].push(await run());
+    for (const [index, sample] of (await speedRound()).entries()) samples[index].push(sample);
   }
   console.log(
     '\n| Store | Puts per second | Gets per second | Puts, as a multiple of the last row | Gets, likewise |\n|---|--:|--:|--:|--:|',
   );
   /** @type {(index: number, operation: keyof Seconds) => number} */
   const rate = (index, operation) => KEYS / median(samples[index].map((sample) => sample[operation]));
-  return contenders.map(([name], index) => {
+  return contenders.map(({ name }, index) => {
     const [put, get] = /** @type {const} */ (['put', 'get']).map((operation) => ({
       rate: rate(index, operation),
       ratio: rate(index, operation) / rate(contenders.length - 1, operation),
