@@ -8,7 +8,7 @@ import { Handle, RAW, rawOf } from './handle.mjs';
 import { ready } from './instance.mjs';
 import { bytesOf, isBytes } from './keys.mjs';
 import { Keyspace } from './keyspace.mjs';
-import { checkFields, checkOptions, closest } from './options.mjs';
+import { checkArguments, checkFields, checkOptions, closest } from './options.mjs';
 import { checkVirtualNodes, specOf, text, weightText } from './ring.mjs';
 import { settingsOf } from './settings.mjs';
 
@@ -22,6 +22,7 @@ export class Cluster extends Handle {
   #clients = new Map();
 
   constructor(options) {
+    checkArguments('Cluster', arguments, 1, 'new Cluster({ nodes, settings })');
     const { nodes = NODES, virtualNodes = 256, seed = 1, settings, keys, likeServer = false } = named(options);
     ready();
     checkOptions('Cluster', options, ['nodes', 'virtualNodes', 'seed', 'settings', 'keys', 'likeServer'], asSetting);
@@ -43,6 +44,7 @@ export class Cluster extends Handle {
   // A client carries the contexts of what it has read to what it writes: two that write without
   // having read each other's value leave siblings.
   client(name = 'ada') {
+    checkArguments('Cluster.client', arguments, 1, 'client(name).get(key, settings)');
     text(name, 'the name of a client', 'BAD_OPTION');
     if (!this.#clients.has(name)) this.#clients.set(name, new Client(this, name));
     return this.#clients.get(name);
@@ -76,6 +78,7 @@ export class Cluster extends Handle {
   }
 
   reweight(name, weight) {
+    checkArguments('Cluster.reweight', arguments, 2, 'reweight(name, weight).rezone(name, zone)');
     return this.#do((raw) => raw.reweight(nodeName(name), weightText(weight)));
   }
 

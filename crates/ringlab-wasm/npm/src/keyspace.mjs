@@ -7,7 +7,7 @@ import { Handle, RAW, rawOf } from './handle.mjs';
 import { ready } from './instance.mjs';
 import { Packer, bytesOf, isBytes } from './keys.mjs';
 import { Movement } from './movement.mjs';
-import { checkFields } from './options.mjs';
+import { checkArguments, checkFields } from './options.mjs';
 import { HashRing } from './ring.mjs';
 
 const NONE = new Float64Array(0);
@@ -26,6 +26,7 @@ export class Keyspace extends Handle {
 
   // Keys, or `{ key, requests, bytes }` where they have a load. A key that comes again adds to it.
   static from(rows) {
+    checkArguments('Keyspace.from', arguments, 1, 'from([...a, ...b])');
     const list = listed(rows, 'BAD_KEY', 'a list of keys');
     const batches = new Batches();
     try {
@@ -40,6 +41,7 @@ export class Keyspace extends Handle {
   // A stream of text or bytes (a `ReadableStream`, a Node stream, a `Response`'s body, an async
   // iterable) with one key a line; empty lines are none.
   static async fromLines(stream) {
+    checkArguments('Keyspace.fromLines', arguments, 1, 'readKeyFile(stream, options)');
     const batches = new Batches();
     try {
       for await (const line of linesOf(stream)) batches.push(line);
@@ -74,6 +76,7 @@ export class Keyspace extends Handle {
 
   // Of each node of a ring the load as primary.
   counts(ring) {
+    checkArguments('Keyspace.counts', arguments, 1, 'plan(new Topology({ nodes, replicas }), keys)');
     const rows = this[RAW].counts(rawOf(ring, HashRing));
     const loads = new Map();
     for (let at = 0; at < rows.length; at += 4) {
@@ -84,6 +87,7 @@ export class Keyspace extends Handle {
 
   // How unevenly the nodes of a ring share keys and requests, each by its weight.
   unevenness(ring) {
+    checkArguments('Keyspace.unevenness', arguments, 1, 'plan(new Topology({ nodes, replicas }), keys)');
     const raw = rawOf(ring, HashRing);
     const of = (requests) => {
       const [maxOverMean, deviationOverMean, p99OverMean] = this[RAW].unevenness(raw, requests);

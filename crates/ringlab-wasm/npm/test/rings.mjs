@@ -11,7 +11,8 @@ const KEYS = Array.from({ length: 200 }, (_, index) => `user:${index}`);
 const names = (count) => Array.from({ length: count }, (_, index) => `host${index}:80`);
 
 export function rings(folder) {
-  const { HashRing, Placement, token } = createRequire(join(folder, 'package.json'))('ringlab/placement');
+  const require = createRequire(join(folder, 'package.json'));
+  const { HashRing, Keyspace, Placement, token } = require('ringlab/placement');
   const restore = (placement) => {
     const saved = JSON.parse(JSON.stringify(placement));
     return new Placement(saved.algorithm, saved.nodes, saved);
@@ -43,6 +44,9 @@ export function rings(folder) {
       warningsOf(() => KEYS.map(ring.primary, ring)),
       [],
     );
+    const [{ Cluster }, { Topology }, { Store }] = ['cluster', 'plan', 'store'].map((entry) =>
+      require(`ringlab/${entry}`),
+    );
     for (const [advice, call] of [
       ...[ring, placement].flatMap((subject) => [
         ['add({ name, weight', () => subject.add('d', 3)],
@@ -50,6 +54,11 @@ export function rings(folder) {
         ['(key, n)', () => subject.primary('k', 2)],
       ]),
       ['{ nodes, virtualNodes }', () => new HashRing(['a'], 'md5')],
+      ['[...a, ...b]', () => Keyspace.from(['a'], ['b'])],
+      ['replicas', () => Keyspace.from(['a']).counts(ring, 3)],
+      ['nodes, settings', () => new Cluster({ nodes: 1 }, { n: 1 })],
+      ['nodes, replicas', () => new Topology({ nodes: ['a'] }, 3)],
+      ['nodes, n', () => new Store({ nodes: 1 }, { n: 1 })],
       ['`weight`', () => new HashRing([{ name: 'a', virtualNodes: 40 }])],
       ['`HashRing`', () => new Placement('ring', [{ name: 'a', zone: 'eu' }])],
       ['envoy-maglev', () => new Placement('jump', ['a'], { tableSize: 13 })],

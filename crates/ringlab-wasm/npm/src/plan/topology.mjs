@@ -6,7 +6,7 @@ import { attempt, listed, named, wrong } from '../errors.mjs';
 import { Handle, rawOf } from '../handle.mjs';
 import { ready } from '../instance.mjs';
 import { bytesOf, isBytes } from '../keys.mjs';
-import { checkFields, checkOptions } from '../options.mjs';
+import { checkArguments, checkFields, checkOptions } from '../options.mjs';
 
 /** @import { Change, NewNode, ParseOptions, TopologyOptions } from '../plan.js' */
 
@@ -20,6 +20,7 @@ export class Topology extends Handle {
 
   /** @param {TopologyOptions | RawTopology} options */
   constructor(options) {
+    checkArguments('Topology', arguments, 1, 'new Topology({ nodes, replicas })');
     ready();
     const raw = options instanceof RawTopology ? options : fromNodes(named(options));
     super(raw);

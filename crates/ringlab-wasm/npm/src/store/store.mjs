@@ -17,6 +17,7 @@ import { ClientError, invalidArgument } from '../client/errors.mjs';
 import { PAGE_LIMIT, PAGE_SIZE, openCursor, sealCursor } from '../client/listing.mjs';
 import { Entry, decodeKey } from '../client/value.mjs';
 import { Handle, RAW, alive } from '../handle.mjs';
+import { checkArguments } from '../options.mjs';
 import { HashRing } from '../index.mjs';
 import { LOCK, OPEN, exportQuery, importsMissingOnly, movesLimit, nodeName, nodeOf } from './arguments.mjs';
 import { Backend, createCluster } from './backend.mjs';
@@ -67,6 +68,7 @@ export class Store extends Handle {
 
   /** @param {api.StoreOptions | Parts} [options] */
   constructor(options) {
+    checkArguments('Store', arguments, 1, 'new Store({ nodes, n })');
     const { binding, lead, merge, saved } = options instanceof Parts ? options : Parts.create(options ?? {});
     super(binding);
     this.#backend = new Backend(() => this[RAW], lead, saved);
