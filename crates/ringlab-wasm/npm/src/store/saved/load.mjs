@@ -19,6 +19,14 @@ const TASK_MS = 8;
 const RECORDS_PER_READ = { first: 8, max: 256 };
 const BYTES_PER_READ = 1 << 20;
 
+const endTask = () =>
+  new Promise((resolve) =>
+    inAdjacentTasks(
+      () => resolve(undefined),
+      () => {},
+    ),
+  );
+
 /**
  * Claims the database, and gives its contents.
  * @param {Database} database
@@ -37,6 +45,8 @@ export async function load(database, options) {
   const saved = validated((await abortable(reading, signal))[0], report);
   const settings = { ...saved?.settings, ...mergedSettings(options) };
   const virtualNodes = options.virtualNodes ?? saved?.virtualNodes;
+  // Validating has started a cluster too, which is slow while the browser still compiles its code.
+  await endTask();
   const cluster = emptyCluster({ nodes: saved?.nodes ?? options.nodes, virtualNodes, settings });
   try {
     await loadRecords(database, cluster, report, signal);
@@ -87,12 +97,7 @@ function validated(metadata, report) {
 async function loadRecords(database, cluster, report, signal) {
   let taskEnd = 0;
   const nextTask = async () => {
-    await new Promise((resolve) =>
-      inAdjacentTasks(
-        () => resolve(undefined),
-        () => {},
-      ),
-    );
+    await endTask();
     signal?.throwIfAborted();
     taskEnd = performance.now() + TASK_MS;
   };
