@@ -39,7 +39,10 @@ fn owners_in_twemproxy(
     let mut command = Command::new("nutcracker");
     command
         .args(["-a", "127.0.0.1", "-s", &free_port().to_string(), "-c"])
-        .arg(cli.path(file));
+        .arg(cli.path(file))
+        // Only root can write to Debian's default places for these files.
+        .args(["-o", "/dev/null", "-p"])
+        .arg(cli.path("nutcracker.pid"));
     let _proxy = Proxy(
         command
             .stderr(Stdio::null())
