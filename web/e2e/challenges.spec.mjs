@@ -12,54 +12,54 @@ const RELEASED = readFileSync(
   .trim()
   .split('\n');
 
-test('a student loses a write in their own variant, and a teacher marks the link', async ({
-  cluster,
-  course,
-  page,
-}) => {
-  const name = '=Zoë <i>Li</i>';
-  await cluster.open('#challenge/lost-write');
-  const field = course.challenge.getByRole('textbox');
-  await field.fill(name);
-  await field.press('Enter');
-  await expect(cluster.role('textbox', 'Key')).not.toHaveValue('city');
-  await expect(course.challenge).toContainText('Not solved yet · 0 of 3 actions');
-  const [, spared] = /without touching (node\d)/.exec(await course.challenge.textContent());
-  await cluster.role('switch', 'Hold messages').check();
-  await course.send('Put');
-  await course.decide((text) => (text.includes(`→ ${spared}`) ? 'Drop' : 'Deliver'));
-  for (const node of ['node1', 'node2', 'node3'].filter((other) => other !== spared))
-    await course.act(node, 'Wipe disk');
-  await expect(course.challenge).toContainText('Solved · 3 of 3 actions');
-  await expect(cluster.summary).toContainText('1 key was lost.');
-  await expect(cluster.role('button', 'Dismiss the loss')).toHaveCount(0);
-  await expectAccessible(page);
+test(
+  'a student loses a write in their own variant, and a teacher marks the link',
+  { tag: ['@long', '@ci'] },
+  async ({ cluster, course, page }) => {
+    const name = '=Zoë <i>Li</i>';
+    await cluster.open('#challenge/lost-write');
+    const field = course.challenge.getByRole('textbox');
+    await field.fill(name);
+    await field.press('Enter');
+    await expect(cluster.role('textbox', 'Key')).not.toHaveValue('city');
+    await expect(course.challenge).toContainText('Not solved yet · 0 of 3 actions');
+    const [, spared] = /without touching (node\d)/.exec(await course.challenge.textContent());
+    await cluster.role('switch', 'Hold messages').check();
+    await course.send('Put');
+    await course.decide((text) => (text.includes(`→ ${spared}`) ? 'Drop' : 'Deliver'));
+    for (const node of ['node1', 'node2', 'node3'].filter((other) => other !== spared))
+      await course.act(node, 'Wipe disk');
+    await expect(course.challenge).toContainText('Solved · 3 of 3 actions');
+    await expect(cluster.summary).toContainText('1 key was lost.');
+    await expect(cluster.role('button', 'Dismiss the loss')).toHaveCount(0);
+    await expectAccessible(page);
 
-  const link = await cluster.copyLink();
-  await cluster.paste(link.slice(0, -20));
-  await expect(course.challenge.getByRole('status')).toHaveText('Not judged: the link could not be opened');
+    const link = await cluster.copyLink();
+    await cluster.paste(link.slice(0, -20));
+    await expect(course.challenge.getByRole('status')).toHaveText('Not judged: the link could not be opened');
 
-  await cluster.role('link', 'Learn').click();
-  await expect(page.locator('.chapters .badge')).toHaveCount(1);
-  const lines = [`Zoë\t${page.url().split('#')[0]}${link}`, `Ben, ${link}`, link.slice(0, -20), ...RELEASED];
-  await cluster.role('textbox', 'Links to mark').fill(lines.join('\r\n'));
-  await cluster.click('Mark links');
-  const table = cluster.role('table', 'Verdicts');
-  await expect(table.locator('.badge')).toHaveText([
-    'Solved: same run as line 2',
-    'Solved: same run as line 1',
-    'Not judged',
-    ...RELEASED.map(() => 'Solved'),
-  ]);
-  await expect(table.getByRole('row').nth(2)).toContainText(`Ben${name}`);
-  await expect(table.getByRole('row').nth(2)).toContainText('are those of line 1');
-  await expectAccessible(page);
-  const download = page.waitForEvent('download');
-  await cluster.click('Download CSV');
-  expect(readFileSync(await (await download).path(), 'utf8')).toContain(
-    `\r\n1,Zoë,'${name},Lose an acknowledged write,Solved: same run as line 2,3 of 3,`,
-  );
-});
+    await cluster.role('link', 'Learn').click();
+    await expect(page.locator('.chapters .badge')).toHaveCount(1);
+    const lines = [`Zoë\t${page.url().split('#')[0]}${link}`, `Ben, ${link}`, link.slice(0, -20), ...RELEASED];
+    await cluster.role('textbox', 'Links to mark').fill(lines.join('\r\n'));
+    await cluster.click('Mark links');
+    const table = cluster.role('table', 'Verdicts');
+    await expect(table.locator('.badge')).toHaveText([
+      'Solved: same run as line 2',
+      'Solved: same run as line 1',
+      'Not judged',
+      ...RELEASED.map(() => 'Solved'),
+    ]);
+    await expect(table.getByRole('row').nth(2)).toContainText(`Ben${name}`);
+    await expect(table.getByRole('row').nth(2)).toContainText('are those of line 1');
+    await expectAccessible(page);
+    const download = page.waitForEvent('download');
+    await cluster.click('Download CSV');
+    expect(readFileSync(await (await download).path(), 'utf8')).toContain(
+      `\r\n1,Zoë,'${name},Lose an acknowledged write,Solved: same run as line 2,3 of 3,`,
+    );
+  },
+);
 
 test(
   'shortcuts and arrow keys obey the rules and cost what the pointer does',
@@ -86,17 +86,21 @@ test('a released solution is judged by its own rules', { tag: ['@long', '@ci'] }
   await expect(course.challenge).toContainText('Not solved yet · 0 of');
 });
 
-test('Start over works before the address has caught up with the run', async ({ cluster, course }) => {
-  const fragment = '#challenge/lost-write';
-  await cluster.open(fragment);
-  await course.act('node1', 'Wipe disk');
-  await expect(course.challenge).toContainText('1 of 3 actions');
-  await cluster.role('button', 'Start over').evaluate((button, fragment) => {
-    history.replaceState(history.state, '', fragment);
-    button.click();
-  }, fragment);
-  await expect(course.challenge).toContainText('Not solved yet · 0 of 3 actions');
-});
+test(
+  'Start over works before the address has caught up with the run',
+  { tag: '@long' },
+  async ({ cluster, course }) => {
+    const fragment = '#challenge/lost-write';
+    await cluster.open(fragment);
+    await course.act('node1', 'Wipe disk');
+    await expect(course.challenge).toContainText('1 of 3 actions');
+    await cluster.role('button', 'Start over').evaluate((button, fragment) => {
+      history.replaceState(history.state, '', fragment);
+      button.click();
+    }, fragment);
+    await expect(course.challenge).toContainText('Not solved yet · 0 of 3 actions');
+  },
+);
 
 test('with Details, a challenge’s ring stays above the timeline', { tag: '@long' }, async ({ cluster, page }) => {
   await page.setViewportSize({ width: 1366, height: 650 });

@@ -80,35 +80,39 @@ test('a put shows its result, its count and its copies only as its messages arri
   await expect(cluster.summary).not.toContainText('fair share');
 });
 
-test('the keyboard makes a put fail and still take effect, and its link repeats that', async ({ cluster, course }) => {
-  const press = async (name) => {
-    const button = cluster.role('button', name, course.held);
-    await button.press('Enter');
-    await cluster.idle();
-    await expect(button).toBeFocused();
-  };
-  await cluster.open('#learn/lost-writes');
-  await cluster.role('switch', 'Hold messages').press('Space');
-  await cluster.role('textbox', 'Value').press('Enter');
-  await expect(course.held).toContainText('1/1 Coordinator → node1: write');
-  await press('Deliver');
-  await press('Deliver');
-  await expect(course.result).toContainText('1 of W = 2');
-  await press('Next message');
-  await expect(course.held).toContainText('2/2 Coordinator → node2: replicate');
-  await press('Crash receiver');
-  await press('Delay');
-  await expect(course.held).toContainText('Coordinator → Client: failed');
-  await press('Deliver');
-  const outcome = async () => {
-    await expect(course.result).toContainText('Failed: 1 of 2');
-    await expect(course.cards).toHaveText(['Lisbon v2', 'Porto v1 stale', 'Lisbon v2']);
-  };
-  await outcome();
-  await expectAccessible(cluster.page);
-  await cluster.open(await cluster.copyLink());
-  await outcome();
-});
+test(
+  'the keyboard makes a put fail and still take effect, and its link repeats that',
+  { tag: '@long' },
+  async ({ cluster, course }) => {
+    const press = async (name) => {
+      const button = cluster.role('button', name, course.held);
+      await button.press('Enter');
+      await cluster.idle();
+      await expect(button).toBeFocused();
+    };
+    await cluster.open('#learn/lost-writes');
+    await cluster.role('switch', 'Hold messages').press('Space');
+    await cluster.role('textbox', 'Value').press('Enter');
+    await expect(course.held).toContainText('1/1 Coordinator → node1: write');
+    await press('Deliver');
+    await press('Deliver');
+    await expect(course.result).toContainText('1 of W = 2');
+    await press('Next message');
+    await expect(course.held).toContainText('2/2 Coordinator → node2: replicate');
+    await press('Crash receiver');
+    await press('Delay');
+    await expect(course.held).toContainText('Coordinator → Client: failed');
+    await press('Deliver');
+    const outcome = async () => {
+      await expect(course.result).toContainText('Failed: 1 of 2');
+      await expect(course.cards).toHaveText(['Lisbon v2', 'Porto v1 stale', 'Lisbon v2']);
+    };
+    await outcome();
+    await expectAccessible(cluster.page);
+    await cluster.open(await cluster.copyLink());
+    await outcome();
+  },
+);
 
 test.describe('on a phone', () => {
   test.use({ viewport: { width: 390, height: 844 }, hasTouch: true });

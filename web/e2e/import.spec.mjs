@@ -64,7 +64,7 @@ test('dropped keys reach the Cluster view, and the sample can be brought back', 
   await expect.poll(() => plan.total('Keys')).toBe(50_000);
 });
 
-test('bad rows are listed with their line', async ({ plan }) => {
+test('bad rows are listed with their line', { tag: '@long' }, async ({ plan }) => {
   await plan.use(file('mixed.csv', `key,requests\n${rows(480, (index) => `k${index},${index % 4 === 3 ? 'x' : 1}`)}`));
   await plan.keys.getByText('120 bad rows left out').click();
   await expect(plan.role('list', 'Bad rows')).toHaveText(/^line 5: requests "x".*and 20 others$/);

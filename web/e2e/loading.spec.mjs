@@ -204,29 +204,33 @@ test('a browser that lacks a feature is told which', LONG, async ({ plan }) => {
   await expect(plan.page.getByText('Loading')).toHaveCount(0);
 });
 
-test('the download shows its progress, and early input takes effect in order', async ({ plan }) => {
-  const { page } = plan;
-  let release;
-  const held = new Promise((resolve) => (release = resolve));
-  await page.route('**/worker_bg.wasm', (route) => held.then(() => route.continue()));
-  await page.emulateMedia({ reducedMotion: 'reduce' });
-  await page.goto('./');
-  const bar = plan.role('progressbar', 'Download');
-  await expect.poll(() => bar.evaluate((element) => element.position)).toBeGreaterThan(0.2);
-  expect(await bar.evaluate((element) => element.position)).toBeLessThan(0.9);
+test(
+  'the download shows its progress, and early input takes effect in order',
+  { tag: ['@long', '@ci'] },
+  async ({ plan }) => {
+    const { page } = plan;
+    let release;
+    const held = new Promise((resolve) => (release = resolve));
+    await page.route('**/worker_bg.wasm', (route) => held.then(() => route.continue()));
+    await page.emulateMedia({ reducedMotion: 'reduce' });
+    await page.goto('./');
+    const bar = plan.role('progressbar', 'Download');
+    await expect.poll(() => bar.evaluate((element) => element.position)).toBeGreaterThan(0.2);
+    expect(await bar.evaluate((element) => element.position)).toBeLessThan(0.9);
 
-  await plan.role('button', 'Start over').click();
-  await plan.role('button', 'Add node').click();
-  await page.locator('.prerendered-wide [data-marker=node2]').click({ force: true });
-  for (const name of ['Remove node', 'Add node', 'Put']) await plan.role('button', name).click();
-  await plan.field('Key').fill('<b>alice</b>');
-  await plan.field('Value').press('Enter');
-  await expect(page.locator('#load-progress')).toContainText('“Add node”, “Put”, “Put” will take effect');
-  release();
-  await expect(page.locator('#app .key-result')).toContainText('Put <b>alice</b> → Stored');
-  await expect(page.locator('.history-label')).toHaveText(['Start', 'Add node5', 'Remove node2', 'Add node6']);
-  await expect(page.locator('[data-user-key=city]')).toHaveCount(1);
-  await expect(plan.summary).toContainText('All 5 nodes are up.');
-  await expect(plan.field('Value')).toBeFocused();
-  await expect(bar).toHaveCount(0);
-});
+    await plan.role('button', 'Start over').click();
+    await plan.role('button', 'Add node').click();
+    await page.locator('.prerendered-wide [data-marker=node2]').click({ force: true });
+    for (const name of ['Remove node', 'Add node', 'Put']) await plan.role('button', name).click();
+    await plan.field('Key').fill('<b>alice</b>');
+    await plan.field('Value').press('Enter');
+    await expect(page.locator('#load-progress')).toContainText('“Add node”, “Put”, “Put” will take effect');
+    release();
+    await expect(page.locator('#app .key-result')).toContainText('Put <b>alice</b> → Stored');
+    await expect(page.locator('.history-label')).toHaveText(['Start', 'Add node5', 'Remove node2', 'Add node6']);
+    await expect(page.locator('[data-user-key=city]')).toHaveCount(1);
+    await expect(plan.summary).toContainText('All 5 nodes are up.');
+    await expect(plan.field('Value')).toBeFocused();
+    await expect(bar).toHaveCount(0);
+  },
+);

@@ -15,7 +15,7 @@ cache:
     - 10.0.0.3:6379:1 three
 `;
 
-test('Back and Forward move between views and keep the run', async ({ cluster, page }) => {
+test('Back and Forward move between views and keep the run', { tag: '@long' }, async ({ cluster, page }) => {
   await cluster.open();
   await cluster.role('link', 'Plan').click();
   await cluster.role('link', 'Cluster').click();
@@ -135,18 +135,22 @@ test(
   },
 );
 
-test('the other views, the planner and the large sample are downloaded on demand', async ({ plan, page }) => {
-  /** @type {string[]} */
-  const urls = [];
-  page.context().on('request', (request) => urls.push(request.url()));
-  await page.goto('./');
-  await plan.idle();
-  await plan.click('Put');
-  await plan.click('Skip to the result');
-  await expect(page.locator('.key-result')).toContainText('Stored');
-  expect(urls.join(' ')).toContain('npm-downloads-5k.csv');
-  expect(urls.join(' ')).not.toMatch(/planner|views|50k/);
-  await plan.role('link', 'Plan').click();
-  await expect(plan.results).toContainText('Using 5,000 keys from the sample');
-  await plan.answered();
-});
+test(
+  'the other views, the planner and the large sample are downloaded on demand',
+  { tag: '@long' },
+  async ({ plan, page }) => {
+    /** @type {string[]} */
+    const urls = [];
+    page.context().on('request', (request) => urls.push(request.url()));
+    await page.goto('./');
+    await plan.idle();
+    await plan.click('Put');
+    await plan.click('Skip to the result');
+    await expect(page.locator('.key-result')).toContainText('Stored');
+    expect(urls.join(' ')).toContain('npm-downloads-5k.csv');
+    expect(urls.join(' ')).not.toMatch(/planner|views|50k/);
+    await plan.role('link', 'Plan').click();
+    await expect(plan.results).toContainText('Using 5,000 keys from the sample');
+    await plan.answered();
+  },
+);

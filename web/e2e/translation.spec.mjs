@@ -16,22 +16,26 @@ function translate(isInPlace) {
   }
 }
 
-test('translated text stays current, and keys, values and names stay as they are', async ({ cluster, page }) => {
-  const expectTranslated = (locator, text, isInPlace) =>
-    expect(async () => {
-      await page.evaluate(translate, isInPlace);
-      expect(await locator.textContent()).toMatch(text);
-    }).toPass({ intervals: [200], timeout: 30_000 });
-  await cluster.open('');
-  await expectTranslated(cluster.summary, /^ALL 4 NODES ARE UP\. THE FULLEST, node1,/, true);
-  await cluster.click('ADD NODE');
-  await expectTranslated(cluster.result, /^\d+ KEYS MOVEDADDING node5 CHANGED/, false);
-  await expectTranslated(cluster.summary, /^ALL 5 NODES ARE UP\./, true);
-  await cluster.click('PUT');
-  await expectTranslated(page.locator('.key-result'), /^PUT city → STORED$/, true);
-  await cluster.click('GET');
-  await expectTranslated(page.locator('.key-result'), /^GET city → .?Lisbon.?$/, false);
-});
+test(
+  'translated text stays current, and keys, values and names stay as they are',
+  { tag: '@long' },
+  async ({ cluster, page }) => {
+    const expectTranslated = (locator, text, isInPlace) =>
+      expect(async () => {
+        await page.evaluate(translate, isInPlace);
+        expect(await locator.textContent()).toMatch(text);
+      }).toPass({ intervals: [200], timeout: 30_000 });
+    await cluster.open('');
+    await expectTranslated(cluster.summary, /^ALL 4 NODES ARE UP\. THE FULLEST, node1,/, true);
+    await cluster.click('ADD NODE');
+    await expectTranslated(cluster.result, /^\d+ KEYS MOVEDADDING node5 CHANGED/, false);
+    await expectTranslated(cluster.summary, /^ALL 5 NODES ARE UP\./, true);
+    await cluster.click('PUT');
+    await expectTranslated(page.locator('.key-result'), /^PUT city → STORED$/, true);
+    await cluster.click('GET');
+    await expectTranslated(page.locator('.key-result'), /^GET city → .?Lisbon.?$/, false);
+  },
+);
 
 test('without a translator, the DOM keeps its own methods', { tag: '@long' }, async ({ cluster, page }) => {
   await cluster.open('');

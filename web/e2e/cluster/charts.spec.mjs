@@ -5,7 +5,7 @@ import { readFile } from 'node:fs/promises';
 import { expect, test } from '../support/cluster.mjs';
 import { replicasOf } from '../support/oracle.mjs';
 
-test('time charts show the workload, rewind, and overlay a branch', async ({ cluster }) => {
+test('time charts show the workload, rewind, and overlay a branch', { tag: '@long' }, async ({ cluster }) => {
   await cluster.open({ rate: 20, seconds: 5 });
   // The other charts would be flat.
   await expect(cluster.timeline.getByRole('figure')).toHaveCount(1);

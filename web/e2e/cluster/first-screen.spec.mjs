@@ -106,21 +106,25 @@ test(
   },
 );
 
-test('Undo takes back a wipe, also after a reload, and Start over can be undone', async ({ cluster, page }) => {
-  await cluster.open('');
-  await clickMarker(page, 'node1');
-  await cluster.click('Wipe disk', cluster.selected);
-  await expect(cluster.result).toContainText('1,861 keys lost');
-  await cluster.click('Start over');
-  await expect(cluster.result).toContainText('How many will move?');
-  await cluster.click('Undo');
-  await expect(cluster.result).toContainText('1,861 keys lost');
-  await cluster.open(await cluster.copyLink());
-  await page.reload();
-  await cluster.idle();
-  await cluster.click('Undo');
-  await expect(page.locator('[data-count=node1]')).toHaveText('1,861');
-});
+test(
+  'Undo takes back a wipe, also after a reload, and Start over can be undone',
+  { tag: '@long' },
+  async ({ cluster, page }) => {
+    await cluster.open('');
+    await clickMarker(page, 'node1');
+    await cluster.click('Wipe disk', cluster.selected);
+    await expect(cluster.result).toContainText('1,861 keys lost');
+    await cluster.click('Start over');
+    await expect(cluster.result).toContainText('How many will move?');
+    await cluster.click('Undo');
+    await expect(cluster.result).toContainText('1,861 keys lost');
+    await cluster.open(await cluster.copyLink());
+    await page.reload();
+    await cluster.idle();
+    await cluster.click('Undo');
+    await expect(page.locator('[data-count=node1]')).toHaveText('1,861');
+  },
+);
 
 test(
   'my own keys and a weight need no Details, which shows the same result',

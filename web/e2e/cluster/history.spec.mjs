@@ -9,50 +9,51 @@ const view = 'cluster?simple';
 const stepsOf = (cluster) => cluster.role('listbox', 'Changes').getByRole('option');
 const namesOf = (steps) => steps.evaluateAll((all) => all.map((one) => one.ariaLabel));
 
-test('a change’s figures are those of an independent ring and of Plan, and stay in the history', async ({
-  plan: cluster,
-  page,
-}) => {
-  const placed = place(equalNodes(5));
-  const moved = countKeys(placed, ([primary]) => primary === 'node-5');
-  const steps = stepsOf(cluster);
-  await cluster.open({ nodes: 4, keys: 'sample', settings: { N: 1, R: 1, W: 1 }, view: 'plan?simple' });
-  await cluster.addNode('node-5');
-  await expect(cluster.results).toContainText(moved);
-  await cluster.role('link', 'Cluster').click();
-  await cluster.click('Add node');
-  await expect(cluster.result).toContainText(`${moved} keys to move`);
-  await cluster.finish();
-  await expect(cluster.result).toContainText(`${moved} keys moved`);
-  await expect(cluster.result).toContainText(/Fair share10,000hash mod n(39|40),\d{3}/);
-  await expect(page.locator('[data-count=node-5]')).toHaveText(`${moved}+${moved}`);
-  await expect(page.locator('[data-count=node-1]')).toContainText(
-    `${countKeys(placed, ([primary]) => primary === 'node-1')}−`,
-  );
-  await expect(steps.locator('.ribbon')).toHaveCount(4);
-  await cluster.role('switch', 'Compare with hash mod n').check();
-  await expect(page.locator('.ribbon')).toHaveCount(4 + 16);
-  await cluster.role('switch', 'Compare with hash mod n').uncheck();
-  await cluster.click('Table');
-  await expect(cluster.role('table', 'Changes')).toContainText(`Add node-5${moved} keys moved10,000`);
-  await cluster.click('Chart');
+test(
+  'a change’s figures are those of an independent ring and of Plan, and stay in the history',
+  { tag: '@long' },
+  async ({ plan: cluster, page }) => {
+    const placed = place(equalNodes(5));
+    const moved = countKeys(placed, ([primary]) => primary === 'node-5');
+    const steps = stepsOf(cluster);
+    await cluster.open({ nodes: 4, keys: 'sample', settings: { N: 1, R: 1, W: 1 }, view: 'plan?simple' });
+    await cluster.addNode('node-5');
+    await expect(cluster.results).toContainText(moved);
+    await cluster.role('link', 'Cluster').click();
+    await cluster.click('Add node');
+    await expect(cluster.result).toContainText(`${moved} keys to move`);
+    await cluster.finish();
+    await expect(cluster.result).toContainText(`${moved} keys moved`);
+    await expect(cluster.result).toContainText(/Fair share10,000hash mod n(39|40),\d{3}/);
+    await expect(page.locator('[data-count=node-5]')).toHaveText(`${moved}+${moved}`);
+    await expect(page.locator('[data-count=node-1]')).toContainText(
+      `${countKeys(placed, ([primary]) => primary === 'node-1')}−`,
+    );
+    await expect(steps.locator('.ribbon')).toHaveCount(4);
+    await cluster.role('switch', 'Compare with hash mod n').check();
+    await expect(page.locator('.ribbon')).toHaveCount(4 + 16);
+    await cluster.role('switch', 'Compare with hash mod n').uncheck();
+    await cluster.click('Table');
+    await expect(cluster.role('table', 'Changes')).toContainText(`Add node-5${moved} keys moved10,000`);
+    await cluster.click('Chart');
 
-  await cluster.click('Remove node');
-  await cluster.finish();
-  await page.locator('#view-cluster [data-node=node-2] circle').click({ force: true });
-  await cluster.click('Crash', cluster.selected);
-  await expect(cluster.result).toContainText('keys cannot be read');
-  await expect(steps.last().locator('.unreachable')).toHaveText('2');
-  await expect(steps.last().locator('.ribbon')).toHaveCount(0);
+    await cluster.click('Remove node');
+    await cluster.finish();
+    await page.locator('#view-cluster [data-node=node-2] circle').click({ force: true });
+    await cluster.click('Crash', cluster.selected);
+    await expect(cluster.result).toContainText('keys cannot be read');
+    await expect(steps.last().locator('.unreachable')).toHaveText('2');
+    await expect(steps.last().locator('.ribbon')).toHaveCount(0);
 
-  await cluster.role('listbox', 'Changes').press('Home');
-  await expect(page.locator('[data-count=node-5]')).toHaveText(`${moved}+${moved}`);
-  await expect(page.locator('#view-cluster [data-layer=highlight] [data-owner]')).toHaveAttribute('data-owner', '5');
-  await expectAccessible(page);
-  await cluster.click('Back to now');
-  await cluster.click('Undo');
-  await expect(steps.locator('.history-label')).toHaveText(['Add node-5', 'Remove node-5']);
-});
+    await cluster.role('listbox', 'Changes').press('Home');
+    await expect(page.locator('[data-count=node-5]')).toHaveText(`${moved}+${moved}`);
+    await expect(page.locator('#view-cluster [data-layer=highlight] [data-owner]')).toHaveAttribute('data-owner', '5');
+    await expectAccessible(page);
+    await cluster.click('Back to now');
+    await cluster.click('Undo');
+    await expect(steps.locator('.history-label')).toHaveText(['Add node-5', 'Remove node-5']);
+  },
+);
 
 test('nodes come and go until Undo stops them, and a link repeats it', { tag: '@long' }, async ({ cluster }) => {
   const [steps, churn] = [stepsOf(cluster), cluster.role('switch', 'Let nodes come and go')];

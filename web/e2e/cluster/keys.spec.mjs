@@ -102,7 +102,7 @@ test('the keys of a replaced node move to its replacement', { tag: '@long' }, as
   expect(Math.abs((await inColumn(picture, 'node-3')) - before)).toBeLessThan(2);
 });
 
-test('a dot names its key and traces it to its replicas', async ({ page, cluster }) => {
+test('a dot names its key and traces it to its replicas', { tag: '@long' }, async ({ page, cluster }) => {
   const picture = pictureOf(page);
   await cluster.open({ keys: 'sample' });
   await landed(picture);
@@ -138,25 +138,29 @@ test(
   },
 );
 
-test('a fault replaces the last change, and keys without a quorum are red', async ({ page, cluster }) => {
-  const picture = pictureOf(page);
-  await cluster.open({ keys: 500 });
-  await cluster.click('Remove node');
-  await keepLastChange(cluster);
-  await expect(picture.locator('[data-node=node-8]')).toHaveAttribute('data-status', 'removed');
-  await cluster.click('Crash node-2');
-  await expect(cluster.role('switch', 'Show the last change')).not.toBeChecked();
-  await expect(picture.locator('[data-node=node-8]')).toHaveCount(0);
-  expect(await dots(picture, 'ring', 'no-quorum')).toEqual([]);
+test(
+  'a fault replaces the last change, and keys without a quorum are red',
+  { tag: '@long' },
+  async ({ page, cluster }) => {
+    const picture = pictureOf(page);
+    await cluster.open({ keys: 500 });
+    await cluster.click('Remove node');
+    await keepLastChange(cluster);
+    await expect(picture.locator('[data-node=node-8]')).toHaveAttribute('data-status', 'removed');
+    await cluster.click('Crash node-2');
+    await expect(cluster.role('switch', 'Show the last change')).not.toBeChecked();
+    await expect(picture.locator('[data-node=node-8]')).toHaveCount(0);
+    expect(await dots(picture, 'ring', 'no-quorum')).toEqual([]);
 
-  await cluster.select('node-3');
-  await cluster.click('Partition');
-  await expect(picture.locator('[data-layer=cut]')).toBeVisible();
-  await expect(picture.getByRole('img')).toHaveAccessibleName(/1 down and 1 partitioned/);
-  const red = (await dots(picture, 'ring', 'no-quorum')).length;
-  expect(red).toBeGreaterThan(0);
-  await expect(cluster.summary).toContainText(new RegExp(`\\b${red}\\b`));
-});
+    await cluster.select('node-3');
+    await cluster.click('Partition');
+    await expect(picture.locator('[data-layer=cut]')).toBeVisible();
+    await expect(picture.getByRole('img')).toHaveAccessibleName(/1 down and 1 partitioned/);
+    const red = (await dots(picture, 'ring', 'no-quorum')).length;
+    expect(red).toBeGreaterThan(0);
+    await expect(cluster.summary).toContainText(new RegExp(`\\b${red}\\b`));
+  },
+);
 
 test('lost keys leave the columns', { tag: '@long' }, async ({ page, cluster }) => {
   const drawn = async () => (await dots(pictureOf(page), 'ring')).length;

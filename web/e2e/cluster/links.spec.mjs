@@ -42,7 +42,7 @@ test(
 );
 
 for (const [version, encode] of Object.entries({ v1: firstFragment, v2: fragment })) {
-  test(`a ${version} link still opens`, async ({ cluster }) => {
+  test(`a ${version} link still opens`, { tag: ['@long', '@ci'] }, async ({ cluster }) => {
     await cluster.open(encode({ nodes: 5, keys: 500, settings: { virtual: 64, n: 4 } }));
     await expect(cluster.report).toContainText('5 nodes · 320 virtual nodes');
     await expect(cluster.summary).toContainText('Requests/s0');

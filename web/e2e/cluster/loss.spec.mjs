@@ -16,20 +16,24 @@ async function act(cluster, node, button) {
   await cluster.click('All nodes');
 }
 
-test('wiping every disk loses every key, and the headline says so until it is dismissed', async ({ cluster, page }) => {
-  await cluster.open({ nodes: 3 });
-  for (const node of ['node-1', 'node-2', 'node-3']) await act(cluster, node, 'Wipe disk');
-  await cluster.click('Heal all');
-  await cluster.playUntil(cluster.summary, 'All 3 nodes are up. 1,000 keys were lost.');
-  expect(await expectTruthful(cluster)).toEqual({ keys: 0, lost: 1_000 });
-  expect(await cluster.total('Copies')).toBe(0);
-  await cluster.click('Add node');
-  await cluster.finish();
-  await expect(cluster.summary).toContainText('1,000 keys were lost.');
-  await cluster.click('Dismiss the loss');
-  await cluster.open(await cluster.copyLink());
-  await expect(page.locator('.summary-text.good')).toContainText('All 4 nodes are up.');
-});
+test(
+  'wiping every disk loses every key, and the headline says so until it is dismissed',
+  { tag: '@long' },
+  async ({ cluster, page }) => {
+    await cluster.open({ nodes: 3 });
+    for (const node of ['node-1', 'node-2', 'node-3']) await act(cluster, node, 'Wipe disk');
+    await cluster.click('Heal all');
+    await cluster.playUntil(cluster.summary, 'All 3 nodes are up. 1,000 keys were lost.');
+    expect(await expectTruthful(cluster)).toEqual({ keys: 0, lost: 1_000 });
+    expect(await cluster.total('Copies')).toBe(0);
+    await cluster.click('Add node');
+    await cluster.finish();
+    await expect(cluster.summary).toContainText('1,000 keys were lost.');
+    await cluster.click('Dismiss the loss');
+    await cluster.open(await cluster.copyLink());
+    await expect(page.locator('.summary-text.good')).toContainText('All 4 nodes are up.');
+  },
+);
 
 test('a link records a dismissed loss', { tag: '@long' }, async ({ cluster }) => {
   const actions = [{ Command: { Fault: { Wipe: 1 } } }, 'AcceptLoss'].map((action) => ({ at: 0, action }));

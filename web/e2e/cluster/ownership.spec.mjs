@@ -19,7 +19,7 @@ async function find(cluster, text) {
   await cluster.click('Find');
 }
 
-test('finding a key shows its replicas and exactly its neighbours', async ({ page, cluster }) => {
+test('finding a key shows its replicas and exactly its neighbours', { tag: '@long' }, async ({ page, cluster }) => {
   const placed = place(equalNodes(8));
   await cluster.open({ keys: 'sample' });
   await find(cluster, 'react');

@@ -4,24 +4,28 @@ import { expect, test } from '../support/cluster.mjs';
 import { replicasOf } from '../support/oracle.mjs';
 import { expectWrong } from '../support/test.mjs';
 
-test('a request asks the preference list and needs a quorum or fallbacks', async ({ cluster, page }) => {
-  const replicas = replicasOf('semver');
-  await cluster.open({ keys: 'sample' });
-  await cluster.request('Get', 'semver');
-  await expect(cluster.answer).toHaveText('Get semver → 2399072936');
-  await expect(page.locator('.trace-steps')).toContainText(`${replicas.join(', ')} (needs 2)`);
-  await expect(page.locator('.trace-steps')).toContainText(/1 of 2.*2 of 2.*Quorum.*Answer/);
-  await expect(page.locator('.narration')).toBeVisible();
-  await cluster.tab('Nodes');
-  for (const node of replicas.slice(1)) await cluster.click(`Crash ${node}`);
-  await cluster.request('Put', 'semver', 'new');
-  await expect(cluster.answer).toHaveText('Put semver → Stored');
-  await expect(cluster.controls).toContainText('Sloppy quorum, with node-');
-  await cluster.tab('Settings');
-  await cluster.choose('strictness', 'strict');
-  await cluster.request('Get', 'semver');
-  await expect(cluster.answer).toHaveText(/Failed: 1 of 2 replicas|Refused: too few/);
-});
+test(
+  'a request asks the preference list and needs a quorum or fallbacks',
+  { tag: '@long' },
+  async ({ cluster, page }) => {
+    const replicas = replicasOf('semver');
+    await cluster.open({ keys: 'sample' });
+    await cluster.request('Get', 'semver');
+    await expect(cluster.answer).toHaveText('Get semver → 2399072936');
+    await expect(page.locator('.trace-steps')).toContainText(`${replicas.join(', ')} (needs 2)`);
+    await expect(page.locator('.trace-steps')).toContainText(/1 of 2.*2 of 2.*Quorum.*Answer/);
+    await expect(page.locator('.narration')).toBeVisible();
+    await cluster.tab('Nodes');
+    for (const node of replicas.slice(1)) await cluster.click(`Crash ${node}`);
+    await cluster.request('Put', 'semver', 'new');
+    await expect(cluster.answer).toHaveText('Put semver → Stored');
+    await expect(cluster.controls).toContainText('Sloppy quorum, with node-');
+    await cluster.tab('Settings');
+    await cluster.choose('strictness', 'strict');
+    await cluster.request('Get', 'semver');
+    await expect(cluster.answer).toHaveText(/Failed: 1 of 2 replicas|Refused: too few/);
+  },
+);
 
 test('a value survives a removal, and its deletion can be undone', { tag: ['@long', '@ci'] }, async ({ cluster }) => {
   await cluster.open();

@@ -44,7 +44,7 @@ test('a setting reaches a crashed node after its restart, and can be undone', { 
   await expect(cluster.role('combobox', 'merge')).toHaveValue('siblings');
 });
 
-test('a setting above level 1 can be changed, and a link keeps it', async ({ cluster }) => {
+test('a setting above level 1 can be changed, and a link keeps it', { tag: '@long' }, async ({ cluster }) => {
   await cluster.enter('sibling-bytes-max', '2 MiB');
   await cluster.playUntil(cluster.controls, 'epoch 1 has reached 5 of 5 nodes');
   const link = await cluster.copyLink();
@@ -56,7 +56,7 @@ test('a setting above level 1 can be changed, and a link keeps it', async ({ clu
   await expect(cluster.field('sibling-bytes-max')).toHaveValue('2 MiB');
 });
 
-test('a cluster with fewer nodes than N says how many copies it keeps', async ({ cluster }) => {
+test('a cluster with fewer nodes than N says how many copies it keeps', { tag: '@long' }, async ({ cluster }) => {
   await cluster.enter('n', '8');
   await cluster.finish();
   await expect(cluster.summary).toContainText('each key has at most 5 copies.');

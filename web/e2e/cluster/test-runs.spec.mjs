@@ -46,42 +46,46 @@ test("the tutorial's failing test gets the explanation that the tutorial quotes"
   );
 });
 
-test('a link opens at the failing request and explains the lost update', async ({ cluster, page }) => {
-  const { link, digest } = await failure(lostUpdate);
-  await cluster.open(new URL(link).hash);
-  await expect(cluster.role('region', 'Failure')).toContainText('the cart holds only milk');
-  await expect(cluster.role('region', 'Failure')).toContainText('after request #5');
-  await expect(cluster.role('region', 'Probable lost update').getByRole('listitem')).toHaveText([
-    'laptop read no value (#1).',
-    'phone wrote ‘tea’ (#2), which that read did not include.',
-    'laptop wrote ‘milk’ (#3), which replaced #2.',
-  ]);
-  await expect(rows(cluster)).toHaveText([
-    /laptop get/,
-    /phone put ‘tea’/,
-    /replacing #2 without having read it/,
-    /Read ‘milk’ from #3/,
-  ]);
-  await expect(cluster.role('button', '#5')).toHaveAttribute('aria-pressed', 'true');
-  await expect(cluster.controls).not.toContainText('differs');
-  await expectAccessible(page);
+test(
+  'a link opens at the failing request and explains the lost update',
+  { tag: '@long' },
+  async ({ cluster, page }) => {
+    const { link, digest } = await failure(lostUpdate);
+    await cluster.open(new URL(link).hash);
+    await expect(cluster.role('region', 'Failure')).toContainText('the cart holds only milk');
+    await expect(cluster.role('region', 'Failure')).toContainText('after request #5');
+    await expect(cluster.role('region', 'Probable lost update').getByRole('listitem')).toHaveText([
+      'laptop read no value (#1).',
+      'phone wrote ‘tea’ (#2), which that read did not include.',
+      'laptop wrote ‘milk’ (#3), which replaced #2.',
+    ]);
+    await expect(rows(cluster)).toHaveText([
+      /laptop get/,
+      /phone put ‘tea’/,
+      /replacing #2 without having read it/,
+      /Read ‘milk’ from #3/,
+    ]);
+    await expect(cluster.role('button', '#5')).toHaveAttribute('aria-pressed', 'true');
+    await expect(cluster.controls).not.toContainText('differs');
+    await expectAccessible(page);
 
-  await cluster.click('#3');
-  await expect(cluster.controls).toContainText('Request #3 in the cluster');
-  await expect(cluster.controls.locator('.request-diagram')).toContainText('replicate');
-  await expect(page.locator('[data-actor]').first()).toHaveText('laptop');
-  await cluster.choose('Key', '"theme"');
-  await expect(rows(cluster)).toHaveText([/phone put ‘dark’/]);
-  await cluster.click('request #5');
-  await expect(rows(cluster)).toHaveCount(4);
-  expect(await cluster.total('Keys')).toBe(2);
-  expect(await cluster.digest()).toBe(digest);
+    await cluster.click('#3');
+    await expect(cluster.controls).toContainText('Request #3 in the cluster');
+    await expect(cluster.controls.locator('.request-diagram')).toContainText('replicate');
+    await expect(page.locator('[data-actor]').first()).toHaveText('laptop');
+    await cluster.choose('Key', '"theme"');
+    await expect(rows(cluster)).toHaveText([/phone put ‘dark’/]);
+    await cluster.click('request #5');
+    await expect(rows(cluster)).toHaveCount(4);
+    expect(await cluster.total('Keys')).toBe(2);
+    expect(await cluster.digest()).toBe(digest);
 
-  await cluster.tab('Test');
-  await cluster.paste(runLink({ nodes: 3 }));
-  await expect(cluster.role('tab', 'Test')).toBeHidden();
-  await expect(cluster.table).toBeVisible();
-});
+    await cluster.tab('Test');
+    await cluster.paste(runLink({ nodes: 3 }));
+    await expect(cluster.role('tab', 'Test')).toBeHidden();
+    await expect(cluster.table).toBeVisible();
+  },
+);
 
 test(
   'an expired lease is shown as such, beside the other keys that are followed',

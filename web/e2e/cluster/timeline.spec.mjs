@@ -4,7 +4,7 @@ import { expect, test } from '../support/cluster.mjs';
 import { expectLegible } from '../support/legible.mjs';
 import { expectDrawn, expectTruthful } from '../support/truth.mjs';
 
-test('acting in the past starts a branch and keeps the original', async ({ cluster }) => {
+test('acting in the past starts a branch and keeps the original', { tag: '@long' }, async ({ cluster }) => {
   await cluster.open({ rate: 20, seconds: 4 });
   await cluster.click('Crash node-3');
   await cluster.click('Step');

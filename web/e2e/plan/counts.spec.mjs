@@ -25,7 +25,7 @@ const haproxy = (nodes) =>
 const twemproxy = (nodes) =>
   `a:\n hash: md5\n distribution: ketama\n servers:\n${lines(nodes, (n, w) => ` - ${n}:${w}`)}`;
 
-test('each node holds the keys that the real system gave it', async ({ plan }) => {
+test('each node holds the keys that the real system gave it', { tag: '@long' }, async ({ plan }) => {
   await plan.open();
   await plan.use(file('keys.txt', vector('keys')));
   for (const [name, config] of [

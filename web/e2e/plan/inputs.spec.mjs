@@ -68,7 +68,7 @@ test('a config file may be UTF-16 or long, but not oversized', { tag: '@long' },
   await expect(plan.text).toHaveAttribute('placeholder', /30,002 lines/);
 });
 
-test('names stay text in the page and in exports', async ({ plan }) => {
+test('names stay text in the page and in exports', { tag: ['@long', '@ci'] }, async ({ plan }) => {
   await plan.use(file('keys.csv', 'key,requests\n=1+1,90\nplain,1\n'));
   await plan.text.fill('["<b>old</b>"]');
   await plan.addNode('@new');

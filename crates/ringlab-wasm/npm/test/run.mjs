@@ -14,6 +14,7 @@ import { rings } from './rings.mjs';
 import { planning } from './plan.mjs';
 import { store } from './store.mjs';
 import { testing } from './testing.mjs';
+import { nightly } from './tier.mjs';
 import { tutorial } from './tutorial.mjs';
 import { node, packed } from './workspace.mjs';
 
@@ -31,7 +32,7 @@ recovery(apart);
 warnings(apart);
 planning(apart);
 testing(apart);
-tutorial(await install('tutorial'));
+if (nightly) tutorial(await install('tutorial'));
 
 const plain = await install('node', 'consumers/node');
 check('Node, import', async () => isExpected(await node(plain, 'main.mjs')));
