@@ -83,7 +83,7 @@ export function warnIgnored(caller, what, advice) {
  */
 export function checkArguments(caller, given, count, form) {
   if (given[count] === undefined || Array.isArray(given[2])) return;
-  warnIgnored(caller, `argument ${count + 1}`, `Use \`${form}\`.`);
+  warnIgnored(caller, `the ${typeof given[count]} in argument ${count + 1}`, `Use \`${form}\`.`);
 }
 
 /**

@@ -53,6 +53,7 @@ export function rings(folder) {
         ['remove(a).remove(b)', () => subject.remove('a', 'b')],
         ['(key, n)', () => subject.primary('k', 2)],
       ]),
+      ['the object in argument 2', () => ring.clone().add('e', { weight: 3 })],
       ['{ nodes, virtualNodes }', () => new HashRing(['a'], 'md5')],
       ['[...a, ...b]', () => Keyspace.from(['a'], ['b'])],
       ['replicas', () => Keyspace.from(['a']).counts(ring, 3)],
