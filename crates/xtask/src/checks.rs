@@ -224,6 +224,9 @@ fn consumer_script(
     let mut command = node::script(checkout, profile, script)?;
     node::consumers(checkout)?;
     command.env("CHROME", browser::chromium(checkout)?);
+    // The later tiers keep the full browser, for its back/forward cache.
+    let shell = browser::headless_shell(checkout).filter(|_| checkout.tier() == Tier::Ci);
+    command.envs(shell.map(|shell| ("CHROME", shell)));
     Ok(command)
 }
 
