@@ -77,6 +77,8 @@ async function prepare({ count, bytes, modules }) {
  */
 async function visit(page, store) {
   await page.goto('http://localhost/');
+  // The previous page shares this heap, and its garbage would be collected during the measurement.
+  await page.requestGC();
   return page.evaluateHandle(prepare, { ...store, modules: MODULES });
 }
 
