@@ -45,7 +45,6 @@ function sectionsOf(page) {
       const runs = (start) => steps.some(({ code }) => code.startsWith(start));
       return {
         name: `${page}: ${/^#+ (.*)/.exec(text)[1]}`,
-        text,
         steps,
         needsRust: runs('cargo ') || runs('trunk '),
         needsClone: runs('cargo xtask ') || runs('trunk '),
@@ -125,13 +124,13 @@ function rustProject() {
 }
 
 /** Takes the steps of a section. A server runs until the next shell command needs its terminal. */
-async function follow({ text, steps }, user) {
+async function follow({ steps }, user) {
   let server;
   const stopServer = () => server?.isRunning() && server.stop();
   try {
     for (const { language, code } of steps) {
       if (language === 'js') {
-        runJavaScript(user, code, text);
+        runJavaScript(user, code);
       } else if (language === 'rust') {
         writeFileSync(join(user.folder, 'src/main.rs'), code);
         assert.notEqual(user.ok(['cargo', 'run', '--quiet']), '');
@@ -153,21 +152,13 @@ async function follow({ text, steps }, user) {
   }
 }
 
-/** Runs a block under the name that its first line gives. It must fail if the section's `text` says so. */
-function runJavaScript(user, code, text) {
-  const name = /^\/\/ (\S+\.mjs)\n/.exec(code)?.[1] ?? 'example.mjs';
-  writeFileSync(join(user.folder, name), code);
-  if (text.includes(`\`node ${name}\` fails`)) {
-    const { status, stderr } = user.run(['node', name]);
-    assert.equal(status, 1, stderr);
-    assert.match(stderr, /Seed \d+ failed.*http:\/\/127\.0\.0\.1:8080\/#/s);
-  } else {
-    const output = user.ok(['node', name]);
-    assert.notEqual(output, '');
-    // A comment after `console.log` gives its output.
-    const expected = Array.from(code.matchAll(/console\.log\(.*\); +\/\/ (.*)$/gm), ([, line]) => line);
-    if (expected.length > 0) assert.deepEqual(output.split('\n'), expected);
-  }
+function runJavaScript(user, code) {
+  writeFileSync(join(user.folder, 'example.mjs'), code);
+  const output = user.ok(['node', 'example.mjs']);
+  assert.notEqual(output, '');
+  // A comment after `console.log` gives its output.
+  const expected = Array.from(code.matchAll(/console\.log\(.*\); +\/\/ (.*)$/gm), ([, line]) => line);
+  if (expected.length > 0) assert.deepEqual(output.split('\n'), expected);
 }
 
 /** Waits for a page, which the server may have to build first. */
