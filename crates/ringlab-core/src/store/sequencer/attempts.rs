@@ -93,7 +93,8 @@ impl Attempt {
         !matches!(self.step, Step::Read | Step::ReadUnconfirmed)
     }
 
-    /// Returns whether a round has started. Until then, [`Sequencer::try_admit`] can admit a write.
+    /// Returns whether the request has been sent at least once. If so, it may need the key to itself, so
+    /// admit it with [`Sequencer::admit_attempt`] rather than [`Sequencer::try_admit`].
     #[must_use]
     pub const fn has_started(&self) -> bool {
         self.rounds > 0

@@ -193,7 +193,8 @@ fn a_watch_reads_again_when_its_key_is_transferred() {
     assert!(reads.iter().all(|call| !call.read().unwrap().is_change));
 }
 
-/// After a timeout on its own disk, a coordinator lets another replica assign the dots.
+/// After its own disk has timed out, a coordinator has another replica store each put first. It then
+/// cannot see the other puts in flight, so they must take turns or they would become siblings.
 #[test]
 fn racing_puts_overwrite_each_other_after_a_stall() {
     let trial = three_nodes();
