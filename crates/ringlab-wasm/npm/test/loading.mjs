@@ -28,7 +28,7 @@ export function loading(folder) {
     const expected = MODULES.flatMap((name) => [`${name}.wasm`, `embedded/${name}.js`]).map((file) =>
       join(installed, 'dist', file),
     );
-    assert.deepEqual(large.filter((file) => !file.endsWith('.txt')).sort(), expected.sort());
+    assert.deepEqual(large.filter((file) => !/\.(txt|md|png|gif|svg)$/.test(file)).sort(), expected.sort());
   });
 
   if (!testProfile) {
