@@ -15,7 +15,9 @@ export async function report() {
       console.log(`ok      ${name}`);
     } catch (error) {
       failed += 1;
-      console.log(`FAILED  ${name}\n${error.stack ?? error}`);
+      // xtask repeats the first line at the end of its output.
+      const cause = String(error).replace(/\s+/g, ' ').slice(0, 400);
+      console.log(`test ${name} ... FAILED: ${cause}\n${error.stack ?? error}`);
     }
   }
   const verdict = failed === 0 ? 'ok' : 'FAILED';
