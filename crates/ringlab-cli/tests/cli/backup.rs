@@ -1,7 +1,7 @@
 //! `export` and `import`.
 
-use std::io::{BufRead, BufReader, Write};
-use std::net::TcpListener;
+use std::io::{BufRead, BufReader, Read, Write};
+use std::net::{TcpListener, TcpStream};
 use std::{fs, thread};
 
 use crate::support::{Server, binary, files};
@@ -264,4 +264,32 @@ fn an_import_of_missing_keys_can_be_repeated_with_the_limit_that_it_asked_for() 
         server.ok(&import);
         assert_eq!(server.contents()["cart"], ["a", "milk"]);
     }
+}
+
+#[test]
+fn an_import_of_missing_keys_removes_a_record_that_it_stored_in_part() {
+    let server = Server::start(&[]);
+    let address = server.url.trim_start_matches("http://");
+    let mut request = TcpStream::connect(address).unwrap();
+    write!(
+        request,
+        "POST /v1/admin/import?missing_only=true HTTP/1.1\r\nHost: {address}\r\n\
+         Content-Type: application/x-ndjson\r\nContent-Length: {}\r\n\
+         Expect: 100-continue\r\nConnection: close\r\n\r\n",
+        RECORD.len()
+    )
+    .unwrap();
+    // Once the server asks for the body, the import has read the limits. So the record passes
+    // its check, and only the write of the second sibling fails.
+    request.peek(&mut [0]).unwrap();
+    server.ok(&["settings", "siblings-max=1"]);
+    request.write_all(RECORD.as_bytes()).unwrap();
+    let mut response = String::new();
+    request.read_to_string(&mut response).unwrap();
+    assert!(response.contains(r#""may_be_stored":true"#), "{response}");
+
+    server.ok(&["settings", "siblings-max=2"]);
+    fs::write(server.path("backup"), RECORD).unwrap();
+    server.ok(&["import", "backup", "--missing-only"]);
+    assert_eq!(server.contents()["cart"], ["a", "b"]);
 }
