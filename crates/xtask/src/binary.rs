@@ -65,8 +65,7 @@ pub(crate) fn contains_glibc(target: &str) -> bool {
 
 fn trained(checkout: &Checkout, site: &Path) -> Result<PathBuf, Failure> {
     services::install(checkout)?;
-    // The dashboard's files are rewritten on every run. Embedding them in the instrumented binary
-    // would make every run repeat the training and both builds.
+    // With the dashboard in the instrumented binary, a change to the page would repeat the training.
     let placeholder = checkout.path("target/trained/placeholder");
     if !placeholder.exists() {
         files::write(&placeholder.join("index.html"), "<head></head>")?;

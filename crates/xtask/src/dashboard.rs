@@ -9,7 +9,16 @@ use std::thread;
 use crate::checkout::Checkout;
 use crate::process::{self, Failure};
 use crate::profile::{Profile, WASM_DEV};
-use crate::{browser, cpu_time, node, remap, tools, trunk};
+use crate::{browser, cpu_time, files, node, remap, stamp, tools, trunk};
+
+/// What the release build depends on, besides the compiled modules and the folder `web`.
+const RELEASE_INPUTS: [&str; 5] = [
+    "Trunk.toml",
+    "crates/ringlab-sim/data",
+    "crates/xtask/src/dashboard.rs",
+    "index.html",
+    "package-lock.json",
+];
 
 /// Returns the directory of a build, relative to the repository.
 pub(crate) fn directory(profile: Profile) -> &'static str {
@@ -19,7 +28,7 @@ pub(crate) fn directory(profile: Profile) -> &'static str {
     }
 }
 
-/// Builds the dashboard, at most once per process: each build reruns wasm-bindgen and wasm-opt.
+/// Builds the dashboard, at most once per process.
 pub(crate) fn build(checkout: &Checkout, profile: Profile) -> Result<(), Failure> {
     static BUILT: Mutex<Vec<Profile>> = Mutex::new(Vec::new());
     let mut built = BUILT.lock().expect("no build has panicked");
@@ -29,21 +38,43 @@ pub(crate) fn build(checkout: &Checkout, profile: Profile) -> Result<(), Failure
     node::packages(checkout)?;
     // Looking for the browser first reports a missing one before the long build.
     browser::chromium(checkout)?;
-    let folder = directory(profile);
     match profile {
-        Profile::Test => assemble(checkout, folder)?,
-        Profile::Release => {
-            let checkout = checkout.with_rustflags(&remap::flags(checkout)?);
-            // This links the app and the workers in parallel. Trunk would link them in turn.
-            compile(&checkout, "web")?;
-            process::run(trunk_build(&checkout, folder)?.arg("--release"))?;
+        Profile::Test => {
+            assemble(checkout, directory(profile))?;
+            finish(checkout, profile)?;
         }
+        Profile::Release => build_release(checkout)?,
     }
-    process::run(checkout.command("node").args(["web/manifest.mjs", folder]))?;
-    prerender(checkout, profile)?;
-    compress(checkout, profile)?;
     built.push(profile);
     Ok(())
+}
+
+/// Keeps the last build if it is current. Trunk would rerun wasm-opt for minutes, and Cargo would
+/// then link the binary that embeds the files again.
+fn build_release(checkout: &Checkout) -> Result<(), Failure> {
+    let checkout = &checkout.with_rustflags(&remap::flags(checkout)?);
+    // This links the app and the workers in parallel. Trunk would link them in turn.
+    compile(checkout, "web")?;
+    let modules = checkout.path(&format!("target/{}/web", tools::WASM_TARGET));
+    let mut inputs = files::list(&modules)?;
+    inputs.retain(|path| path.extension() == Some("wasm".as_ref()));
+    let web = files::list(&checkout.path("web"))?;
+    inputs.extend(web.into_iter().filter(|path| !path.ends_with("e2e")));
+    inputs.extend(RELEASE_INPUTS.map(|path| checkout.path(path)));
+    let folder = directory(Profile::Release);
+    let (stamp, output) = (modules.join("dist.stamp"), checkout.path(folder));
+    stamp::build_if_changed(&stamp, &inputs, &output, || {
+        process::run(trunk_build(checkout, folder)?.arg("--release"))?;
+        finish(checkout, Profile::Release)
+    })
+}
+
+/// Adds what Trunk does not: the manifest, the first screen and the compressed files.
+fn finish(checkout: &Checkout, profile: Profile) -> Result<(), Failure> {
+    let args = ["web/manifest.mjs", directory(profile)];
+    process::run(checkout.command("node").args(args))?;
+    prerender(checkout, profile)?;
+    compress(checkout, profile)
 }
 
 /// Checks that the test build has the same files, byte for byte, with Trunk and without it.

@@ -1,6 +1,6 @@
 //! File operations whose errors name the path.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 use crate::process::Failure;
@@ -17,6 +17,15 @@ pub(crate) fn write(path: &Path, contents: &str) -> Result<(), Failure> {
         .map_err(failed(path))
 }
 
+/// Returns the paths in `folder`, sorted.
+pub(crate) fn list(folder: &Path) -> Result<Vec<PathBuf>, Failure> {
+    let mut paths: Vec<PathBuf> = fs::read_dir(folder)
+        .and_then(|entries| entries.map(|entry| Ok(entry?.path())).collect())
+        .map_err(failed(folder))?;
+    paths.sort();
+    Ok(paths)
+}
+
 /// Copies a file or a whole directory into `folder`, creating `folder` if necessary.
 pub(crate) fn copy_into(source: &Path, folder: &Path) -> Result<(), Failure> {
     fs::create_dir_all(folder).map_err(failed(folder))?;
@@ -24,8 +33,8 @@ pub(crate) fn copy_into(source: &Path, folder: &Path) -> Result<(), Failure> {
     if !source.is_dir() {
         return fs::copy(source, copy).map(drop).map_err(failed(source));
     }
-    for entry in fs::read_dir(source).map_err(failed(source))? {
-        copy_into(&entry.map_err(failed(source))?.path(), &copy)?;
+    for child in list(source)? {
+        copy_into(&child, &copy)?;
     }
     Ok(())
 }

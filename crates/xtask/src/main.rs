@@ -30,6 +30,7 @@ mod semver;
 mod serve;
 mod services;
 mod sim;
+mod stamp;
 mod steps;
 mod tally;
 mod tidy;
