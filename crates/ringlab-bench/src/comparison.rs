@@ -3,7 +3,7 @@
 //! SUPSI-DTI-ISIN/java-consistent-hashing-algorithms.
 //!
 //! Measures memory, balance before and after resizing, monotonicity, and lookup, build and resize
-//! times. Writes the results to `docs/comparison.md`, with plots and a CSV file.
+//! times. Writes the results to `docs/choosing.md`, with plots and a CSV file.
 
 mod contender;
 mod exact;
@@ -17,9 +17,7 @@ mod timed;
 #[cfg(test)]
 mod tests;
 
-use std::fs;
-
-use cpu_time::ThreadTime;
+use std::{fs, io};
 
 use crate::options::Options;
 use crate::ring::key_set::KeySet;
@@ -41,8 +39,6 @@ struct Comparison {
     rows: Vec<Row>,
     /// The CPU model.
     machine: String,
-    /// Total CPU time of the run.
-    seconds: f64,
 }
 
 impl Comparison {
@@ -52,9 +48,10 @@ impl Comparison {
     }
 }
 
-/// Runs the comparison, prints the page, and writes it, its plots and its data to the docs directory.
+/// Runs the comparison, prints the results, and writes them with their plots and data to the docs directory.
 pub(crate) fn run(options: &Options) -> Result<(), String> {
-    let start = ThreadTime::now();
+    let path = options.docs.join("choosing.md");
+    let page_failed = |error: io::Error| format!("{}: {error}", path.display());
     let key_set = KeySet::new();
     let mut rows = Vec::new();
     for nodes in SIZES {
@@ -71,17 +68,19 @@ pub(crate) fn run(options: &Options) -> Result<(), String> {
     let comparison = Comparison {
         rows,
         machine: machine(),
-        seconds: start.elapsed().as_secs_f64(),
     };
-    let page = page::page(&comparison);
-    print!("{page}");
+    print!("{}", page::page("", &comparison));
 
     let plots = options.docs.join(plot::FOLDER);
-    let with_path = |error: std::io::Error| format!("{}: {error}", plots.display());
+    let with_path = |error: io::Error| format!("{}: {error}", plots.display());
     fs::create_dir_all(&plots).map_err(with_path)?;
     plot::write(&comparison, &plots)?;
     fs::write(plots.join(page::CSV_FILE), page::csv(&comparison)).map_err(with_path)?;
-    fs::write(options.docs.join("comparison.md"), page).map_err(with_path)
+    let old = match fs::read_to_string(&path) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => String::new(),
+        read => read.map_err(page_failed)?,
+    };
+    fs::write(&path, page::page(&old, &comparison)).map_err(page_failed)
 }
 
 /// Returns the CPU model on Linux, or the architecture elsewhere.

@@ -7,7 +7,7 @@ use super::subject::{Change, Subject, resizing};
 /// Fractions of the nodes that are removed and then restored.
 pub(super) const REMOVED_FRACTIONS: [f64; 3] = [0.1, 0.3, 0.5];
 /// Number of keys tracked across membership changes.
-pub(super) const TRACKED_KEYS: usize = 100_000;
+const TRACKED_KEYS: usize = 100_000;
 
 /// Deterministic results for one placement at one node count.
 #[derive(Clone, Debug, PartialEq)]

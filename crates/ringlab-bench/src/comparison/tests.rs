@@ -179,10 +179,11 @@ fn page_and_plots_cover_all_placements() {
     let comparison = Comparison {
         rows,
         machine: "a machine".to_owned(),
-        seconds: 1.0,
     };
-    let page = page::page(&comparison);
-    for contender in Contender::all() {
+    let page = page::page("Advice.\n\n", &comparison);
+    assert!(page.starts_with("Advice.\n\n### Results\n"));
+    assert_eq!(page::page(&page, &comparison), page);
+    for contender in Contender::general_purpose() {
         let rows = page
             .lines()
             .filter(|line| line.starts_with(&format!("| {contender} |")));
