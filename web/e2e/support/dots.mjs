@@ -16,12 +16,17 @@ export const DOTS = 600;
  */
 export function dots(figure, layer, look) {
   const looks = look ? `[data-look=${look}]` : ':not([data-look=vacated], [data-look=reserved])';
-  return figure.locator(`[data-layer=${layer}-dots] > ${looks} path`).evaluateAll((paths) =>
-    paths.flatMap((path) => {
-      const { left, top } = path.ownerSVGElement.getBoundingClientRect();
-      const starts = [...path.getAttribute('d').matchAll(/M([\d.]+) ([\d.]+)/g)];
-      return starts.map(([, x, y]) => [left + Number(x), top + Number(y)]);
-    }),
+  // A locator would find the paths in one task and read them in another, by when a frame may have removed some.
+  return figure.evaluateAll(
+    (roots, selector) =>
+      roots
+        .flatMap((root) => [...root.querySelectorAll(selector)])
+        .flatMap((path) => {
+          const { left, top } = path.ownerSVGElement.getBoundingClientRect();
+          const starts = [...path.getAttribute('d').matchAll(/M([\d.]+) ([\d.]+)/g)];
+          return starts.map(([, x, y]) => [left + Number(x), top + Number(y)]);
+        }),
+    `[data-layer=${layer}-dots] > ${looks} path`,
   );
 }
 
@@ -33,18 +38,22 @@ export function dots(figure, layer, look) {
  * @param {'column' | 'copy'} [layer] The primaries, or the other copies.
  */
 export async function inColumn(figure, name, look, layer = 'column') {
-  const badges = await figure.locator('[data-node] circle:last-of-type').evaluateAll((circles) =>
-    circles.map((circle) => {
-      const { x, width } = circle.getBoundingClientRect();
-      return { node: circle.closest('[data-node]').dataset.node, middle: x + width / 2 };
-    }),
+  const badges = await figure.evaluateAll((roots) =>
+    roots
+      .flatMap((root) => [...root.querySelectorAll('[data-node] circle:last-of-type')])
+      .map((circle) => {
+        const { x, width } = circle.getBoundingClientRect();
+        return { node: circle.closest('[data-node]').dataset.node, middle: x + width / 2 };
+      }),
   );
   // Narrow columns have a count each, but not a badge.
-  const counts = await figure.locator('[data-count]').evaluateAll((texts) =>
-    texts.map((text) => {
-      const { x, width } = text.getBoundingClientRect();
-      return { node: text.dataset.count, middle: x + width / 2 };
-    }),
+  const counts = await figure.evaluateAll((roots) =>
+    roots
+      .flatMap((root) => [...root.querySelectorAll('[data-count]')])
+      .map((text) => {
+        const { x, width } = text.getBoundingClientRect();
+        return { node: text.dataset.count, middle: x + width / 2 };
+      }),
   );
   const columns = counts.length > badges.length ? counts : badges;
   const nearest = (x) => columns.toSorted((a, b) => Math.abs(a.middle - x) - Math.abs(b.middle - x))[0].node;
