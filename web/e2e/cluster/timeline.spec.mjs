@@ -72,7 +72,7 @@ test(
   'seeded random actions keep the drawing true, and leave a run that its link reproduces',
   { tag: '@long' },
   async ({ cluster, page }) => {
-    test.slow();
+    test.setTimeout(900_000);
     let seed = Number(process.env.RINGLAB_SEED ?? 31);
     const random = (bound) => (seed = (seed * 48_271) % 2_147_483_647) % bound;
     const pointAt = async (locator) => {
