@@ -28,7 +28,7 @@ pub(crate) enum Benchmark {
     Ring,
     /// The speed and balance of every placement.
     Placement,
-    /// The survey that generates the results in `docs/choosing.md`.
+    /// Compares the placement algorithms, and writes the results to `docs/choosing.md`.
     Comparison,
     /// Loading and counting millions of keys.
     Keyspace,

@@ -69,7 +69,8 @@ fn build_release(checkout: &Checkout) -> Result<(), Failure> {
     })
 }
 
-/// Adds what Trunk does not: the manifest, the first screen and the compressed files.
+/// Post-processes a built dashboard: runs `web/manifest.mjs`, prerenders the initial view into
+/// `index.html`, and writes Brotli copies of the files.
 fn finish(checkout: &Checkout, profile: Profile) -> Result<(), Failure> {
     let args = ["web/manifest.mjs", directory(profile)];
     process::run(checkout.command("node").args(args))?;

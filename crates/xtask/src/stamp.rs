@@ -1,4 +1,5 @@
-//! Skips a build whose inputs and output are as it last left them.
+//! Skips a build if neither its inputs nor its output have changed since it last ran.
+//! A stamp file stores their hash between runs.
 
 use std::fs;
 use std::hash::{DefaultHasher, Hash, Hasher};

@@ -1,4 +1,4 @@
-//! Renders the results that end `docs/choosing.md`, and their CSV file.
+//! Renders the Results section of `docs/choosing.md`, and a CSV file with all measurements.
 
 use std::fmt::Write as _;
 
@@ -14,7 +14,7 @@ pub(super) const TABLE_NODES: usize = 100;
 /// The file with every result, beside the plots.
 pub(super) const CSV_FILE: &str = "results.csv";
 
-/// The page is generated from this heading on.
+/// Starts the generated section. Each run replaces everything from here to the end of the page.
 const HEADING: &str = "### Results";
 
 const TABLE_HEADER: &str = "\
@@ -31,7 +31,7 @@ bytes_per_node,lookup_ns,build_us,resize_us,\
 lookup_vs_ring,build_vs_ring,resize_vs_ring
 ";
 
-/// Returns the page `old` with new results, and its other text unchanged.
+/// Returns the Markdown in `old` with its Results section replaced, or appended if it has none.
 pub(super) fn page(old: &str, comparison: &Comparison) -> String {
     let (prose, _) = old.split_once(HEADING).unwrap_or((old, ""));
     let mut page = prose.to_owned();
