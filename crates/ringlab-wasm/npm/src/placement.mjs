@@ -119,7 +119,7 @@ export class Placement extends Handle {
 
   reweight(name, weight) {
     attempt(() => this[RAW].reweight(nameOf(name), weightOf(weight)));
-    this.#history?.record(['reweight', name, weight]);
+    this.#history?.record(['reweight', name, weightOf(weight)]);
     return this;
   }
 
@@ -181,6 +181,7 @@ function specOf(node) {
   checkFields('a node', node, ['name', 'weight', 'id']);
   if (node?.zone) warnIgnored('Placement', "a node's `zone`", 'Use `HashRing`, which has zones.');
   const { name, weight = 1, id } = typeof node === 'string' ? { name: node } : node ?? {};
+  if (name === undefined) throw wrong('BAD_NAME', 'one node, as a string or as { name, weight }', node);
   return { name: nameOf(name), weight: weightOf(weight), id: idOf(id) };
 }
 
@@ -189,7 +190,15 @@ function nameOf(name) {
   return name;
 }
 
-const weightOf = (weight) => whole(weight, 'BAD_WEIGHT', 'the weight to be an unsigned 32-bit integer');
+/**
+ * Accepts an integer, also with a floating-point error. Rounding a real fraction would change the node's share.
+ * @param {unknown} weight
+ */
+function weightOf(weight) {
+  const isNearInteger = typeof weight === 'number' && Math.abs(weight - Math.round(weight)) < 1e-9;
+  const wanted = 'the weight to be an unsigned 32-bit integer (scale all weights by the same factor)';
+  return whole(isNearInteger ? Math.round(weight) : weight, 'BAD_WEIGHT', wanted);
+}
 
 // In the wasm 0 is none.
 function idOf(id) {

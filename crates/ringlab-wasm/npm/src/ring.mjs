@@ -306,6 +306,7 @@ class HotKeys {
 export function specOf(node) {
   checkFields('a node', node, ['name', 'weight', 'zone']);
   const { name, weight = 1, zone = '' } = typeof node === 'string' ? { name: node } : node ?? {};
+  if (name === undefined) throw wrong('BAD_NAME', 'one node, as a string or as { name, weight }', node);
   return {
     name: text(name, 'the node name'),
     weight: weightText(weight),

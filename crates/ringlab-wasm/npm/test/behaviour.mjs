@@ -163,7 +163,7 @@ function badInput({ HashRing, Keyspace, RingError, init }) {
     ['half a virtual node', () => new HashRing({ virtualNodes: 0.5 }), 'BAD_VIRTUAL_NODES', '0.5'],
     ['a size of a cache that is none', () => new HashRing({ cache: '9' }), 'BAD_OPTION', 'a string (9)'],
     ['half a node', () => keyspace.movedByModulo(1, 1.5), 'BAD_OPTION', '1.5'],
-    ['no name', () => ring.add({}), 'BAD_NAME', 'undefined'],
+    ['no name', () => ring.add({}), 'BAD_NAME', '{ name, weight }'],
     ['an empty name', () => ring.add(''), 'BAD_NAME'],
     ['a number as a key', () => ring.primary(7), 'BAD_KEY', 'a number (7)'],
     ['an array as a key', () => ring.primary(['k']), 'BAD_KEY', 'an object (Array)'],

@@ -287,7 +287,7 @@ function badInput(Placement) {
     ['an unknown node', () => placement.remove('c'), 'UNKNOWN_NODE', '"c"'],
     ['an unknown node, weighed', () => placement.reweight('c', 2), 'UNKNOWN_NODE', '"c"'],
     ['an empty name', () => placement.add(''), 'BAD_NAME'],
-    ['no name', () => placement.add({}), 'BAD_NAME', 'undefined'],
+    ['no name', () => placement.add({}), 'BAD_NAME', '{ name, weight }'],
     ['half a weight', () => placement.reweight('a', 0.5), 'BAD_WEIGHT', '0.5'],
     ['a negative weight', () => placement.add({ name: 'c', weight: -1 }), 'BAD_WEIGHT', '-1'],
     ['a weight where all weigh 1', () => new Placement('jump', [{ name: 'a', weight: 2 }]), 'BAD_WEIGHT', 'jump'],

@@ -38,6 +38,23 @@ export function rings(folder) {
       assert.throws(() => stored(weight), { code: 'BAD_WEIGHT', message: /scale/ });
   });
 
+  check('a placement takes a computed integer as a weight, and a fraction is told to scale', () => {
+    const placement = new Placement('partitions', ['a', { name: 'b', weight: 3 * 0.1 * 10 }]);
+    assert.deepEqual(restore(placement.reweight('a', 0.3 - 3 * 0.1)).nodes, [
+      { name: 'a', weight: 0 },
+      { name: 'b', weight: 3 },
+    ]);
+    assert.throws(() => placement.reweight('a', 1 / 3), { code: 'BAD_WEIGHT', message: /scale/ });
+  });
+
+  check("a node in another library's form is refused with the right form", () => {
+    for (const subject of [new HashRing(['a']), new Placement('hashring', ['a'])]) {
+      for (const node of [['b', 'c'], { 'b:11211': 2 }]) {
+        assert.throws(() => subject.add(node), { code: 'BAD_NAME', message: /one node.*\{ name, weight \}/ });
+      }
+    }
+  });
+
   check('an ignored argument or field warns with the right form', () => {
     const [ring, placement] = [new HashRing(['a', 'b']), new Placement('ring', ['a', 'b'])];
     assert.deepEqual(
