@@ -189,7 +189,9 @@ impl Driver {
             Job::Synced => {
                 self.syncing_since = None;
                 self.handle(Input::FinishSync);
-                self.reporter.finish_sync();
+                if self.syncing_since.is_none() {
+                    self.reporter.finish_sync();
+                }
             }
             Job::Inspect(inspect) => inspect(&self.node),
             Job::Stop => self.is_stopping = true,

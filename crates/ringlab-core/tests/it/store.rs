@@ -12,3 +12,4 @@ mod refill;
 mod repair;
 mod requests;
 mod rollback;
+mod upkeep;

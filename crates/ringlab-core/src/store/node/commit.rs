@@ -17,6 +17,7 @@ impl<D: Disk> Node<D> {
         let Some(replies) = self.replica.sync(out) else {
             return;
         };
+        self.recovery.include_checkpoint_in_commit();
         self.send_synced_replies(replies, out);
         self.with_recovery(out, |recovery, cx, out| {
             recovery.publish_checkpoint(cx, out)
@@ -35,6 +36,7 @@ impl<D: Disk> Node<D> {
     /// Starts a sync in the background if that is possible, and otherwise syncs at once.
     pub(super) fn start_sync(&mut self, out: &mut Outbox<'_>) {
         if self.replica.may_sync_in_background(out.now) {
+            self.recovery.include_checkpoint_in_commit();
             self.replica.start_sync(out);
         } else {
             self.sync(out);
@@ -42,8 +44,14 @@ impl<D: Disk> Node<D> {
     }
 
     pub(super) fn finish_sync(&mut self, out: &mut Outbox<'_>) {
-        if let Some(replies) = self.replica.finish_sync(out) {
-            self.send_synced_replies(replies, out);
+        let Some(replies) = self.replica.finish_sync(out) else {
+            return;
+        };
+        self.send_synced_replies(replies, out);
+        if !self.replica.is_syncing() {
+            self.with_recovery(out, |recovery, cx, out| {
+                recovery.publish_checkpoint(cx, out)
+            });
         }
     }
 

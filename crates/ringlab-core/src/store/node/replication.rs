@@ -177,10 +177,10 @@ impl<D: Disk> Node<D> {
     }
 
     /// Returns whether a dot may leave this node before its write is synced. A crash could then
-    /// erase it here, so the next run must use another actor. That is certain once the journal,
-    /// which holds the generation, is durable.
+    /// erase it here, so the next run must use another actor. That is certain once the generation
+    /// is durable.
     fn may_replicate_before_sync(&self) -> bool {
-        self.level >= Level::V3 && self.replica.is_journal_synced()
+        self.level >= Level::V3 && !self.replica.has_unsynced_state()
     }
 
     /// Makes the next dot's counter a timestamp under last-writer-wins, which ranks concurrent

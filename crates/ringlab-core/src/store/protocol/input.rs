@@ -57,11 +57,12 @@ pub enum Input {
         /// earlier one in effect.
         unix_time: Option<Duration>,
     },
-    /// Like [`Input::Sync`], but lets the node sync in the background if it only has records to
-    /// commit. It then emits [`Effect::SyncStarted`](super::Effect::SyncStarted). While one sync
+    /// Like [`Input::Sync`], but lets the node sync in the background if it only has ordinary
+    /// writes to commit. It then emits [`Effect::SyncStarted`](super::Effect::SyncStarted). While one sync
     /// runs, this input blocks like `Sync`.
     StartSync,
-    /// Makes the node wait for its background sync, and acknowledge the writes that it covers.
+    /// Makes the node wait for its background sync, and acknowledge the writes that it covers. If the
+    /// commit has a second file to sync, the node emits `SyncStarted` again.
     FinishSync,
     /// Several [requests](Self::Request), handled in order. Each has its own quorum and reply, but
     /// they share a timer for their deadline.

@@ -33,6 +33,8 @@ pub(super) struct Checkpoints {
     pub(super) gc_checks: u64,
     /// The latest checkpoint that is on disk. No other may be sent.
     durable: Option<Checkpoint>,
+    /// The latest checkpoint that the current commit covers.
+    committing: Option<Checkpoint>,
     /// The number of the replica's appends that the latest checkpoint covers.
     appends: u64,
     /// The earliest time for the next checkpoint.
@@ -115,13 +117,19 @@ impl Recovery {
         self.continue_verification(cx, out);
     }
 
-    /// Sends the latest checkpoint if the sync that has just finished made it durable.
+    /// Records that the current commit covers the latest checkpoint. Another may be taken before a
+    /// commit in the background ends.
+    pub(crate) fn include_checkpoint_in_commit(&mut self) {
+        self.checkpoints.committing = self.checkpoints.journaled.own.latest();
+    }
+
+    /// Sends the checkpoint that the finished commit has made durable, if there is one.
     pub(crate) fn publish_checkpoint(
         &mut self,
         cx: &mut Context<'_, impl Disk>,
         out: &mut Outbox<'_>,
     ) {
-        let latest = self.checkpoints.journaled.own.latest();
+        let latest = self.checkpoints.committing;
         if std::mem::replace(&mut self.checkpoints.durable, latest) != latest {
             self.update_witnesses(cx, out);
         }

@@ -171,6 +171,10 @@ impl<D: Disk> Replica<D> {
 
     /// Appends a journal entry and requests a sync.
     pub(crate) fn write_journal(&mut self, entry: &Entry, out: &mut Outbox<'_>) {
+        if matches!(entry, Entry::Checkpoint(_)) {
+            // A witness journals these even if all the writes are for other nodes' keys.
+            self.storage.engine_mut().postpone_idle();
+        }
         self.journal.write(entry);
         self.request_sync(out);
     }
@@ -197,9 +201,9 @@ impl<D: Disk> Replica<D> {
         append.0 < self.durable_appends
     }
 
-    /// Returns whether every journal entry is durable.
-    pub(crate) const fn is_journal_synced(&self) -> bool {
-        self.journal.buffered_bytes() == 0
+    /// Returns whether a change of the node's generation, layout or other state is not yet durable.
+    pub(crate) const fn has_unsynced_state(&self) -> bool {
+        self.journal.has_unsynced_state()
     }
 
     /// Returns whether the journal is too long or its hint ages are out of date.
@@ -384,7 +388,7 @@ impl<D: Disk> Replica<D> {
             // Memory cannot lose the end of a log, so it needs no watermarks.
             return engine.keep_up();
         }
-        Ok(self.write_watermarks(self.journal.watermark())?)
+        Ok(self.write_watermarks()?)
     }
 
     /// Schedules background work if the engine has deferred any.

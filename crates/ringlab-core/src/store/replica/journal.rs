@@ -64,6 +64,10 @@ pub(crate) struct Journal {
     unwritten_snapshot: Option<Vec<Entry>>,
     /// Where the last entry ends, not counting heartbeats. Losing those only makes hints look older.
     entries_end: u64,
+    /// Where the last entry about a hint ends.
+    hints_end: u64,
+    /// See [`Self::has_unsynced_state`].
+    has_unsynced_state: bool,
 }
 
 /// An error from opening or compacting the journal.
@@ -152,6 +156,8 @@ impl Journal {
             snapshot_bytes: 0,
             unwritten_snapshot: Some(state.entries()),
             entries_end: 0,
+            hints_end: 0,
+            has_unsynced_state: true,
         };
         ignore_full(journal.complete_recovery(disk))?;
         Ok(Some((journal, state)))
@@ -228,25 +234,62 @@ impl Journal {
         if !matches!(entry, Entry::Heartbeat(_)) {
             self.entries_end = self.log.bytes();
         }
+        match entry {
+            Entry::Checkpoint(CheckpointEntry::Own(_) | CheckpointEntry::Peer(..)) => {}
+            Entry::Hint(..) | Entry::HintRemoved(_) => self.hints_end = self.log.bytes(),
+            _ => self.has_unsynced_state = true,
+        }
     }
 
     /// Makes all buffered entries durable.
     pub(crate) fn sync(&mut self, disk: &mut impl Disk) -> Result<(), DiskError> {
         self.complete_recovery(disk)?;
-        self.log.sync(disk)
+        self.log.sync(disk)?;
+        self.has_unsynced_state = false;
+        Ok(())
     }
 
-    /// Returns how far the log must reach to hold every entry, including the buffered ones.
-    pub(crate) const fn watermark(&self) -> LogPosition {
+    /// Starts to make the entries before the offset `end` durable, without waiting for the disk.
+    pub(crate) fn start_sync(&mut self, disk: &mut impl Disk, end: u64) -> Result<(), DiskError> {
+        debug_assert!(
+            self.unwritten_snapshot.is_none(),
+            "no snapshot names this log"
+        );
+        self.log.start_sync(disk, end)
+    }
+
+    /// Waits for the background sync, if one is running.
+    pub(crate) fn finish_sync(&mut self, disk: &mut impl Disk) -> Result<(), DiskError> {
+        self.log.finish_sync(disk)
+    }
+
+    /// Returns whether a change of the node's own state, such as its generation, layout or settings, is
+    /// not yet durable. The checkpoints and hints that come with ordinary writes do not count.
+    pub(crate) const fn has_unsynced_state(&self) -> bool {
+        self.has_unsynced_state
+    }
+
+    /// Returns whether the addition or removal of a hint is not yet durable.
+    pub(crate) const fn has_unsynced_hints(&self) -> bool {
+        self.log.synced() < self.hints_end
+    }
+
+    /// Returns where the last entry ends, unless it is durable.
+    pub(crate) fn unsynced_end(&self) -> Option<u64> {
+        Some(self.entries_end).filter(|&end| end > self.log.synced())
+    }
+
+    /// Returns how far the log must reach to hold every durable entry.
+    pub(crate) fn watermark(&self) -> LogPosition {
         LogPosition {
             segment: self.number,
-            offset: self.entries_end,
+            offset: self.entries_end.min(self.log.synced()),
         }
     }
 
-    /// Returns whether the log holds anything that the snapshot lacks.
-    pub(crate) const fn has_entries(&self) -> bool {
-        self.entries_end > 0
+    /// Returns the length of the log, or 0 if it holds nothing that the snapshot lacks.
+    pub(crate) const fn entry_bytes(&self) -> u64 {
+        self.entries_end
     }
 
     /// Returns how much the next sync will write.
@@ -281,6 +324,7 @@ impl Journal {
         let snapshot_bytes = write_snapshot(disk, number, entries)?;
         *self = Self {
             snapshot_bytes,
+            has_unsynced_state: false,
             ..next
         };
         match disk.delete(&old_log) {
@@ -302,6 +346,8 @@ impl Journal {
             snapshot_bytes,
             unwritten_snapshot: None,
             entries_end: 0,
+            hints_end: 0,
+            has_unsynced_state: true,
         })
     }
 }

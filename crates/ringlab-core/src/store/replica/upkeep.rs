@@ -7,7 +7,6 @@ use crate::store::model::pair::Key;
 use crate::store::model::version::{Siblings, Version};
 use crate::store::protocol::TimerId;
 use crate::store::protocol::outbox::Outbox;
-use crate::store::storage::disk::log::LogPosition;
 use crate::store::storage::disk::{Disk, DiskError, ignore_full};
 use crate::time::Instant;
 
@@ -19,6 +18,8 @@ use super::watermarks::{WatermarkWriter, Watermarks};
 const TICK_INTERVAL: Duration = Duration::from_secs(1);
 /// The free space below which a replica that refuses puts also stores nothing on behalf of a read.
 const SPARE_BYTES_MIN: u64 = 1 << 20;
+/// The length up to which an idle node leaves its journal alone. A rewrite would free no disk block.
+const IDLE_JOURNAL_BYTES_MAX: u64 = 4 << 10;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Upkeep {
@@ -119,15 +120,15 @@ impl<D: Disk> Replica<D> {
         self.storage.engine_mut().admit(bytes)
     }
 
-    /// Records the synced end of the write-ahead log, and `journal`, up to which the journal is synced.
-    pub(super) fn write_watermarks(&mut self, journal: LogPosition) -> Result<(), DiskError> {
+    /// Records the synced ends of the write-ahead log and the journal.
+    pub(super) fn write_watermarks(&mut self) -> Result<(), DiskError> {
         let Some(upkeep) = &mut self.upkeep else {
             return Ok(());
         };
         let engine = self.storage.engine_mut();
         let marks = Watermarks {
             wal: engine.watermark(),
-            journal,
+            journal: self.journal.watermark(),
             is_sole_copy: upkeep.is_alone
                 && !self.damage.needs_resync()
                 && engine.identifies_files(),
@@ -150,16 +151,19 @@ impl<D: Disk> Replica<D> {
         let engine = self.storage.engine_mut();
         let was_active = engine.needs_tick();
         engine.tick();
-        let (is_active, is_busy) = (was_active || engine.needs_tick(), engine.is_busy());
+        let is_active = was_active || engine.needs_tick();
+        // A rewrite blocks the node for several syncs, and further writes would soon undo it.
+        let may_shrink = engine.is_idle() || engine.is_low_on_space() && !engine.is_busy();
         if self.state != DiskState::Healthy {
             return;
         }
         if is_active {
             self.schedule_work(out);
         }
-        if !is_busy {
+        if may_shrink {
+            let is_long = self.journal.entry_bytes() > IDLE_JOURNAL_BYTES_MAX;
             // With hints, the snapshot could be much larger than the log that it replaces.
-            self.shrink_metadata(self.hints.len() == 0, out);
+            self.shrink_metadata(is_long && self.hints.len() == 0, out);
         }
     }
 
@@ -169,7 +173,7 @@ impl<D: Disk> Replica<D> {
             return;
         };
         let has_space = !self.storage.engine().is_low_on_space() || self.hints.len() == 0;
-        upkeep.is_journal_due |= includes_journal && has_space && self.journal.has_entries();
+        upkeep.is_journal_due |= includes_journal && has_space && self.journal.entry_bytes() > 0;
         if upkeep.watermarks.shrink() || upkeep.is_journal_due {
             self.request_sync(out);
         }

@@ -123,11 +123,16 @@ impl Log {
 
     /// Appends the buffered records to the file without syncing.
     pub(crate) fn write_out(&mut self, disk: &mut impl Disk) -> Result<(), DiskError> {
-        if !self.pending.is_empty() {
+        self.write_out_to(disk, self.bytes())
+    }
+
+    fn write_out_to(&mut self, disk: &mut impl Disk, end: u64) -> Result<(), DiskError> {
+        if self.written < end {
+            let records = ..(end - self.written) as usize;
             self.create_file(disk)?;
-            disk.append(&self.name, &self.pending)?;
-            self.written += self.pending.len() as u64;
-            self.pending.clear();
+            disk.append(&self.name, &self.pending[records])?;
+            self.written = end;
+            self.pending.drain(records);
         }
         Ok(())
     }
@@ -144,9 +149,10 @@ impl Log {
         ignore_full(disk.preallocate(&self.name, self.preallocated))
     }
 
-    /// Starts to make all records durable, without waiting for the disk.
-    pub(crate) fn start_sync(&mut self, disk: &mut impl Disk) -> Result<(), DiskError> {
-        self.write_out(disk)?;
+    /// Starts to make the records before the offset `end` durable, without waiting for the disk. Later
+    /// records stay in the buffer.
+    pub(crate) fn start_sync(&mut self, disk: &mut impl Disk, end: u64) -> Result<(), DiskError> {
+        self.write_out_to(disk, end)?;
         disk.start_sync(&self.name)?;
         self.syncing = Some(self.written);
         Ok(())

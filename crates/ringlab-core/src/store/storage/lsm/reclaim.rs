@@ -2,7 +2,9 @@
 //!
 //! Size-tiered compaction alone never revisits a large table, whatever becomes of its records.
 //! Reclaiming one dead byte in `n` rewrites `n` live ones, so a busy engine tolerates more dead bytes
-//! than an idle one, and none tolerates more than it has room for.
+//! than an idle one, and none tolerates more than it has room for. Between the two is a *trickle* of
+//! writes. It is treated like idleness, except that small gains wait, because each job makes requests
+//! wait for several syncs.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -24,6 +26,10 @@ const MEMORY_DEAD_BYTES_MIN: u64 = 512 << 10;
 const MEMORY_CHECK_BYTES: u64 = 32 << 10;
 /// Up to the memtable size divided by this, dead bytes and the writes of one tick are negligible.
 const NEGLIGIBLE_PER_MEMTABLE: u64 = 1_024;
+/// Up to the memtable size divided by this, dead bytes wait until a trickle of writes has ended.
+const TRICKLE_DEAD_PER_MEMTABLE: u64 = 4;
+/// The number of ticks from the last write until an engine is idle.
+pub(super) const IDLE_TICKS: u32 = 8;
 /// Maximum doublings of the pause after a job ran out of space, which starts at one tick.
 const PAUSE_DOUBLINGS_MAX: u32 = 6;
 /// How many jobs in a row may run out of space before a requested compaction gives up.
@@ -34,6 +40,7 @@ pub(super) struct Reclaim {
     /// Bytes written since the last tick.
     written: u64,
     is_busy: bool,
+    ticks_until_idle: u32,
     /// See [`Lsm::set_in_memory`].
     is_in_memory: bool,
     /// See [`Lsm::set_bulk_loading`].
@@ -82,6 +89,10 @@ impl<D: Disk> Lsm<D> {
     pub(crate) fn tick(&mut self) {
         let written = std::mem::take(&mut self.reclaim.written);
         self.reclaim.is_busy = written > self.negligible_bytes();
+        if written > 0 {
+            self.postpone_idle();
+        }
+        self.reclaim.ticks_until_idle = self.reclaim.ticks_until_idle.saturating_sub(1);
         self.reclaim.pause = self.reclaim.pause.saturating_sub(1);
         self.measure_space();
         self.adjust_ballast();
@@ -126,7 +137,7 @@ impl<D: Disk> Lsm<D> {
         let reclaim = &self.reclaim;
         let is_waiting =
             reclaim.is_paused() || reclaim.request.is_some() || self.keys.borrow().has_lost_files();
-        reclaim.written > 0 || reclaim.is_busy || is_waiting || self.space.needs_tick()
+        reclaim.written > 0 || !self.is_idle() || is_waiting || self.space.needs_tick()
     }
 
     /// Tells the engine whether it is receiving a node's share of the data. Meanwhile it merges tables
@@ -140,6 +151,18 @@ impl<D: Disk> Lsm<D> {
     /// Returns whether the last tick saw more than a trickle of writes.
     pub(crate) const fn is_busy(&self) -> bool {
         self.reclaim.is_busy
+    }
+
+    /// Returns whether the node has written nothing for several ticks.
+    pub(crate) const fn is_idle(&self) -> bool {
+        !self.reclaim.is_busy && self.reclaim.ticks_until_idle == 0
+    }
+
+    /// Records that the node is still writing. An engine in memory has no syncs to avoid.
+    pub(crate) const fn postpone_idle(&mut self) {
+        if !self.is_in_memory() {
+            self.reclaim.ticks_until_idle = IDLE_TICKS;
+        }
     }
 
     /// Makes [`work`](super::StorageEngine::work) reclaim all bytes that are dead now, except in
@@ -214,8 +237,11 @@ impl<D: Disk> Lsm<D> {
         } else if self.reclaim.is_busy {
             // The minimum keeps a small store under heavy load from being rewritten all the time.
             (live / BUSY_LIVE_PER_DEAD).max(self.settings.memtable_bytes * LOG_SIZE_FACTOR_MAX)
-        } else {
+        } else if self.is_idle() {
             live / IDLE_LIVE_PER_DEAD
+        } else {
+            (live / IDLE_LIVE_PER_DEAD)
+                .max(self.settings.memtable_bytes / TRICKLE_DEAD_PER_MEMTABLE)
         };
         let least = (live / LOW_SPACE_LIVE_PER_DEAD).max(self.negligible_bytes());
         // Dead bytes must be reclaimed before they cause puts to be refused.

@@ -14,7 +14,7 @@ impl<D: Disk> Lsm<D> {
     pub(crate) fn start_sync(&mut self) -> Result<(), LsmError> {
         self.finish_sync()?;
         self.preallocate_log()?;
-        let started = self.log.start_sync(&mut self.disk);
+        let started = self.log.start_sync(&mut self.disk, self.log.bytes());
         self.stop_on_error(started.map_err(LsmError::from))?;
         self.syncing = Some((self.written, self.written_end));
         Ok(())

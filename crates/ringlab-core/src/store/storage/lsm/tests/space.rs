@@ -9,6 +9,7 @@ use proptest::prelude::*;
 use super::*;
 use crate::property::holds;
 use crate::store::storage::disk::replace_file;
+use crate::store::storage::lsm::reclaim::IDLE_TICKS;
 
 const KIB: u64 = 1 << 10;
 const SETTINGS: LsmSettings = LsmSettings {
@@ -137,7 +138,7 @@ fn commit(lsm: &mut Engine, number: u64, record: &Siblings) {
 }
 
 fn idle(lsm: &mut Engine) {
-    for _ in 0..4 {
+    for _ in 0..IDLE_TICKS + 2 {
         lsm.tick();
         settle(lsm);
     }
