@@ -5,10 +5,10 @@ use std::path::Path;
 use anyhow::Result;
 
 use crate::comparison::rates;
-use crate::load::{self, Workload};
+use crate::load::{self, System, Workload};
 use crate::options::Options;
 use crate::report::{Goal, Report};
-use crate::servers;
+use crate::servers::{self, Persistence, system};
 
 pub(crate) async fn run(baseline: &Path, options: &Options, report: &mut Report) -> Result<()> {
     let keys = options.keys;
@@ -17,17 +17,54 @@ pub(crate) async fn run(baseline: &Path, options: &Options, report: &mut Report)
         let old_data = tempfile::tempdir_in(&options.directory)?;
         let ours = servers::ringlab(&options.binary, nodes, our_data.path()).await?;
         let old = servers::ringlab(baseline, nodes, old_data.path()).await?;
-        let systems = [("this build", &ours.alone()), ("baseline", &old.alone())];
-        for (_, system) in systems {
-            load::fill_in_batches(system.endpoints[0], 0..keys).await?;
-        }
-        report.table(format!("Nodes: {nodes}, {keys} keys"));
-        let puts = rates(systems, Workload::Put, keys, options, report).await?;
-        let gets = rates(systems, Workload::Get, keys, options, report).await?;
-        for (name, [ours, old]) in [("put", puts), ("get", gets)] {
-            let name = format!("{name}, nodes: {nodes}: rate relative to the baseline");
-            report.target(name, Goal::AtLeast(1.0), ours / old);
-        }
+        let title = format!("Nodes: {nodes}, {keys} keys");
+        compare(
+            &title,
+            [ours.alone(), old.alone()],
+            keys,
+            0.97,
+            options,
+            report,
+        )
+        .await?;
+    }
+    let directory = tempfile::tempdir_in(&options.directory)?;
+    let valkey = servers::valkey(Persistence::Off, directory.path()).await?;
+    let ours = servers::gateway(&options.binary, &valkey, directory.path()).await?;
+    let old = servers::gateway(baseline, &valkey, directory.path()).await?;
+    let gateways = [&ours, &old].map(|gateway| system([gateway], [gateway, &valkey]));
+    let keys = options.few_keys();
+    compare(
+        &format!("Gateway, {keys} keys"),
+        gateways,
+        keys,
+        0.95,
+        options,
+        report,
+    )
+    .await
+}
+
+async fn compare(
+    title: &str,
+    [ours, old]: [System; 2],
+    keys: u64,
+    ratio_min: f64,
+    options: &Options,
+    report: &mut Report,
+) -> Result<()> {
+    let systems = [("this build", &ours), ("baseline", &old)];
+    for (_, system) in systems {
+        load::fill_in_batches(system.endpoints[0], 0..keys).await?;
+    }
+    report.table(title.to_owned());
+    for workload in [Workload::Put, Workload::Get] {
+        let [ours, old] = rates(systems, workload, keys, options, report).await?;
+        let name = format!(
+            "{title}, {}: rate relative to the baseline",
+            workload.name()
+        );
+        report.target(name, Goal::AtLeast(ratio_min), ours / old);
     }
     Ok(())
 }

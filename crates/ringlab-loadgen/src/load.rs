@@ -60,6 +60,10 @@ pub(crate) struct Measurement {
 }
 
 impl Measurement {
+    pub(crate) const fn requests(&self) -> usize {
+        self.latencies.len()
+    }
+
     /// Returns the successful requests per second.
     pub(crate) fn rate(&self) -> f64 {
         (self.latencies.len() - self.failures) as f64 / self.elapsed.as_secs_f64()
@@ -207,6 +211,37 @@ pub(crate) async fn over(
     let (before, start) = (Snapshot::take(&system.processes), Instant::now());
     activity.await?;
     stop.store(true, Ordering::Relaxed);
+    collect(tasks, system, &before, start).await
+}
+
+/// Sends about `rate` requests a second, at random times. Most connections are idle, so a stalled server
+/// delays as many requests as independent clients would send it.
+pub(crate) async fn paced(
+    system: &System,
+    workload: Workload,
+    keys: Range<u64>,
+    rate: f64,
+    duration: Duration,
+) -> Result<Measurement> {
+    let workers = connect(&system.endpoints, CONNECTIONS).await?;
+    let (before, start) = (Snapshot::take(&system.processes), Instant::now());
+    let mean_pause = Duration::from_secs_f64(CONNECTIONS as f64 / rate);
+    let mut tasks = JoinSet::new();
+    for mut worker in workers {
+        let keys = keys.clone();
+        tasks.spawn(async move {
+            loop {
+                let pause = mean_pause.mul_f64(-(1.0 - fastrand::f64()).ln());
+                if start.elapsed() + pause > duration {
+                    return Ok(worker);
+                }
+                tokio::time::sleep(pause).await;
+                worker
+                    .request(workload, || fastrand::u64(keys.clone()))
+                    .await?;
+            }
+        });
+    }
     collect(tasks, system, &before, start).await
 }
 

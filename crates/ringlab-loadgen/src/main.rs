@@ -7,6 +7,7 @@ mod processes;
 mod gateway;
 mod bulk;
 mod baseline;
+mod light;
 mod scale;
 mod growth;
 mod load;
@@ -81,7 +82,10 @@ async fn run(options: &Options, report: &mut Report) -> Result<()> {
     if options.selects("growth") {
         growth::run(options, report).await?;
     }
-    // Last, so that a missing twemproxy does not cost the other sections.
+    // Last, so that a missing strace or twemproxy does not cost the other sections.
+    if options.selects("light") {
+        light::run(options, report).await?;
+    }
     if options.selects("gateway") {
         gateway::run(options, report).await?;
     }

@@ -16,8 +16,9 @@ Sections (default: all but growth):
   processes Three processes against three etcd members, at 1% of --keys
   failure   Five processes before and after one is killed or frozen, at 1% of --keys
   batch     Batches of 100 puts against single puts and those of --baseline, at a tenth of --keys
-  baseline  Puts and gets against those of --baseline, at --keys
+  baseline  Puts and gets against those of --baseline, at --keys; on a gateway, at 1% of --keys
   import    `ringlab import` against that of --baseline, at a tenth of --keys
+  light     Gets beside five small puts a second, with syncs of 20 ms; also those of --baseline
   scale     Throughput and memory at a tenth of --keys and at --keys
   changes   Latency and failures during a join, a leave and repairs, at --keys
   growth    One node's restart, memory and ordered pages, at --keys and ten times as many
@@ -28,14 +29,15 @@ Options:
   --rounds COUNT  Measurements per throughput figure; the median is shown [default: 3]
   --minutes M     Stop after this long and report what was measured [default: 8]
   --binary FILE   The ringlab executable [default: a fresh release build]
-  --baseline FILE An older ringlab executable; the targets assume 0.3.0 [default: none]
+  --baseline FILE An older ringlab executable; the targets of batch and import assume 0.3.0,
+                  and those of baseline the last release [default: none]
   --dir DIR       Where data and server.json go; must be on a real disk [default: target/bench]
 
 etcd and valkey-server come from PATH, or else from conda-forge through micromamba.
-nutcracker (twemproxy) must be on PATH.
+strace and nutcracker (twemproxy) must be on PATH.
 ";
 
-const SECTIONS: [&str; 11] = [
+const SECTIONS: [&str; 12] = [
     "etcd",
     "valkey",
     "gateway",
@@ -44,6 +46,7 @@ const SECTIONS: [&str; 11] = [
     "batch",
     "baseline",
     "import",
+    "light",
     "scale",
     "changes",
     "growth",

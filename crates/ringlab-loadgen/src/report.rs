@@ -35,7 +35,7 @@ impl Report {
         let seconds = measurement.elapsed.as_secs_f64();
         let [cpu, switches] = measurement.cost();
         println!(
-            "| {name} | {rate:.0} | {p50:.1} | {p99:.1} | {max:.0} | {failed} | {seconds:.1} | {cpu:.1} | {switches:.2} |"
+            "| {name} | {rate:.0} | {p50:.2} | {p99:.2} | {max:.0} | {failed} | {seconds:.1} | {cpu:.1} | {switches:.2} |"
         );
         self.rows.push(json!({
             "table": self.title, "name": name, "rate": rate, "failed": failed, "seconds": seconds,
@@ -50,6 +50,13 @@ impl Report {
         println!("| {name} | {rate:.0} | | | | | {seconds:.1} | | |");
         let row = json!({ "table": self.title, "name": name, "rate": rate, "seconds": seconds });
         self.rows.push(row);
+    }
+
+    /// Adds a row for a figure that has no column.
+    pub(crate) fn figure(&mut self, name: &str, value: f64) {
+        println!("| {name}: {value:.1} | | | | | | | | |");
+        self.rows
+            .push(json!({ "table": self.title, "name": name, "value": value }));
     }
 
     pub(crate) fn target(&mut self, name: String, goal: Goal, result: f64) {

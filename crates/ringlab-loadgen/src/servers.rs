@@ -165,8 +165,38 @@ pub(crate) async fn gateway(binary: &Path, valkey: &Server, directory: &Path) ->
 }
 
 async fn serve(binary: &Path, flags: &[String], directory: &Path) -> Result<Server> {
+    let command = Command::new(binary.canonicalize().as_deref().unwrap_or(binary));
+    serve_with(command, flags, directory).await
+}
+
+/// Starts three nodes under strace, which adds `delay` to each sync, and logs it in the file `trace`.
+pub(crate) async fn ringlab_on_slow_disk(
+    binary: &Path,
+    delay: Duration,
+    trace: &str,
+    directory: &Path,
+) -> Result<Server> {
+    let mut command = Command::new("strace");
+    // With -D, the child process is the server itself.
+    command
+        .args([
+            "-D",
+            "-f",
+            "--seccomp-bpf",
+            "--trace=fsync,fdatasync",
+            "-o",
+            trace,
+        ])
+        .arg(format!(
+            "--inject=fsync,fdatasync:delay_enter={}",
+            delay.as_micros()
+        ))
+        .arg(binary.canonicalize().as_deref().unwrap_or(binary));
+    serve_with(command, &["--data=ringlab".into()], directory).await
+}
+
+async fn serve_with(mut command: Command, flags: &[String], directory: &Path) -> Result<Server> {
     let address = free_addresses(1)?[0];
-    let mut command = Command::new(binary.canonicalize().as_deref().unwrap_or(binary));
     command
         .current_dir(directory)
         .args(["serve", &format!("--listen={address}")])
