@@ -6,7 +6,7 @@ use crate::checkout::Checkout;
 use crate::process::{self, Failure};
 use crate::{release, tools};
 
-const LAST_RELEASE: &str = "9dd9b28b";
+const LAST_RELEASE: &str = "3d13d019";
 
 /// Compares the library crates with the revision in `args`, or with the last release.
 pub(crate) fn run(checkout: &Checkout, args: &[OsString]) -> Result<(), Failure> {
