@@ -70,7 +70,8 @@ impl Access {
     ) -> ApiResult<Permission> {
         self.check_site(route, headers)?;
         let required: &[String] = match route {
-            "/healthz" | "/readyz" | "/readyz/node" | "/ui" | "/ui/" | "/ui/{*file}" => &[],
+            "/healthz" | "/readyz" | "/readyz/node" | "/readyz/any" | "/ui" | "/ui/"
+            | "/ui/{*file}" => &[],
             "/coordinator/node" if method == Method::POST => &self.admin_tokens,
             "/coordinator/{key}" if method == Method::DELETE => &self.admin_tokens,
             _ if route.starts_with("/v1/admin/") => &self.admin_tokens,

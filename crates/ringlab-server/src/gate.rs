@@ -115,7 +115,7 @@ impl Gate {
 
     async fn dispatch(&self, request: Request<Incoming>) -> Response {
         let path = request.uri().path();
-        let is_readiness = matches!(path, "/readyz" | "/readyz/node");
+        let is_readiness = matches!(path, "/readyz" | "/readyz/node" | "/readyz/any");
         let mut phase = self.phase.borrow().clone();
         if matches!(phase, Phase::Starting) && path != "/healthz" {
             phase = Box::pin(self.started()).await;
@@ -157,7 +157,7 @@ fn redirect_health_check<B>(request: &mut Request<B>) {
         return;
     }
     match request.uri().path() {
-        "/healthz" | "/readyz" | "/readyz/node" => {}
+        "/healthz" | "/readyz" | "/readyz/node" | "/readyz/any" => {}
         "/" | "*" => *request.uri_mut() = Uri::from_static("/readyz/node"),
         _ => return,
     }

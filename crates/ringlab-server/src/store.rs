@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use ringlab_client::StoreStatus;
 
-use crate::api_error::{ApiResult, Code};
+use crate::api_error::{ApiResult, Code, Remedy};
 use crate::backend::Backend;
 use crate::cluster::{Cluster, PeerPort};
 use crate::gate::Gate;
@@ -44,6 +44,17 @@ impl Store {
                 "a gateway cannot manage Valkey's nodes or settings; use valkey-cli, and \
                  `ringlab plan --from` to plan a change",
             )),
+        }
+    }
+
+    /// Fails unless this process can serve at least some keys.
+    pub(crate) fn check_serves_keys(&self) -> ApiResult<()> {
+        match self {
+            Self::Ringlab(cluster) => cluster.check_serves_keys(),
+            Self::Valkey(gateway) if gateway.topology().primaries().any(|it| it.is_up()) => Ok(()),
+            Self::Valkey(_) => Err(Code::Unavailable
+                .error("no slot has a working primary")
+                .advise(Remedy::SeeStatus)),
         }
     }
 

@@ -137,6 +137,13 @@ impl Health {
     pub fn has_quorums(&self) -> bool {
         self.no_read_quorum.is_empty() && self.no_write_quorum.is_empty()
     }
+
+    /// Returns whether at least some keys can be read. If none can, neither can any be written without a
+    /// context, and clients are better off with any other coordinator.
+    #[must_use]
+    pub fn serves_any_keys(&self) -> bool {
+        !self.unreadable.complement().is_empty()
+    }
 }
 
 /// The health of a range whose tokens all have the same replicas, in the same state.

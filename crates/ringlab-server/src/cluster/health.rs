@@ -41,6 +41,17 @@ impl Cluster {
         departure.map_or(Ok(()), |problem| Err(Code::Unavailable.error(problem)))
     }
 
+    /// Fails unless this process can serve at least some keys.
+    pub(crate) fn check_serves_keys(&self) -> ApiResult<()> {
+        self.check_process_ready()?;
+        if self.view().health().serves_any_keys() {
+            return Ok(());
+        }
+        Err(Code::Unavailable
+            .error("this process can reach a quorum for no key")
+            .advise(Remedy::SeeStatus))
+    }
+
     /// Returns whether every key has its quorums, and this process is still part of the cluster.
     pub(super) fn is_ready(&self, view: &View, health: &Health) -> bool {
         health.has_quorums() && self.departure(view).is_none()

@@ -13,6 +13,7 @@ pub(super) fn routes() -> Routes {
         .routes(routes!(healthz))
         .routes(routes!(readyz))
         .routes(routes!(node_readyz))
+        .routes(routes!(any_readyz))
         .routes(routes!(health))
 }
 
@@ -47,6 +48,18 @@ async fn node_readyz(State(app): AppState) -> HttpResult<&'static str> {
         Ok(cluster) => cluster.check_process_ready()?,
         Err(_) => app.backend.check_ready()?,
     }
+    Ok("ok")
+}
+
+/// Check that this process can serve at least some keys
+///
+/// This is the check for a load balancer. It fails on a process that is cut off from the others.
+#[utoipa::path(
+    get, path = "/readyz/any", tag = "operations", security(()),
+    responses((status = 200, description = "Ready", body = String)),
+)]
+async fn any_readyz(State(app): AppState) -> HttpResult<&'static str> {
+    app.store.check_serves_keys()?;
     Ok("ok")
 }
 

@@ -183,7 +183,14 @@ fn no_response_may_be_cached(server: &TestServer) {
 }
 
 fn health_checks_may_use_options(server: &TestServer) {
-    for path in ["/", "*", "/healthz", "/readyz", "/readyz/node"] {
+    for path in [
+        "/",
+        "*",
+        "/healthz",
+        "/readyz",
+        "/readyz/node",
+        "/readyz/any",
+    ] {
         let status = server.call(&format!("OPTIONS {path}")).status;
         assert!((200..300).contains(&status), "{path}: {status}");
     }
