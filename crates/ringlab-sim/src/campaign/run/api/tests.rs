@@ -259,6 +259,62 @@ fn a_watch_reports_no_write_that_the_new_replicas_lack() {
     assert!(run.api.history().last().unwrap().read().is_some());
 }
 
+/// Puts a value and touches it, while one replica misses the calls from `first_missed` on. Once the
+/// first deadline has passed, reads only that replica, and puts another value with that context.
+fn put_after_stale_get(run: &mut Run<'_>, first_missed: usize) {
+    let key = ApiKey::Session(0);
+    let put = |ttl, replaces| Call::Put { ttl, replaces };
+    run.next_supervision = None;
+    for (index, call) in [put(8, Replaces::Current), TOUCH].into_iter().enumerate() {
+        if index == first_missed {
+            run.cluster.crash(NodeId(0));
+        }
+        wait(run);
+        run.call_api(key, call);
+        wait(run);
+    }
+    let others = [1, 2].map(NodeId);
+    others.into_iter().for_each(|node| run.cluster.crash(node));
+    run.cluster.inject(Fault::Restart(NodeId(0)));
+    wait(run);
+    let mut one = Quorums::default();
+    (one.asked.r, one.has_low_r) = (Some(1), true);
+    run.call_api_with(key, Call::Get, one);
+    wait(run);
+    assert_eq!(run.api.history()[2].found(), Some(&[][..]));
+    for node in others {
+        run.cluster.inject(Fault::Restart(node));
+    }
+    for call in [put(LONG_TTL_SECONDS, Replaces::LastRead), Call::Get] {
+        wait(run);
+        run.call_api(key, call);
+    }
+}
+
+#[test]
+fn a_context_that_missed_a_touch_replaces_the_value() {
+    let trial = three_nodes();
+    let mut run = Run::new(&trial, None);
+    put_after_stale_get(&mut run, 1);
+    wait(&mut run);
+    assert_eq!(run.api.history()[4].found().unwrap().len(), 1);
+    assert_eq!(run.verdict().violations, []);
+}
+
+#[test]
+fn catches_a_context_that_replaces_a_value_whose_put_it_missed() {
+    let trial = three_nodes();
+    let mut run = Run::new(&trial, None);
+    put_after_stale_get(&mut run, 0);
+    run.api.hooks.on_read = |found| found.objects.retain(|object| object.bytes != "0");
+    wait(&mut run);
+    let violations = run.verdict().violations;
+    assert!(
+        violations[0].what.contains("0 is missing"),
+        "{violations:?}"
+    );
+}
+
 /// Injects a bug into the simulated server, and asserts that some seed then reports a violation whose
 /// message contains `evidence`.
 fn assert_caught(evidence: &str, inject: fn(&mut Hooks)) {

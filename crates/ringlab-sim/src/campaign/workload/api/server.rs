@@ -5,10 +5,10 @@ use std::time::Duration;
 
 use ringlab_core::store::Attempt;
 use ringlab_core::store::api::{
-    ApiResult, Arguments, Change, Code, Deployment, Increment, Operation, Precondition, Touch,
-    Update, UpdateQueues, Versions,
+    ApiResult, Arguments, Change, Code, Deployment, Increment, Object, Operation, Precondition,
+    Touch, Update, UpdateQueues, Versions,
 };
-use ringlab_core::store::model::version::{ClusterId, Siblings};
+use ringlab_core::store::model::version::{ClusterId, Dot, Siblings};
 use ringlab_core::store::protocol::RequestKind;
 use ringlab_core::time::Instant;
 
@@ -33,6 +33,8 @@ pub(crate) struct Server {
     /// The increments and touches that wait for that update.
     waiting: UpdateQueues<usize>,
     watchers: BTreeMap<ApiKey, Watcher>,
+    /// The value of each version that a touch has read, and so may have renewed.
+    touched: BTreeMap<(ApiKey, Dot), Object>,
     /// The calls that have ended, until `poll` returns them.
     ended: VecDeque<usize>,
     /// The cluster's R when the latest call began.
@@ -156,12 +158,21 @@ impl Server {
             .history
             .iter()
             .filter(|other| (other.key, other.call) == (key, Call::Get));
-        let read = gets.rev().find_map(CallRecord::read);
-        let read = read.filter(|_| replaces != Replaces::Current);
+        let get = gets.rev().find(|get| get.read().is_some());
+        let read = get
+            .and_then(CallRecord::read)
+            .filter(|_| replaces != Replaces::Current);
         let record = read.map(|read| read.record.clone()).unwrap_or_default();
         let mut based_on = read.map(|read| read.versions.objects.clone());
         if replaces == Replaces::LastRead {
             arguments.context = read.map(|read| read.versions.context.clone());
+            // A get of too few replicas can miss a touch, and find the value expired. Its context is then
+            // one from before the touch, which replaces the value although the get did not return it.
+            if get.is_some_and(|get| get.quorums.has_low_r) {
+                let expired = record.versions().iter().filter(|it| it.value.is_none());
+                let values = expired.filter_map(|it| self.touched.get(&(key, it.dot)));
+                based_on.get_or_insert_default().extend(values.cloned());
+            }
         }
         let mut operation = arguments.validate().expect("the arguments are valid");
         if let (Replaces::IfUnchanged, Operation::Write(write)) = (replaces, &mut operation) {
@@ -300,8 +311,14 @@ impl Server {
             update.on_write(written)?;
         } else {
             read = record?;
-            let found = self.versions(self.history[index].key, &read)?;
+            let CallRecord { key, call, .. } = self.history[index];
+            let found = self.versions(key, &read)?;
             update.on_read(&found)?;
+            if let (Call::Touch { .. }, [object]) = (call, &found.objects[..]) {
+                let versions = read.versions().iter().filter(|it| it.value.is_some());
+                self.touched
+                    .extend(versions.map(|it| ((key, it.dot), object.clone())));
+            }
             for &call in calls {
                 self.history[call].based_on = Some(found.objects.clone());
             }
