@@ -316,7 +316,7 @@ fn a_run_reports_the_exceptions_that_it_used() {
 }
 
 #[test]
-#[ignore = "nightly: long campaign"]
+#[ignore = "long campaign"]
 fn lower_seeds_are_deterministic_and_pass() {
     check_seeds(0..SEEDS / 2);
 }
