@@ -75,7 +75,8 @@ struct ChangeOptions {
     /// Return once the change has started
     #[arg(long)]
     no_wait: bool,
-    /// Declare every node that is down lost, even if that loses data
+    /// Stop all unreachable nodes first. This expels them, even if they still run behind a network
+    /// partition, and loses the writes that only they have
     #[arg(long)]
     force: bool,
 }

@@ -88,6 +88,9 @@ pub struct ExtendedDetails {
     /// The time in milliseconds of a recent or running sync that is too slow for the request deadline.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub slow_sync_millis: Option<u64>,
+    /// The space that rewriting its largest table would take.
+    #[serde(skip_serializing_if = "is_zero")]
+    pub largest_table_bytes: u64,
 }
 
 const fn is_zero(count: &u64) -> bool {

@@ -25,3 +25,5 @@ mod differential;
 mod peers;
 #[cfg(target_os = "linux")]
 mod exhaustion;
+#[cfg(target_os = "linux")]
+mod full_disk;

@@ -55,7 +55,8 @@ pub use self::operation::{
 };
 pub use self::ordered::{IndexRequest, IndexSlice, OrderedPlan};
 pub use self::precondition::{Conditions, Evaluation, Precondition};
-pub use self::refusals::{record_of, suggest_quorum};
+pub(crate) use self::refusals::STOP_BEFORE_FORCE;
+pub use self::refusals::{no_space_to_copy, record_of, suggest_quorum};
 pub use self::remedy::{Remedy, Surface};
 pub use self::reply::{Reply, Versions, Written};
 pub use self::routing::{REQUESTS_MAX, pick_coordinator, writes_per_slot};

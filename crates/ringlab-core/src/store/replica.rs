@@ -413,8 +413,14 @@ impl<D: Disk> Replica<D> {
         }
     }
 
-    /// Stores a transfer batch from an old owner. Idempotent.
-    pub(crate) fn receive_batch(&mut self, from: NodeId, batch: Arc<Batch>, out: &mut Outbox<'_>) {
+    /// Stores a transfer batch from an old owner. Idempotent. `gains` are the ranges that are new to this node.
+    pub(crate) fn receive_batch(
+        &mut self,
+        from: NodeId,
+        batch: Arc<Batch>,
+        gains: Option<&RangeSet>,
+        out: &mut Outbox<'_>,
+    ) {
         if let Some((keyspace, held)) = &batch.loaded {
             let hold = self.storage.try_hold(keyspace, held);
             if self.ok_or_queue_error(hold).is_none() {
@@ -427,7 +433,12 @@ impl<D: Disk> Replica<D> {
             if self.is_duplicate(key, siblings) {
                 continue;
             }
-            if !self.admits(key, siblings) || self.join(key, siblings).is_none() {
+            // The last writes before a disk filled are on only some replicas. The others take them into
+            // their reserve, or a change that would free space could never finish.
+            let is_missed_write = || gains.is_none_or(|gains| !gains.contains(key.token()));
+            let has_space = self.admits(key, siblings)
+                || is_missed_write() && self.storage.engine().fits_in_reserve(siblings.bytes());
+            if !has_space || self.join(key, siblings).is_none() {
                 return;
             }
         }

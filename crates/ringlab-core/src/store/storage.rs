@@ -46,7 +46,7 @@ pub use lsm::{
 };
 pub(crate) use lsm::{
     OfflineStore, Safeguards, ScrubCursor, ballast, find_later_files, find_signs_of_older_manifest,
-    is_engine_file,
+    is_engine_file, space,
 };
 pub use memory::MemoryEngine;
 pub use ranges::RangeSet;

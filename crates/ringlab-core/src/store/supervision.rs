@@ -13,6 +13,7 @@ mod problems;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use crate::ring::hash::Token;
 use crate::ring::{NodeId, NodeSpec};
 use crate::sorted::collect_tree;
 use crate::store::health::{Health, NodeHealth};
@@ -23,7 +24,7 @@ use crate::store::protocol::layout::{Change, Layout, Lead, Placement, Step};
 use crate::store::storage::RangeSet;
 
 pub use self::commands::{Submission, no_node};
-pub use self::disk_space::SharedDisk;
+pub use self::disk_space::{SharedDisk, SpaceEstimate};
 pub use self::joining::{JoinProgress, REJOIN_DELAY};
 pub use self::local_report::LocalReport;
 pub use self::problems::Problem;
@@ -185,6 +186,17 @@ impl<R: NodeReport> ClusterState<R> {
     #[must_use]
     pub fn assess(&self, config: &Config) -> Health {
         Health::assess(&self.layout, config, |id| self.node_health(id))
+    }
+
+    /// Returns whether the replicas of `token` can serve reads and deletes, but some decline values.
+    #[must_use]
+    pub fn lacks_only_space(&self, token: Token, config: &Config) -> bool {
+        let replicas = self.layout.placement().replicas(token);
+        let is_low = |&id| self.problem(id) == Some(Problem::LowOnSpace);
+        replicas.iter().any(is_low) && {
+            let health = self.assess(config);
+            !health.no_read_quorum.contains(token) && !health.no_write_quorum.contains(token)
+        }
     }
 
     /// Returns the ranges in which giving up the `lost` nodes may lose an acknowledged write: those

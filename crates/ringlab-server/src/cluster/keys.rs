@@ -183,6 +183,16 @@ impl Cluster {
         outcome: Option<Outcome>,
     ) -> ApiResult<Siblings> {
         let token = request.command().key().token();
+        if let Some(Outcome::QuorumUnreachable {
+            may_be_stored: false,
+            ..
+        }) = outcome
+            && request.command().kind() == RequestKind::Delete
+            && (sent == RequestKind::Get || request.condition().is_some())
+            && self.view().lacks_only_space(token, &self.config())
+        {
+            return Err(api::no_space_to_copy(request.condition().is_some()));
+        }
         // The reads of a write fail for lack of space if they cannot store their result.
         let sent = if is_write(request) {
             request.command().kind()

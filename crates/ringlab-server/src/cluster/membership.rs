@@ -24,7 +24,8 @@ pub(crate) struct ChangeOptions {
     /// Return the plan without starting it.
     #[param(required = false)]
     pub(crate) dry_run: bool,
-    /// Also remove every node that is down, even if that may lose data.
+    /// Stop all unreachable nodes first. This expels them, even if they still run behind a network
+    /// partition, and loses the writes that only they have.
     #[param(required = false)]
     pub(crate) force: bool,
     /// Seconds to wait for the change to finish: 0 to 300, default 10.
@@ -154,12 +155,16 @@ impl Cluster {
         }
         let mut plan = describe(&change, view.estimated_keys());
         plan.share_at_risk = plan.share_at_risk.max(share(&view.at_risk(before, &lost)));
+        if !options.dry_run {
+            // A preview shows the risk instead, and also works while nodes are down.
+            view.check_removable(&lost, options.force)?;
+        }
+        view.check_unblocked(&view.down())?;
+        #[cfg(unix)]
+        self.check_room(&view, &change)?;
         if options.dry_run {
             return Ok((plan, change.after));
         }
-        view.check_removable(&lost, options.force)?;
-        #[cfg(unix)]
-        self.check_room(&view, &change.after)?;
         for node in &request.add {
             match &self.peers {
                 Some(peers) => self.recruit(peers, node.id, options.process.as_deref())?,

@@ -5,8 +5,7 @@ use std::time::Duration;
 
 use ringlab_client::{SettingEntry, SettingList};
 use ringlab_core::store::model::settings::{Settings, Unit};
-use ringlab_core::store::protocol::layout::ChangeError;
-use ringlab_core::store::protocol::layout::Placement;
+use ringlab_core::store::protocol::layout::{Change, ChangeError, MembershipChange, Placement};
 use ringlab_core::store::{AdminCommand, Config, ConfigChange, ConfigError, Parameter};
 use ringlab_wire::{AdminRequest, Response};
 
@@ -72,13 +71,19 @@ impl Cluster {
         let changes_layout = sizes != current.settings().quorum_config();
         let ring = view.layout.reads().clone();
         let target = Placement { ring, sizes };
+        let decider = view.decider(&[])?;
+        let version = view.layout.stage().version + u64::from(changes_layout);
         if changes_layout {
             view.check_settled()?;
             view.check_unblocked(&[])?;
+            let request = MembershipChange {
+                sizes: Some(sizes),
+                ..MembershipChange::default()
+            };
+            let change = Change::plan(version, decider, view.layout.placement().clone(), &request)?;
             #[cfg(unix)]
-            self.check_room(&view, &target)?;
+            self.check_room(&view, &change)?;
         }
-        let decider = view.decider(&[])?;
         if view.down().contains(&decider) {
             let mut error = ApiError::from(ChangeError::Unheard(decider));
             let cause = "settings are decided by the node with the lowest id";
@@ -86,7 +91,6 @@ impl Cluster {
             return Err(error);
         }
         view.check_unblocked(&view.down())?;
-        let version = view.layout.stage().version + u64::from(changes_layout);
         self.submit(decider, AdminCommand::Configure(values))?;
         self.await_view("every running node to store the settings", |view| {
             let is_wanted = |config: Config| config.with_quorum_config(sizes) == wanted;

@@ -54,18 +54,14 @@ impl View {
         config.with_quorum_config(self.layout.placement().sizes)
     }
 
+    /// Extrapolates from the nodes that have all their data.
     pub(super) fn estimated_keys(&self) -> u64 {
-        self.extrapolate(|report| report.settled_keys)
-    }
-
-    /// Estimates the total of `figure` over one copy of the data, from the nodes that have all of theirs.
-    pub(super) fn extrapolate(&self, figure: impl Fn(&Report) -> u64) -> u64 {
         let (mut total, mut shares) = (0, 0.0);
         for (id, ranges) in owners(self.layout.last_settled().1) {
             let is_complete =
                 |report: &&Report| report.is_serving() && report.incomplete.is_empty();
             if let Some(report) = self.reports.get(&id).filter(is_complete) {
-                total += figure(report);
+                total += report.settled_keys;
                 shares += share(&ranges);
             }
         }

@@ -349,6 +349,7 @@ impl Reporter {
             details.live_bytes = usage.live_bytes;
             details.disk_bytes = usage.disk_bytes;
             details.available_bytes = usage.available_bytes;
+            self.draft.extended.largest_table_bytes = usage.largest_table_bytes;
         }
         if let Ok(files) = node.set_aside_files() {
             self.draft.extended.set_aside_files = files.len() as u64;

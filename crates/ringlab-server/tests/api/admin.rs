@@ -112,9 +112,13 @@ fn removing_the_only_copy_needs_force() {
     let mut server = TestServer::new(2);
     server.set(&json!({"n": 1, "r": 1, "w": 1})).assert(200);
     server.restart_without(&[2]);
-    server
-        .call("DELETE /v1/admin/nodes/2")
-        .assert_refused(409, "change_blocked");
+    for change in ["DELETE /v1/admin/nodes/2", "POST /v1/admin/nodes"] {
+        let message = server.call(change).assert_refused(409, "change_blocked");
+        let (warning, _) = message.split_once("--force").unwrap();
+        for text in ["is stopped", "network partition", "would be lost"] {
+            assert!(warning.contains(text), "{message}");
+        }
+    }
     server
         .call("DELETE /v1/admin/nodes/2?force=true&wait=80")
         .assert(200);

@@ -9,21 +9,26 @@ use ringlab_core::ring::NodeId;
 use ringlab_core::store::client::ClientRequest;
 use ringlab_core::store::model::pair::Value;
 use ringlab_core::store::model::settings::{AntiEntropy, Setting, Strictness};
+use ringlab_core::store::protocol::layout::{Change, MembershipChange};
 use ringlab_core::store::protocol::message::{Event, Outcome};
 use ringlab_core::store::storage::disk::Disk;
+use ringlab_core::store::supervision::{SharedDisk, SpaceEstimate};
 use ringlab_sim::world::disk::{DiskFaults, MILLION, SimulatedDisk};
 
 use crate::harness::{PRELOADED, RARE_LOSS, Setup, TestCluster, for_each_seed, key};
 
 const SEEDS: u64 = 4;
 const VALUE_BYTES: usize = 4_000;
+/// The number of values in a store that is about to change.
+const STORED: u64 = 120;
 const CAPACITY_BYTES: u64 = 400_000;
+const MEMTABLE_BYTES: u64 = 64 << 10;
 const IDLE_TIME: Duration = Duration::from_secs(10);
 
 fn recovered_cluster(seed: u64, nodes: usize, edit: impl FnOnce(&mut Setup)) -> TestCluster {
     let mut setup = Setup::new(seed, nodes);
     setup.loss = RARE_LOSS;
-    setup.overrides = vec![(Setting::MemtableBytes, 64 << 10)];
+    setup.overrides = vec![(Setting::MemtableBytes, MEMTABLE_BYTES)];
     edit(&mut setup);
     let mut cluster = TestCluster::new(setup);
     recover_all(&mut cluster);
@@ -147,6 +152,86 @@ fn idle_nodes_reclaim_overwritten_and_deleted_values() {
         }
         cluster
     });
+}
+
+/// Leaves each node the least free space with which the server would accept `request`, and checks that
+/// the change then finishes. Returns the most that any node got.
+fn change_with_least_space(cluster: &mut TestCluster, request: MembershipChange) -> u64 {
+    let layout = |cluster: &TestCluster| cluster.node(NodeId(0)).layout().unwrap().clone();
+    let change = Change::plan(2, NodeId(0), layout(cluster).placement().clone(), &request).unwrap();
+    let usage = cluster
+        .nodes()
+        .map(|node| (node.id(), node.disk_usage().unwrap()));
+    let estimate = SpaceEstimate::new(&change, &usage.collect(), STORED, MEMTABLE_BYTES);
+    let mut most = 0;
+    for node in ids(cluster) {
+        let fits = |&available_bytes: &u64| {
+            let nodes = vec![node];
+            estimate
+                .check_room(&SharedDisk {
+                    nodes,
+                    available_bytes,
+                })
+                .is_ok()
+        };
+        let free = (0..).step_by(1_000).find(fits).unwrap();
+        set_free_space(&mut cluster.disk(node), free);
+        most = most.max(free);
+    }
+    cluster.run_for(IDLE_TIME);
+    cluster.request_change(NodeId(0), request);
+    cluster.run_for(12 * IDLE_TIME);
+    assert!(layout(cluster).change().is_none(), "{:?}", change.wanted);
+    assert!(*layout(cluster).placement() == change.after);
+    assert!((0..STORED).all(|number| is_readable(cluster, number)));
+    most
+}
+
+fn set_free_space(disk: &mut SimulatedDisk, bytes: u64) {
+    const AMPLE: u64 = 1 << 40;
+    set_capacity(disk, AMPLE);
+    set_capacity(disk, AMPLE - disk.available_bytes().unwrap() + bytes);
+}
+
+#[test]
+#[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
+fn a_change_that_is_accepted_on_full_disks_finishes() {
+    // Node 1 misses the last puts. Without a new N, node 2 is removed.
+    for (nodes, missed, n, free_max) in [
+        (3, 2, Some(2), 70_000),
+        (3, 2, None, 70_000),
+        (3, 60, Some(2), 600_000),
+        (3, 60, Some(1), 600_000),
+        (4, 2, Some(4), 600_000),
+        (5, 2, None, 600_000),
+    ] {
+        for_each_seed(2, |seed| {
+            let mut cluster = recovered_cluster(seed, nodes, |_| {});
+            for number in 0..STORED {
+                if number == STORED - missed {
+                    set_free_space(&mut cluster.disk(NodeId(1)), 40_000);
+                    cluster.run_for(IDLE_TIME);
+                }
+                assert!(put(&mut cluster, number));
+            }
+            cluster.run_for(IDLE_TIME);
+            let mut request = MembershipChange::default();
+            let mut sizes = cluster.node(NodeId(0)).settings().quorum_config();
+            if let Some(n) = n {
+                (sizes.replication.n, sizes.r, sizes.w) = (n, n - n / 2, n / 2 + 1);
+                request.sizes = Some(sizes);
+            } else {
+                request.remove.push(NodeId(2));
+            }
+            let free = change_with_least_space(&mut cluster, request);
+            assert!(
+                free <= free_max,
+                "{free} bytes for {:?}",
+                (nodes, missed, n)
+            );
+            cluster
+        });
+    }
 }
 
 /// Cuts every file with this suffix to `quarters` of its length, or deletes it for `None`.

@@ -7,6 +7,11 @@ use crate::store::model::version::Siblings;
 use crate::store::protocol::layout::{ChangeError, Placement};
 use crate::store::protocol::{AdminError, Outcome, Refusal, RequestKind};
 
+/// The warning that precedes every offer of `--force`. A process that is cut off sees all others as down.
+pub(crate) const STOP_BEFORE_FORCE: &str = "first make sure that every unreachable node is stopped, \
+    because nodes that still run behind a network partition would be expelled, and the writes that \
+    only they have would be lost";
+
 /// Returns the record that a request found or stored. The driver must deliver no request or message
 /// twice, so that a refused write was not stored.
 ///
@@ -70,6 +75,17 @@ pub fn suggest_quorum(
     })
 }
 
+/// Explains a delete that failed because replicas that are low on space declined a copy of its value.
+/// The usual advice for such replicas, to delete keys, would lead back to the same error.
+#[must_use]
+pub fn no_space_to_copy(is_conditional: bool) -> ApiError {
+    let cause = "too few replicas have this value, and the others lack the disk space for the copy \
+                 that the delete makes first";
+    Code::QuorumUnreachable
+        .error(cause)
+        .advise(Remedy::DeleteWithoutCopy { is_conditional })
+}
+
 impl From<Refusal> for ApiError {
     fn from(refusal: Refusal) -> Self {
         match refusal {
@@ -125,8 +141,9 @@ impl From<ChangeError> for ApiError {
             ChangeError::Ring(error) => error.into(),
             ChangeError::Sizes(_) | ChangeError::Setting(_) => Self::bad_request(error),
             ChangeError::Unheard(NodeId(id)) => Code::ChangeBlocked.error(format!(
-                "waiting for node {id}, which is down; start it, repair its directory, move that \
-                 away so that the node refills itself, or run `ringlab node remove {id}` \
+                "waiting for node {id}, which is down or unreachable; start or reconnect it, repair \
+                 its directory, or move that away so that the node refills itself; to give it up, \
+                 {STOP_BEFORE_FORCE}; then run `ringlab node remove {id}` \
                  (DELETE /v1/admin/nodes/{id}), with --force if several are down"
             )),
             _ => Code::Conflict.error(error),

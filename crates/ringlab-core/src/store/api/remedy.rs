@@ -59,6 +59,11 @@ pub enum Remedy {
     UseSimulator,
     /// Start a cluster's clock at a time that it can represent.
     LimitStartTime,
+    /// Repeat a delete with a W of 1, so that it does not copy the value first.
+    DeleteWithoutCopy {
+        /// Whether it must also do without its condition.
+        is_conditional: bool,
+    },
 }
 
 impl Remedy {
@@ -86,6 +91,19 @@ impl Remedy {
                  with `ringlab serve`, and running `ringlab node accept-loss {id}`"
             ),
             (Self::LowerQuorum { kind, r, w }, _) => lower_quorum(kind, r, w, surface),
+            (Self::DeleteWithoutCopy { is_conditional }, _) => format!(
+                "delete the key with {}{}, which makes no copy",
+                term(
+                    "w=1 (`ringlab delete -w 1`)",
+                    "`.w(1)` among the options of `delete_with`",
+                    "the option { w: 1 }"
+                ),
+                if is_conditional {
+                    " and no condition"
+                } else {
+                    ""
+                }
+            ),
             (Self::OverlapQuorums, _) => format!(
                 "set strictness=strict, and raise r or w in the settings or the {}",
                 term("request", "write's options", "write's options")

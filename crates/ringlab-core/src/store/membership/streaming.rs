@@ -129,11 +129,11 @@ impl MembershipState {
         out: &mut Outbox<'_>,
     ) {
         let (version, number) = (batch.version, batch.number);
-        if self.announced_change(version).is_some() {
+        if let Some(change) = self.announced_change(version) {
             if let Some((_, held)) = &batch.loaded {
                 self.received = self.received.union(held);
             }
-            replica.receive_batch(from, batch, out);
+            replica.receive_batch(from, batch, change.gains.get(&out.id), out);
         } else if self.is_committed(version) {
             let stored = MembershipMessage::BatchStored { version, number };
             out.send(from, Message::Membership(stored));

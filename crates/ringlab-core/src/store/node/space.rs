@@ -15,6 +15,8 @@ pub struct DiskUsage {
     pub disk_bytes: u64,
     /// The free space, if the disk reports it.
     pub available_bytes: Option<u64>,
+    /// The space that rewriting the node's largest table would take. The node tries to keep that free.
+    pub largest_table_bytes: u64,
 }
 
 impl<D: Disk> Node<D> {
@@ -30,6 +32,7 @@ impl<D: Disk> Node<D> {
             live_bytes: engine.live_bytes(),
             disk_bytes: disk.list()?.iter().flat_map(|name| disk.length(name)).sum(),
             available_bytes: disk.available_bytes(),
+            largest_table_bytes: engine.largest_table_bytes(),
         })
     }
 

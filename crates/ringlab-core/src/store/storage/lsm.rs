@@ -28,7 +28,7 @@ mod dead_bytes;
 mod counts;
 mod key_index;
 mod reclaim;
-mod space;
+pub(crate) mod space;
 pub(crate) mod ballast;
 mod garbage;
 mod pacing;

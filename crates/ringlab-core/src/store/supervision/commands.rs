@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 use std::sync::Arc;
 
 use crate::ring::{NodeId, TokenRange};
-use crate::store::api::{ApiError, ApiResult, Code, Remedy};
+use crate::store::api::{ApiError, ApiResult, Code, Remedy, STOP_BEFORE_FORCE};
 use crate::store::protocol::AdminCommand;
 use crate::store::protocol::layout::{ChangeError, Layout, Placement, Step};
 
@@ -185,7 +185,8 @@ impl<R: NodeReport> ClusterState<R> {
         });
         Err(Code::ChangeBlocked.error(format!(
             "the node is down and may hold the only copy of writes to {:.1}% of the ring{refilling}; \
-             start it or repair its directory, or use --force to accept the loss",
+             start or reconnect it, or repair its directory; to accept the loss, {STOP_BEFORE_FORCE}; \
+             then use --force",
             TokenRange::share_of(at_risk.width()) * 100.0
         )))
     }

@@ -118,9 +118,9 @@ impl<R: NodeReport> ClusterState<R> {
         };
         let stage = self.layout.stage();
         let keeps_up = |id: NodeId, node: NodeSummary<'_>| {
-            let cannot_receive = node.is_low_on_space || self.is_outdated(id);
-            let is_stuck =
-                stage.step == Step::Announced && cannot_receive && self.gains_ranges(change, id);
+            let cannot_receive = node.is_low_on_space && change.targets.contains(&id)
+                || self.is_outdated(id) && self.gains_ranges(change, id);
+            let is_stuck = stage.step == Step::Announced && cannot_receive;
             node.layout.map(Layout::stage) >= Some(stage)
                 && node.incomplete.is_empty()
                 && !node.is_disk_full

@@ -24,6 +24,12 @@ pub(crate) fn release_if_needed(disk: &mut impl Disk, settings: &LsmSettings) ->
     Some(available)
 }
 
+/// Returns the size of the ballast for a store of `live` bytes.
+pub(crate) fn target_bytes(live: u64, settings: &LsmSettings) -> u64 {
+    let margin = margin(settings);
+    (live / LIVE_PER_BALLAST).clamp(margin / 16, margin * 8)
+}
+
 /// Resizes the ballast for a store of `live` bytes, using at most `spare` bytes. Returns whether it
 /// should be called again.
 pub(super) fn adjust(
@@ -33,7 +39,7 @@ pub(super) fn adjust(
     settings: &LsmSettings,
 ) -> Result<bool, DiskError> {
     let margin = margin(settings);
-    let target = (live / LIVE_PER_BALLAST).clamp(margin / 16, margin * 8);
+    let target = target_bytes(live, settings);
     let length = match disk.length(FILE) {
         Err(DiskError::Missing { .. }) => None,
         length => Some(length?),

@@ -20,6 +20,8 @@ use super::{Lsm, LsmSettings, StorageEngine, WAL, ballast};
 const TABLES_PER_CAPACITY: u64 = 8;
 /// The number of margins that puts must leave free. Several nodes may share a disk.
 const RESERVED_MARGINS: u64 = 4;
+/// The number of those margins that no value may ever take.
+pub(crate) const UNTOUCHED_MARGINS: u64 = 2;
 /// Free space is measured at least this often while one margin's worth of puts is accepted.
 const MEASUREMENTS_PER_MARGIN: u64 = 32;
 /// Allows for a table's footer and the new manifest, each of which takes a file system block.
@@ -84,6 +86,12 @@ impl<D: Disk> Lsm<D> {
         !self.space.is_low && self.space.available.is_none_or(fits)
     }
 
+    /// Returns whether `bytes` of values that [`Self::admit`] has just refused would fit in the reserve.
+    pub(crate) fn fits_in_reserve(&self, bytes: u64) -> bool {
+        let needed = bytes + UNTOUCHED_MARGINS * margin(&self.settings);
+        self.space.available.is_none_or(|free| needed <= free)
+    }
+
     pub(super) fn measure_space(&mut self) {
         if !self.manages_space {
             return;
@@ -100,6 +108,23 @@ impl<D: Disk> Lsm<D> {
         let outputs = outputs.chain(self.task.iter().map(|task| task.file_bytes));
         let free = available + outputs.sum::<u64>();
         let share = (free + self.stats().bytes) / TABLES_PER_CAPACITY;
+        // A table from a time when the disk had more room must not claim most of what is left.
+        let largest = self.largest_table_bytes().min(2 * share);
+        let reserved = largest + RESERVED_MARGINS * margin;
+        let hysteresis = if self.space.is_low { margin } else { 0 };
+        let is_low = free < reserved + hysteresis || available < UNTOUCHED_MARGINS * margin;
+        self.space = Space {
+            available: Some(available),
+            accepted: 0,
+            headroom: if is_low { 0 } else { free - reserved },
+            is_low,
+            table_bytes_max: share.max(margin),
+            ..self.space
+        };
+    }
+
+    /// Returns the space that the largest flush or rewrite of a table would take.
+    pub(crate) fn largest_table_bytes(&self) -> u64 {
         let memtables = self
             .frozen
             .as_deref()
@@ -110,19 +135,7 @@ impl<D: Disk> Lsm<D> {
         let key_bytes = |table: &Table| 2 * self.keys.borrow().file_bytes(table.number());
         let tables = self.tables.iter();
         let tables = tables.map(|table| self.rewritten_bytes(table) + key_bytes(table));
-        // A table from a time when the disk had more room must not claim most of what is left.
-        let largest = memtables.chain(tables).max().unwrap_or(0).min(2 * share);
-        let reserved = largest + RESERVED_MARGINS * margin;
-        let hysteresis = if self.space.is_low { margin } else { 0 };
-        let is_low = free < reserved + hysteresis || available < 2 * margin;
-        self.space = Space {
-            available: Some(available),
-            accepted: 0,
-            headroom: if is_low { 0 } else { free - reserved },
-            is_low,
-            table_bytes_max: share.max(margin),
-            ..self.space
-        };
+        memtables.chain(tables).max().unwrap_or(0)
     }
 
     /// Moves the size of the ballast a step towards what suits the live data.
@@ -179,8 +192,25 @@ impl<D: Disk> Lsm<D> {
 }
 
 /// Returns the size of a margin: 1 MiB by default, and less with small memtables.
-pub(super) fn margin(settings: &LsmSettings) -> u64 {
+pub(crate) fn margin(settings: &LsmSettings) -> u64 {
     (settings.memtable_bytes / 16).clamp(16 << 10, 1 << 20)
+}
+
+/// Returns free space with which an engine accepts values until it has grown to `stored` bytes, even if
+/// it has refused some before. `largest` is its present [largest table](Lsm::largest_table_bytes), and
+/// `capacity` does not include the result.
+pub(crate) fn reserve_after_growth(
+    largest: u64,
+    stored: u64,
+    capacity: u64,
+    settings: &LsmSettings,
+) -> u64 {
+    // Both limits in `measure_space` are shares of a total that includes the reserve itself.
+    let merged = capacity / (TABLES_PER_CAPACITY - 1);
+    let margins = (RESERVED_MARGINS + 1) * margin(settings);
+    let claim_max = (stored + margins) / (TABLES_PER_CAPACITY / 2 - 1);
+    let new_table = merged.max(settings.memtable_bytes).min(stored);
+    largest.max(new_table).min(claim_max) + margins
 }
 
 /// Estimates the length of the table that `memtable` becomes, with its index and filter.
