@@ -15,7 +15,7 @@ use std::{env, thread};
 
 pub use cluster::Cluster;
 pub use node::{Node, PASSWORD};
-pub use recorded::move_recorded_peers;
+pub use recorded::{fixture, move_recorded_peers};
 
 /// Only a broken test waits this long.
 const TIMEOUT: Duration = Duration::from_secs(90);

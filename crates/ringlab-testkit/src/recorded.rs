@@ -1,8 +1,34 @@
-//! Adapts the files that `record.sh`, among the server's fixtures, has recorded.
+//! Unpacks and adapts the files that `record.sh`, among the server's fixtures, has recorded.
 
 use std::fmt::Display;
 use std::fs;
-use std::path::Path;
+use std::hash::{DefaultHasher, Hasher};
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+/// Returns the path of a file or directory in a release's archive, which is unpacked on first use. All
+/// tests share the files, so copy them before you change them.
+pub fn fixture(release: &str, name: &str) -> PathBuf {
+    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
+    let archive = root.join(format!(
+        "crates/ringlab-server/tests/fixtures/{release}.tar.gz"
+    ));
+    let mut digest = DefaultHasher::new();
+    digest.write(&fs::read(&archive).expect("the release has an archive"));
+    let cache = root.join("target/fixtures");
+    let unpacked = cache.join(format!("{release}-{:x}", digest.finish()));
+    if !unpacked.exists() {
+        fs::create_dir_all(&cache).expect("target/ is writable");
+        let staging = tempfile::tempdir_in(cache).expect("target/ is writable");
+        let mut tar = Command::new("tar");
+        tar.arg("-xzf").arg(archive).arg("-C").arg(staging.path());
+        assert!(tar.status().expect("tar is installed").success());
+        // The rename fails if another test has unpacked the archive meanwhile.
+        let renamed = fs::rename(staging.path(), &unpacked);
+        assert!(unpacked.exists(), "{renamed:?}");
+    }
+    unpacked.join(name)
+}
 
 /// Replaces the recorded peer addresses in a `cluster.json` or `SECRET.members` file. That voids its
 /// checksums, so they are dropped, as in the files of releases up to 0.3.0.

@@ -87,7 +87,6 @@ fn it_matches_the_servers_export_and_changes_nothing() {
 fn it_reads_every_released_format() {
     let mut workspace = Server::new(&[]);
     workspace.url = "unused.invalid".into();
-    let fixtures = Path::new("../ringlab-server/tests/fixtures");
     let read = |directories: &[PathBuf]| {
         let paths = directories.iter().map(|path| path.canonicalize().unwrap());
         let args: Vec<_> = paths
@@ -101,7 +100,7 @@ fn it_reads_every_released_format() {
     let releases = [
         "b63fe00", "83ff498e", "f2e16b7a", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0",
     ];
-    for release in releases.map(|name| fixtures.join(name)) {
+    for release in releases.map(|name| ringlab_testkit::fixture(name, "")) {
         // Siblings are in the order of their dots, which differ between the clusters.
         let sorted = |backup: &str| {
             let sort = |line: &&str| {

@@ -1,4 +1,4 @@
-//! Released formats keep opening. Never regenerate `tests/fixtures`; add a directory instead.
+//! Released formats keep opening. Never regenerate `tests/fixtures`; add an archive instead.
 
 mod releases;
 

@@ -4,27 +4,28 @@
 use std::fs;
 use std::io::Read;
 use std::net::TcpListener;
-use std::path::Path;
+use std::path::PathBuf;
 
-use ringlab_testkit::{free_port, move_recorded_peers};
+use ringlab_testkit::{fixture, free_port, move_recorded_peers};
 
 use super::{PEER_LISTEN, await_log};
 use crate::support::{Server, files, wait_until};
 
-const WITHOUT_CHECKSUMS: &str = "../ringlab-server/tests/fixtures/0.3.0/foundings";
-const WITH_CHECKSUMS: &str = "../ringlab-server/tests/fixtures/0.4.0/foundings";
-const FIXTURES: [&str; 2] = [WITHOUT_CHECKSUMS, WITH_CHECKSUMS];
+const WITHOUT_CHECKSUMS: &str = "0.3.0";
+const WITH_CHECKSUMS: &str = "0.4.0";
+const FIXTURES: [&str; 5] = [WITHOUT_CHECKSUMS, WITH_CHECKSUMS, "0.5.0", "0.6.0", "0.7.0"];
 const SECRET: &str = "--cluster-secret=test.secret";
 const MAY_BE_A_COPY: &str = "may be a copy";
 
 /// A release's files, and free addresses in place of the three recorded ones.
 struct Fixture {
-    path: &'static str,
+    path: PathBuf,
     addresses: [String; 3],
 }
 
 impl Fixture {
-    fn new(path: &'static str) -> Self {
+    fn new(release: &str) -> Self {
+        let path = fixture(release, "foundings");
         let addresses = [(); 3].map(|()| format!("127.0.0.1:{}", free_port()));
         Self { path, addresses }
     }
@@ -37,10 +38,10 @@ impl Fixture {
     /// this test's.
     fn spawn(&self, args: &[&str]) -> Server {
         let mut server = Server::new(args);
-        for source in files(Path::new(self.path)) {
+        for source in files(&self.path) {
             let target = server
                 .path("")
-                .join(source.strip_prefix(self.path).unwrap());
+                .join(source.strip_prefix(&self.path).unwrap());
             fs::create_dir_all(target.parent().unwrap()).unwrap();
             fs::copy(source, &target).unwrap();
             if target.ends_with("cluster.json") || target.ends_with("test.secret.members") {
@@ -104,7 +105,7 @@ fn the_handshake_offers_the_stored_founding() {
         let peer = TcpListener::bind(fixture.address(1)).unwrap();
         peer.set_nonblocking(true).unwrap();
         let _server = fixture.spawn_peer("a2", 2, &[]);
-        let founding = fs::read_to_string(format!("{}/a2/node-2/founding", fixture.path)).unwrap();
+        let founding = fs::read_to_string(fixture.path.join("a2/node-2/founding")).unwrap();
         let name = format!(
             "ringlab-founding/{}",
             founding.split_whitespace().next().unwrap()
@@ -159,7 +160,7 @@ fn a_record_of_other_members_passes_its_checksums() {
     let join = format!("--join={}", fixture.address(1));
     let mut server = fixture.spawn_peer("empty", 1, &[&join, "--expect=1"]);
     server.kill();
-    let recorded = format!("{WITH_CHECKSUMS}/test.secret.members");
+    let recorded = fixture.path.join("test.secret.members");
     fs::copy(recorded, server.path("test.secret.members")).unwrap();
     server.spawn();
     server.read_url();
@@ -180,7 +181,8 @@ fn a_released_founding_gains_a_checksum_and_a_second_copy() {
     });
     server.kill();
     let intact = read(&file);
-    let released = fs::read_to_string(format!("{WITHOUT_CHECKSUMS}/a2/node-2/founding")).unwrap();
+    let released =
+        fs::read_to_string(fixture(WITHOUT_CHECKSUMS, "foundings/a2/node-2/founding")).unwrap();
     assert!(intact.starts_with(released.trim()));
     let digit = if intact.starts_with('0') { '1' } else { '0' };
     fs::write(&file, format!("{digit}{}", &intact[1..])).unwrap();

@@ -5,11 +5,10 @@ mod level_3;
 use std::collections::BTreeMap;
 use std::fs;
 use std::net::SocketAddr;
-use std::path::{Path, PathBuf};
 
 use base64::prelude::{BASE64_STANDARD, Engine};
 use ringlab_server::Peering;
-use ringlab_testkit::{free_port, move_recorded_peers};
+use ringlab_testkit::{fixture, free_port, move_recorded_peers};
 use serde_json::{Value, json};
 
 use crate::harness::{TestServer, read_files, replace_files};
@@ -26,10 +25,6 @@ const LEVEL_2_RELEASES: [&str; 7] = [
 ];
 /// The deadline of `note` in those releases.
 const IN_2200: u64 = 7_258_118_400_000;
-
-fn fixture(release: &str, name: &str) -> PathBuf {
-    Path::new("tests/fixtures").join(release).join(name)
-}
 
 fn text(values: &[&str]) -> Vec<(String, Vec<u8>)> {
     let sibling = |&value: &&str| ("text/plain".into(), value.into());

@@ -182,12 +182,12 @@ fn without_scripts_only_conditional_writes_are_refused() {
 #[test]
 #[ignore = "needs other servers"]
 fn shares_keys_with_the_script_of_83ff498e() {
-    const SCRIPT: &str = include_str!("../../fixtures/83ff498e/write.lua");
+    let script = std::fs::read(ringlab_testkit::fixture("83ff498e", "write.lua")).unwrap();
     let node = Node::start(&[]);
     let server = gateway(node.url());
     let put_as_released = |condition: &str, stamp: u8, etag: &str| -> u8 {
         let arguments = (condition, format!("{stamp:016x}"), "old", "", 0, etag);
-        node.query(("EVAL", SCRIPT, 1, "a", arguments))
+        node.query(("EVAL", &script, 1, "a", arguments))
     };
     for headers in [&[][..], &[TEXT], &[ABSENT]] {
         let written = server.send("PUT /v1/keys/a", headers, "new").assert(204);

@@ -53,14 +53,14 @@ fn increments_do_not_restore_an_etag_that_has_been_used() {
 #[ignore = "needs other servers"]
 fn counts_beside_the_script_of_83ff498e() {
     // Release 0.2.0 increments with a read and a conditional write through this script.
-    const SCRIPT: &str = include_str!("../../fixtures/83ff498e/write.lua");
+    let script = std::fs::read(ringlab_testkit::fixture("83ff498e", "write.lua")).unwrap();
     let node = Node::start(&[]);
     let server = gateway(node.url());
     let increment = || server.post("/v1/increment", &json!({"key": "a"})).json()["value"].take();
     let etag = || server.get("a").header("etag").unwrap().replace('"', "");
     let put_as_released = |etag: &str, count: u32| -> u8 {
         let arguments = ("matches", format!("{count:016x}"), count, "", 0, etag);
-        node.query(("EVAL", SCRIPT, 1, "a", arguments))
+        node.query(("EVAL", &script, 1, "a", arguments))
     };
     assert_eq!(increment(), 1);
     for count in [2, 5] {
