@@ -28,7 +28,9 @@ const manifest = JSON.parse(readFileSync(join(here, 'package.json'), 'utf8'));
  */
 export async function stageLibrary({ notices, forRegistry = false } = {}) {
   const optionalDependencies = Object.fromEntries(PLATFORMS.map((platform) => [`@ringlab/${platform}`, version]));
-  startPackage(staged, { ...manifest, devDependencies: undefined }, forRegistry && { optionalDependencies });
+  const description = testProfile ? `An unoptimized development build. ${manifest.description}` : manifest.description;
+  const fields = { ...manifest, description, devDependencies: undefined };
+  startPackage(staged, fields, forRegistry && { optionalDependencies });
   await buildPackage({ dist: join(staged, 'dist') });
   cpSync(join(here, 'bin'), join(staged, 'bin'), { recursive: true });
   if (notices) cpSync(notices, join(staged, NOTICES));

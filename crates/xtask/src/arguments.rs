@@ -7,6 +7,7 @@ use lexopt::{Arg, Parser, ValueExt as _};
 
 use crate::node::Channel;
 use crate::process::Failure;
+use crate::profile::Profile;
 use crate::steps::{STEPS, Step};
 use crate::tier::Tier;
 
@@ -43,7 +44,7 @@ pub(crate) enum Task {
     /// Install Trunk.
     SetupTrunk,
     /// Build the npm package's tarball.
-    Pack,
+    Pack { profile: Profile },
 }
 
 /// Parses the command line, rejecting unknown tasks, steps and options.
@@ -79,7 +80,7 @@ pub(crate) fn parse(mut parser: Parser) -> Result<Task, Failure> {
         "setup" => without_options(parser, Task::Setup),
         "setup-wasm" => without_options(parser, Task::SetupWasm),
         "setup-trunk" => without_options(parser, Task::SetupTrunk),
-        "pack" => without_options(parser, Task::Pack),
+        "pack" => parse_pack(parser),
         "release-check" => {
             let steps = steps_of(&[Tier::Release]);
             without_options(
@@ -135,6 +136,7 @@ Usage: cargo xtask TASK
       --for-registry        Also build the npm tarballs to publish, in target/dist/registry/
   dist                    Build only the archive, without profile-guided optimization
   pack                    Build only the npm library's tarball, in target/npm/; needs no browser
+      --dev                 Reuse the unoptimized build of `serve`; much quicker, but not for publishing
   setup                   Install the tools that the steps need
   setup-wasm              Install only the wasm32 target and wasm-bindgen
   setup-trunk             Install only Trunk, with which `serve` rebuilds on changes
@@ -199,6 +201,18 @@ fn parse_release(mut parser: Parser) -> Result<Task, Failure> {
         }
     }
     Ok(Task::Release { channel })
+}
+
+fn parse_pack(mut parser: Parser) -> Result<Task, Failure> {
+    let mut profile = Profile::Release;
+    while let Some(argument) = parser.next().map_err(usage)? {
+        match argument {
+            Arg::Long("dev") => profile = Profile::Test,
+            Arg::Short('h') | Arg::Long("help") => return Ok(Task::Help),
+            other => return Err(usage(other.unexpected())),
+        }
+    }
+    Ok(Task::Pack { profile })
 }
 
 fn without_options(mut parser: Parser, task: Task) -> Result<Task, Failure> {

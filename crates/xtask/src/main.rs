@@ -67,16 +67,9 @@ fn main() -> ExitCode {
         Ok(Task::Release { channel }) => {
             release::run(&checkout, Profile::Release, channel).map(runner::conclude)
         }
-        Ok(Task::Pack) => {
+        Ok(Task::Pack { profile }) => {
             let destination = checkout.path("target/npm");
-            node::pack(
-                &checkout,
-                Profile::Release,
-                Channel::Download,
-                &destination,
-                None,
-            )
-            .map(|()| true)
+            node::pack(&checkout, profile, Channel::Download, &destination, None).map(|()| true)
         }
         Ok(Task::SetupWasm) => tools::wasm_target(&checkout)
             .and_then(|()| tools::wasm_bindgen(&checkout))

@@ -79,8 +79,17 @@ pub(crate) fn pack(
         files::write(&path, &notices::for_modules(checkout)?)?;
         pack.arg("--notices").arg(path);
     }
-    println!("Building the npm package. The first build takes several minutes.");
-    process::run(&mut pack)
+    if profile == Profile::Release {
+        println!("Building the optimized npm package. The first build takes about ten minutes.");
+    }
+    process::run(&mut pack)?;
+    if profile == Profile::Test {
+        println!(
+            "This package is unoptimized: it is larger and several times slower, and cannot be \
+             published. For production, run `cargo xtask pack`."
+        );
+    }
+    Ok(())
 }
 
 /// Creates the command that runs a script of the npm package. Each script builds the package, but

@@ -67,6 +67,16 @@ fn release_is_for_a_registry_only_on_request() {
 }
 
 #[test]
+fn pack_is_unoptimized_only_on_request() {
+    let profile = |line: &[&str]| match parse(Parser::from_args(line)) {
+        Ok(Task::Pack { profile }) => profile,
+        other => panic!("{other:?}"),
+    };
+    assert_eq!(profile(&["pack"]), Profile::Release);
+    assert_eq!(profile(&["pack", "--dev"]), Profile::Test);
+}
+
+#[test]
 fn errors_name_the_invalid_argument() {
     for (line, expected) in [
         (vec!["nonsense"], "`nonsense`"),
