@@ -1,4 +1,5 @@
-//! The rules of the key-value API, which `Cluster`, the server and its simulation all drive.
+//! The client that `Cluster`, the server and the npm package use: the rules of the key-value API.
+//! Programs that drive nodes themselves, such as the simulator, have another in [`client`](super::client).
 //!
 //! A driver parses a client's input into [`Arguments`], carries out the I/O, and prints the result.
 //! Everything in between is here:

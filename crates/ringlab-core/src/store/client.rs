@@ -1,7 +1,8 @@
-//! The client's side of a request: its coordinator, its causal context and its retries.
+//! The client for programs that drive nodes themselves, such as the simulator and so the dashboard.
+//! [`Cluster`](crate::Cluster) and the server do not use it: their client is in `store/api.rs`.
 //!
-//! [`Client`] is a state machine that performs no I/O, for programs that drive nodes themselves. To
-//! just read and write keys, use [`Cluster`](crate::Cluster).
+//! [`Client`] is a state machine that performs no I/O. It chooses a request's coordinator, remembers its
+//! causal context, and retries it.
 //!
 //! # Request flow
 //!
