@@ -12,6 +12,8 @@ import { root } from '../crates/ringlab-wasm/npm/paths.mjs';
 const NPM = 'crates/ringlab-wasm/npm';
 /** The row of the README's index that links to pages which are not shipped. */
 const CONTRIBUTOR_ROW = /^\| Contributors \|.*\n/m;
+/** A link to Rust source, which is not shipped either, except for the examples. */
+const SOURCE_LINK = /\[([^\]]+)\]\(crates\/[\w/-]+\.rs\)/g;
 /** What running an example leaves in its folder. */
 const GENERATED = ['node_modules', 'dist', 'build', 'package-lock.json', 'ringlab-data'];
 /** The path in a relative link, without its fragment. */
@@ -70,7 +72,8 @@ function copy(folder, layout) {
       const target = path.startsWith('LICENSE-') ? path : posix.join(posix.dirname(source), path);
       return posix.relative(posix.dirname(destination), layout.get(target) ?? target);
     };
-    writeFileSync(file, readFileSync(file, 'utf8').replace(CONTRIBUTOR_ROW, '').replace(LINK_PATH, relink));
+    const text = readFileSync(file, 'utf8').replace(CONTRIBUTOR_ROW, '').replace(SOURCE_LINK, '$1');
+    writeFileSync(file, text.replace(LINK_PATH, relink));
   }
 }
 

@@ -24,7 +24,7 @@ const SERVERS = new Map([
   ['trunk serve', DASHBOARD],
 ]);
 /** The commands whose results `userWithBuilds` provides. */
-const BUILDS = ['cargo xtask pack', 'cargo install --locked --path crates/ringlab-cli'];
+const BUILDS = ['cargo xtask pack --dev', 'cargo install --locked --path crates/ringlab-cli'];
 const COMPILING_TIMEOUT_MS = 3_600_000;
 
 /** Returns the sections of a page that have code. Each line of a shell block is a step, and so is each other block. */
