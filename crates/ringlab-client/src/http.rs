@@ -282,7 +282,11 @@ impl Request<'_> {
     ///
     /// Fails unless the server answers with a 2xx status and a `T`.
     pub fn fetch<T: DeserializeOwned>(self) -> Result<T, ApiError> {
-        read_json(self.send()?)
+        let may_be_stored = self.is_write;
+        read_json(self.send()?).map_err(|error| ApiError {
+            may_be_stored,
+            ..error
+        })
     }
 }
 

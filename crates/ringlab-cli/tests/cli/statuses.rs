@@ -55,13 +55,16 @@ fn status(server: &Server, line: &str) -> Option<i32> {
 
 /// Returns the URL of a server that answers every request with this error.
 fn failing_with(code: Code) -> String {
+    let body = json!({"error": {"code": code.name(), "message": "refused"}}).to_string();
+    answering(code.status(), &body)
+}
+
+fn answering(status: u16, body: &str) -> String {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let url = format!("http://{}", listener.local_addr().unwrap());
-    let body = json!({"error": {"code": code.name(), "message": "refused"}}).to_string();
     let response = format!(
-        "HTTP/1.1 {} Error\r\ncontent-type: application/json\r\ncontent-length: {}\r\n\
+        "HTTP/1.1 {status} Status\r\ncontent-type: application/json\r\ncontent-length: {}\r\n\
          connection: close\r\n\r\n{body}",
-        code.status(),
         body.len()
     );
     thread::spawn(move || {
@@ -75,6 +78,16 @@ fn failing_with(code: Code) -> String {
         }
     });
     url
+}
+
+#[test]
+fn a_write_whose_answer_is_cut_short_may_be_stored() {
+    let mut workspace = Server::new(&[]);
+    workspace.url = answering(200, "{");
+    fs::write(workspace.path("backup"), RECORD).unwrap();
+    for line in ["import backup --json", "increment k --json"] {
+        workspace.fails(&words(line), 1, r#""may_be_stored":true"#);
+    }
 }
 
 #[test]

@@ -1,8 +1,6 @@
 //! Adds to counters, and moves deadlines.
 
-use serde::de::DeserializeOwned;
-
-use super::{Client, Method, Quorum, Response, encode_key, read_json, unsupported_if_unknown};
+use super::{Client, Method, Quorum, encode_key, unsupported_if_unknown};
 use crate::{ApiError, Count, IncrementRequest, TouchRequest, Touched};
 
 /// The options of [`Client::increment`].
@@ -49,7 +47,7 @@ impl Client {
             by: Some(by),
             ttl: options.ttl,
         });
-        result_of(request.send())
+        request.fetch().map_err(unsupported_if_unknown)
     }
 
     /// Makes a value expire `ttl` seconds from now, without sending it. A missing key stays missing.
@@ -65,13 +63,7 @@ impl Client {
     ) -> Result<Touched, ApiError> {
         let key = encode_key(key.as_ref());
         let request = self.request(Method::POST, "/v1/touch").quorum(quorum);
-        result_of(request.json(&TouchRequest { key, ttl }).send())
+        let request = request.json(&TouchRequest { key, ttl });
+        request.fetch().map_err(unsupported_if_unknown)
     }
-}
-
-fn result_of<T: DeserializeOwned>(response: Result<Response, ApiError>) -> Result<T, ApiError> {
-    read_json(response.map_err(unsupported_if_unknown)?).map_err(|error| ApiError {
-        may_be_stored: true,
-        ..error
-    })
 }
