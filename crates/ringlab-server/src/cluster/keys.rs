@@ -8,7 +8,7 @@ use ringlab_core::ring::hash::Token;
 use ringlab_core::store::api::{
     self, Deployment, Operation, Page, Quorum, Scan, Versions, Write, Written, record_of,
 };
-use ringlab_core::store::model::settings::Merge;
+use ringlab_core::store::model::settings::{Merge, Strictness};
 use ringlab_core::store::model::version::Siblings;
 use ringlab_core::store::protocol::RequestKind;
 use ringlab_core::store::supervision::{NodeReport, Problem};
@@ -117,6 +117,18 @@ impl Cluster {
             view.reports.get(&id).is_some_and(Report::is_serving) && problem(&view, id).is_none()
         };
         api::suggest_quorum(error, operation, view.layout.placement(), is_ready)
+    }
+
+    /// Returns whether an acknowledged write without a context keeps the failed writes before it from
+    /// taking effect, if they all have this `w`.
+    pub(crate) fn fences_failed_writes(&self, w: Option<u32>) -> bool {
+        let view = self.view();
+        let placement = view.layout.placement();
+        let sizes = placement.sizes.limited_to(placement.ring.storage_nodes());
+        self.write_order.is_some()
+            && view.settings().strictness == Strictness::Strict
+            && sizes.intersect()
+            && w.is_none_or(|w| w >= sizes.w)
     }
 
     pub(super) fn deployment(&self) -> Deployment {

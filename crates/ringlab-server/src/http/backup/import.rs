@@ -15,8 +15,8 @@ use ringlab_core::store::api::{Object, Precondition, Quorum, Write};
 use ringlab_core::store::backup::{Line, Reader, RepeatedKeys, Restored, at_line, check_limits};
 use tokio::time::Instant;
 
-use super::with_retries;
-use crate::api_error::{ApiResult, Code, HttpResult};
+use super::{retry_if, with_retries};
+use crate::api_error::{ApiError, ApiResult, Code, HttpResult};
 use crate::http::body::Reservation;
 use crate::http::encoding::encode_key;
 use crate::http::query::Query;
@@ -207,7 +207,8 @@ impl Import<'_> {
     }
 
     /// Stores records with distinct keys, and returns their results in order. Those with at most
-    /// one value are written together. The others, and any that failed, are then stored singly.
+    /// one value are written together. The others, and failed ones that may be repeated, are then
+    /// stored singly.
     async fn store_group(&self, group: Vec<&Pending>) -> Vec<ApiResult<Fate>> {
         if self.missing_only {
             let stored = group.into_iter().map(|record| async move {
@@ -221,22 +222,32 @@ impl Import<'_> {
         let writes: Vec<Write> = simple.map(|record| self.first_write(record)).collect();
         let written = self.app.backend.write_all(writes.iter().collect()).await;
         let mut written = written.into_iter();
-        let finish =
-            |record: &'_ Pending| is_simple(record) && matches!(written.next(), Some(Ok(_)));
-        let stored: Vec<bool> = group.iter().copied().map(finish).collect();
-        let store_rest = group
-            .iter()
-            .zip(stored)
-            .map(|(record, is_stored)| async move {
-                if is_stored {
-                    return Ok(Fate::Stored);
-                }
-                let result = Box::pin(with_retries(|| self.store(record))).await;
+        let store_rest = group.iter().map(|&record| {
+            let first = is_simple(record).then(|| written.next()).flatten();
+            async move {
+                let may_repeat = |error: &ApiError| self.may_repeat(record, error);
+                let result = match first {
+                    Some(Ok(_)) => Ok(()),
+                    Some(Err(error)) if !may_repeat(&error) => Err(error),
+                    _ => Box::pin(retry_if(may_repeat, || self.store(record))).await,
+                };
                 result
                     .map(|()| Fate::Stored)
                     .map_err(|error| at_line(record.line, error))
-            });
+            }
+        });
         join_all(store_rest).await
+    }
+
+    /// Returns whether a record may be written again after `error`. A write that may be stored could
+    /// arrive after the import has succeeded, and undo a later write, unless the next attempt fences it
+    /// off. Siblings are written with a context, which raises no fence.
+    fn may_repeat(&self, record: &Pending, error: &ApiError) -> bool {
+        let is_fenced = || {
+            let cluster = self.app.store.cluster();
+            cluster.is_ok_and(|cluster| cluster.fences_failed_writes(self.quorum.w))
+        };
+        !error.may_be_stored || (record.objects.len() <= 1 && is_fenced())
     }
 
     /// Returns the write that replaces a key's values with the record's first value.
@@ -258,7 +269,8 @@ impl Import<'_> {
         let mut write = self.first_write(record);
         if record.objects.len() == 1 {
             write.condition = Some(Precondition::Absent);
-            match with_retries(|| backend.write(&write)).await {
+            let may_repeat = |error: &ApiError| self.may_repeat(record, error);
+            match retry_if(may_repeat, || backend.write(&write)).await {
                 Err(error) if error.code == Code::PreconditionFailed => return Ok(Fate::LeftOut),
                 Err(error) if error.code == Code::Unsupported => write.condition = None,
                 written => return written.map(|_| Fate::Stored),
