@@ -86,6 +86,12 @@ pub(crate) trait Backend: Send + Sync {
     /// Returns whether a key can hold several concurrent values.
     fn keeps_siblings(&self) -> bool;
 
+    /// Returns whether the store may hold all writes for seconds while it serves reads. Reads must
+    /// then not queue for the same slots as writes.
+    fn may_pause_writes(&self) -> bool {
+        false
+    }
+
     fn estimated_keys(&self) -> u64;
 
     /// Checks that every key can be read and written.

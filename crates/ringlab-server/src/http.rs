@@ -64,6 +64,8 @@ struct App {
     recent_requests: RecentRequests,
     buffers: Buffers,
     scheduler: Scheduler,
+    /// Runs the batches that only read, if the store may pause writes.
+    read_scheduler: Option<Scheduler>,
     limits: Limits,
     watches: Arc<Watches>,
     /// How long a batch keeps starting operations.
@@ -159,6 +161,9 @@ pub(crate) fn api(config: &Config, store: Store, watches: Arc<Watches>) -> Api {
         .merge(openapi::routes())
         .split_for_parts();
     let shared = Shared::new(store.backend());
+    let read_scheduler = shared
+        .may_pause_writes()
+        .then(|| Scheduler::new(BULK_SLOTS));
     let app = Arc::new(App {
         backend: shared.clone(),
         shared,
@@ -168,6 +173,7 @@ pub(crate) fn api(config: &Config, store: Store, watches: Arc<Watches>) -> Api {
         recent_requests: RecentRequests::default(),
         buffers: Buffers::new(config),
         scheduler: Scheduler::new(BULK_SLOTS),
+        read_scheduler,
         limits: Limits::new(config),
         watches,
         batch_time_max: config.client_timeout,

@@ -21,6 +21,8 @@ const KEY_OPERATIONS_MAX: usize = REQUESTS_MAX / 4;
 pub(crate) struct Shared {
     store: Arc<dyn Backend>,
     operations: KeyLimit,
+    /// Takes the place of `operations` for writes, if the store may pause them.
+    writes: Option<KeyLimit>,
     updates: Arc<Updates>,
     /// The increments and touches that lost every attempt against other writes.
     contended: Refusals,
@@ -29,10 +31,12 @@ pub(crate) struct Shared {
 impl Shared {
     pub(crate) fn new(store: Arc<dyn Backend>) -> Arc<Self> {
         let message = "earlier requests for this key have not finished; try again later";
+        let limit = |name| KeyLimit::new(name, KEY_OPERATIONS_MAX, message);
         Arc::new(Self {
             updates: Updates::new(store.clone()),
+            operations: limit("key_operations"),
+            writes: store.may_pause_writes().then(|| limit("key_writes")),
             store,
-            operations: KeyLimit::new("key_operations", KEY_OPERATIONS_MAX, message),
             contended: Refusals::default(),
         })
     }
@@ -45,7 +49,8 @@ impl Shared {
 
     /// Does [`Backend::write`] without boxing the future.
     pub(crate) async fn write_key(&self, write: &Write) -> ApiResult<Written> {
-        let _slot = self.operations.wait(token(&write.key)).await?;
+        let limit = self.writes.as_ref().unwrap_or(&self.operations);
+        let _slot = limit.wait(token(&write.key)).await?;
         self.store.write(write).await
     }
 
@@ -81,6 +86,7 @@ impl Backend for Shared {
     fn usage(&self) -> Vec<Usage> {
         let mut usage = self.store.usage();
         usage.push(self.operations.usage());
+        usage.extend(self.writes.as_ref().map(KeyLimit::usage));
         let attempts = Update::ATTEMPTS_MAX as usize;
         usage.push(self.contended.usage("key_attempts", None, attempts));
         usage
@@ -128,6 +134,10 @@ impl Backend for Shared {
 
     fn keeps_siblings(&self) -> bool {
         self.store.keeps_siblings()
+    }
+
+    fn may_pause_writes(&self) -> bool {
+        self.store.may_pause_writes()
     }
 
     fn estimated_keys(&self) -> u64 {

@@ -65,7 +65,8 @@ async fn run_batch(State(app): AppState, request: Request) -> HttpResult<Respons
     let base_bytes = body.len() + operations.len() * RESULT_BYTES;
     drop(body);
     let kinds: Vec<_> = operations.iter().map(|operation| operation.op).collect();
-    if kinds.iter().any(|&kind| kind != OperationKind::Get) {
+    let has_writes = kinds.iter().any(|&kind| kind != OperationKind::Get);
+    if has_writes {
         user.permission.check_write()?;
     }
     // Once an operation has run, nothing may fail the request as a whole.
@@ -74,8 +75,10 @@ async fn run_batch(State(app): AppState, request: Request) -> HttpResult<Respons
         app: &app,
         scheduler: if user.permission.is_read_only() {
             &app.limits.read_token.scheduler
-        } else {
+        } else if has_writes {
             &app.scheduler
+        } else {
+            app.read_scheduler.as_ref().unwrap_or(&app.scheduler)
         },
         base_bytes,
         memory: Mutex::new(Memory {

@@ -253,6 +253,9 @@ async fn metrics(State(app): AppState, request: Parts) -> impl IntoResponse {
     );
     let mut limits = app.backend.usage();
     limits.push(app.scheduler.usage("batch_slots"));
+    if let Some(scheduler) = &app.read_scheduler {
+        limits.push(scheduler.usage("read_batch_slots"));
+    }
     limits.extend(app.buffers.usage());
     limits.extend(app.watches.usage());
     limits.extend(app.limits.usage());

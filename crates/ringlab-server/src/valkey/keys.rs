@@ -111,6 +111,10 @@ impl Backend for Gateway {
         false
     }
 
+    fn may_pause_writes(&self) -> bool {
+        true
+    }
+
     fn estimated_keys(&self) -> u64 {
         self.topology().keys()
     }

@@ -9,7 +9,13 @@ use crate::client::head;
 use crate::harness::TestServer;
 
 const MIB: usize = 1 << 20;
-const GATEWAY_LIMITS: [&str; 3] = ["key_valkey_waits", "sorted_bytes", "valkey_waits"];
+const GATEWAY_LIMITS: [&str; 5] = [
+    "key_valkey_waits",
+    "key_writes",
+    "read_batch_slots",
+    "sorted_bytes",
+    "valkey_waits",
+];
 
 /// Returns the server's limits, after checking that each has its count of refusals.
 fn limits_of(server: &TestServer) -> BTreeSet<String> {
