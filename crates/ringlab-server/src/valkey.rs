@@ -12,6 +12,7 @@ mod failure;
 mod routing;
 mod keys;
 mod read;
+mod digest;
 mod script;
 mod write;
 mod update;

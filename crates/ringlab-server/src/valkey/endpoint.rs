@@ -8,6 +8,7 @@ use std::{fmt, fs, iter};
 use redis::aio::MultiplexedConnection;
 use redis::io::AsyncDNSResolver;
 use redis::io::tcp::TcpSettings;
+use redis::io::tcp::socket2::TcpKeepalive;
 use redis::{
     AsyncConnectionConfig, Client, ClientTlsConfig, ConnectionAddr, ConnectionInfo,
     IntoConnectionInfo, RedisFuture, RedisResult, TlsCertificates,
@@ -15,8 +16,10 @@ use redis::{
 
 use crate::{Error, Tls};
 
-/// How long a node may take to accept a connection or to answer a command.
+/// How long a node may take to accept a connection or to answer a read.
 pub(super) const NODE_TIMEOUT: Duration = Duration::from_secs(3);
+/// How long a connection is idle before a TCP keepalive, which keeps a NAT from forgetting it.
+const KEEPALIVE_TIME: Duration = Duration::from_secs(15);
 
 /// How to reach Valkey or Redis, and when to acknowledge a write.
 #[derive(Clone)]
@@ -94,7 +97,7 @@ impl Endpoint {
         };
         Ok(Self {
             seed: Address { host, port },
-            info: info.set_tcp_settings(TcpSettings::default().set_nodelay(true)),
+            info: info.set_tcp_settings(tcp_settings()),
             options: options.clone(),
             tls,
         })
@@ -180,6 +183,15 @@ impl AsyncDNSResolver for FixedIp {
             Box::new(iter::once(SocketAddr::new(self.0, port)));
         Box::pin(std::future::ready(Ok(addresses)))
     }
+}
+
+fn tcp_settings() -> TcpSettings {
+    TcpSettings::default()
+        .set_nodelay(true)
+        .set_keepalive(TcpKeepalive::new().with_time(KEEPALIVE_TIME))
+        // Otherwise the kernel keeps retransmitting after the close, and a write that has failed can
+        // arrive long afterwards.
+        .set_linger_time(Duration::ZERO)
 }
 
 fn parse_url(url: &str) -> Option<ConnectionInfo> {

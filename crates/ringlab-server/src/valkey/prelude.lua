@@ -1,4 +1,4 @@
--- Precedes each script. stamp.rs describes the header.
+-- Precedes each script that writes. stamp.rs describes the header.
 --
 -- An error reply ends with the command that drew it, as in ' [SET]', and means that nothing changed.
 local key = KEYS[1]

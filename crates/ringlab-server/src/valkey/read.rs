@@ -3,7 +3,6 @@
 //! They take two commands, which run in a transaction. If the server refuses that, as a full Redis
 //! does, the deadline is read before and after the value, until it is the same.
 
-use std::sync::LazyLock;
 use std::sync::atomic::Ordering;
 
 use redis::{Cmd, Value, cmd, pipe};
@@ -13,7 +12,6 @@ use ringlab_core::store::model::pair::VALUE_BYTES_MAX;
 use super::clock::Clock;
 use super::keys::CONTEXT;
 use super::routing::{Access, Request};
-use super::script::{Script, Session};
 use super::stamp::{HEADER_BYTES, Stored, plain_etag};
 use super::{Gateway, api_error, parse};
 use crate::api_error::{ApiError, ApiResult, Code};
@@ -25,8 +23,6 @@ pub(super) const MISSING: i64 = -2;
 const COUNTDOWN_MILLIS_MAX: i64 = 50;
 /// How much of a string is fetched to tell its ETag. It holds both headers.
 const STATE_BYTES: usize = 320;
-
-static DIGEST: LazyLock<Script> = LazyLock::new(|| Script::new(include_str!("digest.lua")));
 
 /// A key's value, not yet decoded.
 pub(super) struct Found {
@@ -139,16 +135,6 @@ impl Gateway {
             versions,
             hashed_bytes,
         })
-    }
-
-    /// Has Valkey compute a value's digest, and returns it with the value's length.
-    async fn digest(&self, key: &[u8]) -> ApiResult<Option<(String, usize)>> {
-        match Session::for_read(self, key).evaluate(&DIGEST, |_| {}).await {
-            Ok(replies) => parse(replies.last),
-            // The server lacks scripts, or a command that a read does not need.
-            Err(failure) if failure.has_code("ERR") || failure.has_code("NOPERM") => Ok(None),
-            Err(failure) => Err(api_error(failure)),
-        }
     }
 
     async fn get_start(&self, key: &[u8], bytes: usize) -> ApiResult<Option<Found>> {

@@ -1,13 +1,18 @@
 //! Sends a key's commands to its primary, through redirects and failovers.
+//!
+//! A write is sent again only after Valkey has answered the previous attempt. An unanswered one may
+//! still be on its way, for example in a proxy. If a second attempt were acknowledged, the first could
+//! arrive afterwards and undo the client's next write.
 
 use std::io::{self, ErrorKind};
 use std::time::Duration;
 
-use redis::{Cmd, Pipeline, RedisError, RetryMethod, Value};
+use redis::{Cmd, Pipeline, RedisError, RedisResult, RetryMethod, Value};
 use tokio::time::{Instant, sleep, timeout_at};
 
 use super::Gateway;
-use super::endpoint::Address;
+use super::connections::Lane;
+use super::endpoint::{Address, NODE_TIMEOUT};
 use super::failure::Failure;
 
 /// How long a request keeps trying.
@@ -24,8 +29,10 @@ pub(super) struct Request<'a> {
     deadline: Instant,
     /// Whether a write has been sent and not refused.
     pub(super) may_have_written: bool,
-    /// Whether a write that may have run is sent again. One that was refused always is.
-    pub(super) may_resend: bool,
+    /// Whether a write that has run is repeated if a failover interrupts its wait for copies.
+    pub(super) is_repeatable: bool,
+    /// Whether a write has been sent and not answered, so that it may yet run.
+    has_unanswered_write: bool,
 }
 
 #[derive(Clone, Copy)]
@@ -33,9 +40,25 @@ pub(super) enum Access<'a> {
     Read,
     /// Reads between `MULTI` and `EXEC`.
     ReadTransaction,
+    /// Commands that change nothing, but that Valkey pauses as if they were writes.
+    PausableRead,
     Write,
     /// A write, followed on the same connection by this `WAIT` or `WAITAOF`.
     WriteAndWait(&'a Cmd),
+}
+
+impl Access<'_> {
+    const fn is_write(self) -> bool {
+        matches!(self, Self::Write | Self::WriteAndWait(_))
+    }
+
+    const fn lane(self) -> Lane {
+        match self {
+            Self::Read | Self::ReadTransaction => Lane::Reads,
+            Self::PausableRead | Self::Write => Lane::Writes,
+            Self::WriteAndWait(_) => Lane::Exclusive,
+        }
+    }
 }
 
 /// Where a node has said to go instead.
@@ -52,7 +75,8 @@ impl<'a> Request<'a> {
             key,
             deadline: Instant::now() + DEADLINE,
             may_have_written: false,
-            may_resend: true,
+            is_repeatable: false,
+            has_unanswered_write: false,
         }
     }
 
@@ -83,7 +107,8 @@ impl<'a> Request<'a> {
                 Err(failure) => failure,
             };
             if !is_transient(&failure.error)
-                || (self.may_have_written && !self.may_resend)
+                || self.has_unanswered_write
+                || (self.may_have_written && !self.is_repeatable)
                 || Instant::now() + 2 * RETRY_PAUSE >= self.deadline
             {
                 return Err(failure);
@@ -113,22 +138,17 @@ impl<'a> Request<'a> {
         // `ASKING` covers the next command or transaction, so each read needs its own.
         let asks = match access {
             _ if !is_ask => 0,
-            Access::Read => pipeline.len(),
+            Access::Read | Access::PausableRead => pipeline.len(),
             Access::ReadTransaction | Access::Write | Access::WriteAndWait(_) => 1,
         };
         if is_ask {
             pipeline = with_asking(&pipeline, asks);
         }
-        let (connections, before_wait) = (&self.gateway.monitor.connections, pipeline.len());
-        let connection = if let Access::WriteAndWait(wait) = access {
+        let (before_wait, had_written) = (pipeline.len(), self.may_have_written);
+        if let Access::WriteAndWait(wait) = access {
             pipeline.add_command(wait.clone());
-            connections.exclusive(address).await?
-        } else {
-            connections.shared(address).await?
-        };
-        let had_written = self.may_have_written;
-        self.may_have_written |= matches!(access, Access::Write | Access::WriteAndWait(_));
-        let replies = connection.send(&pipeline).await?;
+        }
+        let replies = self.exchange(address, &pipeline, access).await?;
         let (mut values, mut refused_asking) = (Vec::new(), None);
         for (index, (command, reply)) in pipeline.cmd_iter().zip(replies).enumerate() {
             let reply = reply.extract_error();
@@ -145,6 +165,28 @@ impl<'a> Request<'a> {
             }
         }
         Ok(values)
+    }
+
+    async fn exchange(
+        &mut self,
+        address: &Address,
+        commands: &Pipeline,
+        access: Access<'_>,
+    ) -> RedisResult<Vec<Value>> {
+        let connections = &self.gateway.monitor.connections;
+        let connection = connections.lease(address, access.lane()).await?;
+        if !access.is_write() {
+            return connection.send(commands, NODE_TIMEOUT).await;
+        }
+        debug_assert!(!self.has_unanswered_write);
+        connection.check_alive().await?;
+        (self.may_have_written, self.has_unanswered_write) = (true, true);
+        // There is no other attempt to save time for. The wait ends just before the request is
+        // cancelled, so that a silent connection is discarded with its undelivered bytes.
+        let timeout = (self.deadline - RETRY_PAUSE).saturating_duration_since(Instant::now());
+        let replies = connection.send(commands, timeout).await?;
+        self.has_unanswered_write = false;
+        Ok(replies)
     }
 }
 

@@ -1,4 +1,4 @@
-//! Runs the gateway's Lua scripts, and the other commands of a write.
+//! Runs the Lua scripts and the other commands of a write.
 
 use std::sync::atomic::Ordering;
 
@@ -24,7 +24,6 @@ pub(super) struct Session<'a> {
     pub(super) wait: Option<Wait>,
     /// The shares of the limits on such waits.
     _permits: Vec<Permit>,
-    is_read: bool,
 }
 
 /// The answer to a write that the primary did not refuse.
@@ -44,16 +43,6 @@ impl Script {
 }
 
 impl<'a> Session<'a> {
-    pub(super) fn for_read(gateway: &'a Gateway, key: &'a [u8]) -> Self {
-        Self {
-            gateway,
-            request: Request::new(gateway, key),
-            wait: None,
-            _permits: Vec::new(),
-            is_read: true,
-        }
-    }
-
     /// `w` is the request's own number of copies.
     pub(super) async fn for_write(
         gateway: &'a Gateway,
@@ -72,7 +61,6 @@ impl<'a> Session<'a> {
             request,
             wait,
             _permits: permits,
-            is_read: false,
         })
     }
 
@@ -88,14 +76,14 @@ impl<'a> Session<'a> {
         }
         let key = self.request.key;
         let set = || pipe().set(key, "").arg("PROBE").clone();
-        let mut result = self.request.execute(set, Access::Read).await;
+        let mut result = self.request.execute(set, Access::PausableRead).await;
         // A full server refuses `SET` before it counts replicas, but it takes deletes and touches.
         let is_full = result
             .as_ref()
             .is_err_and(|failure| failure.has_code("OOM"));
         if is_full && works_when_full {
             let getex = || pipe().cmd("GETEX").arg((key, "PROBE")).clone();
-            result = self.request.execute(getex, Access::Read).await;
+            result = self.request.execute(getex, Access::PausableRead).await;
         }
         match result {
             Err(failure) if !failure.has_code("ERR") => Err(failure),
@@ -139,7 +127,6 @@ impl<'a> Session<'a> {
     ) -> Result<Replies, Failure> {
         let wait = self.wait.map(Wait::command);
         let access = match &wait {
-            _ if self.is_read => Access::Read,
             Some(wait) => Access::WriteAndWait(wait),
             None => Access::Write,
         };

@@ -19,7 +19,7 @@ use bytes::Bytes;
 use ringlab_core::store::model::envelope;
 use sha1::{Digest, Sha1};
 
-const PREFIX: &[u8] = b"\xF5RL\x02";
+pub(super) const PREFIX: &[u8] = b"\xF5RL\x02";
 const STAMP_BYTES: usize = 16;
 /// The bytes that stamping adds to a value.
 pub(super) const HEADER_BYTES: usize = PREFIX.len() + 1 + STAMP_BYTES;

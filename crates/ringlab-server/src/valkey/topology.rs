@@ -135,6 +135,13 @@ impl Topology {
         majors.min().is_some_and(|&major| major >= 7)
     }
 
+    /// Returns whether the nodes run a script with the flag `no-writes` while they pause writes.
+    pub(super) fn has_read_only_scripts(&self) -> bool {
+        let versions = self.nodes.iter().map(|node| node.version.as_slice());
+        let oldest = versions.filter(|version| !version.is_empty()).min();
+        oldest.is_some_and(|version| version >= [7, 0, 1].as_slice())
+    }
+
     /// Returns whether a node is a Redis before 6.2.7, whose scripts write even with fewer replicas
     /// than `min-replicas-to-write`.
     pub(super) fn scripts_ignore_min_replicas(&self) -> bool {

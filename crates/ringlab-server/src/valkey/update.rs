@@ -69,7 +69,6 @@ async fn update<T: FromRedisValue>(
     works_when_full: bool,
     arguments: impl FnMut(&mut Pipeline),
 ) -> ApiResult<(T, ApiResult<()>)> {
-    session.request.may_resend = false;
     session
         .check_min_replicas(works_when_full)
         .await

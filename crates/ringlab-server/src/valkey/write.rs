@@ -1,8 +1,7 @@
 //! Sets and deletes keys.
 //!
 //! Puts and conditional deletes run `write.lua`, and plain writes fall back to ordinary commands if
-//! the server runs no scripts. A plain write is sent again if its connection breaks. A conditional
-//! one is not, because its own first run would make the condition fail.
+//! the server runs no scripts.
 
 use std::sync::LazyLock;
 
@@ -34,7 +33,8 @@ impl Gateway {
     pub(super) async fn apply(&self, write: &Write) -> ApiResult<Option<String>> {
         let value = write.object.as_ref().map(Object::encode).transpose()?;
         let mut session = Session::for_write(self, &write.key, write.quorum.w).await?;
-        session.request.may_resend = write.condition.is_none();
+        // A conditional write would fail its condition because of its own first run.
+        session.request.is_repeatable = write.condition.is_none();
         let mut writer = Writer {
             session,
             write,

@@ -2,7 +2,10 @@
 
 mod cluster;
 mod single;
+mod relay;
 mod network;
+mod resending;
+mod pauses;
 mod expiry;
 mod conditions;
 mod reads;
@@ -13,12 +16,13 @@ mod listings;
 mod isolation;
 
 use std::fs;
+use std::net::TcpStream;
 use std::path::Path;
 
 use ringlab_server::valkey::Options;
 use ringlab_testkit::{Node, wait_until};
 
-use crate::client::Response;
+use crate::client::{Response, head};
 use crate::harness::TestServer;
 
 fn gateway(url: String) -> TestServer {
@@ -38,6 +42,11 @@ pub(crate) fn gateway_with_fixture(file: impl AsRef<Path>) -> (Node, TestServer)
     }
     let server = gateway(node.url());
     (node, server)
+}
+
+/// Sends a request without waiting for its response.
+fn begin(server: &TestServer, target: &str, body: &str) -> TcpStream {
+    server.open(&(head(target, &[], body.len()) + body))
 }
 
 fn put_if(server: &TestServer, key: &str, condition: &str, value: &str) -> Response {

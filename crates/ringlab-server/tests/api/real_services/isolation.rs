@@ -1,17 +1,11 @@
 //! The load that one key puts on a gateway and on Valkey.
 
-use std::net::TcpStream;
-
 use ringlab_testkit::Node;
 use serde_json::json;
 
-use super::{gateway, primary_and_replica};
-use crate::client::{Response, head};
+use super::{begin, gateway, primary_and_replica};
+use crate::client::Response;
 use crate::harness::TestServer;
-
-fn begin(server: &TestServer, target: &str, body: &str) -> TcpStream {
-    server.open(&(head(target, &[], body.len()) + body))
-}
 
 #[test]
 #[ignore = "nightly: needs other servers"]

@@ -66,7 +66,7 @@ fn a_status_request_holds_up_no_read_while_writes_are_paused() {
     let node = Node::start(&[]);
     let server = gateway(node.url());
     server.put("a", "tea").assert(204);
-    // The oldest is the one that requests share. The gateway would replace it if it were blocked.
+    // The oldest is the one that reads share. The gateway would replace it if it were blocked.
     let connections = || {
         let clients: String = node.query(("CLIENT", "LIST"));
         Vec::from_iter(

@@ -1,0 +1,104 @@
+//! A proxy between a gateway and Valkey, which can lose or hold what it is sent.
+
+use std::io::{self, Read, Write};
+use std::net::{Shutdown, TcpListener, TcpStream};
+use std::sync::atomic::Ordering::SeqCst;
+use std::sync::atomic::{AtomicBool, AtomicU16, AtomicU32};
+use std::sync::{Arc, Mutex};
+use std::thread;
+
+use ringlab_testkit::Node;
+
+use super::gateway;
+use crate::harness::TestServer;
+
+#[derive(Default)]
+pub(super) struct Relay {
+    /// The port that new connections lead to, or 0 to leave them unanswered.
+    pub(super) target: AtomicU16,
+    /// Raising this makes the open connections lose their data, without closing them.
+    pub(super) epoch: AtomicU32,
+    /// Set to deliver the next script but lose its connection's replies.
+    pub(super) loses_next_reply: AtomicBool,
+    /// The next command with this text is held back.
+    trap: Mutex<Option<(&'static str, Hold)>>,
+    /// That command, and its connection to the server.
+    held: Mutex<Option<(Vec<u8>, TcpStream)>>,
+}
+
+/// What the gateway sees of a connection whose command is held back.
+#[derive(Clone, Copy)]
+pub(super) enum Hold {
+    Closed,
+    Silent,
+}
+
+impl Relay {
+    /// Returns a relay to `node`, and a gateway that goes through it.
+    pub(super) fn start(node: &Node) -> (Arc<Self>, TestServer) {
+        let (relay, url) = Self::listen(node);
+        (relay, gateway(url))
+    }
+
+    /// Returns a relay to `node`, and its URL.
+    pub(super) fn listen(node: &Node) -> (Arc<Self>, String) {
+        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+        let address = listener.local_addr().unwrap().to_string();
+        let relay = Arc::new(Self::default());
+        relay.target.store(node.port, SeqCst);
+        let shared = relay.clone();
+        thread::spawn(move || {
+            for client in listener.incoming().flatten() {
+                let relay = shared.clone();
+                thread::spawn(move || relay.forward(&client));
+            }
+        });
+        (relay, node.url().replace(&node.address(), &address))
+    }
+
+    pub(super) fn hold_next(&self, text: &'static str, hold: Hold) {
+        *self.trap.lock().unwrap() = Some((text, hold));
+    }
+
+    /// Sends the held command on to the server.
+    pub(super) fn deliver(&self) {
+        let (bytes, mut server) = self.held.lock().unwrap().take().expect("a command is held");
+        server.write_all(&bytes).unwrap();
+    }
+
+    fn forward(&self, mut client: &TcpStream) -> io::Result<()> {
+        let epoch = self.epoch.load(SeqCst);
+        let server = &match self.target.load(SeqCst) {
+            0 => return io::copy(&mut client, &mut io::sink()).map(drop),
+            port => TcpStream::connect(("127.0.0.1", port))?,
+        };
+        let loses_replies = AtomicBool::new(false);
+        let copy = |is_reply: bool, mut from: &TcpStream, mut to: &TcpStream| {
+            let mut buffer = [0; 4096];
+            while let Ok(length @ 1..) = from.read(&mut buffer) {
+                let bytes = &buffer[..length];
+                let sends = |text| !is_reply && String::from_utf8_lossy(bytes).contains(text);
+                let trap = self.trap.lock().unwrap().take_if(|(text, _)| sends(*text));
+                if let Some((_, hold)) = trap {
+                    *self.held.lock().unwrap() = Some((bytes.to_vec(), to.try_clone()?));
+                    return match hold {
+                        Hold::Closed => from.shutdown(Shutdown::Both),
+                        Hold::Silent => Ok(()),
+                    };
+                }
+                if sends("EVAL") && self.loses_next_reply.swap(false, SeqCst) {
+                    loses_replies.store(true, SeqCst);
+                }
+                let is_lost = is_reply && loses_replies.load(SeqCst);
+                if self.epoch.load(SeqCst) == epoch && !is_lost {
+                    to.write_all(bytes)?;
+                }
+            }
+            to.shutdown(Shutdown::Both)
+        };
+        thread::scope(|scope| {
+            scope.spawn(|| copy(true, server, client));
+            copy(false, client, server)
+        })
+    }
+}
