@@ -1,4 +1,4 @@
-//! The release checks on real processes: upgrades from released binaries, and power cuts.
+//! The release checks on real processes: upgrades from released binaries, power cuts and partitions.
 
 use std::path::PathBuf;
 use std::{env, fs};
@@ -9,14 +9,15 @@ use crate::tally::Tally;
 use crate::{apt, files, native, services};
 
 /// The releases that have a server.
-const RELEASES: [&str; 7] = [
-    "b63fe00", "83ff498e", "f2e16b7a", "fe354259", "7486511d", "ab9cd80a", "9dd9b28b",
+const RELEASES: [&str; 8] = [
+    "b63fe00", "83ff498e", "f2e16b7a", "fe354259", "7486511d", "ab9cd80a", "9dd9b28b", "3d13d019",
 ];
 const RELEASES_FOLDER: &str = "target/releases";
 
 /// Name filters for the tests that only these checks run.
 const UPGRADE_TESTS: &str = "peers::upgrade::";
 const POWER_CUT_TESTS: &str = "peers::power_cut::";
+const PARTITION_TESTS: &str = "peers::partitions::";
 
 /// Upgrades from every release, or only from the revision in `RINGLAB_UPGRADE_FROM`.
 pub(crate) fn upgrades(checkout: &Checkout) -> Result<Tally, Failure> {
@@ -35,10 +36,7 @@ pub(crate) fn upgrades(checkout: &Checkout) -> Result<Tally, Failure> {
 }
 
 pub(crate) fn power_cuts(checkout: &Checkout) -> Result<Tally, Failure> {
-    if process::stdout(checkout.command("id").arg("-u")).as_deref() != Some("0") {
-        let remedy = "power cuts need root, to mount loop devices; run this step as root";
-        return Err(Failure::Missing(remedy.into()));
-    }
+    require_root(checkout, "power cuts need root, to mount loop devices")?;
     if ["mkfs.ext4", "xfs_io"]
         .map(|name| checkout.find(name))
         .contains(&None)
@@ -48,6 +46,30 @@ pub(crate) fn power_cuts(checkout: &Checkout) -> Result<Tally, Failure> {
         })?;
     }
     process::count(&mut ignored_test(checkout, POWER_CUT_TESTS))
+}
+
+pub(crate) fn partitions(checkout: &Checkout) -> Result<Tally, Failure> {
+    require_root(
+        checkout,
+        "partitions need root, to create network namespaces",
+    )?;
+    services::install(checkout)?;
+    if ["ip", "nft", "unshare"]
+        .map(|name| checkout.find(name))
+        .contains(&None)
+    {
+        apt::install(checkout, &["iproute2", "nftables", "util-linux"], || {
+            Failure::Missing("partitions need ip, nft and unshare; install them".into())
+        })?;
+    }
+    process::count(&mut ignored_test(checkout, PARTITION_TESTS))
+}
+
+fn require_root(checkout: &Checkout, reason: &str) -> Result<(), Failure> {
+    match process::stdout(checkout.command("id").arg("-u")).as_deref() {
+        Some("0") => Ok(()),
+        _ => Err(Failure::Missing(format!("{reason}; run this step as root"))),
+    }
 }
 
 fn ignored_test(checkout: &Checkout, filter: &str) -> std::process::Command {

@@ -18,6 +18,8 @@ mod repair;
 mod upgrade;
 #[cfg(target_os = "linux")]
 mod power_cut;
+#[cfg(target_os = "linux")]
+mod partitions;
 
 use std::fs;
 use std::net::SocketAddr;

@@ -2,7 +2,7 @@
 //! and checks that the history is linearizable.
 
 pub(crate) mod history;
-mod user;
+pub(crate) mod user;
 
 use std::sync::atomic::{AtomicBool, Ordering::SeqCst};
 use std::thread;
@@ -76,7 +76,10 @@ fn run(mut server: Server, moments: &[Moment]) {
     with_users(&server.url, &history, rng.fork(), || {
         wait_for_updates(&history);
     });
+    check(&history);
+}
 
+pub(crate) fn check(history: &History) {
     let outcomes = [Outcome::Stored, Outcome::ConditionFailed, Outcome::Unknown];
     let [stored, failed, unknown] = outcomes.map(|outcome| history.count(&outcome));
     println!("writes: {stored} stored, {failed} with 412, {unknown} with an unknown outcome");

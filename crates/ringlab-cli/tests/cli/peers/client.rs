@@ -14,6 +14,8 @@ use crate::support::siblings;
 const KEYS_PER_SECOND: f64 = 4.0;
 const KEYS_IN_USE: u64 = 8;
 const CONTEXT: &str = "ringlab-context";
+/// The token of the servers that need one, because they do not listen on loopback.
+pub(super) const TOKEN: &str = "a-token-for-the-tests";
 
 pub(super) struct Client {
     user: usize,
@@ -99,6 +101,7 @@ impl Client {
         let url = self.rng.choice(self.urls.lock().unwrap().values())?.clone();
         let mut request = Request::builder()
             .method(method)
+            .header("authorization", format!("Bearer {TOKEN}"))
             .uri(format!("{url}/v1/keys/{key}"));
         if let Some(context) = context {
             request = request.header(CONTEXT, context);

@@ -68,6 +68,11 @@ impl History {
         keys.entry(key.to_owned()).or_default().push(record);
     }
 
+    #[cfg(target_os = "linux")]
+    pub(crate) fn keys(&self) -> Vec<String> {
+        self.keys.lock().unwrap().keys().cloned().collect()
+    }
+
     pub(crate) fn count(&self, outcome: &Outcome) -> usize {
         let keys = self.keys.lock().unwrap();
         let records = keys.values().flatten();

@@ -15,15 +15,19 @@ const KEYS_IN_USE: u64 = 4;
 /// Then they move on to new keys, which keeps each history short enough to check.
 const VISITS_PER_KEY: u64 = 5;
 
-pub(super) struct User<'a> {
+pub(crate) struct User<'a> {
     id: usize,
     client: Client,
     history: &'a History,
 }
 
 impl<'a> User<'a> {
-    pub(super) fn new(id: usize, url: &str, history: &'a History) -> Self {
-        let client = Client::new(Options::new(url.parse().unwrap())).unwrap();
+    pub(crate) fn new(id: usize, url: &str, history: &'a History) -> Self {
+        Self::with_options(id, Options::new(url.parse().unwrap()), history)
+    }
+
+    pub(crate) fn with_options(id: usize, options: Options, history: &'a History) -> Self {
+        let client = Client::new(options).unwrap();
         Self {
             id,
             client,
@@ -32,7 +36,7 @@ impl<'a> User<'a> {
     }
 
     /// Reads the current key, and then writes it, usually on condition that it has not changed.
-    pub(super) fn update(&self, rng: &mut Rng) -> Result<(), ApiError> {
+    pub(crate) fn update(&self, rng: &mut Rng) -> Result<(), ApiError> {
         let visit = self.history.updates.fetch_add(1, SeqCst) / UPDATES_PER_VISIT;
         let generation = visit / (KEYS_IN_USE * VISITS_PER_KEY);
         let key = format!("key-{generation}-{}", visit % KEYS_IN_USE);
@@ -43,7 +47,7 @@ impl<'a> User<'a> {
         }
     }
 
-    pub(super) fn read(&self, key: &str) -> Result<Expected, ApiError> {
+    pub(crate) fn read(&self, key: &str) -> Result<Expected, ApiError> {
         let called = self.history.tick();
         let Versions { values, etag, .. } = self.client.get(key, Quorum::default())?;
         let parse = |bytes| str::from_utf8(bytes).unwrap().parse().unwrap();
@@ -52,12 +56,12 @@ impl<'a> User<'a> {
         Ok(Expected { values, etag })
     }
 
-    pub(super) fn overwrite(&self, key: &str, deletes: bool) -> Result<(), ApiError> {
+    pub(crate) fn overwrite(&self, key: &str, deletes: bool) -> Result<(), ApiError> {
         self.write(key, deletes, None, None)
     }
 
     /// Replaces the values in `read`. Unless `is_conditional`, it only hopes that they are current.
-    pub(super) fn replace(
+    pub(crate) fn replace(
         &self,
         key: &str,
         read: &Expected,
