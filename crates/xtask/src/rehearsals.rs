@@ -1,4 +1,5 @@
-//! The release checks on real processes: upgrades from released binaries, power cuts and partitions.
+//! The release checks on real processes: upgrades from released binaries, power cuts, full disks and
+//! partitions.
 
 use std::path::PathBuf;
 use std::{env, fs};
@@ -17,6 +18,7 @@ const RELEASES_FOLDER: &str = "target/releases";
 /// Name filters for the tests that only these checks run.
 const UPGRADE_TESTS: &str = "peers::upgrade::";
 const POWER_CUT_TESTS: &str = "peers::power_cut::";
+const FULL_DISK_TESTS: &str = "full_disk::";
 const PARTITION_TESTS: &str = "peers::partitions::";
 
 /// Upgrades from every release, or only from the revision in `RINGLAB_UPGRADE_FROM`.
@@ -46,6 +48,11 @@ pub(crate) fn power_cuts(checkout: &Checkout) -> Result<Tally, Failure> {
         })?;
     }
     process::count(&mut ignored_test(checkout, POWER_CUT_TESTS))
+}
+
+pub(crate) fn full_disks(checkout: &Checkout) -> Result<Tally, Failure> {
+    require_root(checkout, "full disks need root, to mount a tmpfs")?;
+    process::count(&mut ignored_test(checkout, FULL_DISK_TESTS))
 }
 
 pub(crate) fn partitions(checkout: &Checkout) -> Result<Tally, Failure> {

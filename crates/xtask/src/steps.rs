@@ -256,4 +256,18 @@ pub(crate) const STEPS: &[Step] = &[
         lane: Lane::Foreground,
         run: rehearsals::power_cuts,
     },
+    Step {
+        name: "full-disks",
+        about: "changes and deletes on a full tmpfs, following the errors' advice; needs root",
+        tier: Tier::Release,
+        lane: Lane::Foreground,
+        run: rehearsals::full_disks,
+    },
+    Step {
+        name: "partitions",
+        about: "a cluster and two gateways while packets are dropped between network namespaces; needs root",
+        tier: Tier::Release,
+        lane: Lane::Foreground,
+        run: rehearsals::partitions,
+    },
 ];

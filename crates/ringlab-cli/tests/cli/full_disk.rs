@@ -49,7 +49,7 @@ impl Drop for SmallDisk {
 }
 
 #[test]
-#[ignore = "release: needs root; run `cargo xtask power-cuts`"]
+#[ignore = "release: needs root; run `cargo xtask full-disks`"]
 fn the_space_that_a_refused_change_asks_for_is_enough() {
     let disk = SmallDisk::new();
     let server = disk.serve();
@@ -69,7 +69,7 @@ fn the_space_that_a_refused_change_asks_for_is_enough() {
 }
 
 #[test]
-#[ignore = "release: needs root; run `cargo xtask power-cuts`"]
+#[ignore = "release: needs root; run `cargo xtask full-disks`"]
 fn a_value_on_one_replica_can_be_deleted_as_the_error_says() {
     let disk = SmallDisk::new();
     let mut server = disk.serve();
