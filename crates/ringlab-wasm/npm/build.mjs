@@ -140,7 +140,7 @@ function entry(dist, { name, exported, entry: entryName = name }, source, file, 
   const resolved = {
     '#wasm': { path: glue, namespace: 'glue' },
     '#package': { path: join(here, 'src', exported) },
-    '#file': { path: `./${name}.wasm`, external: true },
+    '#file': { path: `./${name}.wasm${options.query ?? ''}`, external: true },
     '#embedded': { path: `./embedded/${name}.js`, external: true },
   };
   const aliases = {
@@ -196,6 +196,8 @@ async function entries(dist, module, embeddedKey) {
   await entry(dist, module, 'inline.mjs', `${name}.inline.js`, { embeddedKey });
   await entry(dist, module, 'inline.mjs', `${name}.cjs`, { embeddedKey, format: 'cjs' });
   await entry(dist, module, 'workerd.mjs', `${name}.workerd.js`, {});
+  // The edge runtime of Next.js imports a compiled module only with this query.
+  await entry(dist, module, 'workerd.mjs', `${name}.edge.js`, { query: '?module' });
   // One instance for `import` and for `require`.
   const names = Object.keys(createRequire(import.meta.url)(join(dist, `${name}.cjs`)));
   const again = `import all from './${name}.cjs';\n\nexport const { ${names.join(', ')} } = all;\n`;

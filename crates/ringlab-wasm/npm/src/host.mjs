@@ -1,15 +1,17 @@
 // What the simulation and the store use of the runtime. The bundles also load in browsers, so they import no Node module.
 
+/** @type {Partial<typeof globalThis>} The edge runtime of Next.js defines the APIs that it lacks as functions that throw. */
+const runtime = 'EdgeRuntime' in globalThis ? {} : globalThis;
+
 /**
  * Gives a built-in module in Node 20.16 or later, Deno and Bun.
  * @type {NodeJS.Process['getBuiltinModule']}
  */
-export const builtin = (/** @type {string} */ name) =>
-  /** @type {any} */ (globalThis.process?.getBuiltinModule?.(name));
+export const builtin = (/** @type {string} */ name) => /** @type {any} */ (runtime.process?.getBuiltinModule?.(name));
 
 // Taken when the module loads, so that a test runner's fake timers cannot hold up a task.
-const setImmediate = builtin('node:timers')?.setImmediate ?? globalThis.setImmediate;
-const { MessageChannel, setTimeout } = globalThis;
+const setImmediate = builtin('node:timers')?.setImmediate ?? runtime.setImmediate;
+const [{ MessageChannel }, { setTimeout }] = [runtime, globalThis];
 
 /**
  * Calls `first` in a task of its own, and `second` in the next task. The only code that runs between the

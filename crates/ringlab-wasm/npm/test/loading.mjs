@@ -1,9 +1,12 @@
 // Tests how the entries hold their WebAssembly, and what they do when it traps.
 
 import assert from 'node:assert/strict';
-import { cpSync, readdirSync, statSync } from 'node:fs';
+import { cpSync, readFileSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import { runInNewContext } from 'node:vm';
+
+import { build } from 'esbuild';
 
 import { testProfile } from '../paths.mjs';
 import { check } from './harness.mjs';
@@ -47,6 +50,47 @@ export function loading(folder) {
       simulate(() => {}),
       { code: 'NOT_READY', message: /'ringlab\/testing'/ },
     );
+  });
+
+  check('init() takes a module from another realm', async () => {
+    const { HashRing, init } = await import(`${pathToFileURL(join(installed, 'dist/ring.js'))}?realm`);
+    await init(
+      runInNewContext('new WebAssembly.Module(bytes)', { bytes: readFileSync(join(installed, 'dist/ring.wasm')) }),
+    );
+    assert.equal(new HashRing(['amber']).primary('k'), 'amber');
+  });
+
+  check('in an edge runtime, each entry imports its compiled module', async () => {
+    const contents = ENTRIES.map(
+      (entry, index) => `export * as a${index} from '${entry}'; export * as b${index} from '${entry}/inline';`,
+    ).join('');
+    const options = {
+      bundle: true,
+      write: false,
+      metafile: true,
+      format: 'esm',
+      conditions: ['edge-light'],
+      external: ['*?module'],
+    };
+    const { metafile } = await build({ stdin: { contents, resolveDir: folder }, ...options });
+    const [{ imports }] = Object.values(metafile.outputs);
+    assert.deepEqual(
+      imports.map(({ path }) => path),
+      MODULES.map((name) => `./${name}.wasm?module`),
+    );
+  });
+
+  check('in an edge runtime, a store calls no API of Node', async () => {
+    const script = `import { readFileSync } from 'node:fs';
+      const refuse = () => process.exit(1);
+      Object.assign(globalThis, { EdgeRuntime: 'edge-runtime', setImmediate: refuse, MessageChannel: refuse });
+      process.getBuiltinModule = refuse;
+      const { Store, init } = await import('./dist/store.js');
+      await init(readFileSync('dist/store.wasm'));
+      const db = new Store().connect();
+      while ((await db.increment('count')) < 300);
+      console.log('done');`;
+    assert.equal(await node(installed, '--input-type=module', '--eval', script), 'done');
   });
 
   cpSync(join(home, 'consumers/out-of-memory.mjs'), join(folder, 'out-of-memory.mjs'));

@@ -40,10 +40,12 @@ function nameOf(source) {
 }
 
 async function moduleOf(source) {
-  if (source instanceof WebAssembly.Module) return source;
+  // Unlike `instanceof`, the tag also identifies an object from another realm.
+  const tag = source?.[Symbol.toStringTag];
+  if (tag === 'WebAssembly.Module') return source;
   // Bytes of any window, frame or worker.
   if (source?.byteLength !== undefined) return compiled(source);
-  const isAnswer = typeof Response === 'function' && source instanceof Response;
+  const isAnswer = tag === 'Response' || (typeof Response === 'function' && source instanceof Response);
   const response = isAnswer ? source : await fetch(String(source));
   if (!response.ok) throw new Error(`HTTP ${response.status} ${response.statusText}`.trim());
   return compiled(await response.arrayBuffer());
