@@ -4,7 +4,8 @@
 import { Cluster as RawCluster, NewNodes, playScenario, settingNames } from '#wasm';
 
 import { RingError, attempt, named, whole, wrong } from './errors.mjs';
-import { Handle, RAW, rawOf } from './handle.mjs';
+import { Handle, LOGGED, RAW, rawOf } from './handle.mjs';
+import { INSPECT, inspected, withBigintJson } from './inspect.mjs';
 import { ready } from './instance.mjs';
 import { bytesOf, isBytes } from './keys.mjs';
 import { Keyspace } from './keyspace.mjs';
@@ -19,6 +20,7 @@ const MICROSECONDS_MAX = 0xffff_ffff;
 
 export class Cluster extends Handle {
   static name = 'Cluster';
+  static [LOGGED] = ['now', 'isSettled'];
   #clients = new Map();
 
   constructor(options) {
@@ -169,7 +171,7 @@ export class Cluster extends Handle {
 
   // How many events there were, and their digest: equal on every platform.
   history() {
-    return { events: this[RAW].events(), digest: BigInt.asUintN(64, this[RAW].digest()) };
+    return withBigintJson({ events: this[RAW].events(), digest: BigInt.asUintN(64, this[RAW].digest()) });
   }
 
   // All that there is to see, as a plain object.
@@ -216,6 +218,10 @@ class Client {
   // Keeps Vue from wrapping it in a proxy, which could not reach the private fields.
   get [Symbol.toStringTag]() {
     return 'Client';
+  }
+
+  [INSPECT](...args) {
+    return inspected('Client', { name: this.#name }, args);
   }
 
   get(key, settings) {

@@ -1,4 +1,5 @@
 export const RAW: unique symbol;
+export const LOGGED: unique symbol;
 export class Handle<Raw> {
   constructor(raw: Raw);
   [RAW]: Raw;

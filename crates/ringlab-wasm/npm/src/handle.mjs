@@ -2,10 +2,13 @@
 // refers to it any more (the generated classes register themselves for that).
 
 import { RingError, wrong } from './errors.mjs';
+import { INSPECT, inspected } from './inspect.mjs';
 import { ready } from './instance.mjs';
 
 // Where the generated object is kept.
 export const RAW = Symbol('raw');
+// The static field that lists the getters which `console.log` shows.
+export const LOGGED = Symbol('logged');
 
 // Each class tells its name: scripts are published with shorter ones.
 export class Handle {
@@ -20,6 +23,16 @@ export class Handle {
 
   get [Symbol.toStringTag]() {
     return this.constructor.name;
+  }
+
+  [INSPECT](...args) {
+    const { name, [LOGGED]: getters = [] } = this.constructor;
+    try {
+      alive(this);
+      return inspected(name, Object.fromEntries([...getters, ...Object.keys(this)].map((field) => [field, this[field]])), args);
+    } catch (error) {
+      return `${name} <${error.message}>`;
+    }
   }
 }
 

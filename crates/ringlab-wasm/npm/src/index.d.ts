@@ -195,6 +195,8 @@ export class Movement extends Handle {
   readonly rerouted: Array<{ readonly range: TokenRange }>;
   readonly toCopy: Array<{ readonly range: TokenRange }>;
   readonly lost: Array<{ readonly range: TokenRange }>;
+  /** All of the above. In JSON, a token is a decimal string. */
+  toJSON(): Omit<Movement, 'toJSON' | keyof Handle>;
 }
 
 /** An amount of load; exact up to 2^53. */
@@ -236,6 +238,8 @@ export class Keyspace extends Handle {
   /** Distinct keys. */
   readonly size: number;
   readonly total: Load;
+  /** A summary, without the keys. */
+  toJSON(): { size: number; total: Load };
   get(key: Key): Load | undefined;
   load(range: Pick<TokenRange, 'after' | 'to'>): Load;
   /** Of each node of a ring the load as primary. */

@@ -3,7 +3,7 @@
 import { KeyspaceBuilder } from '#wasm';
 
 import { RingError, attempt, listed, whole, wrong } from './errors.mjs';
-import { Handle, RAW, rawOf } from './handle.mjs';
+import { Handle, LOGGED, RAW, rawOf } from './handle.mjs';
 import { ready } from './instance.mjs';
 import { Packer, bytesOf, isBytes } from './keys.mjs';
 import { Movement } from './movement.mjs';
@@ -18,6 +18,7 @@ const LOAD_MAX = 2 ** 53;
 
 export class Keyspace extends Handle {
   static name = 'Keyspace';
+  static [LOGGED] = ['size', 'total'];
 
   // Made by `Keyspace.from` and its like.
   constructor(raw) {
@@ -55,6 +56,10 @@ export class Keyspace extends Handle {
   // How many distinct keys there are.
   get size() {
     return this[RAW].total()[0];
+  }
+
+  toJSON() {
+    return { size: this.size, total: this.total };
   }
 
   get total() {

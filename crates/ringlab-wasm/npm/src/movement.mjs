@@ -1,13 +1,15 @@
 // What changes hands between two rings, as plain rows.
 
 import { whole, wrong } from './errors.mjs';
-import { Handle, RAW, alive } from './handle.mjs';
+import { Handle, LOGGED, RAW, alive } from './handle.mjs';
+import { withBigintJson } from './inspect.mjs';
 
 const REPLICAS_MAX = 8;
 const RING_WIDTH = 2 ** 64;
 
 export class Movement extends Handle {
   static name = 'Movement';
+  static [LOGGED] = ['movedShare', 'reroutedShare', 'toCopyShare', 'lostShare'];
   #names;
   #shares;
 
@@ -67,6 +69,11 @@ export class Movement extends Handle {
     return this.#rows(this[RAW].lost(), []);
   }
 
+  toJSON() {
+    const fields = [...Movement[LOGGED], 'primaries', 'copies', 'gains', 'drops', 'rerouted', 'toCopy', 'lost'];
+    return Object.fromEntries(fields.map((field) => [field, this[field]]));
+  }
+
   // The node of a number that the wasm told.
   static nameOf(movement, number) {
     return movement.#names[number];
@@ -76,15 +83,17 @@ export class Movement extends Handle {
     const width = 2 + nodes.length;
     return Array.from({ length: numbers.length / width }, (_, at) => {
       const [after, to, ...told] = numbers.subarray(at * width, (at + 1) * width);
-      const row = { range: { after, to, share: shareOf(after, to) } };
+      const row = { range: rangeOf(after, to) };
       nodes.forEach((name, node) => (row[name] = this.#names[told[node]]));
       return row;
     });
   }
 }
 
+export const rangeOf = (after, to) => withBigintJson({ after, to, share: shareOf(after, to) });
+
 // The part of the ring that a range is; the whole when it ends where it begins.
-export function shareOf(after, to) {
+function shareOf(after, to) {
   return after === to ? 1 : Number(BigInt.asUintN(64, to - after)) / RING_WIDTH;
 }
 

@@ -4,7 +4,7 @@
 import { Placement as RawPlacement, placementNames } from '#wasm';
 
 import { attempt, listed, named, whole, wrong } from './errors.mjs';
-import { Handle, RAW, alive } from './handle.mjs';
+import { Handle, LOGGED, RAW, alive } from './handle.mjs';
 import { ready } from './instance.mjs';
 import { bytesOf, findMany, put } from './keys.mjs';
 import { checkArguments, checkFields, checkOptions, warnIgnored } from './options.mjs';
@@ -14,6 +14,7 @@ const SIZE_OPTIONS = { minimumRingSize: 'envoy-ring-hash', tableSize: 'envoy-mag
 
 export class Placement extends Handle {
   static name = 'Placement';
+  static [LOGGED] = ['algorithm', 'nodes'];
   // By number.
   #names;
   #options;

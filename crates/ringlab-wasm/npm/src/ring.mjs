@@ -4,10 +4,10 @@
 import { HashRing as RawRing } from '#wasm';
 
 import { RingError, attempt, listed, named, whole, wrong } from './errors.mjs';
-import { Handle, RAW, alive, rawOf } from './handle.mjs';
+import { Handle, LOGGED, RAW, alive, rawOf } from './handle.mjs';
 import { ready } from './instance.mjs';
 import { arePacked, findMany, left, put, token } from './keys.mjs';
-import { Movement, replication, shareOf } from './movement.mjs';
+import { Movement, rangeOf, replication } from './movement.mjs';
 import { checkArguments, checkFields, checkOptions, warnIgnored } from './options.mjs';
 
 const RANGE_ROW = 3;
@@ -15,6 +15,7 @@ const LIST_OPTIONS = ['spread'];
 
 export class HashRing extends Handle {
   static name = 'HashRing';
+  static [LOGGED] = ['nodes', 'virtualNodes'];
   // Names by number, and back.
   #names;
   #numbers;
@@ -200,7 +201,7 @@ export class HashRing extends Handle {
     const rows = this[RAW].ranges();
     return Array.from({ length: rows.length / RANGE_ROW }, (_, row) => {
       const [after, to, number] = rows.subarray(row * RANGE_ROW, (row + 1) * RANGE_ROW);
-      return { range: { after, to, share: shareOf(after, to) }, node: this.#names[number] };
+      return { range: rangeOf(after, to), node: this.#names[number] };
     });
   }
 

@@ -1,5 +1,6 @@
 // Values and keys as the application receives them.
 
+import { INSPECT, inspected } from '../inspect.mjs';
 import { lenientDecoder, strictDecoder } from './text.mjs';
 
 /** @import { Bytes, Key } from '../client.js' */
@@ -26,16 +27,26 @@ export class Value {
     return JSON.parse(this.text());
   }
 
-  /**
-   * Makes `console.log` show the text in Node, Deno and Bun, unless the value is binary.
-   * @type {(depth: number, options: object, inspect?: (value: unknown, options: object) => string) => unknown}
-   */
-  [Symbol.for('nodejs.util.inspect.custom')](_depth, options, inspect) {
-    const { bytes, ...rest } = this;
-    const text = this.contentType === 'application/octet-stream' ? bytes : decodeKey(bytes);
-    const fields = typeof text === 'string' ? { text, ...rest } : { bytes, ...rest };
-    return inspect ? `${this.constructor.name} ${inspect(fields, options)}` : fields;
+  toJSON() {
+    const fields = Object.entries(readable(this));
+    return Object.fromEntries(
+      fields.map(([name, field]) => [name, ArrayBuffer.isView(field) ? Object.values(field) : field]),
+    );
   }
+
+  /** @param {import('../inspect.mjs').InspectArguments} args */
+  [INSPECT](...args) {
+    return inspected(this.constructor.name, readable(this), args);
+  }
+}
+
+/**
+ * Gives the fields of a value, with its text in place of its bytes unless it is binary.
+ * @param {Value} value
+ */
+function readable({ bytes, ...rest }) {
+  const text = rest.contentType === 'application/octet-stream' ? bytes : decodeKey(bytes);
+  return typeof text === 'string' ? { text, ...rest } : { bytes, ...rest };
 }
 
 export class Entry extends Value {
