@@ -25,7 +25,7 @@ import {
 } from './wire.mjs';
 
 /** @import { ConnectOptions } from '../client.js' */
-/** @import { Failed, Failure, Request, Result, Transport } from './transport.js' */
+/** @import { Failed, Failure, Operation, Request, Result, Transport } from './transport.js' */
 
 const NO_BODY = new Uint8Array();
 const WATCH_KEYS_MAX = 1000;
@@ -46,6 +46,8 @@ export class HttpTransport {
   #fetch;
   /** @type {number[]} For each address. */
   #batchesOnlyUntil = [];
+  /** @type {WeakMap<Operation, string>} The request ids that no server has answered, by the first operation of their request. */
+  #unansweredIds = new WeakMap();
 
   /**
    * @param {string[]} urls Without a trailing slash.
@@ -56,25 +58,26 @@ export class HttpTransport {
     this.#authorization = token && `Bearer ${token}`;
     this.#fetch = fetch;
     this.addresses = urls.length;
+    this.description = urls.join(', ');
   }
 
   /** @type {Transport['execute']} */
   async execute(operations, request) {
     const [first] = operations;
-    if (first.op === 'increment') return this.#write(incrementExchange(first, request), request);
-    if (first.op === 'touch') return this.#write(touchExchange(first, request), request);
+    if (first.op === 'increment') return this.#write(first, incrementExchange(first, request), request);
+    if (first.op === 'touch') return this.#write(first, touchExchange(first, request), request);
     const isRead = operations.every(({ op }) => op === 'get');
     const alone = operations.length === 1 ? keyExchange(first, request) : undefined;
     if (isRead) return this.#send(alone ?? batchExchange(operations, request), request);
     // A stream prevents a resend only if it has content, which a batch always has.
     const needsBody = STREAMS_WRITES && !first.value?.length;
     if (alone && !needsBody && !(this.now() < this.#batchesOnlyUntil[request.address])) {
-      const outcome = await this.#write(alone, request);
+      const outcome = await this.#write(first, alone, request);
       if (Array.isArray(outcome) || outcome.error.code !== 'method_not_allowed') return outcome;
       this.#batchesOnlyUntil[request.address] = this.now() + BATCHES_ONLY_MS;
       if (request.signal?.aborted) return { error: aborted(request.signal, false) };
     }
-    return this.#write(batchExchange(operations, request), request);
+    return this.#write(first, batchExchange(operations, request), request);
   }
 
   /** @type {Transport['list']} */
@@ -119,11 +122,22 @@ export class HttpTransport {
   }
 
   /**
+   * A browser or a proxy can copy a request, and report only the failure of one copy. So a retry keeps its id until a server has
+   * answered, and that server then runs at most one of the copies.
+   * @param {Operation} first
    * @param {import('./wire.mjs').Exchange<Result[]>} exchange
    * @param {Request} request
    */
-  #write(exchange, request) {
-    return this.#send({ ...exchange, headers: { ...exchange.headers, 'ringlab-request-id': requestId() } }, request);
+  async #write(first, exchange, request) {
+    const id = this.#unansweredIds.get(first) ?? requestId();
+    const outcome = await this.#send(
+      { ...exchange, headers: { ...exchange.headers, 'ringlab-request-id': id } },
+      request,
+    );
+    if (!Array.isArray(outcome) && ['network', 'bad_response'].includes(outcome.error.code))
+      this.#unansweredIds.set(first, id);
+    else this.#unansweredIds.delete(first);
+    return outcome;
   }
 
   /**
@@ -185,8 +199,9 @@ function responseFailure(url, response, body) {
     return { code: 'too_large', message, mayBeStored: false, status };
   }
   const message = `${url} answered ${status} with something other than a Ringlab result; check the address, the server's version and any proxy in between`;
-  // A proxy's 4xx refuses a request, but its 5xx can follow one that it has passed on.
-  return { code: 'bad_response', message, mayBeStored: status < 400 || status >= 500, status, retryAfter };
+  // A proxy's 4xx refuses a request, but its timeout or its 5xx can follow one that it has passed on.
+  const mayBeStored = status < 400 || status === 408 || status >= 499;
+  return { code: 'bad_response', message, mayBeStored, status, retryAfter };
 }
 
 /**
