@@ -11,6 +11,8 @@ mod requests;
 mod backup;
 #[cfg(feature = "serde")]
 mod load;
+#[cfg(feature = "serde")]
+mod saved_versions;
 mod membership;
 mod moves;
 mod inspection;

@@ -79,10 +79,12 @@ impl Store {
         self.0.reseed(seed.to_bits());
     }
 
-    /// Restores a saved record.
-    pub fn load(&mut self, key: &str, record: &str) -> Result<(), JsValue> {
+    /// Restores a saved record. If it was saved without its versions, its ETag depends on `seed`.
+    pub fn load(&mut self, key: &str, record: &str, seed: u32) -> Result<(), JsValue> {
         headroom::reserve();
-        self.0.load_record(key, record.as_bytes()).map_err(failure)
+        self.0
+            .load_record(key, record.as_bytes(), seed)
+            .map_err(failure)
     }
 
     /// Does a slice of the work that loading has left, and returns whether that was all.

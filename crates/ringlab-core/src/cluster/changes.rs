@@ -6,14 +6,19 @@ use std::collections::{BTreeSet, BinaryHeap};
 
 use super::Cluster;
 use crate::kv::Code;
+use crate::ring::NodeId;
 use crate::store::api::ApiResult;
 use crate::store::model::pair::Key;
-use crate::store::model::version::{Siblings, VersionVector};
+use crate::store::model::version::{Siblings, Version, VersionVector};
 #[cfg(feature = "serde")]
 use crate::{
+    cluster::saved_versions,
     kv::Result,
-    store::{api::Content, backup, text::encode_key},
+    store::{api::Content, backup, model::settings::Merge, text::encode_key},
 };
+
+/// Stands for the node in the dots of a record that was saved without its versions.
+pub(super) const UNVERSIONED: NodeId = NodeId(u32::MAX - 1);
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Changes {
@@ -27,6 +32,11 @@ pub(super) struct Changes {
 }
 
 impl Changes {
+    #[cfg(feature = "serde")]
+    pub(super) const fn is_tracking(&self) -> bool {
+        self.is_tracking
+    }
+
     pub(super) fn note(&mut self, key: &Key) {
         if self.is_tracking {
             self.keys.insert(key.clone());
@@ -61,19 +71,24 @@ impl Cluster {
         !self.changes.keys.is_empty()
     }
 
-    /// Returns each key that may have changed since the last call, percent-encoded, and its line of a
-    /// backup unless it is missing. The line merges all copies, so this needs no quorum.
+    /// Returns each key that may have changed since the last call, percent-encoded, and the record to
+    /// save unless it is missing. The record merges all copies, so this needs no quorum.
     #[cfg(feature = "serde")]
     pub fn take_changes(&mut self) -> Result<Vec<(String, Option<Vec<u8>>)>> {
         let mut changes = Vec::new();
         for key in &Vec::from_iter(self.changes.keys.iter().cloned()) {
             let mut record = self.merge_copies(key);
-            let entry = self
-                .presentation()
-                .entry(key, record.clone(), Content::Values)?;
-            let line = entry.as_ref().map(backup::record).transpose()?;
-            changes.push((encode_key(key.bytes()), line));
             record.expire(self.unix_millis());
+            if self.config.settings().merge == Merge::LastWriterWins {
+                record = record.last_writer_wins();
+            }
+            let mut saved = None;
+            let presentation = self.presentation();
+            if let Some(entry) = presentation.entry(key, record.clone(), Content::Values)? {
+                let line = saved.insert(backup::record(&entry)?);
+                saved_versions::append(line, &record, &entry.objects)?;
+            }
+            changes.push((encode_key(key.bytes()), saved));
             if let Some(deadline) = record.next_expiry() {
                 self.changes.add_deadline(key, deadline);
             }
@@ -111,20 +126,24 @@ impl Cluster {
         }
     }
 
-    /// Refuses a delete whose context is from before the keys were loaded. Loading gives the values new
-    /// dots, so it would leave even those that its client has read.
+    /// Refuses a delete whose context misses a value that was saved without its version. Loading has given
+    /// that value a new dot, so the delete would leave it even if its client has read it.
     pub(super) fn check_delete(&self, key: &Key, context: &VersionVector) -> ApiResult<()> {
         if !self.changes.is_tracking || context.is_empty() {
             return Ok(());
         }
         let record = self.merge_copies(key);
-        let is_related = context.dots().any(|dot| record.counter_of(dot.actor) > 0);
-        if is_related || record.values().next().is_none() {
+        let is_missed = |version: &Version| {
+            version.dot.actor.node == UNVERSIONED
+                && version.value.is_some()
+                && !context.includes(version.dot)
+        };
+        if !record.versions().iter().any(is_missed) {
             return Ok(());
         }
         Err(Code::PreconditionFailed.error(
-            "the context covers none of the key's values, as after a reload or a change of the \
-             store's owner; read the key again",
+            "the context does not cover the key's value, which an older release has saved; read \
+             the key again",
         ))
     }
 

@@ -256,7 +256,11 @@ impl Cluster {
         if let Command::Delete { key, context } = request.command() {
             self.check_delete(key, context)?;
         }
+        #[cfg(feature = "serde")]
+        let key = request.command().key().clone();
         let record = self.request(request);
+        #[cfg(feature = "serde")]
+        let record = record.map(|record| self.forget_superseded(&key, record));
         let bytes = write.object.as_ref().map_or(0, |object| object.bytes.len());
         self.collect_after_write(write.key.len() + bytes, record.as_ref().ok());
         Ok(DEPLOYMENT.written(write, &record?))

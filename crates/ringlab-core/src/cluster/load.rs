@@ -5,38 +5,42 @@
 
 use std::time::Duration;
 
-use super::Cluster;
+use super::{Cluster, saved_versions};
 use crate::kv::Result;
 use crate::store::api::{ApiError, ApiResult, Object};
 use crate::store::backup::Restored;
 use crate::store::model::pair::{Key, Value};
 use crate::store::model::settings::Merge;
-use crate::store::model::version::Siblings;
+use crate::store::model::version::{Fencing, Siblings};
 use crate::store::storage::Work;
 use crate::store::{Attempt, Node, Request};
 
 impl Cluster {
-    /// Adds a key to a new cluster, from a line of [`Self::take_changes`]. The settings' limits do not
-    /// apply, because the line was written within those of its time. An expired value counts as a change.
+    /// Adds a key to a new cluster, from a record of [`Self::take_changes`]. The settings' limits do not
+    /// apply, because the record was written within those of its time. An expired value counts as a change.
+    ///
+    /// If the record has no versions, its ETag depends on its contents and on `seed`.
     #[doc(hidden)]
-    pub fn load_record(&mut self, encoded_key: &str, line: &[u8]) -> Result<()> {
+    pub fn load_record(&mut self, encoded_key: &str, saved: &[u8], seed: u32) -> Result<()> {
+        let (line, digits) = saved_versions::split(saved);
         let Restored { key, objects } = Restored::from_line(encoded_key, line)?;
-        let (key, now) = (
-            Key::new(&key).map_err(ApiError::bad_request)?,
-            self.unix_millis(),
-        );
-        let mut values = Vec::new();
+        let key = Key::new(&key).map_err(ApiError::bad_request)?;
+        let mut values = Vec::with_capacity(objects.len());
         for object in &objects {
-            if object.expires_at.is_none_or(|at| at > now) {
-                values.push(object.encode()?);
-            }
+            values.push(object.encode()?);
         }
-        if values.len() < objects.len() {
+        let fencing = values
+            .first()
+            .and_then(|value| self.fencing_of(&key, value));
+        let mut record = saved_versions::decode(digits, &values, fencing)
+            .unwrap_or_else(|| saved_versions::derive(line, seed, &values, fencing));
+        if record.expire(self.unix_millis()) {
             self.changes.note(&key);
         }
-        if !values.is_empty()
-            && let Some(deadline) = self.place(&key, Siblings::default(), &values).next_expiry()
-        {
+        if record.values().next().is_some() {
+            self.place(&key, &record);
+        }
+        if let Some(deadline) = record.next_expiry() {
             self.collector.expect_garbage_at(deadline);
             self.changes.add_first_deadline(&key, deadline);
         }
@@ -59,14 +63,12 @@ impl Cluster {
             object.encode()?,
         );
         let (settings, bytes) = (self.config.settings(), value.bytes().len());
-        if !self.crashed.is_empty()
-            || self.driver.nodes().values().any(|node| node.hints() > 0)
-            || bytes as u64 > settings.value_bytes_max
-        {
+        if !self.replicas_have_every_version() || bytes as u64 > settings.value_bytes_max {
             return Ok(false);
         }
         let mut record = Siblings::default();
-        for id in self.placement.replicas(key.token()).iter() {
+        let replicas = self.placement.replicas(key.token());
+        for id in replicas.iter() {
             let stored = self.driver.nodes()[id].storage().try_get(&key);
             record.join(&stored.expect("a disk in memory cannot fail"));
         }
@@ -78,7 +80,13 @@ impl Cluster {
             self.driver.run_for(Duration::from_micros(1));
         }
         let is_overwrite = !record.is_empty();
-        let record = self.place(&key, record, &[value]);
+        self.apply_lineage();
+        let mut context = record.context();
+        context.fencing = self.fencing_of(&key, &value);
+        let dot = self.driver.node_mut(replicas[0]).next_dot(&record);
+        record.write(dot, context, Some(value));
+        self.place(&key, &record);
+        let record = self.forget_superseded(&key, record);
         if is_overwrite {
             self.driver.nodes_mut().for_each(Node::reclaim);
         }
@@ -87,20 +95,22 @@ impl Cluster {
         Ok(true)
     }
 
-    /// Stores `values` as siblings that supersede `record`, and returns the new record.
-    fn place(&mut self, key: &Key, mut record: Siblings, values: &[Value]) -> Siblings {
-        self.apply_lineage();
-        let (replicas, mut context) = (self.placement.replicas(key.token()), record.context());
-        for value in values {
-            let put = Request::put(key.clone(), value.clone());
-            let mut attempt = Attempt::new(put, self.placement.sizes.r);
-            context.fencing = self.sequencer.start(&mut attempt).fencing;
-            let dot = self.driver.node_mut(replicas[0]).next_dot(&record);
-            record.write(dot, context.clone(), Some(value.clone()));
+    /// Returns whether no version is on a crashed node or in a hint.
+    pub(super) fn replicas_have_every_version(&self) -> bool {
+        self.crashed.is_empty() && self.driver.nodes().values().all(|node| node.hints() == 0)
+    }
+
+    /// Returns the fencing token that a put would get now.
+    fn fencing_of(&mut self, key: &Key, value: &Value) -> Option<Fencing> {
+        let put = Request::put(key.clone(), value.clone());
+        let mut attempt = Attempt::new(put, self.placement.sizes.r);
+        self.sequencer.start(&mut attempt).fencing
+    }
+
+    /// Stores `record` on each of its replicas.
+    fn place(&mut self, key: &Key, record: &Siblings) {
+        for &id in self.placement.replicas(key.token()).iter() {
+            self.driver.node_mut(id).load_record(key, record);
         }
-        for &id in replicas.iter() {
-            self.driver.node_mut(id).load_record(key, &record);
-        }
-        record
     }
 }

@@ -185,6 +185,8 @@ export interface WatchOptions<K extends Key = Key> {
   onError?: ((error: ClientError) => unknown) | undefined;
 }
 
+export interface WatchEntriesOptions<K extends Key = Key> extends EntriesOptions<K>, WatchOptions<K> {}
+
 export type BatchOperation<K extends Key = Key> =
   | { op: 'get'; key: K }
   | ({ op: 'put'; key: K; value: Data } & Precondition & ValueOptions)
@@ -241,6 +243,11 @@ export interface Client<K extends Key = Key> {
    * one. It keeps trying while the store is unreachable.
    */
   watch(key: K, options?: WatchOptions<K>): AsyncGenerator<Entry | undefined, void, undefined>;
+  /**
+   * Gives what `entries` would as an array, at once and after each change, deletion or expiry. It may skip intermediate
+   * states, but never misses the last one. A server and a simulation are polled once a second.
+   */
+  watchEntries(prefix?: Key, options?: WatchEntriesOptions<K>): AsyncGenerator<ListedEntry<K>[], void, undefined>;
   /**
    * Runs any number of operations, and gives an outcome for each: check every `ok`. It is not atomic.
    * Operations on one key run in order. An invalid operation rejects the call before anything is sent.

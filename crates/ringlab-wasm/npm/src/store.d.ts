@@ -10,7 +10,7 @@ import type { HashRing, NodeSpec } from './index.js';
 
 export * from './index.js';
 export { ClientError } from './client.js';
-export type { ClientErrorCode } from './client.js';
+export type { ClientErrorCode, WatchEntriesOptions } from './client.js';
 export type {
   CallOptions, Client, ClientOptions, Count, Data, DeleteOptions, Entry, IncrementOptions, ListOptions, ListedEntry, Page,
   PutOptions, ServerSettings, Siblings, TouchOptions, Value, Version,
@@ -65,7 +65,10 @@ export interface OpenOptions<K extends Key = Key> extends Omit<StoreOptions<K>, 
   onDamage?: ((error: client.ClientError) => void) | undefined;
 }
 
-/** The client's options apply to this client. Those of the store, including `r` and `w`, apply when this page loads it as its owner. */
+/**
+ * The client's options apply to this client. Those of the store, including `r` and `w`, apply when this page loads it as its owner.
+ * `timeout` limits how long a call, or `connect` itself, waits without progress. `retries` and `concurrency` have no effect.
+ */
 export interface ConnectOptions<K extends Key = Key> extends Omit<OpenOptions<K>, 'merge'>, Omit<ClientOptions<K>, 'r' | 'w'> {
   /** If false, the page never loads the store, and relies on a worker or another page that has connected. Default: true. */
   canOwn?: boolean | undefined;
@@ -76,6 +79,17 @@ export interface ExportOptions {
   prefix?: Key | undefined;
   /** Replicas of each key that must answer. Default: the store's R. */
   r?: number | undefined;
+}
+
+/** A client of a `Store`. It has two methods that the client of a server lacks. */
+export interface StoreClient<K extends Key = Key> extends Client<K> {
+  /**
+   * Deletes every key, for all tabs, and keeps the nodes and settings. No write that this page has started earlier takes effect
+   * afterwards. Clients and watches carry on.
+   */
+  clear(options?: CallOptions): Promise<void>;
+  /** Gives a backup, like the `export` of a `Store`. */
+  export(options?: ExportOptions & CallOptions): Promise<string>;
 }
 
 export interface StoreNode extends Required<NodeSpec> {
@@ -132,9 +146,10 @@ export class Store<K extends Key = Key> {
 
   /**
    * Gives a client of a store that is saved in IndexedDB, in any number of tabs and workers. One of them owns the store, and another
-   * takes over when that goes. A write resolves once it is committed. It needs neither `init()` nor `close()`.
+   * takes over when that goes. A page's puts, deletes and gets take effect in the order of its calls, and a write resolves
+   * once it is committed. It needs neither `init()` nor `close()`.
    */
-  static connect<K extends Key = Key>(name: string, options?: ConnectOptions<K>): Promise<Client<K>>;
+  static connect<K extends Key = Key>(name: string, options?: ConnectOptions<K>): Promise<StoreClient<K>>;
   /**
    * Opens or creates a saved store for this caller alone, and calls `init()` if necessary. Its clients' writes resolve once they
    * are committed. Direct writes are committed soon after they return. After the Back button, direct calls throw `unavailable`
@@ -145,7 +160,7 @@ export class Store<K extends Key = Key> {
   static delete(name: string, options?: LockOptions): Promise<void>;
 
   /** Creates a client like that of `ringlab/client`, whose requests go to this store. It has the store's `merge` by default. */
-  connect(options?: ClientOptions<K>): Client<K>;
+  connect(options?: ClientOptions<K>): StoreClient<K>;
 
   /** Reads a key, and gives `undefined` if it is missing. Siblings go to `merge`, or fail with `siblings`. */
   get(key: K, options?: GetOptions<K>): Entry | undefined;

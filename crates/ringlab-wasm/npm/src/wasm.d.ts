@@ -113,7 +113,7 @@ declare module '#wasm' {
     copy(unixMillis: Maybe<number>): Store;
     free(): void;
     reseed(seed: number): void;
-    load(key: string, record: string): void;
+    load(key: string, record: string, seed: number): void;
     finishLoad(): boolean;
     trackChanges(): void;
     takeChanges(changes: Map<string, Maybe<string>>): void;

@@ -92,19 +92,27 @@ function ownership(test) {
     ]);
   });
 
-  test('a context from before a reload cannot delete, and lower limits damage nothing', async (tab) => {
+  test('a record that an older release rewrites gets a new version, and lower limits damage nothing', async (tab) => {
     const [stale, ...rest] = await tab.evaluate(async () => {
       let store = await Store.open('shop');
       const { context } = store.put('cart', 'old');
       for (const item of ['tea', 'jam']) store.put('cart', item.repeat(100), { context });
+      const etags = [];
+      for (const owner of ['one', 'another']) {
+        etags.push(store.siblings('cart').etag);
+        await store.close();
+        // Release 0.7.0 claims the store, and saves a record without its versions.
+        await rows('shop', { metadata: { owner }, records: { cart: `${(await rows('shop')).records.cart.trim()}\n` } });
+        store = await Store.open('shop');
+      }
       await store.close();
       store = await Store.open('shop', { settings: { 'value-bytes-max': '64 B', 'siblings-max': 1 } });
       const [stale, found] = [await outcome(store.connect().delete('cart', { context })), store.siblings('cart')];
       store.delete('cart', { context: found.context });
-      return [stale, found.values.length, store.list()];
+      return [stale, found.values.length, store.list(), new Set([...etags, found.etag]).size];
     });
     assert.match(stale, /^precondition_failed: .*read the key again/);
-    assert.deepEqual(rest, [2, []]);
+    assert.deepEqual(rest, [2, [], 3]);
   });
 }
 
@@ -133,6 +141,27 @@ function storage(test) {
       assert.deepEqual(await saved(), ['a']);
     }
     assert.equal(await tab.evaluate(async () => (await store.close(), await Store.open('shop')).nodes.length), 2);
+  });
+
+  test('a clear that has failed cannot delete later writes', async (tab) => {
+    const seen = await tab.evaluate(async () => {
+      const [store, { clear }] = [await Store.open('shop'), IDBObjectStore.prototype];
+      const db = store.connect();
+      await db.put('old', 'x');
+      IDBObjectStore.prototype.clear = () => {
+        throw new DOMException('scripted', 'UnknownError');
+      };
+      const outcomes = await Promise.all([db.clear(), db.put('beside', 'x')].map(outcome));
+      IDBObjectStore.prototype.clear = clear;
+      await db.put('later', 'x');
+      await store.close();
+      outcomes.push(await outcome(db.clear()));
+      return [outcomes.map((text) => text.split(':')[0]), Object.keys((await rows('shop')).records)];
+    });
+    assert.deepEqual(seen, [
+      ['storage_failed', 'storage_failed', 'FREED'],
+      ['beside', 'later'],
+    ]);
   });
 
   test('a write over the quota fails alone', async (tab) => {
@@ -192,7 +221,7 @@ function time(test) {
     assert.deepEqual(keys, ['kept']);
   });
 
-  test('open waits for a slow close, and every wait obeys its signal', async (tab) => {
+  test('open waits for a slow load or close, and every wait obeys its signal', async (tab) => {
     const seen = await tab.evaluate(async () => {
       let store = await Store.open('shop');
       const request = indexedDB.open('ringlab:shop');
@@ -208,6 +237,11 @@ function time(test) {
       setTimeout(stall(), 1500);
       store.put('cart', 'tea');
       store.close();
+      store = await Store.open('shop');
+      await store.close();
+      setTimeout(stall(), 1500);
+      // React's StrictMode does this.
+      Store.open('shop').then((first) => first.close());
       store = await Store.open('shop');
       const keys = store.list();
       await store.close();

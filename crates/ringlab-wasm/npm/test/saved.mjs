@@ -9,21 +9,26 @@ import { root } from '../paths.mjs';
 import { onPage } from './browser.mjs';
 import { check } from './harness.mjs';
 
-const FIXTURE = join(root, 'crates/ringlab-compat/fixtures/indexeddb-v1.json');
+const FIXTURES = join(root, 'crates/ringlab-compat/fixtures');
+/** The first is as releases 0.6.0 and 0.7.0 write it. In the second, the records have their versions. */
+const [UNVERSIONED, FIXTURE] = ['indexeddb-v1.json', 'indexeddb-v1-versions.json'].map((name) => join(FIXTURES, name));
 
 /** Gives a function that adds a test, which gets a tab and a way to open others with the same storage. */
 export function inTabs(folder, subject) {
   return (name, run) =>
-    check(`${subject}: ${name}`, () =>
-      onPage(folder, async (first) => {
-        const context = await first.context().browser().newContext();
-        const openTab = async () => {
-          const tab = await context.newPage();
-          await tab.goto(first.url());
-          return tab;
-        };
-        await run(await openTab(), openTab);
-      }),
+    check(
+      `${subject}: ${name}`,
+      () =>
+        onPage(folder, async (first) => {
+          const context = await first.context().browser().newContext();
+          const openTab = async () => {
+            const tab = await context.newPage();
+            await tab.goto(first.url());
+            return tab;
+          };
+          await run(await openTab(), openTab);
+        }),
+      { timeout: 300_000 },
     );
 }
 
@@ -51,26 +56,36 @@ function contents(test) {
       store.add({ name: 'd', weight: 2, zone: 'west' });
       store.clone().put('only in the clone', 'x');
       const state = [store.export(), store.nodes, store.replicas('cart')];
+      const etags = store.list().map((key) => store.siblings(key).etag);
       store.crash('a', 'b', 'c', 'd');
       await store.flush();
-      return { state, etag, rows: await rows('shop') };
+      return { state, etag, etags, rows: await rows('shop') };
     });
     if (process.env.RINGLAB_REWRITE && !existsSync(FIXTURE))
-      writeFileSync(FIXTURE, `${JSON.stringify(before.rows, null, 2)}\n`);
+      writeFileSync(FIXTURE, `${JSON.stringify({ ...before.rows, etags: before.etags }, null, 2)}\n`);
     await tab.reload();
-    await tab.evaluate((fixture) => rows('fixture', fixture), JSON.parse(readFileSync(FIXTURE, 'utf8')));
-    for (const name of ['shop', 'fixture']) {
-      const [stale, ...state] = await tab.evaluate(
-        async ([name, ifMatch]) => {
-          const store = await Store.open(name, { nodes: ['a', 'b', 'c'] });
-          const stale = await outcome(store.connect().put('visits', '0', { ifMatch }));
-          return [stale, store.export(), store.nodes, store.replicas('cart')];
-        },
-        [name, before.etag],
-      );
-      assert.match(stale, /^precondition_failed/);
-      assert.deepEqual(state, before.state);
+    for (const name of ['shop', UNVERSIONED, FIXTURE]) {
+      const { etags, ...tables } = name === 'shop' ? { etags: before.etags } : JSON.parse(readFileSync(name, 'utf8'));
+      await tab.evaluate((args) => rows(...args), [name, tables]);
+      const open = async ([name, ifMatch]) => {
+        const store = await Store.open(name, { nodes: ['a', 'b', 'c'] });
+        const stale = await outcome(store.connect().put('visits', '0', { ifMatch }));
+        const etags = store.list().map((key) => store.siblings(key).etag);
+        const state = [store.export(), store.nodes, store.replicas('cart')];
+        await store.close();
+        return { stale, etags, state };
+      };
+      const [first, second] = [
+        await tab.evaluate(open, [name, before.etag]),
+        await tab.evaluate(open, [name, before.etag]),
+      ];
+      assert.match(first.stale, /^precondition_failed/);
+      assert.deepEqual(first.state, before.state);
+      assert.deepEqual(second.etags, etags ?? first.etags);
     }
+    // Older releases must find the same JSON as they write.
+    const parsed = ({ records }) => Object.values(records).map((record) => JSON.parse(record));
+    assert.deepEqual(parsed(before.rows), parsed(JSON.parse(readFileSync(UNVERSIONED, 'utf8'))));
   });
 
   test('concurrent writes share a transaction, and expired records are deleted', async (tab) => {
@@ -134,7 +149,8 @@ function tabs(test) {
       const briefly = { wait: true, signal: AbortSignal.timeout(10) };
       return Promise.all([Store.open('shop'), Store.delete('shop'), Store.open('shop', briefly)].map(outcome));
     });
-    for (const refusal of [opened, deleted]) assert.match(refusal, /^locked: .*another tab.*wait: true/);
+    assert.match(opened, /^locked: .*another tab.*wait: true/);
+    assert.match(deleted, /^locked: .*another tab.*clear\(\)/);
     assert.match(aborted, /^aborted/);
     const listings = other.evaluate(async () => {
       const store = await Store.open('shop', { wait: true });

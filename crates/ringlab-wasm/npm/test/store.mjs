@@ -37,6 +37,7 @@ export function store(folder) {
   listings(create, filled, fails);
   nodes(filled, fails, HashRing);
   clients(create, folder);
+  liveLists(create);
   clocks(create);
   copies(create, filled, fails);
   errors(create, fails);
@@ -392,5 +393,76 @@ function slips(require, fails) {
     await assert.rejects(db.get('cart'), { code: 'closed' });
     await store[Symbol.asyncDispose]();
     assert.throws(() => store.get('cart'), { code: 'FREED' });
+  });
+}
+
+function liveLists(create) {
+  check('store: live lists equal entries() after random writes, with seed 7', async () => {
+    const store = create();
+    const db = store.connect();
+    let state = 7;
+    const random = (limit) => (state = (state * 48_271) % 0x7fff_ffff) % limit;
+    const keys = ['a', 'a1', 'a11', 'a2', 'a3', 'a\uffff', 'a\u{10000}', Uint8Array.of(97, 255), 'b'];
+    const ranges = [
+      {},
+      { limit: 3 },
+      { limit: 2, reverse: true },
+      { start: 'a11', end: 'a3' },
+      { end: '' },
+      { limit: 0 },
+    ];
+    const latest = [];
+    const loops = ranges.map(async (options, index) => {
+      for await (const list of db.watchEntries('a', options)) {
+        assert.notDeepEqual(list, latest[index]);
+        latest[index] = list;
+      }
+    });
+    for (let step = 0; step < 150; step += 1) {
+      for (let writes = random(20) === 0 ? 40 : 1 + random(3); writes > 0; writes -= 1) {
+        const [key, kind] = [keys[random(keys.length)], random(7)];
+        if (kind === 0) store.advance(600);
+        else if (kind < 3) store.delete(key);
+        else store.put(key, String(step), { ttl: kind === 3 ? 1 : undefined });
+        if (step % 2 === 0) await undefined;
+      }
+      // A response can be put off until the next task.
+      await nextTask().then(nextTask);
+      assert.deepEqual(
+        latest,
+        ranges.map((options) => store.entries('a', options)),
+        `step ${step}`,
+      );
+    }
+    await Promise.all([db.close(), ...loops]);
+  });
+
+  check('store: a live list follows expiry, merges, imports and clear, and skips what changes nothing', async () => {
+    const store = create();
+    const db = store.connect({ concurrency: 1, merge: (siblings) => `${siblings.length} siblings` });
+    const lists = db.watchEntries('a/');
+    const after = async (change) => {
+      const next = lists.next();
+      await nextTask();
+      store.put('b', 'outside');
+      store.delete('a/missing');
+      await nextTask();
+      await change();
+      return (await next).value.map((entry) => entry.text());
+    };
+    assert.deepEqual((await lists.next()).value, []);
+    const { context } = store.siblings('a/1');
+    const burst = () => [1, 2].map((ttl) => store.put('a/1', `for ${ttl} s`, { ttl, context }));
+    assert.deepEqual(await after(burst), ['2 siblings']);
+    assert.deepEqual(await after(() => store.advance(1000)), ['for 2 s']);
+    const backup = await db.export({ prefix: 'a/' });
+    const logOut = () =>
+      Promise.allSettled([db.put('c', 'x'), db.put('d', 'x'), db.update('e', () => 'x'), db.clear()]);
+    assert.deepEqual([await after(logOut), store.list()], [[], []]);
+    assert.deepEqual(await after(() => store.import(backup)), ['for 2 s']);
+    // This happens while the application is not waiting.
+    store.advance(1000);
+    assert.deepEqual((await lists.next()).value, []);
+    assert.equal((await Promise.all([lists.next(), db.close()]))[0].done, true);
   });
 }

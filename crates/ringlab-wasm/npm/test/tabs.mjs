@@ -1,5 +1,5 @@
 // Tests `Store.connect` in Chromium. The folder needs the files of `consumers/client` and `consumers/saved`.
-/* global Store, outcome, db, watch, pending */
+/* global Store, outcome, db, watch, pending, rows, noise, written, reaches */
 
 import assert from 'node:assert/strict';
 
@@ -8,10 +8,21 @@ import { inTabs } from './saved.mjs';
 const connect = (tab) => tab.evaluate(async () => void (window.db = await Store.connect('shop', { timeout: 120_000 })));
 const increment = (tab) => tab.evaluate(() => db.increment('count'));
 
+/** Gives the page `reaches(text)`, which waits until a live list has those keys. */
+const follow = (tab) =>
+  tab.evaluate(() => {
+    const lists = db.watchEntries();
+    window.reaches = async (keys) => {
+      while ((await lists.next()).value.map(({ key }) => key).join() !== keys);
+    };
+  });
+
 export function tabs(folder) {
   const test = inTabs(folder, 'Store.connect');
   sharing(test);
   takeovers(test);
+  order(test);
+  failures(test);
 }
 
 function sharing(test) {
@@ -26,7 +37,7 @@ function sharing(test) {
           (_, key) =>
           (...args) => {
             const result = connecting.then((client) => client[key](...args));
-            if (!['list', 'entries', 'watch'].includes(key)) return result;
+            if (!['list', 'entries', 'watch', 'watchEntries'].includes(key)) return result;
             const step = (name) => () => result.then((iterator) => iterator[name]());
             const iterator = { next: step('next'), return: step('return'), [Symbol.asyncIterator]: () => iterator };
             return iterator;
@@ -102,18 +113,21 @@ function takeovers(test) {
       if (fault === 'hang') {
         await session.send('Debugger.enable');
         resumed = owner.evaluate(
-          "debugger; Promise.all([db.get('count').then((it) => it.json()), db.increment('count')])",
+          `debugger; Promise.all([
+            ...[1, 2, 3, 4, 5].map(() => db.increment('steps')),
+            db.get('count').then((it) => it.json()),
+            db.increment('count'),
+          ])`,
         );
         await new Promise((resolve) => session.once('Debugger.paused', resolve));
+        assert.match(await next.evaluate(() => outcome(Store.connect('shop', { timeout: 50 }))), /^timeout/);
       }
       assert.equal(await next.evaluate(async () => (await db.get('count')).json()), count, fault);
       count += 1;
       assert.deepEqual([await increment(next), await next.evaluate(() => pending)], [count, count], fault);
       if (fault === 'hang') {
         await session.send('Debugger.resume');
-        const [read, sum] = await resumed;
-        assert.ok(read >= count);
-        assert.equal(sum, (count += 1));
+        assert.deepEqual(await resumed, [1, 2, 3, 4, 5, count, (count += 1)]);
       }
       if (fault === 'freeze') {
         await owner.evaluate(() => document.dispatchEvent(new Event('resume')));
@@ -122,6 +136,25 @@ function takeovers(test) {
       await owner.close();
       owner = next;
     }
+  });
+
+  test('another tab takes over while offline, and versions stay valid', async (owner, openTab) => {
+    const other = await openTab();
+    for (const tab of [owner, other]) await connect(tab);
+    const versions = await other.evaluate(
+      async () => (window.written = [await db.put('a', '1'), await db.put('b', '1')]),
+    );
+    await other.context().setOffline(true);
+    await owner.close();
+    const seen = await other.evaluate(async () => {
+      const read = (await Array.fromAsync(db.entries())).map(({ context, etag }) => ({ context, etag }));
+      await db.put('a', '1', { ifMatch: written[0].etag });
+      await db.put('b', '2', { context: written[1].context });
+      await db.delete('b', { context: written[1].context });
+      const stale = await outcome(db.put('a', '3', { ifMatch: written[0].etag }));
+      return [read, (await db.get('b')).text(), stale.split(':')[0]];
+    });
+    assert.deepEqual(seen, [versions, '2', 'precondition_failed']);
   });
 
   test('a write on pagehide is saved, from the owner and from another tab', async (owner, openTab) => {
@@ -133,5 +166,97 @@ function takeovers(test) {
       await connect(tab);
       assert.equal(await tab.evaluate(async () => (await db.get('count'))?.json()), index + 1);
     }
+  });
+}
+
+function order(test) {
+  test('a burst keeps its order, in few messages, and a clear outlasts it in every tab', async (owner, openTab) => {
+    const other = await openTab();
+    for (const tab of [owner, other]) await connect(tab);
+    await follow(owner);
+    await owner.evaluate(() => db.put('user', 'ada').then(() => reaches('user')));
+    const { messages, backup, ...seen } = await other.evaluate(async () => {
+      let [messages, resume] = [0];
+      new BroadcastChannel('ringlab-owner:shop').onmessage = ({ data }) => (messages += data.type === 'call');
+      const second = await Store.connect('shop', { timeout: 120_000, concurrency: 1 });
+      const slow = new Promise((resolve) => (resume = resolve));
+      const updates = [second.update('slow', () => slow)];
+      await db.get('user');
+      const sums = Array.from({ length: 1500 }, (_, index) => (index % 2 ? db : second).increment('count'));
+      const backup = db.export({ prefix: 'count' });
+      updates.push(second.update('late', () => 'x'));
+      const batch = second.batch(Array.from({ length: 1001 }, () => ({ op: 'put', key: 'batch', value: 'x' })));
+      await Promise.all([db.clear(), db.put('next', 'ben')]);
+      resume('x');
+      return {
+        isInOrder: (await Promise.all(sums)).every((sum, index) => sum === index + 1),
+        isBatchStored: (await batch).every(({ ok }) => ok),
+        updates: await Promise.all(updates),
+        saved: Object.keys((await rows('shop')).records),
+        backup: await backup,
+        messages,
+      };
+    });
+    assert.deepEqual(seen, { isInOrder: true, isBatchStored: true, updates: [undefined, undefined], saved: ['next'] });
+    assert.ok(messages < 30, `${messages} messages`);
+    assert.equal(atob(JSON.parse(backup.split('\n')[1]).siblings[0].value), '1500');
+    await owner.evaluate(() => reaches('next'));
+    await other.evaluate(() => void indexedDB.deleteDatabase('ringlab:shop'));
+    await owner.evaluate(() => reaches(''));
+    assert.equal(await increment(other), 1);
+  });
+}
+
+function failures(test) {
+  test('an error reaches the client that caused it', async (owner, openTab) => {
+    const other = await openTab();
+    const session = await owner.context().newCDPSession(owner);
+    await session.send('Storage.overrideQuotaForOrigin', { origin: new URL(owner.url()).origin, quotaSize: 500_000 });
+    for (const tab of [owner, other]) {
+      const [valid, invalid] = await tab.evaluate(() =>
+        Promise.all(
+          [{ n: 2 }, { n: 2, w: 3 }].map((options) => outcome(Store.connect('shop', { timeout: 120_000, ...options }))),
+        ),
+      );
+      assert.deepEqual([valid, invalid.split(':')[0]], ['ok', 'bad_request']);
+    }
+    await connect(other);
+    const full = await other.evaluate(() => outcome(db.put('large', noise(900_000))));
+    assert.match(full, /^disk_full: (?!.*flush)/);
+    assert.deepEqual(await other.evaluate(() => db.clear().then(() => Array.fromAsync(db.list()))), []);
+
+    await other.evaluate(async () => {
+      await rows('broken', { metadata: {}, records: { cart: '{' } });
+      window.pending = outcome(Store.connect('broken', { canOwn: false, wait: true }));
+    });
+    assert.match(await owner.evaluate(() => outcome(Store.connect('broken'))), /^damaged/);
+    assert.match(await other.evaluate(() => pending), /^damaged/);
+  });
+
+  test('while Store.open holds it, waits end and watches go on', async (owner, openTab) => {
+    const other = await openTab();
+    for (const tab of [owner, other]) await connect(tab);
+    await other.evaluate(async () => {
+      window.pending = new Promise((onError) => (window.watch = [db.watch('a', { onError }), db.watchEntries()]));
+      for (const states of watch) await states.next();
+      window.written = Promise.all(watch.map((states) => states.next()));
+    });
+    await owner.evaluate(async () => {
+      const opening = Store.open('shop', { wait: true });
+      while (!(await navigator.locks.query()).pending.some(({ name }) => name === 'ringlab:shop'));
+      await db.close();
+      window.db = await opening;
+    });
+    assert.equal(await other.evaluate(async () => (await pending).code), 'locked');
+    const [put, waited] = await other.evaluate(() =>
+      Promise.all([db.put('a', 'x'), Store.connect('shop', { wait: true, timeout: 1500 })].map(outcome)),
+    );
+    assert.match(put, /^locked: (?!.*wait)/);
+    assert.match(waited, /^timeout: .*Store\.open/);
+    await owner.evaluate(() => (db.put('a', '1'), db.close()));
+    const texts = await other.evaluate(async () =>
+      (await written).flatMap(({ value }) => value).map((entry) => entry.text()),
+    );
+    assert.deepEqual(texts, ['1', '1']);
   });
 }

@@ -4,6 +4,7 @@
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use super::{SECOND, assert_fails, assert_intact, filled, keys, three};
+use crate::Cluster;
 use crate::kv::{Code, WriteOptions};
 
 #[test]
@@ -20,7 +21,7 @@ fn imported_keys_replace_the_old_on_their_replicas_and_survive_a_restart() {
 }
 
 #[test]
-fn a_loaded_record_ignores_limits_refuses_an_old_context_and_reports_its_expiry() {
+fn a_record_without_versions_ignores_limits_refuses_an_old_context_and_reports_its_expiry() {
     let mut before = three().build().unwrap();
     before.track_changes(true);
     let old = WriteOptions::new().context(before.put("cart", "").unwrap().context.unwrap());
@@ -37,7 +38,9 @@ fn a_loaded_record_ignores_limits_refuses_an_old_context_and_reports_its_expiry(
     let mut cluster = limited.build().unwrap();
     cluster.reseed(1);
     cluster.track_changes(true);
-    cluster.load_record(&key, &line.unwrap()).unwrap();
+    cluster
+        .load_record(&key, line.unwrap().trim_ascii_end(), 0)
+        .unwrap();
     assert_fails(
         cluster.delete_with("cart", old),
         Code::PreconditionFailed,
@@ -49,4 +52,58 @@ fn a_loaded_record_ignores_limits_refuses_an_old_context_and_reports_its_expiry(
         cluster.advance(SECOND);
         assert_eq!(cluster.take_changes().unwrap()[0].1.is_some(), values == 2);
     }
+}
+
+/// Loads the one changed key of `cluster` into a new cluster, and returns the length of its saved record.
+#[track_caller]
+fn reload(cluster: &mut Cluster, seed: u64) -> usize {
+    let (key, saved) = cluster.take_changes().unwrap().remove(0);
+    let (saved, before) = (saved.unwrap(), cluster.read(&key).unwrap());
+    *cluster = three().virtual_nodes(4).build().unwrap();
+    cluster.reseed(seed);
+    cluster.track_changes(true);
+    cluster.load_record(&key, &saved, 0).unwrap();
+    assert_eq!(cluster.read(&key).unwrap(), before);
+    saved.len()
+}
+
+#[test]
+fn a_key_keeps_its_version_over_reloads_and_does_not_grow() {
+    for kind in ["put", "context", "touch"] {
+        let mut cluster = three().virtual_nodes(4).build().unwrap();
+        cluster.track_changes(true);
+        cluster.put("cart", "tea").unwrap();
+        let (mut etags, mut lengths) = (Vec::new(), Vec::new());
+        for seed in 0..12 {
+            let read = cluster.read("cart").unwrap();
+            lengths.push(reload(&mut cluster, seed));
+            assert!(read.values.len() == 1 && !etags.contains(&read.etag));
+            etags.push(read.etag);
+            let options = WriteOptions::new().context(read.context);
+            let written = match kind {
+                "put" => cluster.put("cart", "tea").map(drop),
+                "context" => cluster.put_with("cart", [seed as u8], options).map(drop),
+                _ => cluster.touch("cart", SECOND).map(drop),
+            };
+            written.unwrap();
+            assert_eq!(cluster.list("").unwrap().len(), 1);
+        }
+        // An actor's random number can be a byte shorter, which is four digits.
+        assert!(lengths[11] <= lengths[2] + 4, "{kind}: {lengths:?}");
+    }
+}
+
+#[test]
+fn a_context_from_before_a_reload_replaces_only_the_siblings_that_it_covers() {
+    let mut cluster = three().virtual_nodes(4).build().unwrap();
+    cluster.track_changes(true);
+    let blind = WriteOptions::new().context(cluster.read("cart").unwrap().context);
+    cluster.put_with("cart", "tea", blind.clone()).unwrap();
+    cluster.put_with("cart", "jam", blind.clone()).unwrap();
+    let read = WriteOptions::new().context(cluster.read("cart").unwrap().context);
+    cluster.put_with("cart", "tea", blind).unwrap();
+    reload(&mut cluster, 1);
+    cluster.delete_with("cart", read).unwrap();
+    reload(&mut cluster, 2);
+    assert_eq!(cluster.get("cart").unwrap(), Some("tea".into()));
 }

@@ -371,6 +371,23 @@ const cases = {
     );
   },
 
+  async 'watchEntries gives a range now, and after changes and expiry'({ connect }) {
+    const db = connect();
+    const lists = connect().watchEntries('live/', { end: 'live/x', reverse: true, limit: 2 });
+    const reaches = async (expected) => {
+      while ((await lists.next()).value.map((entry) => `${entry.key}=${entry.text()}`).join() !== expected);
+    };
+    equal((await lists.next()).value, []);
+    await Promise.all(['a', 'b', 'c', 'x'].map((name) => db.put(`live/${name}`, '1')));
+    await reaches('live/c=1,live/b=1');
+    await db.put('live/c', '2', { ttl: 1 });
+    await db.delete('live/b');
+    await reaches('live/a=1');
+    const pending = lists.next();
+    await lists.return();
+    equal((await pending).done, true);
+  },
+
   async 'a conditional write needs the current ETag'({ connect, conditions }) {
     const db = connect();
     if (!conditions) {

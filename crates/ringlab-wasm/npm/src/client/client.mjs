@@ -1,6 +1,7 @@
 // The client's methods. This code uses only promises and its transport, and no clock, timer or random
 // number of its own, so that a simulation can replay it exactly.
 
+import { INSPECT, inspected } from '../inspect.mjs';
 import {
   batchOperation,
   checkOptions,
@@ -13,8 +14,9 @@ import {
 } from './arguments.mjs';
 import { NOW } from './clock.mjs';
 import { keptType, mergedEntry, siblingsError, toSiblings } from './entries.mjs';
-import { ClientError, invalidArgument, quoteKey, requestError } from './errors.mjs';
+import { ClientError, aborted, invalidArgument, quoteKey, requestError } from './errors.mjs';
 import { PAGE_LIMIT, openCursor, pages, sealCursor } from './listing.mjs';
+import { LiveList } from './live-list.mjs';
 import { link } from './semaphore.mjs';
 import { Sender, isTransient } from './sender.mjs';
 import { Turns } from './turns.mjs';
@@ -22,7 +24,7 @@ import { Entry, decodeKey } from './value.mjs';
 import { Watcher } from './watcher.mjs';
 
 /** @import * as api from '../client.js' */
-/** @import { Operation, Result, Success, Transport } from './transport.js' */
+/** @import { Failed, Failure, Operation, Request, Result, Success, Transport } from './transport.js' */
 /** @import { Turn } from './turns.mjs' */
 
 const BATCH_OPERATIONS_MAX = 1000;
@@ -33,6 +35,8 @@ const OPERATION_OVERHEAD_BYTES = 160;
 const UPDATE_ATTEMPTS = 100;
 const UPDATE_BACKOFF_MS = 10;
 const WATCH_BACKOFF_MS = 100;
+/** A watch also outlasts these failures of a saved store, although a call is not repeated for them. */
+const WATCH_RETRY_CODES = ['locked', 'storage_failed'];
 /** What a watch sends for the ETag of a key that has no value. */
 const MISSING = 'none';
 /** @type {typeof Symbol.asyncDispose} Older engines lack this symbol, and compilers then use the registered one. */
@@ -94,12 +98,12 @@ export class Client {
   async update(key, change, options = {}) {
     checkOptions('update', options);
     if (typeof change !== 'function') throw invalidArgument('the second argument of update', 'a function', change);
-    const read = getOperation(key);
+    const [read, { clears }] = [getOperation(key), this.#transport];
     return this.#call(async () => {
       const turn = await this.#turns.take(read.key, this.#sender.limitsOf(options));
       if ('code' in turn) throw requestError('update', read.key, turn);
       try {
-        return await this.#update(read, change, turn, options);
+        return await this.#update(read, change, turn, options, clears);
       } finally {
         turn.end();
       }
@@ -176,17 +180,12 @@ export class Client {
 
   /** @type {api.Client['watch']} */
   watch(key, options = {}) {
-    const stop = new AbortController();
-    const entries = this.#watch(key, options, stop);
-    // A generator would queue these two behind a pending `next`, which may wait for ever.
-    for (const name of /** @type {const} */ (['return', 'throw'])) {
-      const end = entries[name].bind(entries);
-      entries[name] = (/** @type {any} */ value) => {
-        stop.abort();
-        return end(value);
-      };
-    }
-    return entries;
+    return stoppable((stop) => this.#watch(key, options, stop));
+  }
+
+  /** @type {api.Client['watchEntries']} */
+  watchEntries(prefix = '', options = {}) {
+    return stoppable((stop) => this.#watchEntries(prefix, options, stop));
   }
 
   /** @type {api.Client['batch']} */
@@ -198,13 +197,32 @@ export class Client {
     return this.#call(async () => {
       /** @type {api.BatchResult[]} */
       const outcomes = [];
-      for (const part of split(Array.from(operations, batchOperation))) {
-        const results = await this.#sender.execute(part, options);
+      const [parts, { clears, keepsOrder }] = [[...split(Array.from(operations, batchOperation))], this.#transport];
+      const send = (/** @type {Operation[]} */ part) => this.#sender.execute(part, options, clears);
+      // All parts must enter the queue now, or a later call would run between them.
+      const queued = keepsOrder ? parts.map(send) : [];
+      for (const [number, part] of parts.entries()) {
+        const results = await (queued[number] ?? send(part));
         for (const [index, operation] of part.entries())
           outcomes.push(await this.#toOutcome(operation, results[index], options));
       }
       return outcomes;
     });
+  }
+
+  /** @param {api.CallOptions} [options] */
+  async clear(options = {}) {
+    checkOptions('clear', options);
+    const remedy = 'list the keys and delete them with batch()';
+    await this.#callStore('clear', this.#transport.clear?.bind(this.#transport), options, remedy);
+  }
+
+  /** @param {api.CallOptions & { prefix?: api.Key }} [options] */
+  async export(options = {}) {
+    checkOptions('export', options);
+    const { prefix = '' } = options;
+    const send = this.#transport.export?.bind(this.#transport, keyBytes('prefix', prefix));
+    return (await this.#callStore('export', send, options, 'use the command `ringlab export`')).backup;
   }
 
   /** @type {api.Client['close']} */
@@ -221,6 +239,11 @@ export class Client {
   /** Vue leaves an object with a tag of its own alone. Its proxy could not reach the private fields. */
   get [Symbol.toStringTag]() {
     return 'Client';
+  }
+
+  /** @param {import('../inspect.mjs').InspectArguments} args */
+  [INSPECT](...args) {
+    return inspected('Client', { store: this.#transport.description, isClosed: this.#isClosed }, args);
   }
 
   [NOW]() {
@@ -245,6 +268,22 @@ export class Client {
     } finally {
       this.#calls.delete(call);
     }
+  }
+
+  /**
+   * Runs a call that only the transport of a `Store` has.
+   * @template {{ error?: Failure }} T
+   * @param {string} method
+   * @param {((request: Request) => Promise<T | Failed>) | undefined} send
+   * @param {api.CallOptions} options
+   * @param {string} remedy What to do on a server.
+   */
+  async #callStore(method, send, options, remedy) {
+    if (!send) throw new ClientError('unsupported', `only a client of a Store has ${method}(); on a server, ${remedy}`);
+    if (options.signal?.aborted) throw requestError(method, undefined, aborted(options.signal, false));
+    const outcome = await this.#call(() => send(this.#sender.requestOf(options)));
+    if (outcome.error) throw requestError(method, undefined, outcome.error);
+    return /** @type {T} */ (outcome);
   }
 
   /**
@@ -274,19 +313,25 @@ export class Client {
    * @param {api.Change} change
    * @param {Turn} turn
    * @param {api.UpdateOptions} options
+   * @param {number | undefined} clears The transport's count when the call began.
    */
-  async #update(read, change, turn, options) {
+  async #update(read, change, turn, options, clears) {
+    // An update that began before a `clear` ends with it. It must neither see nor replace what is written afterwards.
+    const wasCleared = () => clears !== this.#transport.clears;
     const { attempts = UPDATE_ATTEMPTS, signal } = options;
     for (let round = 0; round < attempts; round += 1) {
       if (round > 0) await this.#sender.backOff({ round: round - 1, firstMs: UPDATE_BACKOFF_MS, signal });
       const found = await this.#execute('update', read, options);
+      if (wasCleared()) return undefined;
       const old = await this.#toEntry(read.key, found, options);
       const data = await turn.waitFor(change(old));
+      if (wasCleared()) return undefined;
       if (data === undefined || (data === null && !old)) return old;
       const put = data === null ? undefined : replacement(read.key, data, old, options);
       const result = await this.#replace(put ?? deleteOperation(read.key, {}), found, options);
       if (!result.error) return put && new Entry(put, result);
-      if (result.error.code !== 'precondition_failed') throw requestError('update', read.key, result.error);
+      if (result.error.code !== 'precondition_failed' || result.error.mayBeStored)
+        throw requestError('update', read.key, result.error);
     }
     const message = `another writer changed the key first in each of ${attempts} attempts; raise \`attempts\`, or spread the writes over more keys`;
     throw requestError('update', read.key, { code: 'contention', message, mayBeStored: false });
@@ -304,37 +349,82 @@ export class Client {
   /**
    * @param {api.Key} key
    * @param {api.WatchOptions} options
-   * @param {AbortController} stop Ends the watch. That is an error only if the application's own signal did it.
+   * @param {AbortController} stop
    * @returns {AsyncGenerator<api.Entry | undefined, void, undefined>}
    */
   async *#watch(key, options, stop) {
     checkOptions('watch', options);
-    this.#checkOpen();
-    const [bytes, { signal }] = [keyBytes('key', key), stop];
+    const bytes = keyBytes('key', key);
     const subscription = this.#watcher.subscribe(bytes);
+    /** @type {string | undefined} */
+    let after;
+    const next = () => subscription.next(after, stop.signal);
+    try {
+      for await (const found of this.#follow('watch', bytes, next, options, stop)) {
+        after = found.etag ?? MISSING;
+        yield await this.#toEntry(bytes, found, options);
+      }
+    } finally {
+      subscription.close();
+    }
+  }
+
+  /**
+   * @param {api.Key} prefix
+   * @param {api.WatchEntriesOptions} options
+   * @param {AbortController} stop
+   * @returns {AsyncGenerator<api.ListedEntry[], void, undefined>}
+   */
+  async *#watchEntries(prefix, options, stop) {
+    checkOptions('watchEntries', options);
+    const range = listQuery(prefix, options);
+    const list = new LiveList(this.#transport, this.#sender, range, { ...options, signal: stop.signal });
+    for await (const { items } of this.#follow('watchEntries', range.prefix, () => list.next(), options, stop)) {
+      const entries = [];
+      for (const { key, found } of items) {
+        const entry =
+          found.siblings?.length === 1
+            ? new Entry(found.siblings[0], found)
+            : await this.#toEntry(keyBytes('key', key), found, options);
+        if (entry) entries.push(Object.assign(entry, { key }));
+      }
+      yield entries;
+    }
+  }
+
+  /**
+   * Gives each state that `next` finds, and tries again after a temporary failure.
+   * @template {{ error?: undefined }} T
+   * @param {string} method
+   * @param {Uint8Array} key The key or the prefix to name in an error.
+   * @param {() => Promise<T | Failed>} next
+   * @param {api.WatchOptions} options
+   * @param {AbortController} stop Ends the watch. That is an error only if the application's own signal did it.
+   * @returns {AsyncGenerator<T, void, undefined>}
+   */
+  async *#follow(method, key, next, options, stop) {
+    this.#checkOpen();
+    const { signal } = stop;
     const unlink = link(options.signal, stop);
     this.#watches.add(stop);
     try {
-      /** @type {string | undefined} */
-      let after;
       for (let failures = 0; ;) {
-        const found = await subscription.next(after, signal);
+        const found = await next();
         if (signal.aborted && !options.signal?.aborted) return;
         if (found.error) {
-          const error = requestError('watch', bytes, found.error);
-          if (!isTransient(found.error)) throw error;
+          const error = requestError(method, key, found.error);
+          if (!isTransient(found.error) && !WATCH_RETRY_CODES.includes(error.code)) throw error;
           await options.onError?.(error);
           await this.#sender.backOff({ round: failures, firstMs: WATCH_BACKOFF_MS, extraMs: error.retryAfter, signal });
           failures += 1;
         } else {
-          [after, failures] = [found.etag ?? MISSING, 0];
-          yield await this.#toEntry(bytes, found, options);
+          failures = 0;
+          yield found;
         }
       }
     } finally {
       this.#watches.delete(stop);
       unlink();
-      subscription.close();
     }
   }
 
@@ -355,7 +445,7 @@ export class Client {
       [exists ? { ...write, ifMatch: etag } : { ...write, ifAbsent: true }],
       options,
     );
-    if (result.error?.code !== 'unsupported') return result;
+    if (result.error?.code !== 'unsupported' || result.error.mayBeStored) return result;
     if (options.merge ?? this.#merge) return (await this.#sender.execute([{ ...write, context }], options))[0];
     const message =
       `${result.error.message}. A counter cannot work here: \`merge\` would lose its increments. ` +
@@ -395,6 +485,25 @@ export class Client {
       return { ok: false, error: new ClientError('siblings', message, { siblings: toSiblings(result), cause }) };
     }
   }
+}
+
+/**
+ * Starts a watch whose `return` and `throw` end it at once. A generator would queue them behind a pending `next`, which may
+ * wait for ever.
+ * @template T
+ * @param {(stop: AbortController) => AsyncGenerator<T, void, undefined>} start
+ */
+function stoppable(start) {
+  const stop = new AbortController();
+  const states = start(stop);
+  for (const name of /** @type {const} */ (['return', 'throw'])) {
+    const end = states[name].bind(states);
+    states[name] = (/** @type {any} */ value) => {
+      stop.abort();
+      return end(value);
+    };
+  }
+  return states;
 }
 
 /**

@@ -41,14 +41,14 @@ export class ClientError extends Error {
 /**
  * Creates the error for a failed request.
  * @param {string} action Such as `put`.
- * @param {Uint8Array} key
+ * @param {Uint8Array | undefined} key
  * @param {Failure} failure
  */
 export function requestError(action, key, failure) {
-  const isWrite = !['get', 'list', 'entries', 'page', 'watch'].includes(action);
+  const isWrite = !['get', 'list', 'entries', 'page', 'watch', 'watchEntries', 'export'].includes(action);
   const mayBeStored = isWrite && failure.mayBeStored;
   const effect = mayBeStored ? 'It may have taken effect, or still may.' : 'It had no effect.';
-  const message = `${action} ${quoteKey(key)} failed: ${failure.message}${isWrite ? `. ${effect}` : ''}`;
+  const message = `${key ? `${action} ${quoteKey(key)}` : action} failed: ${failure.message}${isWrite ? `. ${effect}` : ''}`;
   return new ClientError(failure.code, message, { ...failure, mayBeStored });
 }
 

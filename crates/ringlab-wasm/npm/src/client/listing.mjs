@@ -78,7 +78,7 @@ function checksum(bytes) {
  * @param {Uint8Array} key
  * @param {Uint8Array} other
  */
-function isAbove(key, other) {
+export function isAbove(key, other) {
   const index = key.findIndex((byte, at) => byte !== other[at]);
   return index >= 0 && key[index] > (other[index] ?? -1);
 }

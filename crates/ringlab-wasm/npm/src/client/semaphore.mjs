@@ -109,7 +109,8 @@ export class Semaphores {
 export async function acquireWithin(semaphore, transport, { timeout, signal }) {
   if (semaphore.tryAcquire()) return timeout;
   const [controller, started] = [new AbortController(), transport.now()];
-  if (timeout !== Infinity) transport.sleep(Math.ceil(timeout), controller.signal).then(() => controller.abort());
+  const sleep = (transport.sleepUntilStalled ?? transport.sleep).bind(transport);
+  if (timeout !== Infinity) sleep(Math.ceil(timeout), controller.signal).then(() => controller.abort());
   const unlink = link(signal, controller);
   const isAcquired = await semaphore.acquire(controller.signal);
   unlink();

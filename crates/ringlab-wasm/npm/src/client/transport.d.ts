@@ -2,6 +2,8 @@
 // `ringlab/testing` with a simulated cluster in virtual time, and `ringlab/store` with a cluster in memory.
 
 export interface Transport {
+  /** Names the store when a client is logged. */
+  readonly description: string;
   /** How many servers there are to choose from; at least 1. */
   readonly addresses: number;
   /** How many keys one long poll may watch. */
@@ -10,6 +12,10 @@ export interface Transport {
   readonly watchWaitMs: number;
   /** Whether the runtime can cancel one call without notice, so that no other may wait for it. */
   readonly isolatesCalls?: boolean;
+  /** Whether it queues the requests, runs them in the order of the calls, and repeats them itself. */
+  readonly keepsOrder?: boolean;
+  /** How often `clear` has been called. */
+  readonly clears?: number;
   /**
    * Runs 1 to 1,000 operations, those on one key in order, and gives a result for each. If the request
    * fails as a whole, as on a timeout or an abort, it gives one failure instead. An increment or a touch is always alone.
@@ -21,6 +27,13 @@ export interface Transport {
   list(query: ListQuery, request: Request): Promise<Page | Failed>;
   /** Waits up to `waitMs` until some of the keys are not in the given states. */
   watch(keys: WatchedKey[], waitMs: number, request: Request): Promise<Changes | Failed>;
+  /** Waits until a whole listing is not in the state `after`. Without this method, the client polls. */
+  watchList?(query: ListQuery, after: ListState | undefined, request: Request): Promise<ListChange | Failed>;
+  /** Deletes every key. Only a `Store` has this and `export`. */
+  clear?(request: Request): Promise<{ error?: Failure }>;
+  export?(prefix: Uint8Array, request: Request): Promise<{ error?: undefined; backup: string } | Failed>;
+  /** Like `sleep`, but starts again whenever a request is answered. */
+  sleepUntilStalled?(ms: number, signal: AbortSignal | undefined): Promise<void>;
   /** Resolves after `ms` whole milliseconds, or as soon as `signal` aborts. */
   sleep(ms: number, signal: AbortSignal | undefined): Promise<void>;
   /** Gives a number in [0, 1). */
@@ -104,7 +117,7 @@ export interface ListQuery {
   /** Whether the keys must come in byte order, even if the query has no bounds. */
   ordered: boolean;
   values: boolean;
-  /** Of this page. */
+  /** Of this page, or for `watchList` of the whole listing. */
   limit: number;
   cursor?: string;
 }
@@ -128,4 +141,31 @@ export interface Changes {
   error?: undefined;
   /** Each has the position of its key, and what a get would give. */
   changes: { index: number; result: Result }[];
+}
+
+/** When a store has read a listing. Until `deadline`, only a write after `revision` can change it. */
+export interface ListMark {
+  revision: { epoch: string; writes: number };
+  deadline: number;
+}
+
+/** What a client has of a listing. */
+export interface ListState {
+  digest: string;
+  mark: ListMark | undefined;
+}
+
+export interface ListChange {
+  error?: undefined;
+  /** Undefined if the wait has ended without a change. */
+  items?: ListItem[];
+  /** Whether `items` has only the keys that were written since the mark, in any order. A missing key has no siblings. */
+  isPatch?: boolean;
+  mark?: ListMark;
+}
+
+export interface ListItem {
+  /** A string if it is valid UTF-8. */
+  key: string | Uint8Array;
+  found: Success;
 }

@@ -2,20 +2,24 @@
 
 import { Store as RawStore } from '#wasm';
 
+import { PAGE_SIZE } from '../client/listing.mjs';
 import { ready } from '../instance.mjs';
 import { storeArguments } from './arguments.mjs';
-import { call, decodeVersions } from './reply.mjs';
+import { ListReply, call, copyKey, decodeVersions } from './reply.mjs';
 import { Watches } from './watches.mjs';
 
-/** @import { Operation, Success } from '../client/transport.js' */
+/** @import { ListQuery, Operation, Success } from '../client/transport.js' */
 /** @import { StoreOptions } from '../store.js' */
 /** @import { SavedStore } from './saved/saved.mjs' */
 
-/** @param {StoreOptions} options */
-export function createCluster(options) {
+/**
+ * @param {StoreOptions} options
+ * @param {string} [action] What to name in an error.
+ */
+export function createCluster(options, action = 'new Store') {
   const parameters = storeArguments(options);
   ready();
-  const cluster = call('new Store', undefined, () => new RawStore(...parameters));
+  const cluster = call(action, undefined, () => new RawStore(...parameters));
   if (options.clock === 'system') cluster.reseed(Date.now());
   return cluster;
 }
@@ -76,6 +80,21 @@ export class Backend {
   }
 
   /**
+   * Follows a listing until it ends or has `limit` keys. One of the core's pages may be short without being the last.
+   * @param {Omit<ListQuery, 'ordered'>} query
+   * @param {{ r?: number, pageSize?: number }} options
+   */
+  list({ prefix, start, end, reverse, values, limit, cursor }, { r, pageSize = PAGE_SIZE }) {
+    const reply = new ListReply(copyKey);
+    while (reply.keys.length < limit) {
+      const size = Math.min(pageSize, limit - reply.keys.length);
+      cursor = this.cluster().page(prefix, start, end, reverse, size, cursor, r, values, reply);
+      if (cursor === undefined) break;
+    }
+    return { keys: reply.keys, found: reply.found, cursor };
+  }
+
+  /**
    * Runs an operation, or throws the binding's failure.
    * @param {Operation} operation
    * @param {{ r?: number, w?: number }} quorum
@@ -85,9 +104,10 @@ export class Backend {
     const cluster = this.cluster();
     const { op, key } = operation;
     if (op === 'get') return decodeVersions(cluster.read(key, r));
-    // The watches read the key in a later microtask. Even a write that fails may have changed it.
-    this.watches.wakeKey(key);
+    // This comes first, so that the browser commits the write while the watches are reading.
     this.saved?.writer.schedule();
+    // They do that in a later microtask. Even a write that fails may have changed the key.
+    this.watches.wakeKey(key);
     const { value, contentType, ttl, expiresAt, context, ifMatch, ifAbsent = false, by = 1 } = operation;
     if (op === 'increment') return cluster.increment(key, by, ttl, r, w);
     if (op === 'touch') return { expiresAt: cluster.touch(key, /** @type {number} */ (ttl), r, w) };

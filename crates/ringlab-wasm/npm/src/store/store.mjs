@@ -14,15 +14,15 @@ import { ASYNC_DISPOSE, Client } from '../client/client.mjs';
 import { toBytes } from '../client/data.mjs';
 import { mergedEntry, siblingsError, toSiblings } from '../client/entries.mjs';
 import { ClientError, invalidArgument } from '../client/errors.mjs';
-import { PAGE_LIMIT, PAGE_SIZE, openCursor, sealCursor } from '../client/listing.mjs';
+import { PAGE_LIMIT, openCursor, sealCursor } from '../client/listing.mjs';
 import { Entry, decodeKey } from '../client/value.mjs';
-import { Handle, RAW, alive } from '../handle.mjs';
+import { Handle, LOGGED, RAW, alive } from '../handle.mjs';
 import { checkArguments } from '../options.mjs';
 import { HashRing } from '../index.mjs';
 import { LOCK, OPEN, exportQuery, importsMissingOnly, movesLimit, nodeName, nodeOf } from './arguments.mjs';
 import { Backend, createCluster } from './backend.mjs';
 import { ListReply, MovesReply, call, copyKey } from './reply.mjs';
-import { announceClose } from './saved/lock.mjs';
+import { announceBusy } from './saved/lock.mjs';
 import { SavedStore } from './saved/saved.mjs';
 import { SavedTransport } from './saved/transport.mjs';
 import { connect } from './tabs/connect.mjs';
@@ -60,6 +60,7 @@ class Parts {
  */
 export class Store extends Handle {
   static name = 'Store';
+  static [LOGGED] = ['nodes'];
   #backend;
   #transport;
   #merge;
@@ -113,8 +114,8 @@ export class Store extends Handle {
     return new Client(this.#transport, {
       ...options,
       merge: options.merge ?? this.#merge,
-      // There are no connections to spare, and a limit would keep concurrent writes from sharing a transaction.
-      concurrency: options.concurrency ?? (this.#backend.saved && Number.MAX_SAFE_INTEGER),
+      // There are no connections to spare, and a limit would reorder calls, and keep concurrent writes from sharing a transaction.
+      concurrency: options.concurrency ?? Number.MAX_SAFE_INTEGER,
     });
   }
 
@@ -284,7 +285,7 @@ export class Store extends Handle {
     const { saved } = this.#backend;
     if (saved && !this.#closing) {
       const freed = this.flush().then(() => this.free());
-      announceClose(saved.name, freed);
+      announceBusy(saved.name, freed);
       await freed;
     } else this.free();
     await this.#closing;
@@ -325,23 +326,15 @@ export class Store extends Handle {
   }
 
   /**
-   * Follows a listing until it ends or has `limit` keys. One of the core's pages may be short without being the last.
    * @param {string} action
    * @param {ReturnType<typeof listQuery>} range
    * @param {boolean} withValues
    * @param {ListOptions} options
    * @param {string} [cursor]
    */
-  #pages(action, { prefix, start, end, reverse }, withValues, { limit = Infinity, pageSize = PAGE_SIZE, r }, cursor) {
-    const reply = new ListReply(copyKey);
-    while (reply.keys.length < limit) {
-      const size = Math.min(pageSize, limit - reply.keys.length);
-      cursor = call(action, prefix, () =>
-        this.#backend.cluster().page(prefix, start, end, reverse, size, cursor, r, withValues, reply),
-      );
-      if (cursor === undefined) break;
-    }
-    return { keys: reply.keys, found: reply.found, cursor };
+  #pages(action, range, withValues, options, cursor) {
+    const query = { ...range, values: withValues, limit: options.limit ?? Infinity, cursor };
+    return call(action, range.prefix, () => this.#backend.list(query, options));
   }
 
   /**
@@ -384,7 +377,7 @@ export class Store extends Handle {
 }
 
 // Code that was written for a client is easily given a store.
-for (const method of ['update', 'batch', 'watch']) {
+for (const method of ['update', 'batch', 'watch', 'watchEntries', 'clear']) {
   Object.defineProperty(Store.prototype, method, {
     writable: true,
     configurable: true,

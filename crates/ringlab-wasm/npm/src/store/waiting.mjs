@@ -103,15 +103,3 @@ export function abortable(promise, signal) {
     promise.then(resolve, reject).then(() => signal?.removeEventListener('abort', abort));
   });
 }
-
-/**
- * `Promise.withResolvers`, which Node 20 lacks.
- * @template T
- */
-export function deferred() {
-  /** @type {(value: T) => void} */
-  let resolve = () => {};
-  /** @type {Promise<T>} */
-  const promise = new Promise((settle) => (resolve = settle));
-  return { promise, resolve };
-}

@@ -1,12 +1,46 @@
-// The watches that wait for a change in a store. Waking one only makes it read its key again.
+// The watches that wait for a change in a store. Waking one only makes it read its keys again.
 
-/** @typedef {{ deadline: number, wake: () => void }} Waiter `deadline` is when a value of the key next expires, or `Infinity`. */
+import { isAbove } from '../client/listing.mjs';
+
+/** @import { ListMark, ListQuery } from '../client/transport.js' */
+
+/** @typedef {Pick<ListQuery, 'prefix' | 'start' | 'end'>} Range */
+/** @typedef {{ deadline: number, wake: () => void }} Waiter `deadline` is when one of its values next expires, or `Infinity`. */
+
+/** How many of the latest writes are remembered. A list that has missed more is read again as a whole. */
+const RECENT_MAX = 32;
 
 export class Watches {
   /** @type {Map<string, Set<Waiter>>} */
   #byKey = new Map();
+  /** @type {Set<Waiter & { range: Range }>} */
+  #lists = new Set();
   /** No waiter has an earlier deadline. */
   #earliest = Infinity;
+  /** @type {string | undefined} Ends when any key may have changed. It is random, so that the next owner cannot repeat it. */
+  #epoch;
+  /** Writes are counted only during an epoch, which starts when a list asks for the revision. */
+  #writes = 0;
+  /** @type {Uint8Array[]} The keys of the latest writes, as a ring buffer. */
+  #recent = [];
+
+  get revision() {
+    return { epoch: (this.#epoch ??= crypto.getRandomValues(new Uint32Array(2)).join()), writes: this.#writes };
+  }
+
+  /**
+   * Gives the keys in a range that were written after a revision, or undefined if they are not known.
+   * @param {ListMark['revision']} revision
+   * @param {Range} range
+   */
+  writtenSince({ epoch, writes }, range) {
+    if (epoch !== this.#epoch || this.#writes - writes > RECENT_MAX) return undefined;
+    const keys = Array.from(
+      { length: this.#writes - writes },
+      (_, index) => this.#recent[(writes + index) % RECENT_MAX],
+    );
+    return keys.filter((key) => contains(range, key));
+  }
 
   /**
    * Adds a waiter, and gives a function that removes it.
@@ -23,16 +57,32 @@ export class Watches {
     };
   }
 
+  /**
+   * Like `add`, for all keys in a range. It wakes while `revision` is still the one before the change.
+   * @param {Range} range
+   * @param {Waiter} waiter
+   */
+  addList(range, { deadline, wake }) {
+    const waiter = { range, deadline, wake };
+    this.#lists.add(waiter);
+    this.#earliest = Math.min(this.#earliest, deadline);
+    return () => void this.#lists.delete(waiter);
+  }
+
   /** @param {Uint8Array} key */
   wakeKey(key) {
+    if (this.#lists.size > 0) for (const { range, wake } of this.#lists) if (contains(range, key)) wake();
     if (this.#byKey.size > 0) this.#byKey.get(key.join())?.forEach(({ wake }) => wake());
+    if (this.#epoch === undefined) return;
+    this.#recent[this.#writes % RECENT_MAX] = new Uint8Array(key);
+    this.#writes += 1;
   }
 
   /** @param {number} now */
   wakeExpired(now) {
     if (now < this.#earliest) return;
     this.#earliest = Infinity;
-    for (const waiters of this.#byKey.values()) {
+    for (const waiters of [...this.#byKey.values(), this.#lists]) {
       for (const { deadline, wake } of waiters) {
         if (deadline <= now) wake();
         else this.#earliest = Math.min(this.#earliest, deadline);
@@ -42,5 +92,16 @@ export class Watches {
 
   wakeAll() {
     this.wakeExpired(Infinity);
+    this.#epoch = undefined;
   }
+}
+
+/**
+ * @param {Range} range
+ * @param {Uint8Array} key
+ */
+function contains({ prefix, start, end }, key) {
+  // Prefixes such as "user/1/" and "user/2/" differ near their ends.
+  for (let index = prefix.length - 1; index >= 0; index -= 1) if (prefix[index] !== key[index]) return false;
+  return !(start && isAbove(start, key)) && (!end?.length || isAbove(end, key));
 }

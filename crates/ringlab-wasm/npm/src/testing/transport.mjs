@@ -14,6 +14,7 @@ const U32_MAX = 0xffff_ffff;
 
 /** @implements {Transport} */
 export class SimulatedTransport {
+  description = 'simulated';
   addresses = 1;
   watchKeysMax = 1;
   // No proxy limits it here, and each poll counts towards the requests of a run.

@@ -48,6 +48,9 @@ export function retries(check, { connect }) {
       requests.map(({ body }) => body),
       ['x', 'x', 'x'],
     );
+    // The server remembers the id of a request that it has refused. After a proxy's refusal, a copy may still be on its way.
+    const [first, second, third] = requests.map(({ headers }) => headers['ringlab-request-id']);
+    assert.deepEqual([first === second, second === third], [false, true]);
     const busy = await scripted(servers, refused);
     assert.match(
       (await fails(connect(busy.url, { retries: 1 }).put('k', 'x'), 'overloaded')).message,
@@ -62,6 +65,7 @@ export function retries(check, { connect }) {
       [dropped, 'network'],
       [reply(502, 'Bad Gateway'), 'bad_response'],
       [reply(503, ''), 'bad_response'],
+      [reply(408, 'stream timeout'), 'bad_response'],
     ]) {
       const [first, second] = [await scripted(servers, answer), await scripted(servers, stored)];
       const db = connect([first.url, second.url]);
@@ -70,6 +74,37 @@ export function retries(check, { connect }) {
       await db.put('k', 'y');
       assert.deepEqual([first.requests.length, second.requests.length], [1, 1]);
     }
+  });
+
+  check('an update does not start again after a write that may be stored', async (servers) => {
+    for (const code of ['precondition_failed', 'unsupported']) {
+      const { url, requests } = await scripted(servers, found('1', '"a"'), reply(412, error(code, true)));
+      await fails(
+        connect(url, { merge: ([first]) => first }).update('k', () => '2'),
+        code,
+        true,
+      );
+      assert.equal(requests.length, 2);
+    }
+  });
+
+  check('a live list outlasts failures, and sorts what the server cannot', async (servers) => {
+    const listing = (...keys) =>
+      reply(200, {
+        values: keys.map(() => ({
+          status: 200,
+          etag: '"a"',
+          context: 'AA',
+          siblings: [{ value: '', content_type: 'text/plain' }],
+        })),
+        keys,
+        cursor: null,
+      });
+    const { url } = await scripted(servers, refused, reply(501, error('unsupported', false)), listing('b', 'a', 'b'));
+    const [db, codes] = [connect(url, { retries: 0 }), []];
+    const { value } = await db.watchEntries('', { onError: ({ code }) => codes.push(code) }).next();
+    assert.deepEqual([codes, value.map(({ key }) => key)], [['overloaded'], ['a', 'b']]);
+    for (const method of ['clear', 'export']) await fails(db[method](), 'unsupported');
   });
 
   check('a read is repeated after any transient failure', async (servers) => {

@@ -1,8 +1,9 @@
 // One owner's access to a store's IndexedDB database. It reconnects when the browser closes the connection.
 //
 // Format 1 is version 1 of the database `ringlab:NAME`. Its object store `records` maps each percent-encoded key to that
-// key's line of a backup. Its object store `metadata` has the nodes and the settings, under the key `store`. The other keys
-// there are those of `fence.mjs`. They are optional, and release 0.6.0 ignores them.
+// key's line of a backup, which the key's versions may follow (see `cluster/saved_versions.rs` in the core). Its object store
+// `metadata` has the nodes and the settings, under the key `store`. The other keys there are those of `fence.mjs`. They are
+// optional, and release 0.6.0 ignores them.
 
 import { storeError } from './errors.mjs';
 import { Fence } from './fence.mjs';
@@ -16,6 +17,8 @@ import { Fence } from './fence.mjs';
 
 /** The key of a change to the metadata. No record has it. */
 export const METADATA = '';
+/** The key of a change that deletes all records. Not even a decoded key has it, because it is not a byte. */
+export const ALL_RECORDS = '\u2200';
 /** For how long a check of ownership is trusted. Whoever replaces a running owner waits as long. */
 export const LEASE_MS = 250;
 const FORMAT_VERSION = 1;
@@ -31,6 +34,8 @@ export class Database {
   #isClosed = false;
   /** When the latest transaction that proved ownership began. */
   #confirmedAt = -Infinity;
+  /** How many calls of `write` have begun, and the number of the latest one that has committed. */
+  writes = { begun: 0, committed: 0 };
   /** @type {ClientError | undefined} What every call throws after a loss. */
   loss;
   /** @type {(loss: Loss) => void} */
@@ -51,6 +56,10 @@ export class Database {
 
   get hasLease() {
     return !this.loss && performance.now() - this.#confirmedAt < LEASE_MS;
+  }
+
+  get seed() {
+    return this.#fence.seed;
   }
 
   /** Becomes the owner. */
@@ -92,14 +101,14 @@ export class Database {
    * @param {Change[]} changes
    */
   async write(changes) {
-    const start = performance.now();
+    const [start, number] = [performance.now(), (this.writes.begun += 1)];
     const needsSpace = changes.some(([, record]) => record !== undefined);
     let isUncertain = false;
     if (this.loss) throw this.loss;
     if (this.#fence.isClaimed) {
       try {
         await this.writeAtOnce(changes);
-        this.#confirmedAt = start;
+        [this.#confirmedAt, this.writes.committed] = [start, number];
         return;
       } catch (/** @type {any} */ error) {
         if (isOverQuota(error) && needsSpace) throw error;
@@ -111,6 +120,7 @@ export class Database {
       if (!this.loss) throw error;
       throw isUncertain || !this.#fence.isClaimed ? lossError(this.name, true) : this.loss;
     });
+    this.writes.committed = number;
   }
 
   /**
@@ -255,6 +265,7 @@ function lossError(name, mayBeStored) {
 function apply(changes, records, metadata) {
   for (const [key, record] of changes) {
     if (key === METADATA) metadata.put(record, 'store');
+    else if (key === ALL_RECORDS) records.clear();
     else if (record === undefined) records.delete(key);
     else records.put(record, key);
   }

@@ -8,7 +8,7 @@ import { ClientError } from '../../client/errors.mjs';
 const EXCEPTIONS = {
   QuotaExceededError: [
     'disk_full',
-    "has reached this site's quota; delete keys or free disk space, and then put the value again or call Store's flush()",
+    "has reached this site's quota; delete keys or free disk space, and then put the value again",
   ],
   VersionError: ['newer_format', 'was saved by a newer release of ringlab; reload the page, or upgrade the package'],
   SecurityError: ['storage_denied', 'may not use storage here; allow this site to save data, or use new Store()'],
@@ -38,7 +38,7 @@ export function storageError(name, cause, signal) {
   if (cause instanceof ClientError) return cause;
   const [code, problem] = EXCEPTIONS[cause?.name] ?? [
     'storage_failed',
-    `cannot use IndexedDB (${cause?.message ?? 'a transaction was aborted'}); if you have an open Store, keep its data ` +
+    `cannot use IndexedDB (${cause?.message ?? 'a transaction was aborted'}); if the store is open, keep its data ` +
       'with export(). Check that this site may save data, and reload the page',
   ];
   return storeError(name, code, problem, { cause });
@@ -51,4 +51,24 @@ export function storageError(name, cause, signal) {
  */
 export function toFailure({ code, message, cause }, mayBeStored) {
   return { code, message, cause, mayBeStored };
+}
+
+/**
+ * Describes whatever an owner has caught, for the peer whose call caused it.
+ * @param {string} name
+ * @param {any} cause
+ * @param {boolean} mayBeStored
+ */
+export function failureOf(name, cause, mayBeStored) {
+  if (cause instanceof ClientError || cause instanceof DOMException)
+    return toFailure(storageError(name, cause), mayBeStored);
+  const code = typeof cause?.code === 'string' ? cause.code : 'internal';
+  // A download that has failed can be tried again, which is what `unavailable` tells an application.
+  const error = storeError(
+    name,
+    code === 'LOAD_FAILED' ? 'unavailable' : code,
+    `has failed: ${cause?.message ?? cause}`,
+    { cause },
+  );
+  return toFailure(error, mayBeStored);
 }

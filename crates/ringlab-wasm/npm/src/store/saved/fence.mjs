@@ -17,6 +17,11 @@ export class Fence {
   #lane = 0;
   /** The number of transactions since the lane was last known to be empty. */
   #uses = 0;
+  /**
+   * Goes into the ETags of the records that were saved without versions. An owner inherits it from its predecessor, unless
+   * that was of release 0.7.0, and so may have written such a record again.
+   */
+  seed = crypto.getRandomValues(new Uint32Array(1))[0];
 
   get isClaimed() {
     return this.#id !== undefined;
@@ -28,8 +33,10 @@ export class Fence {
    */
   claim(metadata) {
     const id = (this.#proposedId ??= crypto.randomUUID());
-    const request = metadata.get('lane');
+    const [owner, seed, request] = ['owner', 'seed', 'lane'].map((key) => metadata.get(key));
     request.onsuccess = () => {
+      if (seed.result && seed.result.owner === owner.result) this.seed = seed.result.value;
+      metadata.put({ owner: id, value: this.seed }, 'seed');
       const previous = Number.isInteger(request.result) ? request.result : undefined;
       const lane = previous === undefined ? 0 : (previous + 1) % LANES;
       if (previous !== undefined) for (let slot = 0; slot < SLOTS; slot += 1) metadata.put(0, [previous, slot]);

@@ -12,6 +12,7 @@ import { storeError } from './errors.mjs';
 /** @import { OpenOptions } from '../../store.js' */
 /** @import { Database, Metadata } from './database.mjs' */
 
+/** @typedef {OpenOptions & { onProgress?: () => void }} LoadOptions */
 /** @typedef {(place: string, cause: string) => void} ReportDamage Throws, unless the caller accepts damage. */
 
 const TASK_MS = 8;
@@ -30,37 +31,52 @@ const endTask = () =>
 /**
  * Claims the database, and gives its contents.
  * @param {Database} database
- * @param {OpenOptions} options
+ * @param {LoadOptions} options
  */
 export async function load(database, options) {
   const { onDamage, signal } = options;
   /** @type {ReportDamage} */
   const report = (place, cause) => {
-    const remedy = onDamage ? '' : '. To open the rest, pass a function as the option `onDamage`';
+    const remedy = onDamage
+      ? ''
+      : '. To open the rest, pass a function as the option `onDamage` of Store.connect() or Store.open()';
     const error = storeError(database.name, 'damaged', `cannot load ${place}: ${cause}. Nothing was deleted${remedy}`);
     if (!onDamage) throw error;
     onDamage(error);
   };
   const reading = database.claim().then(() => database.read((_, metadata) => [metadata.get('store')]));
   const saved = validated((await abortable(reading, signal))[0], report);
-  const settings = { ...saved?.settings, ...mergedSettings(options) };
-  const virtualNodes = options.virtualNodes ?? saved?.virtualNodes;
+  const wanted = withOptions(saved, options);
   // Validating has started a cluster too, which is slow while the browser still compiles its code.
   await endTask();
-  const cluster = emptyCluster({ nodes: saved?.nodes ?? options.nodes, virtualNodes, settings });
+  const cluster = emptyCluster(wanted);
   try {
-    await loadRecords(database, cluster, report, signal);
+    await loadRecords(database, cluster, report, options);
   } catch (error) {
     cluster.free();
     throw error;
   }
-  const metadata = { nodes: savedNodes(cluster), virtualNodes: cluster.virtualNodes(), settings };
+  const metadata = { nodes: savedNodes(cluster), virtualNodes: cluster.virtualNodes(), settings: wanted.settings };
   return { cluster, metadata, isMetadataSaved: JSON.stringify(metadata) === JSON.stringify(saved) };
+}
+
+/**
+ * Gives the nodes and settings of a store that is loaded with `options`.
+ * @param {Metadata | undefined} saved
+ * @param {OpenOptions} options
+ * @returns {Metadata}
+ */
+export function withOptions(saved, options) {
+  return {
+    nodes: saved?.nodes ?? options.nodes,
+    virtualNodes: options.virtualNodes ?? saved?.virtualNodes,
+    settings: { ...saved?.settings, ...mergedSettings(options) },
+  };
 }
 
 /** @param {Metadata} metadata */
 export function emptyCluster(metadata) {
-  const cluster = createCluster({ ...metadata, clock: 'system' });
+  const cluster = createCluster({ ...metadata, clock: 'system' }, 'opening the store');
   cluster.reseed(crypto.getRandomValues(new Uint32Array(1))[0]);
   cluster.trackChanges();
   return cluster;
@@ -92,19 +108,20 @@ function validated(metadata, report) {
  * @param {Database} database
  * @param {RawStore} cluster
  * @param {ReportDamage} report
- * @param {AbortSignal | undefined} signal
+ * @param {LoadOptions} options
  */
-async function loadRecords(database, cluster, report, signal) {
+async function loadRecords(database, cluster, report, { signal, onProgress }) {
   let taskEnd = 0;
   const nextTask = async () => {
     await endTask();
     signal?.throwIfAborted();
+    onProgress?.();
     taskEnd = performance.now() + TASK_MS;
   };
   for await (const [keys, records] of readAll(database, signal)) {
     for (const [index, key] of keys.entries()) {
       if (performance.now() > taskEnd) await nextTask();
-      const damage = loadRecord(cluster, key, records[index]);
+      const damage = loadRecord(cluster, key, records[index], database.seed);
       if (damage) report(`the record ${JSON.stringify(key)}`, damage);
     }
   }
@@ -116,12 +133,13 @@ async function loadRecords(database, cluster, report, signal) {
  * @param {RawStore} cluster
  * @param {IDBValidKey} key
  * @param {unknown} record
+ * @param {number} seed
  */
-function loadRecord(cluster, key, record) {
+function loadRecord(cluster, key, record, seed) {
   if (record instanceof DOMException) return `the browser cannot read it (${record.message})`;
   if (typeof key !== 'string' || typeof record !== 'string') return 'it is not text';
   try {
-    cluster.load(key, record);
+    cluster.load(key, record, seed);
     return undefined;
   } catch (error) {
     if (!isFailure(error)) throw error;

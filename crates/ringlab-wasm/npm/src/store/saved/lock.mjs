@@ -6,28 +6,38 @@ import { link } from '../../client/semaphore.mjs';
 import { abortable, steppedTimer } from '../waiting.mjs';
 import { storageError, storeError } from './errors.mjs';
 
-/** @typedef {{ wait?: boolean, signal?: AbortSignal, isShared?: boolean }} LockOptions */
+/** @typedef {{ wait?: boolean, signal?: AbortSignal }} LockOptions */
 /** @typedef {() => Promise<unknown>} Unlock */
 
 /** A page that is being reloaded can still hold the lock when its successor starts. */
 const GRACE_MS = 1000;
+/** What each caller of `lock` is told if it cannot have the lock. */
+const REFUSALS = {
+  open: 'is already open, in another tab or in this one; share it with Store.connect(), close it there, or pass { wait: true }',
+  reload: 'has been opened elsewhere, in another tab or in this one; close it there',
+  connect:
+    'is held by Store.open() or Store.delete(), in another tab or in this one, perhaps of an older release; close it there',
+  // A delete that waits would also erase what is written meanwhile, such as the next user's data.
+  delete: "is in use, in another tab or in this one; empty it with a client's clear(), or close it everywhere first",
+};
 /** Registered, because hot reloading can leave several copies of this module in a page. */
-const CLOSING = Symbol.for('ringlab.closing');
+const UNDER_WAY = Symbol.for('ringlab.closing');
 /** @type {any} */
 const globals = globalThis;
 
-/** @returns {Map<Promise<unknown>, string>} The closes that are under way in this page, with their stores' names. */
-const closes = () => (globals[CLOSING] ??= new Map());
+/** @returns {Map<Promise<unknown>, string>} The loads and closes that are under way in this page, with their stores' names. */
+const underWay = () => (globals[UNDER_WAY] ??= new Map());
 
 /**
- * Makes `lock` wait for `closed`, however long that takes.
+ * Makes `lock` wait for a load or a close in this page, however long that takes. React's StrictMode opens a store twice, and
+ * can close the first only once it has loaded.
  * @param {string} name
- * @param {Promise<unknown>} closed
+ * @param {Promise<unknown>} done
  */
-export function announceClose(name, closed) {
-  const forget = () => closes().delete(closed);
-  closes().set(closed, name);
-  closed.then(forget, forget);
+export function announceBusy(name, done) {
+  const forget = () => underWay().delete(done);
+  underWay().set(done, name);
+  done.then(forget, forget);
 }
 
 /** @param {unknown} name */
@@ -36,7 +46,8 @@ export function checkSavable(name) {
   if (!('indexedDB' in globalThis) || !globalThis.navigator?.locks) {
     throw new ClientError(
       'unsupported',
-      'a saved store needs IndexedDB and Web Locks, which browsers have on https and on localhost. Elsewhere, use ' +
+      'a saved store needs IndexedDB and Web Locks, which browsers have on https and on localhost. With server rendering, ' +
+        'connect in useEffect or onMounted, which run only in the browser. Elsewhere, use ' +
         "new Store() and save its export(), or run the server, `ringlab serve`, and use 'ringlab/client'",
     );
   }
@@ -44,25 +55,23 @@ export function checkSavable(name) {
 
 /**
  * @param {string} name
+ * @param {keyof typeof REFUSALS} purpose
  * @param {LockOptions} options
  * @returns {Promise<Unlock>}
  */
-export async function lock(name, { wait = false, signal, isShared }) {
+export async function lock(name, purpose, { wait = false, signal }) {
   const [id, patience] = [`ringlab:${name}`, new AbortController()];
-  const mode = isShared ? 'shared' : 'exclusive';
+  const mode = purpose === 'connect' ? 'shared' : 'exclusive';
   const unlink = link(signal, patience);
   const cancel = wait ? undefined : steppedTimer(GRACE_MS)(() => patience.abort());
   try {
     const unlock = await requestLock(id, { mode, signal: patience.signal }).catch(async () => {
-      const closing = [...closes().keys()].filter((closed) => closes().get(closed) === name);
-      await abortable(Promise.allSettled(closing), signal);
-      return closing.length > 0 ? lock(name, { signal, isShared }) : requestLock(id, { mode, ifAvailable: true });
+      const busy = [...underWay().keys()].filter((done) => underWay().get(done) === name);
+      await abortable(Promise.allSettled(busy), signal);
+      return busy.length > 0 ? lock(name, purpose, { signal }) : requestLock(id, { mode, ifAvailable: true });
     });
     if (unlock) return unlock;
-    const problem = isShared
-      ? 'is held by Store.open() or Store.delete(), in another tab or in this one, perhaps of an older release; close it there'
-      : 'is already open, in another tab or in this one; share it with Store.connect(), close it there';
-    throw storeError(name, 'locked', `${problem}, or pass { wait: true }`);
+    throw storeError(name, 'locked', REFUSALS[purpose]);
   } catch (cause) {
     throw storageError(name, cause, signal);
   } finally {

@@ -8,7 +8,7 @@ import { abortable } from '../waiting.mjs';
 import { Database } from './database.mjs';
 import { storageError, storeError } from './errors.mjs';
 import { emptyCluster, load, savedNodes } from './load.mjs';
-import { announceClose, checkSavable, lock } from './lock.mjs';
+import { announceBusy, checkSavable, lock } from './lock.mjs';
 import { followPage, isLeaving, isPage } from './page.mjs';
 import { Writer } from './writer.mjs';
 
@@ -56,7 +56,7 @@ export class SavedStore {
 
   /**
    * @param {string} name
-   * @param {OpenOptions} options
+   * @param {import('./load.mjs').LoadOptions} options
    * @param {() => void} [onDeposed] Given by an elected owner, which closes a stale store instead of loading it again.
    * @returns {Promise<SavedStore>}
    */
@@ -68,8 +68,10 @@ export class SavedStore {
     let unlock;
     try {
       await abortable(Promise.resolve(loader.init?.()), signal);
-      unlock = await lock(name, { signal, wait, isShared: Boolean(onDeposed) });
-      const saved = new SavedStore(await loadContents(name, options), unlock, onDamage, onDeposed);
+      unlock = await lock(name, onDeposed ? 'connect' : 'open', { signal, wait });
+      const loading = loadContents(name, options);
+      announceBusy(name, loading);
+      const saved = new SavedStore(await loading, unlock, onDamage, onDeposed);
       if (!wasCached) return saved;
       const closed = saved.close();
       saved.cluster.free();
@@ -90,7 +92,7 @@ export class SavedStore {
    */
   static async delete(name, options) {
     checkSavable(name);
-    const unlock = await lock(name, options);
+    const unlock = await lock(name, 'delete', options);
     try {
       await abortable(Database.delete(name), options.signal);
     } catch (cause) {
@@ -103,6 +105,10 @@ export class SavedStore {
 
   get cluster() {
     return this.#contents.cluster;
+  }
+
+  get metadata() {
+    return this.#contents.metadata;
   }
 
   get writer() {
@@ -119,9 +125,24 @@ export class SavedStore {
   /** Waits until what has been read so far would outlast this owner. Gives an error if it was out of date. */
   async confirm() {
     const { database, writer } = this.#contents;
+    const { begun } = database.writes;
+    // A later commit proves that the read was current, even if the store has been lost since.
+    const isProven = () => database.writes.committed > begun;
     await writer.busy;
-    if (!database.hasLease) await database.confirm();
-    return database.loss;
+    if (!isProven() && !database.hasLease) await database.confirm();
+    return isProven() ? undefined : database.loss;
+  }
+
+  /** Empties the store at once, and resolves when that has been committed or has failed. */
+  async clear() {
+    const { cluster, metadata, writer } = this.#contents;
+    const empty = (this.#contents.cluster = emptyCluster(metadata));
+    const crashed = cluster.nodes().flatMap(({ name, isRunning }) => (isRunning ? [] : [name]));
+    if (crashed.length > 0) empty.crash(crashed);
+    const cleared = writer.clear(empty);
+    cluster.free();
+    this.onChange();
+    return { error: await cleared };
   }
 
   saveNodes() {
@@ -159,14 +180,15 @@ export class SavedStore {
       await this.#reloading;
       await this.#unlock?.();
     });
-    announceClose(this.name, closed);
+    announceBusy(this.name, closed);
     return closed;
   }
 
   /** @param {Loss} loss */
   #handleLoss(loss) {
     if (this.#closed.signal.aborted) return;
-    if (loss === 'cleared' && !this.staleness) {
+    // An elected owner must not go on, or it would run later calls before those that the loss has refused are sent again.
+    if (loss === 'cleared' && !this.staleness && !this.#onDeposed) {
       const { metadata } = this.#contents;
       return this.#replace(contentsOf(new Database(this.name), emptyCluster(metadata), metadata, false));
     }
@@ -184,7 +206,7 @@ export class SavedStore {
       // A lock that the browser has dropped may never report its release.
       this.#unlock?.();
       this.#unlock = undefined;
-      this.#unlock = await lock(this.name, { signal });
+      this.#unlock = await lock(this.name, 'reload', { signal });
       const hasUnsaved = await writer.retry();
       if (hasUnsaved) await database.confirm();
       // If nobody else has claimed the store, memory has the only copy of those writes.

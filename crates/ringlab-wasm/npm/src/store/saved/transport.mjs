@@ -4,11 +4,12 @@ import { StoreTransport } from '../transport.mjs';
 import { firstOf, steppedTimer, within } from '../waiting.mjs';
 import { toFailure } from './errors.mjs';
 
-/** @import { Failed, Request, Transport } from '../../client/transport.js' */
+/** @import { Failed, Operation, Request, Result, Transport } from '../../client/transport.js' */
 /** @import { Backend } from '../backend.mjs' */
 /** @import { SavedStore } from './saved.mjs' */
 
 export class SavedTransport extends StoreTransport {
+  #backend;
   #saved;
 
   /**
@@ -17,6 +18,7 @@ export class SavedTransport extends StoreTransport {
    */
   constructor(backend, saved) {
     super(backend);
+    this.#backend = backend;
     this.#saved = saved;
   }
 
@@ -25,7 +27,7 @@ export class SavedTransport extends StoreTransport {
     const stale = this.#saved.staleness && (await this.#reload(request));
     if (stale) return stale;
     const results = this.executeAll(operations, request);
-    const written = [...operations.keys()].filter((index) => operations[index].op !== 'get' && !results[index].error);
+    const written = [...operations.keys()].filter((index) => hasWritten(operations[index], results[index]));
     const keys = written.map((index) => operations[index].key);
     const [failures, unconfirmed] = await Promise.all([
       keys.length > 0 ? awaitStorage(this.#saved.writer.commit(keys), request, true) : [],
@@ -53,6 +55,26 @@ export class SavedTransport extends StoreTransport {
   /** @type {Transport['watch']} */
   watch(keys, waitMs, request) {
     return this.#read(() => super.watch(keys, waitMs, request), request);
+  }
+
+  /** @type {NonNullable<Transport['watchList']>} */
+  watchList(query, after, request) {
+    return this.#read(() => super.watchList(query, after, request), request);
+  }
+
+  /** @type {NonNullable<Transport['export']>} */
+  export(prefix, request) {
+    return this.#read(() => super.export(prefix, request), request);
+  }
+
+  /** @type {NonNullable<Transport['clear']>} */
+  async clear(request) {
+    this.clears += 1;
+    const stale = this.#saved.staleness && (await this.#reload(request));
+    if (stale) return stale;
+    // This throws if the store has been freed.
+    this.#backend.cluster().now();
+    return awaitStorage(this.#saved.clear(), request, true);
   }
 
   /** @type {Transport['sleep']} */
@@ -93,14 +115,23 @@ export class SavedTransport extends StoreTransport {
 }
 
 /**
+ * A failed write, and a touch of a missing key, have only read the store.
+ * @param {Operation} operation
+ * @param {Result} result
+ */
+const hasWritten = ({ op }, result) =>
+  op !== 'get' && !result.error && (op !== 'touch' || result.expiresAt !== undefined);
+
+/**
  * @template T
  * @param {Promise<T>} promise
  * @param {Request} request
  * @param {boolean} mayBeStored
  */
 function awaitStorage(promise, request, mayBeStored) {
+  if (request.timeout === Infinity && !request.signal) return promise;
   return within(promise, request, () => ({
-    message: `IndexedDB took over ${request.timeout} ms; raise \`timeout\`, or wait for flush()`,
+    message: `IndexedDB took over ${request.timeout} ms; raise \`timeout\`, or wait for the Store's flush()`,
     mayBeStored,
   }));
 }

@@ -1,6 +1,6 @@
 // Commits a store's changes to its database. One batch is written at a time, and the writes made meanwhile share the next.
 
-import { METADATA } from './database.mjs';
+import { ALL_RECORDS, METADATA } from './database.mjs';
 import { storageError, toFailure } from './errors.mjs';
 import { isLeaving } from './page.mjs';
 
@@ -12,7 +12,7 @@ import { isLeaving } from './page.mjs';
 /**
  * @typedef {object} Batch
  * @property {Promise<Map<string, Failure>>} failures By the `nameOf` each key that was not saved.
- * @property {Uint8Array[]} awaited The keys whose failure a client will report.
+ * @property {(Uint8Array | string)[]} awaited The keys whose failure a client will report.
  * @property {boolean} [isFlush] Whether a caller will report any failure.
  * @property {boolean} [isRetry] Whether it also tries the writes that have failed before.
  * @property {boolean} [wasHurried] Whether `hurry` may have saved some of it.
@@ -66,13 +66,24 @@ export class Writer {
 
   /**
    * Waits until the changes so far have been tried, and gives the failure of each of `keys`, if any.
-   * @param {Uint8Array[]} keys
+   * @param {(Uint8Array | string)[]} keys
    */
   async commit(keys) {
     const batch = this.schedule();
     batch.awaited.push(...keys);
     const failures = await batch.failures;
-    return failures.size === 0 ? [] : keys.map((key) => failures.get(nameOf(key)));
+    return failures.size === 0 ? [] : keys.map((key) => failures.get(nameOf(key)) ?? failures.get(ALL_RECORDS));
+  }
+
+  /**
+   * Replaces the changes so far with one that deletes all records, and gives its failure, if any.
+   * @param {RawStore} cluster The empty one, whose changes follow.
+   */
+  async clear(cluster) {
+    this.#cluster = cluster;
+    const metadata = [...this.#pending].filter(([key]) => key === METADATA);
+    this.#pending = new Map([[ALL_RECORDS, undefined], ...metadata]);
+    return (await this.commit([ALL_RECORDS]))[0];
   }
 
   /** Tries every unsaved write, and tells whether any remain. */
@@ -91,7 +102,8 @@ export class Writer {
   hurry() {
     if (!this.#next) return;
     const metadata = [...this.#pending].filter(([key]) => key === METADATA);
-    const changes = [...(this.#next.wasHurried ? metadata : this.#pending), ...this.#takeChanges()];
+    const isWritten = this.#next.wasHurried && !this.#pending.has(ALL_RECORDS);
+    const changes = [...(isWritten ? metadata : this.#pending), ...this.#takeChanges()];
     this.#next.wasHurried = true;
     if (changes.length > 0) this.#database.writeAtOnce(changes).catch(() => {});
   }
@@ -124,6 +136,13 @@ export class Writer {
       this.busy = undefined;
       throw storageError(this.#database.name, cause);
     }
+    if (this.#pending.has(ALL_RECORDS)) {
+      for (const key of this.#failed.keys()) if (key !== METADATA) this.#failed.delete(key);
+    } else if (this.#failed.has(ALL_RECORDS)) {
+      // A failed clear has to be saved first, because it would otherwise delete the writes that followed it.
+      const failed = Array.from(this.#failed.values(), ({ change }) => change);
+      this.#pending = new Map([[ALL_RECORDS, undefined], ...failed, ...this.#pending]);
+    }
     const changes = [...this.#pending];
     this.#pending.clear();
     for (const [key] of changes) this.#failed.delete(key);
@@ -155,6 +174,8 @@ export class Writer {
           parts.push(part.slice(middle), part.slice(0, middle));
         } else {
           const error = storageError(this.#database.name, cause);
+          // Nothing may be saved after a clear that has failed.
+          if (part[0][0] === ALL_RECORDS) part = [part, ...parts.splice(0)].flat();
           for (const change of part) this.#failed.set(change[0], { change, error });
           this.#failedAt = performance.now();
         }

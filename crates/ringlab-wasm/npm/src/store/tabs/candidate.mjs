@@ -1,19 +1,21 @@
 // Queues for the Web Lock that elects a store's owner, and runs an `Owner` while it has it.
 
-import { announceClose, requestLock } from '../saved/lock.mjs';
+import { announceBusy, requestLock } from '../saved/lock.mjs';
 import { electionName } from './names.mjs';
 import { Owner } from './owner.mjs';
 
 /** @import { OpenOptions } from '../../store.js' */
 /** @import { Unlock } from '../saved/lock.mjs' */
-/** @import { Announcement } from './protocol.js' */
+/** @import { ToPeer } from './protocol.js' */
 
 /**
  * @typedef {object} Listener
  * @property {() => OpenOptions} options Gives those with which to load the store.
- * @property {(announcement: Announcement) => void} announce Is called after the election, and again after loading.
+ * @property {(message: ToPeer) => void} announce Is called after the election, while the store is loading, and after that.
  * @property {(error?: unknown) => void} onEnd It has lost the store or, with an error, could not load it. It must be closed.
  */
+
+const PROGRESS_INTERVAL_MS = 50;
 
 export class Candidate {
   #name;
@@ -43,7 +45,7 @@ export class Candidate {
   close() {
     this.#closed.abort();
     const closed = Promise.resolve(this.owner?.close()).finally(() => void this.#unlock?.());
-    announceClose(this.#name, closed);
+    announceBusy(this.#name, closed);
     return closed;
   }
 
@@ -57,7 +59,14 @@ export class Candidate {
     if (signal.aborted) return this.yield();
     this.owner = new Owner(this.#name, () => onEnd());
     announce(this.owner.announcement);
-    await this.owner.load(options(), steal);
+    const { id } = this.owner;
+    let announcedAt = -Infinity;
+    const onProgress = () => {
+      if (performance.now() - announcedAt < PROGRESS_INTERVAL_MS) return;
+      announcedAt = performance.now();
+      announce({ type: 'loading', id });
+    };
+    await this.owner.load({ ...options(), onProgress }, steal);
     if (!signal.aborted) announce(this.owner.announcement);
   }
 }

@@ -1,18 +1,21 @@
 // The elected owner of a store: it loads the data, and runs the calls of all peers.
 
-import { Backend } from '../backend.mjs';
+import { ClientError } from '../../client/errors.mjs';
+import { Backend, createCluster } from '../backend.mjs';
 import { LEASE_MS } from '../saved/database.mjs';
-import { storageError, toFailure } from '../saved/errors.mjs';
+import { failureOf, toFailure } from '../saved/errors.mjs';
+import { withOptions } from '../saved/load.mjs';
 import { SavedStore } from '../saved/saved.mjs';
 import { SavedTransport } from '../saved/transport.mjs';
 import { REAL_TIMERS, firstOf, timer } from '../waiting.mjs';
 import { PROTOCOL, inboxName } from './names.mjs';
 
-/** @import { OpenOptions } from '../../store.js' */
+/** @import { Metadata } from '../saved/database.mjs' */
+/** @import { LoadOptions } from '../saved/load.mjs' */
 /** @import { Announcement, Task, ToOwner, ToPeer } from './protocol.js' */
 
 /** How long a watch is held. A tab that crashes does not cancel its own. */
-const WATCH_MS = 30_000;
+const WATCH_MS = 300_000;
 /** Nor does it say that it has gone, so the peer that was heard from longest ago makes room. */
 const PEERS_MAX = 64;
 
@@ -49,7 +52,7 @@ export class Owner {
   }
 
   /**
-   * @param {OpenOptions} options
+   * @param {LoadOptions} options
    * @param {boolean} mayHaveRival Whether the previous owner may still be running.
    */
   load(options, mayHaveRival) {
@@ -81,9 +84,9 @@ export class Owner {
     if (message.type === 'cancel') return this.#watches.get(`${from}:${number}`)?.abort();
     const call = this.#run(message.task, `${from}:${number}`)
       .catch((cause) => {
-        // The WebAssembly has trapped. Another peer's may still work.
-        this.#onDeposed();
-        return { error: toFailure(storageError(this.#name, cause), true) };
+        // Another peer's WebAssembly may still work.
+        if (cause?.code === 'TRAPPED' || cause?.cause?.code === 'TRAPPED') this.#onDeposed();
+        return { error: failureOf(this.#name, cause, true) };
       })
       .then((outcome) => {
         this.#calls.delete(call);
@@ -118,16 +121,23 @@ export class Owner {
    * @param {string} id
    */
   async #run(task, id) {
-    const { transport } = /** @type {{ transport: SavedTransport }} Peers wait for `isReady`. */ (this.#store);
+    const { saved, transport } =
+      /** @type {{ saved: SavedStore, transport: SavedTransport }} Peers wait for `isReady`. */ (this.#store);
     // The caller keeps the time.
     const request = { address: 0, timeout: Infinity, r: task.r, w: task.w };
     if (task.method === 'execute') return transport.execute(task.operations, request);
     if (task.method === 'list') return transport.list(task.query, request);
+    if (task.method === 'clear') return transport.clear(request);
+    if (task.method === 'export') return transport.export(task.prefix, request);
+    if (task.method === 'connect') return task.options ? tryOptions(saved.metadata, task.options) : {};
     const watch = new AbortController();
     const cancel = timer(REAL_TIMERS, WATCH_MS)(() => watch.abort());
     this.#watches.set(id, watch);
     try {
-      const outcome = await transport.watch(task.keys, WATCH_MS, { ...request, signal: watch.signal });
+      const held = { ...request, signal: watch.signal };
+      const outcome = await (task.method === 'watch'
+        ? transport.watch(task.keys, WATCH_MS, held)
+        : transport.watchList(task.query, task.after, held));
       return watch.signal.aborted ? { changes: [] } : outcome;
     } finally {
       cancel();
@@ -156,5 +166,20 @@ export class Owner {
       this.#hasForgottenPeers = true;
     }
     return peer;
+  }
+}
+
+/**
+ * Gives the failure that a peer would otherwise meet only when it takes over.
+ * @param {Metadata} saved
+ * @param {Metadata} options
+ */
+function tryOptions(saved, options) {
+  try {
+    createCluster(withOptions(saved, options), 'Store.connect').free();
+    return {};
+  } catch (error) {
+    if (error instanceof ClientError) return { error: toFailure(error, false) };
+    throw error;
   }
 }

@@ -1,23 +1,22 @@
-// A page's or a worker's link to the owner of a store, which may be itself. It follows the elections, holds calls back while
-// there is no owner, and replaces one that has stopped answering.
+// A page's or a worker's link to the owner of a store, which may be itself. It follows the elections, sends the queue's
+// requests, and replaces an owner that has stopped answering.
 
-import { ClientError } from '../../client/errors.mjs';
-import { storageError, storeError, toFailure } from '../saved/errors.mjs';
+import { aborted } from '../../client/errors.mjs';
+import { failureOf, storeError, toFailure } from '../saved/errors.mjs';
 import { followPage, isLeaving } from '../saved/page.mjs';
-import { REAL_TIMERS, deferred, timer, within } from '../waiting.mjs';
+import { REAL_TIMERS, timer } from '../waiting.mjs';
 import { Candidate } from './candidate.mjs';
 import { PROTOCOL, electionName, inboxName } from './names.mjs';
+import { Queue, isWatch, isWrite } from './queue.mjs';
+import { Timeouts } from './timeouts.mjs';
 
 /** @import { Failure, Request } from '../../client/transport.js' */
 /** @import { OpenOptions } from '../../store.js' */
 /** @import { Announcement, Message, Task, ToOwner } from './protocol.js' */
 
 /**
- * @typedef {object} Call
- * @property {Task | undefined} task Without one, the call only waits for an owner.
- * @property {(outcome: unknown) => void} settle
- * @property {number} [number] Set while an owner may have it.
- * @property {boolean} [isLocal] Whether that owner is in this page, and so is sure to answer.
+ * @typedef {OpenOptions & { refuse?: (error: Failure) => void }} OwnerOptions
+ *   A client that is still connecting has `refuse`, which fails its `connect` and withdraws these options.
  */
 
 /** An owner that has been quiet for longer is pinged first. If it is gone, a write can then wait instead of being in doubt. */
@@ -43,15 +42,14 @@ export class Peer {
   #pings = 0;
   /** @type {(() => void) | undefined} */
   #cancelTick;
-  /** @type {Set<Call>} In the order in which they must run. */
-  #unsent = new Set();
-  /** @type {Map<number, Call>} */
-  #sent = new Map();
-  #lastNumber = 0;
+  #queue = new Queue();
+  #isDispatchDue = false;
+  #isClosed = false;
+  timeouts = new Timeouts();
 
   /**
    * @param {string} name
-   * @param {() => OpenOptions | undefined} options Gives those with which to load the store, if this peer may own it.
+   * @param {() => OwnerOptions | undefined} options Gives those with which to load the store, if this peer may own it.
    */
   constructor(name, options) {
     this.#name = name;
@@ -78,63 +76,93 @@ export class Peer {
     });
   }
 
-  get hasOwner() {
-    return this.#owner !== undefined && this.#pings < PINGS_MAX;
-  }
-
   /**
    * Has the owner run a task, and gives its outcome or a failure.
-   * @param {Task | undefined} task
+   * @param {Task} task
    * @param {Pick<Request, 'timeout' | 'signal'>} request
    * @returns {Promise<any>}
    */
-  async call(task, request) {
-    const { promise, resolve } = deferred();
-    /** @type {Call} */
-    const call = { task, settle: resolve };
-    this.#unsent.add(call);
-    this.#stand(false);
-    this.#dispatch();
-    return within(promise, request, () => {
-      const { number } = call;
-      this.#unsent.delete(call);
-      if (number !== undefined && this.#sent.delete(number) && this.#owner)
-        this.#tellOwner({ type: 'cancel', from: this.#id, to: this.#owner.id, number });
-      const problem = this.#owner
-        ? `did not answer within ${request.timeout} ms; raise \`timeout\``
-        : `found no owner within ${request.timeout} ms; raise \`timeout\`, and connect somewhere without { canOwn: false }`;
-      return { message: storeError(this.#name, 'timeout', problem).message, mayBeStored: number !== undefined };
+  call(task, { timeout, signal }) {
+    return new Promise((resolve) => {
+      if (signal?.aborted) return resolve({ error: aborted(signal, false) });
+      const call = this.#queue.add(task, (outcome) => {
+        cancelTimeout();
+        signal?.removeEventListener('abort', giveUp);
+        resolve(outcome);
+      });
+      const giveUp = () => {
+        const { request } = call;
+        this.#queue.withdraw(call);
+        if (request && isWatch(task))
+          this.#tellOwner({ type: 'cancel', from: this.#id, to: request.owner, number: request.number });
+        const mayBeStored = request !== undefined && isWrite(task);
+        call.settle({ error: signal?.aborted ? aborted(signal, mayBeStored) : this.#timedOut(timeout, mayBeStored) });
+        this.#dispatchSoon();
+      };
+      const cancelTimeout = this.timeouts.add(timeout, giveUp);
+      signal?.addEventListener('abort', giveUp);
+      this.#stand(false);
+      this.#dispatchSoon();
     });
   }
 
   async close() {
+    this.#isClosed = true;
     const closed = this.#withdraw();
     this.#unfollow();
     this.#cancelTick?.();
     this.#inbox.close();
     this.#channel?.close();
     this.#channel = undefined;
-    this.#unsent.clear();
     await closed;
+  }
+
+  /**
+   * @param {number} timeout
+   * @param {boolean} mayBeStored
+   */
+  #timedOut(timeout, mayBeStored) {
+    const problem =
+      this.#owner || this.#options()
+        ? `did not answer for ${timeout} ms, perhaps because another tab is blocked or holds it with Store.open(); raise \`timeout\``
+        : `found no owner within ${timeout} ms; raise \`timeout\`, and connect somewhere without { canOwn: false }`;
+    return toFailure(storeError(this.#name, 'timeout', problem), mayBeStored);
   }
 
   /** @param {boolean} steals */
   #stand(steals) {
-    const options = !this.#candidate && !isLeaving() && this.#options();
-    if (!options) return;
+    const current = !this.#candidate && !isLeaving() && this.#options();
+    if (!current) return;
+    let options = current;
     this.#candidate = new Candidate(this.#name, steals, {
-      options: () => this.#options() ?? options,
-      announce: (announcement) => {
-        this.#broadcast(announcement);
-        this.#hear(announcement);
+      options: () => (options = this.#options() ?? options),
+      announce: (message) => {
+        this.#broadcast(message);
+        if (message.type === 'owner') this.#hear(message);
+        else this.#receive(message);
       },
-      onEnd: (error) => {
-        if (!error) return this.#standAgain(false);
-        // The next call stands again.
-        this.#withdraw();
-        this.#failUnsent(loadFailure(this.#name, error));
+      onEnd: (/** @type {any} */ cause) => {
+        // A store can also be lost while it is loading.
+        if (!cause || cause.code === 'unavailable') this.#standAgain(false);
+        else this.#failLoad(failureOf(this.#name, cause, false), options);
       },
     });
+  }
+
+  /**
+   * @param {Failure} error
+   * @param {OwnerOptions} options Those with which it was tried.
+   */
+  #failLoad(error, options) {
+    this.#withdraw();
+    // Invalid options are no concern of other pages.
+    if (!['bad_request', 'invalid_argument'].includes(error.code))
+      this.#broadcast({ type: 'failed', error: { ...error, cause: undefined } });
+    const isRefused = options.refuse !== undefined && error.code !== 'locked';
+    if (isRefused) options.refuse?.(error);
+    // Another client's options may work. Otherwise the next call stands again.
+    if (isRefused && this.#options()) this.#standAgain(false);
+    else this.#failAll(error);
   }
 
   /** @param {boolean} steals */
@@ -147,29 +175,35 @@ export class Peer {
   #withdraw() {
     const candidate = this.#candidate;
     this.#candidate = undefined;
-    if (candidate?.owner) this.#forgetOwner(Infinity);
+    if (candidate?.owner) this.#forgetOwner();
     return candidate?.close();
+  }
+
+  /** Lets the calls that are made together share a request. */
+  #dispatchSoon() {
+    if (this.#isDispatchDue) return;
+    this.#isDispatchDue = true;
+    Promise.resolve().then(() => {
+      this.#isDispatchDue = false;
+      this.#dispatch();
+    });
   }
 
   /** Sends the calls that are waiting, if the owner can take them. */
   #dispatch() {
+    if (this.#isClosed) return;
     const [owner, isLocal] = [this.#owner, Boolean(this.#candidate?.owner)];
     const isAlive = isLocal || isLeaving() || performance.now() - this.#heardAt < QUIET_MS;
     if (owner && isAlive && owner.protocol !== PROTOCOL) {
       const problem =
         'is owned by a tab or worker with an incompatible release of ringlab; reload all tabs of this site';
-      this.#failUnsent(toFailure(storeError(this.#name, 'locked', problem), false));
+      this.#failAll(toFailure(storeError(this.#name, 'locked', problem), false));
     } else if (owner?.isReady && isAlive) {
-      for (const call of this.#unsent) {
-        this.#unsent.delete(call);
-        const [{ task }, number] = [call, (this.#lastNumber += 1)];
-        if (task) {
-          this.#sent.set(number, Object.assign(call, { number, isLocal }));
-          this.#tellOwner({ type: 'call', from: this.#id, to: owner.id, number, task });
-        } else call.settle({});
-      }
-    } else if (!isAlive && this.#pings === 0 && this.#unsent.size > 0) this.#ping();
-    if (!isLocal && this.#unsent.size + this.#sent.size > 0)
+      for (let request; (request = this.#queue.take(owner.id, isLocal, isLeaving()));)
+        this.#tellOwner({ type: 'call', from: this.#id, to: owner.id, number: request.number, task: request.task });
+    } else if (!isAlive && this.#pings === 0 && this.#queue.hasWaiting) this.#ping();
+    // A silent owner is replaced even if the calls have timed out meanwhile.
+    if (!isLocal && (!this.#queue.isEmpty || (this.#pings > 0 && this.#candidate)))
       this.#cancelTick ??= timer(REAL_TIMERS, PING_INTERVAL_MS)(() => this.#tick());
   }
 
@@ -203,52 +237,59 @@ export class Peer {
         // A worker is not told when its page's locks are dropped. If the other is wrong, another election does no harm.
         if (this.#candidate?.owner) this.#standAgain(false);
         return this.#hear(message);
-      case 'answer':
-        this.#sent.get(message.number)?.settle(message.outcome);
-        this.#sent.delete(message.number);
-        if (message.id === this.#owner?.id) this.#hear(this.#owner);
-        return;
+      case 'loading':
+        if (message.id !== this.#owner?.id) return;
+        this.timeouts.noteProgress();
+        return this.#hear(this.#owner);
+      case 'failed':
+        if (this.#options() || this.#owner?.isReady) return;
+        this.#forgetOwner();
+        return this.#failAll(message.error);
+      case 'answer': {
+        const kind = this.#queue.answer(message.number, message.outcome);
+        if (kind === 'progress') this.timeouts.noteProgress();
+        if (message.id === this.#owner?.id) {
+          if (kind === 'refusal') this.#forgetOwner();
+          else [this.#heardAt, this.#pings] = [performance.now(), 0];
+        }
+        return this.#dispatch();
+      }
       case 'resigned':
-        if (message.id === this.#owner?.id) this.#forgetOwner(message.lastNumber);
+        if (message.id === this.#owner?.id) this.#forgetOwner();
+        this.#queue.takeBack(({ owner, number }) => owner === message.id && number > message.lastNumber);
         return this.#dispatch();
       case 'unanswered':
-        if (this.#options()) this.call(undefined, { timeout: 2 * PINGS_MAX * PING_INTERVAL_MS });
+        if (this.#options()) this.call({ method: 'connect' }, { timeout: 2 * PINGS_MAX * PING_INTERVAL_MS });
     }
   }
 
   /** @param {Announcement} owner */
   #hear(owner) {
-    if (owner.id !== this.#owner?.id) this.#forgetOwner(Infinity);
-    if (!this.#owner?.isReady) this.#owner = owner;
+    if (owner.id !== this.#owner?.id) this.#forgetOwner();
+    if (!this.#owner?.isReady) {
+      this.#owner = owner;
+      // Until its successor is ready, a former owner may still commit a write, and answer.
+      if (owner.isReady) this.#giveUpFormerOwners();
+    }
     [this.#heardAt, this.#pings] = [performance.now(), 0];
     this.#dispatch();
   }
 
-  /**
-   * Keeps the reads for the next owner, and the writes that this one has not begun.
-   * @param {number} lastNumber The last call that it may have begun.
-   */
-  #forgetOwner(lastNumber) {
-    const repeated = [];
-    for (const [number, call] of this.#sent) {
-      const { task, isLocal } = call;
-      const isWrite = task?.method === 'execute' && task.operations.some(({ op }) => op !== 'get');
-      if (isWrite && isLocal) continue;
-      this.#sent.delete(number);
-      if (isWrite && number <= lastNumber) {
-        const problem = 'changed its owner before the answer came; read the key to see what it holds';
-        call.settle({ error: toFailure(storeError(this.#name, 'unavailable', problem), true) });
-      } else repeated.push(Object.assign(call, { number: undefined }));
-    }
-    this.#unsent = new Set([...repeated, ...this.#unsent]);
+  #forgetOwner() {
     [this.#owner, this.#heardAt, this.#pings] = [undefined, -Infinity, 0];
     this.#view += 1;
   }
 
+  #giveUpFormerOwners() {
+    const problem = 'changed its owner before the answer came; read it to see what it holds';
+    const doubt = toFailure(storeError(this.#name, 'unavailable', problem), true);
+    this.#queue.takeBack(({ owner, isLocal }) => owner !== this.#owner?.id && !isLocal, doubt);
+  }
+
   /** @param {Failure} error */
-  #failUnsent(error) {
-    for (const { settle } of this.#unsent) settle({ error });
-    this.#unsent.clear();
+  #failAll(error) {
+    this.#giveUpFormerOwners();
+    this.#queue.failWaiting(error);
   }
 
   /** @param {Exclude<ToOwner, { type: 'ping' }>} message */
@@ -271,17 +312,4 @@ export class Peer {
     channel.onmessage = ({ data }) => this.#receive(data);
     return channel;
   }
-}
-
-/**
- * @param {string} name
- * @param {any} cause
- */
-function loadFailure(name, cause) {
-  const isStorage = cause instanceof ClientError || cause instanceof DOMException;
-  // Otherwise the WebAssembly has probably not arrived, which a retry can mend.
-  const error = isStorage
-    ? storageError(name, cause)
-    : storeError(name, 'unavailable', `cannot start: ${cause.message}`, { cause });
-  return toFailure(error, false);
 }

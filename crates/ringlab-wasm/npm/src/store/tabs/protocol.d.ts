@@ -4,7 +4,8 @@
 // Releases meet when a site is updated. So `Ping`, `Announcement` and the names in `names.mjs` must never change, and a change
 // to anything else needs a new `PROTOCOL`.
 
-import type { ListQuery, Operation, WatchedKey } from '../../client/transport.js';
+import type { Failure, ListQuery, ListState, Operation, WatchedKey } from '../../client/transport.js';
+import type { Metadata } from '../saved/database.mjs';
 
 /** Asks the owner to announce itself. */
 export interface Ping {
@@ -25,9 +26,14 @@ export interface Announcement {
 }
 
 export type Task = { r?: number; w?: number } & (
+  /** Checks that the peer could load the store with its options. */
+  | { method: 'connect'; options?: Metadata }
   | { method: 'execute'; operations: Operation[] }
   | { method: 'list'; query: ListQuery }
   | { method: 'watch'; keys: WatchedKey[] }
+  | { method: 'watchList'; query: ListQuery; after: ListState | undefined }
+  | { method: 'clear' }
+  | { method: 'export'; prefix: Uint8Array }
 );
 
 export type ToOwner =
@@ -38,7 +44,11 @@ export type ToOwner =
 
 export type ToPeer =
   | Announcement
-  | { type: 'answer'; id: string; number: number; outcome: unknown }
+  /** The owner has loaded more of the store. */
+  | { type: 'loading'; id: string }
+  /** An owner could not load the store. A peer that may own it tries that itself instead. */
+  | { type: 'failed'; error: Failure }
+  | { type: 'answer'; id: string; number: number; outcome: any }
   /** The owner takes no more calls, and has not begun this peer's after `lastNumber`. */
   | { type: 'resigned'; id: string; lastNumber: number }
   /** From a peer that may not own the store, and so cannot replace a silent owner itself. */

@@ -1,0 +1,169 @@
+//! Saves a key's versions with its values, so that its ETag and context outlast a reload.
+//!
+//! A saved record is the key's line of a backup, followed by its versions. A site can still have pages
+//! of releases 0.6.0 and 0.7.0, which report a record with an unknown field as damaged. So the versions
+//! are written in base 4, with JSON's four whitespace characters as digits. Those releases skip them
+//! when they read a record, and drop them when they write it, which gives the key a new ETag.
+//!
+//! The digits encode a [`Siblings`] in which each value is replaced by its position in the line.
+
+use super::Cluster;
+use super::changes::UNVERSIONED;
+use crate::codec::{Reader, write_varint};
+use crate::ring::hash::token;
+use crate::store::api::{ApiError, ApiResult, Object};
+use crate::store::model::pair::{Key, Value};
+use crate::store::model::version::{Actor, Dot, Fencing, Siblings, Version, VersionVector};
+
+const DIGITS: [u8; 4] = *b" \t\r\n";
+/// The bit offset of each digit of a byte.
+const SHIFTS: [u8; 4] = [6, 4, 2, 0];
+
+/// Appends the versions of `record` to the line that holds its distinct values, `objects`.
+pub(super) fn append(line: &mut Vec<u8>, record: &Siblings, objects: &[Object]) -> ApiResult<()> {
+    let mut saved = Siblings::default();
+    for version in record.versions() {
+        let mut context = match record.versions() {
+            [only] => origins(only),
+            _ => version.context.clone(),
+        };
+        // Fencing tokens start anew with each cluster.
+        context.fencing = None;
+        let position = version.value.as_ref().map(|value| position(value, objects));
+        saved.write(version.dot, context, position.transpose()?);
+    }
+    let mut bytes = Vec::new();
+    saved.encode(&mut bytes);
+    for byte in bytes {
+        line.extend_from_slice(&SHIFTS.map(|shift| DIGITS[usize::from((byte >> shift) & 3)]));
+    }
+    Ok(())
+}
+
+/// Splits a saved record into its line and the digits that follow it.
+pub(super) fn split(saved: &[u8]) -> (&[u8], &[u8]) {
+    let (line, rest) = saved.split_at(saved.trim_ascii_end().len());
+    (line, rest.strip_prefix(b"\n").unwrap_or_default())
+}
+
+/// Returns the record that [`append`] was given, or `None` unless the digits describe all of `values`.
+pub(super) fn decode(
+    digits: &[u8],
+    values: &[Value],
+    fencing: Option<Fencing>,
+) -> Option<Siblings> {
+    let mut bytes = Vec::with_capacity(digits.len() / SHIFTS.len());
+    for digits in digits.chunks(SHIFTS.len()) {
+        bytes.push(digits.iter().try_fold(0, |byte, digit| {
+            Some((byte << 2) | DIGITS.iter().position(|known| known == digit)? as u8)
+        })?);
+    }
+    let (mut record, mut used) = (Siblings::default(), 0);
+    for version in Siblings::decode(&bytes).ok()?.versions() {
+        let mut value = None;
+        if let Some(position) = &version.value {
+            let position = Reader::new(position.bytes()).length().ok()?;
+            // The line has the values in the order of their first versions.
+            used += usize::from(position == used);
+            value = Some(values.get(position)?.clone());
+        }
+        let mut context = version.context.clone();
+        context.fencing = fencing_for(value.as_ref(), fencing);
+        record.write(version.dot, context, value);
+    }
+    (used == values.len()).then_some(record)
+}
+
+/// Returns a record for a line that was saved without versions. The same line and seed give the same dots.
+pub(super) fn derive(
+    line: &[u8],
+    seed: u32,
+    values: &[Value],
+    fencing: Option<Fencing>,
+) -> Siblings {
+    let actor = Actor {
+        node: UNVERSIONED,
+        // The two highest bits mark hints and origins.
+        since: (token(line).0 >> 2) ^ u64::from(seed),
+    };
+    let (mut record, mut context) = (Siblings::default(), VersionVector::default());
+    for (counter, value) in (1..).zip(values) {
+        context.fencing = fencing_for(Some(value), fencing);
+        record.write(Dot { actor, counter }, context.clone(), Some(value.clone()));
+    }
+    record
+}
+
+/// Adapts the `fencing` of a key to one of its versions.
+fn fencing_for(value: Option<&Value>, fencing: Option<Fencing>) -> Option<Fencing> {
+    let expires = value.and_then(Value::expires_at).is_some();
+    fencing.map(|fencing| Fencing { expires, ..fencing })
+}
+
+impl Cluster {
+    /// Shortens the context of the record that a write has left, and returns the record as it is then.
+    ///
+    /// Each load has new actors, so the context would otherwise gain an entry with each. Its entries
+    /// only serve to supersede older versions, and so are useless once no node has one.
+    pub(super) fn forget_superseded(&mut self, key: &Key, record: Siblings) -> Siblings {
+        let [version] = record.versions() else {
+            return record;
+        };
+        let is_own = |dot: Dot| dot.actor == version.dot.actor;
+        if !self.changes.is_tracking()
+            || version.value.is_none()
+            || version.context.dots().all(is_own)
+            || !self.replicas_have_every_version()
+        {
+            return record;
+        }
+        let mut shortened = Siblings::default();
+        shortened.write(version.dot, origins(version), version.value.clone());
+        let (replicas, now) = (self.placement.replicas(key.token()), self.unix_millis());
+        let has_record = |id| {
+            let stored = self.driver.nodes()[id].storage().try_get(key);
+            stored.is_ok_and(|stored| stored == record)
+        };
+        if shortened.context() == record.context() || !replicas.iter().all(has_record) {
+            return record;
+        }
+        for &id in replicas.iter() {
+            let node = self.driver.node_mut(id);
+            // The purge comes first, because a merge ignores a version whose dot it already has.
+            node.collect_garbage(now, Vec::new(), vec![(key.clone(), record.clone())]);
+            node.load_record(key, &shortened);
+        }
+        shortened
+    }
+}
+
+/// Returns the context of `version` with only the entries that name the value which a touch has renewed.
+fn origins(version: &Version) -> VersionVector {
+    let (superseded, mut origins) = (version.superseded(), VersionVector::default());
+    origins.fencing = version.context.fencing;
+    for dot in version
+        .context
+        .dots()
+        .filter(|&dot| !superseded.includes(dot))
+    {
+        origins.include(dot);
+    }
+    origins
+}
+
+/// Encodes the position of `value` among `objects`.
+fn position(value: &Value, objects: &[Object]) -> ApiResult<Value> {
+    let mut position = 0;
+    if objects.len() > 1 {
+        let own = Object::decode(value.bytes().to_vec().into(), None)?;
+        let differs = |other: &&Object| {
+            other.bytes != own.bytes
+                || other.content_type_or_default() != own.content_type_or_default()
+        };
+        position = objects.iter().take_while(differs).count();
+    }
+    debug_assert!(position < objects.len(), "the line has every value");
+    let mut bytes = Vec::new();
+    write_varint(&mut bytes, position as u64);
+    Value::new(&bytes).map_err(ApiError::bad_request)
+}
