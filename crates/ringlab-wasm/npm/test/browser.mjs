@@ -18,6 +18,8 @@ const KINDS = {
 
 export function serve(folder) {
   const server = createServer(async ({ url }, response) => {
+    // A synchronous request for this blocks a page as a dialog does.
+    if (url.startsWith('/pause?')) await new Promise((resume) => setTimeout(resume, Number(url.split('?')[1])));
     const path = join(folder, new URL(url, 'http://any').pathname.replace(/\/$/, '/index.html'));
     const bytes = await readFile(path).catch(() => undefined);
     const kind = KINDS[extname(path)] ?? 'application/octet-stream';

@@ -1,4 +1,4 @@
-// Tests the saved store in Chromium, Firefox and WebKit. `cargo xtask test e2e-release` provides them.
+// Tests the saved store in Chromium, WebKit and, except in CI, Firefox. xtask provides the browsers and a display.
 
 import { report } from './harness.mjs';
 import { randomTabs } from './tabs-random.mjs';

@@ -1,4 +1,5 @@
-// Three tabs count, update and watch while they are closed, reloaded and navigated at random, in three browsers.
+// Three tabs write, read and watch while they are paused, closed, reloaded and navigated at random. The page,
+// `consumers/saved/busy.html`, checks the order of its calls. CI runs a short form, without Firefox.
 // RINGLAB_SEED chooses other steps.
 
 import assert from 'node:assert/strict';
@@ -9,18 +10,23 @@ import { chromium } from '@playwright/test';
 import { withBrowser } from '../../../../web/e2e/support/webdriver.mjs';
 import { serve } from './browser.mjs';
 import { check } from './harness.mjs';
+import { nightly } from './tier.mjs';
 
-const STEPS = 20;
+const BROWSERS = nightly ? ['Chromium', 'Firefox', 'WebKit'] : ['Chromium', 'WebKit'];
+const ACTIONS = ['pause', 'close', 'reload', 'navigate'];
+const STEPS = nightly ? 20 : ACTIONS.length;
+/** Long enough for another tab to take over. */
+const PAUSE_MS = 4500;
 const SEED = Number(process.env.RINGLAB_SEED ?? 7);
 
 export function randomTabs(folder) {
-  for (const name of ['Chromium', 'Firefox', 'WebKit']) {
-    check(`saved store in ${name}: navigation, and three tabs with seed ${SEED}`, async () => {
+  for (const name of BROWSERS) {
+    check(`saved store in ${name}: three tabs with seed ${SEED}`, async () => {
       const { address, stop } = await serve(folder);
       await withTabs(name, async (open) => {
         // WebKit discards any transaction that starts in pagehide.
-        await goBack(await open(address), name !== 'WebKit');
-        await churn(() => open(`${address}busy.html`));
+        if (nightly) await goBack(await open(address), name !== 'WebKit');
+        await churn(() => open(`${address}busy.html#${SEED}`));
       }).finally(stop);
     });
   }
@@ -104,12 +110,21 @@ async function churn(open) {
     return id;
   };
   for (let step = 0; step < STEPS; step += 1) {
-    const [index, action] = [random(3), ['close', 'reload', 'navigate'][random(3)]];
+    let [index, action] = [random(3), ACTIONS[random(ACTIONS.length)]];
+    // Each action first hits the owner, while all tabs are at work.
+    if (step < ACTIONS.length) {
+      action = ACTIONS[step];
+      for (const [position, tab] of tabs.entries()) {
+        await until(tab, 'window.log?.ordered');
+        if (await tab.evaluate('isOwner()')) index = position;
+      }
+    }
     const tab = tabs[index];
     await until(tab, 'window.log?.sums.length');
     await sleep(random(300));
     const id = await collect(tab);
-    if (action === 'close') tabs[index] = await tab.close().then(open);
+    if (action === 'pause') await tab.evaluate(`pause(${PAUSE_MS})`);
+    else if (action === 'close') tabs[index] = await tab.close().then(open);
     else if (action === 'reload') await navigate(tab, 'location.reload()', `id !== '${id}'`);
     else {
       await navigate(tab, "location.assign('/')", 'window.Store');
@@ -119,7 +134,8 @@ async function churn(open) {
   }
   let saved;
   for (const tab of tabs) saved = await until(tab, 'window.finish').then(() => tab.evaluate('finish()'));
-  for (const tab of tabs) await until(tab, `log.watched === ${saved.count}`).then(() => collect(tab));
+  for (const tab of tabs)
+    await until(tab, `log.watched === ${saved.count} && log.listed === ${saved.count}`).then(() => collect(tab));
   const all = (field) => [...logs.values()].flatMap((log) => log[field]);
   for (const list of [all('sums'), saved.items]) assert.equal(new Set(list).size, list.length);
   assert.ok(Math.max(...all('sums')) <= saved.count);
@@ -129,6 +145,6 @@ async function churn(open) {
   );
   const total = (field) => all(field).reduce((sum, count) => sum + count);
   console.log(
-    `${saved.count} increments, ${saved.items.length} updates, ${total('doubts')} in doubt, ${total('restores')} restored pages`,
+    `${saved.count} increments, ${saved.items.length} updates, ${total('ordered')} calls in order, ${total('doubts')} in doubt, ${total('restores')} restored pages`,
   );
 }
