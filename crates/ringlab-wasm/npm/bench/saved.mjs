@@ -1,4 +1,4 @@
-// Measures a saved store in Chromium, with a profile on disk, beside idb-keyval. The contenders take turns in each round.
+// Measures a saved store in Chromium, with a profile on disk, beside idb-keyval and Dexie. The contenders take turns in each round.
 // Usage, after `node build.mjs`: CHROME=PROGRAM node saved.mjs
 
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -7,8 +7,10 @@ import { join } from 'node:path';
 
 import { chromium } from '@playwright/test';
 
+import { sizes } from '../build.mjs';
 import { here } from '../paths.mjs';
 import { median } from './median.mjs';
+import { measureTabs } from './tabs.mjs';
 
 const MODULES = ['/dist/store.js', '/node_modules/idb-keyval/dist/index.js'];
 const STORES = [
@@ -108,7 +110,7 @@ const context = await chromium.launchPersistentContext(profile, { executablePath
 try {
   await context.route('**/*', (route) => {
     const { pathname } = new URL(route.request().url());
-    const isFile = /\.(js|wasm)$/.test(pathname);
+    const isFile = /\.(m?js|wasm)$/.test(pathname);
     return route.fulfill(isFile ? { path: join(here, pathname) } : { contentType: 'text/html', body: '' });
   });
   const [page, otherPage] = [await context.newPage(), await context.newPage()];
@@ -135,6 +137,10 @@ try {
   await awaitedPuts('Awaited puts in a new page', owner, other);
   await owner.evaluate((it) => it.warmUp());
   await awaitedPuts('After 10,000 more puts', owner, other);
+  await measureTabs(page, otherPage);
+
+  const bytes = sizes().reduce((sum, { file, packed }) => sum + (file.startsWith('store.') ? packed : 0), 0);
+  console.log(`\nringlab/store is ${(bytes / 1000).toFixed(0)} kB gzipped; the target is at most 555 kB.`);
 } finally {
   await context.close();
   rmSync(profile, { recursive: true });
