@@ -16,6 +16,7 @@ import { expected, isExpected } from './expected.mjs';
 import { gitInstall } from './git.mjs';
 import { check, report } from './harness.mjs';
 import { hotReload } from './hot-reload.mjs';
+import { react } from './react.mjs';
 import { reactive } from './reactive.mjs';
 import { savedFaults } from './saved-faults.mjs';
 import { saved } from './saved.mjs';
@@ -121,6 +122,7 @@ const savedPage = await install('saved', 'consumers/client', 'consumers/saved');
 saved(savedPage);
 savedFaults(savedPage);
 tabs(savedPage);
+react(await install('react'));
 if (nightly) hotReload(await install('hot-reload', 'examples/vite'));
 
 const snippet = await install('snippet');

@@ -22,18 +22,26 @@ export async function examples(folder) {
     assert.match(printed, /sends \d+ keys, \d+ bytes, to elm/);
   });
   check('example: a proxy', () => proxy(folder));
-  check('example: a page built by Vite', async () => {
+  check('example: a to-do list built by Vite', async () => {
     await tool(join(folder, 'vite'), 'vite/bin/vite.js', 'build', '--target', 'es2022', '--logLevel', 'warn');
-    const [before, after, moved] = await onPage(join(folder, 'vite/dist'), async (page) => {
-      const nodes = page.locator('#nodes');
-      await page.waitForFunction(() => document.getElementById('nodes').value !== '');
-      const first = await nodes.textContent();
-      await page.click('#add');
-      return [first, await nodes.textContent(), await page.textContent('#moved')];
+    await onPage(join(folder, 'vite/dist'), async (page) => {
+      await page.getByText('Left to do: 0').waitFor();
+      for (const text of ['<b>tea', 'jam', 'milk']) {
+        await page.getByLabel('New item').fill(text);
+        await page.getByText('Add').click();
+      }
+      await page.getByText('Left to do: 3').waitFor();
+      await page.getByLabel('<b>tea').click();
+      await page.getByText('Left to do: 2').waitFor();
+      await page.getByText('Remove').last().click();
+      await page.getByText('Left to do: 1').waitFor();
+      const [download] = await Promise.all([page.waitForEvent('download'), page.click('#export')]);
+      assert.match(readFileSync(await download.path(), 'utf8'), /"end":true,"keys":2/);
+      page.on('dialog', (dialog) => dialog.accept());
+      await page.click('#clear');
+      await page.getByText('Left to do: 0').waitFor();
+      assert.equal(await page.locator('li').count(), 0);
     });
-    assert.equal(before.split(', ').length, 3);
-    assert.equal(after.split(', ').length, 3);
-    assert.match(moved, /^\d+\.\d % of the keys move\.$/);
   });
   check('example: keys moving between nodes', async () => {
     await tool(join(folder, 'moving-keys'), 'vite/bin/vite.js', 'build', '--target', 'es2022', '--logLevel', 'warn');

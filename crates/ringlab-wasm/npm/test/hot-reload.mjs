@@ -19,13 +19,18 @@ export function hotReload(folder) {
       const allShow = (text) => Promise.all(tabs.map((tab) => tab.getByText(text).waitFor()));
       const starts = () => Promise.all(tabs.map((tab) => tab.evaluate(() => performance.timeOrigin)));
       for (const tab of tabs) await tab.goto(server.resolvedUrls.local[0]);
-      await allShow('Clicks in all tabs: 0');
-      await tabs[1].click('#counter');
-      await allShow('Clicks in all tabs: 1');
-      const [file, before] = [join(folder, 'counter.mjs'), await starts()];
-      writeFileSync(file, readFileSync(file, 'utf8').replace('Clicks in all tabs', 'Edited'));
+      const add = (tab) =>
+        tab
+          .getByLabel('New item')
+          .fill('tea')
+          .then(() => tab.getByText('Add').click());
+      await allShow('Left to do: 0');
+      await add(tabs[1]);
+      await allShow('Left to do: 1');
+      const [file, before] = [join(folder, 'main.mjs'), await starts()];
+      writeFileSync(file, readFileSync(file, 'utf8').replace('Left to do', 'Edited'));
       await allShow('Edited: 1');
-      for (const tab of tabs) await tab.click('#counter');
+      for (const tab of tabs) await add(tab);
       await allShow('Edited: 3');
       assert.deepEqual(await starts(), before);
     }).finally(() => server.close());

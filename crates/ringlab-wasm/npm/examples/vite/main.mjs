@@ -1,24 +1,55 @@
-// A page that shows where a key is, and what one node more would move.
+// A to-do list that all tabs share. Run `npx vite`, open two tabs, and edit this file.
 
-import { HashRing, init } from 'ringlab';
+import { Store } from 'ringlab/store';
 
-const find = (id) => document.getElementById(id);
+/** @param {string} id */
+const find = (id) => /** @type {HTMLElement} */ (document.getElementById(id));
 
-await init();
-const ring = new HashRing({ nodes: ['amber', 'birch', 'cedar', 'dogwood'] });
+// The handlers below do not await their writes, so a failure arrives here.
+window.onunhandledrejection = ({ reason }) => (find('error').textContent = reason.message);
 
-function show() {
-  find('nodes').value = ring.preferenceList(find('key').value, 3).join(', ');
+const db = await Store.connect('todos');
+
+const form = /** @type {HTMLFormElement} */ (find('new'));
+form.onsubmit = (event) => {
+  event.preventDefault();
+  // Keys are listed in order, so the time puts the oldest item first.
+  db.put(`todo/${Date.now()}-${crypto.randomUUID()}`, { text: new FormData(form).get('text'), isDone: false });
+  form.reset();
+};
+
+find('export').onclick = async () => {
+  const href = URL.createObjectURL(new Blob([await db.export()]));
+  Object.assign(document.createElement('a'), { href, download: 'todos.ndjson' }).click();
+  URL.revokeObjectURL(href);
+};
+
+find('clear').onclick = () => confirm('Erase the list in all tabs?') && db.clear();
+
+/** @param {import('ringlab/store').ListedEntry} todo */
+function row(todo) {
+  const { text, isDone } = todo.json();
+  const box = Object.assign(document.createElement('input'), { type: 'checkbox', checked: isDone });
+  // Unlike a put, this cannot bring back an item that another tab has just removed.
+  box.onchange = () => db.update(todo.key, (old) => old && { text: old.json().text, isDone: box.checked });
+  const remove = Object.assign(document.createElement('button'), { textContent: 'Remove' });
+  remove.onclick = () => db.delete(todo.key);
+  const [item, label] = [document.createElement('li'), document.createElement('label')];
+  label.append(box, text);
+  item.append(label, ' ', remove);
+  return item;
 }
 
-find('key').addEventListener('input', show);
-find('add').addEventListener('click', () => {
-  const before = ring.clone();
-  ring.add(`node-${ring.size + 1}`);
-  const movement = before.movementTo(ring);
-  find('moved').textContent = `${(100 * movement.movedShare).toFixed(1)} % of the keys move.`;
-  movement.free();
-  before.free();
-  show();
-});
-show();
+const lists = db.watchEntries('todo/');
+(async () => {
+  for await (const todos of lists) {
+    find('todos').replaceChildren(...todos.map(row));
+    find('count').textContent = `Left to do: ${todos.filter((todo) => !todo.json().isDone).length}`;
+  }
+})();
+
+// The store needs no clean-up. Ending the watch only keeps the old code from drawing.
+// @ts-expect-error Vite adds `hot`.
+import.meta.hot?.dispose(() => lists.return());
+// @ts-expect-error Likewise.
+import.meta.hot?.accept();
