@@ -28,17 +28,17 @@ use self::stopped::Stopped;
 pub use self::views_app::start_views;
 use self::views_host::{LatestPlan, ViewsHost};
 use crate::course;
-use crate::course::address::Address;
 use crate::course::contents::LearnView;
+use crate::curriculum::address::Address;
 use crate::engine::EngineHandle;
 use crate::engine::pace::Playback;
 use crate::engine::state::{CommandCount, EngineState, EngineUpdate};
 use crate::hooks::{
     Dispatch, Shared, prefers_details, use_engine, use_focus_recovery, use_preferences,
 };
+use crate::linked::Course;
+use crate::route::{Route, View};
 use crate::state::ViewState;
-use crate::state::linked::Course;
-use crate::state::route::{Route, View};
 use crate::ui::dom::focus;
 use crate::ui::prose::NodeNames;
 use crate::ui::tags::Tags;

@@ -11,7 +11,6 @@ mod line;
 mod matrix;
 mod scale;
 mod sequence;
-mod spans;
 #[cfg(test)]
 mod tests;
 
@@ -22,4 +21,3 @@ pub use line::{LineChart, Marker, Series};
 pub use matrix::{Transfer, TransferMatrix};
 pub use scale::{Axis, Unit};
 pub use sequence::{Arrow, ArrowKind, SequenceDiagram};
-pub use spans::{Span, changed_spans, position, spans_from_points};

@@ -3,6 +3,7 @@
 //! The dashboard polls for snapshots at most once per frame, with at most one poll in flight. It
 //! polls less often while nothing on screen moves, and not at all while the simulation is paused or hidden.
 
+pub mod nodes;
 pub mod pace;
 mod poller;
 pub mod state;
@@ -25,7 +26,7 @@ use yew::Callback;
 use self::pace::{Playback, STILL_POLL_MS};
 use self::poller::{Poller, is_inspection};
 use self::state::EngineUpdate;
-use crate::course::attempt::Attempt;
+use crate::curriculum::attempt::Attempt;
 use crate::ui::click::on_single_click;
 use crate::wire::{Envelope, FromWorker, REPLY_TAG, ToWorker, decode, encode};
 

@@ -1,5 +1,6 @@
 //! The result of each action, and all of them as a picture or a table. Cluster and Live share it.
 
+pub(crate) mod actions;
 mod change;
 mod chart;
 mod outcome;
@@ -22,7 +23,7 @@ use self::change::Placement;
 pub(crate) use self::change::{Change, Pending, Progress};
 use self::chart::Chart;
 use self::table::ChangeTable;
-use crate::ui::numbers::count;
+use crate::format::numbers::count;
 use crate::ui::palette::assignments;
 
 pub(crate) const TITLE: &str = "Who gave keys to whom";

@@ -6,7 +6,6 @@ mod file_drop;
 mod focus;
 mod preferences;
 mod validation;
-mod size;
 
 use yew::{Callback, UseReducerDispatcher, hook, use_context};
 
@@ -20,7 +19,6 @@ pub use focus::{NODE_TABLE_ID, use_focus_recovery};
 pub(crate) use preferences::{is_persistent, store, stored};
 pub use preferences::{prefers_details, remember_details, use_preferences};
 pub use shared::{Shared, use_shared};
-pub use size::use_size;
 pub use validation::{InvalidFields, use_invalid_fields};
 
 /// Dispatches actions to the view state.

@@ -11,10 +11,10 @@ use yew::prelude::*;
 
 use self::gossip::Gossip;
 use self::merkle::Merkle;
+use crate::engine::nodes::name_of;
 use crate::engine::state::Throttled;
 use crate::hooks::use_engine;
 use crate::ui::prose::prose;
-use crate::views::cluster::nodes::model::name_of;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Mechanism {

@@ -8,15 +8,13 @@ use ringlab_core::ring::hash::{Token, token};
 use ringlab_sim::lab::protocol::{Action as LabAction, Control, WrongRead};
 use yew::Reducible;
 
-use self::linked::{Course, LinkedView, Position};
-use self::route::Route;
-use crate::course::attempt::Attempt;
+use crate::curriculum::attempt::Attempt;
 use crate::engine::pace::Playback;
 use crate::engine::state::EngineState;
+use crate::linked::{Course, LinkedView, Position};
+use crate::route::Route;
 use crate::ui::palette::ColourScheme;
 
-pub mod linked;
-pub mod route;
 #[cfg(test)]
 mod tests;
 

@@ -10,6 +10,7 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use wasm_bindgen::JsValue;
 
+pub(crate) mod challenge;
 mod channel;
 pub(crate) mod marking;
 pub(crate) mod link;

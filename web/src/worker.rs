@@ -2,6 +2,7 @@
 //! No other module of this crate may build an engine.
 
 mod challenge;
+mod course;
 mod downloads;
 mod job;
 mod state;

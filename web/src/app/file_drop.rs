@@ -6,8 +6,8 @@ use web_sys::File;
 use yew::prelude::*;
 
 use crate::hooks::{use_channel, use_dispatch, use_dropped_file, use_engine, use_shared};
+use crate::route::{Route, View};
 use crate::state::Action;
-use crate::state::route::{Route, View};
 use crate::views::plan::read_text;
 use crate::wire::keys::DropChannel;
 use crate::wire::views::ToViews;

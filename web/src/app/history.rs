@@ -6,8 +6,8 @@
 use gloo::utils::{history, window};
 use wasm_bindgen::JsValue;
 
-use crate::course::address::Address;
-use crate::state::route::Route;
+use crate::curriculum::address::Address;
+use crate::route::Route;
 use crate::ui::dom::url_for;
 
 /// The simulation run and the view that one browser history entry refers to.

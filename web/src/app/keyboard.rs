@@ -7,7 +7,7 @@ use wasm_bindgen::JsCast;
 use yew::prelude::*;
 
 use crate::engine::EngineHandle;
-use crate::state::route::View;
+use crate::route::View;
 use crate::state::{Action, Panel, Theme, ViewState};
 use crate::ui::dom::{focus_when_shown, has_focus_within};
 use crate::ui::palette::ColourScheme;

@@ -1,12 +1,12 @@
 //! The links between views, and the containers that keep visited views mounted.
 
-use yew::{Callback, Html, Properties, component, html, use_mut_ref};
+use yew::{Callback, Html, MouseEvent, Properties, component, html, use_mut_ref};
 
-use crate::course::address::Address;
 use crate::course::progress;
+use crate::curriculum::address::Address;
 use crate::hooks::{use_dispatch, use_shared};
+use crate::route::{Route, View};
 use crate::state::Action;
-use crate::state::route::{Route, View};
 
 #[derive(PartialEq, Properties)]
 pub(super) struct Props {
@@ -52,7 +52,14 @@ fn ViewLink(props: &LinkProps) -> Html {
         Some(address) => progress::leave(address),
         None => dispatch.dispatch(Action::Navigate(route)),
     });
-    let onclick = route.on_click(navigate);
+    let onclick = move |event: MouseEvent| {
+        // Opening a new tab is left to the browser.
+        if !(event.ctrl_key() || event.meta_key() || event.shift_key()) {
+            // Following the link would overwrite the cluster in the URL.
+            event.prevent_default();
+            navigate.emit(route.clone());
+        }
+    };
     html! { <a {href} {onclick} aria-current={is_current.then_some("page")}>{ view.title() }</a> }
 }
 

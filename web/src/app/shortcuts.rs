@@ -3,9 +3,9 @@
 use web_sys::HtmlDialogElement;
 use yew::{Callback, Html, Properties, component, html, use_effect_with, use_node_ref};
 
+use crate::format::text as ui_text;
 use crate::hooks::use_dispatch;
 use crate::state::Action;
-use crate::ui::text as ui_text;
 
 /// Properties of [`Shortcuts`].
 #[derive(Clone, Debug, PartialEq, Eq, Properties)]

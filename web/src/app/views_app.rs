@@ -12,7 +12,7 @@ use super::views_host::HOST_ID;
 use crate::engine::EngineHandle;
 use crate::engine::state::CommandCount;
 use crate::hooks::Shared;
-use crate::state::route::View;
+use crate::route::View;
 use crate::views::compare::CompareView;
 use crate::views::live::LiveView;
 use crate::views::plan::{DraftAction, PlanView, PlannerProvider, use_draft};

@@ -10,8 +10,8 @@ use wasm_bindgen_futures::spawn_local;
 use yew::prelude::*;
 
 use crate::hooks::{use_dispatch, use_engine, use_shared};
+use crate::route::{Route, View};
 use crate::state::Action;
-use crate::state::route::{Route, View};
 use crate::views::download_notice::DownloadNotice;
 use crate::wire::DownloadError;
 use crate::wire::link::SharedPlan;

@@ -5,8 +5,9 @@ use std::collections::BTreeMap;
 
 use yew::{Html, html};
 
+use super::Colour;
 use super::geometry::{Path, Projection};
-use super::{Colour, Span};
+use crate::spans::Span;
 
 /// The width in pixels of the slices that stand for ranges too thin to draw.
 const SLICE_WIDTH: f64 = 1.5;

@@ -9,7 +9,7 @@ use yew::{
 use super::Colour;
 use super::export::ExportButtons;
 use super::geometry::{Point, px};
-use crate::hooks::use_size;
+use crate::ui::size::use_size;
 
 /// Returns a reference for [`Figure`] and the width that is available to its drawing.
 #[hook]

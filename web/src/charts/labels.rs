@@ -3,7 +3,7 @@
 use yew::{Html, html};
 
 use super::geometry::{Point, px};
-use crate::ui::text::abridge;
+use crate::format::text::abridge;
 
 /// A generous average width of a Latin character in the charts' font.
 const CHARACTER_WIDTH: f64 = 6.6;

@@ -9,7 +9,7 @@ use yew::{AttrValue, Html, html};
 
 use super::geometry::Path;
 use super::labels::{label, widest};
-use crate::ui::numbers;
+use crate::format::numbers;
 
 /// `plotters` maps to integers, so it is given fractions of a pixel.
 const SUBPIXELS: f64 = 16.0;

@@ -7,6 +7,7 @@ use super::band::to_scale;
 use super::matrix::Matrix;
 use super::scale::Scale;
 use super::*;
+use crate::spans::{Span, changed_spans, spans_from_points};
 
 const fn span(start: f64, end: f64, owner: usize) -> Span {
     Span { start, end, owner }

@@ -2,19 +2,20 @@
 
 use yew::prelude::*;
 
-use super::address::{Address, Place, clean_name};
-use super::attempt::{Attempt, ChallengeChannel, Status, Verdict};
 use super::guide::{CHALLENGE_TEXT, back, move_on, open};
 use super::progress;
 use super::solutions::{self, CopySolutions};
+use crate::curriculum::address::{Address, Place, clean_name};
+use crate::curriculum::attempt::{Attempt, Status, Verdict};
 use crate::hooks::{action, use_channel, use_dispatch, use_engine};
+use crate::route::{Route, View};
 use crate::state::Action;
-use crate::state::route::{Route, View};
 use crate::ui::prose::prose;
 use crate::ui::widgets::Tone;
 use crate::views::cluster::PanelProps;
 use crate::views::cluster::headline::activity;
 use crate::views::field::Field;
+use crate::wire::challenge::ChallengeChannel;
 
 #[derive(PartialEq, Properties)]
 pub(super) struct Props {

@@ -2,10 +2,10 @@
 
 use yew::prelude::*;
 
-use super::address::{Address, Chapter, Place, RESUME};
 use super::marking::Marking;
 use super::solutions::{self, CopySolutions};
 use super::{chapters, progress};
+use crate::curriculum::address::{Address, Chapter, Place, RESUME};
 use crate::hooks::use_shared;
 
 #[derive(PartialEq, Properties)]

@@ -6,9 +6,9 @@ use ringlab_core::ring::NodeId;
 use ringlab_sim::engine::protocol::{Answer, ChangeReport, Condition, NodeTable, Request};
 use ringlab_sim::lab::protocol::{ReplicaVersions, UserRequest};
 
+use crate::engine::nodes::{name_of, row_of};
 use crate::engine::state::EngineState;
-use crate::ui::text::{brief, list, plural};
-use crate::views::cluster::nodes::model::{name_of, row_of};
+use crate::format::text::{brief, list, plural};
 
 /// How long after its reply a request may still reach a replica or a fallback.
 const STRAGGLERS: Duration = Duration::from_millis(250);

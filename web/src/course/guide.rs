@@ -5,15 +5,15 @@ use std::cell::RefCell;
 
 use yew::prelude::*;
 
-use super::address::{Address, Chapter, Place};
 use super::findings::{Facts, Finding};
 use super::step::{Deed, Step};
 use super::{chapters, progress};
+use crate::curriculum::address::{Address, Chapter, Place};
 use crate::engine::EngineHandle;
 use crate::engine::state::EngineState;
 use crate::hooks::{Dispatch, action, use_dispatch, use_engine};
+use crate::linked::Position;
 use crate::request::Player;
-use crate::state::linked::Position;
 use crate::state::{Action, ViewState};
 use crate::ui::click::on_single_click;
 use crate::ui::dom::{focus, focus_when_shown};

@@ -2,10 +2,10 @@
 
 use yew::prelude::*;
 
-use super::address::{Address, Chapter, Place, RESUME};
 use super::{chapters, progress};
+use crate::curriculum::address::{Address, Chapter, Place, RESUME};
 use crate::hooks::use_shared;
-use crate::state::linked::Course;
+use crate::linked::Course;
 
 #[component]
 pub(super) fn Welcome() -> Html {

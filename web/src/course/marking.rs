@@ -8,11 +8,11 @@ use ringlab_plan::plan::format::csv_field;
 use web_sys::HtmlTextAreaElement;
 use yew::prelude::*;
 
-use super::attempt::Status;
+use crate::curriculum::attempt::Status;
+use crate::format::numbers::ratio;
 use crate::hooks::use_channel;
 use crate::ui::dom::url_for;
 use crate::ui::download::download;
-use crate::ui::numbers::ratio;
 use crate::ui::widgets::{Card, Notice, Table, Tone};
 use crate::wire::marking::{LINKS_MAX, Mark, Marking as Reply, MarkingChannel};
 

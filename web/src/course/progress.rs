@@ -1,6 +1,6 @@
 //! Remembers in `localStorage` how far the student has got, and their name.
 
-use super::address::{Address, Chapter, PLAY, clean_name};
+use crate::curriculum::address::{Address, Chapter, PLAY, clean_name};
 use crate::hooks::{store, stored};
 use crate::ui::dom::open_fragment;
 

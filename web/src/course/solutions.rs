@@ -5,8 +5,8 @@
 
 use yew::prelude::*;
 
-use super::address::{Address, Chapter};
 use super::progress;
+use crate::curriculum::address::{Address, Chapter};
 use crate::hooks::{is_persistent, store, stored};
 use crate::ui::clipboard::{Clipboard, use_clipboard};
 use crate::ui::dom::url_for;

@@ -14,7 +14,7 @@ use ringlab_sim::lab::protocol::{
 };
 use yew::{AttrValue, Reducible};
 
-use crate::ui::text::reason;
+use crate::format::text::reason;
 use crate::wire::{DownloadError, LoadOutcome, LoadingState};
 
 mod refusals;

@@ -8,10 +8,10 @@ use ringlab_sim::engine::protocol::{
     Cause, Flow, HistoryEntry, Member, Redistribution, UndoAction,
 };
 
+use super::actions::describe_all;
+use crate::format::numbers::{count, ratio};
+use crate::format::text::plural;
 use crate::picture::Keys;
-use crate::ui::numbers::{count, ratio};
-use crate::ui::text::plural;
-use crate::views::cluster::summary::change::describe_all;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Placement {

@@ -7,7 +7,7 @@ use ringlab_core::sorted;
 use ringlab_sim::engine::protocol::Flow;
 
 use super::change::{Change, Placement};
-use crate::ui::numbers::ratio;
+use crate::format::numbers::ratio;
 
 /// Keys on their way from one bar to the next.
 #[derive(Debug)]

@@ -4,7 +4,7 @@ use yew::prelude::*;
 
 use super::Entries;
 use super::change::{Change, Pending, Placement};
-use crate::ui::numbers::count;
+use crate::format::numbers::count;
 use crate::ui::prose::prose;
 use crate::ui::widgets::Table;
 

@@ -6,8 +6,8 @@ mod settings;
 
 use super::change::{Change, Progress};
 use super::outcome::Outcome;
-use crate::ui::numbers::{count, ratio, short_count};
-use crate::ui::text::plural;
+use crate::format::numbers::{count, ratio, short_count};
+use crate::format::text::plural;
 use crate::ui::widgets::Tone;
 
 /// With fewer keys than this for each node, chance matters more than the ring does.

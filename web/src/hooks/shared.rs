@@ -6,7 +6,7 @@ use std::sync::Arc;
 use ringlab_sim::engine::protocol::ClusterSpec;
 use yew::{hook, use_context};
 
-use crate::state::route::Route;
+use crate::route::Route;
 use crate::ui::palette::ColourScheme;
 use crate::ui::tags::Tags;
 use crate::wire::views::PageState;

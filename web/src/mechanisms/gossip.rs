@@ -12,7 +12,7 @@ use crate::charts::Colour;
 use crate::charts::figure::Entry;
 use crate::charts::geometry::{Path, Point, px, rect};
 use crate::charts::labels::{label, shorten, width_of};
-use crate::hooks::use_size;
+use crate::ui::size::use_size;
 
 /// The room for the names on the left, the beliefs on the right and the time below, in pixels.
 const LEFT: f64 = 76.0;

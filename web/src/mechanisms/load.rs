@@ -10,9 +10,9 @@ use yew::prelude::*;
 
 use super::caption;
 use crate::charts::Colour;
-use crate::ui::numbers::{percent, ratio};
-use crate::ui::text::{brief, plural};
-use crate::views::cluster::nodes::model::present;
+use crate::engine::nodes::present;
+use crate::format::numbers::{percent, ratio};
+use crate::format::text::{brief, plural};
 
 const ROWS_MAX: usize = 6;
 

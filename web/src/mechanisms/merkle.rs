@@ -8,9 +8,10 @@ use yew::prelude::*;
 use super::caption;
 use crate::charts::geometry::{Point, polyline, px, rect};
 use crate::charts::labels::{label, shorten};
-use crate::hooks::{use_shared, use_size};
-use crate::ui::numbers::{count, duration};
-use crate::ui::text::plural;
+use crate::format::numbers::{count, duration};
+use crate::format::text::plural;
+use crate::hooks::use_shared;
+use crate::ui::size::use_size;
 
 const STEP_MS: u32 = 1_200;
 /// The room between the trees for each level's figures, and above them for the names, in pixels.

@@ -7,9 +7,8 @@ use yew::prelude::*;
 
 use super::{caption, name};
 use crate::charts::geometry::{Path, px};
+use crate::format::text::{brief, user_name};
 use crate::ui::prose::prose;
-use crate::ui::text::brief;
-use crate::views::cluster::request::text::user;
 
 const ROWS: usize = 3;
 const ROW_LENGTH_MAX: usize = 3;
@@ -186,7 +185,7 @@ fn describe(writes: &[KeyWrite], index: usize, table: &NodeTable) -> Html {
     html! {
         <>
             <strong>{ prose(&value(write)) }</strong>
-            <span>{ prose(&format!("{} had seen {seen}", write.user.map_or("Its writer", user))) }</span>
+            <span>{ prose(&format!("{} had seen {seen}", write.user.map_or("Its writer", user_name))) }</span>
             <code translate="no" title={format!("The write’s id, and its version vector: {ids}")}>{ ids }</code>
         </>
     }

@@ -10,7 +10,7 @@ use super::{counts, zones};
 use crate::charts::Colour;
 use crate::charts::geometry::{Path, Point, circle, polyline, rect};
 use crate::charts::labels::{label, shorten, width_of};
-use crate::ui::numbers::{ratio, short_count};
+use crate::format::numbers::{ratio, short_count};
 use crate::ui::palette;
 
 const BADGE_RADIUS: f64 = 11.0;

@@ -6,8 +6,8 @@ use super::layout::{CARD_HEIGHT, Columns};
 use super::scene::{Keys, Scene};
 use crate::charts::geometry::px;
 use crate::charts::labels::{label, shorten};
-use crate::ui::numbers::{count, short_count};
-use crate::ui::text::plural;
+use crate::format::numbers::{count, short_count};
+use crate::format::text::plural;
 
 /// The width of a digit and the height of a line, relative to the font size.
 const DIGIT_WIDTH: f64 = 0.63;

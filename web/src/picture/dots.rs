@@ -7,7 +7,7 @@ use ringlab_sim::lab::protocol::{KeySample, KeyState, SampledKey};
 
 use super::scene::{Change, Scene};
 use crate::charts::Colour;
-use crate::ui::text;
+use crate::format::text;
 
 /// A sampled key. It is drawn on the ring at its token, and each of its copies in a column.
 #[derive(Clone, Debug, PartialEq, Eq)]

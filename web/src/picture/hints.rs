@@ -7,8 +7,8 @@ use super::layout::Layout;
 use super::scene::Scene;
 use crate::charts::geometry::{Path, Point};
 use crate::charts::labels::{label, width_of};
-use crate::ui::numbers::count;
-use crate::ui::text::plural;
+use crate::format::numbers::count;
+use crate::format::text::plural;
 
 /// The distance between diamonds, in pixels.
 const PITCH: f64 = 10.0;

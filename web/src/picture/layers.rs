@@ -7,20 +7,21 @@ use ringlab_core::sorted;
 use ringlab_sim::engine::protocol::KeyLoad;
 use yew::{Html, Properties, component, html};
 
+use super::actors;
+use super::actors::Tally;
 use super::flights::DotLayer;
 use super::layout::{Layout, distance};
 use super::pin::{pin, trace};
 use super::scene::{Change, Keys, Node, Scene};
 use super::{columns, hints, legend, markers, named, names};
+use crate::charts::Colour;
 use crate::charts::band::Band;
 use crate::charts::geometry::{Path, circle, px};
 use crate::charts::labels::{LINE_HEIGHT, label, shorten, spread, width_of};
-use crate::charts::{Colour, Span, position};
-use crate::request::actors;
-use crate::request::actors::Tally;
+use crate::format::numbers::count;
+use crate::format::text::plural;
 use crate::request::player::Player;
-use crate::ui::numbers::count;
-use crate::ui::text::plural;
+use crate::spans::{Span, position};
 
 /// How far above the centre the number of keys is, as a fraction of the radius.
 pub(super) const TOTAL_RISE: f64 = 0.655;

@@ -11,7 +11,7 @@ use super::names::{self, Label};
 use super::scene::{Change, Presence, Scene};
 use super::stacks::{stack, tallest};
 use crate::charts::geometry::{Point, Projection};
-use crate::charts::position;
+use crate::spans::position;
 
 /// The opening at the top of a zoomed ring, which shows that its ends no longer meet.
 const GAP: f64 = 0.05;

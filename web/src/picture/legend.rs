@@ -5,8 +5,8 @@ use super::layout::Layout;
 use super::scene::{Change, Presence, Scene};
 use crate::charts::Colour;
 use crate::charts::figure::Entry;
-use crate::ui::numbers::{count, ratio};
-use crate::ui::text::plural;
+use crate::format::numbers::{count, ratio};
+use crate::format::text::plural;
 
 /// Explains the marks that are in the picture now.
 pub(crate) fn entries(scene: &Scene) -> Vec<Entry> {

@@ -6,8 +6,8 @@ use yew::{Html, html};
 use super::columns::{disc, node_style};
 use super::layout::{Layout, distance};
 use super::scene::{Change, Node, Presence, Scene};
-use crate::charts::Span;
 use crate::charts::geometry::{Path, circle};
+use crate::spans::Span;
 
 /// The distance between arrowheads, as a fraction of the ring.
 const ARROW_SPACING: f64 = 1.0 / 30.0;

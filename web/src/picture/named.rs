@@ -7,7 +7,7 @@ use super::names::Area;
 use super::scene::Scene;
 use crate::charts::geometry::{Point, circle, px};
 use crate::charts::labels::{label, shorten, width_of};
-use crate::charts::position;
+use crate::spans::position;
 
 const HALF_HEIGHT: f64 = 9.0;
 

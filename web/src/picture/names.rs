@@ -10,7 +10,7 @@ use super::markers;
 use super::scene::Scene;
 use crate::charts::Colour;
 use crate::charts::geometry::{Path, Point, px, rect};
-use crate::ui::text::{abridge, key_name};
+use crate::format::text::{abridge, key_name};
 
 /// The widths to try for the names on the ring, relative to the font size, until all have a place.
 const WIDTHS: [f64; 3] = [8.0, 5.0, 3.0];

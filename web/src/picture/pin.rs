@@ -8,7 +8,7 @@ use super::layout::Layout;
 use super::scene::{Change, Pin, Scene};
 use crate::charts::geometry::{Path, Point, circle, polyline};
 use crate::charts::labels::{label, width_of};
-use crate::charts::position;
+use crate::spans::position;
 
 /// The straight pieces of a walk round the whole ring.
 const WALK_SIDES: f64 = 160.0;

@@ -10,9 +10,10 @@ use ringlab_sim::lab::protocol::Ownership;
 
 use super::dots::Dots;
 use super::window::Window;
-use crate::charts::{Colour, Span, position, spans_from_points};
-use crate::ui::numbers::{count, percent};
-use crate::ui::text::plural;
+use crate::charts::Colour;
+use crate::format::numbers::{count, percent};
+use crate::format::text::plural;
+use crate::spans::{Span, position, spans_from_points};
 
 /// With more nodes than this, a column has too few dots to show its height.
 pub(crate) const COLUMNS_MAX: usize = 24;

@@ -6,7 +6,10 @@ use ringlab_core::ring::NodeId;
 use web_sys::Element;
 use yew::prelude::*;
 
+use super::actors::Tally;
+use super::cards::{self, NodeCards};
 use super::dots::Dot;
+use super::envelopes::{self, Envelope};
 use super::gestures::{Gesture, use_wheel};
 use super::layers::Picture;
 use super::layout::{Layout, Target};
@@ -16,17 +19,14 @@ use super::traffic::Animator;
 use super::window::Move;
 use crate::charts::figure::{pointer_in, tip_style};
 use crate::charts::geometry::Point;
-use crate::charts::position;
-use crate::hooks::use_size;
-use crate::request::actors::Tally;
-use crate::request::cards::{self, NodeCards};
-use crate::request::envelopes::{self, Envelope};
+use crate::format::numbers::{percent, token};
+use crate::format::text;
 use crate::request::player::{Player, narration};
 use crate::request::story::HASH_STEP;
+use crate::spans::position;
 use crate::state::Focus;
-use crate::ui::numbers::{percent, token};
 use crate::ui::prose::prose;
-use crate::ui::text;
+use crate::ui::size::use_size;
 
 const KEYBOARD_HELP: &str = "Ring. Plus and minus zoom, 0 resets, left and right pan, up and down go through the nodes, Enter selects.";
 const FIXED_KEYBOARD_HELP: &str =

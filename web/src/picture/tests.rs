@@ -15,8 +15,8 @@ use super::layout::{Layout, Target};
 use super::scene::{Change, Ranges, Scene};
 use super::window::{Move, Window};
 use super::*;
-use crate::charts::Span;
 use crate::charts::geometry::Projection;
+use crate::spans::Span;
 
 const SIZE: (f64, f64) = (540.0, 520.0);
 

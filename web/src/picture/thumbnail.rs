@@ -9,7 +9,7 @@ use super::layers::Picture;
 use super::layout::Layout;
 use super::scene::{Presence, Scene};
 use super::stage::use_visible_size;
-use crate::ui::numbers::percent;
+use crate::format::numbers::percent;
 
 #[derive(PartialEq, Properties)]
 pub(super) struct Props {

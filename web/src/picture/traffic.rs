@@ -15,9 +15,10 @@ use yew::{Html, NodeRef, html};
 
 use super::layout::Layout;
 use super::scene::{Presence, Scene};
+use crate::charts::Colour;
 use crate::charts::figure::Entry;
 use crate::charts::geometry::{Point, along};
-use crate::charts::{Colour, position};
+use crate::spans::position;
 use crate::ui::dom::now_ms;
 
 const FLIGHT_MS: f64 = 900.0;

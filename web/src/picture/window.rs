@@ -7,7 +7,7 @@ use ringlab_core::ring::TokenRange;
 use ringlab_core::ring::hash::Token;
 use yew::Reducible;
 
-use crate::charts::Span;
+use crate::spans::Span;
 
 /// Narrow enough to separate millions of keys, and far above the precision of an `f64`.
 const WIDTH_MIN: f64 = 1.0 / (1u64 << 28) as f64;

@@ -7,8 +7,8 @@ use ringlab_sim::lab::protocol::{Delivery, KeyVersion, Party, Sequence, VectorEn
 use yew::prelude::*;
 
 use crate::charts::{Arrow, ArrowKind, Colour, Owner, SequenceDiagram};
-use crate::ui::numbers::duration;
-use crate::ui::text;
+use crate::format::numbers::duration;
+use crate::format::text;
 use crate::ui::widgets::Table;
 
 #[derive(PartialEq, Properties)]

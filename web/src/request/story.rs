@@ -7,7 +7,7 @@ use ringlab_sim::lab::protocol::{
     Contact, ContactPurpose, ContactResult, Round, RoundEnd, Sequence,
 };
 
-use crate::ui::text::{brief, list};
+use crate::format::text::{brief, list};
 
 /// The index of the step that hashes the key. The walk follows it.
 pub(crate) const HASH_STEP: usize = 2;
@@ -329,7 +329,7 @@ fn conclusion(
 }
 
 fn needed(round: &Round) -> String {
-    crate::ui::text::plural(round.needed.into(), "answer", "answers")
+    crate::format::text::plural(round.needed.into(), "answer", "answers")
 }
 
 /// Returns a clause about the faults of the nodes that are `wanted`, if they have any.

@@ -6,7 +6,7 @@ use wasm_bindgen_futures::{JsFuture, spawn_local};
 use web_sys::{HtmlDialogElement, HtmlTextAreaElement};
 use yew::prelude::*;
 
-use super::text::CLOSE;
+use crate::format::text::CLOSE;
 
 /// How long a button says that it has copied.
 const COPIED_SHOWN_MS: u32 = 2_000;

@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 use ringlab_sim::engine::protocol::Condition;
 use yew::prelude::*;
 
-use super::numbers::count;
 use super::prose::prose;
 use super::widgets::Tone;
+use crate::format::numbers::count;
 
 /// The effect of faults that leave every key readable and writable.
 pub(crate) const HAS_QUORUMS: &str = "Every key still has a quorum.";

@@ -9,7 +9,7 @@ use yew::{
     use_effect_with, use_node_ref,
 };
 
-use super::text;
+use crate::format::text;
 
 /// Properties of [`TextField`].
 #[derive(Clone, Debug, PartialEq, Properties)]

@@ -2,8 +2,8 @@
 
 use yew::prelude::*;
 
+use crate::format::text::reason;
 use crate::ui::dom::reload;
-use crate::ui::text::reason;
 use crate::ui::widgets::{Notice, Tone};
 use crate::wire::DownloadError;
 

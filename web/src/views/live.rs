@@ -30,7 +30,7 @@ use self::nodes::Nodes;
 use self::picture::Picture;
 use self::polling::use_cluster;
 use self::simulate::Simulate;
-use crate::ui::text::reason;
+use crate::format::text::reason;
 use crate::ui::widgets::{Card, Notice, Tone};
 
 #[derive(Clone, PartialEq, Properties)]

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::Channel;
-use crate::course::attempt::Status;
+use crate::curriculum::attempt::Status;
 
 /// Enough for 125 students with eight solutions each.
 pub(crate) const LINKS_MAX: usize = 1_000;

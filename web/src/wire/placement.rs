@@ -3,7 +3,7 @@
 use ringlab_sim::lab::protocol::KeySample;
 use serde::{Deserialize, Serialize};
 
-use crate::charts::Span;
+use crate::spans::Span;
 
 /// Samples and spans refer to the node at index `i` by the id `i + 1`.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]

@@ -10,9 +10,10 @@ use web_sys::File;
 
 use super::service::Service;
 use super::state::WorkerState;
-use crate::course;
-use crate::course::attempt::{Attempt, ChallengeChannel, Status, Verdict};
-use crate::state::linked::{Course, LinkedView};
+use crate::curriculum::attempt::{Attempt, Status, Verdict};
+use crate::curriculum::judge;
+use crate::linked::{Course, LinkedView};
+use crate::wire::challenge::ChallengeChannel;
 
 #[derive(Default)]
 pub(super) struct Challenges;
@@ -43,5 +44,5 @@ impl Service for Challenges {
 
 pub(super) fn judge(attempt: &Attempt, lab: &Lab) -> Verdict {
     let is_settled = lab.engine().is_settled();
-    course::judge::judge(attempt, &lab.link(), lab.summary(), &lab.spec(), is_settled)
+    judge::judge(attempt, &lab.link(), lab.summary(), &lab.spec(), is_settled)
 }

@@ -12,12 +12,12 @@ use ringlab_sim::spec::Write;
 use wasm_bindgen_futures::{JsFuture, spawn_local};
 use web_sys::File;
 
+use super::course::{for_student, named};
 use super::plan;
 use super::planner::ToPlanner;
 use super::service::Service;
 use super::state::WorkerState;
-use crate::course::address::Address;
-use crate::course::{for_student, named};
+use crate::curriculum::address::Address;
 use crate::setup::{NEW, first_visit};
 use crate::wire::keys::own_keys;
 use crate::wire::link::{LinkChannel, LinkReply, LinkRequest, SharedPlan};

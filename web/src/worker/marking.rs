@@ -20,10 +20,10 @@ use super::job::{Cancelled, Job, Jobs};
 use super::service::Service;
 use super::state::WorkerState;
 use super::{challenge, link, scope};
-use crate::course::attempt::{Attempt, Verdict};
-use crate::course::judge;
-use crate::state::linked::{Course, LinkedView};
-use crate::ui::text::reason;
+use crate::curriculum::attempt::{Attempt, Verdict};
+use crate::curriculum::judge;
+use crate::format::text::reason;
+use crate::linked::{Course, LinkedView};
 use crate::wire::marking::{Mark, Marking, MarkingChannel};
 
 /// How long a run is replayed after its last action. Every goal is reached well within that.

@@ -7,11 +7,11 @@ use ringlab_core::keyspace::Keyspace;
 use ringlab_sim::engine::protocol::KeySource;
 use ringlab_sim::lab::protocol::Link;
 
-use crate::course::address::{Address, PLAY, RESUME};
-use crate::course::named;
+use super::course::named;
+use crate::curriculum::address::{Address, PLAY, RESUME};
+use crate::linked::LinkedView;
+use crate::route::Route;
 use crate::setup::{NEW, first_visit};
-use crate::state::linked::LinkedView;
-use crate::state::route::Route;
 
 /// How much of the time after a run's last action is replayed on returning to it.
 const IDLE_MAX: Duration = Duration::from_secs(120);

@@ -13,13 +13,14 @@ use ringlab_sim::lab::protocol::{Control, KeyState, Link, SampledKey, Watch};
 use yew::{Callback, Reducible};
 
 use super::marking::keys_of;
+use crate::engine::nodes::{name_of, present};
 use crate::engine::state::{EngineState, EngineUpdate, Throttled};
+use crate::format::numbers::count;
+use crate::picture::{Card, CardState};
+use crate::request::Player;
 use crate::request::story::{HopKind, Stop, Story};
-use crate::request::{Card, CardState, Player};
 use crate::setup::{self, Setup, first_visit, keep_copies};
 use crate::state::{Action, ViewState};
-use crate::ui::numbers::count;
-use crate::views::cluster::nodes::model::{name_of, present};
 use crate::views::cluster::summary::{balance, change};
 use crate::views::cluster::{PanelProps, cards, story};
 

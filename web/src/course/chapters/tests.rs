@@ -1,11 +1,14 @@
 //! Follows each step of the course as its text asks, and checks what the page then says.
 
-use ringlab_sim::engine::protocol::Request;
+use ringlab_core::ring::NodeId;
+use ringlab_sim::engine::protocol::{Command, Fault, Request, User};
 use ringlab_sim::lab::protocol::{Action, Fate, HeldMessage};
 
 use super::*;
 use crate::course::findings::{Facts, Finding, NO_CHOICE};
 use crate::course::step::Deed;
+use crate::curriculum::chapters::{CITY, lisbon, start};
+use crate::setup::{Setup, put};
 use crate::worker::tests::Page;
 
 fn with_facts<T>(page: &Page, since: u32, read: impl FnOnce(&Facts<'_>) -> T) -> T {

@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use crate::course::attempt::Status;
+use crate::curriculum::attempt::Status;
 use crate::wire::marking::Mark;
 
 #[derive(Debug, PartialEq, Eq)]

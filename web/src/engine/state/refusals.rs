@@ -6,7 +6,7 @@ use std::rc::Rc;
 use ringlab_sim::engine::protocol::{CommandError, Refusal, Subject};
 use yew::AttrValue;
 
-use crate::ui::text;
+use crate::format::text;
 
 /// The refusals from one snapshot. Cheap to clone.
 #[derive(Clone, Debug, Default, PartialEq)]

@@ -103,7 +103,7 @@ fn edit_or_command_clears_refusal() {
     let reason = state.refusals.reason(&weight(2)).unwrap();
     assert_eq!(
         reason,
-        crate::ui::text::reason(&CommandError::TooManyWaiting)
+        crate::format::text::reason(&CommandError::TooManyWaiting)
     );
     assert_eq!(state.refusals.reason(&weight(3)), None);
     assert_eq!(state.refusals.reason(&Subject::Zone(NodeId(2))), None);

@@ -3,9 +3,9 @@
 use ringlab_sim::engine::protocol::{Impact, Member};
 
 use super::{Bar, Change, KEYS, Summary, bars};
+use crate::format::numbers::percent_of;
+use crate::format::text::plural;
 use crate::setup::COPIES_MAX;
-use crate::ui::numbers::percent_of;
-use crate::ui::text::plural;
 use crate::ui::widgets::Tone;
 
 impl Change<'_> {

@@ -5,8 +5,8 @@ use ringlab_core::sorted;
 use ringlab_sim::engine::protocol::{Cause, HistoryEntry, Member, UndoAction};
 
 use super::{Change, Named, Progress, Summary, bars};
-use crate::ui::numbers::{percent_of, ratio};
-use crate::ui::text::{key_name, plural};
+use crate::format::numbers::{percent_of, ratio};
+use crate::format::text::{key_name, plural};
 
 /// The multiples of its fair share outside which a node's part is called unfair, and far from fair.
 const FAIR: [f64; 2] = [0.75, 1.3];

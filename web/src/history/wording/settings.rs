@@ -3,9 +3,9 @@
 use ringlab_sim::engine::protocol::Cause;
 
 use super::{Bar, Change, Progress, Summary};
+use crate::format::numbers::ratio;
+use crate::format::text::plural;
 use crate::history::change::multiple;
-use crate::ui::numbers::ratio;
-use crate::ui::text::plural;
 
 impl Change<'_> {
     pub(super) fn balance(self, before: f64, after: f64, moved: u64) -> Summary {

@@ -5,12 +5,12 @@ use ringlab_core::sorted;
 use ringlab_sim::engine::protocol::{Health, NodeRow, NodeTable};
 use ringlab_sim::lab::protocol::{KeyWrite, ReplicaVersions};
 
-use super::nodes::model::{name_of, present};
-use super::request::text::user;
+use crate::engine::nodes::{name_of, present};
 use crate::engine::state::EngineState;
+use crate::format::text::{brief, list, plural, user_name};
 use crate::mechanisms::versions::has_forked;
-use crate::request::{Card, CardState, NodeCards, Player};
-use crate::ui::text::{brief, list, plural};
+use crate::picture::{Card, CardState, NodeCards};
+use crate::request::Player;
 
 /// In a cluster that began empty, the cards take the place of the columns up to this many keys and nodes.
 const FEW_KEYS: u64 = 12;
@@ -111,7 +111,7 @@ fn card(copy: &ReplicaVersions, is_stored: bool, table: &NodeTable, writes: &[Ke
 fn label(number: Option<u32>, writes: &[KeyWrite]) -> String {
     let label = if has_forked(writes) {
         let write = writes.iter().find(|write| write.version.number == number);
-        write.and_then(|write| Some(format!("by {}", user(write.user?))))
+        write.and_then(|write| Some(format!("by {}", user_name(write.user?))))
     } else {
         number.map(|number| format!("v{number}"))
     };

@@ -9,18 +9,18 @@ use yew::prelude::*;
 use super::cards::has_few_keys;
 use super::faults::can_heal;
 use super::nodes::current::{has_copies, is_planned};
-use super::nodes::model::name_of;
 use super::playback::{Replay, replay};
 use super::summary::{balance, change, health};
 use super::{PanelProps, remedies};
 use crate::engine::EngineHandle;
+use crate::engine::nodes::name_of;
 use crate::engine::state::EngineState;
+use crate::format::numbers::{count, duration, percent_of, ratio};
+use crate::format::text::plural;
 use crate::hooks::{Dispatch, action, use_dispatch, use_engine};
 use crate::state::Action;
 use crate::ui::headline::HealthHeadline;
-use crate::ui::numbers::{count, duration, percent_of, ratio};
 use crate::ui::prose::prose;
-use crate::ui::text::plural;
 use crate::ui::widgets::{Notice, Progress, Stat, Tone};
 
 #[component]

@@ -7,10 +7,11 @@ use ringlab_sim::lab::protocol::{
 use yew::prelude::*;
 
 use super::PanelProps;
-use super::nodes::model::name_of;
 use super::request::text;
+use crate::engine::nodes::name_of;
+use crate::format::text::user_name;
 use crate::hooks::{action, use_dispatch, use_engine};
-use crate::request::Envelope;
+use crate::picture::Envelope;
 use crate::request::story::Stop;
 use crate::state::{Action, ViewState};
 use crate::ui::prose::prose;
@@ -65,7 +66,7 @@ fn describe(message: &HeldMessage, request: Option<&UserRequest>, table: &NodeTa
     let whose = request.map(|it| {
         format!(
             " ({}’s {})",
-            text::user(it.user),
+            user_name(it.user),
             text::verb(&it.request).to_lowercase()
         )
     });

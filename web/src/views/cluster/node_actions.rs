@@ -7,10 +7,10 @@ use yew::prelude::*;
 use super::faults::{
     crash_or_restart, is_leaving, is_stopped, partition_or_reconnect, replaced_with, wipe,
 };
-use super::nodes::model::row_of;
 use super::{Feature, PanelProps};
+use crate::engine::nodes::row_of;
+use crate::format::text::reason;
 use crate::hooks::use_engine;
-use crate::ui::text::reason;
 use crate::ui::widgets::Segments;
 use crate::views::field::Field;
 

@@ -15,11 +15,11 @@ use yew::prelude::*;
 
 use self::add::AddNode;
 use self::current::{copies, is_measured, is_planned, with_actual_requests};
-use self::model::{present, row_of};
 use self::table::{Columns, NodeList};
 use super::PanelProps;
 use super::faults::status;
 use super::node::{BACK_ID, NodePanel};
+use crate::engine::nodes::{present, row_of};
 use crate::hooks::{use_dispatch, use_engine};
 use crate::state::{Action, Focus, Panel};
 use crate::ui::dom::{focus, has_focus_within};

@@ -10,9 +10,9 @@ use yew::prelude::*;
 use super::{FrameProps, PanelProps};
 use crate::engine::EngineHandle;
 use crate::engine::state::EngineState;
+use crate::format::numbers::{clock, ratio};
 use crate::hooks::{Dispatch, action, use_dispatch, use_engine};
 use crate::state::Action;
-use crate::ui::numbers::{clock, ratio};
 use crate::ui::widgets::{Progress, Select, Tone};
 
 const SPEEDS: [f64; 7] = [0.001, 0.01, 0.1, 1.0, 4.0, 15.0, 60.0];

@@ -6,8 +6,8 @@ use yew::prelude::*;
 
 use super::PanelProps;
 use super::faults::{is_stopped, replaced_with};
-use super::nodes::model::{present, row_of};
 use crate::engine::EngineHandle;
+use crate::engine::nodes::{present, row_of};
 
 /// Returns each way to unblock the change in progress, with the least drastic first.
 pub(super) fn for_change(panel: &PanelProps) -> Vec<(String, Control)> {

@@ -16,6 +16,7 @@ use super::PanelProps;
 use super::held::HoldSwitch;
 use super::inside::Inside;
 use super::key_form::sending;
+use crate::format::text::user_name;
 use crate::hooks::{use_dispatch, use_engine};
 use crate::mechanisms::Mechanism;
 use crate::state::Action;
@@ -47,7 +48,7 @@ impl Operation {
 }
 
 pub(super) fn users() -> Vec<(User, AttrValue)> {
-    Vec::from([User::Ada, User::Ben].map(|user| (user, text::user(user).into())))
+    Vec::from([User::Ada, User::Ben].map(|user| (user, user_name(user).into())))
 }
 
 #[component]

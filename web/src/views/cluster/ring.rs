@@ -27,14 +27,14 @@ use super::nodes::current::{has_copies, is_planned, keys_now};
 use super::nodes::model::fair_held;
 use super::{Feature, FrameProps, cards};
 use crate::engine::state::{EngineState, Throttled};
+use crate::format::numbers::ratio;
+use crate::format::text::brief;
 use crate::history::Change;
 use crate::hooks::{action, use_dispatch, use_engine, use_shared};
 use crate::picture::{Animator, Keys, Node, Pin, Presence, UserKey};
 use crate::request::Player;
 use crate::state::{Action, Focus, Panel, ViewState};
-use crate::ui::numbers::ratio;
 use crate::ui::tags::Tags;
-use crate::ui::text::brief;
 use crate::ui::widgets::Tone;
 
 #[derive(PartialEq, Properties)]

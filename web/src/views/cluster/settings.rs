@@ -13,8 +13,8 @@ use yew::{Callback, Html, component, html};
 use self::table::SettingsTable;
 use super::PanelProps;
 use crate::engine::EngineHandle;
+use crate::format::numbers::parse_integer;
 use crate::hooks::use_engine;
-use crate::ui::numbers::parse_integer;
 use crate::ui::widgets::Notice;
 use crate::views::field::Field;
 

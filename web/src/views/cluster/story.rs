@@ -3,11 +3,10 @@
 use ringlab_sim::lab::protocol::{ActionKind, OperationKind};
 
 use super::PanelProps;
-use super::nodes::model::name_of;
-use super::request::text;
+use crate::engine::nodes::name_of;
+use crate::format::text::{brief, user_name};
 use crate::request::story::{Order, Story, YOU};
 use crate::state::{Focus, Panel};
-use crate::ui::text::brief;
 
 /// Returns the selected request of a test, or the user's own until something else happens.
 pub(crate) fn current(panel: &PanelProps) -> Option<Story> {
@@ -56,7 +55,7 @@ pub(crate) fn current(panel: &PanelProps) -> Option<Story> {
         return None;
     }
     let user = if panel.names_users() {
-        text::user(trace.user)
+        user_name(trace.user)
     } else {
         YOU
     };

@@ -11,11 +11,11 @@ use super::PanelProps;
 use super::figures::names;
 use super::playback::seek;
 use crate::engine::EngineHandle;
+use crate::format::numbers::count;
+use crate::format::text::{key as shorten_key, plural};
 use crate::hooks::{use_dispatch, use_engine};
 use crate::request::RequestDiagram;
 use crate::state::{Action, Panel};
-use crate::ui::numbers::count;
-use crate::ui::text::{key as shorten_key, plural};
 use crate::ui::widgets::{Notice, Select, Table, Tone};
 
 /// Opens the tab when a run with a test arrives, and leaves it when one without arrives. Returns

@@ -4,8 +4,8 @@ use ringlab_sim::lab::protocol::{Action, DELAY_MS_MAX, RATE_MAX, Skew, Workload}
 use yew::prelude::*;
 
 use super::PanelProps;
+use crate::format::numbers::count;
 use crate::hooks::use_engine;
-use crate::ui::numbers::count;
 use crate::ui::widgets::{Segments, Slider};
 
 const RATES: &[u32] = &[

@@ -8,8 +8,8 @@ use yew::{
     AttrValue, Callback, Event, Html, Properties, component, html, use_effect_with, use_state_eq,
 };
 
+use crate::format::numbers::parse_integer;
 use crate::hooks::{InvalidFields, use_engine, use_invalid_fields};
-use crate::ui::numbers::parse_integer;
 use crate::views::field::Field;
 
 /// The form's initial values.

@@ -3,8 +3,8 @@
 use web_sys::{File, HtmlTextAreaElement};
 use yew::prelude::*;
 
+use crate::format::numbers::count;
 use crate::hooks::use_engine;
-use crate::ui::numbers::count;
 use crate::ui::widgets::{FileButton, Notice};
 use crate::wire::keys::PASTED;
 

@@ -4,8 +4,8 @@ use ringlab_sim::dataset::reader::{Options, Report, Role, Syntax};
 use yew::prelude::*;
 
 use super::Props;
+use crate::format::numbers::parse_integer;
 use crate::hooks::{use_channel, use_shared};
-use crate::ui::numbers::parse_integer;
 use crate::ui::widgets::{Select, Table};
 use crate::views::field::Field;
 use crate::wire::LoadOutcome;

@@ -5,9 +5,9 @@ use ringlab_sim::engine::protocol::KeySource;
 use yew::prelude::*;
 
 use crate::engine::EngineHandle;
+use crate::format::numbers::ratio;
+use crate::format::text::plural;
 use crate::hooks::Shared;
-use crate::ui::numbers::ratio;
-use crate::ui::text::plural;
 use crate::ui::widgets::{Notice, Progress, Tone};
 use crate::wire::{LoadOutcome, LoadingState};
 

@@ -9,7 +9,7 @@ use serde::de::DeserializeOwned;
 use web_sys::AbortSignal;
 use yew::AttrValue;
 
-use crate::state::route::server_url;
+use crate::route::server_url;
 
 /// Longer than any of the server's own deadlines.
 const TIMEOUT_MS: u32 = 90_000;

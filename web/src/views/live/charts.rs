@@ -5,8 +5,8 @@ use yew::prelude::*;
 
 use super::ClusterProps;
 use crate::charts::{Axis, Colour, LineChart, Series, TransferMatrix, Unit};
-use crate::ui::numbers::count;
-use crate::ui::text::reason;
+use crate::format::numbers::count;
+use crate::format::text::reason;
 use crate::ui::widgets::{Card, Notice, Tone};
 
 #[derive(PartialEq, Properties)]

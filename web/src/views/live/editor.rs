@@ -8,7 +8,7 @@ use yew::prelude::*;
 use super::api::{Api, Error};
 use super::entry::{Entry, Lifetime, Value};
 use super::form::{Input, submit, use_task, value_of};
-use crate::ui::numbers::bytes;
+use crate::format::numbers::bytes;
 use crate::ui::widgets::Segments;
 
 const PREVIEW_CHARS: usize = 2_000;

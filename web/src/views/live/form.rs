@@ -5,7 +5,7 @@ use web_sys::HtmlInputElement;
 use yew::prelude::*;
 
 use super::api::Error;
-use crate::ui::text::reason;
+use crate::format::text::reason;
 use crate::ui::widgets::{Notice, Tone};
 
 #[derive(PartialEq, Properties)]

@@ -4,8 +4,8 @@ use ringlab_sim::engine::protocol::Condition;
 use yew::prelude::*;
 
 use super::model::Cluster;
+use crate::format::text::{plural, reason};
 use crate::ui::headline::{HAS_QUORUMS, HealthHeadline, status};
-use crate::ui::text::{plural, reason};
 use crate::ui::widgets::Tone;
 
 /// `is_stale` means that the server has stopped answering.

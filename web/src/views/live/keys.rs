@@ -14,7 +14,7 @@ use super::entry::Entry;
 use super::form::{Input, submit, use_task, value_of};
 use super::model::Cluster;
 use super::simulate::config;
-use crate::ui::text::{self, plural};
+use crate::format::text::{self, plural};
 use crate::ui::widgets::Card;
 
 /// The most keys that a search shows.

@@ -10,8 +10,8 @@ use yew::prelude::*;
 use super::api::{Api, Error};
 use super::form::use_task;
 use super::model::{Cluster, Node};
-use crate::ui::numbers::percent;
-use crate::ui::text::{list, plural};
+use crate::format::numbers::percent;
+use crate::format::text::{list, plural};
 
 /// A request that adds, removes or replaces a node.
 #[derive(Clone, PartialEq)]

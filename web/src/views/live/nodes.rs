@@ -7,8 +7,8 @@ use super::api::Error;
 use super::form::{Input, submit, use_task, value_of};
 use super::membership::{Confirm, Edit};
 use super::model::Node;
-use crate::ui::numbers::{bytes, count};
-use crate::ui::text::reason;
+use crate::format::numbers::{bytes, count};
+use crate::format::text::reason;
 use crate::ui::widgets::{Card, Table, Tone};
 
 type OnEdit = Callback<Result<Edit, Error>>;

@@ -15,10 +15,10 @@ use super::ClusterProps;
 use super::model::{Cluster, Node, SLOTS};
 use super::recorder::Recorder;
 use super::sample::{Keys, use_sample};
-use crate::charts::{Span, position, spans_from_points};
+use crate::format::numbers::ratio;
 use crate::history::{Change, History, colours, result};
 use crate::picture::{self, ClusterDrawing, ClusterFigure, Presence};
-use crate::ui::numbers::ratio;
+use crate::spans::{Span, position, spans_from_points};
 use crate::ui::tags::Tags;
 use crate::ui::widgets::Switch;
 

@@ -13,7 +13,7 @@ use yew::prelude::*;
 use super::api::{Api, Error};
 use super::model::Cluster;
 use crate::hooks::use_shared;
-use crate::state::route::View;
+use crate::route::View;
 
 const INTERVAL: Duration = Duration::from_secs(1);
 const TIMEOUT_MS: u32 = 10_000;

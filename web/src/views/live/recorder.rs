@@ -11,8 +11,8 @@ use ringlab_sim::engine::protocol::{
 
 use super::model::Cluster;
 use super::sample::Keys;
+use crate::format::text::list;
 use crate::history::Entries;
-use crate::ui::text::list;
 
 /// How many tokens stand for the keys of a large store.
 const TOKENS: u64 = 50_000;

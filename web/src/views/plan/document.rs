@@ -7,8 +7,8 @@ use yew::prelude::*;
 
 use super::migration::has_replicas;
 use super::planner::use_planner;
+use crate::format::numbers::count;
 use crate::ui::download::download;
-use crate::ui::numbers::count;
 use crate::ui::widgets::Table;
 use crate::wire::plan::{Answer, Finding, ListFormat, Task};
 

@@ -10,7 +10,7 @@ use yew::prelude::*;
 
 use super::draft::{Draft, DraftHandle};
 use crate::hooks::{use_channel, use_shared};
-use crate::state::route::View;
+use crate::route::View;
 use crate::ui::download::download;
 use crate::wire::plan::{
     Answer, Choices, ListFormat, Outline, PlanChannel, Problem, Question, Reply, Request, Task,

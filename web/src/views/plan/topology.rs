@@ -11,8 +11,8 @@ use super::IdProps;
 use super::draft::{DraftAction, DraftHandle, on, use_draft};
 use super::examples::{self, EXAMPLES};
 use super::planner::{Status, use_planner};
+use crate::format::text::{plural, reason};
 use crate::hooks::{first_file, has_files};
-use crate::ui::text::{plural, reason};
 use crate::ui::widgets::{Card, FileButton, Notice, Select, Tone};
 use crate::wire::plan::{Choices, Config, Problem, Task, WHOLE_CLUSTER};
 

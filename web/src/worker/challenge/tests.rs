@@ -8,11 +8,11 @@ use ringlab_sim::lab::protocol::{Action, Fate, HeldMessage, Party, Watch};
 use ringlab_sim::lab::protocol::{Link, TimedAction};
 
 use super::*;
-use crate::course::address::Chapter;
-use crate::course::attempt::Status;
-use crate::course::judge::{clockwise, goal, start};
+use crate::curriculum::address::Chapter;
+use crate::curriculum::attempt::Status;
+use crate::curriculum::judge::{clockwise, goal, start};
+use crate::linked::{Course, LinkedView};
 use crate::setup::put;
-use crate::state::linked::{Course, LinkedView};
 use crate::wire::marking::Mark;
 use crate::worker::marking::{Class, pasted};
 use crate::worker::tests::{open, random};

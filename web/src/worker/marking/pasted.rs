@@ -2,7 +2,7 @@
 
 use csv_core::{ReadFieldResult, ReaderBuilder};
 
-use crate::ui::numbers::count;
+use crate::format::numbers::count;
 use crate::wire::marking::LINKS_MAX;
 
 /// Far more than [`LINKS_MAX`] solutions take.

@@ -10,8 +10,8 @@ use ringlab_plan::plan::{KeyTrace, NodeLoad};
 use ringlab_sim::lab::protocol::{KeySample, SampledKey};
 use ringlab_sim::lab::sampling::{SAMPLE_KEYS, select};
 
-use crate::charts::{Span, changed_spans, position};
-use crate::ui::numbers::ratio;
+use crate::format::numbers::ratio;
+use crate::spans::{Span, changed_spans, position};
 use crate::wire::placement::{PlacedNode, Placement};
 
 /// A small picture has one in this many of the usual dots.

@@ -7,13 +7,13 @@ use ringlab_sim::engine::protocol::Member;
 use ringlab_sim::lab::protocol::PastChange;
 use yew::prelude::*;
 
+use crate::format::numbers::ratio;
 use crate::history::Change;
 use crate::hooks::{action, use_dispatch, use_engine};
 use crate::picture::dots::Dots;
 use crate::picture::scene::{self, Ranges, Scene};
 use crate::picture::{Node, Presence};
 use crate::state::Action;
-use crate::ui::numbers::ratio;
 use crate::ui::prose::prose;
 use crate::ui::tags::Tags;
 use crate::views::cluster::FrameProps;

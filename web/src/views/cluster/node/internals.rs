@@ -5,12 +5,12 @@ use ringlab_sim::engine::protocol::{Health, NodeTable};
 use ringlab_sim::lab::protocol::{LogLine, NodeDetails, StorageDetails};
 use yew::prelude::*;
 
+use crate::engine::nodes::{name_of, row_of};
+use crate::format::numbers::{bytes, count};
+use crate::format::text::{key, plural};
 use crate::hooks::use_engine;
-use crate::ui::numbers::{bytes, count};
-use crate::ui::text::{key, plural};
 use crate::ui::widgets::{Stat, Table, Tabs, Tone};
 use crate::views::cluster::PanelProps;
-use crate::views::cluster::nodes::model::{name_of, row_of};
 use crate::views::cluster::playback::time;
 
 const PEERS_SHOWN_MAX: usize = 48;

@@ -12,9 +12,9 @@ use yew::{
 
 use crate::engine::EngineHandle;
 use crate::engine::state::Refusals;
+use crate::format::numbers::parse_integer;
+use crate::format::text as ui_text;
 use crate::hooks::{use_command_count, use_engine, use_invalid_fields};
-use crate::ui::numbers::parse_integer;
-use crate::ui::text as ui_text;
 use crate::ui::text_field::{TextField, inline_error, input_value};
 use crate::views::field::Field;
 

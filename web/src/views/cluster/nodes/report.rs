@@ -5,13 +5,14 @@ use ringlab_sim::engine::protocol::{ChangeReport, NodeTable};
 use yew::prelude::*;
 
 use super::current::is_measured;
-use super::model::present;
+use crate::engine::nodes::present;
 use crate::engine::state::EngineState;
+use crate::format::numbers::{bytes, count, percent, percent_of};
+use crate::format::text::plural;
 use crate::history::Change;
-use crate::ui::numbers::{bytes, count, percent, percent_of};
-use crate::ui::text::plural;
+use crate::history::actions::describe;
 use crate::ui::widgets::{Stat, Tone};
-use crate::views::cluster::summary::change::{describe, extra_traffic, latest};
+use crate::views::cluster::summary::change::{extra_traffic, latest};
 
 /// With more nodes than this, the report starts collapsed to leave room for the table.
 const EXPANDED_NODES_MAX: usize = 12;

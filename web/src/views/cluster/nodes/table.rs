@@ -10,7 +10,8 @@ use yew::prelude::*;
 use super::current::Copies;
 use super::model::{Column, HEAD_HEIGHT, Order, ROW_HEIGHT, Scale, Window};
 use super::row::Row;
-use crate::hooks::{NODE_TABLE_ID, use_size};
+use crate::hooks::NODE_TABLE_ID;
+use crate::ui::size::use_size;
 use crate::ui::widgets::Tone;
 
 /// Rows are rendered for at least this many pixels, so that they stay while the table is hidden.

@@ -3,7 +3,7 @@
 use ringlab_core::ring::NodeId;
 use ringlab_sim::engine::protocol::{Answer, Fallback, NotTried, Request, StepKind, User};
 
-use crate::ui::text::plural;
+use crate::format::text::{plural, user_name};
 
 /// Returns the label and description of a trace step.
 pub(super) fn step(step: &StepKind, name: impl Fn(NodeId) -> String) -> (&'static str, String) {
@@ -70,14 +70,6 @@ pub(crate) const fn verb(request: &Request) -> &'static str {
     }
 }
 
-/// Returns the name of a simulated user.
-pub(crate) const fn user(user: User) -> &'static str {
-    match user {
-        User::Ada => "Ada",
-        User::Ben => "Ben",
-    }
-}
-
 /// Formats a response, decoding its values as lossy UTF-8.
 pub(crate) fn answer(request: &Request, answer: &Answer) -> String {
     match answer {
@@ -118,7 +110,7 @@ pub(crate) fn answer(request: &Request, answer: &Answer) -> String {
 pub(super) fn siblings(values: u64, user: User) -> String {
     format!(
         "These {values} values were written concurrently. {} has read them and can replace them all.",
-        self::user(user)
+        user_name(user)
     )
 }
 

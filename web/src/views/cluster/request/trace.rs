@@ -7,12 +7,12 @@ use yew::prelude::*;
 use super::model::{is_current, is_preloaded};
 use super::siblings::{Siblings, use_resolve};
 use super::text;
+use crate::engine::nodes::name_of;
 use crate::engine::state::EngineState;
+use crate::format::numbers::{bytes, duration, token};
+use crate::format::text::key;
 use crate::hooks::use_engine;
-use crate::ui::numbers::{bytes, duration, token};
-use crate::ui::text::key;
 use crate::ui::widgets::Table;
-use crate::views::cluster::nodes::model::name_of;
 use crate::views::cluster::{PanelProps, figures};
 
 /// The longest response, in bytes, that is sure to be shown in full.

@@ -6,15 +6,15 @@ use ringlab_core::ring::NodeId;
 use ringlab_sim::lab::protocol::{Party, WrongRead, WrongReadCause};
 use yew::prelude::*;
 
+use crate::engine::nodes::name_of;
 use crate::engine::state::Throttled;
+use crate::format::numbers::duration;
+use crate::format::text::{CLOSE, key};
 use crate::hooks::{action, use_dispatch};
 use crate::request::RequestDiagram;
 use crate::state::Action;
 use crate::ui::dom::focus;
-use crate::ui::numbers::duration;
-use crate::ui::text::{CLOSE, key};
 use crate::views::cluster::figures::names;
-use crate::views::cluster::nodes::model::name_of;
 use crate::views::cluster::playback::time;
 
 const CLOSE_ID: &str = "close-wrong-read";

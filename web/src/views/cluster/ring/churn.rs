@@ -7,8 +7,8 @@ use ringlab_sim::spec::NODES_MAX;
 use yew::prelude::*;
 
 use crate::hooks::{use_dispatch, use_engine};
+use crate::route::View;
 use crate::state::Action;
-use crate::state::route::View;
 use crate::ui::widgets::Switch;
 use crate::views::cluster::PanelProps;
 

@@ -7,15 +7,15 @@ use yew::prelude::*;
 
 use super::churn::Churn;
 use super::compared_shares;
+use crate::engine::nodes::present;
+use crate::format::numbers::{count, parse_integer};
 use crate::hooks::{use_dispatch, use_engine};
 use crate::setup::{COPIES_MAX, NEW, keep_copies};
 use crate::state::{Action, Panel};
 use crate::ui::dom::open_fragment;
-use crate::ui::numbers::{count, parse_integer};
 use crate::ui::text_field::inline_error;
 use crate::ui::widgets::{Slider, Switch};
 use crate::views::cluster::faults::is_leaving;
-use crate::views::cluster::nodes::model::present;
 use crate::views::cluster::playback::{history_button, play_button};
 use crate::views::cluster::{Feature, PanelProps};
 use crate::views::field::Field;

@@ -8,13 +8,13 @@ use yew::prelude::*;
 use super::panel::Props;
 use super::sidebar::{Find, describe};
 use crate::charts::figure::Entry;
-use crate::charts::position;
+use crate::format::numbers::{bytes, percent, short_count, token};
+use crate::format::text::{self, plural};
 use crate::picture::legend;
 use crate::picture::scene::{Node, Scene};
 use crate::picture::window::Move;
+use crate::spans::position;
 use crate::state::Focus;
-use crate::ui::numbers::{bytes, percent, short_count, token};
-use crate::ui::text::{self, plural};
 use crate::views::swatch::Swatch;
 
 const KEYS_LISTED: usize = 6;

@@ -12,15 +12,15 @@ use yew::prelude::*;
 
 use super::details;
 use super::sidebar::{Finder, Found, ZoomButtons};
-use crate::charts::position;
 use crate::engine::state::Section;
 use crate::picture::dots::Dots;
 use crate::picture::scene::{Change, KeysInView, Ranges, Scene, drawn_nodes};
 use crate::picture::side_by_side::SideBySide;
 use crate::picture::stage::Stage;
 use crate::picture::window::{Move, Window};
-use crate::picture::{Animator, Node, Pin, UserKey, traffic};
-use crate::request::{Envelope, NodeCards, Player, Tally};
+use crate::picture::{Animator, Envelope, Node, NodeCards, Pin, Tally, UserKey, traffic};
+use crate::request::Player;
+use crate::spans::position;
 use crate::state::Focus;
 use crate::ui::widgets::Switch;
 

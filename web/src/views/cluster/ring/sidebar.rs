@@ -4,8 +4,8 @@ use ringlab_core::ring::hash::{Token, token};
 use yew::prelude::*;
 
 use crate::charts::Unit;
+use crate::format::numbers::parse_token;
 use crate::picture::window::{Move, Window};
-use crate::ui::numbers::parse_token;
 use crate::ui::text_field::{TextField, input_value};
 
 /// A token, and the key that it came from, if any.

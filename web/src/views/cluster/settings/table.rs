@@ -12,8 +12,8 @@ use yew::{
 use super::model::{bounds_text, groups, value_text};
 use super::text;
 use crate::engine::state::{PendingEdits, Refusals};
+use crate::format::text as ui_text;
 use crate::hooks::use_engine;
-use crate::ui::text as ui_text;
 use crate::ui::text_field::{inline_error, pending_indicator};
 use crate::views::field::Field;
 

@@ -3,9 +3,10 @@
 use ringlab_core::ring::NodeId;
 use ringlab_sim::engine::protocol::{Hottest, NodeRow, NodeTable};
 
-use crate::ui::numbers::{percent, percent_of, ratio};
-use crate::ui::text::{key, plural};
-use crate::views::cluster::nodes::model::{fair_held, name_of, present};
+use crate::engine::nodes::{name_of, present};
+use crate::format::numbers::{percent, percent_of, ratio};
+use crate::format::text::{key, plural};
+use crate::views::cluster::nodes::model::fair_held;
 
 fn storing(table: &NodeTable) -> impl Iterator<Item = &NodeRow> {
     present(table).filter(|row| row.fair > 0.0)

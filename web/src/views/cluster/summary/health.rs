@@ -3,11 +3,11 @@
 use ringlab_sim::engine::protocol::{Condition, NodeTable};
 use ringlab_sim::lab::protocol::{ClusterHealth, Impairments};
 
+use crate::engine::nodes::name_of;
+use crate::format::numbers::{count, percent_of};
+use crate::format::text::{list, plural};
 use crate::ui::headline::{self, HAS_QUORUMS};
-use crate::ui::numbers::{count, percent_of};
-use crate::ui::text::{list, plural};
 use crate::ui::widgets::Tone;
-use crate::views::cluster::nodes::model::name_of;
 
 pub(crate) fn tone(health: &ClusterHealth, impairments: &Impairments) -> Tone {
     let is_impaired = has_faults(health) || *impairments != Impairments::default();

@@ -14,6 +14,7 @@ use ringlab_sim::engine::protocol::{
 use ringlab_sim::lab::protocol::{ClusterHealth, Impairments};
 
 use super::*;
+use crate::history::actions;
 
 fn load(keys: u64, requests: u64, bytes: u64) -> Load {
     Load {
@@ -255,6 +256,6 @@ fn replacement_distinguishes_certain_from_possible_loss() {
 
 #[test]
 fn long_keys_are_truncated() {
-    let sentence = change::describe(&UndoAction::Put("ä".repeat(900).into()));
+    let sentence = actions::describe(&UndoAction::Put("ä".repeat(900).into()));
     assert_eq!(sentence, format!("Writing {}…", "ä".repeat(40)));
 }

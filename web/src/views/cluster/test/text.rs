@@ -5,7 +5,7 @@ use ringlab_sim::lab::protocol::{
     Disconnect, LostUpdate, OperationKind, OperationSummary, WriteCondition,
 };
 
-use crate::ui::text::plural;
+use crate::format::text::plural;
 use crate::ui::widgets::Tone;
 
 /// Formats a time in milliseconds.

@@ -1,5 +1,6 @@
 //! Tests of the node table's view model.
 
+use ringlab_core::ring::NodeId;
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
@@ -9,6 +10,7 @@ use ringlab_sim::engine::protocol::Health;
 use ringlab_sim::engine::protocol::Condition;
 
 use super::*;
+use crate::engine::nodes::name_of;
 
 fn row(id: u32, keys: u64, before: u64) -> NodeRow {
     let load = |keys| Load {

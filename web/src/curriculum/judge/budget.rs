@@ -4,8 +4,8 @@ use ringlab_core::ring::NodeId;
 use ringlab_sim::engine::protocol::{Command, Fault};
 use ringlab_sim::lab::protocol::{Action, Fate, TimedAction};
 
-use crate::course::address::Chapter;
-use crate::course::attempt::{Attempt, released};
+use crate::curriculum::address::Chapter;
+use crate::curriculum::attempt::{Attempt, released};
 
 /// The faults that a list of actions has injected and not ended.
 #[derive(Default)]

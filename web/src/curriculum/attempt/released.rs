@@ -3,7 +3,7 @@
 use ringlab_sim::engine::protocol::{Command, Fault, Setting};
 use ringlab_sim::lab::protocol::Action;
 
-use crate::course::address::Chapter;
+use crate::curriculum::address::Chapter;
 
 /// Returns how much of the budget `action` takes, or `None` if the rules forbid it.
 pub(crate) fn cost(chapter: Chapter, action: &Action) -> Option<u32> {

@@ -5,9 +5,9 @@
 
 use std::fmt;
 
-use super::route::Route;
-use crate::course::address::{Address, Chapter, Place, clean_name};
-use crate::course::attempt::Attempt;
+use crate::curriculum::address::{Address, Chapter, Place, clean_name};
+use crate::curriculum::attempt::Attempt;
+use crate::route::Route;
 
 /// The last option. It takes the rest of the text, so a name needs no escapes.
 const NAME: &str = "&name=";

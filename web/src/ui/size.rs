@@ -8,7 +8,7 @@ use yew::{NodeRef, hook, use_effect_with, use_state_eq};
 
 /// Returns the width and height of an element's content box in CSS pixels, or zeros until measured.
 #[hook]
-pub fn use_size(node: &NodeRef) -> (f64, f64) {
+pub(crate) fn use_size(node: &NodeRef) -> (f64, f64) {
     let size = use_state_eq(|| (0.0, 0.0));
     let size_handle = size.clone();
     use_effect_with(node.clone(), move |node| {

@@ -1,5 +1,7 @@
 //! User-facing text and formatting helpers that belong to no single panel.
 
+use ringlab_sim::engine::protocol::User;
+
 use std::fmt::Display;
 
 use super::numbers::count;
@@ -96,4 +98,12 @@ pub fn reason(error: &impl Display) -> String {
 #[must_use]
 pub fn range(after: &str, to: &str) -> String {
     format!("({after}, {to}]")
+}
+
+/// Returns the name of a simulated user.
+pub(crate) const fn user_name(user: User) -> &'static str {
+    match user {
+        User::Ada => "Ada",
+        User::Ben => "Ben",
+    }
 }

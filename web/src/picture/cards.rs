@@ -3,10 +3,10 @@
 use ringlab_core::ring::NodeId;
 use yew::{Html, classes, html};
 
+use super::columns::node_style;
+use super::layout::{Columns, Layout};
+use super::scene::{Node, Scene};
 use crate::charts::geometry::px;
-use crate::picture::columns::node_style;
-use crate::picture::layout::{Columns, Layout};
-use crate::picture::scene::{Node, Scene};
 use crate::ui::prose::prose;
 
 /// The narrowest column, in pixels, that has room for a card.

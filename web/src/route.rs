@@ -2,8 +2,6 @@
 
 use std::fmt;
 
-use yew::{AttrValue, Callback, MouseEvent};
-
 /// The maximum length of [`Route::detail`].
 const DETAIL_MAX: usize = 64;
 
@@ -79,25 +77,14 @@ pub struct Route {
     /// The visible view.
     pub view: View,
     /// A place that the view defines, in lowercase letters, digits and hyphens. May be empty.
-    pub detail: AttrValue,
+    pub detail: String,
 }
 
 impl Route {
     /// Creates a route to `detail` within `view`.
-    pub fn new(view: View, detail: impl Into<AttrValue>) -> Self {
+    pub fn new(view: View, detail: impl Into<String>) -> Self {
         let detail = detail.into();
         Self { view, detail }
-    }
-
-    /// Returns the click handler of a link to this route. Opening a new tab is left to the browser.
-    pub(crate) fn on_click(self, navigate: Callback<Self>) -> Callback<MouseEvent> {
-        Callback::from(move |event: MouseEvent| {
-            if !(event.ctrl_key() || event.meta_key() || event.shift_key()) {
-                // Following the link would overwrite the cluster in the URL.
-                event.prevent_default();
-                navigate.emit(self.clone());
-            }
-        })
     }
 
     /// Parses the form that `Display` writes.

@@ -9,17 +9,6 @@ use ringlab_sim::lab::protocol::Action;
 use serde::{Deserialize, Serialize};
 
 use super::address::Chapter;
-use crate::wire::Channel;
-
-pub(crate) struct ChallengeChannel;
-
-/// Each message has the number of the run that the page shows.
-impl Channel for ChallengeChannel {
-    const NAME: &str = "challenge";
-    type Request = (u32, Attempt);
-    /// A solution comes with its link's fragment.
-    type Reply = (u32, Verdict, Option<String>);
-}
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Attempt {

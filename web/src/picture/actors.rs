@@ -2,13 +2,13 @@
 
 use yew::{Html, html};
 
-use super::player::Player;
-use super::story::{Hop, HopKind, Stop, Story, YOU};
+use super::layout::{Layout, distance};
+use super::scene::Scene;
 use crate::charts::geometry::{Path, Point, along, circle, px};
 use crate::charts::labels::{label, shorten, width_of};
-use crate::charts::position;
-use crate::picture::layout::{Layout, distance};
-use crate::picture::scene::Scene;
+use crate::request::player::Player;
+use crate::request::story::{Hop, HopKind, Stop, Story, YOU};
+use crate::spans::position;
 
 /// The part of its way that an unanswered message gets.
 const LOST_AT: f64 = 0.78;

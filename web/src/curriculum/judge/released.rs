@@ -6,11 +6,11 @@ use ringlab_sim::engine::protocol::{ClusterSpec, Command, Fault, Setting};
 use ringlab_sim::lab::protocol::{Action, Link, RunSummary, Skew, TimedAction, Workload};
 
 use super::{Run, Standing, solved_if};
-use crate::course::address::Chapter;
-use crate::course::attempt::{Brief, Status};
+use crate::curriculum::address::Chapter;
+use crate::curriculum::attempt::{Brief, Status};
+use crate::format::numbers::count;
+use crate::format::text::plural;
 use crate::setup::{BY_HAND, ONE_COPY, Setup};
-use crate::ui::numbers::count;
-use crate::ui::text::plural;
 
 const PEAK_MAX: f64 = 1.1;
 const POINTS_MAX: u64 = 1_000;

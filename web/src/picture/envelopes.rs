@@ -3,10 +3,10 @@
 use yew::{Callback, Html, classes, html};
 
 use super::actors::{arrowhead, route};
-use super::story::Stop;
+use super::layout::Layout;
+use super::scene::Scene;
 use crate::charts::geometry::{Path, along, px};
-use crate::picture::layout::Layout;
-use crate::picture::scene::Scene;
+use crate::request::story::Stop;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Envelope {

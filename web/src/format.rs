@@ -1,0 +1,4 @@
+//! Writes numbers, keys and lists as plain text, for both the page and the workers.
+
+pub mod numbers;
+pub mod text;
