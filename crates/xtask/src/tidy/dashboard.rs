@@ -1,5 +1,6 @@
 //! Checks that only the dashboard's worker uses the engine. The UI sees commands and snapshots.
-//! Also checks that its widgets know no state, and that its Cluster view knows no chapter.
+//! Also checks that the worker and the modules below it use no Yew, and that the Cluster view
+//! knows no chapter.
 
 use super::Violation;
 use super::paths::{is_within, references};
@@ -25,37 +26,45 @@ const SHARED: &[&str] = &[
     "ringlab_sim::spec",
 ];
 
-/// Each part of the dashboard, and the modules that it must not use.
-const APART: [(&str, &[&str]); 2] = [
-    (
-        "web/src/ui",
-        &[
-            "crate::engine",
-            "crate::hooks",
-            "crate::state",
-            "crate::views",
-        ],
-    ),
-    ("web/src/views/cluster", &["crate::course"]),
+/// The worker and the modules that it can use.
+const WITHOUT_YEW: &[&str] = &[
+    "curriculum",
+    "format",
+    "linked",
+    "route",
+    "setup",
+    "spans",
+    "wire",
+    "worker",
 ];
+
+/// Returns whether the file at `path` in `web/src/` must not use `target`, although no layer forbids it.
+fn is_banned(path: &str, target: &str) -> bool {
+    let module = path.split(['/', '.']).next().unwrap_or_default();
+    if path.contains("/tests") {
+        return false;
+    }
+    (is_within(target, "yew") && WITHOUT_YEW.contains(&module))
+        || (is_within(target, "crate::worker") && module != "worker")
+        || (is_within(target, "crate::curriculum") && path.starts_with("views/cluster"))
+}
 
 pub(super) fn check(repository: &Repository) -> Vec<Violation> {
     let mut violations = Vec::new();
     for file in &repository.files {
-        if !file.path.starts_with("web/src/") || file.path.starts_with("web/src/worker") {
+        let Some(path) = file.path.strip_prefix("web/src/") else {
             continue;
-        }
+        };
         for reference in references(&file.text) {
             let within = |module: &&str| is_within(&reference.path, module);
-            for (part, banned) in APART {
-                if file.path.starts_with(part) && banned.iter().any(within) {
-                    let message = format!("{part} must not use `{}`", reference.path);
-                    violations.push(Violation::new(&file.path, reference.line, message));
-                }
+            if is_banned(path, &reference.path) {
+                let message = format!("this module must not use `{}`", reference.path);
+                violations.push(Violation::new(&file.path, reference.line, message));
             }
-            if ["ringlab_core", "ringlab_plan", "ringlab_sim"]
-                .iter()
-                .any(within)
+            if !path.starts_with("worker")
+                && ["ringlab_core", "ringlab_plan", "ringlab_sim"]
+                    .iter()
+                    .any(within)
                 && !SHARED.iter().any(within)
             {
                 let message = format!("only the worker may use `{}`", reference.path);
@@ -88,9 +97,16 @@ mod tests {
 
     #[test]
     fn cluster_view_may_not_use_the_course() {
-        let text = "use crate::course::address::Chapter;";
+        let text = "use crate::curriculum::address::Chapter;";
         assert!(!allows("web/src/views/cluster/ring.rs", text));
         assert!(allows("web/src/app.rs", text));
+    }
+
+    #[test]
+    fn worker_and_components_stay_apart() {
+        assert!(!allows("web/src/wire/link.rs", "use yew::Html;"));
+        assert!(!allows("web/src/app.rs", "use crate::worker::start;"));
+        assert!(allows("web/src/ui/prose.rs", "use yew::Html;"));
     }
 
     #[test]

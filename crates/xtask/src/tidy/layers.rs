@@ -1,4 +1,5 @@
-//! Checks that the modules of the core, the planner and the simulator depend on each other in one direction.
+//! Checks that the modules of the core, the planner, the simulator and the dashboard depend on each
+//! other in one direction.
 
 use super::Violation;
 use super::paths::{is_within, references};
@@ -51,6 +52,32 @@ const CRATES: &[(&str, &[&str])] = &[
             "campaign::shrink",
             "scenario",
             "compat",
+        ],
+    ),
+    (
+        "web/src/",
+        &[
+            "format",
+            "spans",
+            "setup",
+            "route",
+            "curriculum",
+            "linked",
+            "wire",
+            "worker",
+            "ui",
+            "charts",
+            "engine",
+            "state",
+            "hooks",
+            "request",
+            "picture",
+            "mechanisms",
+            "history",
+            "views",
+            "course",
+            "app",
+            "main",
         ],
     ),
 ];
@@ -137,6 +164,18 @@ mod tests {
             ("ringlab-sim/src/campaign/checker.rs", "use super::run;"),
         ] {
             assert_eq!(violations(file, text), 1, "{file}: {text}");
+        }
+    }
+
+    #[test]
+    fn dashboard_modules_are_layered() {
+        for (file, text, expected) in [
+            ("views/cluster.rs", "use crate::course::card;", 1),
+            ("worker/link.rs", "use crate::ui::dom;", 1),
+            ("worker/link.rs", "use crate::curriculum::judge;", 0),
+        ] {
+            let repository = Repository::from_files([(format!("web/src/{file}"), text)]);
+            assert_eq!(check(&repository).len(), expected, "{file}: {text}");
         }
     }
 
