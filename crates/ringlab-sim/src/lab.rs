@@ -29,6 +29,7 @@
 pub mod protocol;
 pub mod sampling;
 pub mod test_run;
+pub mod words;
 
 mod goal;
 mod run;
@@ -194,13 +195,16 @@ impl Lab {
 
     /// Starts a new timeline with other keys and the current nodes, settings and workload.
     /// Undo returns to the previous timeline.
+    ///
+    /// If a replay has yet to take some of its actions, it starts again with the new keys instead.
     pub fn load(&mut self, keys: KeySource, keyspace: Arc<Keyspace>) {
-        let spec = ClusterSpec {
-            keys,
-            writes: Vec::new(),
-            ..self.engine().full_spec()
-        };
-        if let Some(previous) = self.start_over(spec, keyspace) {
+        let mut link = self.destination();
+        if link.actions.len() <= self.timeline.taken().len() {
+            link = self.without_history();
+        }
+        link.set_keys(&keys);
+        link.spec.writes.clear();
+        if let Some(previous) = self.start_over(link, keyspace) {
             self.keep_for_undo(previous, "Load keys");
             self.apply_queued();
         }
@@ -210,6 +214,15 @@ impl Lab {
     #[must_use]
     pub fn link(&self) -> Link {
         self.timeline.link()
+    }
+
+    /// Like [`link`](Self::link), but during a seek or a replay the link leads to where that will end.
+    #[must_use]
+    pub fn destination(&self) -> Link {
+        match self.goal {
+            Some(Goal::Seek { target, .. }) => self.timeline.link_to(target),
+            _ => self.link(),
+        }
     }
 
     /// Returns what the run has come to so far. Unlike a frame, this consumes no news.
@@ -270,7 +283,7 @@ impl Lab {
                 Err(error) => self.rejections.push(error.into()),
             },
             Control::ClearHistory => {
-                self.start_over(self.engine().full_spec(), self.engine().keyspace().clone());
+                self.start_over(self.without_history(), self.engine().keyspace().clone());
                 self.other = None;
                 self.undone.clear();
             }
@@ -335,14 +348,27 @@ impl Lab {
         }
     }
 
-    /// Starts a timeline from `spec`. Returns the previous one, unless the spec is rejected.
-    fn start_over(&mut self, spec: ClusterSpec, keyspace: Arc<Keyspace>) -> Option<Timeline> {
-        let link = Link {
+    /// Returns a link that starts with the current nodes, settings, written keys and workload.
+    fn without_history(&self) -> Link {
+        Link {
             workload: self.timeline.run.workload(),
-            ..Link::new(spec).with_config(&self.engine().config())
-        };
+            ..Link::new(self.engine().full_spec()).with_config(&self.engine().config())
+        }
+    }
+
+    /// Starts a timeline that replays `link`. Returns the previous one, unless the link's spec is rejected.
+    fn start_over(&mut self, link: Link, keyspace: Arc<Keyspace>) -> Option<Timeline> {
+        let target = link.at;
         match Timeline::new(link, keyspace) {
-            Ok(timeline) => Some(self.replace_timeline(timeline)),
+            Ok(timeline) => {
+                // Replacing the timeline clears the goal, so it must come first.
+                let previous = self.replace_timeline(timeline);
+                self.goal = self
+                    .timeline
+                    .is_in_past()
+                    .then(|| Goal::seek(self.timeline.now(), target));
+                Some(previous)
+            }
             Err(reason) => {
                 self.rejections.push(Rejection::Engine(Refusal {
                     subject: Subject::Situation,

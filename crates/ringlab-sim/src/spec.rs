@@ -84,6 +84,16 @@ impl KeySource {
         }
     }
 
+    /// Returns the source of the dashboard's [twelve words](crate::lab::words). Links name it like a
+    /// user's file, but it is built in.
+    #[must_use]
+    pub fn words() -> Self {
+        Self::Own {
+            label: "the sample words".to_owned(),
+            keys: 12,
+        }
+    }
+
     /// Returns the source of a cluster that starts empty. Links name it like a user's file.
     #[must_use]
     pub fn none() -> Self {

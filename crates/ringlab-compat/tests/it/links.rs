@@ -7,10 +7,10 @@ use ringlab::ring::NodeId;
 use ringlab::store::Parameter;
 use ringlab::time::Instant;
 use ringlab_sim::dataset::loading::Loader;
-use ringlab_sim::dataset::packed::unpack;
-use ringlab_sim::engine::protocol::{ClusterSpec, Condition, KeySource};
-use ringlab_sim::lab::Lab;
+use ringlab_sim::dataset::packed::{pack, unpack};
+use ringlab_sim::engine::protocol::{Answer, ClusterSpec, Condition, KeySource};
 use ringlab_sim::lab::protocol::{Action, Link, Operation, OperationKind, Skew, Watch, Workload};
+use ringlab_sim::lab::{Lab, words};
 
 #[test]
 fn v1_and_v2_links_open_as_the_same_cluster_without_traffic() {
@@ -101,9 +101,27 @@ fn v9_link_brings_its_keys() {
     let link = link.unwrap();
     let keys = unpack(link.keys.as_ref().unwrap()).unwrap();
     assert!(keys.find(b"lychee").is_some());
+    assert_eq!(pack(&keys), pack(&words::keyspace()));
     let mut lab = Lab::open(link, Arc::new(keys)).unwrap();
     let health = lab.frame(&Watch::default()).health;
     assert_eq!((health.keys, health.nodes), (12, 5));
+}
+
+#[test]
+fn a_put_on_a_word_meets_background_writes_only_before_v10() {
+    for (fragment, siblings) in [
+        (include_str!("../../fixtures/link-words/link.txt"), 2),
+        (include_str!("../../fixtures/link-v10/link.txt"), 1),
+    ] {
+        let link = Link::from_fragment(fragment.trim_end()).unwrap();
+        assert_eq!(link.spec.keys, KeySource::words());
+        let mut lab = Lab::open(link, words::keyspace()).unwrap();
+        let answer = lab.frame(&Watch::default()).user_requests.remove(2).answer;
+        assert!(
+            matches!(&answer, Some(Answer::Values(values)) if values.len() == siblings),
+            "{answer:?}"
+        );
+    }
 }
 
 #[test]

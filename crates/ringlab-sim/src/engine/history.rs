@@ -8,6 +8,7 @@ mod observed;
 
 use std::sync::Arc;
 
+use ringlab_core::ring::hash::token;
 use ringlab_core::ring::{NodeId, Replication, Ring};
 use ringlab_core::store::protocol::layout::Placement;
 
@@ -16,6 +17,7 @@ pub(crate) use self::flows::modulo_owners;
 use self::flows::{Change, Counter, Moves};
 use super::Engine;
 use super::contents::Contents;
+use super::loss::only;
 use super::protocol::{
     Cause, ClusterSpec, Condition, HISTORY_MAX, HistoryEntry, Member, NAMED_KEYS_MAX,
 };
@@ -80,7 +82,7 @@ impl History {
         let is_takeover = self.changes_begun == engine.changes_begun;
         self.changes_begun = engine.changes_begun;
         let blocked = self.last_change().filter(|_| is_takeover);
-        let lost = blocked.map(|index| self.entries[index].lost.clone());
+        let replaced = blocked.map(|index| self.entries[index].clone());
         let mut actions = match blocked.map(|index| self.retract(index)) {
             Some(Cause::Actions(actions)) => actions,
             _ => Vec::new(),
@@ -92,7 +94,13 @@ impl History {
             .unwrap_or(Cause::Actions(actions));
         let entry = self.push(cause, before, engine);
         entry.copies = Some(report.to_copy.keys);
-        entry.lost.extend(lost.unwrap_or_default());
+        if let Some(replaced) = replaced {
+            entry.lost.extend(&replaced.lost);
+            entry
+                .held
+                .lost_names
+                .extend_from_slice(&replaced.held.lost_names);
+        }
     }
 
     /// Records a rebuild. An undo takes its change out of the history.
@@ -217,7 +225,15 @@ impl History {
             ..HistoryEntry::following(previous, cause, change, moves)
         };
         if total <= NAMED_KEYS_MAX {
-            entry.held.named = change.named(&mut engine.keys_by_stride(1).map(|(key, _)| key));
+            let held = &mut entry.held;
+            held.names = engine
+                .keys_by_stride(1)
+                .map(|(key, _)| key.to_vec())
+                .collect();
+            held.named = change.named(&held.names);
+            held.lost_names = engine.lost_names();
+            held.lost_names
+                .retain(|key| old_contents.load(only(token(key))).keys > 0);
         }
         if self.entries.len() > HISTORY_MAX {
             self.entries.remove(0);

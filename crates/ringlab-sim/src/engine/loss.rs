@@ -5,12 +5,14 @@ use std::collections::BTreeMap;
 use ringlab_core::keyspace::Load;
 use ringlab_core::ring::hash::Token;
 use ringlab_core::ring::{NodeId, NodeSpec, TokenRange};
+use ringlab_core::sorted;
 use ringlab_core::store::model::pair::Key;
 use ringlab_core::store::model::version::{Dot, Siblings};
 use ringlab_core::store::storage::RangeSet;
 
 use super::Engine;
 use super::contents::{Contents, Written};
+use super::protocol::NAMED_KEYS_MAX;
 use super::records::Records;
 use crate::world::cluster::Node;
 
@@ -83,8 +85,8 @@ impl Engine {
         Some(loss.is_accepted)
     }
 
-    /// Iterates over the token of every `stride`th key that is lost, unless the loss was accepted.
-    pub(crate) fn lost_by_stride(&self, stride: usize) -> impl Iterator<Item = Token> {
+    /// Iterates over every `stride`th key that is lost, with its token, unless the loss was accepted.
+    pub(crate) fn lost_by_stride(&self, stride: usize) -> impl Iterator<Item = (&[u8], Token)> {
         let (contents, keyspace) = (&self.contents, self.contents.keyspace());
         let losses = || contents.losses.0.iter().filter(|loss| !loss.is_accepted);
         let ranges: RangeSet = losses().flat_map(|loss| loss.rows.ranges()).collect();
@@ -102,7 +104,19 @@ impl Engine {
             .map(|row| (keyspace.key(row), keyspace.token(row)))
             .chain(added)
             .step_by(stride)
-            .filter_map(|(key, token)| (!contents.is_written(key)).then_some(token))
+            .filter(|(key, _)| !contents.is_written(key))
+    }
+
+    /// Returns the lost keys, or none if they or the remaining keys are too many to name.
+    pub(crate) fn lost_names(&self) -> Vec<Vec<u8>> {
+        if self.contents.total().keys.max(self.unaccepted_loss().0) > NAMED_KEYS_MAX {
+            return Vec::new();
+        }
+        let mut keys = Vec::from_iter(self.lost_by_stride(1).map(|(key, _)| key.to_vec()));
+        // A key can be lost, put again and lost again.
+        sorted::sort(&mut keys);
+        keys.dedup();
+        keys
     }
 
     /// Returns whether the preloaded key at `token` has no copy left.
@@ -292,7 +306,7 @@ fn lacks_write(record: &Siblings, acknowledged: &Siblings) -> bool {
     })
 }
 
-const fn only(token: Token) -> TokenRange {
+pub(super) const fn only(token: Token) -> TokenRange {
     TokenRange {
         after: Token(token.0.wrapping_sub(1)),
         to: token,

@@ -20,8 +20,8 @@ pub use self::command::{
 };
 pub use self::fault::{Condition, Fault};
 pub use self::history::{
-    Cause, Flow, HISTORY_MAX, HistoryEntry, HistoryUpdate, Holdings, Impact, KeyMove, Member,
-    NAMED_KEYS_MAX, Redistribution, fair_shares, pair_replicas,
+    Cause, Flow, HISTORY_MAX, HistoryEntry, HistoryUpdate, Holdings, Impact, KEYS_PER_NODE_MIN,
+    KeyMove, Member, NAMED_KEYS_MAX, Redistribution, fair_shares, pair_replicas,
 };
 pub use self::inspection::{Inspection, KEYS_SHOWN_MAX, KeyLoad, TOKENS_SHOWN_MAX};
 pub use self::settings::{CurrentSetting, CurrentSettings};

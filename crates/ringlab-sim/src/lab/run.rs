@@ -44,7 +44,7 @@ use self::traffic::Traffic;
 use self::users::Users;
 use super::protocol::{
     Action, ActionKind, FailedRequest, Fate, HELD_DELAY_SECONDS, LabError, Marker, Ping, Skew,
-    Workload, WrongRead,
+    TimedAction, Workload, WrongRead,
 };
 use crate::engine::protocol::{Command, CommandError, Fault, Refusal, Request, Subject};
 use crate::engine::{Before, COORDINATOR, Engine, History};
@@ -208,7 +208,8 @@ impl Run {
     }
 
     /// Takes an action that has passed [`Action::check`].
-    pub(super) fn apply(&mut self, action: &Action) -> Result<(), Rejection> {
+    pub(super) fn apply(&mut self, timed: &TimedAction) -> Result<(), Rejection> {
+        let action = &timed.action;
         let (label, kind) = describe(action, &self.engine);
         let before = match action {
             Action::Command(command) => Before::command(command, &self.engine),
@@ -216,6 +217,9 @@ impl Run {
         };
         let result = self.dispatch(action);
         if result.is_ok() {
+            if let Some(key) = action.requested_key().filter(|_| timed.reserves_key) {
+                self.traffic.reserve(key);
+            }
             self.history.record_change(&before, &self.engine);
             self.last_label = Some(label.clone());
             (self.last_action, self.recent_writes) = (Some(action.kind()), 0);

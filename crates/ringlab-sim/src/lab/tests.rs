@@ -16,6 +16,7 @@ mod test_run;
 mod timeline;
 mod touches;
 mod undo;
+mod user_keys;
 
 use ringlab_core::keyspace::KeyspaceBuilder;
 use ringlab_core::ring::NodeId;

@@ -99,6 +99,16 @@ impl Timeline {
         }
     }
 
+    /// Returns a link that replays the branch up to `at`, which may be in the future.
+    pub(super) fn link_to(&self, at: Instant) -> Link {
+        let actions = self.branch.actions().iter().take_while(|it| it.at <= at);
+        Link {
+            actions: actions.map(|action| TimedAction::clone(action)).collect(),
+            at: at.min(TIME_MAX),
+            ..self.start.clone()
+        }
+    }
+
     /// Takes an action and records it, on a new branch if the current one continues past now.
     pub(super) fn act(&mut self, mut action: Action) -> Result<(), Rejection> {
         action.check()?;
@@ -107,7 +117,15 @@ impl Timeline {
         }
         self.branch.check_room(self.applied, &action)?;
         let (label, _) = describe(&action, &self.run.engine);
-        let result = self.run.apply(&action);
+        let keyspace = self.run.engine.keyspace();
+        let timed = TimedAction {
+            at: self.now(),
+            reserves_key: action
+                .requested_key()
+                .is_some_and(|key| keyspace.find(key).is_some()),
+            action,
+        };
+        let result = self.run.apply(&timed);
         if result.as_ref().is_err_and(Rejection::had_no_effect) {
             return result;
         }
@@ -115,7 +133,7 @@ impl Timeline {
             self.last_id += 1;
             self.enter(self.branch.fork(self.last_id, label, &self.position()));
         }
-        self.branch.push(TimedAction::new(self.now(), action));
+        self.branch.push(timed);
         self.applied += 1;
         self.branch.extend_to(&self.run, self.applied);
         result
@@ -194,7 +212,7 @@ impl Timeline {
             }
             if let Some(due) = due {
                 // A rejection was reported when the action was first taken.
-                let _ = self.run.apply(&due.action);
+                let _ = self.run.apply(&due);
                 self.applied += 1;
             } else {
                 self.run_slice(until, &is_done);

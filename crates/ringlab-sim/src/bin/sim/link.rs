@@ -10,8 +10,8 @@ use ringlab_core::time::Instant;
 use ringlab_sim::dataset::keyfile::KeyFile;
 use ringlab_sim::dataset::loading::{Loader, SAMPLE};
 use ringlab_sim::dataset::packed::unpack;
-use ringlab_sim::lab::Lab;
 use ringlab_sim::lab::protocol::{FILE_EXTENSION, Link, Watch, format_digest};
+use ringlab_sim::lab::{Lab, words};
 use ringlab_sim::spec::KeySource;
 
 const SMALL_SAMPLE: &[u8] = include_bytes!("../../../data/npm-downloads-5k.csv");
@@ -65,6 +65,7 @@ fn load_keys(source: &KeySource, key_file: Option<&str>) -> io::Result<Arc<Keysp
     match (source, key_file) {
         (KeySource::Sample, None) => read_keys("sample.csv", SAMPLE),
         (_, None) if *source == KeySource::small_sample() => read_keys("sample.csv", SMALL_SAMPLE),
+        (_, None) if *source == KeySource::words() => Ok(words::keyspace()),
         (_, None) if *source == KeySource::none() => Ok(Arc::new(KeyspaceBuilder::new(0).finish())),
         (KeySource::Generated(dataset), None) => Ok(Loader::generate(*dataset)
             .map_err(Error::other)?

@@ -37,6 +37,7 @@ impl HistoryEntry {
             other_copies: other_copies(change, &ring, &held),
             running_totals: previous.map_or([0; 2], |entry| entry.running_totals),
             is_estimate: false,
+            ring_peaks: None,
             ring,
             modulo,
             held: Holdings {
@@ -45,9 +46,12 @@ impl HistoryEntry {
                 modulo: held_by_modulo,
                 running_totals: previous.map_or([0; 2], |entry| entry.held.running_totals),
                 spreads_over_zones: change.replication[1].spread == Spread::Zones,
-                named: Vec::new(),
+                ..Holdings::default()
             },
         };
+        if matches!(entry.cause, Cause::VirtualNodes(_)) && entry.has_few_keys() {
+            entry.ring_peaks = Some([0, 1].map(|side| ring_peak(change, side)));
+        }
         if previous.is_some_and(|previous| entry.has_other_members(previous)) {
             entry.running_totals[0] += entry.ring.moved();
             entry.running_totals[1] += entry.modulo.moved();
@@ -69,6 +73,25 @@ impl HistoryEntry {
             copies: [still(&self.held.ring), still(&self.held.modulo)],
         }
     }
+}
+
+/// Returns the largest part of the ring that a node stores, as a multiple of its fair share. O(points).
+fn ring_peak(change: Change<'_>, side: usize) -> f64 {
+    let (ring, members) = (change.rings[side], change.members[side]);
+    let mut shares = vec![0.0; members.len()];
+    for (range, _) in ring.ranges() {
+        let replicas = ring.preference_list(range.to, change.replication[side]);
+        for index in replicas.iter().filter_map(|&node| index_of(members, node)) {
+            shares[index] += range.share() / replicas.len() as f64;
+        }
+    }
+    let storing = members
+        .iter()
+        .zip(shares)
+        .filter(|(member, _)| member.fair_held > 0.0);
+    storing
+        .map(|(member, share)| share / member.fair_held)
+        .fold(1.0, f64::max)
 }
 
 /// Adds up the growth of the nodes' fair shares, in copies.

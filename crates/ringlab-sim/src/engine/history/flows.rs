@@ -118,14 +118,14 @@ impl Change<'_> {
     }
 
     /// Lists the copies of `keys` that a node receives.
-    pub(super) fn named(&self, keys: &mut dyn Iterator<Item = &[u8]>) -> Vec<KeyMove> {
+    pub(super) fn named(&self, keys: &[Vec<u8>]) -> Vec<KeyMove> {
         let mut moves = Vec::new();
         for key in keys {
             let (old, new) = (self.replicas(0, token(key)), self.replicas(1, token(key)));
             for [from, to] in pair_replicas(&old, &new) {
                 if let Some(to) = to.filter(|_| from != to) {
                     moves.push(KeyMove {
-                        key: key.to_vec(),
+                        key: key.clone(),
                         from,
                         to,
                     });

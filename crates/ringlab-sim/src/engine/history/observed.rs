@@ -57,7 +57,8 @@ impl HistoryEntry {
         let mut entry = Self::following(previous, cause, change, counter.finish());
         entry.is_estimate = tokens.len() as u64 != total;
         if total <= NAMED_KEYS_MAX && keys.len() as u64 == total {
-            entry.held.named = change.named(&mut keys.iter().map(Vec::as_slice));
+            entry.held.named = change.named(keys);
+            entry.held.names = keys.to_vec();
         }
         entry
     }

@@ -12,6 +12,8 @@ use super::UndoAction;
 pub const HISTORY_MAX: usize = 100;
 /// The most keys for which a history records each move by name.
 pub const NAMED_KEYS_MAX: u64 = 24;
+/// With fewer keys than this for each node, chance affects the balance more than the ring does.
+pub const KEYS_PER_NODE_MIN: u64 = 30;
 
 /// A layout, and the change that led to it. The figures count every key that existed at the time.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -55,6 +57,10 @@ pub struct HistoryEntry {
     /// The same change, counting every copy of a key.
     #[serde(default)]
     pub held: Holdings,
+    /// The largest part of the ring that a node stores, as a multiple of its fair share, before and after.
+    /// It is measured only when the virtual nodes change and there are [few keys](Self::has_few_keys).
+    #[serde(default)]
+    pub ring_peaks: Option<[f64; 2]>,
 }
 
 /// What a change does to all the copies that the nodes hold.
@@ -73,6 +79,12 @@ pub struct Holdings {
     pub spreads_over_zones: bool,
     /// Each copy that a node receives, unless there are more than [`NAMED_KEYS_MAX`] keys.
     pub named: Vec<KeyMove>,
+    /// Every stored key, under the same limit.
+    #[serde(default)]
+    pub names: Vec<Vec<u8>>,
+    /// The keys that the event destroyed, under the same limit.
+    #[serde(default)]
+    pub lost_names: Vec<Vec<u8>>,
 }
 
 /// A copy that a node receives in a change.
@@ -227,6 +239,13 @@ impl HistoryEntry {
     #[must_use]
     pub fn total(&self) -> u64 {
         self.ring.after.iter().sum()
+    }
+
+    /// Returns whether the keys are too few to show how even the ring is.
+    #[must_use]
+    pub fn has_few_keys(&self) -> bool {
+        let storing = self.members.iter().filter(|member| member.fair > 0.0);
+        self.total() < KEYS_PER_NODE_MIN * storing.count() as u64
     }
 
     /// Returns whether the entry is a failure or a recovery, and so has the previous one's layout.

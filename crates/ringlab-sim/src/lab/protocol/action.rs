@@ -77,12 +77,16 @@ pub struct TimedAction {
     pub at: Instant,
     /// The action.
     pub action: Action,
+    /// Whether this request ends the background writes to its key. A lab sets it on each request for a
+    /// loaded key. Links before version 10 lack it, and so replay with those writes.
+    #[serde(default)]
+    pub(crate) reserves_key: bool,
 }
 
 /// Background requests for the loaded keys.
 ///
 /// A write reads its key and stores the same value as a new version, so traffic never changes what
-/// the keys contain.
+/// the keys contain. Once a user has sent a request for a key, the traffic only reads that key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Workload {
@@ -231,6 +235,16 @@ impl Action {
         }
     }
 
+    /// Returns the key of a user's request.
+    pub(crate) fn requested_key(&self) -> Option<&[u8]> {
+        match self {
+            Self::Command(Command::Request(_, request)) | Self::Hold(_, request) => {
+                Some(request.key())
+            }
+            _ => None,
+        }
+    }
+
     /// Returns whether the action holds a request, or decides about its messages.
     pub(crate) const fn is_about_messages(&self) -> bool {
         matches!(self, Self::Hold(..) | Self::Decide(..) | Self::Release)
@@ -286,6 +300,7 @@ impl TimedAction {
         Self {
             at,
             action: action.into(),
+            reserves_key: false,
         }
     }
 }

@@ -2,11 +2,13 @@
 //! Version 4 adds the actions of an application's test, version 5 the settings that a spec cannot hold,
 //! version 6 counters, watches and the options of an ordered listing, version 7 touches, and version 8 held messages.
 //! Version 9 is followed by a dot and the user's [packed](crate::dataset::packed) keys.
+//! Version 10 adds requests that end the background writes to their key, and may have packed keys too.
 //! A link has the lowest version that can hold its run.
 //!
 //! The JSON names the fields and variants of [`Link`] and its parts, so renaming one breaks links.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
@@ -40,6 +42,7 @@ const COUNTERS_PREFIX: &str = "v6.";
 const TOUCH_PREFIX: &str = "v7.";
 const HOLD_PREFIX: &str = "v8.";
 const KEYS_PREFIX: &str = "v9.";
+const RESERVE_PREFIX: &str = "v10.";
 const COMPRESSION_LEVEL: u8 = 6;
 
 /// Settings under which hints, repairs and flushes all happen within minutes of light traffic.
@@ -85,7 +88,7 @@ pub enum LinkError {
     #[error("the link exceeds the limit of {FRAGMENT_BYTES_MAX} bytes ({} MiB uncompressed): share a run with fewer actions or smaller values", JSON_BYTES_MAX >> 20)]
     TooLong,
     /// The format version is unsupported.
-    #[error("unsupported link version {0:?}; expected v1 to v9")]
+    #[error("unsupported link version {0:?}; expected v1 to v10")]
     Version(String),
     /// The link is truncated or corrupt.
     #[error("part of the link is missing or changed: copy the whole link again")]
@@ -180,6 +183,16 @@ impl Link {
         self
     }
 
+    /// Makes the link name other keys, at time zero and in each cluster that an action opens.
+    pub fn set_keys(&mut self, keys: &KeySource) {
+        self.spec.keys = keys.clone();
+        for timed in &mut self.actions {
+            if let Action::Command(Command::Open(spec)) = &mut timed.action {
+                Arc::make_mut(spec).keys = keys.clone();
+            }
+        }
+    }
+
     /// Returns all settings at time zero.
     pub(crate) fn config(&self) -> Result<Config, LinkError> {
         let settings = self.spec.settings.store().map_err(SpecError::Setting)?;
@@ -256,7 +269,9 @@ impl Link {
 
     fn prefix(&self) -> &'static str {
         let has = |is_kind: fn(&Action) -> bool| self.actions.iter().any(|at| is_kind(&at.action));
-        if self.keys.is_some() {
+        if self.actions.iter().any(|timed| timed.reserves_key) {
+            RESERVE_PREFIX
+        } else if self.keys.is_some() {
             KEYS_PREFIX
         } else if has(Action::is_about_messages) {
             HOLD_PREFIX
@@ -286,15 +301,20 @@ impl Link {
             TOUCH_PREFIX,
             HOLD_PREFIX,
             KEYS_PREFIX,
+            RESERVE_PREFIX,
         ]
         .into_iter();
         let Some(packed) = prefixes.find_map(|prefix| text.strip_prefix(prefix)) else {
             return Ok(Self::new(ClusterSpec::from_fragment(text)?));
         };
         let (packed, keys) = match packed.split_once('.') {
-            _ if !text.starts_with(KEYS_PREFIX) => (packed, None),
-            Some((run, keys)) => (run, Some(keys)),
-            None => return Err(LinkError::Broken),
+            Some((run, keys))
+                if text.starts_with(KEYS_PREFIX) || text.starts_with(RESERVE_PREFIX) =>
+            {
+                (run, Some(keys))
+            }
+            None if text.starts_with(KEYS_PREFIX) => return Err(LinkError::Broken),
+            _ => (packed, None),
         };
         let packed = URL_SAFE_NO_PAD
             .decode(packed)
@@ -335,7 +355,7 @@ impl Link {
         )?;
         check_range("the time in microseconds", self.at.0, 0, TIME_MAX.0)?;
         let mut previous = Instant::ZERO;
-        for (number, TimedAction { at, action }) in (1..).zip(&self.actions) {
+        for (number, TimedAction { at, action, .. }) in (1..).zip(&self.actions) {
             let invalid = |reason| LinkError::Action { number, reason };
             if matches!(
                 action,

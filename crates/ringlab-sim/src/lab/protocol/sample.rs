@@ -18,6 +18,9 @@ pub struct KeySample {
     /// The tokens of the keys whose loss has not been accepted, sampled at the same rate as `keys`.
     #[serde(default)]
     pub lost: Vec<Token>,
+    /// The lost keys themselves, if both they and the remaining keys are few enough to be named.
+    #[serde(default)]
+    pub lost_names: Vec<Vec<u8>>,
 }
 
 /// A key, and what the last membership change does to it.
@@ -69,6 +72,12 @@ pub struct KeyState {
     pub is_pending: bool,
     /// Whether too few of its replicas can be reached for a read or for a write.
     pub lacks_quorum: bool,
+    /// Whether too few can be reached for a read.
+    #[serde(default)]
+    pub lacks_read_quorum: bool,
+    /// Whether too few can be reached for a write.
+    #[serde(default)]
+    pub lacks_write_quorum: bool,
     /// Whether its [former](SampledKey::former) replicas still serve it.
     #[serde(default)]
     pub is_on_former: bool,

@@ -3,7 +3,7 @@
 //! Requests need no timeout of their own, because faults spare the coordinator and its link to the
 //! clients, and the coordinator answers by its deadline.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -33,6 +33,9 @@ pub(super) struct Traffic {
     next_at: Instant,
     next_number: u64,
     pending: BTreeMap<u64, Pending>,
+    /// The keys that users have asked for. A rewrite would outdate a user's causal context, and so turn
+    /// their next put into a sibling.
+    reserved: BTreeSet<Key>,
 }
 
 #[derive(Clone, Debug)]
@@ -53,6 +56,7 @@ impl Traffic {
             next_at: Instant::ZERO,
             next_number: FIRST_NUMBER,
             pending: BTreeMap::new(),
+            reserved: BTreeSet::new(),
         };
         traffic.schedule();
         traffic
@@ -65,6 +69,11 @@ impl Traffic {
     pub(super) fn set_workload(&mut self, workload: Workload, now: Instant) {
         (self.workload, self.since, self.sent) = (workload, now, 0);
         self.schedule();
+    }
+
+    /// Turns all further writes of `key` into reads, including those that are still at their own read.
+    pub(super) fn reserve(&mut self, key: &[u8]) {
+        self.reserved.extend(Key::new(key));
     }
 
     /// Returns when [`Self::send_next`] is due.
@@ -107,7 +116,10 @@ impl Traffic {
         outcome: Outcome,
         cluster: &mut Cluster,
     ) -> Option<(RequestSample, Duration)> {
-        let request = self.pending.remove(&id.number)?;
+        let mut request = self.pending.remove(&id.number)?;
+        if id.leg == 0 && self.reserved.contains(&request.key) {
+            request.is_write = false;
+        }
         if let Outcome::Values(answer) = &outcome
             && request.is_write
             && let Some(put) = rewrite(&request.key, answer)

@@ -2,6 +2,8 @@
 
 use std::sync::Arc;
 
+use ringlab_core::ring::hash::token;
+
 use super::{ownership, sample};
 use crate::engine::protocol::{HistoryEntry, HistoryUpdate};
 use crate::lab::protocol::PastChange;
@@ -33,7 +35,10 @@ impl SentHistory {
         let rings = (Some(&before), &after);
         let mut sample = sample::primaries(&run.engine, rings);
         sample.total_keys = entry.total();
-        sample.lost.clear();
+        sample.lost_names.clone_from(&entry.held.lost_names);
+        sample.lost = sample.lost_names.iter().map(|key| token(key)).collect();
+        // A lost key may have been put again since.
+        sample.keys.retain(|key| !sample.lost.contains(&key.token));
         for key in &mut sample.keys {
             key.replicas = after.preference_list(key.token, new).to_vec();
             key.set_former(&before.preference_list(key.token, old));

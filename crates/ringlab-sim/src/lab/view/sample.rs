@@ -42,8 +42,9 @@ impl SampleCache {
             if followed.is_some_and(|followed| followed.key == key.key) {
                 *state = self::state(engine, key);
             }
-            state.lacks_quorum = health.no_read_quorum.contains(key.token)
-                || health.no_write_quorum.contains(key.token);
+            state.lacks_read_quorum = health.no_read_quorum.contains(key.token);
+            state.lacks_write_quorum = health.no_write_quorum.contains(key.token);
+            state.lacks_quorum = state.lacks_read_quorum || state.lacks_write_quorum;
         }
         (is_new.then(|| sample.clone()), self.states.clone())
     }
@@ -75,7 +76,7 @@ pub(super) fn primaries(engine: &Engine, (before, after): (Option<&Ring>, &Ring)
         engine.keys_by_stride(stride).filter_map(locate).unzip();
     // The coordinator owns no keys, so its id makes the lost ones a stratum of their own.
     let lost = engine.lost_by_stride(stride);
-    candidates.extend(lost.map(|token| SampledKey::new(token, COORDINATOR, COORDINATOR)));
+    candidates.extend(lost.map(|(_, token)| SampledKey::new(token, COORDINATOR, COORDINATOR)));
     let modulo = before
         .map(|before| modulo_owners(before, after))
         .filter(|[old, new]| old != new);
@@ -91,6 +92,7 @@ pub(super) fn primaries(engine: &Engine, (before, after): (Option<&Ring>, &Ring)
         keys: keys.collect(),
         modulo,
         lost: lost.iter().map(|&index| candidates[index].token).collect(),
+        lost_names: engine.lost_names(),
     }
 }
 
@@ -128,8 +130,8 @@ fn state(engine: &Engine, sampled: &SampledKey) -> KeyState {
     let is_copied = gaining > 0 && received == gaining;
     KeyState {
         is_pending: serving.first() != Some(&sampled.to) && !is_copied,
-        lacks_quorum: false,
         is_on_former: *serving == *sampled.former,
         missing,
+        ..KeyState::default()
     }
 }
