@@ -230,6 +230,13 @@ impl EngineHandle {
         self.schedule_frame();
     }
 
+    /// Stops the clock, and then sends `control`. The caller also pauses the view, but that reaches this
+    /// handle only after a render, and a poll in between would run past the time that `control` leads to.
+    pub(crate) fn send_paused(&self, control: Control) {
+        self.0.borrow_mut().poller.pause();
+        self.send(control);
+    }
+
     /// Says whether the page shows something that moves all the time, and so needs every frame.
     pub(crate) fn set_animated(&self, is_animated: bool) {
         self.0.borrow_mut().poller.set_animated(is_animated);

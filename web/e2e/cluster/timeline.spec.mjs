@@ -44,6 +44,22 @@ test('typing and dragging are not disturbed while time runs', { tag: '@long' }, 
   await expect(cluster.summary).toContainText('All 8 nodes are up.');
 });
 
+test(
+  'the Time slider stays in place and stops the clock, also when the machine falls behind',
+  { tag: '@long' },
+  async ({ cluster, page }) => {
+    await cluster.open({ rate: 5_000 });
+    const slider = cluster.role('slider', 'Time');
+    const { x, width } = await slider.boundingBox();
+    await cluster.choose('Speed', '60×');
+    await cluster.click('Play');
+    await expect(page.locator('.speed-reached')).toBeVisible();
+    expect(await slider.boundingBox()).toMatchObject({ x, width });
+    await slider.press('Home');
+    await expect(cluster.clock).toHaveText('0.000 s');
+  },
+);
+
 test('a long replay can be cancelled', { tag: '@long' }, async ({ cluster }) => {
   const opened = cluster.open({ rate: 5_000, seconds: 3_000 });
   await cluster.click('Cancel', cluster.timeline);

@@ -110,7 +110,7 @@ fn handle_cluster_key(key: &str, engine: &EngineHandle, view: &Handle) -> bool {
         "p" => view.dispatch(Action::Pause(!view.playback.paused)),
         "." => {
             view.dispatch(Action::Pause(true));
-            engine.send(Control::Step);
+            engine.send_paused(Control::Step);
         }
         "a" => engine.send(Command::Add(vec![NewNode::default()])),
         "f" => engine.send(Command::Settle),

@@ -63,6 +63,13 @@ impl Poller {
         self.is_dirty = true;
     }
 
+    pub(super) fn pause(&mut self) {
+        self.set_playback(Playback {
+            paused: true,
+            ..self.playback
+        });
+    }
+
     /// Schedules a poll because the cluster changed outside one.
     pub(super) fn invalidate(&mut self) {
         self.is_dirty = true;

@@ -23,10 +23,10 @@ const LONG_REPLAY: Duration = Duration::from_secs(30);
 
 /// Returns a callback that pauses and moves to a time.
 pub(super) fn seek(engine: &EngineHandle, dispatch: &Dispatch) -> Callback<Instant> {
-    let dispatch = dispatch.clone();
-    engine.callback(move |time| {
+    let (engine, dispatch) = (engine.clone(), dispatch.clone());
+    Callback::from(move |time| {
         dispatch.dispatch(Action::Pause(true));
-        Control::Seek(time)
+        engine.send_paused(Control::Seek(time));
     })
 }
 
@@ -62,10 +62,10 @@ fn Transport(props: &PanelProps) -> Html {
     let (engine, dispatch) = (use_engine(), use_dispatch());
     let playback = props.view.playback;
     let pause = action(&dispatch, Action::Pause(true));
-    let step = engine.callback(move |_| {
+    let step = move |_| {
         pause.emit(());
-        Control::Step
-    });
+        engine.send_paused(Control::Step);
+    };
     html! {
         <>
             { play_button(playback.paused, &dispatch) }
