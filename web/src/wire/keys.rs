@@ -15,7 +15,9 @@ pub(crate) fn own_keys(source: &KeySource) -> Option<(&str, u64)> {
         KeySource::Own {
             label,
             keys: keys @ 1..,
-        } if *source != KeySource::small_sample() => Some((label, *keys)),
+        } if ![KeySource::small_sample(), KeySource::words()].contains(source) => {
+            Some((label, *keys))
+        }
         _ => None,
     }
 }

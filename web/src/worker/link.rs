@@ -6,8 +6,8 @@ use std::sync::{Arc, Weak};
 
 use ringlab_core::keyspace::Keyspace;
 use ringlab_sim::dataset::packed::{pack, unpack};
-use ringlab_sim::engine::protocol::{Command, KeySource};
-use ringlab_sim::lab::protocol::{Action, FILE_BYTES_MAX, FILE_EXTENSION, Link, LinkError};
+use ringlab_sim::engine::protocol::KeySource;
+use ringlab_sim::lab::protocol::{FILE_BYTES_MAX, FILE_EXTENSION, Link, LinkError};
 use ringlab_sim::spec::Write;
 use wasm_bindgen_futures::{JsFuture, spawn_local};
 use web_sys::File;
@@ -89,7 +89,7 @@ impl Service for Links {
                 }
             }
             LinkRequest::Encode { view, paused } => {
-                if let Some(fragment) = run(view, paused, false) {
+                if let Some(fragment) = run(view, paused, worker.has_linked_keys()) {
                     self.keep_keys(worker);
                     Self::reply(&LinkReply::Encoded(fragment));
                 }
@@ -157,7 +157,9 @@ fn open(worker: &Rc<WorkerState>, mut link: Link, plan: Option<SharedPlan>) {
         plan: plan.map(Box::new),
     });
     if let Some(keys) = link.keys.take().as_deref().and_then(unpack) {
-        worker.cache_keys(link.spec.keys.clone(), Arc::new(keys));
+        let keys = Arc::new(keys);
+        worker.linked_keys.replace(Arc::downgrade(&keys));
+        worker.cache_keys(link.spec.keys.clone(), keys);
     }
     let missing = match link.spec.keys.clone() {
         small if small == KeySource::small_sample() => None,
@@ -192,24 +194,15 @@ impl MissingKeys {
             keys: link.spec.keys.clone(),
             writes: std::mem::take(&mut link.spec.writes),
         };
-        set_keys(link, &KeySource::Sample);
+        link.set_keys(&KeySource::Sample);
         missing
     }
 
     /// Puts the keys back, keeping whatever the user has done meanwhile.
     pub(super) fn restore(&self, link: &mut Link) {
-        set_keys(link, &self.keys);
+        link.set_keys(&self.keys);
         if link.spec.writes.is_empty() {
             link.spec.writes.clone_from(&self.writes);
-        }
-    }
-}
-
-fn set_keys(link: &mut Link, keys: &KeySource) {
-    link.spec.keys = keys.clone();
-    for timed in &mut link.actions {
-        if let Action::Command(Command::Open(spec)) = &mut timed.action {
-            Arc::make_mut(spec).keys = keys.clone();
         }
     }
 }

@@ -5,9 +5,10 @@ use std::rc::Rc;
 
 use js_sys::{Reflect, Uint8Array};
 use ringlab_sim::dataset::keyfile::{FILE_BYTES_MAX, KeyFile};
-use ringlab_sim::dataset::loading::{Loaded, Loader, Loading};
+use ringlab_sim::dataset::loading::{ImportReport, Loaded, Loader, Loading};
 use ringlab_sim::dataset::reader::{Options, ReadError, Reader};
 use ringlab_sim::engine::protocol::KeySource;
+use ringlab_sim::lab::words;
 use wasm_bindgen::{JsCast, JsValue};
 use wasm_bindgen_futures::{JsFuture, spawn_local};
 use web_sys::{File, ReadableStream, ReadableStreamDefaultReader};
@@ -117,6 +118,7 @@ pub(super) fn load_source(worker: &Rc<WorkerState>, source: KeySource, purpose: 
         let loaded = match &source {
             KeySource::Sample => task.fetch().await,
             small if *small == KeySource::small_sample() => task.fetch().await,
+            builtin if *builtin == KeySource::words() => Ok(loaded_words()),
             KeySource::Generated(dataset) => match Loader::generate(*dataset) {
                 Ok(loader) => task.run(loader).await,
                 Err(error) => Err(LoadError::Failed(error.to_string())),
@@ -133,6 +135,15 @@ pub(super) fn load_source(worker: &Rc<WorkerState>, source: KeySource, purpose: 
         }
         task.finish(loaded, &purpose, |_| source);
     });
+}
+
+fn loaded_words() -> Loaded {
+    let keyspace = words::keyspace();
+    let report = ImportReport {
+        total: keyspace.total(),
+        ..ImportReport::default()
+    };
+    Loaded { keyspace, report }
 }
 
 fn key_file(label: &str, size: Option<u64>, options: Options) -> KeyFile {

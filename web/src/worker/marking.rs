@@ -10,8 +10,8 @@ use ringlab_core::keyspace::{Keyspace, KeyspaceBuilder};
 use ringlab_core::time::Instant;
 use ringlab_sim::dataset::loading::Loader;
 use ringlab_sim::engine::protocol::KeySource;
-use ringlab_sim::lab::Lab;
 use ringlab_sim::lab::protocol::{Link, TimedAction};
+use ringlab_sim::lab::{Lab, words};
 use wasm_bindgen_futures::spawn_local;
 use web_sys::File;
 
@@ -195,6 +195,7 @@ pub(super) fn keys_of(run: &Link) -> Arc<Keyspace> {
                 .finish()
                 .keyspace
         }
+        _ if run.spec.keys == KeySource::words() => words::keyspace(),
         _ => Arc::new(KeyspaceBuilder::new(0).finish()),
     }
 }

@@ -2,12 +2,12 @@
 
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 
 use ringlab_core::keyspace::{Keyspace, KeyspaceBuilder};
 use ringlab_sim::engine::protocol::{ClusterSpec, KeySource};
-use ringlab_sim::lab::Lab;
 use ringlab_sim::lab::protocol::{Link, Poll};
+use ringlab_sim::lab::{Lab, words};
 use wasm_bindgen_futures::spawn_local;
 use web_sys::File;
 
@@ -36,6 +36,8 @@ pub(super) struct WorkerState {
     generation: Cell<u32>,
     missing: RefCell<Option<MissingKeys>>,
     loaded: RefCell<Option<(KeySource, Arc<Keyspace>)>>,
+    /// The keys that came in a link. They stay in the address bar, so that a bookmark has them too.
+    pub(super) linked_keys: RefCell<Weak<Keyspace>>,
     /// The user's latest key file, kept so that it can be read again with other options.
     pub(super) last_file: RefCell<Option<(File, Reading)>>,
     // Incremented whenever a load starts or stops. A load whose id is older stops itself.
@@ -108,6 +110,12 @@ impl WorkerState {
         lab.as_ref().map(|lab| Arc::clone(lab.engine().keyspace()))
     }
 
+    /// Returns whether the current keys came in a link.
+    pub(super) fn has_linked_keys(&self) -> bool {
+        self.keys()
+            .is_some_and(|keys| Arc::as_ptr(&keys) == self.linked_keys.borrow().as_ptr())
+    }
+
     /// Returns the spec of the current cluster.
     pub(super) fn spec(&self) -> Option<Arc<ClusterSpec>> {
         self.lab.borrow().as_ref().map(Lab::spec)
@@ -118,9 +126,10 @@ impl WorkerState {
         self.lab.borrow().as_ref().map(read)
     }
 
-    /// Returns the run so far. It still names a missing key file, so that a reload asks again.
+    /// Returns the run so far, or to the end of its replay. It still names a missing key file,
+    /// so that a reload asks again.
     pub(super) fn link(&self) -> Option<Link> {
-        let mut link = self.lab.borrow().as_ref()?.link();
+        let mut link = self.lab.borrow().as_ref()?.destination();
         if let (Some(missing), KeySource::Sample) = (&*self.missing.borrow(), &link.spec.keys) {
             missing.restore(&mut link);
         }
@@ -164,7 +173,7 @@ impl WorkerState {
         if let Purpose::Open(link) = purpose {
             return self.open(Link::clone(link), keyspace);
         }
-        if let (Purpose::Reopen, Some(link)) = (purpose, self.with_lab(Lab::link)) {
+        if let (Purpose::Reopen, Some(link)) = (purpose, self.with_lab(Lab::destination)) {
             return self.open(link, keyspace);
         }
         if source == KeySource::Sample {
@@ -254,6 +263,9 @@ impl WorkerState {
     pub(super) fn cached_keys(&self, source: &KeySource) -> Option<Arc<Keyspace>> {
         if *source == KeySource::none() {
             return Some(Arc::new(KeyspaceBuilder::new(0).finish()));
+        }
+        if *source == KeySource::words() {
+            return Some(words::keyspace());
         }
         let loaded = self.loaded.borrow();
         if let Some((_, keyspace)) = loaded.as_ref().filter(|(cached, _)| cached == source) {

@@ -1,5 +1,6 @@
 //! Takes the user's own keys, pasted or as a file, or else a dozen words to try.
 
+use ringlab_sim::engine::protocol::KeySource;
 use web_sys::{File, HtmlTextAreaElement};
 use yew::prelude::*;
 
@@ -8,23 +9,22 @@ use crate::hooks::use_engine;
 use crate::ui::widgets::{FileButton, Notice};
 use crate::wire::keys::PASTED;
 
-/// Each of the first four nodes holds some of these, and the next two take some over.
-const WORDS: &str =
-    "apple\nbanana\ncherry\ndate\ngrape\nguava\nkiwi\nlemon\nlychee\nmango\npear\nplum";
-
 #[component]
 pub(super) fn OwnKeys() -> Html {
     let (engine, area) = (use_engine(), use_node_ref());
     // A line that may be one key or several.
     let doubtful = use_state_eq(|| None::<String>);
+    let load_words = {
+        let engine = engine.clone();
+        move |_| engine.load(KeySource::words())
+    };
     let ask = doubtful.setter();
     let on_file = Callback::from(move |file: File| {
         ask.set(None);
         engine.load_file(&file);
     });
-    let load = on_file.reform(|(name, text): (&str, String)| {
-        File::clone(gloo::file::File::new(name, text.as_str()).as_ref())
-    });
+    let load = on_file
+        .reform(|text: String| File::clone(gloo::file::File::new(PASTED, text.as_str()).as_ref()));
     let on_paste = {
         let (area, ask, load) = (area.clone(), doubtful.setter(), load.clone());
         move |_| {
@@ -35,12 +35,12 @@ pub(super) fn OwnKeys() -> Html {
             if items(&text).len() > 1 {
                 ask.set(Some(text));
             } else {
-                load.emit((PASTED, text));
+                load.emit(text);
             }
         }
     };
-    let button = |label: &str, name: &'static str, text: String| {
-        html! { <button class="button" onclick={load.reform(move |_| (name, text.clone()))}>{ label }</button> }
+    let button = |label: &str, text: String| {
+        html! { <button class="button" onclick={load.reform(move |_| text.clone())}>{ label }</button> }
     };
     let question = doubtful.as_deref().map(|line| {
         // As JSON, no key is taken for a header or split into columns.
@@ -50,8 +50,8 @@ pub(super) fn OwnKeys() -> Html {
             <Notice>
                 <div class="row">
                     { format!("Is that line {keys} keys?") }
-                    { button(&format!("Yes, {keys} keys"), PASTED, json(&items(line))) }
-                    { button("No, one key", PASTED, json(&[line.trim()])) }
+                    { button(&format!("Yes, {keys} keys"), json(&items(line))) }
+                    { button("No, one key", json(&[line.trim()])) }
                 </div>
             </Notice>
         }
@@ -63,7 +63,7 @@ pub(super) fn OwnKeys() -> Html {
             <div class="row">
                 <button class="button" onclick={on_paste}>{ "Load pasted keys" }</button>
                 <FileButton label="Choose a file" {on_file} />
-                { button("Try 12 sample words", "the sample words", WORDS.to_owned()) }
+                <button class="button" onclick={load_words}>{ "Try 12 sample words" }</button>
             </div>
             <div hidden={question.is_none()}>{ question }</div>
             <p class="muted small">{ "Up to 5,000,000 keys or 500 MB, plain or gzip. They stay in this tab, and start a new history with all nodes up." }</p>
