@@ -95,7 +95,7 @@ for (const name of Object.keys(BROWSERS)) {
     await tab.driver.actions().move({ x: 5, y: 5 }).perform();
 
     await follow('Next', 'get a new primary?');
-    await follow('Under a third', 'watch which dots move');
+    await follow('Under a third', 'watch which keys move');
     await follow('Add a node', 'As you predicted.');
     await tab.picture('join');
 

@@ -1,4 +1,5 @@
 //! Writes numbers, keys and lists as plain text, for both the page and the workers.
 
+pub(crate) mod key_names;
 pub mod numbers;
 pub mod text;

@@ -31,6 +31,7 @@ mod standalone;
 mod tests;
 mod thumbnail;
 pub(crate) mod traffic;
+pub(crate) mod walk;
 pub(crate) mod window;
 mod zones;
 

@@ -61,6 +61,28 @@ test('frames while keys move', async ({ page, cluster }) => {
   }
 });
 
+test('frames while named keys move', async ({ page, cluster }) => {
+  await cluster.open({
+    view: 'cluster?simple',
+    nodes: 7,
+    keys: 24,
+    settings: { N: 5, R: 3, W: 3 },
+    rate: 50,
+    paused: false,
+  });
+  await expect(page.locator('[data-layer=column-names] text')).toHaveCount(24 * 5);
+  await cluster.role('button', 'Add node').click();
+  await page.locator('.ownership [data-moving=true]').waitFor({ state: 'attached' });
+  const frames = await framesDuring(page, () => page.waitForTimeout(2_500));
+  const work = median(frames.map(({ wall }) => wall));
+  note(
+    'Main-thread time per frame during a join with 24 named keys and five copies, median',
+    work,
+    'ms',
+    verdict('under 16 ms', work < 16),
+  );
+});
+
 test('CPU of a join', async ({ browser }) => {
   const baseline = process.env.RINGLAB_BASELINE ? await serve(process.env.RINGLAB_BASELINE) : undefined;
   const builds = [ADDRESS, baseline?.url].filter(Boolean).map((url) => ({ url, joins: [] }));
@@ -172,7 +194,7 @@ test('a first visit at 1.6 Mbit/s', async ({ page }) => {
     note('First paint at 1.6 Mbit/s', paint, 's', verdict('1 s or less', paint <= 1));
     note('Prerendered picture at 1.6 Mbit/s', picture, 's', verdict('1.5 s or less', picture <= 1.5));
     note('Live ring at 1.6 Mbit/s', ring, 's', verdict('6 s or less', ring <= 6));
-    note('Downloaded by then', server.sent() / 1_000, 'kB', verdict('1,480 kB or less', server.sent() <= 1.48e6));
+    note('Downloaded by then', server.sent() / 1_000, 'kB', verdict('under 1,490 kB', server.sent() < 1.49e6));
   } finally {
     server.close();
   }

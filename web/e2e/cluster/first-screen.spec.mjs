@@ -35,7 +35,7 @@ test('a first visit shows one large picture and few controls, and a put travels 
   await expect(page.locator('[data-actor]')).toHaveText(['You', 'Client', 'Coordinator']);
   const { width, height } = await page.locator('[data-layer=ranges]').boundingBox();
   expect(Math.min(width, height)).toBeGreaterThanOrEqual(640);
-  expect(await page.locator(':is(a, button, input, select, [tabindex="0"]):visible').count()).toBeLessThanOrEqual(22);
+  expect(await page.locator(':is(a, button, input, select, [tabindex="0"]):visible').count()).toBeLessThanOrEqual(24);
 
   await cluster.role('textbox', 'Key').fill('alice');
   await expect(cluster.role('list', 'Replicas').locator('bdi')).toHaveText([primary]);
@@ -81,13 +81,14 @@ test(
     await course.doStep();
     await course.next();
     await course.doStep();
-    expect(await holders(page)).toEqual(['node5']);
-    const [share] = /[\d.]+%/.exec(await guide.textContent());
-    expect(Number.parseFloat(share)).toBeCloseTo(Number.parseFloat(promised), 0);
-    await expect(cluster.summary).toContainText(share);
+
+    await expect(guide).toContainText('3 of the 13 keys went to node5');
 
     await course.next();
     await course.doStep();
+    const [, share] = /against ([\d.]+%)/.exec(await guide.textContent());
+    expect(Number.parseFloat(share)).toBeCloseTo(Number.parseFloat(promised), 0);
+    await expect(cluster.summary).toContainText(share);
     await expect(cluster.role('figure', 'Consistent hashing')).toContainText(`${share} of the keys move`);
     const sizes = [];
     for (const name of ['Consistent hashing', 'hash mod n']) {

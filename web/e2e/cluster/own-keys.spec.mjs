@@ -20,12 +20,10 @@ async function paste(cluster, text) {
   await cluster.click('Load pasted keys');
 }
 
-test('sample words move by name, survive a reload, and enter a link only on request', async ({ cluster, page }) => {
+test('pasted keys move by name, survive a reload, and enter a link only on request', async ({ cluster, page }) => {
   const moved = 'guava and lychee moved from node4 to node5.';
-  await cluster.open('');
-  await cluster.click('Use my keys');
-  await cluster.click('Try 12 sample words');
-  await expect(page.locator(NAMES)).toHaveCount(12);
+  await paste(cluster, 'apple\nguava\nlychee');
+  await expect(page.locator(NAMES)).toHaveCount(3);
   await cluster.click('Add node');
   await expect(cluster.result).toContainText(moved);
   await page.locator(NAMES).getByText('guava').click({ force: true });
@@ -39,9 +37,13 @@ test('sample words move by name, survive a reload, and enter a link only on requ
   await expect.poll(copied).toMatch(/^#v9\./);
   await cluster.open(await copied());
   await expect(cluster.result).toContainText(moved);
-  await expect(page).toHaveURL(/#v3\./);
+  // A bookmark has the keys too, also after the page has rewritten its address.
+  const opened = page.url();
+  await cluster.click('Pause');
+  await expect(page).not.toHaveURL(opened);
+  await expect(page).toHaveURL(/#v9\./);
   await cluster.open(without);
-  await expect(page.getByRole('alert')).toContainText('This link uses 12 keys');
+  await expect(page.getByRole('alert')).toContainText('This link uses 3 keys');
 });
 
 test('a list on one line asks how many keys it is', LONG, async ({ cluster, page }) => {
@@ -86,4 +88,13 @@ test('a reload asks for a file that was too large to keep', LONG, async ({ clust
   await expect(page.getByRole('alert')).toContainText('12,000 keys from big.txt');
   await cluster.click('Load the keys');
   await expect(page.getByText('Choose a file')).toBeVisible();
+});
+
+test('keys that differ only in the middle keep that part', LONG, async ({ cluster, page }) => {
+  const ids = Array.from({ length: 12 }, (_, index) => String(10 + index));
+  await paste(cluster, ids.map((id) => `tenant/europe-west/customer/${id}/profile/settings.json`).join('\n'));
+  for (const names of [page.locator(NAMES), page.locator('[data-layer=column-names] text')]) {
+    await expect(names).toHaveCount(12);
+    expect((await names.allTextContents()).map((name) => name.replace(/\D/g, '')).sort()).toEqual(ids);
+  }
 });

@@ -13,7 +13,9 @@ const SETTINGS = {
   LogSegmentBytes: 8_192,
 };
 
-/** Returns the fragment of a run. `keys` is a number of generated keys, or 'sample'. */
+const BUILT_IN = { sample: 'Sample', words: { Own: { label: 'the sample words', keys: 12 } } };
+
+/** Returns the fragment of a run. `keys` is a number of generated keys, 'sample' or 'words'. */
 export function runLink(options = {}) {
   const { nodes = 8, virtualNodes = 256, keys = 1_000, rate = 0, seconds = 0, paused = true } = options;
   const node = (_, index) => ({ id: index + 1, name: `node-${index + 1}`, weight: 1_000, zone: 'abc'[index % 3] });
@@ -23,7 +25,7 @@ export function runLink(options = {}) {
     spec: {
       seed: 42,
       settings: { virtual_nodes: virtualNodes, chosen: { ...SETTINGS, ...options.settings } },
-      keys: keys === 'sample' ? 'Sample' : { Generated: { shape: 'Uniform', keys, seed: 1 } },
+      keys: BUILT_IN[keys] ?? { Generated: { shape: 'Uniform', keys, seed: 1 } },
       nodes: Array.from({ length: nodes }, node),
       next_id: nodes + 1,
       writes: [],
@@ -37,5 +39,5 @@ export function runLink(options = {}) {
 
 /** Returns the JSON inside a link. */
 export function linkText(url) {
-  return inflateSync(Buffer.from(url.split('#v3.')[1], 'base64url')).toString();
+  return inflateSync(Buffer.from(url.split('#')[1].split('.')[1], 'base64url')).toString();
 }

@@ -20,7 +20,7 @@ pub(super) fn Welcome() -> Html {
         <div class="introduction welcome">
             <h2>{ "How keys move as nodes come and go" }</h2>
             <p>
-                { "Each dot is a key, and belongs to the next node clockwise on the ring. That node is its primary. The columns show what each node holds. " }
+                { "Each key hashes to a place on the ring, and belongs to the next node clockwise. That node is its primary. The columns show what each node holds. " }
                 <a {href} onclick={move |_| progress::save_place(&address)}>{ label }</a>
             </p>
         </div>

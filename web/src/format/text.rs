@@ -43,16 +43,6 @@ pub(crate) fn brief(bytes: &[u8]) -> String {
     }
 }
 
-/// Writes a key as one short line. The middle goes, since keys often differ only at the end.
-pub(crate) fn key_name(key: &[u8]) -> String {
-    const CHARACTERS: usize = 24;
-    let is_invisible = |it: char| {
-        it.is_control() || matches!(it, '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
-    };
-    let name = String::from_utf8_lossy(key).replace(is_invisible, "\u{fffd}");
-    abridge(&name, CHARACTERS)
-}
-
 /// Keeps this many characters from the ends of `text`, around an ellipsis, if it has more.
 pub(crate) fn abridge(text: &str, kept: usize) -> String {
     let length = text.chars().count();

@@ -104,10 +104,28 @@ impl<'a> Change<'a> {
         self.before.quorum.0.max(self.after.quorum.0) > 1
     }
 
-    /// Returns the fullest node's multiple of its fair share, before and after.
+    /// Returns whether any node gives up a copy.
+    pub(crate) fn drops_copies(self) -> bool {
+        let held = &self.after.held.ring;
+        held.moved() > 0 || held.growth() < 0
+    }
+
+    /// Returns the fullest node's multiple of its fair share, before and after. If the entry has measured
+    /// the nodes' parts of the ring, those count instead of their keys.
     pub(crate) fn peaks(self) -> Option<(f64, f64)> {
+        if let Some(peaks) = self.after.ring_peaks {
+            return Some(peaks.into());
+        }
         let held = &self.after.held.ring;
         peak(&self.before.members, &held.before).zip(peak(&self.after.members, &held.after))
+    }
+
+    /// Returns the most copies that the old layout can give a node, now that there are `total` keys.
+    pub(crate) fn most_held_before(self, node: NodeId, total: u64) -> u64 {
+        let added = total.saturating_sub(self.after.total());
+        self.before
+            .index_of(node)
+            .map_or(0, |index| self.after.held.ring.before[index] + added)
     }
 
     /// Returns what a node holds afterwards, and what the change did to that.

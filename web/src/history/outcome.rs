@@ -24,6 +24,10 @@ pub(super) enum Outcome<'a> {
 }
 
 impl<'a> Change<'a> {
+    pub(crate) fn is_recovery(self) -> bool {
+        matches!(self.outcome(), Outcome::Recovery { .. })
+    }
+
     pub(super) fn outcome(self) -> Outcome<'a> {
         let (old, new) = (&**self.before, &**self.after);
         let [before, after] = new.impact;

@@ -16,8 +16,8 @@ pub(crate) fn draw(
     html! {
         <section class={format!("result result-{}", summary.tone.class())} aria-label="Result">
             <div aria-live="polite">
-                <p class={classes!("result-figure", change.is_none().then_some("muted"))}>{ summary.headline }</p>
-                <p>{ summary.named.iter().map(named).collect::<Html>() }{ prose(&summary.sentence) }</p>
+                <p class={classes!("result-figure", change.is_none().then_some("muted"))}>{ &summary.headline }</p>
+                <p class="result-text">{ text(&summary.named_briefly(), &summary.sentence) }</p>
             </div>
             if let Some(notice) = notice {
                 { notice }
@@ -34,9 +34,19 @@ pub(crate) fn draw(
     }
 }
 
+pub(super) fn text(groups: &[Named], sentence: &str) -> Html {
+    html! { <>{ groups.iter().map(named).collect::<Html>() }{ prose(sentence) }</> }
+}
+
 /// Writes keys and what they did. Each is isolated, so that it cannot reorder the sentence.
-fn named(Named { keys, predicate }: &Named) -> Html {
-    let separator = |index| match keys.len() - index {
+fn named(
+    Named {
+        keys,
+        more,
+        predicate,
+    }: &Named,
+) -> Html {
+    let separator = |index| match keys.len() + usize::from(*more > 0) - index {
         1 => " ",
         2 => " and ",
         _ => ", ",
@@ -46,6 +56,7 @@ fn named(Named { keys, predicate }: &Named) -> Html {
             for (index, key) in keys.iter().enumerate() {
                 <bdi translate="no">{ key }</bdi>{ separator(index) }
             }
+            if *more > 0 { { format!("{more} more ") } }
             { prose(&format!("{predicate}. ")) }
         </>
     }

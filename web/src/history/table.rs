@@ -2,8 +2,8 @@
 
 use yew::prelude::*;
 
-use super::Entries;
 use super::change::{Change, Pending, Placement};
+use super::{Entries, result};
 use crate::format::numbers::count;
 use crate::ui::prose::prose;
 use crate::ui::widgets::Table;
@@ -37,6 +37,7 @@ pub(super) fn ChangeTable(props: &Props) -> Html {
 
 fn row(change: Change<'_>, pending: Option<Pending>) -> Html {
     let entry = change.after;
+    let summary = change.summary(change.progress(pending));
     let flows = Vec::from_iter(
         entry
             .held
@@ -50,7 +51,12 @@ fn row(change: Change<'_>, pending: Option<Pending>) -> Html {
             <th scope="row">
                 { prose(&change.label()) }
             </th>
-            <td>{ change.summary(change.progress(pending)).headline }</td>
+            <td>
+                <details class="history-result" open={!summary.named.is_empty()}>
+                    <summary>{ &summary.headline }</summary>
+                    <div>{ result::text(&summary.named, &summary.sentence) }</div>
+                </details>
+            </td>
             for keys in [entry.held.ideal, entry.held.modulo.received()] {
                 <td class="number">{ if keys > 0 || entry.has_other_members(change.before) { count(keys) } else { "–".to_owned() } }</td>
             }

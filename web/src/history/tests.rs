@@ -13,7 +13,7 @@ use ringlab_sim::lab::protocol::{Control, TimedAction};
 
 use super::{Change, Progress};
 use crate::setup::{first_visit, keep_copies};
-use crate::views::cluster::history::pending;
+use crate::views::cluster::history::{latest, pending};
 use crate::worker::tests::Page;
 
 const NODE: NodeId = NodeId(1);
@@ -179,6 +179,72 @@ fn a_few_keys_move_by_name() {
     page.lab.load(KeySource::Sample, Arc::new(keys.finish()));
     says(page, add(), &["guava, lychee moved from node4 to node5."]);
     says(page, add(), &["no key hashes into"]);
+}
+
+fn open_words() -> Page {
+    let mut link = first_visit().0;
+    link.workload.rate = 0;
+    link.spec.keys = KeySource::words();
+    Page::open(link)
+}
+
+#[test]
+fn with_few_keys_the_ring_decides_the_balance() {
+    for copies in 1..=3 {
+        let page = &mut open_words();
+        page.send(keep_copies(copies), 1_000);
+        says(
+            page,
+            Command::VirtualNodes(128),
+            &["More even", "share of the ring", "only 12 keys"],
+        );
+    }
+}
+
+#[test]
+fn the_result_follows_a_join_that_a_restart_lets_go_on() {
+    let page = &mut open_words();
+    page.send(Fault::Crash(NODE), 0);
+    says(page, add(), &["guava, lychee will move", "is waiting"]);
+    page.send(Fault::Restart(NODE), 8_000);
+    assert_eq!(latest(&page.state).unwrap().label(), "Add node5");
+    page.send(Fault::Crash(NODE), 0);
+    page.send(Fault::Restart(NODE), 8_000);
+    assert_eq!(latest(&page.state).unwrap().label(), "Restart node1");
+}
+
+#[test]
+fn each_loss_names_its_own_keys() {
+    let page = &mut open_words();
+    says(
+        page,
+        Fault::Wipe(NodeId(3)),
+        &["lost. apple, plum are gone."],
+    );
+    says(
+        page,
+        Fault::Wipe(NodeId(2)),
+        &["lost. date, kiwi are gone."],
+    );
+    assert_eq!(page.state.sample.get().unwrap().lost_names.len(), 4);
+}
+
+#[test]
+fn a_result_counts_the_names_that_it_has_no_room_for() {
+    let page = &mut open(24);
+    page.send(keep_copies(3), 1_000);
+    assert!(!last(page).drops_copies());
+    page.send(add(), 1_000);
+    assert!(last(page).drops_copies());
+    let summary = last(page).summary(Progress::Done);
+    let [brief] = &summary.named_briefly()[..] else {
+        panic!("{summary:?}")
+    };
+    assert!(brief.more > 0);
+    assert_eq!(
+        brief.keys.len() + brief.more,
+        last(page).after.held.named.len()
+    );
 }
 
 #[test]

@@ -2,16 +2,15 @@
 
 mod faults;
 mod moves;
+mod named;
 mod settings;
 
+pub(super) use self::named::Named;
 use super::change::{Change, Progress};
 use super::outcome::Outcome;
 use crate::format::numbers::{count, ratio, short_count};
 use crate::format::text::plural;
 use crate::ui::widgets::Tone;
-
-/// With fewer keys than this for each node, chance matters more than the ring does.
-const KEYS_PER_NODE_MIN: u64 = 30;
 
 const KEYS: [&str; 2] = ["key", "keys"];
 const COPIES: [&str; 2] = ["copy", "copies"];
@@ -22,6 +21,8 @@ pub(super) struct Summary {
     pub headline: String,
     /// What single keys did, which comes before the sentence.
     pub named: Vec<Named>,
+    /// The same in one group, for when there is no room for `named`.
+    pub merged: Option<Named>,
     pub sentence: String,
     /// The figure and the word of the history's entry.
     pub entry: (String, &'static str),
@@ -36,14 +37,6 @@ pub(super) struct Bar {
     /// Its length, from 0 to 1.
     pub part: f64,
     pub text: String,
-}
-
-/// Keys that went the same way.
-#[derive(Debug)]
-pub(super) struct Named {
-    pub keys: Vec<String>,
-    /// Such as `moved from node4 to node5`.
-    pub predicate: String,
 }
 
 impl Progress {
@@ -76,6 +69,10 @@ impl Change<'_> {
             Outcome::Moved { copies, node } => self.moved(copies, node, progress),
         };
         if progress == Progress::Blocked {
+            // The names say what will move, and need the room.
+            if summary.merged.is_some() {
+                summary.sentence.clear();
+            }
             summary.sentence += " This change is waiting for an unreachable node.";
         }
         if self.after.is_estimate {
@@ -143,10 +140,6 @@ impl Change<'_> {
 
     fn is_everywhere(self) -> bool {
         self.after.quorum.0 >= self.storing_nodes()
-    }
-
-    fn has_few_keys(self) -> bool {
-        self.after.total() < KEYS_PER_NODE_MIN * u64::from(self.storing_nodes())
     }
 }
 

@@ -65,7 +65,9 @@ fn Batch(props: &Props) -> Html {
     let class = if is_faint { "o-dot o-faded" } else { "o-dot" };
     let width = match look {
         Look::Reserved | Look::Vacated | Look::Missing => (radius * 0.5).min(1.0),
-        Look::Faded | Look::Plain => radius * 2.0,
+        Look::Faded | Look::Plain | Look::Waiting => radius * 2.0,
+        // These dots are square.
+        Look::ReadOnly => radius * 1.8 * emphasis,
         Look::Selected | Look::Moved | Look::NoQuorum => radius * 2.0 * emphasis,
         Look::Flying => radius * 2.3,
     };

@@ -7,7 +7,7 @@ use ringlab_sim::lab::protocol::{KeySample, KeyState, SampledKey};
 
 use super::scene::{Change, Scene};
 use crate::charts::Colour;
-use crate::format::text;
+use crate::format::key_names;
 
 /// A sampled key. It is drawn on the ring at its token, and each of its copies in a column.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -58,6 +58,8 @@ pub(crate) struct Dots {
     pub total_keys: Option<u64>,
     /// The tokens of sampled keys that have no copy left.
     pub lost: Vec<Token>,
+    /// Those keys themselves, if they are few.
+    pub lost_names: Vec<Vec<u8>>,
 }
 
 /// How a dot is painted. Dots are drawn in this order, so that later ones are on top.
@@ -73,8 +75,12 @@ pub(crate) enum Look {
     Plain,
     /// A key of the selected node, highlighted when there are too many nodes to colour keys by owner.
     Selected,
+    /// A copy that a change has yet to move.
+    Waiting,
     Moved,
     Flying,
+    /// A key that lacks a quorum only for writes.
+    ReadOnly,
     NoQuorum,
 }
 
@@ -86,7 +92,9 @@ impl Look {
             Self::Vacated => "vacated",
             Self::Missing => "missing",
             Self::Faded | Self::Plain | Self::Selected => "still",
+            Self::Waiting => "waiting",
             Self::Moved => "moved",
+            Self::ReadOnly => "read-only",
             Self::Flying => "flying",
             Self::NoQuorum => "no-quorum",
         }
@@ -111,8 +119,15 @@ impl Dot {
         }
     }
 
-    pub(crate) fn name(&self) -> String {
-        text::key(&String::from_utf8_lossy(&self.key))
+    /// Returns how to paint it if it lacks a quorum.
+    pub(super) const fn alarm(&self) -> Option<(Look, Colour)> {
+        if self.state.lacks_write_quorum && !self.state.lacks_read_quorum {
+            Some((Look::ReadOnly, Colour::Warn))
+        } else if self.state.lacks_quorum {
+            Some((Look::NoQuorum, Colour::Bad))
+        } else {
+            None
+        }
     }
 }
 
@@ -122,6 +137,7 @@ impl Dots {
         let mut dots = Self {
             total_keys: Some(sample.total_keys),
             lost: sample.lost.clone(),
+            lost_names: sample.lost_names.clone(),
             ..Self::default()
         };
         for (index, key) in sample.keys.iter().enumerate() {
@@ -140,6 +156,19 @@ impl Dots {
         let mut dots = Self::new(sample, &[], Change::Shown);
         dots.replicas = dots.all.iter().enumerate().map(only_copy).collect();
         dots
+    }
+
+    /// Shows every copy on its old node, for a change whose transfer has not begun. Writes reach the new
+    /// nodes already, but a copy that they leave there serves no reads and replaces no old one.
+    pub(crate) fn before_transfer(mut self) -> Self {
+        for dot in &mut self.all {
+            dot.state.is_pending |= dot.moves() && dot.state.is_on_former;
+        }
+        for replica in &mut self.replicas {
+            replica.is_pending |=
+                replica.from != replica.to && self.all[replica.dot].state.is_on_former;
+        }
+        self
     }
 
     fn push(&mut self, key: &SampledKey, state: KeyState, change: Change) {
@@ -177,6 +206,20 @@ impl Dots {
                 .extend(replica.from.or(replica.to).map(|_| replica));
         }
         self.all.push(dot);
+    }
+
+    /// Iterates over the stored keys, and then the lost ones that have names.
+    pub(crate) fn keys(&self) -> impl Iterator<Item = &[u8]> {
+        self.all
+            .iter()
+            .map(|dot| &dot.key)
+            .chain(&self.lost_names)
+            .map(Vec::as_slice)
+    }
+
+    /// Returns a distinct name that `fits` for each of the [keys](Self::keys). O(keys²).
+    pub(super) fn names(&self, fits: &dyn Fn(&str) -> bool) -> Vec<String> {
+        key_names::distinct(&Vec::from_iter(self.keys()), fits)
     }
 
     pub(crate) fn count(&self, is_counted: impl Fn(&Replica) -> bool) -> u64 {
@@ -234,12 +277,20 @@ pub(crate) fn look(
     node: NodeId,
     has_subject: bool,
 ) -> (Look, Colour) {
-    let lacks_quorum = scene.dots.all[replica.dot].state.lacks_quorum;
+    if let Some((look, colour)) = scene.dots.all[replica.dot].alarm() {
+        return (
+            if replica.is_missing {
+                Look::Missing
+            } else {
+                look
+            },
+            colour,
+        );
+    }
     let look = match scene.selected {
-        _ if lacks_quorum && replica.is_missing => return (Look::Missing, scene.alarm()),
-        _ if lacks_quorum => return (Look::NoQuorum, scene.alarm()),
         _ if replica.is_missing => Look::Missing,
         Some(selected) if Some(selected) != replica.node() => Look::Faded,
+        _ if replica.moves() && replica.is_pending => Look::Waiting,
         _ if replica.moves() => Look::Moved,
         Some(_) if scene.is_crowded() => Look::Selected,
         None if has_subject => Look::Faded,

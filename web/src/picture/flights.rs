@@ -275,6 +275,7 @@ impl<'a> Painter<'a> {
                 self.tiles.push(names::tile(
                     self.scene,
                     dot,
+                    &self.columns.names[replica.dot],
                     paint,
                     is_primary,
                     Area::new(at, self.columns.spacing),

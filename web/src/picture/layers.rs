@@ -17,7 +17,8 @@ use super::{columns, hints, legend, markers, named, names};
 use crate::charts::Colour;
 use crate::charts::band::Band;
 use crate::charts::geometry::{Path, circle, px};
-use crate::charts::labels::{LINE_HEIGHT, label, shorten, spread, width_of};
+use crate::charts::labels::{LINE_HEIGHT, label, spread, width_of};
+use crate::format::key_names;
 use crate::format::numbers::count;
 use crate::format::text::plural;
 use crate::request::player::Player;
@@ -196,7 +197,7 @@ fn total(scene: &Scene, layout: &Layout) -> Option<Html> {
 fn lost_keys(scene: &Scene, layout: &Layout) -> Html {
     let (mut crosses, reach) = (Path::default(), layout.dot_radius);
     for &token in &scene.dots.lost {
-        if let Some((x, y)) = layout.on_ring(scene, token, token.0 as u8) {
+        if let Some((x, y)) = layout.key_on_ring(scene, token, token.0) {
             crosses.line([(x - reach, y - reach), (x + reach, y + reach)]);
             crosses.line([(x - reach, y + reach), (x + reach, y - reach)]);
         }
@@ -267,13 +268,17 @@ fn named_keys(scene: &Scene, layout: &Layout, keys: &[KeyLoad]) -> Html {
     let mut places: Vec<_> = keys.iter().map(|(offset, _)| *offset).collect();
     spread(&mut places, gap, (0.0, 1.0));
     let mut leaders = Path::default();
-    let names = keys.iter().zip(places).map(|(&(offset, key), place)| {
+    let texts = key_names::distinct(
+        &Vec::from_iter(keys.iter().map(|(_, key)| &*key.key)),
+        &|text| width_of(text) <= room,
+    );
+    let names = keys.iter().zip(places).zip(texts).map(|((&(offset, key), place), text)| {
         leaders.line([point(offset, 7.0), point(place, LEADER - 3.0)]);
         let ((x, y), bearing) = (point(place, LEADER), projection.turn(place) * 360.0);
         let (angle, class) = if bearing <= 180.0 { (bearing - 90.0, "c-strong c-end") } else { (bearing + 90.0, "c-strong") };
         html! {
             <g class={is_pinned(key).then_some("o-pinned")} transform={format!("rotate({angle:.1} {x:.1} {y:.1})")}>
-                { label(class, (x, y), &shorten(&String::from_utf8_lossy(&key.key), room)) }
+                { label(class, (x, y), &text) }
             </g>
         }
     });

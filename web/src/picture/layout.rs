@@ -94,6 +94,8 @@ pub(crate) struct Columns {
     pub top: f64,
     /// Whether the copies are drawn as names instead of dots.
     pub has_names: bool,
+    /// Those names, by the index of their key.
+    pub names: Vec<String>,
     /// The bottom of the first row.
     floor: f64,
     /// The middle of the gap that partitioned nodes are behind.
@@ -174,6 +176,7 @@ impl Columns {
             pitch,
             baseline,
             has_names: named.is_some(),
+            names: named.map_or_else(Vec::new, |_| names::for_tiles(scene, spacing)),
             floor: baseline - lift,
             height,
             counts,
@@ -313,29 +316,32 @@ impl Layout {
                 Some([point(before), point(after.unwrap_or(before))])
             });
         self.in_columns = in_columns.collect();
-        let on_ring = scene.dots.all.iter().map(|dot| {
-            let depth = if scene.has_names() {
-                NAMED_DEPTH
-            } else {
-                dot.id as u8
-            };
-            self.on_ring(scene, dot.token, depth)
-                .filter(|_| scene.has_ring())
-        });
+        let on_ring = scene
+            .dots
+            .all
+            .iter()
+            .map(|dot| self.key_on_ring(scene, dot.token, dot.id));
         self.on_ring = on_ring.collect();
         self.columns = Some(columns);
     }
 
-    /// Returns the place of a key inside the band, if it is in view. `depth` means nothing: it only
+    /// Returns the place of a key inside the band, if it is in view. `hash` picks its depth, which only
     /// keeps neighbours from hiding each other.
-    pub(crate) fn on_ring(&self, scene: &Scene, token: Token, depth: u8) -> Option<Point> {
+    pub(super) fn key_on_ring(&self, scene: &Scene, token: Token, hash: u64) -> Option<Point> {
+        let depth = if scene.has_names() {
+            NAMED_DEPTH
+        } else {
+            hash as u8
+        };
         let (outer, inner) = (
             self.beyond(self.dot_radius + 3.0),
             self.levels.0 * DOTS_INNER,
         );
         let radius = outer + (inner - outer) * f64::from(depth) / f64::from(u8::MAX);
         let offset = scene.window.offset_of(position(token))?;
-        Some(self.projection.point(offset, radius))
+        scene
+            .has_ring()
+            .then(|| self.projection.point(offset, radius))
     }
 
     /// Returns the radius that is `depth` pixels inside the band.
@@ -403,6 +409,9 @@ impl Layout {
                 scene.owner_at(token).map(|node| Target::Node(node.id))
             };
         }
+        if let Some(label) = self.labels.iter().find(|label| label.area.contains(at)) {
+            return Some(label.dot.map_or(Target::Token(label.token), Target::Dot));
+        }
         let dot = self.dot_near(scene, at).map(Target::Dot);
         dot.or_else(|| Some(Target::Node(scene.nodes[self.column_at(at)?].id)))
     }
@@ -432,9 +441,6 @@ impl Layout {
     }
 
     fn dot_near(&self, scene: &Scene, at: Point) -> Option<usize> {
-        if let Some(label) = self.labels.iter().find(|label| label.area.contains(at)) {
-            return Some(label.dot);
-        }
         if let Some(columns) = self.columns.as_ref().filter(|it| it.has_names)
             && let Some((index, _)) = self
                 .resting(scene)

@@ -1,5 +1,7 @@
 //! Says in words what the picture shows.
 
+use ringlab_sim::lab::protocol::KeyState;
+
 use super::dots::Replica;
 use super::layout::Layout;
 use super::scene::{Change, Presence, Scene};
@@ -11,6 +13,8 @@ use crate::format::text::plural;
 /// Explains the marks that are in the picture now.
 pub(crate) fn entries(scene: &Scene) -> Vec<Entry> {
     let has = |is_counted: fn(&Replica) -> bool| scene.dots.replicas.iter().any(is_counted);
+    let has_key =
+        |is_counted: fn(KeyState) -> bool| scene.dots.all.iter().any(|dot| is_counted(dot.state));
     let has_moved = has(|it| it.moves() && it.from.is_some() && !it.is_pending);
     let has_sizes = scene.has_copies() && !scene.is_crowded() && !scene.has_names();
     let entries = [
@@ -45,20 +49,29 @@ pub(crate) fn entries(scene: &Scene) -> Vec<Entry> {
             "Arrivals keep their old node’s colour",
         ),
         (
-            !scene.has_copies() && has(|it| it.moves() && it.is_pending),
-            "·",
+            (scene.has_names() || !scene.has_copies()) && has(|it| it.moves() && it.is_pending),
+            if scene.has_names() { "┄" } else { "·" },
             Colour::Muted,
             "Yet to be transferred",
         ),
         (
-            scene.dots.all.iter().any(|dot| dot.state.lacks_quorum),
+            has_key(|it| it.lacks_read_quorum),
             "●",
-            scene.alarm(),
-            if scene.is_readable {
-                "No quorum for writes"
-            } else {
-                "No quorum among its replicas"
-            },
+            Colour::Bad,
+            "No quorum for reads",
+        ),
+        (
+            has_key(|it| it.lacks_write_quorum && !it.lacks_read_quorum),
+            "■",
+            Colour::Warn,
+            "Readable, but no quorum for writes",
+        ),
+        // A live cluster does not say which quorum a range lacks.
+        (
+            has_key(|it| it.lacks_quorum && !it.lacks_read_quorum && !it.lacks_write_quorum),
+            "●",
+            Colour::Bad,
+            "No quorum among its replicas",
         ),
         (!scene.dots.lost.is_empty(), "✕", Colour::Bad, "Lost key"),
         (

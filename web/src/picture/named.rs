@@ -23,12 +23,7 @@ pub(super) fn draw(scene: &Scene, layout: &Layout) -> Option<Html> {
     let on_ring = pinned
         .into_iter()
         .chain(others)
-        .filter(|&(token, _)| {
-            !layout
-                .labels
-                .iter()
-                .any(|it| scene.dots.all[it.dot].token == token)
-        })
+        .filter(|&(token, _)| !layout.labels.iter().any(|it| it.token == token))
         .filter_map(|(token, name)| {
             let offset = scene.window.offset_of(position(token))?;
             let text = shorten(name, layout.levels.0 * 0.4);

@@ -2,15 +2,15 @@
 
 use std::f64::consts::TAU;
 
+use ringlab_core::ring::hash::{Token, token};
 use yew::{Html, classes, html};
 
-use super::dots::{Dot, Look};
+use super::dots::{Dot, Look, Replica};
 use super::layout::{Layout, distance};
 use super::markers;
 use super::scene::Scene;
 use crate::charts::Colour;
 use crate::charts::geometry::{Path, Point, px, rect};
-use crate::format::text::{abridge, key_name};
 
 /// The widths to try for the names on the ring, relative to the font size, until all have a place.
 const WIDTHS: [f64; 3] = [8.0, 5.0, 3.0];
@@ -21,6 +21,8 @@ const STEP: f64 = 6.0;
 /// A smaller ring has no room for names.
 const RADIUS_MIN: f64 = 100.0;
 const FONT_SIZE_MIN: f64 = 8.0;
+/// The width and height to leave free for a control in the corner.
+const CORNER_CONTROL: Point = (156.0, 32.0);
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(crate) struct Area {
@@ -80,8 +82,11 @@ impl Area {
 /// A key's name on the ring.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Label {
-    /// The index of the key.
-    pub dot: usize,
+    /// The index of the key, unless it is lost.
+    pub dot: Option<usize>,
+    pub token: Token,
+    /// Where the key is on the ring.
+    anchor: Point,
     pub area: Area,
     text: String,
 }
@@ -103,15 +108,6 @@ fn width_of(text: &str) -> f64 {
     text.chars().map(width).sum()
 }
 
-fn shorten(name: &str, room: f64) -> String {
-    let mut texts = (1..=name.chars().count())
-        .rev()
-        .map(|kept| abridge(name, kept));
-    texts
-        .find(|text| width_of(text) <= room)
-        .unwrap_or_else(|| "…".to_owned())
-}
-
 fn font_size(layout: &Layout) -> f64 {
     (layout.levels.0 / 19.0).clamp(10.0, 15.0)
 }
@@ -123,18 +119,43 @@ pub(super) fn place(scene: &Scene, layout: &Layout) -> Vec<Label> {
         return labels;
     }
     let size = font_size(layout);
+    let stored = scene.dots.all.iter().map(|dot| dot.token);
+    let tokens = stored.chain(scene.dots.lost_names.iter().map(|key| token(key)));
+    let anchors = Vec::from_iter(
+        tokens.map(|token| Some((token, layout.key_on_ring(scene, token, token.0)?))),
+    );
+    let dot_size = (2.0 * layout.dot_radius, 2.0 * layout.dot_radius);
     for room in WIDTHS {
         let mut taken = obstacles(scene, layout);
+        taken.extend(
+            anchors
+                .iter()
+                .flatten()
+                .map(|&(_, at)| Area::new(at, dot_size)),
+        );
         labels.clear();
-        for (dot, at) in layout.on_ring.iter().enumerate() {
-            let text = shorten(&key_name(&scene.dots.all[dot].key), room);
+        for (index, text) in scene
+            .dots
+            .names(&|text| width_of(text) <= room)
+            .into_iter()
+            .enumerate()
+        {
             let extent = (width_of(&text) * size + 3.0, size * 1.3);
-            if let Some(area) = at.and_then(|at| free_area(at, extent, layout, &taken)) {
+            if let Some((token, anchor)) = anchors[index]
+                && let Some(area) = free_area(anchor, extent, layout, &taken)
+            {
                 taken.push(area);
-                labels.push(Label { dot, area, text });
+                let dot = (index < scene.dots.all.len()).then_some(index);
+                labels.push(Label {
+                    dot,
+                    token,
+                    anchor,
+                    area,
+                    text,
+                });
             }
         }
-        if labels.len() == layout.on_ring.iter().flatten().count() {
+        if labels.len() == anchors.iter().flatten().count() {
             break;
         }
     }
@@ -201,14 +222,17 @@ fn obstacles(scene: &Scene, layout: &Layout) -> Vec<Area> {
     for (offset, ..) in markers::marked(scene, layout) {
         areas.push(square(layout.on_band(offset), layout.marker_radius(scene)));
     }
-    for &at in layout.on_ring.iter().flatten() {
-        areas.push(square(at, layout.dot_radius));
+    if scene.has_corner_control {
+        areas.push(Area {
+            middle: (layout.size.0, 0.0),
+            reach: CORNER_CONTROL,
+        });
     }
     areas
 }
 
-fn is_pinned(scene: &Scene, dot: &Dot) -> bool {
-    scene.pin.as_ref().is_some_and(|pin| pin.token == dot.token)
+fn is_pinned(scene: &Scene, token: Token) -> bool {
+    scene.pin.as_ref().is_some_and(|pin| pin.token == token)
 }
 
 fn text((x, y): Point, size: f64, text: &str) -> Html {
@@ -217,21 +241,45 @@ fn text((x, y): Point, size: f64, text: &str) -> Html {
 
 pub(super) fn on_ring(scene: &Scene, layout: &Layout) -> Html {
     let mut leaders = Path::default();
-    let names = layout.labels.iter().filter_map(|label| {
-        let at = layout.on_ring[label.dot]?;
-        leaders.line([at, label.area.nearest_to(at)]);
-        let moves = scene.dots.replicas.iter().any(|it| it.dot == label.dot && it.moves());
-        let is_marked = moves || is_pinned(scene, &scene.dots.all[label.dot]);
-        Some(html! { <g class={classes!("o-name", "c-halo", is_marked.then_some("o-pinned"))}>{ text(label.area.middle, font_size(layout), &label.text) }</g> })
+    let names = layout.labels.iter().map(|label| {
+        leaders.line([label.anchor, label.area.nearest_to(label.anchor)]);
+        let has_moved = |it: &Replica| Some(it.dot) == label.dot && it.moves() && !it.is_pending;
+        let is_marked = scene.dots.replicas.iter().any(has_moved) || is_pinned(scene, label.token);
+        let state = match label.dot {
+            Some(index) => scene.dots.all[index].alarm().map(|(look, _)| look.name()),
+            None => Some("lost"),
+        };
+        html! {
+            <g class={classes!("o-name", "c-halo", is_marked.then_some("o-pinned"))} data-state={state}>
+                { text(label.area.middle, font_size(layout), &label.text) }
+            </g>
+        }
     });
     let names: Html = names.collect();
     html! { <g data-layer="ring-names" translate="no">{ leaders.draw("o-leader") }{ names }</g> }
+}
+
+/// Returns the size of the tile in a column's cell, and the least and the greatest size of its font.
+fn tile_sizes((width, height): Point) -> (Point, [f64; 2]) {
+    let (width, height) = (width - 2.0, height - (height * 0.14).min(3.0));
+    let largest = (height * 0.8).min(width / 4.2).clamp(FONT_SIZE_MIN, 14.0);
+    (
+        (width, height),
+        [(largest * 0.8).max(FONT_SIZE_MIN), largest],
+    )
+}
+
+/// Returns each key's name for the tiles in cells of this size.
+pub(super) fn for_tiles(scene: &Scene, cell: Point) -> Vec<String> {
+    let ((width, _), [least, _]) = tile_sizes(cell);
+    scene.dots.names(&|text| width_of(text) * least <= width)
 }
 
 /// Draws a copy as a tile, which is filled for a primary. An empty place has only an outline.
 pub(super) fn tile(
     scene: &Scene,
     dot: &Dot,
+    name: &str,
     (look, colour): (Look, Colour),
     is_primary: bool,
     area: Area,
@@ -240,24 +288,18 @@ pub(super) fn tile(
         middle: (x, y),
         reach,
     } = area;
-    let gap = (reach.1 * 0.14).min(1.5);
-    let (width, height) = (2.0 * reach.0 - 2.0, 2.0 * (reach.1 - gap));
-    let name = key_name(&dot.key);
-    let largest = (height * 0.8).min(width / 4.2).clamp(FONT_SIZE_MIN, 14.0);
-    let size = (width / width_of(&name))
-        .max(largest * 0.8)
-        .max(FONT_SIZE_MIN)
-        .min(largest);
+    let ((width, height), [least, largest]) = tile_sizes((2.0 * reach.0, 2.0 * reach.1));
+    let size = (width / width_of(name)).max(least).min(largest);
     let class = classes!(
         "o-name",
         "o-tile",
         is_primary.then_some("o-primary"),
-        (is_pinned(scene, dot) && look != Look::Vacated).then_some("o-pinned")
+        (is_pinned(scene, dot.token) && look != Look::Vacated).then_some("o-pinned")
     );
     html! {
         <g {class} style={colour.style()} data-look={look.name()} translate="no">
             { rect("", (x - width / 2.0, y - height / 2.0), width, height) }
-            if look != Look::Reserved { { text((x, y), size, &shorten(&name, width / size + 0.01)) } }
+            if look != Look::Reserved { { text((x, y), size, name) } }
         </g>
     }
 }

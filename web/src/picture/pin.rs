@@ -4,8 +4,10 @@
 use ringlab_core::ring::NodeId;
 use yew::{Html, html};
 
-use super::layout::Layout;
+use super::layout::{Layout, distance};
+use super::markers::marked;
 use super::scene::{Change, Pin, Scene};
+use super::walk::Walk;
 use crate::charts::geometry::{Path, Point, circle, polyline};
 use crate::charts::labels::{label, width_of};
 use crate::spans::position;
@@ -42,12 +44,8 @@ pub(super) fn pin(scene: &Scene, layout: &Layout, names_roles: bool) -> Option<H
 /// Follows the ring clockwise from the pin, and circles the first virtual node of each replica.
 fn walk(scene: &Scene, layout: &Layout, pin: &Pin) -> Html {
     let start = position(pin.token);
-    let first_point = |&replica: &NodeId| {
-        let mut points = scene.ranges.points_from(start);
-        points.find_map(|(offset, node)| (node == replica).then_some(offset))
-    };
-    let stops: Vec<f64> = pin.replicas.iter().filter_map(first_point).collect();
-    let length = stops.iter().copied().fold(start, f64::max) - start;
+    let Walk { stops, .. } = Walk::new(scene, pin);
+    let length = stops.last().map_or(0.0, |stop| stop.0 - start);
     let sides = (length * WALK_SIDES).ceil().max(1.0);
     let mut path = Path::default();
     path.line(
@@ -58,11 +56,19 @@ fn walk(scene: &Scene, layout: &Layout, pin: &Pin) -> Html {
     } else {
         0.0
     };
-    let stops = stops.iter().map(|&offset| {
+    let markers = marked(scene, layout);
+    let stops = stops.iter().map(|&(offset, node)| {
+        // Markers that would overlap are drawn beside their positions.
+        let exact = layout.on_band(offset);
+        let own = markers
+            .iter()
+            .filter(|marker| marker.1.id == node)
+            .map(|marker| layout.on_band(marker.0));
+        let at = own.min_by(|&one, &other| distance(one, exact).total_cmp(&distance(other, exact)));
         let reached = (offset - start) / length.max(f64::EPSILON);
         html! {
             <g class="o-stop" style={format!("--reached: {reached:.3}")}>
-                { circle("o-walk", layout.on_band(offset), radius + 3.5) }
+                { circle("o-walk", at.unwrap_or(exact), radius + 3.5) }
             </g>
         }
     });

@@ -12,7 +12,7 @@ use super::dots::Dots;
 use super::window::Window;
 use crate::charts::Colour;
 use crate::format::numbers::{count, percent};
-use crate::format::text::plural;
+use crate::format::text::{self, plural};
 use crate::spans::{Span, position, spans_from_points};
 
 /// With more nodes than this, a column has too few dots to show its height.
@@ -191,8 +191,8 @@ pub(crate) struct Scene {
     pub reduced_motion: bool,
     /// Whether positions are Ringlab's tokens, so that each range ends at a virtual node.
     pub has_tokens: bool,
-    /// Whether the keys without a quorum lack only that for writes.
-    pub is_readable: bool,
+    /// Whether a control covers the top right corner.
+    pub has_corner_control: bool,
     /// Whether to say in the picture that nodes can be selected.
     pub invites: bool,
     /// Whether to write the number of keys above each column.
@@ -223,9 +223,21 @@ impl Scene {
     /// Returns whether the keys are few enough to be drawn by name.
     pub(crate) fn has_names(&self) -> bool {
         let keys = self.dots.all.len() as u64;
-        (1..=NAMED_KEYS_MAX).contains(&keys)
+        keys <= NAMED_KEYS_MAX
+            && self.dots.keys().next().is_some()
             && self.dots.total_keys == Some(keys)
             && !self.has_few_keys
+    }
+
+    /// Writes a key for a sentence. If it is long and one of few, the name keeps what tells it from the others.
+    pub(crate) fn name_of(&self, key: &[u8]) -> String {
+        let name = text::key(&String::from_utf8_lossy(key));
+        match self.dots.keys().position(|other| other == key) {
+            Some(index) if self.has_names() && name.as_bytes() != key => {
+                self.dots.names(&|_| true).swap_remove(index)
+            }
+            _ => name,
+        }
     }
 
     /// Describes what a node holds.
@@ -315,15 +327,6 @@ impl Scene {
     pub(crate) fn named_keys(&self) -> Option<&[KeyLoad]> {
         let window = self.keys.as_ref()?;
         (window.total_keys <= window.keys.len() as u64).then_some(&window.keys)
-    }
-
-    /// Returns the colour of the keys without a quorum.
-    pub(crate) const fn alarm(&self) -> Colour {
-        if self.is_readable {
-            Colour::Warn
-        } else {
-            Colour::Bad
-        }
     }
 
     /// Returns the colour of a node's ranges.

@@ -16,6 +16,7 @@ use super::layout::{Layout, Target};
 use super::legend::caption;
 use super::scene::{Pin, Scene};
 use super::traffic::Animator;
+use super::walk::explain_skips;
 use super::window::Move;
 use crate::charts::figure::{pointer_in, tip_style};
 use crate::charts::geometry::Point;
@@ -63,6 +64,9 @@ pub(crate) struct Props {
     /// Controls that take the place of the line below the picture.
     #[prop_or_default]
     pub strip: Option<Html>,
+    /// What follows that line.
+    #[prop_or_default]
+    pub footer: Option<Html>,
 }
 
 impl Props {
@@ -153,10 +157,11 @@ pub(crate) fn Stage(props: &Props) -> Html {
             if let Some(strip) = &props.strip {
                 { strip.clone() }
             } else if let Some(player) = &props.player {
-                { narration(player) }
+                { narration(player, explain_skips(&scene).filter(|_| player.step == HASH_STEP + 1)) }
             } else {
                 <p class="ownership-caption">{ prose(&caption(&scene, &layout)) }</p>
             }
+            { props.footer.clone() }
         </div>
     }
 }
@@ -274,7 +279,7 @@ fn tooltip(
             .map(|node| (node.title(), format!("Holds {}", scene.load_of(node))))?,
         Target::Dot(index) => {
             let dot = scene.dots.all.get(index)?;
-            (dot.name(), whereabouts(scene, dot))
+            (scene.name_of(&dot.key), whereabouts(scene, dot))
         }
         Target::Token(place) => {
             let key = scene
@@ -306,6 +311,8 @@ fn whereabouts(scene: &Scene, dot: &Dot) -> String {
     let replicas: Vec<_> = dot.replicas.iter().filter_map(name).collect();
     let origin = scene.node(dot.from).filter(|_| dot.moves());
     let news = match origin {
+        _ if dot.state.lacks_read_quorum => "No quorum for reads. ".to_owned(),
+        _ if dot.state.lacks_write_quorum => "No quorum for writes. ".to_owned(),
         _ if dot.state.lacks_quorum => "No quorum. ".to_owned(),
         Some(node) if dot.state.is_pending => format!("Yet to leave {}. ", node.name),
         Some(node) => format!("Its primary was {}. ", node.name),

@@ -141,7 +141,7 @@ fn Figure(props: &FigureProps) -> Html {
         pin: pinned.filter(|_| props.scene.has_tokens).map(|dot| Pin {
             token: dot.token,
             replicas: dot.replicas.clone(),
-            key: Some(dot.name()),
+            key: Some(props.scene.name_of(&dot.key)),
         }),
         replays,
         reduced_motion,

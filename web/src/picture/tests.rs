@@ -164,7 +164,7 @@ fn two_dozen_long_names_each_get_a_place_that_selects_their_key() {
             );
             assert_eq!(
                 layout.hit(&scene, label.area.middle),
-                Some(Target::Dot(label.dot))
+                label.dot.map(Target::Dot)
             );
         }
     }
@@ -242,4 +242,41 @@ fn one_pointer_pans_and_two_zoom() {
         anchor: 0.25,
     };
     assert_eq!(gesture.drag(2, (100.0, 0.0), ring), Some(zoom));
+}
+
+#[test]
+fn a_walk_says_why_it_skips_a_node() {
+    let mut ring = protocol::Ownership::default();
+    ring.points = (1..)
+        .zip([1, 1, 2, 3])
+        .map(|(at, id)| (Token(at << 60), NodeId(id)))
+        .collect();
+    let mut scene = Scene {
+        ranges: Rc::new(Ranges::new(&ring)),
+        ..scene(3)
+    };
+    for (node, zone) in Rc::make_mut(&mut scene.nodes)
+        .iter_mut()
+        .zip(["a", "a", "b"])
+    {
+        node.zone = Some(zone.to_owned());
+    }
+    let mut explain = |replicas: &[u32]| {
+        scene.pin = Some(Pin {
+            token: Token(0),
+            replicas: replicas.iter().copied().map(NodeId).collect(),
+            key: None,
+        });
+        walk::explain_skips(&scene)
+    };
+    assert_eq!(explain(&[1]), None);
+    assert_eq!(
+        explain(&[1, 2]).unwrap(),
+        "The walk skips further points of node-1, which already has a copy."
+    );
+    assert!(
+        explain(&[1, 3])
+            .unwrap()
+            .ends_with("and node-2, whose zone already has a copy.")
+    );
 }

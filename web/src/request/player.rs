@@ -101,7 +101,8 @@ pub(crate) fn use_player(
 }
 
 /// Renders the step's sentence between the buttons that move through the steps.
-pub(crate) fn narration(player: &Player) -> Html {
+/// `note` follows the sentence.
+pub(crate) fn narration(player: &Player, note: Option<String>) -> Html {
     let (step, steps) = (player.step, player.story.steps.len());
     let (label, symbol, next) = if step + 1 < steps {
         ("Next step of the request", "›", (step + 1, false))
@@ -118,6 +119,7 @@ pub(crate) fn narration(player: &Player) -> Html {
             <p aria-live="polite">
                 <span class="narration-number">{ format!("{}/{steps}", step + 1) }</span>
                 { " " }{ prose(&player.story.steps[step].text) }
+                { note.map(|note| prose(&format!(" {note}"))) }
             </p>
             <button type="button" class="button square" aria-label={label} title={label} onclick={player.go.reform(move |_| next)}>{ symbol }</button>
             <button type="button" class="button small skip-story" aria-label="Skip to the result" aria-disabled={(step + 1 == steps).to_string()} onclick={skip}>{ "Skip" }</button>

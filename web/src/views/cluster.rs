@@ -148,8 +148,10 @@ pub(crate) fn ClusterView(Props { frame: props, card }: &Props) -> Html {
                 <SidePanel ..props.throttled() />
             </div>
             if props.throttled().has_history() {
-                <ClusterResult ..props.throttled() />
-                <ClusterHistory ..props.throttled() />
+                <div class="outcomes">
+                    <ClusterResult ..props.throttled() />
+                    <ClusterHistory ..props.throttled() />
+                </div>
             } else if let Some(mechanism) = props.lesson.and_then(Lesson::picture).filter(|_| !view.has_details) {
                 { inside::figure(&props.throttled(), mechanism) }
             }

@@ -3,15 +3,18 @@
 use ringlab_core::ring::hash::token;
 use ringlab_sim::engine::protocol::{Request, UndoAction};
 
-use crate::course::findings::{Facts, Finding, NO_CHOICE, has_succeeded};
+use crate::course::findings::{Facts, Finding, NO_CHOICE, has_succeeded, quoted};
 use crate::course::step::{Deed, Step, Text, add_node};
 use crate::curriculum::chapters::CITY;
 use crate::format::numbers::{percent, ratio};
 use crate::format::text::brief;
+use crate::history::Change;
 use crate::state::Action as ViewAction;
 use crate::views::cluster::Feature;
 use crate::views::cluster::ring::compared_shares;
 
+/// The most moved keys that a finding lists.
+const LISTED_MAX: usize = 5;
 const SHARES: &[&str] = &["Under a third", "About half", "Over two thirds"];
 
 pub(super) const TEXT: Text = Text {
@@ -55,16 +58,16 @@ pub(super) const TEXT: Text = Text {
             situation: "The cluster grows by one node, which gets a place on the ring too.",
             question: "How many of the keys will get a new primary?",
             choices: SHARES,
-            task: "Add a node, and watch which dots move.",
+            task: "Add a node, and watch which keys move.",
             button: "Add a node",
             deeds: |_| vec![add_node()],
             finding: joined,
             lesson: "A new node takes only the arc before it, from the node that comes after it. About 1 key in n moves.",
         },
         Step {
-            continues: true,
+            continues: false,
             shows: &[Feature::Membership, Feature::Compare],
-            situation: "The obvious way to share out keys is hash mod n: divide a key’s hash by the number of nodes, and let the remainder pick one.",
+            situation: "Here is the same join with 5,000 keys. The obvious way to share them out is hash mod n: divide a key’s hash by the number of nodes, and let the remainder pick one.",
             question: "How many keys would hash mod n have moved?",
             choices: SHARES,
             task: "Put the two side by side.",
@@ -98,6 +101,19 @@ fn joined(facts: &Facts<'_>) -> Option<Finding> {
         return None;
     };
     let share = ratio(change.moved.keys, change.total.keys);
+    let named = &Change::last_of_layout(facts.state.entries())?
+        .after
+        .held
+        .named;
+    if (1..=LISTED_MAX).contains(&named.len()) {
+        let keys = quoted(&Vec::from_iter(named.iter().map(|it| it.key.clone())));
+        let text = format!(
+            "{} of the {} keys went to {name}: {keys}.",
+            named.len(),
+            change.total.keys
+        );
+        return Finding::new(third(share), text);
+    }
     let own = facts.state.frame.user_keys.first().map(|key| {
         let mut moved = facts
             .state

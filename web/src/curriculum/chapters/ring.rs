@@ -1,6 +1,6 @@
 //! The runs with which the steps of chapter 1 start, and its challenge.
 
-use ringlab_sim::engine::protocol::{Command, NewNode, User};
+use ringlab_sim::engine::protocol::{Command, KeySource, NewNode, User};
 
 use super::lisbon;
 use crate::curriculum::attempt::{Attempt, Brief};
@@ -8,8 +8,8 @@ use crate::curriculum::judge::{Task, clockwise, failed, open, solved};
 use crate::setup::{BY_HAND, ONE_COPY, Setup, first_visit, node_name, put};
 
 pub(super) const STARTS: [fn() -> Setup; 3] = [
-    first_visit,
-    || first_visit().then(lisbon()),
+    with_words,
+    || with_words().then(lisbon()),
     || {
         let node = NewNode {
             name: "node5".parse().ok(),
@@ -21,6 +21,12 @@ pub(super) const STARTS: [fn() -> Setup; 3] = [
             .wait(1_000)
     },
 ];
+
+fn with_words() -> Setup {
+    let mut setup = first_visit();
+    setup.0.spec.keys = KeySource::words();
+    setup
+}
 
 pub(super) fn challenge(attempt: &Attempt) -> Task {
     const REMOVALS: u32 = 3;

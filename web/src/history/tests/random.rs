@@ -54,6 +54,18 @@ impl Truth {
         nodes
     }
 
+    fn largest_share(&self) -> f64 {
+        let share = |node| -> f64 {
+            let ranges = self.ring.ranges().map(|(range, _)| range);
+            ranges
+                .filter(|range| self.replicas(range.to).contains(node))
+                .map(|range| range.share())
+                .sum()
+        };
+        let shares = self.disks.keys().map(share);
+        shares.clone().fold(0.0, f64::max) * self.disks.len() as f64 / shares.sum::<f64>()
+    }
+
     fn fullest(&self) -> f64 {
         (self.disks.values().max().unwrap() * self.disks.len() as u64) as f64 / self.total() as f64
     }
@@ -143,7 +155,14 @@ fn check_change(page: &mut Page, tokens: &[Token], command: Command) {
             after,
             moved,
         } => {
-            assert!((before - old.fullest()).abs() + (after - new.fullest()).abs() < 1e-9);
+            let [old, new] = [&old, &new].map(|it| {
+                if change.after.has_few_keys() {
+                    it.largest_share()
+                } else {
+                    it.fullest()
+                }
+            });
+            assert!((before - old).abs() + (after - new).abs() < 1e-9);
             assert_eq!(moved, received);
         }
         Outcome::Copies(made) => assert_eq!(made, new.total() as i64 - old.total() as i64),

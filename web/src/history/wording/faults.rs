@@ -11,11 +11,16 @@ use crate::ui::widgets::Tone;
 impl Change<'_> {
     pub(super) fn lost(self, keys: u64) -> Summary {
         let left = self.after.total();
+        let named = Vec::from_iter(self.named_losses());
+        let share = named
+            .is_empty()
+            .then(|| format!(" of {} of the keys", percent_of(keys, keys + left)));
         Summary {
+            named,
             sentence: format!(
-                "{}: no other node had a copy of {} of the keys. More copies guard against this.",
+                "{}: no other node had a copy{}. More copies guard against this.",
                 self.label(),
-                percent_of(keys, keys + left)
+                share.unwrap_or_default()
             ),
             bars: bars(keys + left, &[("Lost", keys), ("Left", left)]),
             tone: Tone::Bad,

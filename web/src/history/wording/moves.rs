@@ -1,12 +1,10 @@
 //! Says what a change of nodes moves, and why if that is surprising.
 
-use ringlab_core::ring::NodeId;
-use ringlab_core::sorted;
-use ringlab_sim::engine::protocol::{Cause, HistoryEntry, Member, UndoAction};
+use ringlab_sim::engine::protocol::{Cause, Member, UndoAction};
 
-use super::{Change, Named, Progress, Summary, bars};
+use super::{Change, Progress, Summary, bars};
 use crate::format::numbers::{percent_of, ratio};
-use crate::format::text::{key_name, plural};
+use crate::format::text::plural;
 
 /// The multiples of its fair share outside which a node's part is called unfair, and far from fair.
 const FAIR: [f64; 2] = [0.75, 1.3];
@@ -44,6 +42,7 @@ impl Change<'_> {
             ),
         };
         summary.named = self.named(progress);
+        summary.merged = self.merged(progress);
         let unfairness = node.and_then(|node| self.unfairness(node, copies, progress));
         summary.sentence = if copies == 0 {
             let rerouted = (primaries > 0).then(|| format!(" It {changed} {second}."));
@@ -104,7 +103,7 @@ impl Change<'_> {
     /// Explains a join or a removal that moved far fewer or more copies than the node's weight calls for.
     fn unfairness(self, node: &Member, copies: u64, progress: Progress) -> Option<String> {
         let amount = match ratio(copies, self.after.held.ideal) {
-            _ if self.has_few_keys() || self.after.held.ideal == 0 => return None,
+            _ if self.after.has_few_keys() || self.after.held.ideal == 0 => return None,
             share if share < FAR[0] => "far less",
             share if share > FAR[1] => "far more",
             share if share < FAIR[0] => "less",
@@ -146,32 +145,5 @@ impl Change<'_> {
             }
             _ => "every key stays on the same nodes",
         }
-    }
-
-    /// Groups the named keys by the way that they go.
-    fn named(self, progress: Progress) -> Vec<Named> {
-        let member =
-            |entry: &HistoryEntry, node: NodeId| Some(entry.members[entry.index_of(node)?].clone());
-        let mut moves = Vec::from_iter(&self.after.held.named);
-        sorted::sort_by_key(&mut moves, |it| (it.to, it.from, &it.key));
-        let groups = moves.chunk_by(|one, other| (one.from, one.to) == (other.from, other.to));
-        let groups = groups.filter_map(|group| {
-            let to = member(self.after, group[0].to)?.name;
-            // The other replicas stand in for a giver that is down.
-            let giver = group[0].from.and_then(|node| member(self.before, node));
-            let predicate = match giver.filter(|it| !(it.is_unreachable && self.has_copies())) {
-                Some(from) => format!(
-                    "{} from {} to {to}",
-                    progress.tense("will move", "moved"),
-                    from.name
-                ),
-                None => format!("{} a new copy on {to}", progress.tense("will get", "got")),
-            };
-            Some(Named {
-                keys: group.iter().map(|it| key_name(&it.key)).collect(),
-                predicate,
-            })
-        });
-        groups.collect()
     }
 }

@@ -22,7 +22,7 @@ impl Change<'_> {
         let reason = match () {
             () if self.is_everywhere() => " Every node holds every key, wherever its points are.",
             () if old != new && is_better == has_more => "",
-            () if self.has_few_keys() => " With so few keys, chance decides.",
+
             () if self.after.held.spreads_over_zones && self.has_copies() => {
                 " Zones and chance decide this too."
             }
@@ -34,21 +34,42 @@ impl Change<'_> {
             text: multiple(peak),
         };
         let [one, many] = self.unit();
+        let label = self.label();
+        let (sentence, word, [now, earlier]) = if self.after.ring_peaks.is_some()
+            && !self.is_everywhere()
+        {
+            let luck = match self.after.total() {
+                _ if !reason.is_empty() => reason.to_owned(),
+                0 => String::new(),
+                keys => format!(
+                    " With only {}, chance can still leave the columns uneven.",
+                    plural(keys, "key", "keys")
+                ),
+            };
+            (
+                format!(
+                    "The largest share of the ring is {new} a fair one, with {label} per node.{luck}"
+                ),
+                "ring share",
+                ["Largest now", "Largest before"],
+            )
+        } else {
+            let moved = plural(moved, one, many);
+            (
+                format!(
+                    "The fullest node holds {new} its fair share with {label} per node.{reason} {moved} moved."
+                ),
+                "fullest",
+                ["Fullest now", "Fullest before"],
+            )
+        };
         Summary {
             headline: format!("{verdict}: {old} → {new}"),
-            sentence: format!(
-                "The fullest node holds {new} its fair share with {} per node.{reason} {} moved.",
-                self.label(),
-                plural(moved, one, many)
-            ),
-            entry: (new, "fullest"),
-            bars: [
-                ("Fullest now", after),
-                ("Fullest before", before),
-                ("Fair share", 1.0),
-            ]
-            .map(bar)
-            .into(),
+            sentence,
+            entry: (new, word),
+            bars: [(now, after), (earlier, before), ("Fair share", 1.0)]
+                .map(bar)
+                .into(),
             ..Summary::default()
         }
     }

@@ -17,6 +17,7 @@ use crate::engine::nodes::name_of;
 use crate::engine::state::EngineState;
 use crate::format::numbers::{count, duration, percent_of, ratio};
 use crate::format::text::plural;
+use crate::history::Change;
 use crate::hooks::{Dispatch, action, use_dispatch, use_engine};
 use crate::state::Action;
 use crate::ui::headline::HealthHeadline;
@@ -188,11 +189,13 @@ fn queue(state: &EngineState) -> Option<String> {
 }
 
 fn progress(transfer: &TransferProgress, state: &EngineState, engine: &EngineHandle) -> Html {
+    let drops_copies = Change::last_of_layout(state.entries()).is_some_and(Change::drops_copies);
     let phase = match transfer.phase {
         Phase::Announce => "Announcing the change",
         Phase::Transfer => "Transferring copies",
         Phase::Commit => "Switching reads",
-        Phase::Retire => "Deleting old copies",
+        Phase::Retire if drops_copies => "Deleting old copies",
+        Phase::Retire => "Finishing the change",
     };
     let (copied, planned) = (transfer.copied.keys, transfer.planned.keys);
     // The transfer counts repeats and omits keys that were put by hand, so its total can differ from

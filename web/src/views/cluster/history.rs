@@ -29,11 +29,29 @@ pub(crate) fn pending(state: &EngineState) -> Option<Pending> {
     })
 }
 
+/// Returns the last entry, unless that is a recovery which let a waiting change go on. The picture then
+/// shows that change, and so must the result.
+pub(crate) fn latest(state: &EngineState) -> Option<Change<'_>> {
+    let last = Change::last(state.entries())?;
+    let resumed = || {
+        let mut markers = state.series.get()?.markers.iter();
+        let recovery = markers.rfind(|it| it.at <= state.now && it.label == last.label())?;
+        let was_unfinished = state
+            .change
+            .get()?
+            .ended
+            .is_none_or(|ended| ended > recovery.at);
+        Change::last_of_layout(state.entries())
+            .filter(|_| was_unfinished && state.frame.blockers.is_empty())
+    };
+    last.is_recovery().then(resumed).flatten().or(Some(last))
+}
+
 #[component]
 pub(super) fn ClusterResult(panel: &PanelProps) -> Html {
     let PanelProps { state, view, .. } = panel;
     let (engine, entries) = (use_engine(), state.entries());
-    let shown = Change::find(entries, view.past_change).or_else(|| Change::last(entries));
+    let shown = Change::find(entries, view.past_change).or_else(|| latest(state));
     let has_notice = !view.has_details && needs_attention(state);
     result::draw(
         shown,

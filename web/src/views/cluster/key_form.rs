@@ -1,7 +1,7 @@
 //! The form beside the picture that puts and gets a key.
 
 use ringlab_sim::engine::protocol::{Answer, Command, Request, Subject, User};
-use ringlab_sim::lab::protocol::{Action as LabAction, ActionKind};
+use ringlab_sim::lab::protocol::{Action as LabAction, ActionKind, Frame};
 use yew::prelude::*;
 
 use super::held::{self, HoldSwitch};
@@ -174,6 +174,30 @@ fn result(state: &EngineState, view: &ViewState, player: Option<&Player>) -> Opt
             <bdi translate="no">{ format!(" {} ", brief(sent.request.key())) }</bdi>
             { "→ " }
             <strong translate={is_value.then_some("no")}>{ text }</strong>
+            if has_unseen_sibling(frame, answer) { { ". Background traffic also wrote this key." } }
         </>
     })
+}
+
+/// Returns whether an answer has siblings, of which one is no user's. The traffic leaves a user's key
+/// alone, but a fault can hide or delay a write that it sent before the user's first request.
+fn has_unseen_sibling(frame: &Frame, answer: Option<&Answer>) -> bool {
+    let has_siblings = match answer {
+        Some(Answer::Values(values)) => values.len() > 1,
+        Some(Answer::Stored { beside }) => *beside > 0,
+        _ => false,
+    };
+    let has_writes = frame.workload.rate > 0 && frame.workload.write_percent > 0;
+    let copies = frame.followed.iter().flat_map(|key| &key.replicas);
+    let mut siblings = copies
+        .filter(|copy| copy.versions.len() > 1)
+        .flat_map(|copy| &copy.versions);
+    has_siblings
+        && has_writes
+        && siblings.any(|sibling| {
+            frame
+                .writes
+                .iter()
+                .any(|write| write.user.is_none() && write.version.number == sibling.number)
+        })
 }

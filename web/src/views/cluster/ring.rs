@@ -3,6 +3,7 @@
 mod churn;
 mod controls;
 mod details;
+mod key_switch;
 mod panel;
 mod sidebar;
 
@@ -11,7 +12,7 @@ use std::rc::Rc;
 use ringlab_core::ring::NodeId;
 use ringlab_core::ring::hash::token;
 use ringlab_sim::engine::protocol::{
-    Command, Condition, Inspect, Inspection, NAMED_KEYS_MAX, NodeState, Setting, UndoAction,
+    Command, Condition, Inspect, Inspection, NAMED_KEYS_MAX, NodeState, Phase, Setting, UndoAction,
 };
 use ringlab_sim::lab::protocol::ActionKind;
 use yew::prelude::*;
@@ -20,7 +21,7 @@ use self::controls::Controls;
 use self::panel::Ownership;
 use super::faults::{is_dead, status};
 use super::held::{self, HeldMessages};
-use super::history::{ClusterResult, use_past_change};
+use super::history::{ClusterResult, pending, use_past_change};
 use super::key_form::tally;
 use super::node_actions::NodeActions;
 use super::nodes::current::{has_copies, is_planned, keys_now};
@@ -135,10 +136,11 @@ pub(super) fn Ring(
             ring={state.ownership.clone()}
             sample={state.sample.clone()}
             {key_states}
-            is_readable={state.frame.health.below_read_quorum == 0}
+            pinned_move={pinned_move(state, view)}
             is_lesson={props.lesson.is_some()}
             hints={if is_present { state.frame.hints.clone() } else { Vec::new() }}
             is_changing={state.transfer.is_some()}
+            is_announcing={is_announcing(state)}
             change_began={moving.map(|change| change.began)}
             typed={view.typed.clone()}
             player={player.clone()}
@@ -190,6 +192,13 @@ fn moved_shares(state: &EngineState) -> Option<[f64; 2]> {
     })
 }
 
+fn is_announcing(state: &EngineState) -> bool {
+    state
+        .transfer
+        .as_ref()
+        .is_some_and(|transfer| transfer.phase == Phase::Announce)
+}
+
 pub(crate) fn nodes(state: &EngineState, tags: &Tags, is_about_zones: bool) -> Vec<Node> {
     let Some(table) = state.nodes.get() else {
         return Vec::new();
@@ -203,10 +212,19 @@ pub(crate) fn nodes(state: &EngineState, tags: &Tags, is_about_zones: bool) -> V
     // Old copies stay on their disks until a change is over.
     let is_early = is_planned(state) || has_copies && state.transfer.is_some();
     let last_change = Change::last(state.entries()).filter(|_| !is_early);
+    let announced = Change::last_of_layout(state.entries()).filter(|_| is_announcing(state));
     let nodes = table.rows.iter().zip(fair_held(table)).map(|(row, fair)| {
         let (word, tone) = status(row, &state.frame);
         let primaries = keys_now(row, is_planned(state));
-        let count = if has_copies { row.held.keys } else { primaries };
+        let count = match announced {
+            _ if !has_copies => primaries,
+            // Like the dots, this leaves out what writes have put on a new replica ahead of the transfer.
+            Some(change) => row
+                .held
+                .keys
+                .min(change.most_held_before(row.id, table.total.keys)),
+            None => row.held.keys,
+        };
         let changed = last_change
             .map(|change| change.keys_of(row.id))
             .unwrap_or_default();
@@ -276,6 +294,17 @@ fn user_keys(state: &EngineState) -> Vec<UserKey> {
         token: token(key),
     });
     keys.chain(hot).collect()
+}
+
+/// Says what the last change did to the selected key, if it moved one copy of it.
+fn pinned_move(state: &EngineState, view: &ViewState) -> Option<String> {
+    let Focus::Token(token) = view.focus else {
+        return None;
+    };
+    let mut keys = state.sample.get()?.keys.iter().zip(&state.frame.key_states);
+    // The key may have moved although its change is not over.
+    let is_waiting = keys.any(|(key, state)| key.token == token && state.is_on_former);
+    Change::last_of_layout(state.entries())?.move_of(token, pending(state).filter(|_| is_waiting))
 }
 
 /// Marks the selected token.

@@ -43,6 +43,7 @@ pub(super) fn Traffic(props: &PanelProps) -> Html {
                 format={percentage}
                 on_change={engine.callback(move |writes| Workload::new(rate, writes, skew))}
             />
+            <p class="muted small">{ "A write stores the same value again. Once you send a request for a key, the traffic only reads it." }</p>
             { skew_controls(skew, &engine.callback(move |skew| Workload::new(rate, write_percent, skew))) }
             <h3 class="divided">{ "Network" }</h3>
             <Slider

@@ -7,6 +7,7 @@ use ringlab_sim::engine::protocol::Member;
 use ringlab_sim::lab::protocol::PastChange;
 use yew::prelude::*;
 
+use super::pending;
 use crate::format::numbers::ratio;
 use crate::history::Change;
 use crate::hooks::{action, use_dispatch, use_engine};
@@ -29,7 +30,9 @@ pub(crate) fn use_past_change(props: &FrameProps) -> Option<(Scene, Html)> {
     });
     let shown = use_memo(
         (
-            view.past_change,
+            // Until a change is over, only the present shows which of its keys have moved.
+            view.past_change
+                .filter(|&id| pending(state).is_none_or(|it| id < it.id)),
             state.past_change.clone(),
             view.reduced_motion,
         ),

@@ -7,6 +7,7 @@ use yew::prelude::*;
 
 use super::churn::Churn;
 use super::compared_shares;
+use super::key_switch::KeySwitch;
 use crate::engine::nodes::present;
 use crate::format::numbers::{count, parse_integer};
 use crate::hooks::{use_dispatch, use_engine};
@@ -112,6 +113,7 @@ pub(super) fn Controls(panel: &PanelProps) -> Html {
                 }
                 { inline_error("ring-error", error.as_ref()) }
             </div>
+            if panel.lesson.is_none() { <KeySwitch /> }
             <div class="ring-settings">
                 if panel.offers(Feature::VirtualNodes) && view.allows(Command::VirtualNodes(1)) {
                     <div class="virtual-nodes form-line">

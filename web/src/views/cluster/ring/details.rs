@@ -1,7 +1,7 @@
-//! The text beside the drawing: the selected range or node, the keys in view, or an overview.
+//! The text about the selected key, range or node: beside the drawing in Details, and otherwise below it.
 
-use ringlab_core::ring::TokenRange;
 use ringlab_core::ring::hash::{self, Token};
+use ringlab_core::ring::{NodeId, TokenRange};
 use ringlab_sim::engine::protocol::{Inspection, KeyLoad};
 use yew::prelude::*;
 
@@ -12,9 +12,11 @@ use crate::format::numbers::{bytes, percent, short_count, token};
 use crate::format::text::{self, plural};
 use crate::picture::legend;
 use crate::picture::scene::{Node, Scene};
+use crate::picture::walk::explain_skips;
 use crate::picture::window::Move;
 use crate::spans::position;
 use crate::state::Focus;
+use crate::ui::prose::prose;
 use crate::views::swatch::Swatch;
 
 const KEYS_LISTED: usize = 6;
@@ -44,18 +46,13 @@ pub(super) fn details(
             _,
         ) => html! {
             <>
-                { heading(scene, *token, *has_key, found, props.has_details) }
+                { heading(props, scene, *token, *has_key, found) }
+                { replicas(props, scene, owners) }
                 <div>
-                    <h3>{ "Replicas, primary first" }</h3>
-                    <ol aria-label="Replicas">{ for owners.iter().filter_map(|&id| scene.node(id)).map(|node| node_row(props, node)) }</ol>
+                    { range_bounds(*range, &props.on_focus, on_move) }
+                    <p>{ format!("{} of the ring, {}, {}", percent(*share), plural(load.keys, "key", "keys"), bytes(load.bytes)) }</p>
                 </div>
-                if props.has_details {
-                    <div>
-                        { range_bounds(*range, &props.on_focus, on_move) }
-                        <p>{ format!("{} of the ring, {}, {}", percent(*share), plural(load.keys, "key", "keys"), bytes(load.bytes)) }</p>
-                    </div>
-                    { key_list(hottest, on_find) }
-                }
+                { key_list(hottest, on_find) }
             </>
         },
         (
@@ -72,7 +69,8 @@ pub(super) fn details(
                     <strong translate="no">{ node.title() }</strong>
                     <p>{ format!("Holds {}. Owns {}.", scene.load_of(node), plural(tokens.len() as u64 + u64::from(*tokens_left_out), "range", "ranges")) }</p>
                 </div>
-                if props.has_details { { key_list(hottest, on_find) } }
+                <ul class="chart-legend">{ for legend::entries(scene).iter().map(Entry::draw) }</ul>
+                { key_list(hottest, on_find) }
             }
         },
         (_, Some(window)) => key_list(&window.keys, on_find),
@@ -87,9 +85,89 @@ pub(super) fn details(
     }
 }
 
-fn heading(scene: &Scene, at: Token, has_key: bool, found: Option<&[u8]>, is_exact: bool) -> Html {
+/// Explains the selected key below the picture, unless Details does so beside it.
+pub(super) fn key_strip(props: &Props, scene: &Scene, found: Option<&[u8]>) -> Option<Html> {
+    let inspection = props
+        .inspection
+        .get()
+        .filter(|_| !props.has_details && props.pin.is_some());
+    let Inspection::Range {
+        token,
+        has_key,
+        owners,
+        ..
+    } = inspection?
+    else {
+        return None;
+    };
+    Some(html! {
+        <section class="strip key-strip" aria-label="Selected key">
+            { heading(props, scene, *token, *has_key, found) }
+            { replicas(props, scene, owners) }
+        </section>
+    })
+}
+
+/// Renders the last line below the picture: what the selected node holds, and the legend.
+pub(super) fn footer(props: &Props, scene: &Scene) -> Html {
+    let load = scene
+        .selected
+        .and_then(|id| scene.node(id))
+        .map(|node| format!("{} holds {}.", node.title(), scene.load_of(node)));
+    // With names or cards, the caption says what to do.
+    let invites = props.focus == Focus::Ring
+        && props.past.is_none()
+        && !scene.has_names()
+        && !scene.has_few_keys;
+    html! {
+        <ul class="chart-legend stage-legend" aria-label="Legend">
+            { for legend::entries(scene).iter().map(Entry::draw) }
+            if let Some(load) = load {
+                <li class="legend-note">{ prose(&load) }</li>
+            } else if invites {
+                <li class="legend-note">{ "Select a dot to follow its key, or a node to break it." }</li>
+            }
+        </ul>
+    }
+}
+
+fn replicas(props: &Props, scene: &Scene, owners: &[NodeId]) -> Html {
+    html! {
+        <div class="key-replicas">
+            <h3>{ "Replicas, primary first" }</h3>
+            <ol aria-label="Replicas">{ for owners.iter().filter_map(|&id| scene.node(id)).map(|node| node_row(props, node)) }</ol>
+        </div>
+    }
+}
+
+/// Says why the selected key has its replicas.
+fn reason(props: &Props, scene: &Scene) -> Option<String> {
+    let rule = match &scene.pin.as_ref()?.replicas[..] {
+        [only] => format!("The next node clockwise is {}", scene.node(*only)?.name),
+        all => format!("It belongs to the next {} nodes clockwise", all.len()),
+    };
+    let moved = props
+        .pinned_move
+        .as_ref()
+        .map(|moved| format!(", so it {moved}"));
+    Some(format!(
+        ". {rule}{}. {}",
+        moved.unwrap_or_default(),
+        explain_skips(scene).unwrap_or_default()
+    ))
+}
+
+fn heading(props: &Props, scene: &Scene, at: Token, has_key: bool, found: Option<&[u8]>) -> Html {
+    let is_exact = props.has_details;
     let in_view = || Some(&*scene.named_keys()?.iter().find(|key| key.token == at)?.key);
-    let sampled = || Some(&*scene.dots.all.iter().find(|dot| dot.token == at)?.key);
+    let sampled = || scene.dots.keys().find(|key| hash::token(key) == at);
+    let verb = if has_key {
+        " hashes to "
+    } else if scene.dots.lost.contains(&at) {
+        " is lost. It hashes to "
+    } else {
+        " is not stored. It hashes to "
+    };
     let key = found
         .filter(|key| hash::token(key) == at)
         .or_else(in_view)
@@ -97,16 +175,16 @@ fn heading(scene: &Scene, at: Token, has_key: bool, found: Option<&[u8]>, is_exa
     html! {
         <p role="status">
             if let Some(key) = key {
-                <strong translate="no">{ text::key(&String::from_utf8_lossy(key)) }</strong>
-                { if has_key { " hashes to " } else { " is not stored. It hashes to " } }
+                <strong translate="no"><bdi>{ scene.name_of(key) }</bdi></strong>{ verb }
             } else {
                 { if is_exact { "Token " } else { "The position " } }
             }
             if is_exact {
                 <code translate="no">{ token(at) }</code>
             } else {
-                { format!("{} of the way round.", percent(position(at))) }
+                { format!("{} of the way round", percent(position(at))) }
             }
+            { reason(props, scene).map(|reason| prose(&reason)) }
         </p>
     }
 }

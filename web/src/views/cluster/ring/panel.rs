@@ -38,12 +38,14 @@ pub(super) struct Props {
     pub key_states: Rc<Vec<KeyState>>,
     /// Whether a lesson says what to do next.
     pub is_lesson: bool,
-    /// Whether every key has a quorum for reads.
-    pub is_readable: bool,
+    /// What the last change did to the selected key, such as `moved from node4 to node5`.
+    pub pinned_move: Option<String>,
     /// The number of hints that each node holds.
     pub hints: Vec<(NodeId, u64)>,
     /// Whether a change is in progress.
     pub is_changing: bool,
+    /// Whether its transfer has yet to begin.
+    pub is_announcing: bool,
     /// When the last change began, if it moves copies between nodes.
     pub change_began: Option<Instant>,
     /// The keys that the user has stored, the latest first.
@@ -149,20 +151,21 @@ pub(super) fn Ownership(props: &Props) -> Html {
                 envelopes={props.envelopes.clone()}
                 tally={props.tally}
                 on_pick={&props.on_pick}
-                strip={props.strip.clone()}
+                strip={props.strip.clone().or_else(|| details::key_strip(props, &scene, named))}
+                footer={(!props.has_details).then(|| details::footer(props, &scene))}
             />
             if let Some(moved) = compared {
                 <SideBySide ranges={scene.ranges.clone()} nodes={props.nodes.clone()} sample={props.sample.clone()} {moved} on_select={props.on_focus.reform(Focus::Node)} reduced_motion={props.reduced_motion} />
             }
-            <div class="ownership-side">
-                if props.has_details {
+            if props.has_details {
+                <div class="ownership-side">
                     <ZoomButtons window={*window} {close_up} on_move={&on_move} />
                     <Finder {on_type} on_find={&on_find} />
-                }
-                if matches!(props.focus, Focus::Ring | Focus::Node(_)) && window.is_whole() { { props.result.clone() } }
-                { details::details(props, &scene, named, &on_find, &on_move) }
-                if shows_traffic && props.focus == Focus::Ring && window.is_whole() { { traffic::legend() } }
-            </div>
+                    if matches!(props.focus, Focus::Ring | Focus::Node(_)) && window.is_whole() { { props.result.clone() } }
+                    { details::details(props, &scene, named, &on_find, &on_move) }
+                    if shows_traffic && props.focus == Focus::Ring && window.is_whole() { { traffic::legend() } }
+                </div>
+            }
         </section>
     }
 }
@@ -212,12 +215,21 @@ fn use_scene(props: &Props, window: Window, change: Change, found: Option<&[u8]>
         ring.get().map(Ranges::new).unwrap_or_default()
     });
     let dots = use_memo(
-        (props.sample.clone(), props.key_states.clone(), change),
-        |(sample, states, change)| {
-            let dots = sample
-                .get()
-                .map(|sample| Dots::new(sample, states, *change));
-            dots.unwrap_or_default()
+        (
+            props.sample.clone(),
+            props.key_states.clone(),
+            change,
+            props.is_announcing,
+        ),
+        |(sample, states, change, is_announcing)| {
+            match sample.get() {
+                // Only a change that is shown has the old nodes of its copies.
+                Some(sample) if *is_announcing => {
+                    Dots::new(sample, states, Change::Shown).before_transfer()
+                }
+                Some(sample) => Dots::new(sample, states, *change),
+                None => Dots::default(),
+            }
         },
     );
     let pin = props.pin.clone().map(|pin| Pin {
@@ -244,7 +256,7 @@ fn use_scene(props: &Props, window: Window, change: Change, found: Option<&[u8]>
         pin,
         reduced_motion: props.reduced_motion,
         has_tokens: true,
-        is_readable: props.is_readable,
+        has_corner_control: !props.has_details && !props.is_lesson,
         invites: !props.is_lesson,
         shows_counts: true,
         has_actors: !props.has_details || props.player.is_some() || props.strip.is_some(),

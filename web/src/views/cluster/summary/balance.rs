@@ -1,7 +1,7 @@
 //! Describes how evenly keys and requests are spread, and why.
 
 use ringlab_core::ring::NodeId;
-use ringlab_sim::engine::protocol::{Hottest, NodeRow, NodeTable};
+use ringlab_sim::engine::protocol::{Hottest, NAMED_KEYS_MAX, NodeRow, NodeTable};
 
 use crate::engine::nodes::{name_of, present};
 use crate::format::numbers::{percent, percent_of, ratio};
@@ -29,6 +29,17 @@ pub(crate) fn fullest(table: &NodeTable) -> String {
     });
     match excesses.max_by(|one, other| one.1.total_cmp(&other.1)) {
         _ if table.total.keys == 0 => "No keys are loaded.".to_owned(),
+        // A percentage would present the luck of a few keys as the balance of the ring.
+        Some((row, excess)) if excess > 1e-9 && table.total.keys <= NAMED_KEYS_MAX => format!(
+            "The fullest, {}, holds {} of {}.",
+            row.name,
+            if copies > 1 {
+                row.held.keys
+            } else {
+                row.primary.keys
+            },
+            plural(table.total.keys, "key", "keys")
+        ),
         Some((row, excess)) if excess > 1e-9 => format!(
             "The fullest, {}, is {} over its fair share.",
             row.name,
