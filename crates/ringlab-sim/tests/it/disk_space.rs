@@ -198,8 +198,8 @@ fn set_free_space(disk: &mut SimulatedDisk, bytes: u64) {
 fn a_change_that_is_accepted_on_full_disks_finishes() {
     // Node 1 misses the last puts. Without a new N, node 2 is removed.
     for (nodes, missed, n, free_max) in [
-        (3, 2, Some(2), 70_000),
-        (3, 2, None, 70_000),
+        (3, 2, Some(2), 80_000),
+        (3, 2, None, 80_000),
         (3, 60, Some(2), 600_000),
         (3, 60, Some(1), 600_000),
         (4, 2, Some(4), 600_000),

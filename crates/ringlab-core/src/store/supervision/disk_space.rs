@@ -16,8 +16,8 @@ const MIB: u64 = 1 << 20;
 const OVERHEAD_MIN: f64 = 1.25;
 /// The most, as when records are nearly all key. A node that uses more has dead bytes.
 const OVERHEAD_MAX: f64 = 2.0;
-/// The size in the log of a deletion marker with a typical key.
-const MARKER_BYTES: f64 = 64.0;
+/// The size in the log of a deletion marker with a long key. A marker is never larger than its record.
+const MARKER_BYTES: f64 = 256.0;
 
 /// A disk of one or more nodes.
 #[derive(Clone, Debug)]
@@ -74,13 +74,14 @@ impl SpaceEstimate {
         let overheads = overheads.map(|node| node.disk_bytes as f64 / node.live_bytes as f64);
         let overhead = overheads.fold(OVERHEAD_MAX, f64::min).max(OVERHEAD_MIN);
         let on_disk = |bytes: f64| (bytes.max(0.0) * overhead) as u64;
+        let all_markers = total.min(keys as f64 * MARKER_BYTES);
 
         let growth = |id: &NodeId| {
             let usage = usage.get(id).copied().unwrap_or_default();
             let gains = change.gains.get(id).cloned().unwrap_or_default();
             let repairs = change.copied_to(*id).difference(&gains);
             let lag = total - total_by(id);
-            let dropped_keys = change.drops.get(id).map_or(0.0, share) * keys as f64;
+            let markers = change.drops.get(id).map_or(0.0, share) * all_markers;
             Growth {
                 usage,
                 stored: on_disk(usage.live_bytes as f64),
@@ -88,7 +89,7 @@ impl SpaceEstimate {
                 lacking: on_disk(held(id) * lag),
                 repaired: (!repairs.is_empty()).then(|| on_disk(share(&repairs) * lag)),
                 // Once a memtable of markers is flushed, compactions free more than they take.
-                markers: ((dropped_keys * MARKER_BYTES) as u64).min(memtable_bytes),
+                markers: (markers as u64).min(memtable_bytes),
             }
         };
         Self {
