@@ -4,12 +4,13 @@
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { format } from 'node:util';
 
 import { build } from 'esbuild';
 import { Miniflare } from 'miniflare';
 
 import { sizes } from '../build.mjs';
-import { staged, testProfile } from '../paths.mjs';
+import { root, staged, testProfile } from '../paths.mjs';
 import { onPage, told } from './browser.mjs';
 import { examples } from './examples.mjs';
 import { expected, isExpected } from './expected.mjs';
@@ -133,6 +134,34 @@ check("the README's plain page keeps its data over a reload", () => {
     await tab.getByText('Visit 1').waitFor();
     await tab.reload();
     await tab.getByText('Visit 2').waitFor();
+  });
+});
+
+check("the examples of the repository's README, and those that call `init`, run in a page", async () => {
+  const examplesIn = (page) =>
+    Array.from(readFileSync(join(root, page), 'utf8').matchAll(/^```js\n(.*?)^```/gms), ([, code]) => code);
+  const others = ['docs/ring.md', 'docs/javascript.md'].flatMap(examplesIn);
+  const examples = [...examplesIn('README.md'), ...others.filter((code) => code.includes('await init()'))];
+  assert.ok(examples.length >= 4);
+  const dist = './node_modules/ringlab/dist';
+  const imports = { ringlab: `${dist}/ring.js`, 'ringlab/store': `${dist}/store.js` };
+  writeFileSync(join(snippet, 'index.html'), `<script type="importmap">${JSON.stringify({ imports })}</script>`);
+  await onPage(snippet, async (tab) => {
+    for (const [index, code] of examples.entries()) {
+      writeFileSync(join(snippet, `example-${index}.js`), code);
+      // An example must not rely on the module that an earlier one has loaded.
+      await tab.reload();
+      const logged = await tab.evaluate(async (file) => {
+        const calls = [];
+        console.log = (...values) => calls.push(values);
+        await import(file);
+        return calls;
+      }, `./example-${index}.js`);
+      assert.deepEqual(
+        logged.map((values) => format(...values)),
+        Array.from(code.matchAll(/console\.log\(.*\); +\/\/ (.*)/g), ([, line]) => line),
+      );
+    }
   });
 });
 
