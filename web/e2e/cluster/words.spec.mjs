@@ -28,6 +28,7 @@ test('the switch keeps the cluster and can be undone, and a link has the words',
   const strip = cluster.role('region', 'Selected key');
   await expect(strip).toContainText('so it moved from node4 to node5.');
   await expect(strip).toBeInViewport({ ratio: 1 });
+  await expectLegible(page);
 });
 
 test('unreadable and unwritable words differ, and the legend is in view', LONG, async ({ cluster, course, page }) => {

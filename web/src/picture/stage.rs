@@ -161,7 +161,8 @@ pub(crate) fn Stage(props: &Props) -> Html {
             } else {
                 <p class="ownership-caption">{ prose(&caption(&scene, &layout)) }</p>
             }
-            { props.footer.clone() }
+            // Yew pairs children from the end, so a missing one would give the measured element to a sibling.
+            { props.footer.clone().unwrap_or_default() }
         </div>
     }
 }
