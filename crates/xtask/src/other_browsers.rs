@@ -1,4 +1,4 @@
-//! The release check of the dashboard and the saved store in Firefox and WebKitGTK, which it installs on Debian.
+//! Tests the dashboard and the saved store in Firefox and WebKitGTK, which it installs on Debian.
 
 use std::env::consts::ARCH;
 use std::path::PathBuf;
@@ -10,28 +10,57 @@ use crate::profile::Profile;
 use crate::tally::Tally;
 use crate::{apt, browser, dashboard, node, services};
 
-/// Programs, and the Debian packages that have them.
-const PACKAGES: [(&str, &str); 5] = [
-    ("firefox-esr", "firefox-esr"),
+/// The programs that WebKit needs, and the Debian packages that have them.
+const PACKAGES: [(&str, &str); 4] = [
     ("WebKitWebDriver", "webkit2gtk-driver"),
     ("dbus-run-session", "dbus-daemon"),
     ("xvfb-run", "xvfb"),
     ("xauth", "xauth"),
 ];
 
+const FIREFOX: &str = "firefox-esr";
+
+/// Runs the short form of the tests: the test build's first screen and the saved store, in WebKit alone.
+pub(crate) fn webkit(checkout: &Checkout) -> Result<Tally, Failure> {
+    install(checkout, &PACKAGES)?;
+    test(checkout, Profile::Test, &["--grep=WebKit.*@ci"], &[])
+}
+
+/// Runs all the tests in both browsers, on the dashboard's release build.
 pub(crate) fn run(checkout: &Checkout) -> Result<Tally, Failure> {
-    install(checkout)?;
-    dashboard::build(checkout, Profile::Release)?;
-    let playwright = dashboard::playwright(checkout, &["browsers"])?;
-    let mut tally = with_browsers(checkout, &playwright)?;
+    install(checkout, &[&PACKAGES[..], &[(FIREFOX, FIREFOX)]].concat())?;
+    let firefox = [
+        ("FIREFOX", checkout.find(FIREFOX).ok_or_else(missing)?),
+        ("GECKODRIVER", geckodriver(checkout)?),
+    ];
+    test(checkout, Profile::Release, &[], &firefox)
+}
+
+/// `filter` is passed to Playwright, and `firefox` has the variables that locate that browser.
+fn test(
+    checkout: &Checkout,
+    profile: Profile,
+    filter: &[&str],
+    firefox: &[(&str, PathBuf)],
+) -> Result<Tally, Failure> {
+    dashboard::build(checkout, profile)?;
+    let mut playwright = dashboard::playwright(checkout, &["browsers"])?;
+    playwright
+        .args(filter)
+        .env("RINGLAB_DIST", dashboard::directory(profile));
+    let mut tally = with_browsers(checkout, &playwright, firefox)?;
     let mut store = node::script(checkout, Profile::Test, "test/other-browsers.mjs")?;
     store.env("CHROME", browser::chromium(checkout)?);
-    tally += with_browsers(checkout, &store)?;
+    tally += with_browsers(checkout, &store, firefox)?;
     Ok(tally)
 }
 
 /// Runs `tests` with a display, and tells them where the browsers are.
-fn with_browsers(checkout: &Checkout, tests: &Command) -> Result<Tally, Failure> {
+fn with_browsers(
+    checkout: &Checkout,
+    tests: &Command,
+    firefox: &[(&str, PathBuf)],
+) -> Result<Tally, Failure> {
     let mut command = checkout.command("xvfb-run");
     command
         .args(["--auto-servernum", "--server-args=-screen 0 1600x1200x24"])
@@ -42,15 +71,15 @@ fn with_browsers(checkout: &Checkout, tests: &Command) -> Result<Tally, Failure>
                 .get_envs()
                 .filter_map(|(name, value)| Some((name, value?))),
         )
-        .env("RINGLAB_DIST", dashboard::directory(Profile::Release))
-        .env("FIREFOX", checkout.find("firefox-esr").ok_or_else(missing)?)
-        .env("GECKODRIVER", geckodriver(checkout)?)
+        .env_remove("FIREFOX")
+        .env_remove("GECKODRIVER")
+        .envs(firefox.iter().cloned())
         .env("MINIBROWSER", mini_browser().ok_or_else(missing)?);
     process::count(&mut command)
 }
 
-fn install(checkout: &Checkout) -> Result<(), Failure> {
-    let absent = PACKAGES
+fn install(checkout: &Checkout, needed: &[(&str, &str)]) -> Result<(), Failure> {
+    let absent = needed
         .iter()
         .filter(|(program, _)| checkout.find(program).is_none());
     let packages: Vec<_> = absent.map(|&(_, package)| package).collect();
@@ -81,8 +110,8 @@ fn mini_browser() -> Option<PathBuf> {
 
 fn missing() -> Failure {
     Failure::Missing(
-        "this step needs Debian's firefox-esr, webkit2gtk-driver, dbus-daemon, xvfb and xauth, and \
-         geckodriver or micromamba on PATH; install them"
+        "this step needs Debian's webkit2gtk-driver, dbus-daemon, xvfb and xauth. The release check \
+         also needs firefox-esr, and geckodriver or micromamba on PATH; install them"
             .into(),
     )
 }

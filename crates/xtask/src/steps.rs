@@ -148,6 +148,13 @@ pub(crate) const STEPS: &[Step] = &[
         run: |checkout| checks::e2e(checkout, Profile::Test, &["long"]),
     },
     Step {
+        name: "webkit",
+        about: "the dashboard's first screen and the saved store in WebKit",
+        tier: Tier::Ci,
+        lane: Lane::Foreground,
+        run: other_browsers::webkit,
+    },
+    Step {
         name: "package",
         about: "library documentation and the packaged crates",
         tier: Tier::Nightly,
@@ -226,7 +233,7 @@ pub(crate) const STEPS: &[Step] = &[
     },
     Step {
         name: "e2e-release",
-        about: "`e2e` and `e2e-long` on the release build, and its main paths in Firefox and WebKit",
+        about: "`e2e` and `e2e-long` on the release build, and its main paths and pictures in Firefox and WebKit",
         tier: Tier::Release,
         lane: Lane::Foreground,
         run: |checkout| {

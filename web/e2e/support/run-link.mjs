@@ -32,7 +32,7 @@ export function runLink(options = {}) {
     },
     workload: { rate, write_percent: 20, skew: 'Dataset' },
     actions: options.actions ?? [],
-    at: seconds * 1e6,
+    at: Math.round(seconds * 1e6),
   };
   return `#v3.${deflateSync(JSON.stringify(link)).toString('base64url')}`;
 }
