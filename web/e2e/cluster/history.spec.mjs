@@ -34,7 +34,9 @@ test(
     await expect(page.locator('.ribbon')).toHaveCount(4 + 16);
     await cluster.role('switch', 'Compare with hash mod n').uncheck();
     await cluster.click('Table');
-    await expect(cluster.role('table', 'Changes')).toContainText(`Add node-5${moved} keys moved10,000`);
+    await expect(cluster.role('table', 'Changes')).toContainText(
+      new RegExp(`Add node-5${moved} keys movedAdding.*keys\\.10,000`),
+    );
     await cluster.click('Chart');
 
     await cluster.click('Remove node');
