@@ -48,7 +48,10 @@ const SCENES = {
   details: [run('cluster', [ADD, put('Ada')]), '.request-diagram svg', 'Request', 'Skip'],
   load: [run('cluster?simple&step=virtual-nodes/2'), '.mechanism'],
   gossip: [run('cluster?simple&step=repair', [fault({ Crash: 3 })], { seconds: 15 }), '.mechanism svg'],
-  merkle: [run('cluster?simple&step=repair/4', [fault({ Partition: [3] }), fault('Heal')], WITHOUT_REPAIR), '.mechanism svg'],
+  merkle: [
+    run('cluster?simple&step=repair/4', [fault({ Partition: [3] }), fault('Heal')], WITHOUT_REPAIR),
+    '.mechanism svg',
+  ],
   versions: [run('cluster?simple&step=siblings/3', [put('Ada'), get('Ben'), put('Ada'), put('Ben')]), '.v-edge'],
   plan: [run('plan'), '.placement [data-look=moved]', 'Add node'],
   compare: [run('compare'), '.gallery svg'],

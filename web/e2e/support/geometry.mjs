@@ -11,8 +11,14 @@ export function measure() {
     if (!element.ownerSVGElement) return element.getBoundingClientRect();
     // Firefox includes a shape's stroke in its client rectangle, and the others do not.
     const { x, y, width, height } = element.getBBox();
-    const { a, b, c, d, e, f } = element.getScreenCTM();
-    const place = (x, y) => [a * x + c * y + e, b * x + d * y + f];
+    // WebKit's matrices leave out a CSS transform around the drawing, so that is taken from the drawing's box.
+    const svg = element.ownerSVGElement;
+    const { a, b, c, d, e, f } = svg.getScreenCTM().inverse().multiply(element.getScreenCTM());
+    const [box, view] = [svg.getBoundingClientRect(), svg.viewBox.baseVal];
+    const place = (x, y) => [
+      box.left + ((a * x + c * y + e) * box.width) / (view?.width || svg.clientWidth),
+      box.top + ((b * x + d * y + f) * box.height) / (view?.height || svg.clientHeight),
+    ];
     const [[left, top], [right, bottom]] = [place(x, y), place(x + width, y + height)];
     return { left, top, right, bottom };
   };
