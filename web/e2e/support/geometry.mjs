@@ -26,6 +26,8 @@ export function measure() {
   // Sentences may wrap at other words.
   const isPart = (element) =>
     isShown(element) &&
+    // Firefox gives an empty rectangle no position.
+    element.width?.baseVal?.value !== 0 &&
     !element.closest('figcaption, p, .strip, .narration, .chart-legend, .hidden') &&
     (element.ownerSVGElement
       ? element.matches('path, rect, circle, line, polyline, text:not(:empty)')

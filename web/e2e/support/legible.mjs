@@ -73,12 +73,13 @@ export async function illegible() {
         if (isCutX || isCutY) problems.push(`"${data}" is clipped`);
         if (!isPage) box = seen;
       }
-      if (isSolid(box)) lines.push({ data, box, layer });
+      if (isSolid(box)) lines.push({ node: walker.currentNode, data, box, layer });
     }
   }
   lines.forEach((line, index) => {
     for (const other of lines.slice(index + 1)) {
-      if (line.layer === other.layer && isSolid(meet(line.box, other.box)))
+      // A line that ends in an ellipsis has two boxes.
+      if (line.node !== other.node && line.layer === other.layer && isSolid(meet(line.box, other.box)))
         problems.push(`"${line.data}" overprints "${other.data}"`);
     }
   });
