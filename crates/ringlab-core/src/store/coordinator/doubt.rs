@@ -26,7 +26,7 @@ pub(super) fn find(get: &Get, config: &RequestConfig) -> Option<Doubt> {
     else {
         return None;
     };
-    let seal = get.record().unsealed_renewal().map(Doubt::Seal);
+    let seal = get.record().possible_seal(failed_below).map(Doubt::Seal);
     // Agreement does not rule out a seal that is on its way, and a watch must never go back.
     if seal.is_some() && config.is_monotonic {
         return seal;

@@ -5,7 +5,7 @@
 //! | get | an expired value that a failed touch may have renewed, and not all replicas agree | confirms the expiry |
 //! | get | an expired value or a possibly failed write, while a conditional write runs | reads again, alone |
 //! | touch | that a write may have failed since the key's fence was raised | seals its renewal |
-//! | watch | a failed write beside a renewal that is not sealed | seals both |
+//! | watch | a failed write beside a renewal that is not sealed, or beside a write that may have replaced one | seals both |
 //! | put or delete | a version without a token that is on few replicas | copies it to a quorum |
 //! | put or delete | that its coordinator cannot store it first | writes again, alone |
 //!

@@ -137,9 +137,25 @@ impl Siblings {
         self.renewal_tokens().max().filter(|&token| token > lowest)
     }
 
-    /// Raises the fence to the token of a renewal, if the record still has that renewal.
+    /// Like [`Self::unsealed_renewal`], but also allows for the seal of a failed touch whose renewal has
+    /// been replaced since. A write with a context does that without raising the fence. `failed_below` is
+    /// above the token of every write of the key that may have failed.
+    pub(crate) fn possible_seal(&self, failed_below: FencingToken) -> Option<FencingToken> {
+        if self.versions.len() < 2 {
+            return None;
+        }
+        let lowest = self.versions.iter().filter_map(Version::token).min()?;
+        let replaced = self.successor_tokens(failed_below).max();
+        let replaced = replaced.filter(|&token| lowest < token.min(failed_below));
+        self.unsealed_renewal().max(replaced)
+    }
+
+    /// Raises the fence to the seal's token, if the record still has a version from which a later read
+    /// can tell that there is a [possible seal](Self::possible_seal).
     pub(crate) fn seal(&mut self, Seal { token, keeps_older }: Seal) {
-        if self.renewal_tokens().all(|other| other != token) {
+        let is_announced = self.renewal_tokens().any(|other| other == token)
+            || keeps_older && self.successor_tokens(token).any(|other| other == token);
+        if !is_announced {
             return;
         }
         if keeps_older {
@@ -149,6 +165,13 @@ impl Siblings {
             }
         }
         self.raise_fence(token);
+    }
+
+    /// Returns the token of each put or delete that has replaced something, or `default` if it has none.
+    fn successor_tokens(&self, default: FencingToken) -> impl Iterator<Item = FencingToken> {
+        let is_successor = |v: &&Version| !v.context.is_empty() && !v.context.has_origins();
+        let successors = self.versions.iter().filter(is_successor);
+        successors.map(move |v| v.token().unwrap_or(default))
     }
 
     fn renewal_tokens(&self) -> impl Iterator<Item = FencingToken> {

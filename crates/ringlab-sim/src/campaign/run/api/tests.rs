@@ -165,6 +165,13 @@ fn a_seed_repeats_its_history() {
     assert_eq!(history(), history());
 }
 
+/// A delete with a context replaces the renewal of a touch whose seal has reached one replica.
+#[test]
+fn a_watch_keeps_what_it_reports_beside_a_replaced_renewal() {
+    let keep: Keep = "18,28-29,62,66,83,87,89-90,94,118".parse().unwrap();
+    assert_eq!(Trial::api_from_seed(5_209_964).run(&keep).violations, []);
+}
+
 fn three_nodes() -> Trial {
     let mut trial = Trial::api_from_seed(0);
     (trial.setup.nodes, trial.setup.settings) = (3, Settings::SMALL);

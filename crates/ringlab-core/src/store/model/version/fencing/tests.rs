@@ -86,6 +86,27 @@ fn a_renewal_is_not_dropped_for_a_write_that_its_seal_may_drop() {
 }
 
 #[test]
+fn a_read_keeps_a_failed_write_from_the_seal_of_a_renewal_that_was_replaced() {
+    let token = |failures| FencingToken { epoch: 1, failures };
+    let failed = write(&Siblings::default(), 1, Some(0), false);
+    let renewed = write(&Siblings::default(), 2, Some(1), false);
+    let mut sealed = renewed.clone();
+    sealed.raise_fence(token(1));
+    for successor in [Some(2), None] {
+        let mut read = joined(&failed, &write(&renewed, 3, successor, false));
+        assert_ne!(joined(&read, &sealed).etag(), read.etag());
+        assert_eq!(read.possible_seal(token(0)), None, "no write has failed");
+        let reported = read.etag();
+        read.seal(Seal {
+            token: read.possible_seal(token(2)).unwrap(),
+            keeps_older: true,
+        });
+        assert_eq!(joined(&read, &sealed).etag(), reported);
+        assert_eq!(read.possible_seal(token(2)), None);
+    }
+}
+
+#[test]
 fn merging_is_a_join_and_records_survive_encoding() {
     let steps = prop::collection::vec(any::<(u8, u8, bool, bool)>(), 1..8);
     holds("version::fencing", 200, steps, |steps| {
