@@ -144,7 +144,10 @@ check("the examples of the repository's README, and those that call `init`, run 
   const examples = [...examplesIn('README.md'), ...others.filter((code) => code.includes('await init()'))];
   assert.ok(examples.length >= 4);
   const dist = './node_modules/ringlab/dist';
-  const imports = { ringlab: `${dist}/ring.js`, 'ringlab/store': `${dist}/store.js` };
+  const imports = { ringlab: `${dist}/ring.js` };
+  for (const entry of ['store', 'placement', 'import', 'plan', 'cluster']) {
+    imports[`ringlab/${entry}`] = `${dist}/${entry}.js`;
+  }
   writeFileSync(join(snippet, 'index.html'), `<script type="importmap">${JSON.stringify({ imports })}</script>`);
   await onPage(snippet, async (tab) => {
     for (const [index, code] of examples.entries()) {
