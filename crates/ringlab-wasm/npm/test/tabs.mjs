@@ -157,6 +157,29 @@ function takeovers(test) {
     assert.deepEqual(seen, [versions, '2', 'precondition_failed']);
   });
 
+  test('a watch reports no write that goes with its owner', async (owner, openTab) => {
+    await connect(owner);
+    await increment(owner);
+    const other = await openTab();
+    await connect(other);
+    await other.evaluate(async () => {
+      const watches = [db.watch('count'), db.watchEntries('count')];
+      await Promise.all(watches.map((it) => it.next()));
+      window.pending = Promise.all(watches.map(async (it) => [(await it.next()).value].flat()[0].json()));
+    });
+    await other.evaluate(() => db.get('count'));
+    await owner.evaluate(() => {
+      // WebKit discards the transactions of a page that is leaving.
+      IDBTransaction.prototype.commit = IDBTransaction.prototype.abort;
+      dispatchEvent(new Event('pagehide'));
+      return outcome(db.put('count', '9'));
+    });
+    await owner.close();
+    await other.evaluate(() => db.get('count'));
+    assert.equal(await increment(other), 2);
+    assert.deepEqual(await other.evaluate(() => pending), [2, 2]);
+  });
+
   test('a write on pagehide is saved, from the owner and from another tab', async (owner, openTab) => {
     const other = await openTab();
     for (const tab of [owner, other]) await connect(tab);

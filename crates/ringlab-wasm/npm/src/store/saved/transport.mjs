@@ -3,6 +3,7 @@
 import { StoreTransport } from '../transport.mjs';
 import { firstOf, steppedTimer, within } from '../waiting.mjs';
 import { toFailure } from './errors.mjs';
+import { followPage, isLeaving } from './page.mjs';
 
 /** @import { Failed, Operation, Request, Result, Transport } from '../../client/transport.js' */
 /** @import { Backend } from '../backend.mjs' */
@@ -53,13 +54,15 @@ export class SavedTransport extends StoreTransport {
   }
 
   /** @type {Transport['watch']} */
-  watch(keys, waitMs, request) {
-    return this.#read(() => super.watch(keys, waitMs, request), request);
+  async watch(keys, waitMs, request) {
+    const result = await this.#read(() => super.watch(keys, waitMs, request), request);
+    return isLeaving() && !result.error ? untilPageReturns(request).then(() => ({ changes: [] })) : result;
   }
 
   /** @type {NonNullable<Transport['watchList']>} */
-  watchList(query, after, request) {
-    return this.#read(() => super.watchList(query, after, request), request);
+  async watchList(query, after, request) {
+    const result = await this.#read(() => super.watchList(query, after, request), request);
+    return isLeaving() && !result.error ? untilPageReturns(request).then(() => ({})) : result;
   }
 
   /** @type {NonNullable<Transport['export']>} */
@@ -113,6 +116,13 @@ export class SavedTransport extends StoreTransport {
     return awaitStorage(confirmed, request, false);
   }
 }
+
+/**
+ * Holds a watch back. The last writes of a page that is leaving may never be committed, and a watch that had reported
+ * them would go backwards under the next owner.
+ * @param {Request} request
+ */
+const untilPageReturns = ({ signal }) => firstOf([(fire) => followPage({ onReturn: () => fire() })], signal);
 
 /**
  * A failed write, and a touch of a missing key, have only read the store.
