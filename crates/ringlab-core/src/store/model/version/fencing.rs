@@ -144,9 +144,18 @@ impl Siblings {
         if self.versions.len() < 2 {
             return None;
         }
-        let lowest = self.versions.iter().filter_map(Version::token).min()?;
-        let replaced = self.successor_tokens(failed_below).max();
-        let replaced = replaced.filter(|&token| lowest < token.min(failed_below));
+        // A confirmation is no client's write, so it is not worth another write by a get.
+        let written = self
+            .versions
+            .iter()
+            .filter(|v| !v.context.is_confirmation());
+        let lowest = written.filter_map(Version::token).min();
+        let drops_failed_write =
+            |token: &FencingToken| lowest.is_some_and(|it| it < failed_below.min(*token));
+        let replaced = self
+            .successor_tokens(failed_below)
+            .max()
+            .filter(drops_failed_write);
         self.unsealed_renewal().max(replaced)
     }
 
