@@ -9,6 +9,7 @@ use ringlab_core::store::model::settings::Settings;
 use ringlab_core::store::protocol::message::{AntiEntropyMessage, MembershipMessage, Message};
 use ringlab_core::store::storage::disk::Disk;
 
+use super::regression_tests::{run_with_tables, timings};
 use super::*;
 use crate::campaign::history_checker::check_history;
 use crate::campaign::injected_bug::InjectedBug;
@@ -253,21 +254,26 @@ impl Interceptor for SectorNeverReplaced {
 #[test]
 #[cfg_attr(not(target_family = "wasm"), ignore = "slow")]
 fn catches_a_node_that_keeps_a_bad_sector_which_it_could_replace() {
-    let mut trial = Trial::from_seed(1_229_108_754);
+    const SEED: u64 = 1_229_108_754;
     let keep = "67-68,81-84,87-88,109-110,112,114-116,123-124,141,143-146,150";
     let keep: Keep = keep.parse().unwrap();
-    let (verdict, exceptions) = trial.run_with_exceptions(&keep);
-    assert_eq!(verdict.violations, []);
-    assert!(exceptions.contains(&Exception::RefilledNode));
-
-    let settings = &mut trial.setup.settings;
-    (settings.replication.n, settings.r) = (3, 2);
     // Few flipped bits end up in a table and make it unreadable.
-    let is_caught = |seed| {
-        trial.seed = seed;
-        mentions(&run_with(&trial, SectorNeverReplaced), "Unreadable")
-    };
-    assert!((0..300).any(is_caught));
+    assert!(timings(SEED).any(|trial| {
+        let mut run = Run::new(&trial, None);
+        run_with_tables(&mut run, &keep);
+        run.run_liveness_phase();
+        assert_eq!(run.verdict().violations, []);
+        run.findings.exceptions().contains(&Exception::RefilledNode)
+    }));
+    assert!(timings(SEED).any(|mut trial| {
+        let settings = &mut trial.setup.settings;
+        (settings.replication.n, settings.r) = (3, 2);
+        let mut run = Run::new(&trial, None);
+        run.cluster.set_interceptor(Rc::new(SectorNeverReplaced));
+        run_with_tables(&mut run, &Keep::All);
+        run.run_liveness_phase();
+        mentions(&run.verdict(), "Unreadable")
+    }));
 }
 
 /// A restored node that has set several files aside writes, and deletes, a large file for each message.

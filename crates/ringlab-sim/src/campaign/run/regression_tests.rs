@@ -1,27 +1,96 @@
 //! Runs that once failed. A change to the protocol can steer a seed away from its bug, so each test also
-//! checks that its situation arises. If that fails, find another seed or write the case as a story.
+//! checks that its situation arises, and tries other timings of the same steps until it does. If that
+//! fails, find another seed or write the case as a story.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
+use ringlab_core::store::AdminCommand;
+
 use super::*;
+
+const TIMINGS_MAX: u64 = 300;
+const FLUSH_INTERVAL: Duration = Duration::from_secs(1);
+
+/// Returns the trial of a seed, and then the same steps with other random delays and damage.
+pub(super) fn timings(seed: u64) -> impl Iterator<Item = Trial> {
+    let trial = Trial::from_seed(seed);
+    (seed..seed + TIMINGS_MAX).map(move |seed| Trial {
+        seed,
+        ..trial.clone()
+    })
+}
+
+/// Runs the safety phase while the nodes keep flushing their memtables. A few writes would otherwise
+/// leave no table to be damaged.
+pub(super) fn run_with_tables(run: &mut Run<'_>, keep: &Keep) {
+    let mut next_flush = FLUSH_INTERVAL;
+    let mut advance = |run: &mut Run<'_>, until| {
+        while next_flush < until {
+            run.run_until(START_TIME + next_flush);
+            next_flush += FLUSH_INTERVAL;
+            let nodes = run.cluster.nodes().map(|node| node.id());
+            for node in Vec::from_iter(nodes.filter(|&node| run.cluster.is_up(node))) {
+                run.cluster.command(node, AdminCommand::Compact);
+            }
+        }
+        run.run_until(START_TIME + until);
+    };
+    let trial = run.trial;
+    let steps = trial.steps.iter().enumerate();
+    for (index, &(at, action)) in steps.filter(|(index, _)| keep.contains(*index)) {
+        advance(run, at);
+        run.emit_trace(|now| Some(trace::step(now, index, action)));
+        run.act(index, action);
+    }
+    advance(run, trial.setup.span);
+}
 
 /// Runs some steps of a seed, or all, and returns the trace. It must violate nothing, and have lines with
 /// the texts of `situation`, in that order.
 #[track_caller]
 fn replay(seed: u64, steps: Option<&str>, situation: &[&str]) -> Vec<String> {
+    replay_by(
+        |run, keep| run.run_safety_phase(keep),
+        seed,
+        steps,
+        situation,
+    )
+}
+
+#[track_caller]
+fn replay_by(
+    safety_phase: fn(&mut Run<'_>, &Keep),
+    seed: u64,
+    steps: Option<&str>,
+    situation: &[&str],
+) -> Vec<String> {
     let keep = steps.map_or(Keep::All, |steps| steps.parse().unwrap());
-    let mut trace = Vec::new();
-    let verdict = Trial::from_seed(seed).run_traced(&keep, &mut |line| trace.push(line));
-    assert_eq!(verdict.violations, [], "seed {seed}");
-    let mut lines = trace.iter();
-    for text in situation {
-        assert!(
-            lines.any(|line| line.contains(text)),
-            "seed {seed} no longer reaches {text:?}"
-        );
+    let mut reached = 0;
+    for trial in timings(seed) {
+        let mut trace = Vec::new();
+        {
+            let mut record = |line: String| trace.push(line);
+            let mut run = Run::new(&trial, Some(&mut record));
+            safety_phase(&mut run, &keep);
+            run.run_liveness_phase();
+            assert_eq!(
+                run.verdict().violations,
+                [],
+                "seed {seed}, timing {}",
+                trial.seed
+            );
+        }
+        let mut lines = trace.iter();
+        let found = situation
+            .iter()
+            .take_while(|&&text| lines.any(|line| line.contains(text)));
+        reached = reached.max(found.count());
+        if reached == situation.len() {
+            return trace;
+        }
     }
-    trace
+    panic!("seed {seed} no longer reaches {:?}", situation[reached]);
 }
 
 /// The restored node has streamed a range and forgotten it, and coordinates a write to the old owners.
@@ -59,16 +128,23 @@ fn the_advice_of_last_resort_ends_stuck_runs() {
 #[test]
 fn a_bad_sector_is_not_given_up_if_quorums_do_not_overlap() {
     for (seed, keep) in [(898_508_732, "33-34"), (898_503_380, "90,113")] {
-        let trial = Trial::from_seed(seed);
-        let mut run = Run::new(&trial, None);
-        run.run_safety_phase(&keep.parse().unwrap());
-        let is_kept = run
-            .cluster
-            .nodes()
-            .any(|node| node.read_failure().is_some());
+        let is_kept = timings(seed).any(|trial| {
+            let mut run = Run::new(&trial, None);
+            run_with_tables(&mut run, &keep.parse().unwrap());
+            let is_kept = run
+                .cluster
+                .nodes()
+                .any(|node| node.read_failure().is_some());
+            run.run_liveness_phase();
+            assert_eq!(
+                run.verdict().violations,
+                [],
+                "seed {seed}, timing {}",
+                trial.seed
+            );
+            is_kept
+        });
         assert!(is_kept, "seed {seed} has no unreadable block");
-        run.run_liveness_phase();
-        assert_eq!(run.verdict().violations, [], "seed {seed}");
     }
 }
 
@@ -209,7 +285,8 @@ fn a_write_does_not_count_a_copy_that_its_issuer_has_lost() {
 /// The announced quorums, with R = N, would let a write have one copy. The change waits for the node.
 #[test]
 fn a_bad_sector_is_replaced_by_the_quorums_from_before_an_announced_change() {
-    replay(
+    replay_by(
+        run_with_tables,
         1_230_020_203,
         Some(
             "80-83,93-98,100-101,111-119,129-131,133,151-163,173-182,184-186,193-194,196-197,199,260",
@@ -225,7 +302,8 @@ fn a_bad_sector_is_replaced_by_the_quorums_from_before_an_announced_change() {
 /// The announced quorums would keep one copy, but all three replicas still have every write.
 #[test]
 fn replacing_a_bad_sector_before_a_commit_reports_no_loss() {
-    replay(
+    replay_by(
+        run_with_tables,
         771_408_036,
         Some("26,87"),
         &[
@@ -240,7 +318,8 @@ fn replacing_a_bad_sector_before_a_commit_reports_no_loss() {
 /// The announced quorums do not overlap. The change waits for the refill, and that for the sector.
 #[test]
 fn a_restored_node_replaces_a_bad_sector_before_a_commit() {
-    replay(
+    replay_by(
+        run_with_tables,
         771_407_547,
         None,
         &[
