@@ -38,7 +38,7 @@ async fn measure(name: &str, binary: &Path, options: &Options, report: &mut Repo
     let server =
         servers::ringlab_on_slow_disk(binary, SYNC_DELAY, TRACE_FILE, directory.path()).await?;
     let system = server.alone();
-    load::fill(&system, 0..KEYS).await?;
+    load::fill(&system, 0..2 * KEYS).await?;
     load::wait(SETTLING_TIME).await?;
     let trace = directory.path().join(TRACE_FILE);
     let count_syncs = || fs::read_to_string(&trace).map(|text| text.matches("sync(").count());

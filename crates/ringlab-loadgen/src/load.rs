@@ -223,7 +223,12 @@ pub(crate) async fn paced(
     rate: f64,
     duration: Duration,
 ) -> Result<Measurement> {
-    let workers = connect(&system.endpoints, CONNECTIONS).await?;
+    let mut workers = connect(&system.endpoints, CONNECTIONS).await?;
+    // The server soon closes a connection that has yet to send its first request.
+    let (key, value) = pair(keys.start);
+    for worker in &mut workers {
+        worker.connection.verify(&key, &value).await?;
+    }
     let (before, start) = (Snapshot::take(&system.processes), Instant::now());
     let mean_pause = Duration::from_secs_f64(CONNECTIONS as f64 / rate);
     let mut tasks = JoinSet::new();
