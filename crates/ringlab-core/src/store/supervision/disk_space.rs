@@ -48,6 +48,8 @@ struct Growth {
     /// The part of those that the change sends it, if it sends it any of its old ranges.
     repaired: Option<u64>,
     markers: u64,
+    /// The key index that flushing its memtable adds.
+    unindexed: u64,
 }
 
 impl SpaceEstimate {
@@ -90,6 +92,7 @@ impl SpaceEstimate {
                 repaired: (!repairs.is_empty()).then(|| on_disk(share(&repairs) * lag)),
                 // Once a memtable of markers is flushed, compactions free more than they take.
                 markers: (markers as u64).min(memtable_bytes),
+                unindexed: ((held(id) * all_markers) as u64).min(memtable_bytes),
             }
         };
         Self {
@@ -113,10 +116,10 @@ impl SpaceEstimate {
             return Ok(());
         }
         // As soon as there is room, the nodes take some of it: for the records that they lack, for
-        // their ballast and for their logs. That also raises the next estimate.
+        // key indexes, for their ballast and for their logs. That also raises the next estimate.
         let taken = nodes.iter().map(|node| {
             let ballast = ballast::target_bytes(node.stored + node.lacking, &self.settings);
-            node.lacking + ballast + space::margin(&self.settings)
+            node.lacking + node.unindexed + ballast + space::margin(&self.settings)
         });
         let asked = needed + needed / 8 + taken.sum::<u64>();
         let place = match disk.nodes[..] {
