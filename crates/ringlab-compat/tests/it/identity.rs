@@ -43,7 +43,7 @@ fn other_node_or_cluster_is_refused() {
 fn newer_format_or_corrupt_identity_is_refused() {
     let mut dirs = Directories::create(1, &[]);
     for (text, expected) in [
-        ("ringlab-format 6\nunknown", StartError::NewerFormat(6)),
+        ("ringlab-format 7\nunknown", StartError::NewerFormat(7)),
         ("ringlab-format 2\nnode 1\nclu", StartError::InvalidIdentity),
         ("", StartError::InvalidIdentity),
     ] {

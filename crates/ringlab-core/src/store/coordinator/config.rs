@@ -80,6 +80,7 @@ impl RequestConfig {
             let reads_quorum = is_conditional || requested.r >= placement.sizes.r;
             fencing.raises_fence =
                 replaces_all && changes_value && reads_quorum && offers_conditions();
+            fencing.replaced_all |= fencing.raises_fence;
             let (one, other) = view.layout.writes();
             let is_seen = |placement| config.is_seen_by_touches(placement);
             fencing.keeps_token = is_strict && is_seen(one) && other.is_none_or(is_seen);

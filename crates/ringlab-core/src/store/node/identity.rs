@@ -4,7 +4,7 @@
 //! not own and treats unknown formats as corruption. It is text, so that an operator can read it:
 //!
 //! ```text
-//! ringlab-format 5
+//! ringlab-format 6
 //! node 1
 //! cluster 00000000000004d2
 //! checksum 0123456789abcdef
@@ -27,9 +27,9 @@ use super::{OpenError, StartError};
 
 /// The version of all files on a disk. Raise it whenever one of them gains content that earlier
 /// releases cannot read. Version 1 had no identity file, version 3 renamed the write-ahead log,
-/// version 4 made the manifest identify its files and gave this one a checksum, and version 5 added
-/// fencing tokens to records.
-pub(super) const FORMAT_VERSION: u32 = 5;
+/// version 4 made the manifest identify its files and gave this one a checksum, version 5 added
+/// fencing tokens to records, and version 6 marks the versions that raised a fence.
+pub(super) const FORMAT_VERSION: u32 = 6;
 /// The version of a disk that was never started with [`StartOptions`](super::StartOptions).
 const FORMAT_WITHOUT_CLUSTER: u32 = 2;
 const FILE: &str = "identity";

@@ -79,6 +79,10 @@ impl<D: Disk> Node<D> {
             if found.has_expired_values(self.expiry_clock(out.now)) {
                 return refuse(id, id, Refusal::ConditionFailed, out);
             }
+            if let Some(fencing) = &mut request.fencing {
+                let mut values = found.versions().iter().filter(|v| v.value.is_some());
+                fencing.replaced_all = values.all(|version| version.replaced_all());
+            }
             found.renewal_context()
         } else if request.round.confirms_expiry() {
             found = found.without_values();

@@ -178,6 +178,7 @@ impl<T> Sequencer<T> {
         request.fencing = Some(Fencing {
             token: self.token,
             raises_fence: request.is_replacing,
+            replaced_all: false,
             keeps_token: true,
             expires,
         });

@@ -58,6 +58,7 @@ struct Config {
 
 const KEPT: &str = "only a put, a delete or its deadline ends an acknowledged value";
 const FENCED: &str = "a failed write does not outlast a later acknowledged one";
+const SINGLE: &str = "writes with the usual quorums leave no siblings, even if all fail";
 const GONE: &str = "a value that was reported as expired stays gone";
 const FORWARD: &str = "a watch never goes backwards";
 const CLEAN: &str = "a get writes nothing if all replicas agree, and confirms an expiry once";
@@ -79,6 +80,7 @@ const EXPIRY: Script = &[
     &[Get],
 ];
 const MIXED_QUORUMS: Script = &[&[PutToOne], &[Put], &[Touch, Put]];
+const UNREAD_PUTS: Script = &[&[Put], &[Put], &[Touch], &[Touch, Watch]];
 const LOST_EPOCH: Script = &[&[Restart], &[Put], &[LoseEpoch], &[Put]];
 
 impl Model for Config {
@@ -105,6 +107,9 @@ impl Model for Config {
             Property::always(FENCED, |_, it: &System| {
                 it.history.excludes_failed(&it.converged_values())
             }),
+            Property::always(SINGLE, |config: &Self, it: &System| {
+                config.script != UNREAD_PUTS || it.converged_values().len() == 1
+            }),
             Property::always(GONE, |_, it: &System| it.history.keeps_expiry()),
             Property::always(FORWARD, |_, it: &System| it.history.is_watch_monotonic()),
             Property::always(CLEAN, |_, it: &System| it.has_clean_gets()),
@@ -119,7 +124,7 @@ impl Model for Config {
 #[test]
 #[ignore = "slow: explores every state"]
 fn fences_keep_their_promises() {
-    for script in [WATCHES, EXPIRY, MIXED_QUORUMS, LOST_EPOCH] {
+    for script in [WATCHES, EXPIRY, MIXED_QUORUMS, UNREAD_PUTS, LOST_EPOCH] {
         let checker = Config { script, bug: None }.checker().spawn_dfs().join();
         checker.assert_properties();
     }

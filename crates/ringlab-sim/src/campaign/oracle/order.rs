@@ -90,18 +90,23 @@ impl KeyHistory {
         if self.orders.is_empty() {
             return;
         }
-        let later = known.iter().filter_map(|index| self.order(index));
-        let later = Vec::from_iter(later.filter(|(_, order)| order.intent.replaces_all));
+        let later = known.clone();
         for index in 0..self.writes.len() {
-            if !known.contains(index)
-                && let Some((number, _)) = self.order(index)
-                && (later.iter())
-                    .any(|(other, order)| number < *other && !order.acknowledged.contains(index))
-            {
+            if !known.contains(index) && self.may_be_overwritten(index, &later) {
                 known.insert(index);
                 known.extend(&self.writes[index].replaced);
             }
         }
+    }
+
+    /// Returns whether one of `writes` may have replaced the write with this index without seeing it.
+    pub(super) fn may_be_overwritten(&self, index: usize, writes: &Writes) -> bool {
+        let mut orders = writes.iter().filter_map(|other| self.order(other));
+        self.order(index).is_some_and(|(number, _)| {
+            orders.any(|(other, order)| {
+                order.intent.replaces_all && number < other && !order.acknowledged.contains(index)
+            })
+        })
     }
 
     fn order(&self, index: usize) -> Option<(u64, &Order)> {

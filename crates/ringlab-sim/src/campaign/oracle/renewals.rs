@@ -27,8 +27,16 @@ impl Oracle {
 impl KeyHistory {
     /// Returns whether `dot` is that of a renewal which the other versions of `record` have ended.
     pub(crate) fn is_ended_renewal(&self, dot: Dot, record: &Siblings) -> bool {
-        let index = self.dots.get(&dot);
-        index.is_some_and(|&index| self.is_ended_by(index, &self.covered_by(record)))
+        let Some(&index) = self.dots.get(&dot) else {
+            return false;
+        };
+        let covered = self.covered_by(record);
+        let unread = covered.without(&self.writes[index].replaced).collect();
+        let is_overwritten = |origin| self.may_be_overwritten(origin, &unread);
+        self.is_ended_by(index, &covered)
+            || self
+                .origins(index)
+                .is_some_and(|origins| origins.iter().all(is_overwritten))
     }
 
     /// Returns whether the write with `dot` ends any renewal.

@@ -97,3 +97,31 @@ fn write_set_operations() {
     assert_eq!(others.iter().collect::<Vec<_>>(), [0, 63, 64, 200, 300]);
     assert!(others.contains(200) && !others.contains(201) && !some.contains(10_000));
 }
+
+/// Write 3 renews write 1, and neither has seen write 2.
+#[test]
+fn an_unread_write_ends_a_renewal_only_if_it_may_overwrite_its_origin() {
+    let has_ended = |is_origin_acknowledged: bool, is_other_replacing: bool| {
+        let mut oracle = Oracle::default();
+        for (number, replaces_all) in [(1, true), (2, is_other_replacing), (3, false)] {
+            let read = Writes::from_iter((number == 3).then_some(0));
+            let when = (0, Instant::ZERO);
+            oracle.record_request(id(number), when, (&key(), RequestKind::Put), &read);
+            let intent = Intent {
+                replaces_all,
+                ..Intent::default()
+            };
+            oracle.record_intent(id(number), intent);
+            oracle.record_dot(id(number), dot(number)).unwrap();
+            if is_origin_acknowledged {
+                oracle.keys.get_mut(&key()).unwrap().acknowledged.insert(0);
+            }
+        }
+        oracle.record_renewal(id(3), &record(&[1]));
+        let history = oracle.history(&key()).unwrap();
+        history.is_ended_renewal(dot(3), &record(&[2, 3]))
+    };
+    assert!(has_ended(false, true));
+    assert!(!has_ended(true, true));
+    assert!(!has_ended(false, false));
+}

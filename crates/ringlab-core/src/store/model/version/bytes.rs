@@ -25,6 +25,7 @@ const DEADLINE_MARKER: usize = (1 << 21) - 1;
 const TOKEN_IS_FENCE: u8 = 1;
 const TOKEN_FOLLOWS: u8 = 2;
 const EXPIRES: u8 = 4;
+const REPLACED_ALL: u8 = 8;
 
 impl Siblings {
     /// Appends each version's dot, context and value to `out`, in dot order. O(bytes).
@@ -143,10 +144,11 @@ pub(super) fn read_context(reader: &mut Reader<'_>) -> Result<VersionVector, Mal
 }
 
 fn write_fencing(out: &mut Vec<u8>, fencing: Option<Fencing>, fence: FencingToken) {
-    let Some(Fencing { token, expires, .. }) = fencing else {
+    let Some(fencing @ Fencing { token, .. }) = fencing else {
         return out.push(0);
     };
-    let flags = if expires { EXPIRES } else { 0 };
+    let flag = |is_set, flag| if is_set { flag } else { 0 };
+    let flags = flag(fencing.expires, EXPIRES) | flag(fencing.replaced_all, REPLACED_ALL);
     if token == fence {
         out.push(flags | TOKEN_IS_FENCE);
     } else {
@@ -160,7 +162,7 @@ fn read_fencing(
     fence: FencingToken,
 ) -> Result<Option<Fencing>, Malformed> {
     let flags = reader.take(1)?[0];
-    let token = match flags & !EXPIRES {
+    let token = match flags & !(EXPIRES | REPLACED_ALL) {
         _ if flags == 0 => return Ok(None),
         TOKEN_IS_FENCE => fence,
         TOKEN_FOLLOWS => match read_token(reader)? {
@@ -172,6 +174,7 @@ fn read_fencing(
     Ok(Some(Fencing {
         token,
         raises_fence: false,
+        replaced_all: flags & REPLACED_ALL != 0,
         keeps_token: true,
         expires: flags & EXPIRES != 0,
     }))

@@ -49,6 +49,8 @@ pub(crate) struct Fencing {
     pub(crate) token: FencingToken,
     /// Whether the write raises the record's fence. Never set once it is stored.
     pub(crate) raises_fence: bool,
+    /// Whether the value was put or deleted by a write that raised the fence. A renewal inherits this.
+    pub(crate) replaced_all: bool,
     /// Whether the version is stored with its token, so that a later fence can drop it.
     pub(crate) keeps_token: bool,
     /// Whether the version has a deadline or confirms an expiry. That tells its tombstone from a delete.
@@ -67,6 +69,10 @@ pub(crate) struct Seal {
 impl Version {
     pub(super) fn token(&self) -> Option<FencingToken> {
         self.context.fencing.map(|fencing| fencing.token)
+    }
+
+    pub(crate) fn replaced_all(&self) -> bool {
+        self.context.fencing.is_some_and(|it| it.replaced_all)
     }
 }
 
@@ -168,6 +174,8 @@ impl Siblings {
             return;
         }
         if keeps_older {
+            // Once the tokens are equal, they no longer show which renewals have ended.
+            self.expire(0);
             let versions = Arc::make_mut(&mut self.versions).iter_mut();
             for fencing in versions.filter_map(|v| v.context.fencing.as_mut()) {
                 fencing.token = token.max(fencing.token);

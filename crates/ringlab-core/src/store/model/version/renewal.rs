@@ -183,7 +183,8 @@ impl Siblings {
             return false;
         }
         if !version.has_renewal_envelope() {
-            return version.origins().all(|origin| self.has_replaced(origin));
+            return version.origins().all(|origin| self.has_replaced(origin))
+                || self.has_fenced_off_origin(version);
         }
         self.versions.iter().any(|other| {
             let is_peer =
@@ -204,6 +205,27 @@ impl Siblings {
             version.value.as_ref().and_then(Value::expires_at),
             order(version.dot),
         )
+    }
+
+    /// Returns whether a sibling has replaced the origin of `renewal` by a fence, without having read it.
+    ///
+    /// The origin's own fence dropped the writes that had failed before it. So a write that is still here,
+    /// and that the touch did not read, is not older than the origin.
+    fn has_fenced_off_origin(&self, renewal: &Version) -> bool {
+        let has_read = |one: &Version, other: &Version| {
+            other.origins().any(|origin| one.context.includes(origin))
+        };
+        let is_later = |other: &Version| {
+            if !other.is_renewal() {
+                return other.token() < renewal.token();
+            }
+            // A touch copies its origin to a quorum, so a later one renews that value or a newer one.
+            other.token() > renewal.token()
+                && !has_read(other, renewal)
+                && !has_read(renewal, other)
+        };
+        let mut replacing = self.versions.iter().filter(|other| other.replaced_all());
+        renewal.replaced_all() && replacing.any(is_later)
     }
 
     fn has_replaced(&self, origin: Dot) -> bool {

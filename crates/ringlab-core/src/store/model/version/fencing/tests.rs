@@ -14,6 +14,7 @@ fn write(record: &Siblings, node: u32, failures: Option<u32>, raises_fence: bool
     context.fencing = failures.map(|failures| Fencing {
         token: FencingToken { epoch: 1, failures },
         raises_fence,
+        replaced_all: raises_fence,
         keeps_token: true,
         expires: node.is_multiple_of(2),
     });
