@@ -109,19 +109,14 @@ fn restored_source_declines_a_write_that_skips_the_new_owners() {
     );
 }
 
-/// In the first a joiner is gone before its aborted change ends. In the second, files that were set
-/// aside fill a disk.
 #[test]
 #[ignore = "nightly: long campaign"]
-fn the_advice_of_last_resort_ends_stuck_runs() {
-    for (seed, remedy) in [
-        (1_639, Exception::RemovedJoiner),
-        (991_012_995, Exception::RemovedFiles),
-    ] {
-        let (verdict, used) = Trial::from_seed(seed).run_with_exceptions(&Keep::All);
-        assert_eq!(verdict.violations, [], "seed {seed}");
-        assert!(used.contains(&remedy), "seed {seed}: {used:?}");
-    }
+fn the_last_resort_frees_a_disk_that_is_full_of_files_set_aside() {
+    assert!(timings(991_012_995).any(|trial| {
+        let (verdict, used) = trial.run_with_exceptions(&Keep::All);
+        assert_eq!(verdict.violations, [], "timing {}", trial.seed);
+        used.contains(&Exception::RemovedFiles)
+    }));
 }
 
 /// With R = 1 and W = 2, no number of other replicas is sure to have what an unreadable block holds.

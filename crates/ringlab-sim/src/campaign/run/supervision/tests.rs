@@ -4,6 +4,7 @@
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use super::*;
+use crate::campaign::checker::Exception;
 use crate::campaign::script::Keep;
 use crate::campaign::trial::{Trial, TrialAction};
 use crate::world::cluster::Startup;
@@ -68,6 +69,28 @@ fn a_joiner_whose_change_is_cancelled_joins_with_a_new_id() {
     let members: Vec<_> = run.cluster_state().members().into_keys().collect();
     assert_eq!(members, [0, 1, 2, 4].map(NodeId));
     assert!(run.joiners.is_empty());
+}
+
+#[test]
+fn the_last_resort_removes_a_joiner_that_is_gone_before_its_cancelled_change_ends() {
+    let trial = quiet_trial();
+    let mut run = Run::new(&trial, None);
+    wait(&mut run, 1);
+    run.start_joiner();
+    run.next_supervision = Some(run.cluster.now());
+    run.supervise();
+    run.cluster.inject(Fault::Pause(NodeId(2)));
+    wait(&mut run, 1);
+    run.submit(run.cluster_state().cancellation().unwrap());
+    run.cluster.destroy(NodeId(3));
+    run.joiners.clear();
+    run.cluster.inject(Fault::Resume(NodeId(2)));
+
+    assert!(run.settle(run.cluster.now()));
+    let used = run.findings.exceptions();
+    assert!(used.contains(&Exception::RemovedJoiner), "{used:?}");
+    let members: Vec<_> = run.cluster_state().members().into_keys().collect();
+    assert_eq!(members, [0, 1, 2].map(NodeId));
 }
 
 #[test]
