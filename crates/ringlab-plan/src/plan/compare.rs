@@ -195,8 +195,10 @@ impl Comparing {
             contenders: self.contenders.clone(),
             curve,
         };
-        comparison.recommended = comparison.best().map(|row| row.name.clone());
-        let answer = comparison.headline(self.is_example);
+        let keys_needed = comparison.keys_needed(self.after.nodes().len());
+        let best = comparison.best().filter(|_| keys_needed.is_none());
+        comparison.recommended = best.map(|row| row.name.clone());
+        let answer = comparison.headline(self.is_example, keys_needed);
         comparison.summary = context.summarize(answer, &mut comparison.notes);
         comparison
     }

@@ -5,10 +5,10 @@ use std::sync::Arc;
 use ringlab_core::keyspace::Keyspace;
 use ringlab_plan::placement::Topology;
 use ringlab_plan::plan::{
-    self, Analysis, Change, Comparison, Dump, Migration, MoveFormat, NodeLoad, Options, Plan,
-    PlanError, Step, format,
+    self, Analysis, Change, Dump, Migration, MoveFormat, NodeLoad, Options, Plan, PlanError, Step,
+    format,
 };
-use ringlab_sim::engine::protocol::{ClusterSpec, KEYS_PER_NODE_MIN};
+use ringlab_sim::engine::protocol::ClusterSpec;
 use ringlab_sim::lab::sampling::stride;
 
 use super::picture::{self, Sampler};
@@ -179,7 +179,6 @@ impl Run {
                     )
                 }));
                 comparison.notes.extend(topic_note);
-                withhold_recommendation(&mut comparison);
                 let pictures = comparison.contenders.iter().filter_map(|row| {
                     Some((row.label(), row.moved_share?, picture::of_trace(&row.trace)))
                 });
@@ -312,26 +311,4 @@ fn has_sizes(keys: &Keyspace) -> bool {
         let load = keys.load_of(row);
         load.bytes != keys.key(row).len() as u64 + u64::from(load.requests.max(1).ilog10()) + 1
     })
-}
-
-/// Replaces the recommendation if the keys are so few that chance decides which placement is most even.
-fn withhold_recommendation(comparison: &mut Comparison) {
-    let nodes = comparison
-        .contenders
-        .first()
-        .map_or(0, |row| row.trace.nodes.len());
-    let needed = KEYS_PER_NODE_MIN * nodes as u64;
-    let input = &comparison.input;
-    if !input.is_hash_space && input.total.keys < needed && comparison.recommended.take().is_some()
-    {
-        let sentences = comparison.summary.split_inclusive(". ");
-        let kept: String = sentences
-            .filter(|it| !it.starts_with("The most even "))
-            .collect();
-        comparison.summary = format!(
-            "{} With so few keys, chance decides which placement comes out best. Load at least {} to compare them.",
-            kept.trim_end(),
-            format::count(needed)
-        );
-    }
 }

@@ -3,7 +3,7 @@
 use ringlab_core::ring::hash::Token;
 
 use super::curve::RINGS;
-use crate::plan::format::{factor, percent};
+use crate::plan::format::{count, factor, percent};
 use crate::plan::headline::{Headline, Rank};
 use crate::plan::{Cell, Document, Input, Measure, Report, Table};
 
@@ -26,7 +26,7 @@ pub struct Comparison {
     /// The share of keys that a perfectly even placement would move.
     pub ideal_share: f64,
     /// The most even placement that the system offers and that moves little more than the current
-    /// or an ideal one, if it has a choice.
+    /// or an ideal one, if it has a choice and there are enough keys to tell.
     #[cfg_attr(feature = "serde", serde(default))]
     pub recommended: Option<String>,
     /// The topology's own placement, then each algorithm with its default settings.
@@ -98,6 +98,8 @@ const SIMILAR_MOVEMENT: f64 = 1.25;
 const WASTEFUL_MOVEMENT: f64 = 1.5;
 /// A peak above this is more than the noise of a sample.
 const UNEVEN_PEAK: f64 = 1.1;
+/// With fewer keys than this for each node, chance decides which placement is most even.
+const KEYS_PER_NODE_MIN: u64 = 30;
 
 impl Contender {
     /// Returns the name, marked if this is the topology's own placement.
@@ -128,7 +130,13 @@ impl Contender {
 }
 
 impl Comparison {
-    /// Returns the contender to recommend.
+    /// Returns how many keys a recommendation for `nodes` needs, if the input has fewer.
+    pub(super) fn keys_needed(&self, nodes: usize) -> Option<u64> {
+        let needed = KEYS_PER_NODE_MIN * nodes as u64;
+        (!self.input.is_hash_space && self.input.total.keys < needed).then_some(needed)
+    }
+
+    /// Returns the contender to recommend, given enough keys.
     pub(super) fn best(&self) -> Option<&Contender> {
         let offered = self.contenders.iter().filter(|row| row.is_offered);
         let figures = offered
@@ -146,7 +154,7 @@ impl Comparison {
     }
 
     /// `is_example` means that the change is the default one, of adding a node.
-    pub(super) fn headline(&self, is_example: bool) -> Headline {
+    pub(super) fn headline(&self, is_example: bool, keys_needed: Option<u64>) -> Headline {
         let (current, mut headline) = (&self.contenders[0], Headline::default());
         let moved = current.moved_share.unwrap_or_default();
         let rivals = self
@@ -197,10 +205,17 @@ impl Comparison {
             );
             headline.push(Rank::Context, sentence);
         }
-        match self.best() {
-            Some(best) => headline.push(Rank::Answer, best.recommendation(moved)),
-            None if has_only_rivals => {}
-            None => headline.push(
+        match (self.best(), keys_needed) {
+            (Some(best), None) => headline.push(Rank::Answer, best.recommendation(moved)),
+            (Some(_), Some(needed)) => headline.push(
+                Rank::Answer,
+                format!(
+                    "With so few keys, chance decides which placement comes out best. Use at least {} to compare them.",
+                    count(needed)
+                ),
+            ),
+            (None, _) if has_only_rivals => {}
+            (None, _) => headline.push(
                 Rank::Context,
                 "This system offers none of the other placements listed.",
             ),

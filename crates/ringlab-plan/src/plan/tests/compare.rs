@@ -102,3 +102,18 @@ fn lists_the_current_algorithm_once_and_does_not_recommend_modulo() {
         report.summary
     );
 }
+
+#[test]
+fn recommends_nothing_until_it_has_the_keys_that_it_asks_for() {
+    let ring = cluster("ring");
+    let compared = |count| {
+        let analysis = compare(&ring, &Change::default(), &Options::default());
+        run(analysis, &keys(count))
+    };
+    let needed = 30 * (ring.nodes().len() as u64 + 1);
+    let few = compared(12);
+    assert_eq!(few.recommended, None);
+    let advice = format!("Use at least {needed} to compare them.");
+    assert!(few.summary.contains(&advice), "{}", few.summary);
+    assert!(compared(needed).recommended.is_some());
+}
