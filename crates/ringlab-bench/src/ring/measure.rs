@@ -13,9 +13,8 @@ use crate::time::{median, nanoseconds};
 const SLICE_NANOSECONDS: f64 = 15e6;
 /// Number of keys used to estimate a competitor's speed.
 const TRIAL_KEYS: usize = 100;
-/// Number of builds to time. A build slower than `BUILD_NANOSECONDS` is timed only once.
-const BUILDS: usize = 15;
-const BUILD_NANOSECONDS: f64 = 20e6;
+/// A build slower than this is timed only once.
+const BUILD_NANOSECONDS_MAX: f64 = 500e6;
 /// The node count at which additions and removals are measured.
 pub(crate) const CHANGE_NODES: usize = 1_000;
 
@@ -96,6 +95,9 @@ impl Results {
                 .iter()
                 .position(|entry| entry.name == running.entry.name)
         });
+        for _ in 0..self.rounds {
+            running.iter_mut().for_each(|running| running.build(&names));
+        }
         if nodes == CHANGE_NODES {
             for round in 0..self.rounds {
                 running.iter_mut().for_each(|running| running.change(round));
@@ -114,15 +116,6 @@ impl Running {
         let mut competitor = None;
         let memory = allocation_counter::measure(|| competitor = Some((entry.build)(names)));
         let competitor = competitor.expect("the closure built the competitor");
-        let build = || {
-            // Keep the result alive so that dropping it is not timed.
-            let mut built = None;
-            nanoseconds(|| built = Some((entry.build)(names)))
-        };
-        let mut builds = vec![build()];
-        while builds.len() < BUILDS && builds[0] < BUILD_NANOSECONDS {
-            builds.push(build());
-        }
         let trial = key_set.slice(0, TRIAL_KEYS);
         let mut row = Row {
             name: entry.name,
@@ -131,7 +124,6 @@ impl Running {
             first_three_keys: keys_per_round(|| competitor.first_three(trial).unwrap_or(0)),
             samples: BTreeMap::new(),
         };
-        row.push(Metric::Build, median(&builds));
         row.push(Metric::Bytes, memory.bytes_current as f64);
         for (metric, value) in owners::samples(entry, &*competitor, names, key_set.all()) {
             row.push(metric, value);
@@ -146,6 +138,16 @@ impl Running {
             competitor,
             row,
         }
+    }
+
+    fn build(&mut self, names: &[&'static str]) {
+        if self.row.samples(Metric::Build).first() > Some(&BUILD_NANOSECONDS_MAX) {
+            return;
+        }
+        // Keep the result alive so that dropping it is not timed.
+        let mut built = None;
+        let elapsed = nanoseconds(|| built = Some((self.entry.build)(names)));
+        self.row.push(Metric::Build, elapsed);
     }
 
     /// Warms up on one slice of keys and times the next.
