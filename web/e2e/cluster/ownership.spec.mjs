@@ -76,7 +76,7 @@ test('the keyboard zooms, pans and selects', { tag: '@long' }, async ({ page, cl
   await surface(page).press('ArrowRight');
   await expect(zoom(page)).toHaveText('Zoom 4× at 0x900');
   await surface(page).press('Enter');
-  await expect(part(page, '[role=status]')).toHaveText('Token 0x9000000000000000');
+  await expect(part(page, '[role=status]')).toContainText('Token 0x9000000000000000. It belongs to the next 3 nodes');
   const bounds = part(page, '.ownership-range code');
   const [, end] = (await bounds.textContent()).match(/0x\w+/g);
   await cluster.click('Next range');
