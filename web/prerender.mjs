@@ -1,5 +1,5 @@
 // Opens a built dashboard in Chromium and saves its first screen into its index.html, so that a
-// visitor sees the picture while the WebAssembly is still downloading. The styles lose their comments and spaces.
+// visitor sees the picture while the WebAssembly is still downloading.
 // Usage: node prerender.mjs FOLDER. CHROME names the browser.
 
 import { once } from 'node:events';
@@ -8,9 +8,7 @@ import { createServer } from 'node:http';
 import { extname, join } from 'node:path';
 
 import { chromium } from '@playwright/test';
-import { transformSync } from 'esbuild';
 
-const STYLES = /(?<=<style[^>]*>).*?(?=<\/style>)/gs;
 const TEMPLATE = /<template id="first-screen">.*<\/template>/s;
 /** @type {Record<string, string>} */
 const TYPES = { '.html': 'text/html', '.js': 'text/javascript', '.wasm': 'application/wasm' };
@@ -52,9 +50,7 @@ function copyScreen(pictures) {
 
 const folder = process.argv[2];
 const index = join(folder, 'index.html');
-const blank = readFileSync(index, 'utf8')
-  .replace(TEMPLATE, '<template id="first-screen"></template>')
-  .replace(STYLES, (css) => transformSync(css, { loader: 'css', minifyWhitespace: true }).code);
+const blank = readFileSync(index, 'utf8').replace(TEMPLATE, '<template id="first-screen"></template>');
 if (!TEMPLATE.test(blank)) throw new Error(`${index} has no template for the first screen`);
 writeFileSync(index, blank);
 

@@ -69,11 +69,12 @@ fn build_release(checkout: &Checkout) -> Result<(), Failure> {
     })
 }
 
-/// Post-processes a built dashboard: runs `web/manifest.mjs`, prerenders the initial view into
-/// `index.html`, and writes Brotli copies of the files.
+/// Post-processes a built dashboard: minifies it, writes its manifest and the prerendered first screen
+/// into `index.html`, and writes Brotli copies of the files.
 fn finish(checkout: &Checkout, profile: Profile) -> Result<(), Failure> {
-    let args = ["web/manifest.mjs", directory(profile)];
-    process::run(checkout.command("node").args(args))?;
+    for script in ["web/minify.mjs", "web/manifest.mjs"] {
+        process::run(checkout.command("node").args([script, directory(profile)]))?;
+    }
     prerender(checkout, profile)?;
     compress(checkout, profile)
 }
