@@ -76,3 +76,10 @@ test('Compare recommends nothing from twelve keys', LONG, async ({ cluster, page
   await expect(page.locator('#view-compare')).toContainText('With so few keys, chance decides');
   await expect(page.locator('#view-compare')).not.toContainText(/The most even|The catch with/);
 });
+
+test('the legend does not deny the sloppy quorum that serves a word', LONG, async ({ cluster }) => {
+  const actions = [1, 2].map((Crash) => ({ at: 0, action: { Command: { Fault: { Crash } } } }));
+  await cluster.open({ view: 'cluster?simple', keys: 'words', nodes: 5, seconds: 2, actions });
+  await expect(cluster.result).toContainText('other nodes serve their reads and writes');
+  await expect(cluster.role('list', 'Legend')).toContainText('No strict quorum for reads');
+});

@@ -58,13 +58,13 @@ pub(crate) fn entries(scene: &Scene) -> Vec<Entry> {
             has_key(|it| it.lacks_read_quorum),
             "●",
             Colour::Bad,
-            "No quorum for reads",
+            "No strict quorum for reads",
         ),
         (
             has_key(|it| it.lacks_write_quorum && !it.lacks_read_quorum),
             "■",
             Colour::Warn,
-            "Readable, but no quorum for writes",
+            "Readable, but no strict quorum for writes",
         ),
         // A live cluster does not say which quorum a range lacks.
         (

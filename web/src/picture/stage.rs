@@ -312,8 +312,8 @@ fn whereabouts(scene: &Scene, dot: &Dot) -> String {
     let replicas: Vec<_> = dot.replicas.iter().filter_map(name).collect();
     let origin = scene.node(dot.from).filter(|_| dot.moves());
     let news = match origin {
-        _ if dot.state.lacks_read_quorum => "No quorum for reads. ".to_owned(),
-        _ if dot.state.lacks_write_quorum => "No quorum for writes. ".to_owned(),
+        _ if dot.state.lacks_read_quorum => "No strict quorum for reads. ".to_owned(),
+        _ if dot.state.lacks_write_quorum => "No strict quorum for writes. ".to_owned(),
         _ if dot.state.lacks_quorum => "No quorum. ".to_owned(),
         Some(node) if dot.state.is_pending => format!("Yet to leave {}. ", node.name),
         Some(node) => format!("Its primary was {}. ", node.name),
