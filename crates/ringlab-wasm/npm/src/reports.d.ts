@@ -289,7 +289,7 @@ export interface Comparison extends Analysis {
   readonly by: Measure;
   /** The share of keys that a perfectly even placement would move. */
   readonly idealShare: number;
-  /** The most even placement that the system offers and that moves little more than the current or an ideal one, if it has a choice. */
+  /** The most even placement that the system offers and that moves little more than the current or an ideal one, if it has a choice and there are enough keys to tell. */
   readonly recommended: string | null;
   /** The topology's own placement, then each algorithm with its default settings. */
   readonly contenders: Contender[];
