@@ -18,6 +18,16 @@ fn quiet_trial() -> Trial {
     trial
 }
 
+/// Returns a run in which node 3 has just asked to join.
+fn run_with_joiner(trial: &Trial) -> Run<'_> {
+    let mut run = Run::new(trial, None);
+    wait(&mut run, 1);
+    run.start_joiner();
+    run.next_supervision = Some(run.cluster.now());
+    run.supervise();
+    run
+}
+
 fn wait(run: &mut Run<'_>, seconds: u64) {
     run.run_until(run.cluster.now() + Duration::from_secs(seconds));
 }
@@ -47,11 +57,7 @@ fn catches_a_node_that_trusts_its_wrong_clock() {
 #[test]
 fn a_joiner_whose_change_is_cancelled_joins_with_a_new_id() {
     let trial = quiet_trial();
-    let mut run = Run::new(&trial, None);
-    wait(&mut run, 1);
-    run.start_joiner();
-    run.next_supervision = Some(run.cluster.now());
-    run.supervise();
+    let mut run = run_with_joiner(&trial);
     run.cluster.inject(Fault::Pause(NodeId(2)));
     wait(&mut run, 1);
     let state = run.cluster_state();
@@ -74,11 +80,7 @@ fn a_joiner_whose_change_is_cancelled_joins_with_a_new_id() {
 #[test]
 fn the_last_resort_removes_a_joiner_that_is_gone_before_its_cancelled_change_ends() {
     let trial = quiet_trial();
-    let mut run = Run::new(&trial, None);
-    wait(&mut run, 1);
-    run.start_joiner();
-    run.next_supervision = Some(run.cluster.now());
-    run.supervise();
+    let mut run = run_with_joiner(&trial);
     run.cluster.inject(Fault::Pause(NodeId(2)));
     wait(&mut run, 1);
     run.submit(run.cluster_state().cancellation().unwrap());
@@ -96,11 +98,7 @@ fn the_last_resort_removes_a_joiner_that_is_gone_before_its_cancelled_change_end
 #[test]
 fn the_remedy_for_a_stopped_joiner_is_to_cancel_its_join() {
     let trial = quiet_trial();
-    let mut run = Run::new(&trial, None);
-    wait(&mut run, 1);
-    run.start_joiner();
-    run.next_supervision = Some(run.cluster.now());
-    run.supervise();
+    let mut run = run_with_joiner(&trial);
     run.cluster.crash(NodeId(3));
     wait(&mut run, 1);
     let remedy = run.cluster_state().remedy().unwrap();
