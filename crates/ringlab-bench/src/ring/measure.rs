@@ -13,7 +13,7 @@ use crate::time::{median, nanoseconds};
 const SLICE_NANOSECONDS: f64 = 15e6;
 /// Number of keys used to estimate a competitor's speed.
 const TRIAL_KEYS: usize = 100;
-/// A build slower than this is timed only once.
+/// If building a ring takes longer than this, it is timed once instead of in every round.
 const BUILD_NANOSECONDS_MAX: f64 = 500e6;
 /// The node count at which additions and removals are measured.
 pub(crate) const CHANGE_NODES: usize = 1_000;

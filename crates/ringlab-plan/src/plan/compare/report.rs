@@ -130,13 +130,14 @@ impl Contender {
 }
 
 impl Comparison {
-    /// Returns how many keys a recommendation for `nodes` needs, if the input has fewer.
+    /// Returns the minimum number of keys for a recommendation on this many nodes, or `None` if the input
+    /// already has enough.
     pub(super) fn keys_needed(&self, nodes: usize) -> Option<u64> {
         let needed = KEYS_PER_NODE_MIN * nodes as u64;
         (!self.input.is_hash_space && self.input.total.keys < needed).then_some(needed)
     }
 
-    /// Returns the contender to recommend, given enough keys.
+    /// Returns the best algorithm. It is recommended only if [`Self::keys_needed`] returns `None`.
     pub(super) fn best(&self) -> Option<&Contender> {
         let offered = self.contenders.iter().filter(|row| row.is_offered);
         let figures = offered

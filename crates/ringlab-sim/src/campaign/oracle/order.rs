@@ -99,7 +99,8 @@ impl KeyHistory {
         }
     }
 
-    /// Returns whether one of `writes` may have replaced the write with this index without seeing it.
+    /// Returns whether one of `writes` is allowed to overwrite the write at `index` without reading it.
+    /// It must replace whatever the key holds, and begin later, while that write is unacknowledged.
     pub(super) fn may_be_overwritten(&self, index: usize, writes: &Writes) -> bool {
         let mut orders = writes.iter().filter_map(|other| self.order(other));
         self.order(index).is_some_and(|(number, _)| {

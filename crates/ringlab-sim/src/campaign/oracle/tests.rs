@@ -98,7 +98,7 @@ fn write_set_operations() {
     assert!(others.contains(200) && !others.contains(201) && !some.contains(10_000));
 }
 
-/// Write 3 renews write 1, and neither has seen write 2.
+/// Writes 1 and 2 are puts that have not read each other. Write 3 is a touch that has read only write 1.
 #[test]
 fn an_unread_write_ends_a_renewal_only_if_it_may_overwrite_its_origin() {
     let has_ended = |is_origin_acknowledged: bool, is_other_replacing: bool| {

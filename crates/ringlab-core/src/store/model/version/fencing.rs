@@ -49,7 +49,8 @@ pub(crate) struct Fencing {
     pub(crate) token: FencingToken,
     /// Whether the write raises the record's fence. Never set once it is stored.
     pub(crate) raises_fence: bool,
-    /// Whether the value was put or deleted by a write that raised the fence. A renewal inherits this.
+    /// Whether this version's put or delete raised the fence, and so replaced whatever the key held. Unlike
+    /// `raises_fence`, this is stored. A touch copies it from the version whose deadline it moves.
     pub(crate) replaced_all: bool,
     /// Whether the version is stored with its token, so that a later fence can drop it.
     pub(crate) keeps_token: bool,

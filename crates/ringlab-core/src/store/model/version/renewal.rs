@@ -207,10 +207,11 @@ impl Siblings {
         )
     }
 
-    /// Returns whether a sibling has replaced the origin of `renewal` by a fence, without having read it.
+    /// Returns whether a sibling has overwritten the value that `renewal` repeats, without having read it.
     ///
-    /// The origin's own fence dropped the writes that had failed before it. So a write that is still here,
-    /// and that the touch did not read, is not older than the origin.
+    /// Suppose that puts A and B fail on different replicas, and then a touch of A fails too. B's
+    /// [fence](super::fencing) drops A, but not the renewal of A, whose token is higher. This detects that
+    /// case. B cannot have failed before A began, because A's own fence would then have dropped it.
     fn has_fenced_off_origin(&self, renewal: &Version) -> bool {
         let has_read = |one: &Version, other: &Version| {
             other.origins().any(|origin| one.context.includes(origin))

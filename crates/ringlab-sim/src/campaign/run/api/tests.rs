@@ -172,7 +172,8 @@ fn a_watch_keeps_what_it_reports_beside_a_replaced_renewal() {
     assert_eq!(Trial::api_from_seed(5_209_964).run(&keep).violations, []);
 }
 
-/// Two increments fail on different replicas, and then a touch of the first.
+/// Two increments fail, each after reaching a different replica. A touch then reads the first one's
+/// value, and fails too. The counter must still have only one value.
 #[test]
 fn a_failed_touch_does_not_keep_a_fenced_value_as_a_sibling() {
     let keep: Keep = "28-29,32-33,36,43-45,55-56".parse().unwrap();
