@@ -37,6 +37,27 @@ export function queue() {
     assert.deepEqual([failed, calls.isEmpty], [[1], true]);
   });
 
+  check('a read fails rather than see a write that a leaving page has sent after it', () => {
+    const operation = (op, key) => ({ method: 'execute', operations: [{ op, key: [key] }] });
+    const tasks = {
+      get: operation('get', 1),
+      otherGet: operation('get', 2),
+      list: { method: 'list' },
+      put: operation('put', 1),
+      laterGet: operation('get', 1),
+    };
+    const failuresAfter = (doubt) => {
+      const [calls, failed] = [new Queue(), []];
+      for (const [name, task] of Object.entries(tasks)) calls.add(task, ({ error }) => error && failed.push(name));
+      while (calls.hasWaiting) assert.ok(calls.take('old', false, true));
+      calls.takeBack(() => true, doubt);
+      while (!calls.isEmpty) calls.answer(calls.take('new', false, false).number, {});
+      return failed;
+    };
+    assert.deepEqual(failuresAfter({ code: 'unavailable', mayBeStored: true }), ['put', 'get', 'list']);
+    assert.deepEqual(failuresAfter(undefined), []);
+  });
+
   check('a call times out only after its time has passed without progress', () => {
     let [now, step, firedAt] = [0];
     const timers = mock.method(REAL_TIMERS, 'setTimeout', (fire, ms) => (step = () => fire((now += ms))));

@@ -193,6 +193,27 @@ function takeovers(test) {
 }
 
 function order(test) {
+  test('a get never sees the write that its page sent after it while freezing', async (owner, openTab) => {
+    const other = await openTab();
+    for (const tab of [owner, other]) await connect(tab);
+    await owner.evaluate(async () => {
+      await db.put('a', 'earlier');
+      BroadcastChannel.prototype.postMessage = () => {};
+    });
+    await other.evaluate(() => {
+      window.pending = Promise.all([db.get('a').then((entry) => entry.text()), db.put('a', 'later')].map(outcome));
+      document.dispatchEvent(new Event('freeze'));
+    });
+    await owner.evaluate(async () => {
+      for await (const entry of db.watch('a')) if (entry.text() === 'later') break;
+    });
+    await owner.close();
+    await other.evaluate(() => document.dispatchEvent(new Event('resume')));
+    const [read] = await other.evaluate(() => pending);
+    assert.match(read, /^unavailable: .*read it again/);
+    assert.equal(await other.evaluate(async () => (await db.get('a')).text()), 'later');
+  });
+
   test('a burst keeps its order, in few messages, and a clear outlasts it in every tab', async (owner, openTab) => {
     const other = await openTab();
     for (const tab of [owner, other]) await connect(tab);

@@ -11,6 +11,7 @@
  * @property {(outcome: any) => void} settle
  * @property {Request} [request] Set while an owner may have it.
  * @property {boolean} [isWithdrawn]
+ * @property {Call} [overtakenBy] For a read, the first later write of its keys that was sent without waiting for its answer.
  *
  * @typedef {object} Request
  * @property {number} number
@@ -26,6 +27,12 @@ const REQUESTS_MAX = 4;
 /** A request takes no further call once it has this much. */
 const REQUEST_FULL = { operations: 256, bytes: 1 << 20 };
 const ALL_KEYS = '*';
+/** @type {Failure} */
+const OVERTAKEN = {
+  code: 'unavailable',
+  message: 'the page was suspended before the answer came, and a later write may have replaced the data; read it again',
+  mayBeStored: false,
+};
 
 export class Queue {
   /** @type {Set<Call>} */
@@ -78,9 +85,8 @@ export class Queue {
     if (!this.hasWaiting || (this.#window.size >= REQUESTS_MAX && !isLastChance)) return undefined;
     // What a former owner refuses has to be sent before any later call.
     for (const earlier of this.#window) if (earlier.owner !== owner) return undefined;
-    if (!this.#isSorted)
-      this.#waiting = new Set([...this.#waiting].sort((one, other) => one.position - other.position));
-    this.#isSorted = true;
+    if (!this.#isSorted) this.#restoreOrder();
+    if (!this.hasWaiting) return undefined;
 
     const [{ task: first }] = this.#waiting;
     /** @type {Operation[]} */
@@ -93,19 +99,22 @@ export class Queue {
     for (const call of this.#waiting) {
       if (request.calls.length > 0 && !canShare(task, call.task)) break;
       // After a takeover a read runs again. It must not then see a write that was made after it.
-      if (!isLastChance && unanswered.some(({ reads }) => overwrites(call.task, reads))) break;
+      const overtaken = unanswered.filter(({ reads }) => overwrites(call.task, reads));
+      if (overtaken.length > 0 && !isLastChance) break;
+      for (const { calls } of overtaken)
+        for (const read of calls)
+          if (!read.overtakenBy && overwrites(call.task, new Set(readsOf(read.task)))) read.overtakenBy = call;
       this.#waiting.delete(call);
       call.request = request;
       request.calls.push(call);
       for (const operation of operationsOf(call.task)) {
         operations.push(operation);
         bytes += operation.value?.length ?? 0;
-        if (operation.op === 'get') request.reads.add(operation.key.join());
       }
+      for (const key of readsOf(call.task)) request.reads.add(key);
       if (operations.length >= REQUEST_FULL.operations || bytes >= REQUEST_FULL.bytes) break;
     }
     if (request.calls.length === 0) return undefined;
-    if (task.method === 'list' || task.method === 'export') request.reads.add(ALL_KEYS);
     this.#sent.set(request.number, request);
     if (!isWatch(task)) this.#window.add(request);
     return request;
@@ -154,6 +163,19 @@ export class Queue {
     this.#waiting.clear();
   }
 
+  /** Sorts the waiting calls. Fails each read that would now see a later write, because that write has not come back. */
+  #restoreOrder() {
+    this.#waiting = new Set([...this.#waiting].sort((one, other) => one.position - other.position));
+    this.#isSorted = true;
+    for (const call of this.#waiting) {
+      if (call.overtakenBy && !this.#waiting.has(call.overtakenBy)) {
+        this.#waiting.delete(call);
+        call.settle({ error: OVERTAKEN });
+      }
+      call.overtakenBy = undefined;
+    }
+  }
+
   /** @param {Request} request */
   #remove(request) {
     this.#sent.delete(request.number);
@@ -176,6 +198,12 @@ export const isWrite = (task) => task.method === 'clear' || operationsOf(task).s
 
 /** @param {Task} task */
 const operationsOf = (task) => (task.method === 'execute' ? task.operations : []);
+
+/** @param {Task} task */
+function readsOf(task) {
+  if (task.method === 'list' || task.method === 'export') return [ALL_KEYS];
+  return operationsOf(task).flatMap(({ op, key }) => (op === 'get' ? key.join() : []));
+}
 
 /** @type {(one: Task, other: Task) => boolean} */
 const canShare = (one, other) =>
