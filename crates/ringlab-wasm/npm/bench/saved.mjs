@@ -7,7 +7,6 @@ import { join } from 'node:path';
 
 import { chromium } from '@playwright/test';
 
-import { sizes } from '../build.mjs';
 import { here } from '../paths.mjs';
 import { median } from './median.mjs';
 import { measureTabs } from './tabs.mjs';
@@ -138,9 +137,6 @@ try {
   await owner.evaluate((it) => it.warmUp());
   await awaitedPuts('After 10,000 more puts', owner, other);
   await measureTabs(page, otherPage);
-
-  const bytes = sizes().reduce((sum, { file, packed }) => sum + (file.startsWith('store.') ? packed : 0), 0);
-  console.log(`\nringlab/store is ${(bytes / 1000).toFixed(0)} kB gzipped; the target is at most 555 kB.`);
 } finally {
   await context.close();
   rmSync(profile, { recursive: true });

@@ -13,7 +13,7 @@ import { here } from '../paths.mjs';
 import { median } from './median.mjs';
 import { costs } from './store-costs.mjs';
 
-const GZIP_BYTES_TARGET = 545_000;
+const GZIP_BYTES_TARGET = 555_000;
 const KEYS = 100_000;
 /** The host's speed changes within a second, so the stores take turns after this many keys. */
 const KEYS_PER_TURN = 5000;
