@@ -252,6 +252,29 @@ function order(test) {
 }
 
 function failures(test) {
+  test('no call waits for an answer that the browser has dropped', async (owner, openTab) => {
+    const other = await openTab();
+    for (const tab of [owner, other]) await connect(tab);
+    await other.evaluate(() => (window.watch = db.watch('count')).next());
+    // Drops the answers to the watch, and to the request that has the increment and the get.
+    await owner.evaluate(() => {
+      const { postMessage } = BroadcastChannel.prototype;
+      let answers = 0;
+      BroadcastChannel.prototype.postMessage = function (message) {
+        if (message.type !== 'answer' || (answers += 1) > 2) postMessage.call(this, message);
+      };
+    });
+    const [write, ...reads] = await other.evaluate(() =>
+      Promise.all([
+        db.increment('count').catch(({ code, mayBeStored }) => ({ code, mayBeStored })),
+        db.get('count').then((entry) => entry.json()),
+        watch.next().then(({ value }) => value.json()),
+      ]),
+    );
+    assert.deepEqual(write, { code: 'unavailable', mayBeStored: true });
+    assert.deepEqual(reads, [1, 1]);
+  });
+
   test('an error reaches the client that caused it', async (owner, openTab) => {
     const other = await openTab();
     const session = await owner.context().newCDPSession(owner);

@@ -12,7 +12,7 @@ import { PROTOCOL, inboxName } from './names.mjs';
 
 /** @import { Metadata } from '../saved/database.mjs' */
 /** @import { LoadOptions } from '../saved/load.mjs' */
-/** @import { Announcement, Task, ToOwner, ToPeer } from './protocol.js' */
+/** @import { Announcement, CallMessage, Task, ToOwner, ToPeer } from './protocol.js' */
 
 /** How long a watch is held. A tab that crashes does not cancel its own. */
 const WATCH_MS = 300_000;
@@ -33,8 +33,8 @@ export class Owner {
   #hasForgottenPeers = false;
   /** @type {Map<string, AbortController>} By peer and number. */
   #watches = new Map();
-  /** @type {Set<Promise<unknown>>} */
-  #calls = new Set();
+  /** @type {Map<string, Promise<unknown>>} The running calls, likewise. */
+  #calls = new Map();
   #isServing = true;
 
   /**
@@ -71,28 +71,34 @@ export class Owner {
     if (!this.#isServing || (message.type !== 'ping' && message.to !== this.id)) return;
     const { from } = message;
     if (message.type === 'ping') return this.#send(from, { ...this.announcement, view: message.view });
+    if (message.type === 'awaiting') {
+      const numbers = message.numbers.filter((number) => !this.#calls.has(callId(from, number)));
+      if (numbers.length > 0) this.#send(from, { type: 'ended', numbers });
+      return;
+    }
     if (message.type === 'call') this.#peer(from).lastNumber = message.number;
     this.handle(message, (answer) => this.#send(from, answer));
   }
 
   /**
-   * @param {Exclude<ToOwner, { type: 'ping' }>} message
+   * @param {CallMessage} message
    * @param {(answer: ToPeer) => void} reply
    */
   handle(message, reply) {
     const { from, number } = message;
-    if (message.type === 'cancel') return this.#watches.get(`${from}:${number}`)?.abort();
-    const call = this.#run(message.task, `${from}:${number}`)
+    const id = callId(from, number);
+    if (message.type === 'cancel') return this.#watches.get(id)?.abort();
+    const call = this.#run(message.task, id)
       .catch((cause) => {
         // Another peer's WebAssembly may still work.
         if (cause?.code === 'TRAPPED' || cause?.cause?.code === 'TRAPPED') this.#onDeposed();
         return { error: failureOf(this.#name, cause, true) };
       })
       .then((outcome) => {
-        this.#calls.delete(call);
+        this.#calls.delete(id);
         reply({ type: 'answer', id: this.id, number, outcome });
       });
-    this.#calls.add(call);
+    this.#calls.set(id, call);
   }
 
   /** Tells the other peers which of their calls to take to the next owner. Calls from this page still run. */
@@ -107,7 +113,7 @@ export class Owner {
     this.#isServing = false;
     this.#closed.abort();
     for (const watch of this.#watches.values()) watch.abort();
-    await Promise.allSettled([this.#loading, ...this.#calls]);
+    await Promise.allSettled([this.#loading, ...this.#calls.values()]);
     this.resign();
     for (const { inbox } of this.#peers.values()) inbox.close();
     const closed = this.#store?.saved.close();
@@ -168,6 +174,9 @@ export class Owner {
     return peer;
   }
 }
+
+/** @type {(peer: string, number: number) => string} */
+const callId = (peer, number) => `${peer}:${number}`;
 
 /**
  * Gives the failure that a peer would otherwise meet only when it takes over.

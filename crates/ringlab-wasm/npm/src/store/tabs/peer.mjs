@@ -12,7 +12,7 @@ import { Timeouts } from './timeouts.mjs';
 
 /** @import { Failure, Request } from '../../client/transport.js' */
 /** @import { OpenOptions } from '../../store.js' */
-/** @import { Announcement, Message, Task, ToOwner } from './protocol.js' */
+/** @import { Announcement, CallMessage, Message, Task } from './protocol.js' */
 
 /**
  * @typedef {OpenOptions & { refuse?: (error: Failure) => void }} OwnerOptions
@@ -210,6 +210,10 @@ export class Peer {
   #tick() {
     this.#cancelTick = undefined;
     if (this.#candidate?.owner) return;
+    if (this.#owner && this.#pings === 0) {
+      const numbers = this.#queue.awaitedFrom(this.#owner.id);
+      if (numbers.length > 0) this.#broadcast({ type: 'awaiting', from: this.#id, to: this.#owner.id, numbers });
+    }
     if (this.#pings >= PINGS_MAX && this.#options()) {
       this.#pings = 0;
       this.#standAgain(true);
@@ -231,6 +235,7 @@ export class Peer {
       case 'ping':
       case 'call':
       case 'cancel':
+      case 'awaiting':
         return this.#candidate?.owner?.receive(message);
       case 'owner':
         if ((message.view ?? this.#view) !== this.#view && message.id !== this.#owner?.id) return;
@@ -254,6 +259,9 @@ export class Peer {
         }
         return this.#dispatch();
       }
+      case 'ended':
+        this.#giveUp(({ number }) => message.numbers.includes(number), 'could not deliver its answer to this page');
+        return this.#dispatch();
       case 'resigned':
         if (message.id === this.#owner?.id) this.#forgetOwner();
         this.#queue.takeBack(({ owner, number }) => owner === message.id && number > message.lastNumber);
@@ -281,9 +289,20 @@ export class Peer {
   }
 
   #giveUpFormerOwners() {
-    const problem = 'changed its owner before the answer came; read it to see what it holds';
-    const doubt = toFailure(storeError(this.#name, 'unavailable', problem), true);
-    this.#queue.takeBack(({ owner, isLocal }) => owner !== this.#owner?.id && !isLocal, doubt);
+    this.#giveUp(
+      ({ owner, isLocal }) => owner !== this.#owner?.id && !isLocal,
+      'changed its owner before the answer came',
+    );
+  }
+
+  /**
+   * Stops waiting for requests that may have run. Their writes fail, and their reads are sent again.
+   * @param {(request: import('./queue.mjs').Request) => boolean} isLost
+   * @param {string} cause
+   */
+  #giveUp(isLost, cause) {
+    const error = storeError(this.#name, 'unavailable', `${cause}; read it to see what it holds`);
+    this.#queue.takeBack(isLost, toFailure(error, true));
   }
 
   /** @param {Failure} error */
@@ -292,7 +311,7 @@ export class Peer {
     this.#queue.failWaiting(error);
   }
 
-  /** @param {Exclude<ToOwner, { type: 'ping' }>} message */
+  /** @param {CallMessage} message */
   #tellOwner(message) {
     const owner = this.#candidate?.owner;
     if (owner) owner.handle(message, (answer) => this.#receive(answer));

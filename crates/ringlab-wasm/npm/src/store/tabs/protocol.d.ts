@@ -36,11 +36,16 @@ export type Task = { r?: number; w?: number } & (
   | { method: 'export'; prefix: Uint8Array }
 );
 
-export type ToOwner =
-  | Ping
+export type CallMessage =
   /** A peer's numbers rise with each call that it sends. */
   | { type: 'call'; from: string; to: string; number: number; task: Task }
   | { type: 'cancel'; from: string; to: string; number: number };
+
+export type ToOwner =
+  | Ping
+  | CallMessage
+  /** The calls that have no answer yet. A browser may drop the messages to a page in its back/forward cache, and to its workers. */
+  | { type: 'awaiting'; from: string; to: string; numbers: number[] };
 
 export type ToPeer =
   | Announcement
@@ -49,6 +54,8 @@ export type ToPeer =
   /** An owner could not load the store. A peer that may own it tries that itself instead. */
   | { type: 'failed'; error: Failure }
   | { type: 'answer'; id: string; number: number; outcome: any }
+  /** Those calls of an `awaiting` that the owner is not running. Messages keep their order, so no answer to them will follow. */
+  | { type: 'ended'; numbers: number[] }
   /** The owner takes no more calls, and has not begun this peer's after `lastNumber`. */
   | { type: 'resigned'; id: string; lastNumber: number }
   /** From a peer that may not own the store, and so cannot replace a silent owner itself. */

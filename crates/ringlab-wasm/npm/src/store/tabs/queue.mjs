@@ -55,6 +55,14 @@ export class Queue {
   }
 
   /**
+   * Gives the numbers of the requests that an owner has yet to answer.
+   * @param {string} owner
+   */
+  awaitedFrom(owner) {
+    return [...this.#sent.values()].filter((request) => request.owner === owner).map(({ number }) => number);
+  }
+
+  /**
    * @param {Task} task
    * @param {Call['settle']} settle
    */
