@@ -1,4 +1,4 @@
-// Tests the saved store in Chromium, WebKit and, except in CI, Firefox. xtask provides the browsers and a display.
+// Tests the saved store in Chromium, WebKit and, in the release check, Firefox. xtask provides the browsers and a display.
 
 import { report } from './harness.mjs';
 import { randomTabs } from './tabs-random.mjs';

@@ -1,5 +1,5 @@
 // Three tabs write, read and watch while they are paused, closed, reloaded and navigated at random. The page,
-// `consumers/saved/busy.html`, checks the order of its calls. CI runs a short form, without Firefox.
+// `consumers/saved/busy.html`, checks the order of its calls. CI runs a short form.
 // RINGLAB_SEED chooses other steps.
 
 import assert from 'node:assert/strict';
@@ -12,7 +12,8 @@ import { serve } from './browser.mjs';
 import { check } from './harness.mjs';
 import { nightly } from './tier.mjs';
 
-const BROWSERS = nightly ? ['Chromium', 'Firefox', 'WebKit'] : ['Chromium', 'WebKit'];
+/** Only the release check provides Firefox. */
+const BROWSERS = process.env.FIREFOX ? ['Chromium', 'Firefox', 'WebKit'] : ['Chromium', 'WebKit'];
 const ACTIONS = ['pause', 'close', 'reload', 'navigate'];
 const STEPS = nightly ? 20 : ACTIONS.length;
 /** Long enough for another tab to take over. */
