@@ -6,6 +6,7 @@ import { RingError } from './errors.mjs';
 import { guard } from './traps.mjs';
 
 let exports;
+let guarded;
 let trap;
 
 // An entry that fetches its module puts its `init` here.
@@ -20,12 +21,20 @@ export async function startAsync(module) {
 }
 
 function start(instance) {
-  exports = attach({
-    exports: guard(instance.exports, (error) => {
-      exports = undefined;
-      trap = error;
-    }),
+  guarded = guard(instance.exports, (error) => {
+    exports = undefined;
+    trap = error;
   });
+  exports = attach(guarded);
+}
+
+/**
+ * Whether the instance has trapped or was interrupted. Code that the WebAssembly has called must not ask.
+ * @returns {boolean}
+ */
+export function hasStopped() {
+  if (!trap) guarded?.checkIdle();
+  return trap !== undefined;
 }
 
 // A promise that nobody waits for would end a Node process when it fails.

@@ -275,6 +275,61 @@ function failures(test) {
     assert.deepEqual(reads, [1, 1]);
   });
 
+  for (const fault of ['is interrupted', 'traps']) {
+    test(`reads and watches carry on when the owner's WebAssembly ${fault}`, async (owner, openTab) => {
+      const other = await openTab();
+      for (const tab of [owner, other]) await connect(tab);
+      await increment(other);
+      await other.evaluate(async () => {
+        const watches = [db.watch('count'), db.watchEntries('count')];
+        await Promise.all(watches.map((it) => it.next()));
+        window.pending = Promise.all(watches.map(async (it) => [(await it.next()).value].flat()[0].json()));
+      });
+      await other.evaluate(() => db.get('count'));
+      const session = await owner.context().newCDPSession(owner);
+      const isInside = owner.waitForEvent('console', (message) => message.text() === 'inside');
+      await owner.evaluate((fault) => {
+        // The WebAssembly calls this for each record that is to be saved.
+        const { set } = Map.prototype;
+        Map.prototype.set = function (key, value) {
+          if (key !== 'count' || typeof value !== 'string') return set.call(this, key, value);
+          Map.prototype.set = set;
+          console.log('inside');
+          if (fault === 'traps') throw new WebAssembly.RuntimeError('unreachable');
+          for (;;);
+        };
+      }, fault);
+      const write = other.evaluate(() => db.put('count', '9').catch(({ code, mayBeStored }) => [code, mayBeStored]));
+      await isInside;
+      // Firefox does this to a tab that is closing.
+      if (fault === 'is interrupted') await session.send('Runtime.terminateExecution');
+      assert.equal(await other.evaluate(async () => (await db.get('count')).json()), 1);
+      assert.deepEqual(await write, ['unavailable', true]);
+      assert.equal(await increment(owner), 2);
+      assert.deepEqual(await other.evaluate(() => pending), [2, 2]);
+      await other.close();
+      const advice = fault === 'traps' ? /^TRAPPED: .*out of memory/ : /^TRAPPED: .*ended a script/;
+      assert.match(await owner.evaluate(() => outcome(db.get('count'))), advice);
+      await owner.reload();
+      await connect(owner);
+      assert.equal(await increment(owner), 3);
+    });
+  }
+
+  test('a call that causes a trap is not taken to the next owner', async (owner, openTab) => {
+    const other = await openTab();
+    for (const tab of [owner, other]) await connect(tab);
+    await increment(other);
+    await owner.evaluate(() => {
+      // The WebAssembly calls this for each key of a listing.
+      Uint8Array.prototype.slice = () => {
+        throw new RangeError('Array buffer allocation failed');
+      };
+    });
+    assert.match(await other.evaluate(() => outcome(db.list().next())), /^TRAPPED/);
+    assert.equal(await increment(other), 2);
+  });
+
   test('an error reaches the client that caused it', async (owner, openTab) => {
     const other = await openTab();
     const session = await owner.context().newCDPSession(owner);

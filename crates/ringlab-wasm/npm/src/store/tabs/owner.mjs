@@ -1,6 +1,7 @@
 // The elected owner of a store: it loads the data, and runs the calls of all peers.
 
 import { ClientError } from '../../client/errors.mjs';
+import { hasStopped } from '../../instance.mjs';
 import { Backend, createCluster } from '../backend.mjs';
 import { LEASE_MS } from '../saved/database.mjs';
 import { failureOf, toFailure } from '../saved/errors.mjs';
@@ -69,6 +70,8 @@ export class Owner {
   /** @param {ToOwner} message From another peer. */
   receive(message) {
     if (!this.#isServing || (message.type !== 'ping' && message.to !== this.id)) return;
+    // Another peer's WebAssembly may still work.
+    if (hasStopped()) return this.#onDeposed();
     const { from } = message;
     if (message.type === 'ping') return this.#send(from, { ...this.announcement, view: message.view });
     if (message.type === 'awaiting') {
@@ -88,15 +91,19 @@ export class Owner {
     const { from, number } = message;
     const id = callId(from, number);
     if (message.type === 'cancel') return this.#watches.get(id)?.abort();
-    const call = this.#run(message.task, id)
+    const wasWorking = !hasStopped();
+    const running = this.#run(message.task, id);
+    // A call that causes a trap gets its error, because it would stop the next owner too. Other calls go to that owner.
+    const hasCausedTrap = wasWorking && hasStopped();
+    const call = running
       .catch((cause) => {
-        // Another peer's WebAssembly may still work.
-        if (cause?.code === 'TRAPPED' || cause?.cause?.code === 'TRAPPED') this.#onDeposed();
-        return { error: failureOf(this.#name, cause, true) };
+        const isStopped = hasStopped();
+        if (isStopped) this.#onDeposed();
+        return isStopped && !hasCausedTrap ? undefined : { error: failureOf(this.#name, cause, true) };
       })
       .then((outcome) => {
         this.#calls.delete(id);
-        reply({ type: 'answer', id: this.id, number, outcome });
+        reply(outcome ? { type: 'answer', id: this.id, number, outcome } : { type: 'ended', numbers: [number] });
       });
     this.#calls.set(id, call);
   }

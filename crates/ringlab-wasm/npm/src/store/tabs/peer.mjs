@@ -155,8 +155,8 @@ export class Peer {
    */
   #failLoad(error, options) {
     this.#withdraw();
-    // Invalid options are no concern of other pages.
-    if (!['bad_request', 'invalid_argument'].includes(error.code))
+    // This page's options and WebAssembly are no concern of other pages.
+    if (!['bad_request', 'invalid_argument', 'TRAPPED'].includes(error.code))
       this.#broadcast({ type: 'failed', error: { ...error, cause: undefined } });
     const isRefused = options.refuse !== undefined && error.code !== 'locked';
     if (isRefused) options.refuse?.(error);

@@ -54,7 +54,7 @@ export type ToPeer =
   /** An owner could not load the store. A peer that may own it tries that itself instead. */
   | { type: 'failed'; error: Failure }
   | { type: 'answer'; id: string; number: number; outcome: any }
-  /** Those calls of an `awaiting` that the owner is not running. Messages keep their order, so no answer to them will follow. */
+  /** Calls that the owner could not finish, or those of an `awaiting` that it is not running. No answer to them will follow. */
   | { type: 'ended'; numbers: number[] }
   /** The owner takes no more calls, and has not begun this peer's after `lastNumber`. */
   | { type: 'resigned'; id: string; lastNumber: number }
