@@ -185,6 +185,25 @@ test('a tab that outlives its release says so, and a reload keeps the run', LONG
   await expectRunKept(plan);
 });
 
+test('a trap in the page is reported, and a reload keeps the run', LONG, async ({ context }) => {
+  const plan = new Plan(await context.newPage());
+  await plan.page.goto(`./${runLink(CRASHED)}`);
+  await plan.idle();
+  await plan.page.evaluate(() => {
+    // The app calls this when it renders, and catches nothing from it.
+    document.createTextNode = () => {
+      throw new WebAssembly.RuntimeError('out of bounds');
+    };
+  });
+  await plan.page.locator('#app header [type=checkbox]').dispatchEvent('click');
+  await expect(alertOf(plan)).toContainText('The page crashed. Its WebAssembly failed: out of bounds.');
+  await expect(plan.page.locator('#app')).toBeHidden();
+  await plan.role('button', 'Reload').click();
+  await expect(alertOf(plan)).toHaveCount(0);
+  await plan.idle();
+  await expectRunKept(plan);
+});
+
 test('a server that stops responding is reported', LONG, async ({ plan }) => {
   const { page } = plan;
   await page.clock.install();

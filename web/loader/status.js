@@ -1,4 +1,4 @@
-// Shows the progress of the first download, or the reason why the page cannot start.
+// Shows the progress of the first download, or the reason why the page cannot start or has crashed.
 // This file and features.js must run in the browsers that they turn away, so they avoid recent syntax.
 /* global ringlabLoader */
 {
@@ -23,4 +23,16 @@
     retry.hidden = !canRetry;
     failure.hidden = false;
   };
+
+  /** A trap runs no panic hook, and would leave a frozen page that looks alive. A panic has already replaced the page. */
+  const reportTrap = (/** @type {Error | undefined} */ error) => {
+    if (!error || error.name !== 'RuntimeError' || !failure.isConnected || !failure.hidden) return;
+    part('#app').hidden = true;
+    part('#load-failure strong').textContent = 'The page crashed.';
+    retry.textContent = 'Reload';
+    // WebKit appends the generated code that made the call.
+    ringlabLoader.showFailure(`its WebAssembly failed: ${error.message.split(' (evaluating')[0]}`, true);
+  };
+  addEventListener('error', (event) => reportTrap(event.error));
+  addEventListener('unhandledrejection', (event) => reportTrap(event.reason));
 }
