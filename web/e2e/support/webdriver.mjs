@@ -19,6 +19,14 @@ const FIREFOX_PREFERENCES = {
   'toolkit.telemetry.enabled': false,
 };
 
+/**
+ * Makes WebKit interpret WebAssembly. After compiling a function, WebKitGTK 2.50 sends a signal to each thread that runs
+ * WebAssembly, and on x86-64 the signal's frame sometimes overwrites the locals of compiled code.
+ *
+ * To check a newer release, call a function that keeps 150 locals across calls, while other functions become hot.
+ */
+const WEBKIT_OPTIONS = ['JSC_useBBQJIT=0', 'JSC_useOMGJIT=0'];
+
 /** Each starts its programs with `listen`, and returns the driver's port and the session's capabilities. */
 export const BROWSERS = {
   async Firefox(listen) {
@@ -34,7 +42,7 @@ export const BROWSERS = {
   },
   async WebKit(listen) {
     const target = await listen((port) => [
-      ...['env', `WEBKIT_INSPECTOR_SERVER=127.0.0.1:${port}`],
+      ...['env', ...WEBKIT_OPTIONS, `WEBKIT_INSPECTOR_SERVER=127.0.0.1:${port}`],
       ...['dbus-run-session', process.env.MINIBROWSER, '--automation'],
     ]);
     const port = await listen((port) => [
