@@ -90,7 +90,6 @@ pub struct Cluster {
     /// The layout version of `placement`.
     version: u64,
     config: Config,
-    /// Requests run one at a time, so they take only their fencing tokens from it.
     sequencer: Sequencer<()>,
     collector: Collector,
     lineage: Lineage,

@@ -14,6 +14,7 @@ mod supervisor;
 mod rescue;
 mod view;
 mod keys;
+mod requests;
 mod grouped_writes;
 mod ordering;
 mod epoch;
@@ -53,7 +54,7 @@ pub(crate) use self::data_dir::StoppedNode;
 pub(crate) use self::health::{bounds, part};
 use self::limits::Limits;
 pub(crate) use self::membership::ChangeOptions;
-pub(crate) use self::ordering::WriteOrder;
+use self::ordering::WriteOrder;
 use self::peers::Peers;
 pub(crate) use self::plan::Edit;
 pub(crate) use self::settings::{explain_setting, parse_setting};
@@ -73,8 +74,8 @@ pub(crate) struct Cluster {
     data_dir: Arc<Mutex<DataDir>>,
     transport: Arc<dyn Transport>,
     peers: Option<Peers>,
-    /// `None` in a cluster of processes, where no process sees all writes.
-    write_order: Option<WriteOrder>,
+    /// In a cluster of processes, which has no conditional writes, no write ever waits in it.
+    write_order: WriteOrder,
     /// The epoch in the manifest, so that a write need not lock `data_dir`.
     saved_epoch: AtomicU32,
     limits: Limits,
@@ -129,7 +130,7 @@ impl Cluster {
             saved_epoch: data_dir.epoch().unwrap_or_default().into(),
             data_dir: Arc::new(Mutex::new(data_dir)),
             transport,
-            write_order: epoch.map(WriteOrder::in_epoch),
+            write_order: epoch.map(WriteOrder::in_epoch).unwrap_or_default(),
             peers,
             limits: Limits::default(),
             is_stopping: AtomicBool::new(false),

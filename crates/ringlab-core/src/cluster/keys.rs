@@ -16,8 +16,7 @@ use crate::store::api::{
 use crate::store::model::settings::Merge;
 use crate::store::protocol::Command;
 
-/// Requests run one at a time, which orders conditional writes as a sequencer would.
-const DEPLOYMENT: Deployment = Deployment::new(CLUSTER_ID, true);
+pub(super) const DEPLOYMENT: Deployment = Deployment::new(CLUSTER_ID, true);
 
 /// A listing in byte order looks up each of its keys. Once it has one for this many stored records, it
 /// will probably finish sooner by reading them all in sequence.

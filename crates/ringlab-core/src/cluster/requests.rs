@@ -1,18 +1,18 @@
-//! Carries one request to its coordinator, and records which nodes served it.
+//! Drives the [`Client`] of one request, and records which nodes served it.
 
 use std::time::Duration;
 
 use super::Cluster;
+use super::keys::DEPLOYMENT;
 use crate::kv::Code;
 use crate::ring::NodeId;
-use crate::ring::hash::Token;
-use crate::store::api::{self, ApiResult};
+use crate::store::api::{ApiResult, Client};
 use crate::store::model::health::Health;
 use crate::store::model::quorum::Fallback;
 use crate::store::model::version::Siblings;
 use crate::store::protocol::RequestKind;
-use crate::store::supervision::{LocalReport, NodeReport};
-use crate::store::{Attempt, Input, Outcome, Request, RequestId};
+use crate::store::supervision::LocalReport;
+use crate::store::{Input, Outcome, Request, RequestId};
 use crate::time::Instant;
 
 /// The nodes that served a request.
@@ -39,28 +39,35 @@ impl Route {
 impl Cluster {
     /// Carries out a request, and returns the key's record.
     pub(super) fn request(&mut self, request: Request) -> ApiResult<Siblings> {
-        let token = request.command().key().token();
-        let coordinator = self.pick_coordinator(token)?;
-        let mut attempt = Attempt::new(request, self.placement.sizes.r);
-        let outcome = loop {
-            let request = self.sequencer.start(&mut attempt);
-            if request.command().kind() != RequestKind::Get {
-                self.apply_lineage();
-                self.changes.note(request.command().key());
+        let mut client = Client::new(request, DEPLOYMENT, self.placement.sizes.r);
+        loop {
+            let turn = client.await_turn(&mut self.sequencer, ());
+            debug_assert!(turn.is_some(), "requests run one at a time");
+            self.run_round(&mut client);
+            client.end_turn(&mut self.sequencer);
+            if let Some(result) = client.result() {
+                let replicas = || self.placement.replicas(client.key().token());
+                return result.map_err(|error| self.explain(error, &replicas()));
             }
-            let mut outcome = self.send(coordinator, request);
-            if !self.sequencer.conclude(&mut attempt, outcome.as_mut()) {
-                break outcome;
-            }
+        }
+    }
+
+    fn run_round(&mut self, client: &mut Client) {
+        let nodes = self.driver.nodes();
+        let fitness = |id| nodes.get(&id).map(|node| LocalReport::fitness(node, true));
+        let fitness = |id| fitness(id).unwrap_or_default();
+        let picked = client.pick_coordinator(&self.placement, nodes.keys().copied(), fitness);
+        let Some(coordinator) = picked else {
+            return client.give_up(Code::Unavailable.error("every node has crashed; restart them"));
         };
-        self.record_route(coordinator, outcome.as_ref());
-        let Some(outcome) = outcome else {
-            let name = self.name(coordinator);
-            let message = format!("the coordinator {name:?} did not answer; try again");
-            return Err(Code::Timeout.error(message).uncertain_if(true));
-        };
-        api::record_of(outcome)
-            .map_err(|error| self.explain(error, &self.placement.replicas(token)))
+        let request = client.start(&mut self.sequencer);
+        if client.last_round() != RequestKind::Get {
+            self.apply_lineage();
+            self.changes.note(client.key());
+        }
+        let outcome = self.send(coordinator, request);
+        client.conclude(&mut self.sequencer, outcome);
+        self.record_route(coordinator, client.outcome());
     }
 
     pub(super) fn send(&mut self, coordinator: NodeId, request: Request) -> Option<Outcome> {
@@ -87,20 +94,6 @@ impl Cluster {
         let is_down = |&id: &NodeId| node.health(id) == Health::Down;
         let has_detected = !self.crashed.is_empty() && self.crashed.keys().all(is_down);
         (has_detected && self.driver.hurry_request()) || self.driver.handle_next(end)
-    }
-
-    fn pick_coordinator(&self, token: Token) -> ApiResult<NodeId> {
-        let nodes = self.driver.nodes();
-        let is_serving = |id| nodes.contains_key(&id);
-        let is_fit = |node| {
-            LocalReport::new(node, true)
-                .summary()
-                .is_fit_to_coordinate()
-        };
-        let is_healthy = |id| nodes.get(&id).is_some_and(is_fit);
-        let ids = nodes.keys().copied();
-        api::pick_coordinator(&self.placement, token, ids, is_serving, is_healthy)
-            .ok_or_else(|| Code::Unavailable.error("every node has crashed; restart them"))
     }
 
     fn record_route(&mut self, coordinator: NodeId, outcome: Option<&Outcome>) {

@@ -1,5 +1,5 @@
-//! The client that `Cluster`, the server and the npm package use: the rules of the key-value API.
-//! Programs that drive nodes themselves, such as the simulator, have another in [`client`](super::client).
+//! The rules of the key-value API, which `Cluster`, the server and the npm package share. Programs that
+//! drive nodes themselves, such as the simulator, can use [`store::client`](super::client) instead.
 //!
 //! A driver parses a client's input into [`Arguments`], carries out the I/O, and prints the result.
 //! Everything in between is here:
@@ -8,7 +8,7 @@
 //! |---|---|
 //! | [`Arguments::validate`] | limits, and the syntax of conditions |
 //! | [`Deployment`] | the [`Request`](super::Request) for an [`Operation`], and contexts |
-//! | [`pick_coordinator`] | the node that takes the request |
+//! | [`Client`] | the request's turn, its coordinator, its rounds and its result |
 //! | [`record_of`] | the [`ApiError`] for each refusal |
 //! | [`Remedy`] | an error's advice, in the terms of HTTP, Rust or JavaScript |
 //! | [`Reply`] | statuses, and the merging of equal siblings |
@@ -33,7 +33,8 @@ mod precondition;
 mod operation;
 mod reply;
 mod deployment;
-mod routing;
+mod client;
+mod slots;
 pub mod batch;
 mod listing;
 mod scan;
@@ -46,6 +47,7 @@ mod update;
 mod update_queue;
 mod watch;
 
+pub use self::client::Client;
 pub use self::deployment::Deployment;
 pub use self::error::{ApiError, ApiResult, Code};
 pub use self::increment::{Counted, Increment};
@@ -60,8 +62,8 @@ pub(crate) use self::refusals::STOP_BEFORE_FORCE;
 pub use self::refusals::{no_space_to_copy, record_of, suggest_quorum};
 pub use self::remedy::{Remedy, Surface};
 pub use self::reply::{Reply, Versions, Written};
-pub use self::routing::{REQUESTS_MAX, pick_coordinator, writes_per_slot};
 pub use self::scan::{Presentation, ScanPlan, Slice};
+pub use self::slots::{REQUESTS_MAX, writes_per_slot};
 pub use self::sorted::SortedKeys;
 pub use self::touch::Touch;
 pub use self::update::{Change, Update};

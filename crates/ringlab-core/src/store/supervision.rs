@@ -70,6 +70,18 @@ pub struct NodeSummary<'a> {
     pub outdated_peers: &'a [NodeId],
 }
 
+/// How well a node can coordinate requests.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Fitness {
+    /// The node has finished joining, and can itself read and store all that it is a replica of.
+    Fit,
+    /// The node can pass requests on, but may have to leave its own part to other replicas.
+    Impaired,
+    /// The node is down, or is not a member.
+    #[default]
+    NotServing,
+}
+
 /// The state of a cluster, pieced together from its nodes' reports.
 #[derive(Clone, Debug)]
 pub struct ClusterState<R> {
@@ -86,14 +98,19 @@ impl NodeSummary<'_> {
         self.is_running && self.layout.is_some() && self.state != NodeState::Removed
     }
 
-    /// Returns whether the node should be preferred as a coordinator: it has finished joining, and can
-    /// itself read and store all that it is a replica of.
+    /// Returns how well the node can coordinate requests.
     #[must_use]
-    pub fn is_fit_to_coordinate(&self) -> bool {
+    pub fn fitness(&self) -> Fitness {
         let has_all_data =
             self.incomplete.is_empty() && self.unreadable.is_none() && !self.is_verifying;
         let has_space = !self.is_disk_full && !self.is_low_on_space;
-        self.is_serving() && self.state != NodeState::Joining && has_all_data && has_space
+        if !self.is_serving() {
+            Fitness::NotServing
+        } else if self.state != NodeState::Joining && has_all_data && has_space {
+            Fitness::Fit
+        } else {
+            Fitness::Impaired
+        }
     }
 }
 

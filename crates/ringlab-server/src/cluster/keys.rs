@@ -1,31 +1,22 @@
-//! Reads and writes keys through a coordinator.
-
-use std::time::Duration;
+//! Serves keys from the nodes, and explains the requests that fail.
 
 use futures_util::future::BoxFuture;
-use ringlab_core::ring::NodeId;
 use ringlab_core::ring::hash::Token;
 use ringlab_core::store::api::{
-    self, Deployment, Operation, Page, Quorum, Scan, Versions, Write, Written, record_of,
+    self, Client, Deployment, Operation, Page, Quorum, Scan, Versions, Write, Written,
 };
 use ringlab_core::store::model::settings::{Merge, Strictness};
-use ringlab_core::store::model::version::Siblings;
 use ringlab_core::store::protocol::RequestKind;
-use ringlab_core::store::supervision::{NodeReport, Problem};
-use ringlab_core::store::{Attempt, Outcome, Refusal, Request};
-use tokio::time::Instant;
+use ringlab_core::store::supervision::Problem;
+use ringlab_core::store::{Outcome, Refusal};
 
 use super::Cluster;
-use super::ordering::{Round, Rounds, Turns, await_replies};
 use super::status::problem;
 use super::view::no_node;
 use super::warnings::slow_disk_warning;
 use crate::api_error::{ApiError, ApiResult, Code, Remedy};
 use crate::backend::{Backend, KeySizes, Usage, WriteReport};
-use crate::driver::{Job, ReplyTo, Report};
-
-/// How long a request may wait for its key's turn, and again in a node's queue.
-pub(super) const QUEUE_TIME_MAX: Duration = Duration::from_secs(5);
+use crate::driver::Report;
 
 impl Backend for Cluster {
     fn read<'a>(&'a self, key: &'a [u8], quorum: Quorum) -> BoxFuture<'a, ApiResult<Versions>> {
@@ -102,8 +93,10 @@ impl Backend for Cluster {
 impl Cluster {
     /// Fails unless a node of this process can coordinate requests.
     pub(crate) fn check_node_ready(&self) -> ApiResult<()> {
-        let coordinator = self.pick_coordinator(Token::default(), &[]);
-        coordinator.map(drop).ok_or_else(|| self.no_coordinator())
+        let is_serving = (self.state().nodes.values()).any(|node| node.report().is_serving());
+        is_serving
+            .then_some(())
+            .ok_or_else(|| self.no_coordinator())
     }
 
     /// Adds the options with which a Rust program's failed `operation` would find its quorum.
@@ -125,128 +118,49 @@ impl Cluster {
         let view = self.view();
         let placement = view.layout.placement();
         let sizes = placement.sizes.limited_to(placement.ring.storage_nodes());
-        self.write_order.is_some()
+        self.peers.is_none()
             && view.settings().strictness == Strictness::Strict
             && sizes.intersect()
             && w.is_none_or(|w| w >= sizes.w)
     }
 
     pub(super) fn deployment(&self) -> Deployment {
-        Deployment::new(self.id, self.write_order.is_some())
+        Deployment::new(self.id, self.peers.is_none())
     }
 
-    pub(super) async fn execute(&self, request: Request) -> ApiResult<Siblings> {
-        let mut attempt = self.attempt(request);
-        match self.run_rounds(&mut attempt).await {
-            Err(error) if attempt.has_stored() => Err(error.uncertain_if(true)),
-            result => result,
-        }
-    }
-
-    async fn run_rounds(&self, attempt: &mut Attempt) -> ApiResult<Siblings> {
-        let token = attempt.request().command().key().token();
-        let order = self.write_order.as_ref();
-        let mut departed = Vec::new();
-        loop {
-            // The turn comes first, so that the writes waiting for one busy key hold no slots.
-            let mut turns = match order {
-                Some(order) if attempt.needs_turn() => {
-                    let turn = order.wait_for_turn(attempt).await;
-                    [turn.map_err(|error| self.name_slow_disks(error, token))?].into()
-                }
-                _ => Turns::new(),
-            };
-            let _slot = self.limits.operations.borrow(1).await?;
-            let (coordinator, deadline) = self
-                .pick_coordinator(token, &departed)
-                .ok_or_else(|| self.name_slow_disks(self.no_coordinator(), token))?;
-            let (round, request) = Round::start(order, attempt);
-            self.save_epoch(round.epoch).await?;
-            let kind = request.command().kind();
-            let mut rounds = Rounds::from([round]);
-            let (sender, reply) = ReplyTo::channel();
-            self.send(coordinator, Job::Requests([request].into(), sender))?;
-            let replies = await_replies(reply, reply_deadline(deadline), &mut turns, &mut rounds);
-            let mut outcome = replies.await.pop().flatten();
-            if rounds
-                .into_iter()
-                .any(|round| round.conclude(outcome.as_mut()))
+    /// Adds what the nodes' reports say about the `error` with which a request has ended.
+    pub(super) fn explain(&self, error: ApiError, client: &Client) -> ApiError {
+        let (request, token) = (client.request(), client.key().token());
+        let is_conditional = request.condition().is_some();
+        match client.outcome() {
+            Some(Outcome::QuorumUnreachable { may_be_stored, .. })
+                if !may_be_stored
+                    && request.command().kind() == RequestKind::Delete
+                    && (client.last_round() == RequestKind::Get || is_conditional)
+                    && self.view().lacks_only_space(token, &self.config()) =>
             {
-                continue;
+                api::no_space_to_copy(is_conditional)
             }
-            match outcome {
-                Some(Outcome::Refused(Refusal::NotInCluster)) => departed.push(coordinator),
-                outcome => return self.result_of(attempt.request(), kind, coordinator, outcome),
+            // The reads of a write fail for lack of space if they cannot store their result.
+            Some(Outcome::QuorumUnreachable { .. }) if client.is_write() => {
+                self.name_problems(error, token, request.command().kind())
             }
-        }
-    }
-
-    pub(super) fn attempt(&self, request: Request) -> Attempt {
-        Attempt::new(request, self.state().layout.placement().sizes.r)
-    }
-
-    /// Converts a coordinator's reply into the key's record or an API error. `outcome` is `None` if
-    /// the coordinator did not reply. `sent` is the kind of the last round, which for a get can be a delete.
-    pub(super) fn result_of(
-        &self,
-        request: &Request,
-        sent: RequestKind,
-        coordinator: NodeId,
-        outcome: Option<Outcome>,
-    ) -> ApiResult<Siblings> {
-        let token = request.command().key().token();
-        if let Some(Outcome::QuorumUnreachable {
-            may_be_stored: false,
-            ..
-        }) = outcome
-            && request.command().kind() == RequestKind::Delete
-            && (sent == RequestKind::Get || request.condition().is_some())
-            && self.view().lacks_only_space(token, &self.config())
-        {
-            return Err(api::no_space_to_copy(request.condition().is_some()));
-        }
-        // The reads of a write fail for lack of space if they cannot store their result.
-        let sent = if is_write(request) {
-            request.command().kind()
-        } else {
-            sent
-        };
-        match outcome {
-            None => Err(self
-                .name_slow_disks(no_answer(coordinator), token)
-                .uncertain_if(is_write(request))),
-            Some(outcome @ Outcome::QuorumUnreachable { .. }) => {
-                record_of(outcome).map_err(|error| self.explain(error, token, sent))
+            Some(Outcome::QuorumUnreachable { .. }) => {
+                self.name_problems(error, token, client.last_round())
             }
-            Some(Outcome::Refused(refusal @ Refusal::TooFewReplicasUp)) => {
-                Err(self.name_slow_disks(refusal.into(), token))
-            }
-            Some(outcome @ Outcome::Refused(Refusal::Overloaded)) => {
+            Some(Outcome::Refused(Refusal::TooFewReplicasUp)) => self.name_slow_disks(error, token),
+            Some(Outcome::Refused(Refusal::Overloaded)) => {
                 self.limits.node_requests.count();
-                record_of(outcome)
+                error
             }
-            Some(outcome) => record_of(outcome),
+            None if error.code == Code::Timeout => {
+                self.name_slow_disks(error.advise(Remedy::SeeStatus), token)
+            }
+            _ => error,
         }
     }
 
-    /// Picks one of the nodes of this process, and returns it with its request deadline.
-    pub(super) fn pick_coordinator(
-        &self,
-        token: Token,
-        excluded: &[NodeId],
-    ) -> Option<(NodeId, Duration)> {
-        let state = self.state();
-        let report = |id| Some(state.nodes.get(&id)?.report());
-        let is_serving =
-            |id| !excluded.contains(&id) && report(id).is_some_and(|report| report.is_serving());
-        let is_healthy =
-            |id| report(id).is_some_and(|report| report.summary().is_fit_to_coordinate());
-        let (placement, nodes) = (state.layout.placement(), state.nodes.keys().copied());
-        let id = api::pick_coordinator(placement, token, nodes, is_serving, is_healthy)?;
-        Some((id, report(id)?.settings.config.settings().request_deadline))
-    }
-
-    fn no_coordinator(&self) -> ApiError {
+    pub(super) fn no_coordinator(&self) -> ApiError {
         match self.local_node() {
             Some(id) if self.view().layout.reads().node(id).is_none() => {
                 Code::Unavailable.error(format!(
@@ -260,7 +174,7 @@ impl Cluster {
     }
 
     /// Adds what is known to be wrong with the replicas of `token`.
-    fn explain(&self, mut error: ApiError, token: Token, kind: RequestKind) -> ApiError {
+    fn name_problems(&self, mut error: ApiError, token: Token, kind: RequestKind) -> ApiError {
         let view = self.view();
         let summary = ..error.message.len();
         for &id in view.layout.placement().replicas(token).iter() {
@@ -295,7 +209,7 @@ impl Cluster {
     }
 
     /// Starts the message with the replicas of `token` whose disks are slow, if there are any.
-    fn name_slow_disks(&self, mut error: ApiError, token: Token) -> ApiError {
+    pub(super) fn name_slow_disks(&self, mut error: ApiError, token: Token) -> ApiError {
         let view = self.view();
         let replicas = view.layout.placement().replicas(token);
         if let Some(warning) = slow_disk_warning(&view, replicas.iter().copied()) {
@@ -303,20 +217,4 @@ impl Cluster {
         }
         error
     }
-}
-
-pub(super) fn is_write(request: &Request) -> bool {
-    request.command().kind() != RequestKind::Get
-}
-
-/// Returns when to give up on a coordinator. It enforces `deadline` for the read and for the write
-/// of a request, unless its disk hangs.
-pub(super) fn reply_deadline(deadline: Duration) -> Instant {
-    Instant::now() + 2 * deadline + QUEUE_TIME_MAX
-}
-
-fn no_answer(node: NodeId) -> ApiError {
-    Code::Timeout
-        .error(format!("node {} did not answer", node.0))
-        .advise(Remedy::SeeStatus)
 }

@@ -3,7 +3,7 @@
 use ringlab_core::store::api::REQUESTS_MAX;
 use ringlab_core::store::coordinator::REQUESTS_IN_FLIGHT_MAX;
 
-use super::{Cluster, WriteOrder};
+use super::Cluster;
 use crate::backend::{Limit, Refusals, Usage};
 use crate::driver::REQUEST_BACKLOG_MAX;
 
@@ -45,7 +45,7 @@ impl Cluster {
                 .node_requests
                 .usage("node_requests", None, REQUESTS_IN_FLIGHT_MAX),
         ];
-        usage.extend(self.write_order.as_ref().map(WriteOrder::usage));
+        usage.extend(self.peers.is_none().then(|| self.write_order.usage()));
         usage.extend(self.peers.as_ref().map(|peers| peers.network.usage()));
         usage
     }

@@ -1,24 +1,25 @@
-//! Runs requests through the core's [`Sequencer`].
+//! Shares the core's [`Sequencer`] between tasks, and keeps it right when a task is dropped.
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
+use ringlab_core::store::Sequencer;
+use ringlab_core::store::api::Client;
 use ringlab_core::store::model::pair::Key;
-use ringlab_core::store::{Attempt, Outcome, Request, Sequencer};
 use smallvec::SmallVec;
 use tokio::runtime::Handle;
 use tokio::sync::oneshot;
 use tokio::time::{Instant, timeout, timeout_at};
 
-use super::keys::{QUEUE_TIME_MAX, is_write};
+use super::requests::QUEUE_TIME_MAX;
 use crate::api_error::ApiResult;
 use crate::backend::{Refusals, Usage};
-use crate::driver::Outcomes;
+use crate::driver::{Batch, Outcomes};
 
 type Ticket = oneshot::Sender<Turn>;
 
-/// The order of a set of writes, such as all those to a cluster whose nodes share this process.
+/// The order of the writes that pass through this process.
 #[derive(Clone, Default)]
-pub(crate) struct WriteOrder(Arc<Shared>);
+pub(super) struct WriteOrder(Arc<Shared>);
 
 #[derive(Default)]
 struct Shared {
@@ -26,8 +27,9 @@ struct Shared {
     refusals: Refusals,
 }
 
-/// The permission to write a key. Dropping it lets the next writes start.
-pub(crate) struct Turn {
+/// The permission to write a key. It can outlive its [`Client`], so dropping it takes the place of
+/// [`Client::end_turn`].
+pub(super) struct Turn {
     /// `None` if the turn has already been ended.
     order: Option<WriteOrder>,
     key: Key,
@@ -35,16 +37,21 @@ pub(crate) struct Turn {
 
 /// The turns of the writes of one job.
 pub(super) type Turns = SmallVec<[Turn; 1]>;
-pub(super) type Rounds<'a> = SmallVec<[Round<'a>; 1]>;
 
-/// Waits for a coordinator's replies. If the client disconnects meanwhile, its writes keep their
-/// turns until those replies arrive, because they may still be stored.
-struct PendingReplies<'a, 'b> {
-    /// `None` once the wait is over.
-    reply: Option<oneshot::Receiver<Outcomes>>,
-    deadline: Instant,
-    turns: &'a mut Turns,
-    rounds: &'a mut Rounds<'b>,
+/// The rounds of one job, from their start until their clients have the answers.
+///
+/// Dropping it earlier, as when the caller disconnects, counts as a timeout, so a write that the caller
+/// makes next is ordered after these. They keep their turns until the coordinator answers, because they
+/// may still be stored.
+pub(super) struct Rounds<'a> {
+    order: &'a WriteOrder,
+    clients: &'a mut [Client],
+    turns: Turns,
+    /// The epoch that must be saved before the job is sent, or 0.
+    pub(super) epoch: u32,
+    /// The coordinator's reply and its deadline, while it is awaited.
+    pending: Option<(oneshot::Receiver<Outcomes>, Instant)>,
+    outcomes: Outcomes,
 }
 
 impl WriteOrder {
@@ -54,20 +61,17 @@ impl WriteOrder {
         order
     }
 
-    pub(super) async fn wait_for_turn(&self, attempt: &Attempt) -> ApiResult<Turn> {
-        let request = attempt.request();
-        if is_write(request)
-            && !attempt.has_started()
-            && let Some(turn) = self.try_turn(request)
-        {
-            return Ok(turn);
+    /// Returns the turn of the client's next round, or none if that needs none.
+    pub(super) async fn wait_for_turn(&self, client: &mut Client) -> ApiResult<Turns> {
+        if let Some(turns) = self.try_turn(client) {
+            return Ok(turns);
         }
         let (ticket, turn) = oneshot::channel();
-        if self.sequencer().admit_attempt(attempt, ticket).is_some() {
-            return Ok(self.turn(request.command().key()));
+        if client.await_turn(&mut self.sequencer(), ticket).is_some() {
+            return Ok([self.turn(client.key())].into());
         }
         match Box::pin(timeout(QUEUE_TIME_MAX, turn)).await {
-            Ok(Ok(turn)) => Ok(turn),
+            Ok(Ok(turn)) => Ok([turn].into()),
             _ => Err(self
                 .0
                 .refusals
@@ -75,10 +79,13 @@ impl WriteOrder {
         }
     }
 
-    /// Returns the turn of `write` if it need not wait.
-    pub(super) fn try_turn(&self, write: &Request) -> Option<Turn> {
-        let is_admitted = self.sequencer().try_admit(write);
-        is_admitted.then(|| self.turn(write.command().key()))
+    /// Like [`Self::wait_for_turn`], but returns `None` instead of waiting.
+    pub(super) fn try_turn(&self, client: &mut Client) -> Option<Turns> {
+        if !client.needs_turn() {
+            return Some(Turns::new());
+        }
+        let may_start = client.try_turn(&mut self.sequencer());
+        may_start.then(|| [self.turn(client.key())].into())
     }
 
     /// Returns the usage of the busiest key, which has one turn.
@@ -113,57 +120,6 @@ impl WriteOrder {
     }
 }
 
-/// A round of an attempt that has been sent. Dropping it, as when its client disconnects, counts as a
-/// failure, so a write that the client makes next is ordered after it.
-pub(super) struct Round<'a> {
-    /// `None` in a cluster of processes, and once the round has been concluded.
-    order: Option<&'a WriteOrder>,
-    attempt: &'a mut Attempt,
-    /// The epoch that must be saved before the request is sent, or 0.
-    pub(super) epoch: u32,
-}
-
-impl<'a> Round<'a> {
-    /// Returns the round, and the request to send.
-    pub(super) fn start(
-        order: Option<&'a WriteOrder>,
-        attempt: &'a mut Attempt,
-    ) -> (Self, Request) {
-        let (request, epoch) = match order.map(WriteOrder::sequencer) {
-            Some(mut sequencer) => (sequencer.start(attempt), sequencer.epoch()),
-            None => (attempt.request().clone(), 0),
-        };
-        // Only a client's write can raise a fence to a new epoch.
-        let epoch = if is_write(attempt.request()) {
-            epoch
-        } else {
-            0
-        };
-        (
-            Self {
-                order,
-                attempt,
-                epoch,
-            },
-            request,
-        )
-    }
-
-    /// Returns whether the attempt needs another round. Call this before ending the turn.
-    pub(super) fn conclude(mut self, outcome: Option<&mut Outcome>) -> bool {
-        let order = self.order.take();
-        order.is_some_and(|order| order.sequencer().conclude(self.attempt, outcome))
-    }
-}
-
-impl Drop for Round<'_> {
-    fn drop(&mut self) {
-        if let Some(order) = self.order {
-            order.sequencer().conclude(self.attempt, None);
-        }
-    }
-}
-
 impl Drop for Turn {
     fn drop(&mut self) {
         if let Some(order) = self.order.take() {
@@ -172,34 +128,53 @@ impl Drop for Turn {
     }
 }
 
-/// Returns the outcomes of a job, or none if the node never took it or misses the deadline. If the
-/// future is dropped, a task takes over `turns` and holds them until then.
-pub(super) async fn await_replies(
-    reply: oneshot::Receiver<Outcomes>,
-    deadline: Instant,
-    turns: &mut Turns,
-    rounds: &mut Rounds<'_>,
-) -> Outcomes {
-    let mut pending = PendingReplies {
-        reply: None,
-        deadline,
-        turns,
-        rounds,
-    };
-    let outcomes = timeout_at(deadline, pending.reply.insert(reply)).await;
-    pending.reply = None;
-    outcomes.ok().and_then(Result::ok).unwrap_or_default()
+impl<'a> Rounds<'a> {
+    /// Starts the next round of each client, and returns the requests to send.
+    pub(super) fn start(
+        order: &'a WriteOrder,
+        clients: &'a mut [Client],
+        turns: Turns,
+    ) -> (Self, Batch) {
+        let mut sequencer = order.sequencer();
+        let requests = clients.iter_mut().map(|it| it.start(&mut sequencer));
+        let requests = requests.collect();
+        let epoch = clients.iter().find_map(|it| it.epoch_to_save(&sequencer));
+        let rounds = Self {
+            order,
+            clients,
+            turns,
+            epoch: epoch.unwrap_or(0),
+            pending: None,
+            outcomes: Outcomes::new(),
+        };
+        (rounds, requests)
+    }
+
+    /// Waits for the job's outcomes. There are none if the node never took it or misses the deadline.
+    pub(super) async fn await_answers(
+        mut self,
+        reply: oneshot::Receiver<Outcomes>,
+        deadline: Instant,
+    ) {
+        let (reply, _) = self.pending.insert((reply, deadline));
+        let outcomes = timeout_at(deadline, reply).await;
+        self.outcomes = outcomes.ok().and_then(Result::ok).unwrap_or_default();
+        self.pending = None;
+    }
 }
 
-impl Drop for PendingReplies<'_, '_> {
+impl Drop for Rounds<'_> {
     fn drop(&mut self) {
-        if let Some(reply) = self.reply.take()
+        let (mut sequencer, mut outcomes) = (self.order.sequencer(), self.outcomes.drain(..));
+        for client in &mut *self.clients {
+            client.conclude(&mut sequencer, outcomes.next().flatten());
+        }
+        drop(sequencer);
+        if let Some((reply, deadline)) = self.pending.take()
             && !self.turns.is_empty()
             && let Ok(runtime) = Handle::try_current()
         {
-            // The failures must be on record before the next writes can start.
-            self.rounds.clear();
-            let (turns, deadline) = (std::mem::take(self.turns), self.deadline);
+            let turns = std::mem::take(&mut self.turns);
             runtime.spawn(async move {
                 let _ = timeout_at(deadline, reply).await;
                 drop(turns);

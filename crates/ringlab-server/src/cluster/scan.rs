@@ -10,7 +10,7 @@ use ringlab_wire::{Request, Response, Slice, SliceRequest};
 use tokio::sync::oneshot;
 use tokio::time::timeout;
 
-use super::keys::QUEUE_TIME_MAX;
+use super::requests::QUEUE_TIME_MAX;
 use super::{Cluster, View};
 use crate::api_error::{ApiResult, Code};
 use crate::clock;

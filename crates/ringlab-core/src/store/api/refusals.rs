@@ -115,7 +115,7 @@ impl From<Refusal> for ApiError {
             Refusal::ExpiryUnsupported => {
                 Code::Unsupported.error(format!("{refusal}; upgrade every node, or omit the ttl"))
             }
-            // The driver chooses both the coordinator and the id.
+            // The client picks another coordinator, and the driver never repeats an ID.
             Refusal::NotInCluster | Refusal::RepeatedId => Code::Internal.error(refusal),
         }
     }

@@ -5,7 +5,7 @@ use crate::store::node::Node;
 use crate::store::storage::RangeSet;
 use crate::store::storage::disk::Disk;
 
-use super::{NodeReport, NodeSummary};
+use super::{Fitness, NodeReport, NodeSummary};
 
 /// The current state of a node, or its last one if it is not running.
 #[derive(Debug)]
@@ -29,6 +29,19 @@ impl<'a, D: Disk> LocalReport<'a, D> {
             awaited: node.awaited_nodes(),
             outdated_peers: node.outdated_peers(),
         }
+    }
+
+    /// Returns the [fitness](NodeSummary::fitness) of `node`, without collecting a whole report.
+    #[must_use]
+    pub fn fitness(node: &'a Node<D>, is_running: bool) -> Fitness {
+        let report = Self {
+            node,
+            is_running,
+            possibly_lost: RangeSet::default(),
+            awaited: Vec::new(),
+            outdated_peers: Vec::new(),
+        };
+        report.summary().fitness()
     }
 }
 

@@ -1,21 +1,36 @@
+use std::slice;
 use std::time::Duration;
 
 use futures_util::FutureExt;
-use ringlab_core::store::{Condition, Refusal};
+use ringlab_core::store::api::Deployment;
+use ringlab_core::store::model::version::ClusterId;
+use ringlab_core::store::{Condition, Outcome, Refusal, Request};
 
 use super::*;
 
-fn conditional() -> Attempt {
-    let delete = Request::delete(Key::new(b"cart").unwrap());
-    Attempt::new(delete.with_condition(Condition::Exists), 2)
+const HOUR: Duration = Duration::from_secs(3600);
+
+fn conditional() -> Client {
+    let delete = Request::delete(Key::new(b"cart").unwrap()).with_condition(Condition::Exists);
+    Client::new(delete, Deployment::new(ClusterId(1), true), 2)
+}
+
+fn must_wait(order: &WriteOrder) -> bool {
+    let turn = order.wait_for_turn(&mut conditional()).now_or_never();
+    turn.is_none()
+}
+
+fn start<'a>(order: &'a WriteOrder, client: &'a mut Client) -> (Rounds<'a>, Batch) {
+    let turns = order.try_turn(client).unwrap();
+    Rounds::start(order, slice::from_mut(client), turns)
 }
 
 #[tokio::test]
 async fn skips_any_number_of_waiters_that_have_gone() {
-    let (order, write) = (WriteOrder::default(), conditional());
-    let first = order.wait_for_turn(&write).await.unwrap();
+    let order = WriteOrder::default();
+    let first = order.wait_for_turn(&mut conditional()).await.unwrap();
     for _ in 0..50_000 {
-        assert!(order.wait_for_turn(&write).now_or_never().is_none());
+        assert!(must_wait(&order));
     }
     drop(first);
     assert!(order.sequencer().is_idle());
@@ -23,39 +38,37 @@ async fn skips_any_number_of_waiters_that_have_gone() {
 
 #[tokio::test]
 async fn a_refused_attempt_leaves_nothing_in_the_queue() {
-    let (order, write) = (WriteOrder::default(), conditional());
-    let first = order.try_turn(write.request()).unwrap();
-    assert!(order.try_turn(write.request()).is_none());
+    let order = WriteOrder::default();
+    let first = order.try_turn(&mut conditional()).unwrap();
+    assert!(order.try_turn(&mut conditional()).is_none());
     drop(first);
     assert!(order.sequencer().is_idle());
 }
 
 #[tokio::test]
 async fn a_write_keeps_its_turn_after_its_client_has_gone() {
-    let (order, write) = (WriteOrder::default(), conditional());
-    let mut turn = Turns::from([order.wait_for_turn(&write).await.unwrap()]);
+    let (order, mut write) = (WriteOrder::default(), conditional());
     let (coordinator, reply) = oneshot::channel();
-    let deadline = Instant::now() + Duration::from_secs(3600);
-    assert!(
-        await_replies(reply, deadline, &mut turn, &mut Rounds::new())
-            .now_or_never()
-            .is_none()
-    );
-    drop(turn);
+    let (rounds, _) = start(&order, &mut write);
+    let answers = rounds.await_answers(reply, Instant::now() + HOUR);
+    assert!(answers.now_or_never().is_none());
     tokio::task::yield_now().await;
-    assert!(order.wait_for_turn(&write).now_or_never().is_none());
+    assert!(must_wait(&order));
 
     drop(coordinator);
-    assert!(order.wait_for_turn(&write).await.is_ok());
+    assert!(order.wait_for_turn(&mut conditional()).await.is_ok());
 }
 
-#[test]
-fn only_an_abandoned_write_changes_the_token_of_the_next() {
+#[tokio::test]
+async fn only_an_abandoned_write_changes_the_fencing_token_of_the_next() {
     let (order, mut write) = (WriteOrder::default(), conditional());
-    let (round, first) = Round::start(Some(&order), &mut write);
-    assert!(!round.conclude(Some(&mut Outcome::Refused(Refusal::ConditionFailed))));
-    let (round, second) = Round::start(Some(&order), &mut write);
-    drop(round);
-    assert_eq!(second, first);
-    assert_ne!(Round::start(Some(&order), &mut write).1, first);
+    let (rounds, first) = start(&order, &mut write);
+    let (coordinator, reply) = oneshot::channel();
+    let refused = Some(Outcome::Refused(Refusal::ConditionFailed));
+    coordinator.send([refused].into()).unwrap();
+    rounds.await_answers(reply, Instant::now() + HOUR).await;
+
+    let [abandoned, next] = [(); 2].map(|()| start(&order, &mut conditional()).1);
+    assert_eq!(abandoned, first);
+    assert_ne!(next, first);
 }

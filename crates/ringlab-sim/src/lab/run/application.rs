@@ -22,13 +22,13 @@ use ringlab_core::ring::NodeId;
 use ringlab_core::sorted::{SortedMap, SortedSet};
 use ringlab_core::store::api::batch::{ResponseSize, group_by_key};
 use ringlab_core::store::api::{
-    ApiResult, Code, Deployment, Operation, REQUESTS_MAX, Reply, Update, UpdateQueues, record_of,
+    ApiResult, Client, Code, Deployment, Operation, REQUESTS_MAX, Reply, Update, UpdateQueues,
 };
 use ringlab_core::store::model::pair::Key;
 use ringlab_core::store::model::version::{ClusterId, Siblings};
 use ringlab_core::store::protocol::contents::Message;
 use ringlab_core::store::protocol::{Command, Event};
-use ringlab_core::store::{Attempt, Outcome, Request, RequestId, Sequencer};
+use ringlab_core::store::{Outcome, Request, RequestId, Sequencer};
 use ringlab_core::time::Instant;
 
 use self::history::{History, Success};
@@ -59,12 +59,15 @@ pub(crate) struct Application {
     successors: BTreeMap<u32, u32>,
     /// The operations that may be validated and queued.
     unblocked: VecDeque<u32>,
-    sequencer: Sequencer<(u32, Pending)>,
+    /// The current request of each operation that has one.
+    requests: BTreeMap<u32, Pending>,
+    sequencer: Sequencer<u32>,
     updates: UpdateQueues<u32>,
     polls: SortedMap<u32, Poll>,
     /// The operations that wait for room in `running`.
-    admitted: VecDeque<(u32, Pending)>,
-    running: BTreeMap<u32, (NodeId, Pending)>,
+    admitted: VecDeque<u32>,
+    /// The operations that wait for an answer, each with its coordinator.
+    running: BTreeMap<u32, NodeId>,
     /// The nodes that have been sent a request since they last crashed.
     coordinators: SortedSet<NodeId>,
     /// Every key that a write was sent for, in token order.
@@ -89,7 +92,7 @@ struct OpenCall {
 #[derive(Clone, Debug)]
 struct Pending {
     id: RequestId,
-    attempt: Attempt,
+    client: Client,
     purpose: Purpose,
 }
 
@@ -240,7 +243,7 @@ impl Application {
                 }
                 Tapped::Completed(id, outcome) => {
                     if let Some(number) = operation_of(*id) {
-                        self.complete(number, Ok(outcome.clone()), engine);
+                        self.conclude(number, Some(outcome.clone()), engine);
                         has_finished = true;
                     }
                 }
@@ -256,7 +259,7 @@ impl Application {
 
     /// Fails the operations that were sent to a cluster that has been replaced.
     pub(super) fn abandon_requests(&mut self, engine: &mut Engine) {
-        self.fail_running(|_| true, "the cluster was rebuilt", engine);
+        self.fail_running(|_| true, engine);
         self.start_operations(engine);
     }
 
@@ -266,25 +269,17 @@ impl Application {
         let crashed: Vec<NodeId> = self.coordinators.iter().copied().filter(is_down).collect();
         self.coordinators.retain(|id| !crashed.contains(id));
         for &id in &crashed {
-            let message = format!("node {} did not answer", id.0);
-            self.fail_running(|coordinator| coordinator == id, &message, engine);
+            self.fail_running(|coordinator| coordinator == id, engine);
         }
         !crashed.is_empty()
     }
 
-    fn fail_running(
-        &mut self,
-        is_gone: impl Fn(NodeId) -> bool,
-        message: &str,
-        engine: &mut Engine,
-    ) {
-        let running = self.running.iter();
-        let failed = running.filter(|(_, (id, _))| is_gone(*id));
-        let failed = failed.map(|(&number, (_, sent))| (number, sent.id, sent.is_write()));
-        for (number, id, is_write) in Vec::from_iter(failed) {
+    fn fail_running(&mut self, is_gone: impl Fn(NodeId) -> bool, engine: &mut Engine) {
+        let failed = self.running.iter().filter(|&(_, &id)| is_gone(id));
+        for number in Vec::from_iter(failed.map(|(&number, _)| number)) {
+            let id = self.requests[&number].id;
             engine.cluster_mut().abandon_request(id);
-            let error = Code::Timeout.error(message).uncertain_if(is_write);
-            self.complete(number, Err(error), engine);
+            self.conclude(number, None, engine);
         }
     }
 
@@ -293,31 +288,39 @@ impl Application {
     }
 
     fn start_operations(&mut self, engine: &mut Engine) {
-        while let Some(number) = self.unblocked.pop_front() {
-            if let Some(outcome) = self.admit(number, engine).transpose() {
-                self.finish(number, outcome, engine.now());
+        loop {
+            if let Some(number) = self.unblocked.pop_front() {
+                if let Some(outcome) = self.admit(number, engine).transpose() {
+                    self.finish(number, outcome, engine.now());
+                }
+            } else if self.running.len() < REQUESTS_MAX
+                && let Some(number) = self.admitted.pop_front()
+            {
+                self.start_round(number, engine);
+            } else {
+                return;
             }
         }
-        while self.running.len() < REQUESTS_MAX
-            && let Some((number, mut pending)) = self.admitted.pop_front()
-        {
-            let id = pending.id;
-            self.tracers.retain(|(traced, _)| *traced != number);
-            if self.tracers.len() == TRACES_MAX {
-                self.tracers.pop_front();
-            }
-            self.tracers
-                .push_back((number, Tracer::following(id.number)));
-            let processes = self.history.entry(number).call.processes;
-            let request = match processes {
-                true => pending.attempt.request().clone(),
-                false => self.sequencer.start(&mut pending.attempt),
-            };
-            let coordinator = nodes::coordinator(request.command().key(), processes, engine);
-            self.coordinators.insert(coordinator);
-            self.running.insert(number, (coordinator, pending));
-            engine.cluster_mut().send_direct(coordinator, id, request);
+    }
+
+    fn start_round(&mut self, number: u32, engine: &mut Engine) {
+        let processes = self.history.entry(number).call.processes;
+        let pending = self.requests.get_mut(&number);
+        let Pending { id, client, .. } = pending.expect("the operation has a request");
+        let Some(coordinator) = nodes::pick_coordinator(client, processes, engine) else {
+            client.give_up(Code::Unavailable.error("no node is serving"));
+            return self.end_round(number, engine);
+        };
+        self.tracers.retain(|(traced, _)| *traced != number);
+        if self.tracers.len() == TRACES_MAX {
+            self.tracers.pop_front();
         }
+        self.tracers
+            .push_back((number, Tracer::following(id.number)));
+        self.coordinators.insert(coordinator);
+        self.running.insert(number, coordinator);
+        let request = client.start(&mut self.sequencer);
+        engine.cluster_mut().send_direct(coordinator, *id, request);
     }
 
     /// Queues an operation for the coordinator, or returns its outcome if it needs none.
@@ -344,16 +347,19 @@ impl Application {
             Purpose::Single(_) => request_id(number, 0),
             _ => self.next_request_id(number),
         };
-        let key = request.command().key().clone();
-        let pending = Pending {
-            id,
-            attempt: Attempt::new(request, engine.layout().placement().sizes.r),
-            purpose,
-        };
-        if pending.is_write() {
-            self.written.insert(key);
+        let default_r = engine.layout().placement().sizes.r;
+        let client = Client::new(request, self.deployment(number), default_r);
+        if client.is_write() {
+            self.written.insert(client.key().clone());
         }
-        self.queue(number, pending);
+        self.queue(
+            number,
+            Pending {
+                id,
+                client,
+                purpose,
+            },
+        );
     }
 
     fn next_request_id(&mut self, number: u32) -> RequestId {
@@ -362,36 +368,35 @@ impl Application {
         request_id(number, call.rounds)
     }
 
-    fn queue(&mut self, number: u32, pending: Pending) {
-        let attempt = pending.attempt.clone();
-        let admitted = self.sequencer.admit_attempt(&attempt, (number, pending));
+    fn queue(&mut self, number: u32, mut pending: Pending) {
+        let admitted = pending.client.await_turn(&mut self.sequencer, number);
         self.admitted.extend(admitted);
+        self.requests.insert(number, pending);
     }
 
-    /// Handles the outcome of a request, or the error if it has none. That may finish its operation.
-    fn complete(&mut self, number: u32, mut outcome: ApiResult<Outcome>, engine: &mut Engine) {
-        let Some((_, mut pending)) = self.running.remove(&number) else {
-            return;
-        };
-        let had_turn = pending.attempt.needs_turn();
-        let continues = !self.history.entry(number).call.processes
-            && self
-                .sequencer
-                .conclude(&mut pending.attempt, outcome.as_mut().ok());
-        let request = pending.attempt.request();
-        if had_turn {
-            self.admitted
-                .extend(self.sequencer.finish(request.command().key()));
+    /// Handles a coordinator's answer, or `None` if there will be none. That may finish the operation.
+    fn conclude(&mut self, number: u32, outcome: Option<Outcome>, engine: &mut Engine) {
+        if self.running.remove(&number).is_some()
+            && let Some(pending) = self.requests.get_mut(&number)
+        {
+            pending.client.conclude(&mut self.sequencer, outcome);
+            self.end_round(number, engine);
         }
-        if continues {
+    }
+
+    fn end_round(&mut self, number: u32, engine: &mut Engine) {
+        let pending = self.requests.remove(&number);
+        let mut pending = pending.expect("the operation has a request");
+        self.admitted
+            .extend(pending.client.end_turn(&mut self.sequencer));
+        let Some(record) = pending.client.result() else {
             pending.id = self.next_request_id(number);
-            if !pending.is_write() {
+            if !pending.client.is_write() {
                 pending.id.number |= FURTHER_READ;
             }
             return self.queue(number, pending);
-        }
-        let record = outcome.and_then(record_of);
-        let written = match request.command() {
+        };
+        let written = match pending.client.request().command() {
             Command::Get { .. } => None,
             Command::Put { key, value, .. } => Some((key, Some(value.clone()))),
             Command::Delete { key, .. } => Some((key, None)),
@@ -454,12 +459,6 @@ impl Application {
     fn deployment(&self, number: u32) -> Deployment {
         let has_sequencer = !self.history.entry(number).call.processes;
         Deployment::new(ClusterId::default(), has_sequencer)
-    }
-}
-
-impl Pending {
-    const fn is_write(&self) -> bool {
-        !matches!(self.attempt.request().command(), Command::Get { .. })
     }
 }
 

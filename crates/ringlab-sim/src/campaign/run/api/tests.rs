@@ -5,7 +5,6 @@ use std::sync::atomic::{AtomicU32, Ordering::Relaxed};
 use std::time::Duration;
 
 use ringlab_core::ring::NodeId;
-use ringlab_core::ring::hash::token;
 use ringlab_core::store::api::{Write, Written};
 use ringlab_core::store::model::settings::{Setting, Settings};
 use ringlab_core::store::protocol::Options;
@@ -581,7 +580,7 @@ fn catches_a_watch_that_reports_tombstones() {
 #[test]
 fn catches_writes_of_one_key_with_different_coordinators() {
     assert_caught("left siblings", |hooks| {
-        hooks.route = |request| token(format!("{request:?}").as_bytes())
+        hooks.route = |_, id| NodeId(id.number as u32 % 3)
     });
 }
 

@@ -1,8 +1,8 @@
 //! Hooks through which tests inject bugs into the simulated server.
 
-use ringlab_core::ring::hash::Token;
-use ringlab_core::store::Request;
+use ringlab_core::ring::NodeId;
 use ringlab_core::store::api::{ApiResult, Versions, Write, Written};
+use ringlab_core::store::{Request, RequestId};
 
 /// By default, no hook changes anything.
 #[derive(Clone, Copy)]
@@ -17,8 +17,8 @@ pub(crate) struct Hooks {
     pub(crate) on_get: fn(Request) -> Request,
     /// Alters the read of a watch.
     pub(crate) on_watch: fn(Request) -> Request,
-    /// Returns the token by which a request's coordinator is chosen.
-    pub(crate) route: fn(&Request) -> Token,
+    /// Alters the coordinator of the round with this ID.
+    pub(crate) route: fn(NodeId, RequestId) -> NodeId,
     /// Whether watches hear of writes.
     pub(crate) reports_writes: bool,
     /// Whether writes get fencing tokens, and reads confirm an expiry.
@@ -38,7 +38,7 @@ impl Default for Hooks {
             on_updated: |_| {},
             on_get: |request| request,
             on_watch: |request| request,
-            route: |request| request.command().key().token(),
+            route: |coordinator, _| coordinator,
             reports_writes: true,
             has_fencing: true,
             hides_low_w: false,

@@ -1,17 +1,15 @@
-//! Orders the server's requests, sends each to the coordinator that the server would choose, and
-//! collects their results.
+//! Drives the core's [`Client`] for each of the simulated server's requests, and collects their results.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
 use ringlab_core::ring::NodeId;
-use ringlab_core::ring::hash::Token;
-use ringlab_core::store::api::{ApiResult, Code, pick_coordinator, record_of};
+use ringlab_core::store::api::{ApiResult, Client, Code};
 use ringlab_core::store::model::version::Siblings;
 use ringlab_core::store::protocol::RequestKind;
 use ringlab_core::store::protocol::layout::Placement;
-use ringlab_core::store::supervision::{LocalReport, NodeReport};
-use ringlab_core::store::{Attempt, Outcome, RequestId, Sequencer, next_epoch};
+use ringlab_core::store::supervision::LocalReport;
+use ringlab_core::store::{Outcome, RequestId, Sequencer, next_epoch};
 use ringlab_core::time::Instant;
 
 use super::{Hooks, Quorums};
@@ -31,10 +29,9 @@ pub(crate) struct Restart {
     pub(crate) has_lost_epoch: bool,
 }
 
-/// A request of the call with this index.
+/// A request, with what the oracle must know of it. A call has one at a time.
 pub(super) struct Job {
-    pub(super) call: usize,
-    pub(super) attempt: Attempt,
+    pub(super) client: Client,
     /// The record that a write's context or condition comes from.
     pub(super) read: Siblings,
     pub(super) is_renewal: bool,
@@ -43,18 +40,20 @@ pub(super) struct Job {
     pub(super) quorums: Quorums,
 }
 
+/// A round that has been sent.
 struct Running {
-    id: RequestId,
-    job: Job,
+    call: usize,
     coordinator: NodeId,
     deadline: Instant,
-    has_fencing: bool,
 }
 
+/// Jobs are identified by the index of their call.
 #[derive(Default)]
 pub(super) struct Requests {
-    sequencer: Sequencer<Job>,
-    admitted: VecDeque<Job>,
+    jobs: BTreeMap<usize, Job>,
+    sequencer: Sequencer<usize>,
+    /// The jobs whose turn has come.
+    admitted: VecDeque<usize>,
     running: BTreeMap<RequestId, Running>,
     results: VecDeque<(usize, ApiResult<Siblings>)>,
     sent: u64,
@@ -63,19 +62,20 @@ pub(super) struct Requests {
 }
 
 impl Requests {
-    /// Queues a request, behind the earlier writes of its key if it is a write.
-    pub(super) fn submit(&mut self, job: Job) {
-        let admitted = self.sequencer.admit_attempt(&job.attempt.clone(), job);
+    /// Queues the next round of a job.
+    pub(super) fn submit(&mut self, call: usize, mut job: Job) {
+        let admitted = job.client.await_turn(&mut self.sequencer, call);
         self.admitted.extend(admitted);
+        self.jobs.insert(call, job);
     }
 
     /// Fails every request, and starts a new sequencer.
     pub(super) fn restart(&mut self, restart: Restart, hooks: &Hooks, cluster: &Cluster) {
-        for running in std::mem::take(&mut self.running).into_values() {
-            self.conclude(running, None);
+        for (id, running) in std::mem::take(&mut self.running) {
+            self.conclude(id, running.call, None);
         }
-        while let Some(job) = self.admitted.pop_front() {
-            self.fail_unsent(&job);
+        while let Some(call) = self.admitted.pop_front() {
+            self.fail_unsent(call);
         }
         let saved = (!restart.has_lost_epoch).then(|| self.sequencer.epoch());
         let clock = cluster.unix_time() + restart.clock_error;
@@ -86,22 +86,22 @@ impl Requests {
             .begin_epoch(next_epoch(saved, clock.as_secs(), held));
     }
 
-    fn fail_unsent(&mut self, job: &Job) {
-        self.end_turn(&job.attempt);
-        let error = Code::Unavailable.error("no node is serving");
-        let error = error.uncertain_if(job.attempt.has_stored());
-        self.results.push_back((job.call, Err(error)));
+    fn fail_unsent(&mut self, call: usize) {
+        let mut job = self.jobs.remove(&call).expect("the call has a job");
+        job.client
+            .give_up(Code::Unavailable.error("no node is serving"));
+        self.end_round(call, job);
     }
 
-    /// Sends the requests whose turn has come.
+    /// Sends the rounds whose turn has come.
     pub(super) fn send(&mut self, hooks: &Hooks, cluster: &mut Cluster, oracle: &mut Oracle) {
         for id in self.timed_out.drain(..) {
             oracle.record_timeout(id);
         }
-        while let Some(mut job) = self.admitted.pop_front() {
-            let Some(coordinator) = coordinator((hooks.route)(job.attempt.request()), cluster)
-            else {
-                self.fail_unsent(&job);
+        while let Some(call) = self.admitted.pop_front() {
+            let job = self.jobs.get_mut(&call).expect("the call has a job");
+            let Some(coordinator) = pick_coordinator(&mut job.client, cluster) else {
+                self.fail_unsent(call);
                 continue;
             };
             let id = RequestId {
@@ -109,29 +109,21 @@ impl Requests {
                 leg: 0,
             };
             self.sent += 1;
-            let request = match hooks.has_fencing {
-                true => self.sequencer.start(&mut job.attempt),
-                false => job.attempt.request().clone(),
-            };
-            let is_write = request.command().kind() != RequestKind::Get;
-            let read = oracle.read(request.command().key(), &job.read);
+            let coordinator = (hooks.route)(coordinator, id);
+            let request = job.client.start(&mut self.sequencer);
+            let read = oracle.read(job.client.key(), &job.read);
             oracle.record_server_request(id, cluster.now(), &request, &read);
-            oracle.record_intent(id, job.intent(is_write));
+            oracle.record_intent(id, job.intent());
             if job.is_renewal {
                 oracle.record_renewal(id, &job.read);
             }
             cluster.send_alone(coordinator, id, request);
-            let deadline = cluster.now() + TIMEOUT;
-            self.running.insert(
-                id,
-                Running {
-                    id,
-                    job,
-                    coordinator,
-                    deadline,
-                    has_fencing: hooks.has_fencing,
-                },
-            );
+            let running = Running {
+                call,
+                coordinator,
+                deadline: cluster.now() + TIMEOUT,
+            };
+            self.running.insert(id, running);
         }
     }
 
@@ -142,7 +134,7 @@ impl Requests {
 
     pub(super) fn handle_reply(&mut self, id: RequestId, outcome: &Outcome) {
         if let Some(running) = self.running.remove(&id) {
-            self.conclude(running, Some(outcome.clone()));
+            self.conclude(id, running.call, Some(outcome.clone()));
         }
     }
 
@@ -163,56 +155,45 @@ impl Requests {
         let expired = self
             .running
             .extract_if(.., |_, running| running.deadline <= now);
-        for (_, running) in expired.collect::<Vec<_>>() {
-            self.conclude(running, None);
+        for (id, running) in expired.collect::<Vec<_>>() {
+            self.conclude(id, running.call, None);
         }
     }
 
-    fn conclude(&mut self, running: Running, mut outcome: Option<Outcome>) {
-        self.timed_out
-            .extend(outcome.is_none().then_some(running.id));
-        let mut job = running.job;
-        let round = job.attempt.clone();
-        let continues =
-            running.has_fencing && self.sequencer.conclude(&mut job.attempt, outcome.as_mut());
-        self.end_turn(&round);
-        if continues {
-            return self.submit(job);
-        }
-        let timeout = Code::Timeout.error("the coordinator did not answer");
-        let outcome = outcome.ok_or(timeout.uncertain_if(job.is_write()));
-        self.results
-            .push_back((job.call, outcome.and_then(record_of)));
+    fn conclude(&mut self, id: RequestId, call: usize, outcome: Option<Outcome>) {
+        self.timed_out.extend(outcome.is_none().then_some(id));
+        let mut job = self.jobs.remove(&call).expect("the call has a job");
+        job.client.conclude(&mut self.sequencer, outcome);
+        self.end_round(call, job);
     }
 
-    fn end_turn(&mut self, round: &Attempt) {
-        if round.needs_turn() {
-            self.admitted
-                .extend(self.sequencer.finish(round.request().command().key()));
+    fn end_round(&mut self, call: usize, mut job: Job) {
+        self.admitted
+            .extend(job.client.end_turn(&mut self.sequencer));
+        match job.client.result() {
+            Some(result) => self.results.push_back((call, result)),
+            None => self.submit(call, job),
         }
     }
 }
 
 impl Job {
-    /// Describes the current round, which `writes` or else reads.
-    fn intent(&self, writes: bool) -> Intent {
+    /// Describes the round that has just started.
+    fn intent(&self) -> Intent {
+        let writes = self.client.last_round() != RequestKind::Get;
         let Quorums {
             asked,
             has_low_r,
             has_low_w,
         } = self.quorums;
-        let is_repair = self.is_write() && !writes && !self.is_renewal;
+        let is_repair = self.client.is_write() && !writes && !self.is_renewal;
         Intent {
-            replaces_all: self.attempt.request().is_replacing() && !self.is_renewal,
+            replaces_all: self.client.request().is_replacing() && !self.is_renewal,
             is_read: self.is_read,
-            may_seal: self.attempt.needs_turn() && !writes && !is_repair,
+            may_seal: self.client.needs_turn() && !writes && !is_repair,
             has_low_r: has_low_r || is_repair,
             low_w: asked.w.filter(|_| has_low_w),
         }
-    }
-
-    fn is_write(&self) -> bool {
-        self.attempt.request().command().kind() != RequestKind::Get
     }
 }
 
@@ -222,16 +203,10 @@ pub(crate) fn placement(cluster: &Cluster) -> Option<&Placement> {
     Some(layouts.max_by_key(|layout| layout.stage())?.placement())
 }
 
-fn coordinator(token: Token, cluster: &Cluster) -> Option<NodeId> {
-    let report = |id| Some(LocalReport::new(cluster.node(id)?, cluster.is_up(id)));
-    let is_serving = |id| report(id).is_some_and(|report| report.summary().is_serving());
-    let is_healthy = |id| report(id).is_some_and(|report| report.summary().is_fit_to_coordinate());
-    let nodes: Vec<NodeId> = cluster.nodes().map(Node::id).collect();
-    pick_coordinator(
-        placement(cluster)?,
-        token,
-        nodes.iter().copied(),
-        is_serving,
-        is_healthy,
-    )
+fn pick_coordinator(client: &mut Client, cluster: &Cluster) -> Option<NodeId> {
+    let fitness = |id| Some(LocalReport::fitness(cluster.node(id)?, cluster.is_up(id)));
+    let nodes = Vec::from_iter(cluster.nodes().map(Node::id));
+    client.pick_coordinator(placement(cluster)?, nodes.into_iter(), |id| {
+        fitness(id).unwrap_or_default()
+    })
 }

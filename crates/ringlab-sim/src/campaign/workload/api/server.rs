@@ -3,10 +3,10 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
-use ringlab_core::store::Attempt;
+use ringlab_core::store::Request;
 use ringlab_core::store::api::{
-    ApiResult, Arguments, Change, Code, Deployment, Increment, Object, Operation, Precondition,
-    Touch, Update, UpdateQueues, Versions,
+    ApiResult, Arguments, Change, Client, Code, Deployment, Increment, Object, Operation,
+    Precondition, Touch, Update, UpdateQueues, Versions,
 };
 use ringlab_core::store::model::version::{ClusterId, Dot, Siblings};
 use ringlab_core::store::protocol::RequestKind;
@@ -192,17 +192,19 @@ impl Server {
             return self.handle_result(index, Err(error), cluster);
         };
         let request = DEPLOYMENT.watch_request(&self.history[index].key.bytes(), placement.sizes);
-        self.requests.submit(Job {
-            call: index,
-            attempt: Attempt::new(
-                (self.hooks.on_watch)(request.expect("the key is valid")),
-                self.default_r,
-            ),
+        let job = Job {
+            client: self.client((self.hooks.on_watch)(request.expect("the key is valid"))),
             read: Siblings::default(),
             is_renewal: false,
             is_read: true,
             quorums: Quorums::default(),
-        });
+        };
+        self.requests.submit(index, job);
+    }
+
+    fn client(&self, request: Request) -> Client {
+        let deployment = Deployment::new(ClusterId(0), self.hooks.has_fencing);
+        Client::new(request, deployment, self.default_r)
     }
 
     fn queue_update(&mut self, index: usize, change: ApiResult<Change>) {
@@ -230,14 +232,14 @@ impl Server {
             _ => request,
         };
         let is_touch = matches!(self.history[index].call, Call::Touch { .. });
-        self.requests.submit(Job {
-            call: index,
-            attempt: Attempt::new(request, self.default_r),
+        let job = Job {
+            client: self.client(request),
             read,
             is_renewal: is_touch && matches!(operation, Operation::Write(_)),
             is_read: matches!(operation, Operation::Read(..)),
             quorums: self.history[index].quorums,
-        });
+        };
+        self.requests.submit(index, job);
     }
 
     fn handle_result(&mut self, index: usize, record: ApiResult<Siblings>, cluster: &Cluster) {
