@@ -4,9 +4,8 @@
 //!
 //! # Request flow
 //!
-//! 1. `Coordinator::begin` validates the request, captures its settings (`config.rs`) and looks up
-//!    the key's N replicas. During a membership change, a write needs a quorum of both the old and
-//!    the new owners.
+//! 1. `Coordinator::begin` validates the request, and captures its settings (`config.rs`). `replicas`, in
+//!    this file, looks up the key's N replicas on the ring.
 //! 2. A read queries the replicas and merges their versions (`get.rs`). A write goes to one
 //!    replica, which assigns its dot, and is then copied to the others (`put.rs`).
 //! 3. `Coordinator::handle_reply` counts the replies, and responds to the client once R or W have
@@ -16,8 +15,10 @@
 //!
 //! A [replacing](crate::store::Request::replacing) write goes through these steps twice: first as a
 //! read, then as a write with the context that the read found. A conditional write is a replacing
-//! write that is refused after its read unless the record meets the condition. A read
-//! that comes from a sequencer also checks that no failed write can contradict it (`doubt.rs`).
+//! write that is refused after its read unless the record meets the condition.
+//!
+//! A request that comes from a sequencer is also *fenced*, so that a failed write cannot disturb it.
+//! `fencing.rs` adapts its quorums and its write, and `doubt.rs` checks what its read has found.
 //!
 //! Two timers deal with slow replicas. A hedged read starts with the R fastest replicas and
 //! contacts the rest after a delay (`latencies.rs`). With a sloppy quorum, the fallback timeout
@@ -30,6 +31,7 @@ mod candidates;
 mod config;
 mod deadlines;
 mod doubt;
+mod fencing;
 mod get;
 mod in_flight;
 mod latencies;
@@ -37,23 +39,24 @@ mod put;
 
 use std::collections::BTreeMap;
 
-use crate::ring::NodeId;
+use crate::ring::{NodeId, PreferenceList};
 use crate::sorted::{self, SortedMap, SortedSet};
 use crate::store::model::health::Health;
 use crate::store::model::pair::Key;
 use crate::store::model::quorum::Quorum;
 use crate::store::model::settings::Settings;
 use crate::store::model::version::Siblings;
-use crate::store::protocol::layout::{Layout, Stage};
+use crate::store::protocol::layout::{Layout, Placement, Stage};
 use crate::store::protocol::outbox::Outbox;
 use crate::store::protocol::{
-    Command, Event, NewVersion, Outcome, OutcomeSummary, Refusal, Request, RequestId, Round,
-    TimerId,
+    Command, Event, NewVersion, Outcome, OutcomeSummary, Refusal, Request, RequestId, RequestKind,
+    Round, TimerId,
 };
 use crate::time::Instant;
 
 pub use self::candidates::FALLBACKS_MAX;
 pub(crate) use self::candidates::fallbacks;
+pub(crate) use self::fencing::check_not_overtaken;
 
 use self::candidates::{dot_issuers, is_quorum_impossible};
 use self::config::RequestConfig;
@@ -151,15 +154,20 @@ impl Coordinator {
             self.displace_answered(out);
         }
         let refusal = self.admission_refusal(id).or(refusal);
-        let config = refusal.map_or(config, Err);
-        let (config, quorum) = match config.and_then(|config| with_quorum(config, &command, view)) {
-            Ok(resolved) => resolved,
+        let config = match refusal.map_or(config, Err) {
+            Ok(config) => config,
             Err(refusal) => return refuse(id, reply_to, refusal, out),
         };
+        let quorum = quorum(&command, &config, view);
+        // The client would otherwise wait for its deadline, and a write could be left on too few replicas.
+        if !config.is_sloppy() && is_quorum_impossible(&quorum, view) {
+            return refuse(id, reply_to, Refusal::TooFewReplicasUp, out);
+        }
         let stage = view.layout.stage();
-        let is_sloppy = config.is_sloppy();
+        // Waiting for all replicas ends a doubt only if they all answer, and no change is bringing in
+        // others. Otherwise the wait would just delay the confirmation.
         let is_up = |node| (view.health)(node) != Health::Down;
-        let can_ask_all = matches!(config.round, Round::CheckedRead { .. })
+        let may_await_all = matches!(config.round, Round::CheckedRead { .. })
             && config.settled_r.is_some()
             && quorum.voters().all(is_up);
         let Some(operation) = self.dispatch(id, command, config, quorum, view, out) else {
@@ -171,16 +179,17 @@ impl Coordinator {
             deadline_timer: TimerId::Request(id),
             started_at: out.now,
             answered: false,
-            is_sloppy,
-            can_ask_all,
-            awaits_all: config.awaits_all(),
+            may_use_fallbacks: config.is_sloppy(),
+            may_await_all,
+            has_awaited_all: config.awaits_all(),
             operation,
             reply_to,
             next_write,
         });
         in_flight.set_fallback_timer(id, out);
         in_flight.deadline_timer = self.deadlines.start(id, out.now + config.deadline, out);
-        self.in_flight.insert(id, in_flight);
+        let repeated = self.in_flight.insert(id, in_flight);
+        debug_assert!(repeated.is_none(), "a repeated ID is refused");
         *self.stages.entry(stage).or_default() += 1;
         self.progress(id, out);
     }
@@ -225,6 +234,8 @@ impl Coordinator {
         };
         let rank = |node| (self.unresponsive.contains(&node), node != out.id);
         let candidates = dot_issuers(&quorum, view, &key, config.is_sloppy(), rank);
+        // Racing puts replace each other only because each one's dot is assigned here, in the same step in
+        // which it reads this node's record. With another issuer, they would become siblings.
         if config.round.is_racing() && candidates.first().is_some_and(|it| it.0 != out.id) {
             return None;
         }
@@ -248,6 +259,7 @@ impl Coordinator {
             value,
             merge: config.merge,
             clock_pairs,
+            // A get must not fail because the key has too many siblings for its confirmation.
             siblings_max: match config.round.confirms_expiry() {
                 true => u32::MAX,
                 false => view.settings.siblings_max,
@@ -270,7 +282,8 @@ impl Coordinator {
             return quorum.voters().skip(quorum.needed() as usize).collect();
         }
         let delay = self.latencies.percentile(config.hedge_percentile);
-        let (true, Some(delay)) = (config.should_hedge(quorum), delay) else {
+        let has_spare = quorum.voters().count() > quorum.needed() as usize;
+        let Some(delay) = delay.filter(|_| config.hedge_percentile > 0 && has_spare) else {
             return Vec::new();
         };
         out.set_timer(TimerId::Hedge(id), out.now + delay);
@@ -287,7 +300,7 @@ impl Coordinator {
         };
         if in_flight.ask_held_back(id, out) {
             in_flight.set_fallback_timer(id, out);
-        } else if in_flight.awaits_all
+        } else if in_flight.has_awaited_all
             && let Operation::Get(get) = &mut in_flight.operation
         {
             get.stop_awaiting(id, in_flight.stage, out);
@@ -313,6 +326,7 @@ impl Coordinator {
             return;
         };
         let accepted = !matches!(reply, Reply::Declined);
+        // This node has declined to assign the dot of a racing put. See `dispatch`.
         if !accepted
             && in_flight.config.round.is_racing()
             && in_flight.operation.pending_issuer() == Some(from)
@@ -386,7 +400,7 @@ impl Coordinator {
         if in_flight.ask_held_back(id, out) || in_flight.ask_fallbacks(id, view, out) {
             in_flight.set_fallback_timer(id, out);
         } else {
-            in_flight.is_sloppy = false;
+            in_flight.may_use_fallbacks = false;
             self.progress(id, out);
         }
     }
@@ -543,7 +557,7 @@ impl Coordinator {
         if in_flight.config.is_sloppy() {
             out.cancel_timer(TimerId::Fallback(id));
         }
-        if in_flight.config.hedge_percentile > 0 || in_flight.awaits_all {
+        if in_flight.config.hedge_percentile > 0 || in_flight.has_awaited_all {
             out.cancel_timer(TimerId::Hedge(id));
         }
         let stale = in_flight.operation.stale_replicas();
@@ -559,20 +573,36 @@ impl Coordinator {
     }
 }
 
-/// Builds the request's quorum. Fails if it is strict and too many replicas are down.
-fn with_quorum(
-    config: RequestConfig,
-    command: &Command,
-    view: ClusterView<'_>,
-) -> Result<(RequestConfig, Quorum), Refusal> {
-    let quorum = match command {
-        Command::Get { key } => config.read_quorum(view, key),
-        Command::Put { key, .. } | Command::Delete { key, .. } => config.write_quorum(view, key),
-    };
-    if !config.is_sloppy() && is_quorum_impossible(&quorum, view) {
-        return Err(Refusal::TooFewReplicasUp);
+/// Looks up the replicas of `key` on the ring: the first N distinct nodes clockwise from its ring token.
+fn replicas(placement: &Placement, key: &Key, config: &RequestConfig) -> PreferenceList {
+    let Placement { ring, sizes } = placement;
+    let replicas = ring.preference_list(key.token(), sizes.replication);
+    match config.n(*sizes) as usize {
+        n if n < replicas.len() => replicas.iter().copied().take(n).collect(),
+        _ => replicas,
     }
-    Ok((config, quorum))
+}
+
+/// Returns the replicas that a command goes to, and how many of them must answer.
+fn quorum(command: &Command, config: &RequestConfig, view: ClusterView<'_>) -> Quorum {
+    let (placement, other) = if command.kind() != RequestKind::Get || config.round.writes_back() {
+        // During a change, a write needs a quorum of the old replicas and one of the new. Reads may
+        // switch to the new ones at any moment, or the change may be aborted.
+        view.layout.writes()
+    } else {
+        let change = view.layout.change().filter(|_| config.reads_both_rings);
+        (view.layout.placement(), change.map(|change| &change.after))
+    };
+    let lookup = |placement: &Placement| {
+        let replicas = replicas(placement, command.key(), config);
+        let size = config.quorum_size(command.kind(), placement.sizes, replicas.len() as u32);
+        (size, replicas)
+    };
+    let (size, replicas) = lookup(placement);
+    match other.map(lookup) {
+        Some((other_size, others)) => Quorum::joint((size, &replicas), (other_size, &others)),
+        None => Quorum::new(size, &replicas),
+    }
 }
 
 fn too_large(command: &Command, settings: &Settings) -> Option<Refusal> {

@@ -294,7 +294,7 @@ impl<D: Disk> Replica<D> {
             write
                 .context
                 .fencing
-                .is_none_or(|it| record.token_above(it.token).is_none())
+                .is_none_or(|it| record.fencing_token_above(it.token).is_none())
         });
         let Some((mut siblings, actor)) = existing else {
             out.send(from, Message::Declined { request });

@@ -16,7 +16,7 @@ use std::collections::{BTreeMap, VecDeque};
 
 pub use self::attempts::Attempt;
 pub use self::epoch::next_epoch;
-use self::recent::Recent;
+use self::recent::RecentWrites;
 use crate::store::model::pair::Key;
 use crate::store::model::version::FencingToken;
 use crate::store::protocol::Request;
@@ -49,9 +49,9 @@ use crate::store::protocol::Request;
 pub struct Sequencer<T> {
     /// Holds only the keys that have a running write.
     queues: BTreeMap<Key, Queue<T>>,
-    /// The token of the writes that start now.
-    token: FencingToken,
-    recent: Recent,
+    /// The fencing token of the writes that start now.
+    fencing_token: FencingToken,
+    recent: RecentWrites,
 }
 
 #[derive(Clone, Debug)]
@@ -59,8 +59,8 @@ struct Queue<T> {
     running: usize,
     /// The access of the running writes.
     access: Access,
-    /// Whether the running write has a condition or is a seal, and has been sent.
-    is_updating: bool,
+    /// Whether the running write is a conditional write or a seal, and has been sent.
+    is_conditional_sent: bool,
     waiting: VecDeque<(Access, T)>,
 }
 
@@ -81,14 +81,14 @@ impl Access {
 
 impl<T> Default for Sequencer<T> {
     fn default() -> Self {
-        let token = FencingToken {
+        let fencing_token = FencingToken {
             epoch: 1,
             failures: 0,
         };
         Self {
             queues: BTreeMap::new(),
-            token,
-            recent: Recent::default(),
+            fencing_token,
+            recent: RecentWrites::default(),
         }
     }
 }
@@ -97,15 +97,15 @@ impl<T> Sequencer<T> {
     /// Orders all further writes after those of earlier runs. Call this at every start, with a number
     /// that is higher than at any earlier one: see [`next_epoch`]. A new sequencer is in epoch 1.
     pub fn begin_epoch(&mut self, epoch: u32) {
-        self.token = self.token.max(FencingToken { epoch, failures: 0 });
-        self.recent.forget_failures(self.token);
+        self.fencing_token = self.fencing_token.max(FencingToken { epoch, failures: 0 });
+        self.recent.forget_failures(self.fencing_token);
     }
 
     /// Returns the current epoch. It also rises when a write finds a later one on its key, so the
     /// driver must save a new value before it sends the next write.
     #[must_use]
     pub const fn epoch(&self) -> u32 {
-        self.token.epoch
+        self.fencing_token.epoch
     }
 
     /// Returns `ticket` if `write` may be sent to a coordinator now. Otherwise a later call to
@@ -130,13 +130,14 @@ impl<T> Sequencer<T> {
         self.queues.entry(key).or_insert_with(|| Queue {
             running: 0,
             access,
-            is_updating: false,
+            is_conditional_sent: false,
             waiting: VecDeque::new(),
         })
     }
 
     fn enqueue(&mut self, key: Key, access: Access, ticket: T) -> Option<T> {
         let queue = self.queue(key, access);
+        // A plain write must not pass a waiting conditional one, or a busy key would starve that.
         if queue.waiting.is_empty() && queue.try_start(access) {
             return Some(ticket);
         }
@@ -153,9 +154,13 @@ impl<T> Sequencer<T> {
             return Vec::new();
         };
         let queue = entry.get_mut();
+        debug_assert!(
+            queue.running > 0,
+            "only a key with a running write has a queue"
+        );
         queue.running -= 1;
-        if std::mem::take(&mut queue.is_updating) {
-            self.recent.record_update(key);
+        if std::mem::take(&mut queue.is_conditional_sent) {
+            self.recent.record_conditional(key);
         }
         let mut started = Vec::new();
         while let Some(&(access, _)) = queue.waiting.front()
@@ -164,6 +169,10 @@ impl<T> Sequencer<T> {
             started.extend(queue.waiting.pop_front().map(|(_, ticket)| ticket));
         }
         if queue.running == 0 {
+            debug_assert!(
+                queue.waiting.is_empty(),
+                "any write can start on an idle key"
+            );
             entry.remove();
         }
         started

@@ -9,7 +9,7 @@ use smallvec::SmallVec;
 use crate::ring::NodeId;
 use crate::store::model::pair::Key;
 use crate::store::model::quorum::{Fallback, Quorum, State};
-use crate::store::model::settings::ReadRepair;
+use crate::store::model::settings::{Merge, ReadRepair};
 use crate::store::model::version::{Seal, Siblings};
 use crate::store::protocol::layout::Stage;
 use crate::store::protocol::outbox::Outbox;
@@ -17,6 +17,7 @@ use crate::store::protocol::{Answer, Event, Message, RequestId, Round};
 
 use super::Reply;
 use super::config::RequestConfig;
+use super::doubt::Agreement;
 
 #[derive(Clone, Debug)]
 pub(super) struct Get {
@@ -49,6 +50,10 @@ impl Get {
         held_back: Vec<NodeId>,
         out: &mut Outbox<'_>,
     ) -> Self {
+        debug_assert!(
+            !config.round.writes_back() || config.read_repair == ReadRepair::Blocking,
+            "only a blocking repair stores the result before the answer"
+        );
         let get = Self {
             key,
             quorum,
@@ -168,10 +173,12 @@ impl Get {
                 return false;
             }
             Reply::Declined | Reply::Refused(_) => {
+                // The quorum may now need a replica that was held back, so it need not await the hedge timer.
                 self.ask_held_back(request, stage, out);
                 None
             }
         };
+        // A replica that declines its repair must count against it, or the read would wait for its deadline.
         if let (None, Some((_, repair_quorum))) = (&siblings, self.blocking_repair.as_deref_mut()) {
             repair_quorum.vote(from, false);
         }
@@ -182,6 +189,7 @@ impl Get {
         if let Some(siblings) = siblings {
             self.merged.join(&siblings);
             self.replies.push((from, siblings));
+            // A late replica can stand in for one whose repair is slow.
             if self.blocking_repair.is_some() {
                 self.repair_one(request, stage, from, out);
             }
@@ -222,19 +230,18 @@ impl Get {
         }
     }
 
-    /// Returns whether every replica has replied, with the same values as the answer.
-    pub(super) fn is_unanimous(&self) -> bool {
+    /// Returns how many replicas are known to have the answer.
+    pub(super) fn agreement(&self, config: &RequestConfig) -> Agreement {
+        // Replicas drop expired values and purge tombstones at different times, so only the values count.
         let etag = |record: &Siblings| record.as_of(self.unix_millis).etag();
         let agrees = |reply| reply == self.record() || etag(reply) == etag(self.record());
-        self.replies.len() == self.quorum.voters().count()
-            && self.replies.iter().all(|(_, reply)| agrees(reply))
-    }
-
-    /// Returns whether so many replicas have the answer that no read with the cluster's R can miss it.
-    pub(super) fn is_seen_by_every_read(&self, config: &RequestConfig) -> bool {
         let replicas = self.quorum.replicas();
         let lacking = replicas.filter(|&node| !self.has_replied_with(node, self.record()));
-        config.settled_r > Some(lacking.count() as u32)
+        Agreement {
+            is_unanimous: self.replies.len() == self.quorum.voters().count()
+                && self.replies.iter().all(|(_, reply)| agrees(reply)),
+            is_seen_by_every_read: config.settled_r > Some(lacking.count() as u32),
+        }
     }
 
     fn has_replied_with(&self, node: NodeId, record: &Siblings) -> bool {
@@ -371,6 +378,16 @@ impl Get {
             .find(|entry| entry.0 == node)
             .map(|(_, siblings)| siblings)
     }
+}
+
+/// Returns `record` as a client sees it: without its expired values and, under last-writer-wins, with only
+/// the winning version. The context still covers the hidden versions, so the next write supersedes them.
+pub(super) fn visible(mut record: Siblings, config: &RequestConfig) -> Siblings {
+    if config.merge == Merge::LastWriterWins {
+        record = record.last_writer_wins();
+    }
+    record.expire(config.unix_millis);
+    record
 }
 
 /// Each replica drops an expired value by itself, so one that has yet to do so needs no repair.

@@ -3,17 +3,16 @@
 use crate::ring::NodeId;
 use crate::store::model::pair::Key;
 use crate::store::model::quorum::{Fallback, Quorum, State};
-use crate::store::model::settings::Merge;
-use crate::store::model::version::Dot;
+use crate::store::model::version::{Dot, Siblings};
 use crate::store::protocol::layout::Stage;
 use crate::store::protocol::outbox::{Outbox, ReadyWrite};
-use crate::store::protocol::{Answer, Event, Outcome, Refusal, Request, RequestId, TimerId};
+use crate::store::protocol::{Event, Outcome, Refusal, Request, RequestId, TimerId};
 use crate::time::Instant;
 
 use super::candidates::fallbacks_up;
 use super::config::RequestConfig;
 use super::doubt::{self, Doubt};
-use super::get::Get;
+use super::get::{Get, visible};
 use super::put::Put;
 use super::{ClusterView, Reply};
 
@@ -25,11 +24,11 @@ pub(super) struct InFlight {
     pub(super) started_at: Instant,
     pub(super) answered: bool,
     /// Whether fallbacks may still be contacted.
-    pub(super) is_sloppy: bool,
-    /// Whether a read that is in doubt may wait for all replicas.
-    pub(super) can_ask_all: bool,
+    pub(super) may_use_fallbacks: bool,
+    /// Whether a read that has a [`Doubt`] may wait for all replicas.
+    pub(super) may_await_all: bool,
     /// Whether the read has set the hedge timer to limit a wait for all replicas.
-    pub(super) awaits_all: bool,
+    pub(super) has_awaited_all: bool,
     pub(super) operation: Operation,
     /// The ID under which the client expects its reply.
     pub(super) reply_to: RequestId,
@@ -51,7 +50,7 @@ impl InFlight {
             State::Pending => {}
             State::Reached => self.answer_reached(id, out),
             // Fallbacks may still complete the quorum.
-            State::Impossible if self.is_sloppy => {}
+            State::Impossible if self.may_use_fallbacks => {}
             State::Impossible => self.answer_unreachable(id, out),
         }
         self.answered && self.operation.is_complete()
@@ -62,14 +61,18 @@ impl InFlight {
             return;
         }
         let doubt = match &self.operation {
-            Operation::Get(get) => doubt::find(get, &self.config),
+            Operation::Get(get) => {
+                doubt::find(get.record(), &self.config, || get.agreement(&self.config))
+            }
             Operation::Put(_) => None,
         };
+        // If the other replicas agree, the doubt ends without a write.
         if doubt.is_some() && self.ask_all(id, out) {
             return;
         }
         out.trace(|| Event::QuorumReached { request: id });
         match (self.config.round.confirms_expiry(), doubt) {
+            // The sequencer takes the key's turn, and sends a round that removes the doubt.
             (false, Some(_)) => return self.answer(id, Outcome::Refused(Refusal::InDoubt), out),
             (true, Some(Doubt::Seal(token))) => {
                 return self.answer(id, Outcome::Refused(Refusal::UnfinishedTouch(token)), out);
@@ -78,11 +81,19 @@ impl InFlight {
             (true, None) => self.next_write = None,
             (true, Some(_)) | (false, None) => {}
         }
-        let mut answer = match &self.operation {
-            Operation::Get(get) => self.apply_merge_policy(id, get.answer(), out),
-            Operation::Put(put) => put.answer(),
+        let answer = match &self.operation {
+            Operation::Get(get) => {
+                let mut answer = get.answer();
+                answer.siblings = visible(answer.siblings, &self.config);
+                report_hidden_versions(id, get.record(), &answer.siblings, out);
+                answer
+            }
+            Operation::Put(put) => {
+                let mut answer = put.answer();
+                answer.siblings.expire(self.config.unix_millis);
+                answer
+            }
         };
-        answer.siblings.expire(self.config.unix_millis);
         let condition = self.next_write.as_ref().and_then(|write| write.condition());
         let outcome = match (&self.operation, condition) {
             (Operation::Put(_), _) => Outcome::Stored(answer),
@@ -99,51 +110,28 @@ impl InFlight {
         let Operation::Get(get) = &mut self.operation else {
             return false;
         };
-        if !self.can_ask_all || self.awaits_all || get.quorum().all_voted() {
+        if !self.may_await_all || self.has_awaited_all || get.quorum().all_voted() {
             return false;
         }
-        self.awaits_all = true;
+        self.has_awaited_all = true;
         get.ask_held_back(id, self.stage, out);
         get.await_replicas(|_| true);
         out.set_timer(TimerId::Hedge(id), out.now + self.config.patience());
         true
     }
 
-    fn rare_version(&self) -> Option<Dot> {
+    /// Returns a tokenless version that the read has found, if another read could miss it.
+    fn unreplicated(&self) -> Option<Dot> {
         let (Operation::Get(get), Some(_)) = (&self.operation, self.config.fencing) else {
             return None;
         };
-        let dot = get.record().dots_without_token().last();
-        dot.filter(|_| !get.is_seen_by_every_read(&self.config))
-    }
-
-    /// Keeps only the winning version under last-writer-wins. The context still covers the hidden
-    /// versions, so the client's next write supersedes them.
-    fn apply_merge_policy(
-        &self,
-        id: RequestId,
-        mut answer: Answer,
-        out: &mut Outbox<'_>,
-    ) -> Answer {
-        if self.config.merge == Merge::LastWriterWins {
-            let winner = answer.siblings.last_writer_wins();
-            let all = answer.siblings.versions().iter().map(|version| version.dot);
-            let is_winner = |dot: Dot| winner.versions().iter().any(|version| version.dot == dot);
-            let versions: Vec<Dot> = all.filter(|&dot| !is_winner(dot)).collect();
-            if !versions.is_empty() {
-                out.observe(Event::Dropped {
-                    request: id,
-                    versions,
-                });
-            }
-            answer.siblings = winner;
-        }
-        answer
+        let dot = get.record().tokenless_dots().last();
+        dot.filter(|_| !get.agreement(&self.config).is_seen_by_every_read)
     }
 
     /// Restarts the fallback timeout of a sloppy request. Call after contacting replicas.
     pub(super) fn set_fallback_timer(&self, id: RequestId, out: &mut Outbox<'_>) {
-        if self.is_sloppy {
+        if self.may_use_fallbacks {
             out.set_timer(
                 TimerId::Fallback(id),
                 out.now + self.config.fallback_timeout,
@@ -167,6 +155,7 @@ impl InFlight {
             answered: quorum.counted(),
             replicas: quorum.acked_replicas().collect(),
             fallbacks: quorum.acked_fallbacks().collect(),
+            // A replica that has not answered may have stored the write, or may do so later.
             may_be_stored: matches!(self.operation, Operation::Put(_)),
         };
         self.answer(id, outcome, out);
@@ -181,12 +170,16 @@ impl InFlight {
             request: id,
             outcome: outcome.summary(),
         });
+        debug_assert!(
+            self.next_write.is_none() || matches!(self.operation, Operation::Get(_)),
+            "only a read is followed by a write"
+        );
         match (self.next_write.take(), outcome) {
             (Some(request), Outcome::Values(answer)) => out.queue_write(ReadyWrite {
                 id,
                 request: *request,
                 found: answer.siblings,
-                rare_version: self.rare_version(),
+                unreplicated: self.unreplicated(),
             }),
             (_, outcome) => out.reply(self.reply_to, outcome),
         }
@@ -235,6 +228,16 @@ impl InFlight {
             });
         }
         contacted_any || self.operation.state() == State::Pending
+    }
+}
+
+/// Reports the versions that last-writer-wins has left out of an answer.
+fn report_hidden_versions(id: RequestId, found: &Siblings, shown: &Siblings, out: &mut Outbox<'_>) {
+    if found.versions().len() > shown.versions().len() {
+        let is_hidden = |&dot: &Dot| shown.versions().iter().all(|version| version.dot != dot);
+        let dots = found.versions().iter().map(|version| version.dot);
+        let (request, versions) = (id, dots.filter(is_hidden).collect());
+        out.observe(Event::Dropped { request, versions });
     }
 }
 

@@ -6,9 +6,7 @@
 //! A coordinator that is a replica acts as the issuer, which saves a round trip (Dynamo, section
 //! 4.5) and lets the other replicas sync at the same time as it does.
 //! Otherwise it picks the first replica that is up, or a fallback if the quorum is sloppy and
-//! all replicas are down. It tries another issuer only after an explicit decline, never after a
-//! timeout: if a write got two dots, superseding one would leave the other as a sibling. An owner
-//! that declines because it is resyncing may still store a copy.
+//! all replicas are down. An owner that declines because it is resyncing may still store a copy.
 
 use std::sync::Arc;
 
@@ -104,6 +102,8 @@ impl Put {
         let from_issuer = self.pending_issuer() == Some(from);
         let accepted = !matches!(reply, Reply::Declined);
         if from_issuer && !accepted {
+            // Only a decline proves that no dot was assigned. After a timeout, another issuer could give
+            // the write a second dot, which would survive a delete of the first.
             self.handle_issuer_declined(request, stage, out);
             return false;
         }
@@ -240,6 +240,7 @@ impl Put {
         written: Siblings,
         out: &mut Outbox<'_>,
     ) {
+        debug_assert!(!self.has_dot(), "a write gets one dot");
         let others = || self.quorum.replicas().filter(move |&node| node != issuer);
         for node in others() {
             out.send(node, self.replicate_message(request, stage, &written, None));

@@ -71,7 +71,7 @@ pub struct Version {
 pub struct Siblings {
     /// Sorted by dot.
     versions: Arc<[Version]>,
-    /// Versions with a lower token are dropped. See [`fencing`].
+    /// Versions with a lower fencing token are dropped. See [`fencing`].
     fence: FencingToken,
 }
 
@@ -94,12 +94,14 @@ impl Siblings {
     ///
     /// The merge is commutative, associative and idempotent as long as no context was truncated.
     pub fn join(&mut self, other: &Self) {
+        // Both sides drop what is below the higher fence first, or the other side would bring it back.
         if self.fence > other.fence {
             let mut other = other.clone();
             other.raise_fence(self.fence);
             return self.join(&other);
         }
         self.raise_fence(other.fence);
+        debug_assert_eq!(self.fence, other.fence);
         if Arc::ptr_eq(&self.versions, &other.versions) {
             return;
         }
@@ -145,7 +147,8 @@ impl Siblings {
         value: Option<Value>,
         max_actors: usize,
     ) {
-        // A caller may pass the context of an old version, whose token must not be stored again.
+        // A caller may reuse the context of an old version. Its fencing token is then below the fence, and
+        // the next merge would drop the new version with it.
         let fencing = context.fencing.filter(|it| it.token >= self.fence);
         let survives = |version: &&Version| !context.includes(version.dot);
         let mut versions: Vec<Version> = self.versions.iter().filter(survives).cloned().collect();

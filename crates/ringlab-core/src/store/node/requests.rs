@@ -1,8 +1,7 @@
 //! Admits client requests, and passes them to the coordinator.
 
-use crate::store::coordinator::{ClusterView, refuse};
+use crate::store::coordinator::{ClusterView, check_not_overtaken, refuse};
 use crate::store::model::settings::Strictness;
-use crate::store::model::version::Siblings;
 use crate::store::protocol::layout::{Layout, Step};
 use crate::store::protocol::outbox::{Outbox, ReadyWrite};
 use crate::store::protocol::{
@@ -44,13 +43,11 @@ impl<D: Disk> Node<D> {
                 &request.command
             && let Some(local) = self.replica.get(key)
         {
-            if let Some(refusal) = overtaken(&request, &local) {
+            if let Err(refusal) = check_not_overtaken(&request, &local) {
                 return refuse(id, id, refusal, out);
             }
-            let replaced = local
-                .dots_without_token()
-                .find(|&dot| context.includes(dot));
-            request.round.set_rare_version(replaced);
+            let replaced = local.tokenless_dots().find(|&dot| context.includes(dot));
+            request.round.set_unreplicated(replaced);
         }
         self.coordinate(id, id, request, out);
     }
@@ -65,14 +62,14 @@ impl<D: Disk> Node<D> {
             id,
             mut request,
             mut found,
-            mut rare_version,
+            mut unreplicated,
         } = ready;
         let local = match request.condition {
             None => self.replica.get(request.command.key()),
             Some(_) => None,
         };
-        let refusal = overtaken(&request, &found).or_else(|| overtaken(&request, local.as_ref()?));
-        if let Some(refusal) = refusal {
+        let check = |record| check_not_overtaken(&request, record);
+        if let Err(refusal) = check(&found).and(local.as_ref().map_or(Ok(()), check)) {
             return refuse(id, id, refusal, out);
         }
         let mut context = if request.is_renewal {
@@ -91,12 +88,12 @@ impl<D: Disk> Node<D> {
             found.context()
         };
         if let Some(local) = local {
-            let unread = local.dots_without_token().find(|&dot| !found.knows(dot));
-            rare_version = unread.or(rare_version);
+            let unread = local.tokenless_dots().find(|&dot| !found.knows(dot));
+            unreplicated = unread.or(unreplicated);
             context.join(&local.context());
             found.join(&local);
         }
-        request.round.set_rare_version(rare_version);
+        request.round.set_unreplicated(unreplicated);
         out.trace(|| Event::Replacing {
             request: id,
             versions: found.versions().iter().map(|version| version.dot).collect(),
@@ -151,12 +148,4 @@ impl<D: Disk> Node<D> {
             _ => refuse(id, reply_to, Refusal::NotInCluster, out),
         }
     }
-}
-
-/// Refuses a write that reaches the key after one with a higher fencing token. Its client may have been
-/// told long ago that it failed, so it must not replace that write.
-fn overtaken(write: &Request, record: &Siblings) -> Option<Refusal> {
-    record
-        .token_above(write.fencing?.token)
-        .map(Refusal::Overtaken)
 }

@@ -90,7 +90,7 @@ impl<D: Disk> Node<D> {
         let mut highest = 0;
         let all = TokenRange::whole(Token(0));
         let visited = self.storage().visit(all, &mut |_, record| {
-            highest = record.highest_token().epoch.max(highest);
+            highest = record.highest_fencing_token().epoch.max(highest);
             ControlFlow::Continue(())
         });
         visited.is_ok().then_some(highest)

@@ -42,8 +42,8 @@ pub(crate) struct ReadyWrite {
     pub(crate) id: RequestId,
     pub(crate) request: Request,
     pub(crate) found: Siblings,
-    /// A version in `found` without a fencing token that another read may miss.
-    pub(crate) rare_version: Option<Dot>,
+    /// A tokenless version in `found` that another read may miss.
+    pub(crate) unreplicated: Option<Dot>,
 }
 
 impl<'a> Outbox<'a> {

@@ -1,18 +1,14 @@
-//! Gives writes their fencing tokens, and adds the rounds that keep failed writes harmless.
+//! Gives writes their fencing tokens, and adds the rounds that keep failed writes harmless. The store's
+//! README defines the terms, under *Fencing*.
 //!
 //! | Request | Finds | Next round |
 //! |---|---|---|
-//! | get | an expired value that a failed touch may have renewed, and not all replicas agree | confirms the expiry |
-//! | get | an expired value or a possibly failed write, while a conditional write runs | reads again, alone |
-//! | touch | that a write may have failed since the key's fence was raised | seals its renewal |
-//! | watch | a failed write beside a renewal that is not sealed, or beside a write that may have replaced one | seals both |
-//! | put or delete | a version without a token that is on few replicas | copies it to a quorum |
-//! | put or delete | that its coordinator cannot store it first | writes again, alone |
-//!
-//! A touch must drop the writes that failed before it, but only if it succeeds: it brings no new value,
-//! so dropping one that a watch has reported would take the key backwards. It therefore works like the
-//! two phases of Paxos. Its renewal is on a majority before its fence exists anywhere, so a watch knows
-//! when there may be a fence that it cannot see, and first moves what it reports above that fence.
+//! | get | an expired value that a failed touch may have renewed, and not all replicas agree | stores a confirmation |
+//! | get | an expired value or a key in doubt, while a conditional write runs | reads again, alone |
+//! | touch | that the key is in doubt | seals its renewal |
+//! | watch | a version that the seal of a failed touch could still drop | finishes that seal, keeping the version |
+//! | put or delete | a tokenless version that is on few replicas | copies it to a quorum |
+//! | put or delete | that its coordinator cannot assign its dot | writes again, alone |
 
 use super::{Access, Sequencer};
 use crate::store::model::condition::Condition;
@@ -36,29 +32,34 @@ pub struct Attempt {
     request: Request,
     step: Step,
     rounds: u8,
-    /// The sequencer's token, and its count of conditional writes, when this round started.
-    token: FencingToken,
-    update_count: u64,
+    /// The sequencer's fencing token when this round started.
+    fencing_token: FencingToken,
+    /// [`RecentWrites::conditional_count`](super::RecentWrites::conditional_count) at that time.
+    conditional_count: u64,
 }
 
+/// What the next round of an attempt does.
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Step {
+    /// Sends the client's write.
     Write,
-    /// Writes while no other write of the key runs.
+    /// Sends it again, while no other write of the key runs.
     WriteAlone,
-    /// Copies the key's record to a quorum, for the sake of this version.
-    Repair(Dot),
-    WriteAfterRepair,
-    /// Seals the renewal that a touch has stored with this answer, in the same turn.
+    /// Copies the key's record to a quorum, for the sake of the tokenless version with this dot.
+    Copy(Dot),
+    /// Sends the client's write alone, now that the copy has been made.
+    WriteAfterCopy,
+    /// Seals the renewal that this touch has just stored. It holds the renewal's fencing token and answer.
     SealOwn(FencingToken, Box<Answer>),
+    /// Sends the client's get.
     Read,
-    /// Reads while no write of the key runs.
+    /// Sends it again, while no write of the key runs.
     ReadAlone,
-    /// Reads all replicas, and deletes the expired versions unless they agree.
+    /// Reads all replicas, and stores a confirmation unless they agree.
     Confirm,
-    /// Seals the renewal of a touch that has failed.
+    /// Finishes the seal of a failed touch that had this fencing token.
     SealOther(FencingToken),
-    /// Reads with quorums that promise nothing about later reads.
+    /// Sends the client's get with quorums that promise nothing about later reads.
     ReadUnconfirmed,
 }
 
@@ -76,8 +77,8 @@ impl Attempt {
             request,
             step,
             rounds: 0,
-            token: FencingToken::default(),
-            update_count: 0,
+            fencing_token: FencingToken::default(),
+            conditional_count: 0,
         }
     }
 
@@ -107,29 +108,31 @@ impl Attempt {
         matches!(self.step, Step::SealOwn(..))
     }
 
-    /// Returns the request of the current round, without its token.
+    /// Returns the request of the current round, without its fencing token.
     fn round(&self, failed_below: FencingToken) -> Request {
         let key = || self.request.command.key().clone();
         let seal = |token, keeps_older| Round::Seal(Seal { token, keeps_older });
         let (request, round) = match self.step {
-            // The read of a conditional write repairs the replicas anyway.
+            // A conditional write needs neither check: it runs alone, and its read already copies what it
+            // finds to a quorum.
             Step::Write | Step::WriteAlone if self.request.condition.is_none() => {
                 let round = Round::CheckedWrite {
-                    rare_version: None,
+                    unreplicated: None,
                     is_racing: self.step == Step::Write && self.request.is_replacing,
                 };
                 (self.request.clone(), round)
             }
-            Step::Write | Step::WriteAlone | Step::WriteAfterRepair | Step::ReadUnconfirmed => {
+            Step::Write | Step::WriteAlone | Step::WriteAfterCopy | Step::ReadUnconfirmed => {
                 (self.request.clone(), Round::Plain)
             }
             Step::Read | Step::ReadAlone => {
                 (self.request.clone(), Round::CheckedRead { failed_below })
             }
-            Step::Repair(_) => (Request::get(key()), Round::Repair),
+            Step::Copy(_) => (Request::get(key()), Round::Copy),
             Step::SealOwn(token, _) => (Request::get(key()), seal(token, false)),
             Step::SealOther(token) => (Request::get(key()), seal(token, true)),
             Step::Confirm => {
+                // A condition that always holds gives the delete the quorums of a conditional write.
                 let always = Condition::NoneMatch(Vec::new());
                 let mut delete = Request::delete(key()).with_condition(always);
                 delete.options.r = self.request.options.r;
@@ -146,10 +149,12 @@ impl<T> Sequencer<T> {
     /// Like [`admit`](Self::admit), for the next round of `attempt`. One that needs no turn never waits.
     pub fn admit_attempt(&mut self, attempt: &Attempt, ticket: T) -> Option<T> {
         let access = match attempt.step {
-            Step::Read | Step::ReadUnconfirmed | Step::SealOwn(..) => return Some(ticket),
-            Step::Write | Step::Repair(_) => Access::of(&attempt.request),
+            Step::Read | Step::ReadUnconfirmed => return Some(ticket),
+            // `conclude` has kept the turn of the touch's first round.
+            Step::SealOwn(..) => return Some(ticket),
+            Step::Write | Step::Copy(_) => Access::of(&attempt.request),
             Step::WriteAlone
-            | Step::WriteAfterRepair
+            | Step::WriteAfterCopy
             | Step::ReadAlone
             | Step::Confirm
             | Step::SealOther(_) => Access::Exclusive,
@@ -160,23 +165,24 @@ impl<T> Sequencer<T> {
     /// Returns the request to send for a round that has been admitted.
     pub fn start(&mut self, attempt: &mut Attempt) -> Request {
         attempt.rounds = attempt.rounds.saturating_add(1);
-        attempt.token = self.token;
-        attempt.update_count = self.recent.update_count();
+        attempt.fencing_token = self.fencing_token;
+        attempt.conditional_count = self.recent.conditional_count();
         let key = attempt.request.command.key();
         let mut request = attempt.round(self.recent.failed_below(key));
+        // From here on, a get of the key may overlap with a touch. See `has_raced_with_touch`.
         if (request.condition.is_some() || matches!(request.round, Round::Seal(_)))
             && let Some(queue) = self.queues.get_mut(key)
         {
-            queue.is_updating = true;
+            queue.is_conditional_sent = true;
         }
         let expires = match &request.command {
             Command::Get { .. } => return request,
             Command::Put { value, .. } => request.ttl.is_some() || value.expires_at().is_some(),
             Command::Delete { .. } => request.round.confirms_expiry(),
         };
-        // The coordinator, which knows the quorums, has the last word on the fence and the token.
+        // Only the coordinator knows the quorums, so it may clear `raises_fence` and `keeps_token`.
         request.fencing = Some(Fencing {
-            token: self.token,
+            token: self.fencing_token,
             raises_fence: request.is_replacing,
             replaced_all: false,
             keeps_token: true,
@@ -196,11 +202,16 @@ impl<T> Sequencer<T> {
             return false;
         };
         if let Step::SealOwn(..) = next {
-            // A watch that ran between the two rounds would keep what the seal must drop.
+            // The touch keeps its turn. A watch that ran between the two rounds would finish the seal in
+            // its own way, and keep the failed writes that the touch must drop.
             if let Some(queue) = self.queues.get_mut(attempt.request.command.key()) {
                 queue.running += 1;
             }
         } else if attempt.rounds >= ROUNDS_MAX {
+            debug_assert!(
+                !attempt.has_stored(),
+                "a refusal promises that nothing was stored"
+            );
             *outcome = Outcome::Refused(Refusal::Overloaded);
             return false;
         }
@@ -211,6 +222,7 @@ impl<T> Sequencer<T> {
     fn next_step(&mut self, attempt: &Attempt, outcome: &mut Outcome) -> Option<Step> {
         match (&attempt.step, outcome) {
             (Step::SealOwn(_, stored), outcome) => {
+                // The seal may be on some replicas only, so the touch has become a failed write.
                 if !matches!(outcome, Outcome::Values(_)) {
                     self.record_failure(attempt);
                 }
@@ -218,25 +230,33 @@ impl<T> Sequencer<T> {
                 None
             }
             (step, Outcome::QuorumUnreachable { may_be_stored, .. }) => {
+                // A seal travels as a get, so its outcome does not say that it may be stored.
                 if *may_be_stored || matches!(step, Step::SealOther(_)) {
                     self.record_failure(attempt);
                 }
+                // A confirmation changes no value, and the client's get is safe to repeat.
                 *may_be_stored &= *step != Step::Confirm;
                 None
             }
             (step, &mut Outcome::Refused(refusal)) => self.step_after_refusal(step, refusal),
+            // An acknowledged touch must drop the writes that failed before it, or one of them could
+            // surface later and replace the value. Its renewal cannot raise the fence itself: if the
+            // touch then failed, it would drop a value that a watch has reported, and bring no newer one.
+            // So the fence follows in a second round, once a majority has the renewal.
             (Step::Write, Outcome::Stored(answer)) if attempt.request.is_renewal => {
                 let key = attempt.request.command.key();
-                let needs_seal = self.recent.has_unfenced_failure(key, &answer.siblings);
-                needs_seal.then(|| Step::SealOwn(attempt.token, Box::new(answer.clone())))
+                let needs_seal = self.recent.is_in_doubt(key, &answer.siblings);
+                needs_seal.then(|| Step::SealOwn(attempt.fencing_token, Box::new(answer.clone())))
             }
-            (&Step::Repair(dot), Outcome::Values(answer)) if answer.siblings.knows(dot) => {
-                Some(Step::WriteAfterRepair)
+            (&Step::Copy(dot), Outcome::Values(answer)) if answer.siblings.knows(dot) => {
+                Some(Step::WriteAfterCopy)
             }
-            (Step::Repair(_), _) => Some(Step::Write),
+            // The copy's read has missed the version, so the write must make its check again.
+            (Step::Copy(_), _) => Some(Step::Write),
             (Step::Read, Outcome::Values(answer)) => self
                 .has_raced_with_touch(attempt, &answer.siblings)
                 .then_some(Step::ReadAlone),
+            // These rounds have removed the doubt, and the client still needs its answer.
             (Step::Confirm, Outcome::Stored(_)) | (Step::SealOther(_), _) => Some(Step::Read),
             _ => None,
         }
@@ -244,37 +264,51 @@ impl<T> Sequencer<T> {
 
     fn step_after_refusal(&mut self, step: &Step, refusal: Refusal) -> Option<Step> {
         match (step, refusal) {
-            (_, Refusal::Overtaken(token)) => {
-                if token > self.token {
-                    // The epoch has gone back, as it can after a restore.
-                    self.begin_epoch(token.epoch.saturating_add(1));
+            // Another write has failed since this round started, so the next round has a higher fencing
+            // token. Nothing was stored, and this write has not failed, so it may take that token.
+            (_, Refusal::Overtaken(fencing_token)) => {
+                if fencing_token > self.fencing_token {
+                    // The epoch has gone back, as it can after a restore. Unless it catches up, the
+                    // earlier run's fences would drop every new write.
+                    self.begin_epoch(fencing_token.epoch.saturating_add(1));
                 }
                 Some(step.clone())
             }
+            // A write that runs alone has no other to become a sibling of.
             (Step::Write, Refusal::Unordered) => Some(Step::WriteAlone),
-            (Step::Write | Step::WriteAlone, Refusal::Unreplicated(dot)) => Some(Step::Repair(dot)),
+            (Step::Write | Step::WriteAlone, Refusal::Unreplicated(dot)) => Some(Step::Copy(dot)),
             (Step::Read | Step::ReadAlone, Refusal::InDoubt) => Some(Step::Confirm),
-            (Step::Confirm, Refusal::UnfinishedTouch(token)) => Some(Step::SealOther(token)),
+            (Step::Confirm, Refusal::UnfinishedTouch(touch)) => Some(Step::SealOther(touch)),
+            // The quorums have stopped overlapping since the first round, so there is no promise to keep.
             (Step::Confirm, Refusal::ConditionUnsupported) => Some(Step::ReadUnconfirmed),
             _ => None,
         }
     }
 
-    /// Returns whether a touch that overlapped with a read may renew an expired value in `found`, or
-    /// drop a failed write that is in it.
+    /// Returns whether a touch that overlapped with a get may undo what the get has `found`. The touch
+    /// could renew a value that the get reports as expired, or its seal could drop a failed write that
+    /// the get returns. Every touch is a conditional write.
     fn has_raced_with_touch(&self, read: &Attempt, found: &Siblings) -> bool {
         let key = read.request.command.key();
-        let is_exposed = found.may_have_expired() || self.recent.has_unfenced_failure(key, found);
+        let is_exposed = found.may_have_expired() || self.recent.is_in_doubt(key, found);
         is_exposed
-            && (self.queues.get(key).is_some_and(|queue| queue.is_updating)
-                || self.recent.has_update_since(key, read.update_count))
+            && (self
+                .queues
+                .get(key)
+                .is_some_and(|it| it.is_conditional_sent)
+                || self
+                    .recent
+                    .has_conditional_since(key, read.conditional_count))
     }
 
+    /// Gives later writes a higher fencing token than that of a round which may have stored something new.
     fn record_failure(&mut self, attempt: &Attempt) {
-        if attempt.needs_turn() && !matches!(attempt.step, Step::ReadAlone | Step::Repair(_)) {
-            self.token = self.token.max(attempt.token.next());
+        // These two steps hold a turn, but only copy versions that exist already.
+        if attempt.needs_turn() && !matches!(attempt.step, Step::ReadAlone | Step::Copy(_)) {
+            let failed = attempt.fencing_token;
+            self.fencing_token = self.fencing_token.max(failed.next());
             let key = attempt.request.command.key();
-            self.recent.record_failure(key, attempt.token, self.token);
+            self.recent.record_failure(key, failed, self.fencing_token);
         }
     }
 }
@@ -282,11 +316,12 @@ impl<T> Sequencer<T> {
 /// Turns the outcome of a seal into that of the touch whose first round was answered with `stored`.
 fn report_seal_as_touch(outcome: &mut Outcome, stored: &Answer) {
     match outcome {
-        // A failed write hid the renewal, and is gone now.
+        // The first answer had a failed write beside the renewal. The seal has dropped that write.
         Outcome::Values(sealed) if stored.siblings.unsealed_renewal().is_some() => {
             *outcome = Outcome::Stored(sealed.clone());
         }
         Outcome::Values(_) | Outcome::Stored(_) => *outcome = Outcome::Stored(stored.clone()),
+        // The renewal is stored, so no error may say that the touch had no effect.
         Outcome::QuorumUnreachable { may_be_stored, .. } => *may_be_stored = true,
         Outcome::Refused(_) => {
             *outcome = Outcome::QuorumUnreachable {

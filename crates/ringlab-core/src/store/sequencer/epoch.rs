@@ -25,6 +25,7 @@ pub fn next_epoch(
     let above = held.iter().flatten().map(|epoch| epoch.saturating_add(1));
     let epoch = above.fold(clock, u32::max);
     match held.contains(&None) {
+        // The node that is down may have a fence from a run whose clock was ahead.
         true => epoch + (u32::MAX - epoch) / SKIP_DIVISOR,
         false => epoch,
     }

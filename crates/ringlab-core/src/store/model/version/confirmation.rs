@@ -26,31 +26,34 @@ impl Siblings {
             && tombstones.all(|v| v.context.fencing.is_some_and(|it| it.expires))
     }
 
-    /// Returns whether a touch with a token below `failed_below` could have renewed an expired value.
+    /// Returns whether a touch with a fencing token below `failed_below` could have renewed an expired value.
     pub(crate) fn has_unconfirmed_expiry(&self, failed_below: FencingToken) -> bool {
         self.tombstones().any(|version| {
-            // Until a renewal is sealed, older renewals of its value can survive beside it.
+            // Until a renewal is sealed, an older renewal of its value can survive on another replica, with
+            // a later deadline. So only the fence shows that no failed touch remains.
             let since = match version.context.renews_value() {
                 true => self.fence,
-                false => version.token().unwrap_or_default(),
+                false => version.fencing_token().unwrap_or_default(),
             };
             since < failed_below
                 && version.may_have_expired()
                 && !version.context.is_confirmation()
                 && !self.has_ended(version)
-                && self.is_lone(version)
+                && self.is_separable(version)
         })
     }
 
-    /// Returns whether the record has a confirmation with a token below `failed_below`.
+    /// Returns whether the record has a confirmation with a fencing token below `failed_below`.
     pub(crate) fn has_confirmation_below(&self, failed_below: FencingToken) -> bool {
         self.tombstones()
-            .any(|v| v.context.is_confirmation() && v.token() < Some(failed_below))
+            .any(|v| v.context.is_confirmation() && v.fencing_token() < Some(failed_below))
     }
 
     /// Returns the part of the record that a confirmation can supersede without affecting a value.
     pub(crate) fn without_values(&self) -> Self {
-        let lone = self.tombstones().filter(|version| self.is_lone(version));
+        let lone = self
+            .tombstones()
+            .filter(|version| self.is_separable(version));
         Self {
             versions: lone.cloned().collect(),
             fence: self.fence,
@@ -62,7 +65,8 @@ impl Siblings {
     }
 
     /// Returns whether a context can cover `tombstone` without covering a value or its origin.
-    fn is_lone(&self, tombstone: &Version) -> bool {
+    /// A confirmation that did cover one would erase a value that has not expired.
+    fn is_separable(&self, tombstone: &Version) -> bool {
         let mut covered = tombstone.superseded();
         covered.include(tombstone.dot);
         let values = self.versions.iter().filter(|v| v.value.is_some());

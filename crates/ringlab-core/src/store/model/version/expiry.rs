@@ -26,8 +26,8 @@ impl Siblings {
     /// Replaces the values whose deadline is at or before `unix_millis` with tombstones. Returns
     /// whether there were any.
     ///
-    /// A value that was only written again by a touch also expires once a sibling has replaced or
-    /// deleted the original.
+    /// A value that a touch has written again also expires once a sibling has replaced or deleted the
+    /// version that first wrote it.
     pub fn expire(&mut self, unix_millis: u64) -> bool {
         if !self
             .versions

@@ -1,16 +1,16 @@
-//! Renewals: versions that repeat a value only to move its deadline.
+//! Renewals: the versions with which a touch repeats a value, only to move its deadline.
 //!
-//! A renewal stands in for its *origin*, the version that first wrote the value, however often it
-//! has been renewed since. It ends when another version replaces the origin, even one whose writer
-//! never saw the renewal. The merge does not know about this, and so remains a join: an ended renewal
-//! [expires](Siblings::expire) like any other value.
+//! A renewal *ends* when another version replaces its origin, even if that version's writer never saw the
+//! renewal. Otherwise a touch that arrives late would undo a delete. A merge knows nothing of this rule, so
+//! its result does not depend on the order. Instead, readers treat an ended renewal as
+//! [expired](Siblings::expire).
 //!
-//! The origin is a marked entry of the renewal's context, where it outlives the value. Otherwise a
-//! renewal that has expired would look like a delete of the origin. There are several origins if the
-//! value was written more than once, concurrently.
+//! A renewal names its origin in a marked entry of its context. The value would be the wrong place, because
+//! it is dropped when it expires, and the remaining tombstone would look like a delete of the origin. A
+//! renewal has several origins if racing puts had stored the same value.
 //!
-//! Release 0.3.0 marked a renewal in its [`envelope`] instead, and recorded no origin. Its whole
-//! context counts as such.
+//! Release 0.3.0 named no origin, and marked a renewal in the value's [`envelope`]. For such a renewal,
+//! every dot of its context counts as an origin.
 
 use crate::ring::NodeId;
 use crate::store::model::envelope;
@@ -20,10 +20,11 @@ use super::{Actor, Dot, Siblings, Version, VersionVector};
 
 /// Marks the entry of an origin. No actor's counter is this high.
 const COUNTER_MARK: u64 = 1 << 63;
-/// Is flipped in that entry's [`Actor::since`], to keep it apart from the actor's ordinary entry.
+/// The bit of [`Actor::since`] that is flipped in the entry of an origin. A context has one entry for each
+/// actor, so the origin would otherwise overwrite that actor's ordinary entry.
 const SINCE_FLIP: u64 = 1 << 62;
-/// The origin that identifies a [confirmation](super::confirmation). No version has this dot, so
-/// earlier releases take such a tombstone for an expired renewal of nothing.
+/// The origin that a [confirmation](super::confirmation) names, to identify itself. No version has this
+/// dot, so it affects no other version, also in releases that do not know confirmations.
 const NO_ORIGIN: Dot = Dot {
     actor: Actor {
         node: NodeId(u32::MAX),
@@ -120,9 +121,10 @@ impl Version {
     }
 
     fn origins(&self) -> impl Iterator<Item = Dot> {
-        let are_all = self.has_renewal_envelope();
+        // A renewal of release 0.3.0 has no marks, and all the dots of its context are origins.
+        let is_unmarked = self.has_renewal_envelope();
         let dots = self.context.dots();
-        dots.filter(move |&dot| are_all || is_marked(dot))
+        dots.filter(move |&dot| is_unmarked || is_marked(dot))
             .map(unmarked)
     }
 }
@@ -134,6 +136,7 @@ impl Siblings {
         for version in self.versions.iter().filter(|v| v.value.is_some()) {
             let own = (!version.is_renewal()).then_some(version.dot);
             let origins = version.origins().chain(own);
+            // An origin that a sibling has replaced no longer has this value.
             for origin in origins.filter(|&origin| !self.has_replaced(origin)) {
                 context.include(marked(origin));
             }
@@ -186,6 +189,8 @@ impl Siblings {
             return version.origins().all(|origin| self.has_replaced(origin))
                 || self.has_fenced_off_origin(version);
         }
+        // A renewal of release 0.3.0 ends beside a write that has seen all that the touch had seen, unless
+        // that write is another renewal of the same value.
         self.versions.iter().any(|other| {
             let is_peer =
                 other.is_renewal() && other.origins().all(|dot| version.context.includes(dot));
@@ -207,21 +212,23 @@ impl Siblings {
         )
     }
 
-    /// Returns whether a sibling has overwritten the value that `renewal` repeats, without having read it.
-    ///
-    /// Suppose that puts A and B fail on different replicas, and then a touch of A fails too. B's
-    /// [fence](super::fencing) drops A, but not the renewal of A, whose token is higher. This detects that
-    /// case. B cannot have failed before A began, because A's own fence would then have dropped it.
+    /// Returns whether the fence of a sibling has dropped the origin of `renewal`. That sibling has never
+    /// read the origin, so only the fencing tokens show that it came later.
     fn has_fenced_off_origin(&self, renewal: &Version) -> bool {
         let has_read = |one: &Version, other: &Version| {
             other.origins().any(|origin| one.context.includes(origin))
         };
         let is_later = |other: &Version| {
             if !other.is_renewal() {
-                return other.token() < renewal.token();
+                // Say that puts A, then B, fail on different replicas, and that a touch of A fails too.
+                // B's fence drops A, but not A's renewal, whose fencing token is higher than B's. The
+                // renewal must end, or the key would have both values. B cannot be older than A, because
+                // A's fence would then have dropped B.
+                return other.fencing_token() < renewal.fencing_token();
             }
-            // A touch copies its origin to a quorum, so a later one renews that value or a newer one.
-            other.token() > renewal.token()
+            // Both are renewals, of different values. The earlier touch had copied its value to a quorum,
+            // where the later touch would have found it, unless a newer value had replaced it.
+            other.fencing_token() > renewal.fencing_token()
                 && !has_read(other, renewal)
                 && !has_read(renewal, other)
         };

@@ -2,34 +2,38 @@
 
 use crate::store::model::version::{Dot, FencingToken, Seal};
 
-/// What the sequencer asks of a coordinator, besides the request's command. `failed_below` is above the
-/// token of every write of the key that may have failed.
+/// What the sequencer asks of a coordinator, besides the request's command. The store's README defines
+/// the terms, under *Fencing*.
+///
+/// Every write of the key that may have failed has a fencing token below `failed_below`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Round {
-    /// Nothing more.
+    /// The command alone.
     Plain,
-    /// A get, which is refused if a failed write could still contradict its answer.
+    /// A get that is refused if a failed write could make a later get contradict it.
     CheckedRead { failed_below: FencingToken },
-    /// A delete of only the expired versions. If its read leaves no doubt, it answers as a get instead.
+    /// A delete that stores a confirmation over the expired versions. If its read shows that none is
+    /// needed, it answers as a get and writes nothing.
     Confirm { failed_below: FencingToken },
-    /// A get that seals a renewal, and stores the result on enough replicas for every read to see it.
+    /// A get that applies a seal to what it finds, and stores the result where every read will see it.
     Seal(Seal),
-    /// A write, which is refused if it would keep its token and replace a `rare_version`: one without
-    /// a token that a touch may miss. Its node fills that in.
+    /// An unconditional put or delete, which the coordinator refuses in the two cases below.
     CheckedWrite {
-        rare_version: Option<Dot>,
-        /// Whether it must replace the writes that run beside it. A coordinator sees those in time only
-        /// if it assigns their dots itself, so it refuses to leave that to another replica.
+        /// A tokenless version that the write replaces, and that a touch may miss. The coordinator's node
+        /// fills this in, and the write is refused until a [`Copy`](Self::Copy) round has run.
+        unreplicated: Option<Dot>,
+        /// Whether the write must replace other writes that run at the same time. It is refused if
+        /// another node would assign its dot, because it would then become their sibling.
         is_racing: bool,
     },
-    /// A get that stores its result on enough replicas for every touch to see it.
-    Repair,
+    /// A get that copies what it finds to enough replicas for every touch to see it.
+    Copy,
 }
 
 impl Round {
-    pub(crate) const fn set_rare_version(&mut self, dot: Option<Dot>) {
-        if let Self::CheckedWrite { rare_version, .. } = self {
-            *rare_version = dot;
+    pub(crate) const fn set_unreplicated(&mut self, dot: Option<Dot>) {
+        if let Self::CheckedWrite { unreplicated, .. } = self {
+            *unreplicated = dot;
         }
     }
 
@@ -43,6 +47,6 @@ impl Round {
 
     /// Returns whether the read stores its result before it answers, on the replicas of a write.
     pub(crate) const fn writes_back(self) -> bool {
-        matches!(self, Self::Confirm { .. } | Self::Seal(_) | Self::Repair)
+        matches!(self, Self::Confirm { .. } | Self::Seal(_) | Self::Copy)
     }
 }
