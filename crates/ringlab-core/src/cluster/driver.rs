@@ -14,6 +14,7 @@ use crate::ring::hash::token;
 use crate::sorted::SortedMap;
 use crate::store::model::version::ClusterId;
 use crate::store::node::StartOptions;
+use crate::store::protocol::TimerId;
 use crate::store::storage::disk::Disk;
 use crate::store::{
     AdminCommand, AdminError, Effect, Input, Node, Outcome, PeerMessage, RequestId, Timer,
@@ -57,6 +58,9 @@ pub struct Driver<D, I = ()> {
     results: SortedMap<u64, Result<(), AdminError>>,
     /// Empty between inputs, and kept for its capacity.
     effects: Vec<Effect>,
+    /// The number of further steps after which a test fails, so that an endless loop does not hang it.
+    #[cfg(test)]
+    pub(super) steps_left: u64,
 }
 
 impl<D, I: Default> Default for Driver<D, I> {
@@ -73,6 +77,8 @@ impl<D, I: Default> Default for Driver<D, I> {
             outcomes: SortedMap::new(),
             results: SortedMap::new(),
             effects: Vec::new(),
+            #[cfg(test)]
+            steps_left: u64::MAX,
         }
     }
 }
@@ -223,29 +229,52 @@ impl<D: Disk, I: Interceptor> Driver<D, I> {
         true
     }
 
-    /// Fires the next timer of a request without moving the clock. Returns whether there was one.
-    pub(super) fn hurry_request(&mut self) -> bool {
-        let next = self.timers.pop_of_request();
-        next.map(|(id, timer)| self.step(id, Input::Timer(timer)))
-            .is_some()
+    /// Fires the next timer that is due by `end`, for a request that nothing else can advance. Returns
+    /// whether there was one. If `is_hurried`, the request's own timers come first, and take no time.
+    pub(super) fn fire_for_request(&mut self, is_hurried: bool, end: Instant) -> bool {
+        let own = is_hurried.then(|| self.timers.pop_of_request()).flatten();
+        let Some((at, id, timer)) = own.or_else(|| self.timers.pop_due(end)) else {
+            return false;
+        };
+        if own.is_none() {
+            self.now = self.now.max(at);
+        }
+        let effects = self.count_effects(id, Input::Timer(timer));
+        // A fallback timeout that has found no fallback sets its timer again, in case a node comes back.
+        // None does during a call, and a hurried request would never get past that timer to its deadline.
+        if effects == 1 && matches!(timer.0, TimerId::Fallback(_)) {
+            self.timers.cancel(id, timer);
+        }
+        true
     }
 
     /// Passes an input to a node at once, if that is running, and carries out the effects.
     pub fn step(&mut self, id: NodeId, input: Input) {
+        self.count_effects(id, input);
+    }
+
+    /// Takes a [step](Self::step), and returns the number of its effects.
+    fn count_effects(&mut self, id: NodeId, input: Input) -> usize {
         let Some(node) = self.nodes.get_mut(&id) else {
-            return;
+            return 0;
         };
+        #[cfg(test)]
+        {
+            self.steps_left = self.steps_left.checked_sub(1).expect("too many steps");
+        }
         if let Some(unix_time) = self.wall_clock {
             node.set_wall_clock(self.now, unix_time);
         }
         let mut effects = std::mem::take(&mut self.effects);
         node.step(self.now, &mut || draw(&mut self.draws), input, &mut effects);
+        let count = effects.len();
         for effect in effects.drain(..) {
             if self.interceptor.permits(id, &effect) {
                 self.carry_out(id, effect);
             }
         }
         self.effects = effects;
+        count
     }
 
     fn carry_out(&mut self, node: NodeId, effect: Effect) {

@@ -93,7 +93,7 @@ impl Cluster {
         let node = &self.driver.nodes()[&coordinator];
         let is_down = |&id: &NodeId| node.health(id) == Health::Down;
         let has_detected = !self.crashed.is_empty() && self.crashed.keys().all(is_down);
-        (has_detected && self.driver.hurry_request()) || self.driver.handle_next(end)
+        self.driver.fire_for_request(has_detected, end)
     }
 
     fn record_route(&mut self, coordinator: NodeId, outcome: Option<&Outcome>) {

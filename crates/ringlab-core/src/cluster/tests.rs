@@ -3,6 +3,7 @@
 #[cfg(feature = "serde")]
 mod backup;
 mod clock;
+mod ending;
 mod failed_writes;
 mod gc;
 #[cfg(feature = "serde")]
@@ -10,6 +11,7 @@ mod lineage;
 #[cfg(feature = "serde")]
 mod load;
 mod model;
+mod programs;
 
 use std::time::{Duration, UNIX_EPOCH};
 

@@ -57,16 +57,16 @@ impl Timers {
     }
 
     /// Removes the earliest timer that belongs to a request.
-    pub(super) fn pop_of_request(&mut self) -> Option<(NodeId, Timer)> {
+    pub(super) fn pop_of_request(&mut self) -> Option<(Instant, NodeId, Timer)> {
         self.enqueue_recent();
-        let &(_, node, timer) = self.queue.iter().find(|(.., timer)| {
+        let &(at, node, timer) = self.queue.iter().find(|(.., timer)| {
             matches!(
                 timer.0,
                 TimerId::Request(_) | TimerId::Fallback(_) | TimerId::Hedge(_)
             )
         })?;
         self.cancel(node, timer);
-        Some((node, timer))
+        Some((at, node, timer))
     }
 
     fn enqueue_recent(&mut self) {
