@@ -1,4 +1,4 @@
-//! Repository-wide checks of layering and version pins.
+//! Repository-wide checks of layering, version pins and the set-up of tests.
 
 mod dashboard;
 mod layers;
@@ -7,6 +7,7 @@ mod paths;
 mod pins;
 mod repository;
 mod version;
+mod wasm_tests;
 
 use std::fmt;
 use std::path::Path;
@@ -44,6 +45,7 @@ const RULES: &[fn(&Repository) -> Vec<Violation>] = &[
     manifests::check,
     pins::check,
     version::check,
+    wasm_tests::check,
 ];
 
 /// Returns every violation in the repository at `root`.

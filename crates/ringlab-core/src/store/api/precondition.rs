@@ -171,6 +171,9 @@ fn parse_list(mut rest: &str) -> Option<Vec<EntityTag<'_>>> {
 
 #[cfg(test)]
 mod tests {
+    #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
+    use wasm_bindgen_test::wasm_bindgen_test as test;
+
     use super::*;
 
     fn conditions(if_match: Option<&str>, if_none_match: Option<&str>) -> Conditions {

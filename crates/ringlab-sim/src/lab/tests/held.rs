@@ -1,5 +1,8 @@
 //! Requests whose messages a user delivers one at a time, and the copies that they leave.
 
+#[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
+use wasm_bindgen_test::wasm_bindgen_test as test;
+
 use super::*;
 use crate::engine::protocol::Answer;
 

@@ -1,5 +1,8 @@
 //! Tests that the sampled keys stand for all keys, and follow what the disks hold.
 
+#[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
+use wasm_bindgen_test::wasm_bindgen_test as test;
+
 use super::*;
 use crate::lab::sampling::SAMPLE_KEYS;
 

@@ -88,6 +88,9 @@ fn pieces(offset: usize, len: usize) -> impl Iterator<Item = (usize, Range<usize
 
 #[cfg(test)]
 mod tests {
+    #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
+    use wasm_bindgen_test::wasm_bindgen_test as test;
+
     use super::super::up_to;
     use super::*;
     use crate::world::random::SimRng;
