@@ -4,10 +4,10 @@
 //! By default a key has N = 3 replicas, of which R = 2 must answer a read and W = 2 a write.
 //! This is how [`Cluster::put`] runs, and so does a put to the server:
 //!
-//! 1. The client's side, `store::api`, validates the arguments and builds a [`Request`](store::Request).
-//!    It picks the key's first healthy replica as the [node](store::Node) to send that to.
-//! 2. That node's [coordinator](store::coordinator) hashes the key, and looks up the N nodes that
-//!    follow the hash on the [`Ring`](ring::Ring).
+//! 1. The client, `store::api::Client`, takes a [`Request`](store::Request), whose key has been hashed. It
+//!    sends that to the key's first healthy replica, a [node](store::Node).
+//! 2. That node's [coordinator](store::coordinator) looks up the N nodes that follow the hash on the
+//!    [`Ring`](ring::Ring).
 //! 3. It **reads** the key from R of those [replicas](store::replica), to learn which versions the put
 //!    replaces. A put that brings the context of an earlier read skips this step.
 //! 4. It **writes** the new version to one replica, usually its own, and copies that replica's record
@@ -58,7 +58,7 @@
 //! | measure how millions of keys distribute | [`keyspace`] |
 //! | use another algorithm, or reproduce nginx, Redis or Cassandra | [`placement`] |
 //! | predict what a change or an outage does | [`plan`] |
-//! | run nodes on your own network and disks | [`store`] |
+//! | run nodes on your own network and disks | [`store`], and the example `own_driver` |
 //!
 //! This crate re-exports two others. `ringlab-plan` has [`placement`] and [`plan`], and `ringlab-core`
 //! has the rest. To compile only the ring, depend on `ringlab-core` without its default features.

@@ -170,10 +170,11 @@ impl<D: Disk> Node<D> {
     /// - Pass [`Input::Start`] once, before any other input, each time a node is created or opened.
     /// - Never let `now` go backwards, and supply uniformly distributed numbers through `rng`.
     /// - Carry out the effects in order. This method does not clear `out`.
-    /// - Deliver each [`Effect::Send`] to its recipient as an [`Input::Message`]. Messages may be
-    ///   lost, delayed, reordered or duplicated, but their contents and sender are trusted. Never
-    ///   resend one after reconnecting: a write that arrives both before and after its recipient
-    ///   restarts can be stored twice, and so outlive its deletion.
+    /// - Deliver each [`Effect::Send`] to its recipient as an [`Input::Message`], **at most once**.
+    ///   Messages may be lost, delayed or reordered, but their contents and sender are trusted. Never
+    ///   resend one after reconnecting, and never pass a request twice. A node ignores most duplicates,
+    ///   but forgets them when it restarts: a write that arrives both before and after that can be
+    ///   stored twice, and so outlive its deletion.
     /// - If a peer may run an older release, agree on a [`Level`] for each connection. Report it as
     ///   [`Input::PeerLevel`], and pass what you send through
     ///   [`PeerMessage::for_level`](crate::store::PeerMessage::for_level).
@@ -186,7 +187,8 @@ impl<D: Disk> Node<D> {
     ///   Handling other inputs first lets their writes share one sync. To keep the node
     ///   responsive during the sync, answer with [`Input::StartSync`] instead.
     ///
-    /// [`Effect::Append`], [`Effect::Stored`] and [`Effect::Observe`] are informational.
+    /// [`Effect::Append`], [`Effect::Stored`] and [`Effect::Observe`] are informational. The example
+    /// `own_driver` of the crate `ringlab` is a complete driver of three nodes.
     ///
     /// # Batches
     ///
