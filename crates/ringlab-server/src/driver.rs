@@ -4,11 +4,13 @@
 //! commit). Another thread waits for the disk, and writes that arrive meanwhile share the next sync.
 //! The messages of a turn reach each peer as one job, and the requests of a job get one reply.
 
+mod event_log;
 mod file_check;
 mod handle;
 mod mailbox;
 pub(crate) mod relay;
 mod report;
+mod reporter;
 mod requests;
 mod sync_times;
 mod timers;
@@ -33,7 +35,7 @@ use self::mailbox::Inbox;
 pub(crate) use self::mailbox::{Job, Mailbox, REQUEST_BACKLOG_MAX};
 pub(crate) use self::relay::ReplyTo;
 pub(crate) use self::report::Report;
-use self::report::Reporter;
+use self::reporter::Reporter;
 use self::requests::Requests;
 pub(crate) use self::requests::{Batch, Outcomes};
 use self::timers::Timers;

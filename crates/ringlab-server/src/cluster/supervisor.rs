@@ -21,7 +21,8 @@ use crate::transport::Transport;
 const INTERVAL: Duration = Duration::from_millis(250);
 /// The minimum time between two starts of a node.
 const RESTART_PAUSE: Duration = Duration::from_secs(3);
-/// How old a copy of a running node's directory can be without being recognized as one.
+/// How often a running node's stamp is advanced. If the directory is later replaced by a copy that was made
+/// less than this long ago, the stamp may not reveal that.
 const STAMP_INTERVAL: Duration = Duration::from_secs(5);
 /// The shortest time between two attempts to replace a running node's stamp that was lost.
 const LOST_STAMP_INTERVAL: Duration = Duration::from_secs(1);
@@ -60,7 +61,7 @@ fn start(
                 directory.report_damage();
                 let node = directory.recover(peers, stamp, cache_bytes);
                 let node = node.map(|node| AttachedNode::new(node, random(), transport.clone()));
-                (id, node.map(|node| use_up_mark(node, directory)))
+                (id, node.map(|node| unmark_when_verified(node, directory)))
             })
         };
         let threads: Vec<_> = ids.iter().map(spawn).collect();
@@ -88,9 +89,9 @@ fn start(
     handles.collect()
 }
 
-/// Has a directory's mark as restored removed once the node has recorded what follows from it. After an
-/// earlier crash, the next start needs the mark again.
-fn use_up_mark(mut node: AttachedNode, directory: NodeDir) -> AttachedNode {
+/// Deletes the directory's `restored` file, if it has one, once the node has synced its need to refill. If
+/// the file went any sooner, a crash could leave an old copy that the next start would trust.
+fn unmark_when_verified(mut node: AttachedNode, directory: NodeDir) -> AttachedNode {
     if stamp::is_marked_restored(directory.path()) {
         node.after_verification(move || {
             if let Err(error) = stamp::unmark_restored(directory.path()) {
@@ -241,7 +242,7 @@ impl Cluster {
         rescued
     }
 
-    /// Has the current change taken over if it cannot end otherwise.
+    /// Asks another node to take over the current change, if its leader cannot finish it.
     fn rescue_change(&self, view: &View) {
         if view.rescue().is_none() {
             return;

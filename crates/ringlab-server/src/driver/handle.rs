@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use ringlab_disk::directory::StrandedFiles;
 
-use super::report::Published;
+use super::reporter::Published;
 use super::{Driver, Job, Mailbox, Node, Report, Reporter, mailbox};
 use crate::transport::Transport;
 use crate::watches::WriteLog;
