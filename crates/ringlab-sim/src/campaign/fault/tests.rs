@@ -10,7 +10,7 @@ use ringlab_core::store::model::settings::Settings;
 use ringlab_core::store::protocol::layout::MembershipChange;
 
 use super::*;
-use crate::world::cluster::{Cluster, Observation};
+use crate::world::cluster::{Cluster, Observation, Startup};
 use crate::world::origin::{START_TIME, steady_cluster, uniform_ring};
 use crate::world::random::SimRng;
 
@@ -83,7 +83,7 @@ fn swarms_vary_and_cover_all_kinds() {
 }
 
 fn cluster() -> Cluster {
-    steady_cluster(uniform_ring(3, 8), Settings::DEFAULT)
+    steady_cluster(uniform_ring(3, 8), Settings::DEFAULT, Startup::Legacy)
 }
 
 #[test]

@@ -75,7 +75,7 @@ impl Cluster {
         cluster
     }
 
-    pub(super) fn build(
+    pub(crate) fn build(
         origin: InitialState,
         world: WorldOptions,
         now: Instant,
