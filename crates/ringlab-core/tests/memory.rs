@@ -76,7 +76,7 @@ fn deleted_and_expired_keys_give_their_memory_back() {
             }
             cluster.advance(HOUR);
         });
-        assert!(counted.bytes_max > MIB, "{counted:?}");
+        assert!(counted.bytes_max > 512 * KIB, "{counted:?}");
         assert!(counted.bytes_current < 128 * KIB as i64, "{counted:?}");
     }
 }

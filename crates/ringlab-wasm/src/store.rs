@@ -87,13 +87,6 @@ impl Store {
             .map_err(failure)
     }
 
-    /// Does a slice of the work that loading has left, and returns whether that was all.
-    #[wasm_bindgen(js_name = finishLoad)]
-    pub fn finish_load(&mut self) -> bool {
-        headroom::reserve();
-        self.0.finish_load()
-    }
-
     /// Starts to track changes for [`Self::take_changes`].
     #[wasm_bindgen(js_name = trackChanges)]
     pub fn track_changes(&mut self) {

@@ -157,7 +157,7 @@ impl Cluster {
     /// Opens a node's disk, which is empty if the node is about to join.
     pub(super) fn recover(&mut self, id: NodeId, disk: MemoryDisk) -> ApiResult<store::Node> {
         let options = self.start_options(id);
-        let mut node = store::Node::recover(&options, DEFAULTS, resources(disk))
+        let mut node = store::Node::recover(&options, DEFAULTS, NodeResources::new(disk))
             .map_err(|error| Code::Internal.error(error))?;
         node.set_in_memory();
         Ok(node)
@@ -168,9 +168,13 @@ impl Cluster {
         let mut options = self.start_options(id);
         let value = |parameter| (parameter, self.config.get(parameter));
         options.settings = Parameter::all().map(value).collect();
-        let node =
-            store::Node::create(&options, DEFAULTS, layout, resources(MemoryDisk::default()))
-                .map_err(|error| Code::Internal.error(error))?;
+        let node = store::Node::create(
+            &options,
+            DEFAULTS,
+            layout,
+            NodeResources::new(MemoryDisk::default()),
+        )
+        .map_err(|error| Code::Internal.error(error))?;
         self.recover(id, node.storage().engine().disk().clone())
     }
 
@@ -181,14 +185,6 @@ impl Cluster {
         options.traces_requests = false;
         options
     }
-}
-
-/// The disk is in memory already, so a large cache would only duplicate it. Blocks are small
-/// instead, because a read copies and verifies a whole one.
-fn resources(disk: MemoryDisk) -> NodeResources<MemoryDisk> {
-    let mut resources = NodeResources::new(disk);
-    resources.store.block_bytes = 1 << 10;
-    resources
 }
 
 fn since_1970(start_time: SystemTime) -> ApiResult<Duration> {

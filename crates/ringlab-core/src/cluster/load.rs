@@ -12,8 +12,7 @@ use crate::store::backup::Restored;
 use crate::store::model::pair::{Key, Value};
 use crate::store::model::settings::Merge;
 use crate::store::model::version::{Fencing, Siblings};
-use crate::store::storage::Work;
-use crate::store::{Attempt, Node, Request};
+use crate::store::{Attempt, Request};
 
 impl Cluster {
     /// Adds a key to a new cluster, from a record of [`Self::take_changes`]. The settings' limits do not
@@ -47,14 +46,6 @@ impl Cluster {
         Ok(())
     }
 
-    /// Does a slice of the flushes and compactions that loading has left. Returns whether all are done.
-    #[doc(hidden)]
-    pub fn finish_load(&mut self) -> bool {
-        self.driver
-            .nodes_mut()
-            .all(|node| node.work_after_load() == Work::Idle)
-    }
-
     /// Replaces whatever a key holds. Returns `false`, and does nothing, if a coordinator might decide
     /// otherwise, because a node is away or a limit is reached.
     pub(super) fn replace_directly(&mut self, key: &[u8], object: &Object) -> ApiResult<bool> {
@@ -79,7 +70,6 @@ impl Cluster {
             // Counters are then timestamps, and must not get ahead of the clock.
             self.driver.run_for(Duration::from_micros(1));
         }
-        let is_overwrite = !record.is_empty();
         self.apply_lineage();
         let mut context = record.context();
         context.fencing = self.fencing_of(&key, &value);
@@ -87,9 +77,6 @@ impl Cluster {
         record.write(dot, context, Some(value));
         self.place(&key, &record);
         let record = self.forget_superseded(&key, record);
-        if is_overwrite {
-            self.driver.nodes_mut().for_each(Node::reclaim);
-        }
         self.changes.note(&key);
         self.collect_after_write(key.bytes().len() + bytes, Some(&record));
         Ok(true)

@@ -135,10 +135,12 @@ impl Cluster {
         let mut nodes = Vec::new();
         for name in names {
             let id = self.id(name)?;
-            if let Some(crashed) = self.crashed.get_mut(&id) {
-                let disk = crashed.disk_for_restart();
-                nodes.push(self.recover(id, disk)?);
-                self.crashed.remove(&id);
+            if let Some(crashed) = self.crashed.get(&id) {
+                let mut node = self.recover(id, crashed.storage().engine().disk().clone())?;
+                if let Some(mut crashed) = self.crashed.remove(&id) {
+                    node.take_records_of(&mut crashed);
+                }
+                nodes.push(node);
             }
         }
         self.driver.start(nodes);

@@ -64,6 +64,22 @@ fn assert_fails<T: std::fmt::Debug>(result: Result<T>, code: Code, text: &str) {
 }
 
 #[test]
+fn nodes_write_no_tables_whatever_their_memtable_size() {
+    let mut cluster = filled(three().setting("memtable-bytes", "1 KiB"));
+    cluster.restart("a").unwrap();
+    cluster.add("d").unwrap();
+    cluster.advance(60 * SECOND);
+    assert_intact(&mut cluster);
+    for node in cluster.all_nodes() {
+        assert_eq!(node.storage().engine().tables(), 0);
+        assert_eq!(
+            node.storage().engine().memtable_stats().cells,
+            node.load().keys
+        );
+    }
+}
+
+#[test]
 fn changes_report_exactly_what_moved() {
     type Edit = fn(&mut Cluster) -> Result<crate::cluster::Moved>;
     let edits: [Edit; 5] = [
@@ -261,7 +277,7 @@ fn a_restarted_node_has_caught_up() {
 }
 
 #[test]
-fn compactions_between_writes_lose_nothing() {
+fn large_overwrites_between_crashes_and_joins_lose_nothing() {
     let mut cluster = filled(three().virtual_nodes(4));
     for name in ["d", "e"] {
         cluster.crash("a").unwrap();
@@ -269,8 +285,6 @@ fn compactions_between_writes_lose_nothing() {
             cluster.put(key, vec![0; 100_000]).unwrap();
             cluster.put(key, key).unwrap();
         }
-        let mut nodes = cluster.driver.nodes().values();
-        assert!(nodes.all(|node| node.storage().engine().tables() > 0));
         assert_eq!(cluster.list("").unwrap(), keys());
         cluster.restart_all(&["a", "b", "c"]).unwrap();
         cluster.add(name).unwrap();

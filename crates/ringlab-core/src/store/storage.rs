@@ -245,5 +245,13 @@ impl<C: StorageEngine> Storage<C> {
     }
 }
 
+impl<D: disk::Disk> Storage<Lsm<D>> {
+    /// Takes over the records of an earlier run, if both engines are [in memory](Lsm::set_in_memory).
+    pub(crate) fn take_records_of(&mut self, earlier: &mut Self) {
+        self.engine.take_records_of(&mut earlier.engine);
+        self.load = std::mem::take(&mut earlier.load);
+    }
+}
+
 #[cfg(test)]
 mod tests;

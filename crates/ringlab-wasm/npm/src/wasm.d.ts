@@ -114,7 +114,6 @@ declare module '#wasm' {
     free(): void;
     reseed(seed: number): void;
     load(key: string, record: string, seed: number): void;
-    finishLoad(): boolean;
     trackChanges(): void;
     takeChanges(changes: Map<string, Maybe<string>>): void;
     list(prefix: Uint8Array, reply: object): void;

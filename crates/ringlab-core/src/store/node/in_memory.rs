@@ -3,32 +3,25 @@
 
 use super::Node;
 use crate::store::model::pair::Key;
+#[cfg(feature = "serde")]
+use crate::store::model::version::Dot;
 use crate::store::model::version::Siblings;
 use crate::store::protocol::outbox::Outbox;
 use crate::store::storage::disk::MemoryDisk;
-#[cfg(feature = "serde")]
-use crate::store::{
-    model::version::Dot,
-    replica::WORK_BYTES,
-    storage::{StorageEngine, Work},
-};
 use crate::time::Instant;
 
 impl Node<MemoryDisk> {
-    /// Makes the node's memory follow its data: it reclaims overwritten records as it writes, and
-    /// remembers no finished writes. The driver must finish each request before it starts the next,
-    /// never duplicate a message, and [purge the tombstones](Self::collect_garbage) itself.
+    /// Makes a node that has just been recovered keep its records only in memory, and remember no finished
+    /// writes. The driver must finish each request before it starts the next, never duplicate a message,
+    /// and [purge the tombstones](Self::collect_garbage) itself.
     pub(crate) fn set_in_memory(&mut self) {
         self.replica.storage_mut().engine_mut().set_in_memory();
     }
 
-    /// Returns a copy of the disk that has all of the node's writes.
-    pub(crate) fn disk_for_restart(&mut self) -> MemoryDisk {
-        let engine = self.replica.storage_mut().engine_mut();
-        engine
-            .log_memtables()
-            .expect("a disk in memory cannot fail");
-        engine.disk().clone()
+    /// Takes over the records of the node's earlier run, which are not on its disk.
+    pub(crate) fn take_records_of(&mut self, earlier: &mut Self) {
+        let earlier = earlier.replica.storage_mut();
+        self.replica.storage_mut().take_records_of(earlier);
     }
 
     /// Tells the node whether every replica has had every write. If so, there is nothing to repair: a read
@@ -79,17 +72,5 @@ impl Node<MemoryDisk> {
     /// Merges a record while no request is in flight.
     pub(crate) fn load_record(&mut self, key: &Key, record: &Siblings) {
         self.replica.load_record(key, record);
-    }
-
-    /// Frees the space of the records that loading has replaced, if there are enough.
-    pub(crate) fn reclaim(&mut self) {
-        let reclaimed = self.replica.storage_mut().engine_mut().keep_up();
-        reclaimed.expect("a disk in memory cannot fail");
-    }
-
-    /// Does a slice of the storage engine's pending work.
-    pub(crate) fn work_after_load(&mut self) -> Work {
-        let work = self.replica.storage_mut().engine_mut().work(WORK_BYTES);
-        work.expect("a disk in memory cannot fail")
     }
 }

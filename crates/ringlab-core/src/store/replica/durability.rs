@@ -150,11 +150,7 @@ impl<D: Disk> Replica<D> {
                 }
                 self.continue_recount(out);
                 let engine = self.storage.engine_mut();
-                let result = if engine.is_in_memory() {
-                    engine.finish_work().map(|()| Work::Idle)
-                } else {
-                    engine.work_in_background(WORK_BYTES * engine.urgency().unwrap_or(1))
-                };
+                let result = engine.work_in_background(WORK_BYTES * engine.urgency().unwrap_or(1));
                 let is_full = matches!(result, Err(LsmError::Disk(DiskError::Full)));
                 if is_full && !engine.has_pending_work() {
                     // Only a compaction failed. It can wait, and writes have as much space as
@@ -386,7 +382,7 @@ impl<D: Disk> Replica<D> {
         self.journal.sync(engine.disk_mut())?;
         if engine.is_in_memory() {
             // Memory cannot lose the end of a log, so it needs no watermarks.
-            return engine.keep_up();
+            return Ok(());
         }
         Ok(self.write_watermarks()?)
     }

@@ -17,6 +17,7 @@ mod bloom;
 mod sharded_map;
 mod ordered_keys;
 mod memtable;
+mod in_memory;
 mod sstable;
 mod cache;
 mod lookups;
@@ -158,8 +159,7 @@ pub struct Lsm<D> {
     first_log: u64,
     /// The oldest segment with writes in `memtable`.
     memtable_log: u64,
-    /// Total length of the closed segments that belong to `memtable`, and of the writes that an engine in
-    /// memory has not logged.
+    /// Total length of the closed segments that belong to `memtable`.
     logged: u64,
     /// The live tables, oldest first.
     tables: Vec<Arc<Table>>,
@@ -178,6 +178,8 @@ pub struct Lsm<D> {
     /// The unlisted tables that recovery has left to check. Compactions wait for them, because they
     /// drop the deletion markers that a check relies on.
     leftovers: Vec<TableCheck>,
+    /// See [`in_memory`].
+    is_in_memory: bool,
     /// If this is not set, the next four fields keep their defaults.
     manages_space: bool,
     counts: Counts,
@@ -235,8 +237,9 @@ impl<D: Disk> Lsm<D> {
 
     /// Returns whether the memtable or its log is large enough to require a flush.
     const fn is_full(&self) -> bool {
-        self.fill_bytes() >= self.settings.memtable_bytes
-            || self.memtable.stored_bytes() >= self.space.table_bytes_max
+        !self.is_in_memory
+            && (self.fill_bytes() >= self.settings.memtable_bytes
+                || self.memtable.stored_bytes() >= self.space.table_bytes_max)
     }
 
     /// Returns how much of the memtable's size limit is used, by the memtable or by its log.
@@ -455,15 +458,24 @@ impl<D: Disk> Lsm<D> {
         self.dead.thaw();
     }
 
-    /// Writes the log of an engine [in memory](Self::set_in_memory), so that its disk can be opened.
-    pub(crate) fn log_memtables(&mut self) -> Result<(), LsmError> {
-        for memtable in self.frozen.as_deref().into_iter().chain([&self.memtable]) {
-            for (key, entry) in memtable.after(None) {
-                encode(&entry.record, &mut self.encoded);
-                log_write(&mut self.log, key, &self.encoded);
-            }
+    /// Appends a record to the log, and inserts it into the memtable.
+    fn put_logged(&mut self, key: &Key, record: &Siblings) -> Result<(), LsmError> {
+        encode(record, &mut self.encoded);
+        self.throttle((key.bytes().len() + self.encoded.len()) as u64)?;
+        self.make_room()?;
+        log_write(&mut self.log, key, &self.encoded);
+        self.written_end = self.log.end();
+        self.reclaim
+            .count_write(key.bytes().len() + self.encoded.len());
+        let entry = Entry {
+            record: record.clone(),
+            bytes: self.encoded.len() as u64,
+        };
+        let overwritten = self.memtable.insert(key, entry);
+        if self.manages_space {
+            self.count_write(key, record, overwritten);
         }
-        self.sync().map(drop)
+        Ok(())
     }
 
     fn rotate_log(&mut self) -> Result<(), LsmError> {
@@ -517,25 +529,10 @@ impl<D: Disk> StorageEngine for Lsm<D> {
 
     fn put(&mut self, key: &Key, siblings: &Siblings) -> Result<SequenceNumber, LsmError> {
         self.ensure_running()?;
-        encode(siblings, &mut self.encoded);
-        self.throttle((key.bytes().len() + self.encoded.len()) as u64)?;
-        self.make_room()?;
-        let bytes = key.bytes().len() + self.encoded.len();
-        if self.is_in_memory() {
-            // The size of the log also decides when a flush drops the deletion markers.
-            self.logged += bytes as u64;
+        if self.is_in_memory {
+            self.put_in_memory(key, siblings);
         } else {
-            log_write(&mut self.log, key, &self.encoded);
-            self.written_end = self.log.end();
-        }
-        self.reclaim.count_write(bytes);
-        let entry = Entry {
-            record: siblings.clone(),
-            bytes: self.encoded.len() as u64,
-        };
-        let overwritten = self.memtable.insert(key, entry);
-        if self.manages_space {
-            self.count_write(key, siblings, overwritten);
+            self.put_logged(key, siblings)?;
         }
         if has_value(siblings) {
             self.keys.get_mut().note_value(key.bytes());

@@ -16,7 +16,7 @@ mod listing;
 mod merge;
 
 use std::ops::Range;
-use std::sync::{Arc, OnceLock};
+use std::sync::Arc;
 
 use smallvec::SmallVec;
 
@@ -45,8 +45,8 @@ const RUNS_SUFFIX: &str = ".runs";
 #[derive(Clone, Debug, Default)]
 pub(super) struct KeyIndex {
     files: SortedMap<u64, Arc<KeyFile>>,
-    /// The tables without a key file that a listing has needed, or may need.
-    in_memory: SortedMap<u64, Arc<OnceLock<Arc<KeyBuffer>>>>,
+    /// The tables without a key file that a listing has needed.
+    in_memory: SortedMap<u64, Arc<KeyBuffer>>,
     /// The tables to rewrite because their key file failed to read.
     lost: SortedSet<u64>,
     gaps: Gaps,
@@ -55,11 +55,6 @@ pub(super) struct KeyIndex {
 impl KeyIndex {
     pub(super) fn add_file(&mut self, table: u64, file: Arc<KeyFile>) {
         self.files.insert(table, file);
-    }
-
-    /// Lets clones share a table's keys, whichever of them sorts those first.
-    pub(super) fn add_unsorted(&mut self, table: u64) {
-        self.in_memory.insert(table, Arc::default());
     }
 
     pub(super) fn remove_table(&mut self, table: u64) {
@@ -92,8 +87,7 @@ impl<D: Disk> Lsm<D> {
     /// Returns how a job is to write its key file, unless the engine has none.
     pub(super) fn key_file_options(&self, is_oldest: bool) -> Option<BuildOptions> {
         let options = BuildOptions::new(&self.settings, is_oldest, margin(&self.settings));
-        // In memory, tables are rewritten often, and sorting can wait until a listing needs it.
-        (self.manages_space && !self.is_in_memory()).then_some(options)
+        self.manages_space.then_some(options)
     }
 
     /// Opens the key files of the live tables, and deletes all others.

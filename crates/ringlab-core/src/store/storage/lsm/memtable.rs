@@ -49,13 +49,25 @@ impl Memtable {
         let was_live = existing.as_ref().map(|entry| has_value(&entry.record));
         self.ordered.insert(key.bytes(), was_live, is_live);
         let existing = existing?;
-        let freed = key_bytes + existing.bytes;
-        self.bytes -= freed + ENTRY_OVERHEAD_BYTES;
-        self.stored_bytes -= freed;
+        self.count_freed(key, &existing);
         if existing.record.is_empty() {
             self.markers -= Amount::one(key_bytes);
         }
         Some(existing)
+    }
+
+    /// Removes the entry for `key`, without leaving a deletion marker. No table may have the key.
+    pub(super) fn remove(&mut self, key: &Key) {
+        if let Some(entry) = self.entries.remove(key) {
+            self.ordered.remove(key.bytes(), has_value(&entry.record));
+            self.count_freed(key, &entry);
+        }
+    }
+
+    fn count_freed(&mut self, key: &Key, entry: &Entry) {
+        let freed = key.bytes().len() as u64 + entry.bytes;
+        self.bytes -= freed + ENTRY_OVERHEAD_BYTES;
+        self.stored_bytes -= freed;
     }
 
     /// Drops the first entries until about `bytes` of memory are freed.
@@ -65,9 +77,7 @@ impl Memtable {
         while self.bytes > target
             && let Some((key, entry)) = self.entries.pop_first()
         {
-            let freed = key.bytes().len() as u64 + entry.bytes;
-            self.bytes -= freed + ENTRY_OVERHEAD_BYTES;
-            self.stored_bytes -= freed;
+            self.count_freed(&key, &entry);
         }
     }
 

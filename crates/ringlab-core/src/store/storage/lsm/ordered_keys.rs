@@ -48,6 +48,14 @@ impl OrderedKeys {
         }
     }
 
+    /// Records that a key is gone. While clones share the index, it stays as a key without a value.
+    pub(super) fn remove(&mut self, key: &[u8], had_value: bool) {
+        self.insert(key, Some(had_value), false);
+        if let Some(keys) = Arc::get_mut(&mut self.shared).and_then(OnceLock::get_mut) {
+            keys.remove(key);
+        }
+    }
+
     /// Returns the index as two maps, of which the first overrides the second. If it has to be built,
     /// `entries` supplies all keys of the memtable.
     pub(super) fn layers(&self, entries: impl Iterator<Item = (InlineKey, bool)>) -> [&Keys; 2] {

@@ -12,7 +12,7 @@ use std::sync::Arc;
 use crate::store::storage::disk::Disk;
 
 use super::sstable::Table;
-use super::{LOG_SIZE_FACTOR_MAX, Lsm, LsmError, StorageEngine, Work};
+use super::{LOG_SIZE_FACTOR_MAX, Lsm};
 
 /// Live bytes per tolerated dead byte in a busy engine.
 const BUSY_LIVE_PER_DEAD: u64 = 1;
@@ -20,10 +20,6 @@ const BUSY_LIVE_PER_DEAD: u64 = 1;
 const IDLE_LIVE_PER_DEAD: u64 = 8;
 /// The same in an engine that is short of space.
 const LOW_SPACE_LIVE_PER_DEAD: u64 = 32;
-/// The dead bytes that a busy engine in memory tolerates however small it is.
-const MEMORY_DEAD_BYTES_MIN: u64 = 512 << 10;
-/// The bytes that it writes between two looks at its dead bytes.
-const MEMORY_CHECK_BYTES: u64 = 32 << 10;
 /// Up to the memtable size divided by this, dead bytes and the writes of one tick are negligible.
 const NEGLIGIBLE_PER_MEMTABLE: u64 = 1_024;
 /// Up to the memtable size divided by this, dead bytes wait until a trickle of writes has ended.
@@ -41,8 +37,6 @@ pub(super) struct Reclaim {
     written: u64,
     is_busy: bool,
     ticks_until_idle: u32,
-    /// See [`Lsm::set_in_memory`].
-    is_in_memory: bool,
     /// See [`Lsm::set_bulk_loading`].
     pub(super) is_bulk_loading: bool,
     request: Option<Request>,
@@ -98,40 +92,6 @@ impl<D: Disk> Lsm<D> {
         self.adjust_ballast();
     }
 
-    /// Tells the engine that its disk is in memory, where space is scarce and rewriting is cheap. The
-    /// caller then runs [`Self::keep_up`] after each sync.
-    ///
-    /// Only a restart reads the log, so writes skip it until [`Self::log_memtables`].
-    pub(crate) fn set_in_memory(&mut self) {
-        self.reclaim.is_in_memory = true;
-        for table in &self.tables {
-            self.keys.get_mut().add_unsorted(table.number());
-        }
-    }
-
-    pub(crate) const fn is_in_memory(&self) -> bool {
-        self.reclaim.is_in_memory
-    }
-
-    /// Reclaims dead bytes at the pace of the writes, because the clock may be standing still.
-    pub(crate) fn keep_up(&mut self) -> Result<(), LsmError> {
-        if self.reclaim.written < MEMORY_CHECK_BYTES {
-            return Ok(());
-        }
-        self.tick();
-        self.reclaim.is_busy = true;
-        if self.is_reclaim_due() || !self.garbage.is_empty() {
-            self.finish_work()?;
-        }
-        Ok(())
-    }
-
-    /// Runs flushes and compactions until none is due.
-    pub(crate) fn finish_work(&mut self) -> Result<(), LsmError> {
-        while self.work(u64::MAX)? == Work::More {}
-        Ok(())
-    }
-
     /// Returns whether a tick could change what the engine does, even without another write.
     pub(crate) fn needs_tick(&self) -> bool {
         let reclaim = &self.reclaim;
@@ -160,7 +120,7 @@ impl<D: Disk> Lsm<D> {
 
     /// Records that the node is still writing. An engine in memory has no syncs to avoid.
     pub(crate) const fn postpone_idle(&mut self) {
-        if !self.is_in_memory() {
+        if !self.is_in_memory {
             self.reclaim.ticks_until_idle = IDLE_TICKS;
         }
     }
@@ -181,7 +141,11 @@ impl<D: Disk> Lsm<D> {
 
     /// Returns whether to flush the memtable before it is full.
     pub(super) fn is_flush_worthwhile(&self) -> bool {
-        if !self.manages_space || self.memtable.len() == 0 || self.reclaim.is_paused() {
+        if !self.manages_space
+            || self.is_in_memory
+            || self.memtable.len() == 0
+            || self.reclaim.is_paused()
+        {
             return false;
         }
         if let Some(Request::Flush(segment)) = self.reclaim.request {
@@ -232,9 +196,7 @@ impl<D: Disk> Lsm<D> {
 
     fn tolerated_dead_bytes(&self) -> u64 {
         let live = self.live_bytes();
-        let usual = if self.reclaim.is_busy && self.is_in_memory() {
-            (live / BUSY_LIVE_PER_DEAD).max(MEMORY_DEAD_BYTES_MIN)
-        } else if self.reclaim.is_busy {
+        let usual = if self.reclaim.is_busy {
             // The minimum keeps a small store under heavy load from being rewritten all the time.
             (live / BUSY_LIVE_PER_DEAD).max(self.settings.memtable_bytes * LOG_SIZE_FACTOR_MAX)
         } else if self.is_idle() {

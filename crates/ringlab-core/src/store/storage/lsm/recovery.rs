@@ -477,6 +477,7 @@ fn empty<D>(disk: D, settings: LsmSettings, log_format: LogFormat, log: Log) -> 
         salvage_job: None,
         garbage: Garbage::default(),
         leftovers: Vec::new(),
+        is_in_memory: false,
         manages_space: false,
         counts: Default::default(),
         keys: RefCell::default(),

@@ -59,6 +59,13 @@ impl<V: Clone> ShardedMap<V> {
         replaced
     }
 
+    pub(super) fn remove(&mut self, key: &Key) -> Option<V> {
+        // Checking first saves copying a shared group for a key that is missing.
+        self.get(key)?;
+        self.len -= 1;
+        self.shard_mut(self.shard_of(key.token())).remove(key)
+    }
+
     pub(super) fn pop_first(&mut self) -> Option<(Key, V)> {
         while self.first < self.shards() {
             let shard = self.shard_mut(self.first);
@@ -195,6 +202,9 @@ mod tests {
             assert_eq!(map.insert(&written, step), model.insert(written, step));
             if step % 5 == 0 {
                 assert_eq!(map.pop_first(), model.pop_first());
+            }
+            if step % 7 == 0 {
+                assert_eq!(map.remove(&key(step / 3)), model.remove(&key(step / 3)));
             }
             let mut ends = [key(step / 2), key(step + 1)];
             assert_eq!(map.get(&ends[0]), model.get(&ends[0]));

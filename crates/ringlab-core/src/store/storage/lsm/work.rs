@@ -372,8 +372,6 @@ impl<D: Disk> Lsm<D> {
         self.save_counts();
         if let Some(file) = key_file {
             self.keys.get_mut().add_file(table.number(), file);
-        } else if self.is_in_memory() {
-            self.keys.get_mut().add_unsorted(table.number());
         }
         let logs = logs.map(|log| self.log_format.file_name(log));
         self.garbage.files.extend(logs);

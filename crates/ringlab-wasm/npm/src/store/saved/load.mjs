@@ -125,7 +125,6 @@ async function loadRecords(database, cluster, report, { signal, onProgress }) {
       if (damage) report(`the record ${JSON.stringify(key)}`, damage);
     }
   }
-  while (!cluster.finishLoad()) if (performance.now() > taskEnd) await nextTask();
 }
 
 /**

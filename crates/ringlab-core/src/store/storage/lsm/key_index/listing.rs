@@ -212,15 +212,16 @@ impl<D: Disk> Lsm<D> {
                 entry.or(Err(Failure::KeyFile(number))).transpose()
             })));
         }
-        let keys = match index.in_memory.get(&number).and_then(|keys| keys.get()) {
+        let keys = match index.in_memory.get(&number) {
             Some(keys) => keys.clone(),
             None if index.lost.contains(&number) && table.bytes() > SMALL_JOB_BYTES => {
                 return Err(Failure::Unavailable);
             }
             None => {
                 let keys = sorted_keys(&self.disk, table).or(Err(Failure::Unavailable))?;
-                let shared = index.in_memory.entry(number).or_default();
-                shared.get_or_init(|| keys.into()).clone()
+                let keys = Arc::new(keys);
+                index.in_memory.insert(number, keys.clone());
+                keys
             }
         };
         let entries = keys.positions(range).map(move |index| keys.get(index));
