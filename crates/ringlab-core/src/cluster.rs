@@ -14,6 +14,7 @@ mod load;
 #[cfg(feature = "serde")]
 mod saved_versions;
 mod membership;
+mod agreement;
 mod moves;
 mod inspection;
 #[doc(hidden)]
@@ -91,6 +92,8 @@ pub struct Cluster {
     version: u64,
     config: Config,
     sequencer: Sequencer<()>,
+    /// Whether every replica is known to have had every write.
+    replicas_agree: bool,
     collector: Collector,
     lineage: Lineage,
     changes: Changes,

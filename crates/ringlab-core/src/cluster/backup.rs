@@ -1,6 +1,7 @@
 //! Saves and restores a cluster's keys in the server's [backup] format.
 
 use super::Cluster;
+use super::keys::DEPLOYMENT;
 use crate::kv::{Code, ReadOptions, Result};
 use crate::ring::hash::token;
 use crate::store::api::{ApiResult, Quorum, Scan, Write};
@@ -162,15 +163,10 @@ impl Cluster {
 
     /// Writes all values with the same context, so they replace the old ones but not each other.
     fn restore(&mut self, Restored { key, mut objects }: Restored) -> ApiResult<()> {
-        if let [object] = &objects[..]
-            && self.replace_directly(&key, object)?
-        {
-            return Ok(());
-        }
         let mut write = Write::replacing(key, None, Quorum::default());
         if objects.len() <= 1 {
             write.object = objects.pop();
-            return self.store(&write).map(drop);
+            return self.write(DEPLOYMENT.write_request(&write)?).map(drop);
         }
         if self.config.settings().merge == Merge::LastWriterWins {
             return Err(Code::TooManySiblings.error(format!(

@@ -135,6 +135,7 @@ impl ClusterBuilder {
             config,
             route: Route::EMPTY,
             sequencer: Default::default(),
+            replicas_agree: false,
             collector: Default::default(),
             lineage: Default::default(),
             changes: Default::default(),
@@ -148,7 +149,7 @@ impl ClusterBuilder {
         let nodes: Vec<_> = ids.map(found).collect::<ApiResult<_>>()?;
         cluster.driver.start(nodes);
         cluster.driver.run_for(Duration::ZERO);
-        (cluster.driver.nodes_mut()).for_each(|node| node.set_replicas_agree(true));
+        cluster.set_replicas_agree(true);
         Ok(cluster)
     }
 }

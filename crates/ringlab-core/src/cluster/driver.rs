@@ -3,11 +3,14 @@
 //! This module is public only for the store's own tests and benchmarks. It is not part of the stable
 //! API.
 
+mod direct;
 mod timers;
 
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
+#[cfg(test)]
+pub(super) use self::direct::Tampering;
 use self::timers::Timers;
 use crate::ring::NodeId;
 use crate::ring::hash::token;
@@ -61,6 +64,8 @@ pub struct Driver<D, I = ()> {
     /// The number of further steps after which a test fails, so that an endless loop does not hang it.
     #[cfg(test)]
     pub(super) steps_left: u64,
+    #[cfg(test)]
+    pub(super) tampering: Option<Tampering>,
 }
 
 impl<D, I: Default> Default for Driver<D, I> {
@@ -79,6 +84,8 @@ impl<D, I: Default> Default for Driver<D, I> {
             effects: Vec::new(),
             #[cfg(test)]
             steps_left: u64::MAX,
+            #[cfg(test)]
+            tampering: None,
         }
     }
 }
@@ -108,12 +115,6 @@ impl<D: Disk, I: Interceptor> Driver<D, I> {
     /// Returns the running nodes, for changes that cause no effects.
     pub fn nodes_mut(&mut self) -> impl Iterator<Item = &mut Node<D>> {
         self.nodes.values_mut()
-    }
-
-    /// Like [`Self::nodes_mut`], for one node that must be running.
-    #[cfg(feature = "serde")]
-    pub(super) fn node_mut(&mut self, id: NodeId) -> &mut Node<D> {
-        self.nodes.get_mut(&id).expect("the node is running")
     }
 
     /// Iterates over the inputs that have yet to be handled.

@@ -14,7 +14,8 @@ use crate::store::api::{
     OrderedPlan, Presentation, Quorum, Reply, Scan, ScanPlan, Slice, Update, Write, suggest_quorum,
 };
 use crate::store::model::settings::Merge;
-use crate::store::protocol::Command;
+use crate::store::model::version::Siblings;
+use crate::store::protocol::{Command, Request};
 
 pub(super) const DEPLOYMENT: Deployment = Deployment::new(CLUSTER_ID, true);
 
@@ -247,22 +248,28 @@ impl Cluster {
     }
 
     pub(super) fn store(&mut self, write: &Write) -> ApiResult<api::Written> {
+        let record = self.write(DEPLOYMENT.write_request(write)?)?;
+        Ok(DEPLOYMENT.written(write, &record))
+    }
+
+    /// Carries out a put or a delete, and returns the key's record.
+    pub(super) fn write(&mut self, request: Request) -> ApiResult<Siblings> {
         if self.config.settings().merge == Merge::LastWriterWins {
             // The clock decides which write is the last, so no two may share an instant.
             self.driver.run_for(Duration::from_millis(1));
         }
-        let request = DEPLOYMENT.write_request(write)?;
-        if let Command::Delete { key, context } = request.command() {
-            self.check_delete(key, context)?;
-        }
-        #[cfg(feature = "serde")]
         let key = request.command().key().clone();
+        let mut bytes = key.bytes().len();
+        match request.command() {
+            Command::Put { value, .. } => bytes += value.bytes().len(),
+            Command::Delete { context, .. } => self.check_delete(&key, context)?,
+            Command::Get { .. } => {}
+        }
         let record = self.request(request);
         #[cfg(feature = "serde")]
         let record = record.map(|record| self.forget_superseded(&key, record));
-        let bytes = write.object.as_ref().map_or(0, |object| object.bytes.len());
-        self.collect_after_write(write.key.len() + bytes, record.as_ref().ok());
-        Ok(DEPLOYMENT.written(write, &record?))
+        self.collect_after_write(bytes, record.as_ref().ok());
+        record
     }
 
     fn fill(&self, mut listing: Listing) -> ApiResult<Page> {

@@ -111,7 +111,7 @@ impl Cluster {
             self.crashed
                 .extend(self.driver.stop(id).map(|node| (id, node)));
         }
-        (self.driver.nodes_mut()).for_each(|node| node.set_replicas_agree(false));
+        self.set_replicas_agree(self.replicas_agree && self.crashed.is_empty());
         Ok(())
     }
 
@@ -146,6 +146,7 @@ impl Cluster {
         self.driver.start(nodes);
         // If the wait ends first, a request that needs the node says so.
         self.wait_until(Self::is_ready);
+        self.check_agreement();
         Ok(())
     }
 
@@ -183,6 +184,7 @@ impl Cluster {
         self.previous_ring = Some(std::mem::replace(&mut self.ring, after));
         (self.placement, self.version) = (change.after, version);
         self.wait_until(Self::is_ready);
+        self.check_agreement();
         Ok(Moved {
             keys: self.count_gained(&before, 1.into())?,
             copies: self.count_gained(&before, before.sizes.replication)?,

@@ -60,12 +60,13 @@ impl Cluster {
         let Some(coordinator) = picked else {
             return client.give_up(Code::Unavailable.error("every node has crashed; restart them"));
         };
-        let request = client.start(&mut self.sequencer);
+        let mut request = client.start(&mut self.sequencer);
         if client.last_round() != RequestKind::Get {
             self.apply_lineage();
             self.changes.note(client.key());
         }
-        let outcome = self.send(coordinator, request);
+        let outcome = self.driver.call_directly(coordinator, &mut request);
+        let outcome = outcome.or_else(|| self.send(coordinator, request));
         client.conclude(&mut self.sequencer, outcome);
         self.record_route(coordinator, client.outcome());
     }

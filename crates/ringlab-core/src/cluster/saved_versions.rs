@@ -113,7 +113,8 @@ impl Cluster {
         if !self.changes.is_tracking()
             || version.value.is_none()
             || version.context.dots().all(is_own)
-            || !self.replicas_have_every_version()
+            || !self.crashed.is_empty()
+            || self.all_nodes().any(|node| node.hints() > 0)
         {
             return record;
         }
@@ -131,7 +132,7 @@ impl Cluster {
             let node = self.driver.node_mut(id);
             // The purge comes first, because a merge ignores a version whose dot it already has.
             node.collect_garbage(now, Vec::new(), vec![(key.clone(), record.clone())]);
-            node.load_record(key, &shortened);
+            node.store_record(key, &shortened);
         }
         shortened
     }

@@ -3,6 +3,7 @@
 #[cfg(feature = "serde")]
 mod backup;
 mod clock;
+mod direct;
 mod ending;
 mod failed_writes;
 mod gc;

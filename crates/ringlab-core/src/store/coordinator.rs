@@ -25,11 +25,15 @@
 //! brings in the next nodes on the ring (`candidates.rs`), which store writes as
 //! [hints](crate::store::replica::handoff).
 //!
+//! While a key's replicas are in one process and agree, a driver can have the coordinator call them
+//! instead of sending messages (`direct.rs`).
+//!
 //! The per-request state follows the design of Riak's `riak_kv_get_core`.
 
 mod candidates;
 mod config;
 mod deadlines;
+pub(crate) mod direct;
 mod doubt;
 mod fencing;
 mod get;
@@ -42,10 +46,10 @@ use std::collections::BTreeMap;
 use crate::ring::{NodeId, PreferenceList};
 use crate::sorted::{self, SortedMap, SortedSet};
 use crate::store::model::health::Health;
-use crate::store::model::pair::Key;
+use crate::store::model::pair::{Key, Value};
 use crate::store::model::quorum::Quorum;
 use crate::store::model::settings::Settings;
-use crate::store::model::version::Siblings;
+use crate::store::model::version::{Siblings, VersionVector};
 use crate::store::protocol::layout::{Layout, Placement, Stage};
 use crate::store::protocol::outbox::Outbox;
 use crate::store::protocol::{
@@ -109,8 +113,6 @@ pub(crate) struct Coordinator {
     /// Dot issuers that timed out and have not acknowledged a write since. This catches crashes and
     /// hung disks that gossip has not detected.
     unresponsive: SortedSet<NodeId>,
-    /// Set by a driver in memory while every replica answers at once and has had every write.
-    pub(super) replicas_agree: bool,
 }
 
 /// A replica's reply to the coordinator.
@@ -215,7 +217,7 @@ impl Coordinator {
         out: &mut Outbox<'_>,
     ) -> Option<Operation> {
         let stage = view.layout.stage();
-        let (key, mut context, value) = match command {
+        let (key, context, value) = match command {
             Command::Get { key } => {
                 let held_back = self.held_back(id, config, &quorum, out);
                 let mut get = Get::begin(id, stage, key, quorum, &config, held_back, out);
@@ -245,32 +247,13 @@ impl Coordinator {
             generation: self.generations.get(&node).copied().unwrap_or_default(),
         };
         let issuers = candidates.into_iter().map(to_issuer).collect();
-        // A tombstone with a truncated context would let a stale replica's value survive it.
-        let clock_pairs = match &value {
-            None => u32::MAX,
-            Some(value) if config.is_conditional || value.expires_at().is_some() => {
-                view.settings.clock_pairs.max(STRICT_CLOCK_PAIRS_MIN)
-            }
-            Some(_) => view.settings.clock_pairs,
-        };
-        context.fencing = config.fencing;
-        let write = NewVersion {
-            context,
-            value,
-            merge: config.merge,
-            clock_pairs,
-            // A get must not fail because the key has too many siblings for its confirmation.
-            siblings_max: match config.round.confirms_expiry() {
-                true => u32::MAX,
-                false => view.settings.siblings_max,
-            },
-        };
+        let write = new_version(context, value, &config, view.settings);
         let put = Put::begin(id, stage, key, write, quorum, issuers, out);
         Some(Operation::Put(put))
     }
 
     /// Sets the hedge timer and returns the slower replicas to hold back until it fires. Returns
-    /// none if the read is not hedged, unless the replicas are known to agree.
+    /// none if the read is not hedged.
     fn held_back(
         &self,
         id: RequestId,
@@ -278,9 +261,6 @@ impl Coordinator {
         quorum: &Quorum,
         out: &mut Outbox<'_>,
     ) -> Vec<NodeId> {
-        if self.replicas_agree && !config.awaits_all() && !config.round.writes_back() {
-            return quorum.voters().skip(quorum.needed() as usize).collect();
-        }
         let delay = self.latencies.percentile(config.hedge_percentile);
         let has_spare = quorum.voters().count() > quorum.needed() as usize;
         let Some(delay) = delay.filter(|_| config.hedge_percentile > 0 && has_spare) else {
@@ -602,6 +582,35 @@ fn quorum(command: &Command, config: &RequestConfig, view: ClusterView<'_>) -> Q
     match other.map(lookup) {
         Some((other_size, others)) => Quorum::joint((size, &replicas), (other_size, &others)),
         None => Quorum::new(size, &replicas),
+    }
+}
+
+/// Returns what a write asks its dot issuer to store.
+fn new_version(
+    mut context: VersionVector,
+    value: Option<Value>,
+    config: &RequestConfig,
+    settings: &Settings,
+) -> NewVersion {
+    let clock_pairs = match &value {
+        // A tombstone with a truncated context would let a stale replica's value survive it.
+        None => u32::MAX,
+        Some(value) if config.is_conditional || value.expires_at().is_some() => {
+            settings.clock_pairs.max(STRICT_CLOCK_PAIRS_MIN)
+        }
+        Some(_) => settings.clock_pairs,
+    };
+    context.fencing = config.fencing;
+    NewVersion {
+        context,
+        value,
+        merge: config.merge,
+        clock_pairs,
+        // A get must not fail because the key has too many siblings for its confirmation.
+        siblings_max: match config.round.confirms_expiry() {
+            true => u32::MAX,
+            false => settings.siblings_max,
+        },
     }
 }
 

@@ -6,6 +6,7 @@ mod admin;
 mod anti_entropy;
 mod clock;
 mod commit;
+mod direct;
 mod downtime;
 mod expiry;
 mod fork;
@@ -125,6 +126,8 @@ pub struct Node<D = MemoryDisk> {
     peer_clocks: SortedMap<NodeId, Option<Reading>>,
     /// Present while hints from before the restart may remain.
     downtime: Option<Downtime>,
+    /// See [`Node::set_replicas_agree`].
+    replicas_agree: bool,
 }
 
 impl<D: Disk> Node<D> {
@@ -160,6 +163,7 @@ impl<D: Disk> Node<D> {
             wall_clock: None,
             peer_clocks: SortedMap::new(),
             downtime: None,
+            replicas_agree: false,
         }
     }
 

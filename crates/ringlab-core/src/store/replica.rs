@@ -222,6 +222,11 @@ impl<D: Disk> Replica<D> {
         self.ok_or_queue_error(siblings)
     }
 
+    /// Returns the versions of `key`, if [`Self::read`] would send them at once, and without reading the disk.
+    pub(crate) fn synced_record(&self, key: &Key) -> Option<Siblings> {
+        (!self.is_unsynced(key.token())).then(|| self.storage.get_cached(key))?
+    }
+
     /// Replies with the versions of `key`.
     ///
     /// If the key has unsynced changes, the reply waits for the next sync, so that a crash cannot
@@ -300,6 +305,34 @@ impl<D: Disk> Replica<D> {
             out.send(from, Message::Declined { request });
             return None;
         };
+        let added = self.add_version(request, &mut siblings, actor, write);
+        let (dot, unread) = added.map_err(|refusal| out.send(from, refusal)).ok()?;
+        out.trace(|| Event::DotAssigned { request, dot });
+        let Some((record, _)) = self.store(key, intended, &siblings, out) else {
+            out.send(from, Message::Declined { request });
+            return None;
+        };
+        if write.merge == Merge::LastWriterWins && !unread.is_empty() {
+            let versions = unread.into_vec();
+            out.observe(Event::Dropped { request, versions });
+        }
+        let written = Message::Written {
+            request,
+            siblings: siblings.clone(),
+        };
+        self.append(record, Some((from, written)), out);
+        Some(siblings)
+    }
+
+    /// Assigns a dot to `write`, and adds it to `siblings`. Returns that dot and those of the versions that
+    /// the writer has not read, or else the reply that refuses the request.
+    fn add_version(
+        &mut self,
+        request: RequestId,
+        siblings: &mut Siblings,
+        actor: Actor,
+        write: &NewVersion,
+    ) -> Result<(Dot, SmallVec<[Dot; 2]>), Message> {
         let mut context = write.context.clone();
         siblings.extend_to_renewals(&mut context);
         let mut unread: SmallVec<[Dot; 2]> = siblings.unread(&context).collect();
@@ -310,22 +343,18 @@ impl<D: Disk> Replica<D> {
         } else if write.merge == Merge::LastWriterWins {
             context.join(&siblings.context());
         } else if versions > limit {
-            let refused = Message::TooManySiblings {
+            return Err(Message::TooManySiblings {
                 request,
                 siblings: versions,
                 limit,
-            };
-            out.send(from, refused);
-            return None;
-        } else if let Some(bytes) = self.oversized_siblings(&siblings, &unread, write) {
-            let refused = Message::SiblingsTooLarge {
+            });
+        } else if let Some(bytes) = self.oversized_siblings(siblings, &unread, write) {
+            return Err(Message::SiblingsTooLarge {
                 request,
                 siblings: versions,
                 bytes,
                 limit: self.sibling_bytes_max,
-            };
-            out.send(from, refused);
-            return None;
+            });
         }
         // A forged context, or one from before a wipe, can contain counters that were never
         // assigned. Skip past them so that the new dot does not appear to be superseded.
@@ -342,21 +371,7 @@ impl<D: Disk> Replica<D> {
             write.value.clone(),
             write.clock_pairs as usize,
         );
-        out.trace(|| Event::DotAssigned { request, dot });
-        let Some((record, _)) = self.store(key, intended, &siblings, out) else {
-            out.send(from, Message::Declined { request });
-            return None;
-        };
-        if write.merge == Merge::LastWriterWins && !unread.is_empty() {
-            let versions = unread.into_vec();
-            out.observe(Event::Dropped { request, versions });
-        }
-        let written = Message::Written {
-            request,
-            siblings: siblings.clone(),
-        };
-        self.append(record, Some((from, written)), out);
-        Some(siblings)
+        Ok((dot, unread))
     }
 
     /// Returns the total size of the values that `write` would leave, if it exceeds the limit. A
@@ -697,6 +712,10 @@ impl<D: Disk> Replica<D> {
 
     fn join(&mut self, key: &Key, siblings: &Siblings) -> Option<Siblings> {
         self.unsynced.insert(key.token());
+        self.merge(key, siblings)
+    }
+
+    fn merge(&mut self, key: &Key, siblings: &Siblings) -> Option<Siblings> {
         let joined = self.storage.join_record(key, siblings);
         let joined = self.ok_or_queue_error(joined)?;
         if !self.trees.is_empty() {

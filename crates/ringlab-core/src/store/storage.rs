@@ -120,13 +120,18 @@ impl<C: StorageEngine> Storage<C> {
     ///
     /// Returns any error from [`StorageEngine::get`].
     pub fn try_get(&self, key: &Key) -> Result<Siblings, C::Error> {
-        Ok(match self.engine.get(key)? {
-            Some(record) => self.merge_preloaded(key, &record).into_owned(),
+        Ok(self.with_row(key, self.engine.get(key)?.as_deref()))
+    }
+
+    /// Merges the `written` record of `key` with its preloaded row.
+    fn with_row(&self, key: &Key, written: Option<&Siblings>) -> Siblings {
+        match written {
+            Some(record) => self.merge_preloaded(key, record).into_owned(),
             None => {
                 let row = self.preloaded.row(key);
                 row.map_or_else(Siblings::default, PreloadedRow::to_record)
             }
-        })
+        }
     }
 
     /// Merges `siblings` into the record of `key`. O(log keys).
@@ -246,6 +251,12 @@ impl<C: StorageEngine> Storage<C> {
 }
 
 impl<D: disk::Disk> Storage<Lsm<D>> {
+    /// Like [`try_get`](Self::try_get), but returns `None` instead of reading the disk.
+    pub(crate) fn get_cached(&self, key: &Key) -> Option<Siblings> {
+        let written = self.engine.get_cached(key)?;
+        Some(self.with_row(key, Some(&*written).filter(|it| !it.is_empty())))
+    }
+
     /// Takes over the records of an earlier run, if both engines are [in memory](Lsm::set_in_memory).
     pub(crate) fn take_records_of(&mut self, earlier: &mut Self) {
         self.engine.take_records_of(&mut earlier.engine);

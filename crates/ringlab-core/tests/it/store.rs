@@ -4,6 +4,7 @@ mod admin;
 mod batches;
 mod cluster;
 mod conditions;
+mod direct;
 mod expiry;
 mod last_copy;
 mod membership;

@@ -11,7 +11,7 @@ use super::Node;
 
 impl<D: Disk> Node<D> {
     pub(super) fn start_exchange(&mut self, out: &mut Outbox<'_>) {
-        let may_differ = !self.coordinator.replicas_agree;
+        let may_differ = !self.replicas_agree;
         let (anti_entropy, mut context) = self.repair_context();
         // Without a layout, this only sets the next timer.
         context.layout = context.layout.filter(|_| may_differ);

@@ -3,8 +3,6 @@
 
 use super::Node;
 use crate::store::model::pair::Key;
-#[cfg(feature = "serde")]
-use crate::store::model::version::Dot;
 use crate::store::model::version::Siblings;
 use crate::store::protocol::outbox::Outbox;
 use crate::store::storage::disk::MemoryDisk;
@@ -24,10 +22,10 @@ impl Node<MemoryDisk> {
         self.replica.storage_mut().take_records_of(earlier);
     }
 
-    /// Tells the node whether every replica has had every write. If so, there is nothing to repair: a read
-    /// asks only R of them, and writes have no Merkle trees to update.
+    /// Tells the node whether every replica has had every write. If so, it starts no periodic exchanges, and
+    /// so writes have no Merkle trees to update.
     pub(crate) fn set_replicas_agree(&mut self, agree: bool) {
-        self.coordinator.replicas_agree = agree;
+        self.replicas_agree = agree;
         if agree {
             self.replica.clear_merkle_trees();
         }
@@ -59,18 +57,5 @@ impl Node<MemoryDisk> {
     /// Makes later dots differ from those of any copy of this node that has other `entropy`.
     pub(crate) fn replace_actors(&mut self, entropy: u64) {
         self.replica.replace_actors(entropy);
-    }
-}
-
-#[cfg(feature = "serde")]
-impl Node<MemoryDisk> {
-    /// Assigns the dot of a new version of `record`, which this node must then load.
-    pub(crate) fn next_dot(&mut self, record: &Siblings) -> Dot {
-        self.replica.next_dot(record)
-    }
-
-    /// Merges a record while no request is in flight.
-    pub(crate) fn load_record(&mut self, key: &Key, record: &Siblings) {
-        self.replica.load_record(key, record);
     }
 }

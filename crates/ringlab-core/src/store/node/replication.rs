@@ -93,9 +93,7 @@ impl<D: Disk> Node<D> {
                 key,
                 intended,
             } => {
-                if self.is_responsible(&key, intended, stage)
-                    && self.has_complete_data(&key, intended, stage)
-                {
+                if self.may_serve_read(&key, intended, stage) {
                     self.replica.read(from, request, &key, intended, out);
                 } else {
                     out.send(from, Message::Declined { request });
@@ -164,6 +162,10 @@ impl<D: Disk> Node<D> {
         }
     }
 
+    pub(super) fn may_serve_read(&self, key: &Key, intended: Option<NodeId>, stage: Stage) -> bool {
+        self.is_responsible(key, intended, stage) && self.has_complete_data(key, intended, stage)
+    }
+
     fn may_rest_on_lost_ack(
         &mut self,
         from: NodeId,
@@ -185,7 +187,7 @@ impl<D: Disk> Node<D> {
 
     /// Makes the next dot's counter a timestamp under last-writer-wins, which ranks concurrent
     /// versions by their counters. Otherwise the busier node's write would win, however old.
-    fn timestamp_next_dot(&mut self, merge: Merge, now: Instant) {
+    pub(super) fn timestamp_next_dot(&mut self, merge: Merge, now: Instant) {
         if merge == Merge::LastWriterWins
             && let Some(time) = self.unix_time(now)
         {

@@ -1,4 +1,4 @@
-//! What a `Cluster` does to a replica directly: it loads records, and drops expired values and tombstones.
+//! What a `Cluster` does to a replica directly: it stores records, and drops expired values and tombstones.
 
 use std::ops::ControlFlow;
 
@@ -6,10 +6,9 @@ use super::Replica;
 use crate::ring::TokenRange;
 use crate::ring::hash::Token;
 use crate::store::model::pair::Key;
-#[cfg(feature = "serde")]
-use crate::store::model::version::Dot;
 use crate::store::model::version::Siblings;
 use crate::store::protocol::outbox::Outbox;
+use crate::store::protocol::{NewVersion, RequestId};
 use crate::store::storage::LsmError;
 use crate::store::storage::disk::Disk;
 
@@ -60,23 +59,20 @@ impl<D: Disk> Replica<D> {
         // This also syncs the journal, so that a restart cannot bring back a delivered hint.
         self.commit()
     }
-}
 
-#[cfg(feature = "serde")]
-impl<D: Disk> Replica<D> {
-    /// Assigns the dot of a new version of `record`.
-    pub(crate) fn next_dot(&mut self, record: &Siblings) -> Dot {
-        self.counter = self.counter.max(record.counter_of(self.actor)) + 1;
-        Dot {
-            actor: self.actor,
-            counter: self.counter,
-        }
+    /// Returns `record` with `write` as a new version of this node's actor, unless it is refused.
+    pub(crate) fn add_own_version(
+        &mut self,
+        mut record: Siblings,
+        write: &NewVersion,
+    ) -> Option<Siblings> {
+        let added = self.add_version(RequestId::default(), &mut record, self.actor, write);
+        added.is_ok().then_some(record)
     }
 
-    /// Merges a record while no request is in flight.
-    pub(crate) fn load_record(&mut self, key: &Key, record: &Siblings) {
-        self.join(key, record);
-        // An engine in memory has nothing to sync, so reads need not wait.
-        self.unsynced.remove(&key.token());
+    /// Merges a record into an engine in memory, which has nothing to sync.
+    pub(crate) fn store_synced(&mut self, key: &Key, record: &Siblings) {
+        debug_assert!(self.storage.engine().is_in_memory());
+        self.merge(key, record);
     }
 }

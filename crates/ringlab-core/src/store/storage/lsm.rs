@@ -323,10 +323,33 @@ impl<D: Disk> Lsm<D> {
         self.log_format.id.is_some()
     }
 
+    /// Returns the record of `key`, which is empty if there is none. Returns `None` if that would take a
+    /// block that is not in the cache, or if the record is damaged.
+    pub(super) fn get_cached(&self, key: &Key) -> Option<Cow<'_, Siblings>> {
+        if let Some(record) = self.find_unflushed(key) {
+            return Some(Cow::Borrowed(record));
+        }
+        // Any error ends the search, and none leaves this function.
+        let cached = |table: &Table, index| self.cache.borrow_mut().get(table, index);
+        let found = self.find_in_tables(key, |table, index| {
+            cached(table, index).ok_or(LsmError::Stopped)
+        });
+        Some(Cow::Owned(match found.ok()? {
+            Some((_, found)) if !found.bytes().is_empty() => {
+                decode(key.token(), found.bytes()).ok()?
+            }
+            _ => Siblings::default(),
+        }))
+    }
+
+    /// Returns the entry of `key` in the memtables, which may be a deletion marker.
+    fn find_unflushed(&self, key: &Key) -> Option<&Siblings> {
+        let record = self.memtable.get(key);
+        record.or_else(|| self.frozen.as_ref()?.get(key))
+    }
+
     fn find(&self, key: &Key) -> Result<Option<Cow<'_, Siblings>>, LsmError> {
-        let memory = self.memtable.get(key);
-        let memory = memory.or_else(|| self.frozen.as_ref()?.get(key));
-        if let Some(record) = memory {
+        if let Some(record) = self.find_unflushed(key) {
             return Ok((!record.is_empty()).then_some(Cow::Borrowed(record)));
         }
         let flushed = self.find_flushed(key)?;
@@ -338,7 +361,11 @@ impl<D: Disk> Lsm<D> {
         if let Some(result) = self.lookups.borrow().get(key) {
             return Ok(result.clone());
         }
-        let result = match self.find_in_tables(key)? {
+        let block = |table: &Table, index| {
+            let mut cache = self.cache.borrow_mut();
+            cache.block(&self.disk, table, index, self.settings.cache_bytes)
+        };
+        let result = match self.find_in_tables(key, block)? {
             Some((table, found)) if !found.bytes().is_empty() => Some(Flushed {
                 table,
                 bytes: found.bytes().len() as u64,
@@ -354,14 +381,15 @@ impl<D: Disk> Lsm<D> {
     }
 
     /// Returns the newest flushed entry of `key`, with the number of its table.
-    fn find_in_tables(&self, key: &Key) -> Result<Option<(u64, BlockValue)>, LsmError> {
+    fn find_in_tables(
+        &self,
+        key: &Key,
+        block: impl Fn(&Table, usize) -> Result<Arc<[u8]>, LsmError>,
+    ) -> Result<Option<(u64, BlockValue)>, LsmError> {
         for table in self.tables.iter().rev() {
-            let block = |index| {
-                let bytes_max = self.settings.cache_bytes;
-                let mut cache = self.cache.borrow_mut();
-                cache.block(&self.disk, table, index, bytes_max)
-            };
-            if let Some(found) = table.find(key.token(), key.bytes(), block)? {
+            if let Some(found) =
+                table.find(key.token(), key.bytes(), |index| block(table, index))?
+            {
                 return Ok(Some((table.number(), found)));
             }
         }

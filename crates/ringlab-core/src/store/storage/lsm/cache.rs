@@ -25,6 +25,13 @@ struct CachedBlock {
 }
 
 impl Cache {
+    /// Returns a block of `table` if it is cached.
+    pub(super) fn get(&mut self, table: &Table, index: usize) -> Option<Arc<[u8]>> {
+        let cached = self.tables.get_mut(&table.number())?[index].as_mut()?;
+        cached.referenced = true;
+        Some(cached.block.clone())
+    }
+
     /// Returns a block of `table`, reading and caching it on a miss.
     pub(super) fn block(
         &mut self,
@@ -33,10 +40,8 @@ impl Cache {
         index: usize,
         bytes_max: u64,
     ) -> Result<Arc<[u8]>, LsmError> {
-        let cached = self.tables.get_mut(&table.number());
-        if let Some(Some(cached)) = cached.map(|blocks| &mut blocks[index]) {
-            cached.referenced = true;
-            return Ok(cached.block.clone());
+        if let Some(block) = self.get(table, index) {
+            return Ok(block);
         }
         let block = table.read_block(disk, index)?;
         self.insert(table, index, block.clone());

@@ -1,0 +1,163 @@
+//! The direct path: while a key's replicas are in one process and agree, the coordinator calls them
+//! instead of sending messages.
+//!
+//! It has no rules of its own. It uses the functions of the path with messages, and takes only the requests
+//! for which that path would succeed at once. For any other, it returns `None` and has changed nothing, and
+//! the driver sends the request as usual. `cluster/tests/direct.rs` checks that the two paths give the
+//! same answers, and leave the same records.
+//!
+//! Gets can take this path on any disk. Writes can only in memory, where they need no sync.
+
+use crate::ring::{NodeId, PreferenceList};
+use crate::store::model::pair::Key;
+use crate::store::model::version::Siblings;
+use crate::store::protocol::{Answer, Command, NewVersion, Outcome, Request, RequestKind};
+
+use super::config::RequestConfig;
+use super::doubt::{self, Agreement};
+use super::get::visible;
+use super::{ClusterView, check_not_overtaken, new_version, replicas, too_large};
+
+/// The replicas that a direct write changes.
+pub(crate) trait LocalReplicas {
+    /// Has `issuer` assign a dot to `write`, and returns `record` with that version. Stores nothing.
+    /// Returns `None` if the issuer refuses the write.
+    fn add_version(
+        &mut self,
+        issuer: NodeId,
+        record: Siblings,
+        write: &NewVersion,
+    ) -> Option<Siblings>;
+
+    /// Merges `record` into what `replica` stores.
+    fn store(&mut self, replica: NodeId, key: &Key, record: &Siblings);
+}
+
+/// A request whose replicas all have the same record.
+pub(crate) struct Agreed<'a> {
+    request: &'a Request,
+    config: RequestConfig,
+    /// The coordinator is the first.
+    replicas: PreferenceList,
+    /// The R of a get, or the W of a write.
+    needed: usize,
+    record: Siblings,
+}
+
+/// A write that has passed the coordinator's checks.
+pub(crate) struct DirectWrite<'a> {
+    agreed: Agreed<'a>,
+    version: NewVersion,
+}
+
+impl<'a> Agreed<'a> {
+    /// Looks at every replica of the request's key. `look` returns a replica's record only if that replica
+    /// could answer at once: see `Node::record_at_once`.
+    pub(crate) fn find(
+        coordinator: NodeId,
+        request: &'a Request,
+        view: ClusterView<'_>,
+        mut look: impl FnMut(NodeId) -> Option<Siblings>,
+    ) -> Option<Self> {
+        debug_assert!(
+            view.layout.change().is_none(),
+            "a change has two sets of replicas"
+        );
+        let config = RequestConfig::resolve(request, view).ok()?;
+        let placement = view.layout.placement();
+        let replicas = replicas(placement, request.command.key(), &config);
+        // A hedged read picks its replicas by their latencies, and the rounds that write back exist only
+        // because something has failed.
+        let is_usual = config.hedge_percentile == 0 && !config.round.writes_back();
+        if !is_usual || replicas.first() != Some(&coordinator) {
+            return None;
+        }
+        // R replicas would be enough for the answer. Looking at all keeps read repair, because any
+        // difference then goes to the path with messages.
+        let record = look(coordinator)?;
+        for &other in &replicas[1..] {
+            look(other).filter(|other| *other == record)?;
+        }
+        let count = replicas.len() as u32;
+        let needed = config.quorum_size(request.command.kind(), placement.sizes, count);
+        Some(Self {
+            request,
+            config,
+            replicas,
+            needed: needed.min(count) as usize,
+            record,
+        })
+    }
+
+    /// Answers a get.
+    pub(crate) fn read(self) -> Option<Outcome> {
+        debug_assert_eq!(self.request.command.kind(), RequestKind::Get);
+        // With messages, R replies come first, and any doubt about them takes a further step. So the
+        // agreement of the other replicas is not claimed here.
+        if doubt::find(&self.record, &self.config, Agreement::default).is_some() {
+            return None;
+        }
+        let record = visible(self.record, &self.config);
+        Some(Outcome::Values(answer(
+            record,
+            &self.replicas[..self.needed],
+        )))
+    }
+
+    /// Checks a put or a delete, and builds its version.
+    pub(crate) fn write(self, view: ClusterView<'_>) -> Option<DirectWrite<'a>> {
+        let (request, config, record) = (self.request, &self.config, &self.record);
+        let (mut context, value) = match &request.command {
+            Command::Put { context, value, .. } => (context.clone(), Some(value.clone())),
+            Command::Delete { context, .. } => (context.clone(), None),
+            Command::Get { .. } => return None,
+        };
+        // A renewal has checks of its own, on its coordinator and on its issuer.
+        if request.is_renewal || context.renews_value() {
+            return None;
+        }
+        // The coordinator may first want a tokenless version copied.
+        let keeps_token = config.fencing.is_some_and(|fencing| fencing.keeps_token);
+        if keeps_token && record.tokenless_dots().next().is_some() {
+            return None;
+        }
+        check_not_overtaken(request, record).ok()?;
+        let condition = request.condition.as_ref();
+        let is_met = condition.is_none_or(|it| it.is_met_by(&visible(record.clone(), config)));
+        if !is_met || too_large(&request.command, view.settings).is_some() {
+            return None;
+        }
+        if request.is_replacing {
+            context.join(&record.context());
+        }
+        Some(DirectWrite {
+            version: new_version(context, value, config, view.settings),
+            agreed: self,
+        })
+    }
+}
+
+impl DirectWrite<'_> {
+    /// Stores the write on every replica.
+    pub(crate) fn store(self, nodes: &mut impl LocalReplicas) -> Option<Outcome> {
+        let Self { agreed, version } = self;
+        let mut record = nodes.add_version(agreed.replicas[0], agreed.record, &version)?;
+        for &replica in agreed.replicas.iter() {
+            nodes.store(replica, agreed.request.command.key(), &record);
+        }
+        record.expire(agreed.config.unix_millis);
+        Some(Outcome::Stored(answer(
+            record,
+            &agreed.replicas[..agreed.needed],
+        )))
+    }
+}
+
+/// On a network without delays, a quorum consists of the first replicas.
+fn answer(siblings: Siblings, quorum: &[NodeId]) -> Answer {
+    Answer {
+        siblings,
+        replicas: quorum.to_vec(),
+        fallbacks: Vec::new(),
+    }
+}

@@ -1,0 +1,98 @@
+//! A node's side of the coordinator's [direct path](crate::store::coordinator::direct).
+
+use crate::ring::NodeId;
+use crate::store::coordinator::ClusterView;
+use crate::store::coordinator::direct::{Agreed, DirectWrite};
+use crate::store::model::health::Health;
+use crate::store::model::pair::Key;
+use crate::store::model::version::Siblings;
+use crate::store::protocol::layout::Stage;
+use crate::store::protocol::{NewVersion, Outcome, Request};
+use crate::store::recovery::Write;
+use crate::store::storage::disk::{Disk, MemoryDisk};
+use crate::time::Instant;
+
+use super::Node;
+
+#[doc(hidden)]
+impl<D: Disk> Node<D> {
+    /// Returns this replica's record of `key`, if a coordinator at `stage` may answer with it at once.
+    ///
+    /// That is never so during a membership change, while any data is damaged or being refilled, while the
+    /// record is not synced, or if finding it would take a read from the disk.
+    #[must_use]
+    pub fn record_at_once(&self, key: &Key, stage: Stage) -> Option<Siblings> {
+        let is_settled = self.membership.stable_layout()?.stage() == stage;
+        let is_intact =
+            !self.replica.damage().needs_resync() && self.replica.read_failure().is_none();
+        let may_answer = is_settled && is_intact && self.may_serve_read(key, None, stage);
+        may_answer.then(|| self.replica.synced_record(key))?
+    }
+
+    /// Answers a get without messages, or returns `None` if the driver must send it as usual. `peer` is
+    /// [`Self::record_at_once`] of another node, or `None` if that is busy or down.
+    #[must_use]
+    pub fn read_directly(
+        &self,
+        now: Instant,
+        request: &Request,
+        mut peer: impl FnMut(NodeId, Stage) -> Option<Siblings>,
+    ) -> Option<Outcome> {
+        let view = self.settled_view(now)?;
+        let (key, stage) = (request.command.key(), view.layout.stage());
+        let look = |id| match id == self.id {
+            true => self.record_at_once(key, stage),
+            false => peer(id, stage),
+        };
+        Agreed::find(self.id, request, view, look)?.read()
+    }
+
+    fn settled_view(&self, now: Instant) -> Option<ClusterView<'_>> {
+        Some(ClusterView {
+            layout: self.membership.stable_layout()?,
+            settings: self.config.settings(),
+            may_have_missed_commit: false,
+            unix_millis: self.expiry_clock(now),
+            // A replica that can be looked at is up, whatever the failure detector believes.
+            health: &|_| Health::Up,
+        })
+    }
+}
+
+impl Node<MemoryDisk> {
+    /// Prepares a write without messages, or returns `None` if the driver must send it as usual. `node`
+    /// returns a running node, which may be this one.
+    pub(crate) fn write_directly<'a, 'n>(
+        &self,
+        now: Instant,
+        request: &'a mut Request,
+        node: impl Fn(NodeId) -> Option<&'n Self>,
+    ) -> Option<DirectWrite<'a>> {
+        self.set_deadline(request, now).ok()?;
+        let (request, view) = (&*request, self.settled_view(now)?);
+        let (key, stage) = (request.command.key(), view.layout.stage());
+        let may_write = |node: &&Self| {
+            let write = Write::Copy(stage);
+            node.recovery
+                .may_write(write, &node.membership, &node.replica)
+        };
+        let look = |id| node(id).filter(may_write)?.record_at_once(key, stage);
+        Agreed::find(self.id, request, view, look)?.write(view)
+    }
+
+    /// Returns `record` with `write` as a new version, unless this replica refuses that.
+    pub(crate) fn add_version(
+        &mut self,
+        now: Instant,
+        record: Siblings,
+        write: &NewVersion,
+    ) -> Option<Siblings> {
+        self.timestamp_next_dot(write.merge, now);
+        self.replica.add_own_version(record, write)
+    }
+
+    /// Merges a record while no request is in flight. In memory, it is durable at once.
+    pub(crate) fn store_record(&mut self, key: &Key, record: &Siblings) {
+        self.replica.store_synced(key, record);
+    }
+}
