@@ -6,6 +6,7 @@ mod gc;
 mod lineage;
 mod changes;
 mod keys;
+mod plain;
 mod requests;
 #[cfg(feature = "serde")]
 mod backup;
@@ -33,6 +34,8 @@ use self::gc::Collector;
 use self::lineage::Lineage;
 pub use self::membership::Moved;
 pub use self::moves::KeyMove;
+#[doc(hidden)]
+pub use self::plain::Record;
 pub use self::requests::Route;
 use crate::ring::NodeId;
 use crate::ring::hash_ring::HashRing;

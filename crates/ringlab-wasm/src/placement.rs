@@ -143,7 +143,7 @@ impl Placement {
     #[must_use]
     #[wasm_bindgen(js_name = primaryAt)]
     pub fn primary_at(&self, len: usize) -> i32 {
-        scratch::with_key(len, |key| self.primary_of(key))
+        scratch::with_bytes(len, |key| self.primary_of(key))
     }
 
     /// Returns the owner of `key`, or -1 if there is none.
@@ -173,7 +173,7 @@ impl Placement {
     #[must_use]
     #[wasm_bindgen(js_name = firstAt)]
     pub fn first_at(&self, len: usize, n: usize) -> Vec<u32> {
-        scratch::with_key(len, |key| self.first_of(key, n))
+        scratch::with_bytes(len, |key| self.first_of(key, n))
     }
 
     /// Returns the first `n` nodes for `key`.

@@ -51,10 +51,10 @@ pub(crate) fn token(len: usize) -> Token {
     SCRATCH.with_borrow(|scratch| hash::token(&scratch.0[..len]))
 }
 
-/// Calls `f` with the `len`-byte key in the buffer.
-#[cfg(feature = "placement")]
+/// Calls `f` with the first `len` bytes of the buffer.
+#[cfg(any(feature = "placement", feature = "store"))]
 #[inline]
-pub(crate) fn with_key<R>(len: usize, f: impl FnOnce(&[u8]) -> R) -> R {
+pub(crate) fn with_bytes<R>(len: usize, f: impl FnOnce(&[u8]) -> R) -> R {
     SCRATCH.with_borrow(|scratch| f(&scratch.0[..len]))
 }
 

@@ -5,6 +5,7 @@
 //! listings go to a [`Reply`] piece by piece.
 
 mod headroom;
+mod plain;
 mod reply;
 mod versions;
 

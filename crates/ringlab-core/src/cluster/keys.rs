@@ -13,6 +13,7 @@ use crate::store::api::{
     self, ApiError, ApiResult, Content, Deployment, IndexRequest, IndexSlice, Listing, Operation,
     OrderedPlan, Presentation, Quorum, Reply, Scan, ScanPlan, Slice, Update, Write, suggest_quorum,
 };
+use crate::store::model::envelope;
 use crate::store::model::settings::Merge;
 use crate::store::model::version::Siblings;
 use crate::store::protocol::{Command, Request};
@@ -226,8 +227,13 @@ impl Cluster {
             Operation::Read(key, quorum) => self.fetch(key, *quorum).map(Reply::from),
             Operation::Write(write) => self.store(write).map(Reply::from),
         };
+        reply.map_err(|error| self.advise(error, &operation))
+    }
+
+    /// Adds the options with which a failed `operation` would find its quorum.
+    pub(super) fn advise(&self, error: ApiError, operation: &Operation) -> ApiError {
         let is_running = |id| self.driver.nodes().contains_key(&id);
-        reply.map_err(|error| suggest_quorum(error, &operation, &self.placement, is_running))
+        suggest_quorum(error, operation, &self.placement, is_running)
     }
 
     /// Even without other writers this can take several rounds, because the check of the condition
@@ -261,7 +267,9 @@ impl Cluster {
         let key = request.command().key().clone();
         let mut bytes = key.bytes().len();
         match request.command() {
-            Command::Put { value, .. } => bytes += value.bytes().len(),
+            Command::Put { value, .. } => {
+                bytes += envelope::decode(value.bytes()).map_or(0, |(_, bytes)| bytes.len());
+            }
             Command::Delete { context, .. } => self.check_delete(&key, context)?,
             Command::Get { .. } => {}
         }

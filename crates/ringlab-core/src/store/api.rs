@@ -49,10 +49,12 @@ mod watch;
 
 pub use self::client::Client;
 pub use self::deployment::Deployment;
+pub(crate) use self::deployment::leaves_siblings;
 pub use self::error::{ApiError, ApiResult, Code};
 pub use self::increment::{Counted, Increment};
 pub use self::listing::{Bounds, Content, Entry, Listing, ListingArguments, Order, Page, Scan};
 pub use self::object::Object;
+pub(crate) use self::object::is_printable;
 pub use self::operation::{
     Arguments, KEY_BYTES_MAX, Operation, Quorum, TTL_SECONDS, Write, check_key,
 };

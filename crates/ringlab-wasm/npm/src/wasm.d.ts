@@ -12,6 +12,9 @@ declare module '#wasm' {
   export interface Change { free(): void }
   export interface Keyspace { free(): void }
 
+  export function scratchAddress(): number;
+  export function scratchBytes(): number;
+
   export class KeyFile {
     constructor(options: object);
     push(chunk: Uint8Array): void;
@@ -110,6 +113,8 @@ declare module '#wasm' {
     touch(key: Uint8Array, ttl: number, r: Maybe<number>, w: Maybe<number>): Maybe<number>;
     export(prefix: Uint8Array, r: Maybe<number>): string;
     import(backup: Uint8Array, missingOnly: boolean): { keys: number; expired: number; kept: number };
+    readPlain(key: number): number;
+    writePlain(key: number, contentType: number, value: number): number;
     copy(unixMillis: Maybe<number>): Store;
     free(): void;
     reseed(seed: number): void;

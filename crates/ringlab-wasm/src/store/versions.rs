@@ -11,9 +11,12 @@
 
 use std::cell::RefCell;
 
+use ringlab_core::cluster::Record;
 use ringlab_core::kv::{Value, Versions, Written};
 
 use super::reply::unix_millis;
+
+const HEADER_BYTES: usize = 16;
 
 thread_local! {
     static BUFFER: RefCell<Vec<u8>> = const { RefCell::new(Vec::new()) };
@@ -31,25 +34,53 @@ pub(super) fn written(written: &Written) -> usize {
     encode(&[], context, written.etag.as_deref().unwrap_or_default())
 }
 
-fn encode(values: &[Value], context: &str, etag: &str) -> usize {
-    let word = |number: usize| (number as u32).to_le_bytes();
-    let types: usize = values.iter().map(|value| value.content_type.len()).sum();
-    let text = context.len() + etag.len() + types;
-    let header = [values.len(), text, context.len(), etag.len()];
+/// Like [`found`], for a record with at most one value. The result of a write has no `value`, and no
+/// `record` if siblings remain.
+pub(super) fn plain(record: Option<&Record>, value: Option<(&str, &[u8], Option<u64>)>) -> usize {
     BUFFER.with_borrow_mut(|out| {
-        out.clear();
-        out.extend_from_slice(header.map(word).as_flattened());
+        out.resize(HEADER_BYTES, 0);
+        record.inspect(|record| record.append_context(out));
+        let context = out.len() - HEADER_BYTES;
+        record.inspect(|record| record.append_etag(out));
+        let etag = out.len() - HEADER_BYTES - context;
+        value.inspect(|(content_type, ..)| out.extend_from_slice(content_type.as_bytes()));
+        set_header(out, value.iter().len(), context, etag);
+        if let Some((content_type, bytes, deadline)) = value {
+            append_value(out, content_type, bytes, deadline.unwrap_or(0) as f64);
+        }
+        out.as_ptr() as usize
+    })
+}
+
+fn encode(values: &[Value], context: &str, etag: &str) -> usize {
+    BUFFER.with_borrow_mut(|out| {
+        out.resize(HEADER_BYTES, 0);
         out.extend_from_slice(context.as_bytes());
         out.extend_from_slice(etag.as_bytes());
         for value in values {
             out.extend_from_slice(value.content_type.as_bytes());
         }
+        set_header(out, values.len(), context.len(), etag.len());
         for value in values {
-            let lengths = [value.content_type.len(), value.bytes.len()];
-            out.extend_from_slice(&value.expires_at.map_or(0.0, unix_millis).to_le_bytes());
-            out.extend_from_slice(lengths.map(word).as_flattened());
-            out.extend_from_slice(&value.bytes);
+            let deadline = value.expires_at.map_or(0.0, unix_millis);
+            append_value(out, &value.content_type, &value.bytes, deadline);
         }
         out.as_ptr() as usize
     })
+}
+
+/// Fills in the header of a result that ends with its text.
+fn set_header(out: &mut [u8], values: usize, context: usize, etag: usize) {
+    let header = [values, out.len() - HEADER_BYTES, context, etag];
+    out[..HEADER_BYTES].copy_from_slice(header.map(word).as_flattened());
+}
+
+fn append_value(out: &mut Vec<u8>, content_type: &str, bytes: &[u8], deadline: f64) {
+    out.extend_from_slice(&deadline.to_le_bytes());
+    out.extend_from_slice([content_type.len(), bytes.len()].map(word).as_flattened());
+    out.extend_from_slice(bytes);
+}
+
+const fn word(number: usize) -> [u8; 4] {
+    (number as u32).to_le_bytes()
 }

@@ -4,7 +4,7 @@ use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 
 use super::{ApiError, ApiResult, Code, Object, Operation, Quorum, Versions, Write, Written};
-use crate::ring::hash::token;
+use crate::ring::hash::{Token, token};
 use crate::store::model::envelope;
 use crate::store::model::pair::{Key, Value};
 use crate::store::model::quorum::QuorumConfig;
@@ -132,7 +132,7 @@ impl Deployment {
         let expires_at = expiring.filter(is_own).filter_map(Value::expires_at).max();
         // A value that brought its deadline may have expired while it was written.
         let expires_at = expires_at.or(write.object.as_ref().and_then(|object| object.expires_at));
-        if record.values().count() > usize::from(write.object.is_some()) {
+        if leaves_siblings(record, write.object.is_some()) {
             return Written {
                 expires_at,
                 ..Written::default()
@@ -151,12 +151,20 @@ impl Deployment {
     }
 
     pub(super) fn encode_context(self, key: &[u8], record: &Siblings) -> String {
-        URL_SAFE_NO_PAD.encode(record.context().encode(self.context_scope(key)))
+        URL_SAFE_NO_PAD.encode(record.context().encode(self.context_scope(token(key))))
+    }
+
+    /// Like [`Self::encode_context`], but appends the text to `out`.
+    pub(crate) fn append_context(self, key: Token, record: &Siblings, out: &mut Vec<u8>) {
+        let (bytes, start) = (record.context().encode(self.context_scope(key)), out.len());
+        out.resize(start + (4 * bytes.len()).div_ceil(3), 0);
+        let encoded = URL_SAFE_NO_PAD.encode_slice(bytes, &mut out[start..]);
+        encoded.expect("the text has room");
     }
 
     fn decode_context(self, key: &[u8], text: &str) -> ApiResult<VersionVector> {
         let bytes = URL_SAFE_NO_PAD.decode(text).unwrap_or_default();
-        VersionVector::decode(&bytes, self.context_scope(key)).map_err(|error| {
+        VersionVector::decode(&bytes, self.context_scope(token(key))).map_err(|error| {
             let problem = match error {
                 ContextError::Corrupt => "is corrupt",
                 ContextError::OtherCluster { .. } => "belongs to another key or cluster",
@@ -167,9 +175,14 @@ impl Deployment {
 
     /// Ties a context to its key. All keys share a node's counter, so another key's context could
     /// replace versions that the client never saw.
-    fn context_scope(self, key: &[u8]) -> ClusterId {
-        ClusterId(self.cluster.0 ^ token(key).0)
+    const fn context_scope(self, key: Token) -> ClusterId {
+        ClusterId(self.cluster.0 ^ key.0)
     }
+}
+
+/// Returns whether the `record` that a put or a delete has left has values besides that write's own.
+pub(crate) fn leaves_siblings(record: &Siblings, is_put: bool) -> bool {
+    record.values().count() > usize::from(is_put)
 }
 
 /// Returns the value whose context covers those of all other values, if there is exactly one.

@@ -107,17 +107,13 @@ impl Object {
     /// Returns the content type that a reader is given.
     #[must_use]
     pub fn content_type_or_default(&self) -> &str {
-        match self.content_type.as_str() {
-            "" => envelope::DEFAULT_TYPE,
-            given => given,
-        }
+        envelope::or_default(&self.content_type)
     }
 
     /// Returns whether the content type can be sent in a header.
     #[must_use]
     pub fn has_printable_type(&self) -> bool {
-        let mut bytes = self.content_type.bytes();
-        bytes.all(|byte| matches!(byte, b'\t' | b' '..=b'~'))
+        is_printable(&self.content_type)
     }
 
     /// Returns roughly the size of `objects` as JSON, with their values in base64.
@@ -153,4 +149,8 @@ impl Object {
         }
         distinct
     }
+}
+
+pub(crate) fn is_printable(text: &str) -> bool {
+    text.bytes().all(|byte| matches!(byte, b'\t' | b' '..=b'~'))
 }

@@ -71,12 +71,17 @@ impl Siblings {
     }
 }
 
+impl ETag {
+    /// Returns the tag as text. Every response has one, and padding a number is several times as slow.
+    pub(crate) fn digits(self) -> [u8; HEX_DIGITS] {
+        let digit = |index: usize| (self.0 >> (4 * (HEX_DIGITS - 1 - index))) as usize % 16;
+        std::array::from_fn(|index| b"0123456789abcdef"[digit(index)])
+    }
+}
+
 impl fmt::Display for ETag {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        // Every response has a tag, and padding a number is several times as slow as this.
-        let digit = |index: usize| (self.0 >> (4 * (HEX_DIGITS - 1 - index))) as usize % 16;
-        let text: [u8; HEX_DIGITS] = std::array::from_fn(|index| b"0123456789abcdef"[digit(index)]);
-        f.write_str(str::from_utf8(&text).or(Err(fmt::Error))?)
+        f.write_str(str::from_utf8(&self.digits()).or(Err(fmt::Error))?)
     }
 }
 

@@ -36,6 +36,15 @@ pub fn encode<'a>(content_type: &str, bytes: &'a [u8]) -> Option<Cow<'a, [u8]>> 
     })
 }
 
+/// Returns the content type that a reader is given for a stored one.
+pub(crate) const fn or_default(content_type: &str) -> &str {
+    if content_type.is_empty() {
+        DEFAULT_TYPE
+    } else {
+        content_type
+    }
+}
+
 /// Marks a stored form as a renewal, as release 0.3.0 did. See [`Siblings::expire`](super::version::Siblings::expire).
 #[must_use]
 pub fn to_renewal(stored: &[u8]) -> Vec<u8> {

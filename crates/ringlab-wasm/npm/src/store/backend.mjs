@@ -5,6 +5,7 @@ import { Store as RawStore } from '#wasm';
 import { PAGE_SIZE } from '../client/listing.mjs';
 import { ready } from '../instance.mjs';
 import { storeArguments } from './arguments.mjs';
+import { executePlain } from './plain.mjs';
 import { ListReply, call, copyKey, decodeVersions } from './reply.mjs';
 import { Watches } from './watches.mjs';
 
@@ -103,11 +104,15 @@ export class Backend {
   execute(operation, { r, w }) {
     const cluster = this.cluster();
     const { op, key } = operation;
+    if (op !== 'get') {
+      // This comes first, so that the browser commits the write while the watches are reading.
+      this.saved?.writer.schedule();
+      // They do that in a later microtask. Even a write that fails may have changed the key.
+      this.watches.wakeKey(key);
+    }
+    const result = (r ?? w) === undefined && executePlain(cluster, operation);
+    if (result) return result;
     if (op === 'get') return decodeVersions(cluster.read(key, r));
-    // This comes first, so that the browser commits the write while the watches are reading.
-    this.saved?.writer.schedule();
-    // They do that in a later microtask. Even a write that fails may have changed the key.
-    this.watches.wakeKey(key);
     const { value, contentType, ttl, expiresAt, context, ifMatch, ifAbsent = false, by = 1 } = operation;
     if (op === 'increment') return cluster.increment(key, by, ttl, r, w);
     if (op === 'touch') return { expiresAt: cluster.touch(key, /** @type {number} */ (ttl), r, w) };
