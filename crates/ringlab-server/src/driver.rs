@@ -7,6 +7,7 @@
 mod event_log;
 mod file_check;
 mod handle;
+mod idle;
 mod mailbox;
 pub(crate) mod relay;
 mod report;
@@ -31,6 +32,7 @@ use ringlab_disk::directory::{Directory, StrandedFiles};
 
 use self::file_check::FileCheck;
 pub(crate) use self::handle::{AttachedNode, NodeHandle};
+use self::idle::IdleNode;
 use self::mailbox::Inbox;
 pub(crate) use self::mailbox::{Job, Mailbox, REQUEST_BACKLOG_MAX};
 pub(crate) use self::relay::ReplyTo;
@@ -106,13 +108,16 @@ impl Driver {
     }
 
     /// Runs until the node is stopped or its disk fails. Returns the files that a restart would miss.
-    fn run(mut self, inbox: &Inbox) -> Option<StrandedFiles> {
+    fn run(mut self: Box<Self>, inbox: &Inbox, idle: &IdleNode) -> Option<StrandedFiles> {
         let _span = tracing::error_span!("node", id = self.node.id().0).entered();
         self.read_wall_clock();
         self.handle(Input::Start);
         self.commit();
         while !self.is_stopping && !self.reporter.has_failed() {
-            self.take_jobs(inbox);
+            let timeout = self.time_to_wait();
+            let first;
+            (self, first) = idle.lend(self, || inbox.receive(timeout));
+            self.take_jobs(first, inbox);
             self.fire_timers();
             if self.file_check.is_due() || self.is_stopping {
                 self.check_files();
@@ -143,13 +148,15 @@ impl Driver {
         self.node.set_wall_clock(self.now(), unix_time);
     }
 
-    fn take_jobs(&mut self, inbox: &Inbox) {
-        let idle = match self.timers.next_deadline() {
+    fn time_to_wait(&mut self) -> Duration {
+        match self.timers.next_deadline() {
             _ if self.needs_sync && self.syncing_since.is_none() => Duration::ZERO,
             Some(deadline) => deadline.since(self.now()).min(IDLE_MAX),
             None => IDLE_MAX,
-        };
-        let first = inbox.receive(idle);
+        }
+    }
+
+    fn take_jobs(&mut self, first: Option<Job>, inbox: &Inbox) {
         self.read_wall_clock();
         let Some(first) = first else {
             return;

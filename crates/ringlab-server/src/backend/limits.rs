@@ -147,6 +147,11 @@ impl Limit {
         self.rule.try_take(self.free.clone(), units)
     }
 
+    /// Returns whether a unit is free, in which case nothing is waiting for one either.
+    pub(crate) fn has_room(&self) -> bool {
+        self.free.available_permits() > 0
+    }
+
     /// Waits a while for one unit. Requests get theirs in the order in which they asked.
     pub(crate) async fn wait(&self) -> ApiResult<Permit> {
         self.rule.wait(self.free.clone()).await

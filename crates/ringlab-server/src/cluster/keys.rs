@@ -91,6 +91,13 @@ impl Backend for Cluster {
 }
 
 impl Cluster {
+    /// Like [`Backend::read`], but returns `None` instead of waiting for anything or failing.
+    pub(crate) fn read_at_once(&self, key: &[u8], quorum: Quorum) -> Option<Versions> {
+        let request = self.deployment().read_request(key, quorum).ok()?;
+        let record = self.read_directly(&request)?;
+        self.deployment().versions(key, &record).ok()
+    }
+
     /// Fails unless a node of this process can coordinate requests.
     pub(crate) fn check_node_ready(&self) -> ApiResult<()> {
         let is_serving = (self.state().nodes.values()).any(|node| node.report().is_serving());

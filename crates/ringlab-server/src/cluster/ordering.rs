@@ -112,6 +112,11 @@ impl WriteOrder {
         }
     }
 
+    /// Returns the sequencer, unless another thread is using it.
+    pub(super) fn try_sequencer(&self) -> Option<MutexGuard<'_, Sequencer<Ticket>>> {
+        self.0.sequencer.try_lock().ok()
+    }
+
     fn sequencer(&self) -> MutexGuard<'_, Sequencer<Ticket>> {
         self.0
             .sequencer

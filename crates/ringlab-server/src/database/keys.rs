@@ -1,6 +1,9 @@
 //! A database's reads, writes, listings and counters.
 
+use std::cell::Cell;
+use std::future::poll_fn;
 use std::sync::Arc;
+use std::task::Poll;
 use std::time::{Duration, SystemTime};
 
 use ringlab_core::kv::{
@@ -13,6 +16,9 @@ use super::Database;
 use super::lifecycle::Open;
 use crate::api_error::ApiResult;
 use crate::store::Store;
+
+/// How many gets a thread makes before one lets its executor run something else.
+const GETS_PER_YIELD: u32 = 64;
 
 /// # Keys
 impl Database {
@@ -47,6 +53,13 @@ impl Database {
         options: ReadOptions,
     ) -> kv::Result<Versions> {
         let operation = options.into_operation(key.as_ref())?;
+        yield_now_and_then().await;
+        if let Operation::Read(key, quorum) = &operation
+            && let Store::Ringlab(cluster) = &self.state.enter()?.store
+            && let Some(versions) = cluster.read_at_once(key, *quorum)
+        {
+            return Ok(Reply::from(versions).into());
+        }
         Ok(self.execute(operation).await?.into())
     }
 
@@ -214,4 +227,22 @@ impl Database {
         };
         self.state.call(false, fill).await
     }
+}
+
+/// A get that is answered at once never has to wait. Without this, a loop that polls a key could keep the task
+/// that is to write it from ever running. It works on any executor.
+async fn yield_now_and_then() {
+    thread_local! {
+        static GETS: Cell<u32> = const { Cell::new(0) };
+    }
+    GETS.set((GETS.get() + 1) % GETS_PER_YIELD);
+    let mut must_yield = GETS.get() == 0;
+    let poll = poll_fn(|context| {
+        if !std::mem::take(&mut must_yield) {
+            return Poll::Ready(());
+        }
+        context.waker().wake_by_ref();
+        Poll::Pending
+    });
+    poll.await;
 }

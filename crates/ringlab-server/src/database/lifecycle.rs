@@ -1,6 +1,6 @@
 //! Runs a database's store on a thread of its own, from opening it until after the last call.
 //!
-//! Every call is a task of that thread's runtime. The caller's future only waits for the result, and
+//! Every call that has to wait is a task of that thread's runtime. The caller's future only waits for the result, and
 //! holds no turn, slot or timer. So nothing depends on who polls it, or on whether anyone does.
 
 use std::io;

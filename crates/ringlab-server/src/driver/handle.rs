@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 use ringlab_disk::directory::StrandedFiles;
 
 use super::reporter::Published;
-use super::{Driver, Job, Mailbox, Node, Report, Reporter, mailbox};
+use super::{Driver, IdleNode, Job, Mailbox, Node, Report, Reporter, mailbox};
 use crate::transport::Transport;
 use crate::watches::WriteLog;
 
@@ -16,6 +16,7 @@ use crate::watches::WriteLog;
 pub(crate) struct NodeHandle {
     mailbox: Mailbox,
     report: Published,
+    idle: IdleNode,
     write_log: WriteLog,
     thread: Option<JoinHandle<()>>,
     created: Instant,
@@ -45,6 +46,7 @@ impl AttachedNode {
             handle: NodeHandle {
                 mailbox,
                 report,
+                idle: IdleNode::default(),
                 write_log: driver.write_log.clone(),
                 thread: None,
                 created: Instant::now(),
@@ -72,9 +74,9 @@ impl AttachedNode {
         disk.sync_in_background(move || drop(mailbox.send(Job::Synced)))?;
         disk.compact_in_background()?;
         let thread = thread::Builder::new().name(format!("node-{}", driver.node.id().0));
-        let stranded = handle.stranded.clone();
+        let (stranded, idle) = (handle.stranded.clone(), handle.idle.clone());
         handle.thread = Some(thread.spawn(move || {
-            *lock(&stranded) = driver.run(&inbox).map(|files| {
+            *lock(&stranded) = Box::new(driver).run(&inbox, &idle).map(|files| {
                 let since = Instant::now();
                 Arc::new(Stranded { files, since })
             });
@@ -89,6 +91,7 @@ impl NodeHandle {
         Self {
             mailbox: mailbox::channel().0,
             report: Published::new(Report::new(Some(reason))),
+            idle: IdleNode::default(),
             write_log: WriteLog::new(),
             thread: None,
             created: Instant::now(),
@@ -98,6 +101,10 @@ impl NodeHandle {
 
     pub(crate) fn mailbox(&self) -> &Mailbox {
         &self.mailbox
+    }
+
+    pub(crate) fn idle(&self) -> &IdleNode {
+        &self.idle
     }
 
     pub(crate) fn write_log(&self) -> &WriteLog {

@@ -2,6 +2,7 @@
 
 mod abandonment;
 mod differential;
+mod direct_gets;
 
 use std::time::Duration;
 

@@ -1,4 +1,5 @@
-//! Checks that W nodes have stored (D1) and confirmed (D3) a write by the time it is acknowledged.
+//! Checks that W nodes have stored (D1) and confirmed (D3) a write by the time it is acknowledged, and
+//! that a get without messages returns only what its replicas have synced (D7).
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -53,6 +54,19 @@ impl Invariant for Acknowledged {
                 let needed = needed.min(intent.low_w.unwrap_or(needed));
                 // A duplicated request keeps the quorum of its first arrival.
                 self.needed.entry((*node, *request)).or_insert(needed);
+            }
+            Observed::ReadDirectly(key, answer) => {
+                let returned = context.oracle.read(key, &answer.siblings);
+                for &node in &answer.replicas {
+                    if self
+                        .unsynced(node, key, context)
+                        .any(|write| returned.contains(write))
+                    {
+                        let message =
+                            format!("{key:?}: a get returned a write that {node:?} has not synced");
+                        violations.report(Check::AcknowledgedIsStored, context.now(), message);
+                    }
+                }
             }
             Observed::Replied(_, _, Outcome::Refused(Refusal::RepeatedId)) => {}
             Observed::Replied(coordinator, id, outcome) => {
@@ -112,6 +126,26 @@ fn write_quorum(layout: &Layout, confirms_expiry: bool) -> u32 {
 }
 
 impl Acknowledged {
+    /// Returns the writes of `key` that `node` has appended, and that a crash could still take from it.
+    fn unsynced(
+        &self,
+        node: NodeId,
+        key: &Key,
+        context: &CheckContext<'_>,
+    ) -> impl Iterator<Item = usize> {
+        let mut appended = Writes::default();
+        for ((owner, _), record) in &self.appended {
+            if let Record::Cell(written, siblings) = record
+                && (*owner, written) == (node, key)
+            {
+                appended.extend(&context.oracle.read(key, siblings));
+            }
+        }
+        let stored = self.stored.get(key).and_then(|nodes| nodes.get(&node));
+        let unsynced = Vec::from_iter(appended.without(stored.unwrap_or(&Writes::default())));
+        unsynced.into_iter()
+    }
+
     fn store(&mut self, node: NodeId, record: &Record, context: &CheckContext<'_>) {
         match record {
             Record::Cell(key, siblings) => self.add(node, key, siblings, context),

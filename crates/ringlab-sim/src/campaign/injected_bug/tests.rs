@@ -34,7 +34,7 @@ const DOCUMENT: &str = include_str!("../INVARIANTS.md");
 const INVARIANTS: [(char, u32); 11] = [
     ('A', 7),
     ('C', 10),
-    ('D', 6),
+    ('D', 7),
     ('H', 5),
     ('K', 8),
     ('L', 3),

@@ -79,6 +79,7 @@ pub(super) fn observation(now: Instant, observation: &Observed) -> Option<String
                 truncate(&format!("{record:?}"))
             )
         }
+        Observed::ReadDirectly(key, _) => format!("a get of {key:?} calls its replicas directly"),
         Observed::Replied(..) => return None,
     };
     Some(line(now, &text))

@@ -4,10 +4,13 @@ use std::time::Duration;
 
 use ringlab_core::ring::NodeId;
 use ringlab_core::store::client::{Client, ClientEffect, ClientRequest, DEFAULT_TIMEOUT};
-use ringlab_core::store::protocol::{Command, Options, message};
+use ringlab_core::store::model::pair::Key;
+use ringlab_core::store::model::version::Siblings;
+use ringlab_core::store::protocol::layout::Stage;
+use ringlab_core::store::protocol::{Command, Event, Options, RequestKind, message};
 use ringlab_core::store::{Input, Outcome, Request, RequestId};
 
-use super::{Cluster, CompletedRequest, Observed, ScheduledEvent, Tapped};
+use super::{Cluster, CompletedRequest, Node, Observed, ScheduledEvent, Tapped};
 use crate::world::network::Endpoint;
 
 /// The client timeout as a multiple of the coordinator's deadline, to allow for the round trip.
@@ -63,6 +66,40 @@ impl Cluster {
     pub(crate) fn send_alone(&mut self, coordinator: NodeId, id: RequestId, request: Request) {
         self.direct.insert(id);
         self.transmit_alone(coordinator, id, request);
+    }
+
+    /// Lets `coordinator` answer a get by the direct path, as the server does between two turns of its nodes.
+    /// Returns whether it did. `look` returns the record of another replica.
+    pub(crate) fn read_directly(
+        &mut self,
+        coordinator: NodeId,
+        id: RequestId,
+        request: &Request,
+        look: fn(&Node, &Key, Stage) -> Option<Siblings>,
+    ) -> bool {
+        let key = request.command().key();
+        let idle = |id| {
+            self.node(id)
+                .filter(|_| self.is_up(id) && !self.is_paused(id))
+        };
+        let peer = |id, stage| look(idle(id)?, key, stage);
+        let now = self.local_time(coordinator);
+        let outcome = idle(coordinator).and_then(|node| node.read_directly(now, request, peer));
+        let Some(Outcome::Values(answer)) = outcome else {
+            return false;
+        };
+        let began = Event::RequestBegan {
+            request: id,
+            kind: RequestKind::Get,
+            token: key.token(),
+        };
+        self.direct.insert(id);
+        self.record(|| Observed::Requested(coordinator, id, request.clone()));
+        self.record(|| Observed::Event(coordinator, began));
+        self.record(|| Observed::ReadDirectly(key.clone(), answer.clone()));
+        // The reply takes time, because other requests can end before the client has concluded this one.
+        self.send_reply(coordinator, id, Outcome::Values(answer));
+        true
     }
 
     pub(super) fn send_reply(&mut self, node: NodeId, id: RequestId, outcome: Outcome) {

@@ -4,8 +4,9 @@
 use std::time::Duration;
 
 use ringlab_core::ring::NodeId;
+use ringlab_core::store::model::pair::Key;
 use ringlab_core::store::protocol::layout::MembershipChange;
-use ringlab_core::store::protocol::{AppendId, Record};
+use ringlab_core::store::protocol::{Answer, AppendId, Record};
 use ringlab_core::store::{Event, Outcome, PeerMessage, Request, RequestId};
 use ringlab_core::time::Instant;
 
@@ -28,6 +29,8 @@ pub(crate) enum Observed {
     Requested(NodeId, RequestId, Request),
     /// A coordinator sent a reply, which the client has not received yet.
     Replied(NodeId, RequestId, Outcome),
+    /// A coordinator answered a get of this key by calling its replicas. Its reply follows.
+    ReadDirectly(Key, Answer),
     /// A reply reached its client.
     Received(RequestId, Outcome),
     /// The first node sent a message to the second.

@@ -100,7 +100,7 @@ impl Observed {
             Self::Replied(node, id, outcome) => Observation::Replied(node, id, outcome.into()),
             Self::Received(id, outcome) => Observation::Told(id, outcome.into()),
             Self::Sent(from, to, message) => Observation::Sent(from, to, message.into_v1()?),
-            Self::LayoutReceived(..) => return None,
+            Self::LayoutReceived(..) | Self::ReadDirectly(..) => return None,
             Self::Appended(node, id, record) => Observation::Appended(node, id, record),
             Self::Stored(node, id) => Observation::Stored(node, id),
             Self::ChangeRequested(change) => Observation::Wished(change),

@@ -69,6 +69,7 @@ fn coverage(run: &Run<'_>) -> Vec<(&'static str, bool)> {
     };
     vec![
         ("get", succeeded(|call| call == Call::Get)),
+        ("direct get", run.api.direct_reads() > 0),
         ("put", succeeded(|call| matches!(call, Call::Put { .. }))),
         ("delete", succeeded(|call| matches!(call, Call::Delete(_)))),
         (
@@ -581,6 +582,14 @@ fn catches_a_watch_that_reports_tombstones() {
 fn catches_writes_of_one_key_with_different_coordinators() {
     assert_caught("left siblings", |hooks| {
         hooks.route = |_, id| NodeId(id.number as u32 % 3)
+    });
+}
+
+#[test]
+#[ignore = "slow"]
+fn catches_a_direct_get_that_does_not_check_for_unsynced_data() {
+    assert_caught("has not synced", |hooks| {
+        hooks.look = |node, key, _| node.cell(key)
     });
 }
 

@@ -2,7 +2,12 @@
 
 use ringlab_core::ring::NodeId;
 use ringlab_core::store::api::{ApiResult, Versions, Write, Written};
+use ringlab_core::store::model::pair::Key;
+use ringlab_core::store::model::version::Siblings;
+use ringlab_core::store::protocol::layout::Stage;
 use ringlab_core::store::{Request, RequestId};
+
+use crate::world::cluster::Node;
 
 /// By default, no hook changes anything.
 #[derive(Clone, Copy)]
@@ -19,6 +24,8 @@ pub(crate) struct Hooks {
     pub(crate) on_watch: fn(Request) -> Request,
     /// Alters the coordinator of the round with this ID.
     pub(crate) route: fn(NodeId, RequestId) -> NodeId,
+    /// Returns the record of a replica other than the coordinator, for a get without messages.
+    pub(crate) look: fn(&Node, &Key, Stage) -> Option<Siblings>,
     /// Whether watches hear of writes.
     pub(crate) reports_writes: bool,
     /// Whether writes get fencing tokens, and reads confirm an expiry.
@@ -39,6 +46,7 @@ impl Default for Hooks {
             on_get: |request| request,
             on_watch: |request| request,
             route: |coordinator, _| coordinator,
+            look: Node::record_at_once,
             reports_writes: true,
             has_fencing: true,
             hides_low_w: false,

@@ -57,6 +57,8 @@ pub(super) struct Requests {
     running: BTreeMap<RequestId, Running>,
     results: VecDeque<(usize, ApiResult<Siblings>)>,
     sent: u64,
+    /// The number of gets that were answered without messages.
+    pub(super) direct_reads: u64,
     /// The requests that have timed out, until the oracle has been told.
     timed_out: Vec<RequestId>,
 }
@@ -117,7 +119,13 @@ impl Requests {
             if job.is_renewal {
                 oracle.record_renewal(id, &job.read);
             }
-            cluster.send_alone(coordinator, id, request);
+            // The server's nodes are sometimes too busy for the direct path, so both must be tested.
+            let tries_direct = !job.client.needs_turn() && self.sent.is_multiple_of(2);
+            if tries_direct && cluster.read_directly(coordinator, id, &request, hooks.look) {
+                self.direct_reads += 1;
+            } else {
+                cluster.send_alone(coordinator, id, request);
+            }
             let running = Running {
                 call,
                 coordinator,

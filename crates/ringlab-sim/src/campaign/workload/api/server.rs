@@ -46,6 +46,11 @@ impl Server {
         &self.history
     }
 
+    #[cfg(all(test, not(target_arch = "wasm32")))]
+    pub(crate) const fn direct_reads(&self) -> u64 {
+        self.requests.direct_reads
+    }
+
     pub(crate) fn restart(&mut self, restart: Restart, cluster: &Cluster) {
         self.requests.restart(restart, &self.hooks, cluster);
     }
