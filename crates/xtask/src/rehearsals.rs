@@ -10,8 +10,9 @@ use crate::tally::Tally;
 use crate::{apt, files, native, services};
 
 /// The releases that have a server.
-const RELEASES: [&str; 8] = [
+const RELEASES: [&str; 9] = [
     "b63fe00", "83ff498e", "f2e16b7a", "fe354259", "7486511d", "ab9cd80a", "9dd9b28b", "3d13d019",
+    "e6ad1bea",
 ];
 const RELEASES_FOLDER: &str = "target/releases";
 
