@@ -6,13 +6,15 @@ use std::error::Error;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use futures_util::future::try_join_all;
+use futures_util::future::{join_all, try_join_all};
 use redb::{ReadableDatabase, TableDefinition};
 use ringlab_server::{Config, Database};
 
 type Result<T> = std::result::Result<T, Box<dyn Error + Send + Sync>>;
 
 const KEYS: u64 = 100_000;
+/// The keys that are read after the stores have been opened again.
+const HOT_KEYS: u64 = 10_000;
 const VALUE: &[u8] = &[b'v'; 100];
 const TABLE: TableDefinition<&str, &[u8]> = TableDefinition::new("keys");
 const CALLERS: [u64; 2] = [1, 64];
@@ -23,6 +25,16 @@ const ROUND_TIME: Duration = Duration::from_millis(500);
 enum Operation {
     Put,
     Get,
+    /// Alternates between a get and a put.
+    Mixed,
+    HotGet,
+}
+
+impl Operation {
+    /// Returns whether a caller's call with this index is a put.
+    const fn is_put(self, call: u32) -> bool {
+        matches!(self, Self::Put) || matches!(self, Self::Mixed) && call % 2 == 1
+    }
 }
 
 enum Store {
@@ -31,29 +43,49 @@ enum Store {
 }
 
 impl Store {
-    async fn ringlab(directory: &Path, nodes: u32) -> Result<Self> {
-        let mut config = Config::default();
-        (config.data, config.nodes) = (directory.join(format!("ringlab-{nodes}")), Some(nodes));
-        let database = Database::with_config(config).await?;
-        for first in (0..KEYS).step_by(50) {
-            try_join_all((first..first + 50).map(|number| database.put(key(number), VALUE)))
-                .await?;
-        }
-        Ok(Self::Ringlab(database))
+    /// Opens a `Database` of three nodes, one of one node, and redb.
+    async fn open_all(directory: &Path) -> Result<[Self; 3]> {
+        let ringlab = |nodes| {
+            let mut config = Config::default();
+            (config.data, config.nodes) = (directory.join(format!("ringlab-{nodes}")), Some(nodes));
+            Database::with_config(config)
+        };
+        Ok([
+            Self::Ringlab(ringlab(3).await?),
+            Self::Ringlab(ringlab(1).await?),
+            Self::Redb(redb::Database::create(directory.join("redb"))?),
+        ])
     }
 
-    fn redb(directory: &Path) -> Result<Self> {
-        let database = redb::Database::create(directory.join("redb"))?;
-        insert(&database, 0..KEYS)?;
-        Ok(Self::Redb(database))
+    async fn fill(&self) -> Result<()> {
+        match self {
+            Self::Ringlab(database) => {
+                for first in (0..KEYS).step_by(50) {
+                    let put = |number| database.put(key(number), VALUE);
+                    try_join_all((first..first + 50).map(put)).await?;
+                }
+                Ok(())
+            }
+            Self::Redb(database) => insert(database, 0..KEYS),
+        }
+    }
+
+    async fn close(self) {
+        if let Self::Ringlab(database) = self {
+            database.close().await;
+        }
     }
 
     /// Returns the operations per second of `callers` that each wait for their last one: futures for
     /// Ringlab, and threads for redb.
     async fn rate(&self, operation: Operation, callers: u64) -> Result<f64> {
+        let keys = match operation {
+            Operation::HotGet => HOT_KEYS,
+            _ => KEYS,
+        };
         let start = Instant::now();
         let numbers = |caller: u64| {
-            let numbers = (caller * KEYS / callers..).map(|number| number * 7_919 % KEYS);
+            let numbers = (caller * keys / callers..).map(move |number| number * 7_919 % keys);
             numbers.take_while(move |_| start.elapsed() < ROUND_TIME)
         };
         let counts = match self {
@@ -86,9 +118,9 @@ async fn call_ringlab(
 ) -> Result<u32> {
     let mut count = 0;
     for key in numbers.map(key) {
-        match operation {
-            Operation::Put => drop(database.put(key, VALUE).await?),
-            Operation::Get => assert_eq!(database.get(key).await?.as_deref(), Some(VALUE)),
+        match operation.is_put(count) {
+            true => drop(database.put(key, VALUE).await?),
+            false => assert_eq!(database.get(key).await?.as_deref(), Some(VALUE)),
         }
         count += 1;
     }
@@ -102,9 +134,9 @@ fn call_redb(
 ) -> Result<u32> {
     let mut count = 0;
     for number in numbers {
-        match operation {
-            Operation::Put => insert(database, [number])?,
-            Operation::Get => {
+        match operation.is_put(count) {
+            true => insert(database, [number])?,
+            false => {
                 let table = database.begin_read()?.open_table(TABLE)?;
                 let found = table.get(key(number).as_str())?;
                 assert_eq!(found.as_ref().map(|value| value.value()), Some(VALUE));
@@ -126,36 +158,38 @@ fn insert(database: &redb::Database, numbers: impl IntoIterator<Item = u64>) -> 
     Ok(transaction.commit()?)
 }
 
+/// Prints the median rate of each store, from rounds in which they take turns.
+async fn measure(stores: &[Store; 3], operation: Operation, callers: u64) -> Result<()> {
+    let mut rates = [[0.0; ROUNDS]; 3];
+    for round in 0..ROUNDS {
+        for (store, rates) in stores.iter().zip(&mut rates) {
+            rates[round] = store.rate(operation, callers).await?;
+        }
+    }
+    let [three, one, redb] = rates.map(|mut rates| {
+        rates.sort_by(f64::total_cmp);
+        rates[ROUNDS / 2]
+    });
+    println!("| {operation:?} | {callers} | {three:.0} | {one:.0} | {redb:.0} |");
+    Ok(())
+}
+
 #[tokio::main(flavor = "current_thread")]
 async fn main() -> Result<()> {
     // The system's temporary directory may be in memory, where a sync costs nothing.
     let directory = tempfile::tempdir_in("target")?;
-    let stores = [
-        Store::ringlab(directory.path(), 3).await?,
-        Store::ringlab(directory.path(), 1).await?,
-        Store::redb(directory.path())?,
-    ];
+    let stores = Store::open_all(directory.path()).await?;
+    try_join_all(stores.iter().map(Store::fill)).await?;
     println!("| Per second | Callers | `Database`, 3 nodes | 1 node | redb |");
     println!("|---|--:|--:|--:|--:|");
-    for operation in [Operation::Put, Operation::Get] {
+    for operation in [Operation::Put, Operation::Get, Operation::Mixed] {
         for callers in CALLERS {
-            let mut rates = [[0.0; ROUNDS]; 3];
-            for round in 0..ROUNDS {
-                for (store, rates) in stores.iter().zip(&mut rates) {
-                    rates[round] = store.rate(operation, callers).await?;
-                }
-            }
-            let [three, one, redb] = rates.map(|mut rates| {
-                rates.sort_by(f64::total_cmp);
-                rates[ROUNDS / 2]
-            });
-            println!("| {operation:?} | {callers} | {three:.0} | {one:.0} | {redb:.0} |");
+            measure(&stores, operation, callers).await?;
         }
     }
-    for store in &stores {
-        if let Store::Ringlab(database) = store {
-            database.close().await;
-        }
-    }
+    join_all(stores.map(Store::close)).await;
+    let stores = Store::open_all(directory.path()).await?;
+    measure(&stores, Operation::HotGet, 1).await?;
+    join_all(stores.map(Store::close)).await;
     Ok(())
 }

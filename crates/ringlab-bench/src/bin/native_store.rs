@@ -1,6 +1,6 @@
 //! The native side of the npm package's `bench/store.mjs`, which runs it once in each round.
 //!
-//! It puts and then gets as many keys as its argument says, and prints the seconds of each as JSON.
+//! It puts, gets and overwrites as many keys as its argument says, and prints the seconds of each as JSON.
 //! It is a program of its own because `ringlab-bench` links an allocator that counts, and is slower.
 
 use std::error::Error;
@@ -28,6 +28,12 @@ fn main() -> Result<(), Box<dyn Error>> {
     }
     let get = start.elapsed().as_secs_f64();
 
-    println!(r#"{{"put": {put}, "get": {get}}}"#);
+    let start = Instant::now();
+    for key in &keys {
+        cluster.put(key, VALUE)?;
+    }
+    let overwrite = start.elapsed().as_secs_f64();
+
+    println!(r#"{{"put": {put}, "get": {get}, "overwrite": {overwrite}}}"#);
     Ok(())
 }

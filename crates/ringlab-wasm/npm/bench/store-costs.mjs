@@ -50,6 +50,20 @@ function writingSessions(Store, strictness) {
   return write;
 }
 
+/** @type {Record<string, (store: InstanceType<StoreClass>) => void>} */
+const CHANGES = {
+  'Making 1,000 clones of': (store) => Array.from({ length: 1000 }, () => store.clone().free()),
+  'Adding a node to a clone of': (store) => inClone(store, (clone) => clone.add('added', { limit: 0 })),
+  'Restarting a node of a clone of': (store) => inClone(store, (clone) => clone.restart('node-1')),
+};
+
+/** @type {(store: InstanceType<StoreClass>, change: (clone: InstanceType<StoreClass>) => void) => void} */
+function inClone(store, change) {
+  const clone = store.clone();
+  change(clone);
+  clone.free();
+}
+
 /**
  * @param {string} name
  * @param {(() => void)[]} tasks One or two, which take turns.
@@ -74,14 +88,20 @@ function compare(name, tasks) {
  * @param {StoreClass} [Baseline] That of an earlier build.
  */
 export function costs(Store, Baseline) {
-  const source = filled(Store, 100_000);
-  const backup = source.export();
-  source.free();
+  const classes = Baseline ? [Store, Baseline] : [Store];
+  const stores = classes.map((it) => filled(it, 100_000));
+  const backup = stores[0].export();
   console.log('\n| Work | ms | The other case, ms | Ratio |\n|---|--:|--:|--:|');
   return [
     compare(
       'Importing 100,000 keys, against the baseline',
-      (Baseline ? [Store, Baseline] : [Store]).map((it) => importing(it, backup)),
+      classes.map((it) => importing(it, backup)),
+    ),
+    ...Object.entries(CHANGES).map(([name, change]) =>
+      compare(
+        `${name} 100,000 keys, against the baseline`,
+        stores.map((store) => () => change(store)),
+      ),
     ),
     compare(
       'Listing 5 of 16,000 keys in 500 clones, against 5 of 1,000; target 2',
