@@ -1,7 +1,7 @@
 //! Tells the nodes when all replicas agree, so that they can stop comparing their data.
 //!
-//! A request never relies on this: the direct path looks at every replica of its key. But periodic
-//! anti-entropy keeps Merkle trees, and updating those would slow every write down for good after one crash.
+//! The direct path then reads one replica instead of all, and writes have no Merkle trees to update. Without
+//! this check, one crash would slow every request down for good.
 
 use std::ops::ControlFlow;
 

@@ -41,8 +41,8 @@ use crate::store::replica::handoff::Hints;
 use crate::store::replica::journal::{Entry, Journal};
 use crate::store::storage::disk::Disk;
 use crate::store::storage::{
-    Batch, Lsm, LsmError, RangeSet, SLICE_BYTES, Storage, StorageEngine, TombstoneScan, Tombstones,
-    Work,
+    Batch, Joined, Lsm, LsmError, RangeSet, SLICE_BYTES, Storage, StorageEngine, TombstoneScan,
+    Tombstones, Work,
 };
 use crate::time::Instant;
 
@@ -718,6 +718,11 @@ impl<D: Disk> Replica<D> {
     fn merge(&mut self, key: &Key, siblings: &Siblings) -> Option<Siblings> {
         let joined = self.storage.join_record(key, siblings);
         let joined = self.ok_or_queue_error(joined)?;
+        Some(self.track_merge(key, joined))
+    }
+
+    /// Brings the Merkle trees up to date with a merge, and returns the new record.
+    fn track_merge(&mut self, key: &Key, joined: Joined) -> Siblings {
         if !self.trees.is_empty() {
             let digest = |record: &Siblings| {
                 merkle::record_digest(key, &self.storage.merge_preloaded(key, record))
@@ -726,7 +731,7 @@ impl<D: Disk> Replica<D> {
             self.trees
                 .update(key.token(), before, digest(&joined.after));
         }
-        Some(joined.after)
+        joined.after
     }
 
     /// Replaces a record's digest in the Merkle trees, or drops the trees if a digest is unknown.

@@ -152,6 +152,16 @@ impl<C: StorageEngine> Storage<C> {
         siblings: &Siblings,
     ) -> Result<Joined, C::Error> {
         let before = self.engine.get(key)?.map(Cow::into_owned);
+        self.join_known_record(key, before, siblings)
+    }
+
+    /// Like [`join_record`](Self::join_record), for a caller that has just read the record `before`.
+    pub(crate) fn join_known_record(
+        &mut self,
+        key: &Key,
+        before: Option<Siblings>,
+        siblings: &Siblings,
+    ) -> Result<Joined, C::Error> {
         let row = self.preloaded.row(key);
         let load_before = load_of(key, row, before.as_ref());
         let mut joined = before.as_ref().unwrap_or(siblings).clone();

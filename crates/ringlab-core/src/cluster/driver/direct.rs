@@ -70,11 +70,11 @@ impl LocalReplicas for Driver<MemoryDisk> {
         self.node_mut(issuer).add_version(now, record, write)
     }
 
-    fn store(&mut self, replica: NodeId, key: &Key, record: &Siblings) {
+    fn store(&mut self, replica: NodeId, key: &Key, before: &Siblings, record: &Siblings) {
         #[cfg(test)]
         if self.tampering == Some(Tampering::SkipsReplica(replica)) {
             return;
         }
-        self.node_mut(replica).store_record(key, record);
+        self.node_mut(replica).store_over(key, before, record);
     }
 }

@@ -87,11 +87,18 @@ impl Client {
     ) -> Option<NodeId> {
         // A replica saves a hop. It also gives all writes of a key one coordinator that stores each at
         // once, so racing puts replace each other instead of becoming siblings.
-        let replicas = placement.replicas(self.key().token());
-        let candidates = replicas.iter().copied().chain(nodes);
-        let candidates = candidates.filter(|id| !self.departed.contains(id));
-        let first = |wanted| candidates.clone().find(|&id| fitness(id) == wanted);
-        self.coordinator = first(Fitness::Fit).or_else(|| first(Fitness::Impaired))?;
+        let token = self.key().token();
+        let is = |wanted, id| !self.departed.contains(&id) && fitness(id) == wanted;
+        let first = |wanted| {
+            let replicas = placement.replicas(token);
+            let mut candidates = replicas.iter().copied().chain(nodes.clone());
+            candidates.find(|&id| is(wanted, id))
+        };
+        // The primary is the first replica, and much quicker to look up than the others.
+        let primary = placement.ring.primary(token);
+        self.coordinator = (primary.filter(|&id| is(Fitness::Fit, id)))
+            .or_else(|| first(Fitness::Fit))
+            .or_else(|| first(Fitness::Impaired))?;
         Some(self.coordinator)
     }
 

@@ -29,8 +29,8 @@ pub(crate) trait LocalReplicas {
         write: &NewVersion,
     ) -> Option<Siblings>;
 
-    /// Merges `record` into what `replica` stores.
-    fn store(&mut self, replica: NodeId, key: &Key, record: &Siblings);
+    /// Merges `record` into what `replica` stores, which is `before`.
+    fn store(&mut self, replica: NodeId, key: &Key, before: &Siblings, record: &Siblings);
 }
 
 /// A request whose replicas all have the same record.
@@ -51,12 +51,16 @@ pub(crate) struct DirectWrite<'a> {
 }
 
 impl<'a> Agreed<'a> {
-    /// Looks at every replica of the request's key. `look` returns a replica's record only if that replica
+    /// Looks at the replicas of the request's key. `look` returns a replica's record only if that replica
     /// could answer at once: see `Node::record_at_once`.
+    ///
+    /// `have_every_write` says that all nodes are running, and that none has missed a write. Only a driver
+    /// that runs one request at a time can know that.
     pub(crate) fn find(
         coordinator: NodeId,
         request: &'a Request,
         view: ClusterView<'_>,
+        have_every_write: bool,
         mut look: impl FnMut(NodeId) -> Option<Siblings>,
     ) -> Option<Self> {
         debug_assert!(
@@ -72,11 +76,16 @@ impl<'a> Agreed<'a> {
         if !is_usual || replicas.first() != Some(&coordinator) {
             return None;
         }
-        // R replicas would be enough for the answer. Looking at all keeps read repair, because any
-        // difference then goes to the path with messages.
         let record = look(coordinator)?;
-        for &other in &replicas[1..] {
-            look(other).filter(|other| *other == record)?;
+        // Replicas that have had the same writes can still differ in the expired values that they have
+        // turned into tombstones.
+        let lasting = || record.values().filter(|it| it.expires_at().is_none());
+        if !have_every_write || lasting().count() < record.versions().len() {
+            // R replicas would be enough for the answer. Looking at all keeps read repair, because any
+            // difference then goes to the path with messages.
+            for &other in &replicas[1..] {
+                look(other).filter(|other| *other == record)?;
+            }
         }
         let count = replicas.len() as u32;
         let needed = config.quorum_size(request.command.kind(), placement.sizes, count);
@@ -141,9 +150,10 @@ impl DirectWrite<'_> {
     /// Stores the write on every replica.
     pub(crate) fn store(self, nodes: &mut impl LocalReplicas) -> Option<Outcome> {
         let Self { agreed, version } = self;
-        let mut record = nodes.add_version(agreed.replicas[0], agreed.record, &version)?;
+        let (key, before) = (agreed.request.command.key(), &agreed.record);
+        let mut record = nodes.add_version(agreed.replicas[0], before.clone(), &version)?;
         for &replica in agreed.replicas.iter() {
-            nodes.store(replica, agreed.request.command.key(), &record);
+            nodes.store(replica, key, before, &record);
         }
         record.expire(agreed.config.unix_millis);
         Some(Outcome::Stored(answer(

@@ -44,7 +44,7 @@ impl<D: Disk> Node<D> {
             true => self.record_at_once(key, stage),
             false => peer(id, stage),
         };
-        Agreed::find(self.id, request, view, look)?.read()
+        Agreed::find(self.id, request, view, self.replicas_agree, look)?.read()
     }
 
     fn settled_view(&self, now: Instant) -> Option<ClusterView<'_>> {
@@ -77,7 +77,7 @@ impl Node<MemoryDisk> {
                 .may_write(write, &node.membership, &node.replica)
         };
         let look = |id| node(id).filter(may_write)?.record_at_once(key, stage);
-        Agreed::find(self.id, request, view, look)?.write(view)
+        Agreed::find(self.id, request, view, self.replicas_agree, look)?.write(view)
     }
 
     /// Returns `record` with `write` as a new version, unless this replica refuses that.
@@ -94,5 +94,10 @@ impl Node<MemoryDisk> {
     /// Merges a record while no request is in flight. In memory, it is durable at once.
     pub(crate) fn store_record(&mut self, key: &Key, record: &Siblings) {
         self.replica.store_synced(key, record);
+    }
+
+    /// Like [`Self::store_record`], for a key whose record is known to be `before`.
+    pub(crate) fn store_over(&mut self, key: &Key, before: &Siblings, record: &Siblings) {
+        self.replica.store_over(key, before, record);
     }
 }

@@ -22,8 +22,8 @@ impl Node<MemoryDisk> {
         self.replica.storage_mut().take_records_of(earlier);
     }
 
-    /// Tells the node whether every replica has had every write. If so, it starts no periodic exchanges, and
-    /// so writes have no Merkle trees to update.
+    /// Tells the node whether every replica has had every write. If so, it starts no periodic exchanges,
+    /// and on the direct path it takes its own record for that of the other replicas.
     pub(crate) fn set_replicas_agree(&mut self, agree: bool) {
         self.replicas_agree = agree;
         if agree {

@@ -75,4 +75,12 @@ impl<D: Disk> Replica<D> {
         debug_assert!(self.storage.engine().is_in_memory());
         self.merge(key, record);
     }
+
+    /// Like [`Self::store_synced`], but saves looking up the key's record, which must be `before`.
+    pub(crate) fn store_over(&mut self, key: &Key, before: &Siblings, record: &Siblings) {
+        debug_assert_eq!(self.synced_record(key).as_ref(), Some(before));
+        let before = (!before.is_empty()).then(|| before.clone());
+        let joined = self.storage.join_known_record(key, before, record);
+        self.track_merge(key, joined.expect("a disk in memory cannot fail"));
+    }
 }
