@@ -141,7 +141,9 @@ export async function speed(Store, Baseline, native, rounds) {
     if (native) times.unshift(JSON.parse(execFileSync(native, [String(KEYS)], { encoding: 'utf8' })));
     if (number > 0) times.forEach((sample, index) => samples[index].push(sample));
   }
-  console.log('\n| Store | Puts per second | Gets | Overwrites | As multiples of the last row |\n|---|--:|--:|--:|--:|');
+  console.log(
+    '\n| Store | Puts per second | Gets | Overwrites | As multiples of the last row |\n|---|--:|--:|--:|--:|',
+  );
   const rates = samples.map((times) => ratesOf(times, KEYS));
   return names.map((name, index) => {
     const ratios = rates[index].map((rate, operation) => rate / rates[names.length - 1][operation]);

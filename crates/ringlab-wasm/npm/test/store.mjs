@@ -34,12 +34,20 @@ export function store(folder) {
   for (const program of programs)
     check(`store: ${program.name} has the answers of Rust`, () => replay(program, new Store({ nodes: NODES })));
   check('store: calls without options give the results of calls with the default quorums', () => {
-    const [plain, long] = [{}, { r: 2, w: 2 }].map((options) => {
+    const [text, plain, long] = [undefined, {}, { r: 2, w: 2 }].map((options) => {
       const db = create();
       const results = [];
       // The sizes lie on both sides of the buffer through which the short way passes its arguments.
-      const values = ['', 'é😀', { id: 1 }, ...[0, 4060, 4061, 4062, 4090].map((size) => new Uint8Array(size).fill(0xf5))];
-      for (const key of ['k', 'clé', new Uint8Array([0xff, 0]), 'k'.repeat(4096), 'k'.repeat(4097)]) {
+      const values = [
+        '',
+        'é😀',
+        'Ł',
+        `${'x'.repeat(99)}é`,
+        ...[100, 4070, 4071].map((size) => 'x'.repeat(size)),
+        { id: 1 },
+        ...[0, 4060, 4061, 4062, 4090].map((size) => new Uint8Array(size).fill(0xf5)),
+      ];
+      for (const key of ['k', 'clé', 'Ł', new Uint8Array([0xff, 0]), 'k'.repeat(4096), 'k'.repeat(4097)]) {
         const record = (result) => results.push(result, db.lastRoute);
         for (const value of values) [db.put(key, value, options), db.get(key, options)].forEach(record);
         record(db.put(key, 'a', { ...options, ttl: 60, contentType: 'a/b' }));
@@ -49,12 +57,15 @@ export function store(folder) {
         for (const value of ['c', 'd']) db.put(key, value, { context });
         record(db.siblings(key, options));
       }
+      for (const call of [() => db.get('', options), () => db.put('k', '\ud800'.repeat(99), options)])
+        fails(call, 'invalid_argument');
       db.crash('a', 'b');
       for (const call of [() => db.get('k', options), () => db.put('k', '1', options), () => db.delete('k', options)])
         assert.throws(call, (error) => results.push(error.code, error.message, error.mayBeStored) > 0);
       return results;
     });
     assert.deepEqual(plain, long);
+    assert.deepEqual(text, long);
   });
   values(create, fails);
   listings(create, filled, fails);

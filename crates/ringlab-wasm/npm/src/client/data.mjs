@@ -3,6 +3,7 @@
 import { ClientError, invalidArgument } from './errors.mjs';
 import { encodeBorrowed, encoder, shortAscii } from './text.mjs';
 
+export const TEXT_TYPE = 'text/plain; charset=utf-8';
 export const JSON_TYPE = 'application/json';
 const LONE_SURROGATE = /\p{Surrogate}/u;
 
@@ -41,8 +42,7 @@ export function toBytes(name, data, mayBorrow) {
  * @param {boolean} [mayBorrow] See `toBytes`.
  */
 export function encodeData(name, data, mayBorrow) {
-  if (typeof data === 'string')
-    return { value: toBytes(name, data, mayBorrow), contentType: 'text/plain; charset=utf-8' };
+  if (typeof data === 'string') return { value: toBytes(name, data, mayBorrow), contentType: TEXT_TYPE };
   if (isContainer(data)) return { value: toBytes(name, toJson(name, data), mayBorrow), contentType: JSON_TYPE };
   if (typeOf(data) === 'Uint8Array') return { value: toBytes(name, data), contentType: 'application/octet-stream' };
   throw new ClientError(

@@ -2,10 +2,11 @@
 
 import { Store as RawStore } from '#wasm';
 
+import { TEXT_TYPE } from '../client/data.mjs';
 import { PAGE_SIZE } from '../client/listing.mjs';
 import { ready } from '../instance.mjs';
 import { storeArguments } from './arguments.mjs';
-import { executePlain } from './plain.mjs';
+import { getPlain, writePlain } from './plain.mjs';
 import { ListReply, call, copyKey, decodeVersions } from './reply.mjs';
 import { Watches } from './watches.mjs';
 
@@ -104,18 +105,33 @@ export class Backend {
   execute(operation, { r, w }) {
     const cluster = this.cluster();
     const { op, key } = operation;
-    if (op !== 'get') {
-      // This comes first, so that the browser commits the write while the watches are reading.
-      this.saved?.writer.schedule();
-      // They do that in a later microtask. Even a write that fails may have changed the key.
-      this.watches.wakeKey(key);
-    }
-    const result = (r ?? w) === undefined && executePlain(cluster, operation);
-    if (result) return result;
-    if (op === 'get') return decodeVersions(cluster.read(key, r));
+    if (op === 'get') return (r === undefined && getPlain(cluster, key)) || decodeVersions(cluster.read(key, r));
+    // This comes first, so that the browser commits the write while the watches are reading.
+    this.saved?.writer.schedule();
+    // They do that in a later microtask. Even a write that fails may have changed the key.
+    this.watches.wakeKey(key);
     const { value, contentType, ttl, expiresAt, context, ifMatch, ifAbsent = false, by = 1 } = operation;
     if (op === 'increment') return cluster.increment(key, by, ttl, r, w);
     if (op === 'touch') return { expiresAt: cluster.touch(key, /** @type {number} */ (ttl), r, w) };
-    return decodeVersions(cluster.write(key, value, contentType, ttl, expiresAt, context, ifMatch, ifAbsent, r, w));
+    const hasOptions = ifAbsent || (ttl ?? expiresAt ?? context ?? ifMatch ?? r ?? w) !== undefined;
+    const isPlain = !hasOptions && (value ? contentType : !contentType);
+    return (
+      (isPlain && writePlain(cluster, key, contentType ?? '', value ?? '')) ||
+      decodeVersions(cluster.write(key, value, contentType, ttl, expiresAt, context, ifMatch, ifAbsent, r, w))
+    );
+  }
+
+  /**
+   * Like `execute` for a get, or with a `value` for a put, but without first converting the strings to bytes. Gives
+   * undefined, and does nothing, if that is needed after all.
+   * @param {string} key
+   * @param {string} [value]
+   */
+  executeText(key, value) {
+    const cluster = this.cluster();
+    if (value === undefined) return getPlain(cluster, key);
+    if (this.watches.needsKeys) return undefined;
+    this.saved?.writer.schedule();
+    return writePlain(cluster, key, TEXT_TYPE, value);
   }
 }

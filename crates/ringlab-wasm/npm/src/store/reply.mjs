@@ -102,7 +102,7 @@ export function isFailure(thrown) {
  * @param {string} action
  * @param {Uint8Array} [key]
  */
-function toError(thrown, action, key) {
+export function toError(thrown, action, key) {
   if (!isFailure(thrown)) return thrown;
   const failure = { ...thrown, status: undefined };
   return key

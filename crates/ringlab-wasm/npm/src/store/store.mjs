@@ -21,7 +21,7 @@ import { checkArguments } from '../options.mjs';
 import { HashRing } from '../index.mjs';
 import { LOCK, OPEN, exportQuery, importsMissingOnly, movesLimit, nodeName, nodeOf } from './arguments.mjs';
 import { Backend, createCluster } from './backend.mjs';
-import { ListReply, MovesReply, call, copyKey } from './reply.mjs';
+import { ListReply, MovesReply, call, copyKey, toError } from './reply.mjs';
 import { announceBusy } from './saved/lock.mjs';
 import { SavedStore } from './saved/saved.mjs';
 import { SavedTransport } from './saved/transport.mjs';
@@ -32,6 +32,8 @@ import { StoreTransport } from './transport.mjs';
 /** @import { Key, ListOptions } from '../client.js' */
 /** @import { Operation, Success } from '../client/transport.js' */
 /** @import * as api from '../store.js' */
+
+const NO_OPTIONS = Object.freeze({});
 
 /** What a new store is made of, whether it is empty, a clone or saved. */
 class Parts {
@@ -120,7 +122,9 @@ export class Store extends Handle {
   }
 
   /** @type {api.Store['get']} */
-  get(key, options = {}) {
+  get(key, options = NO_OPTIONS) {
+    const found = options === NO_OPTIONS && this.#executeText('get', key);
+    if (found) return this.#toEntry(key, found, options);
     checkOptions('get', options);
     return this.#toEntry(key, this.#execute('get', getOperation(key), options), options);
   }
@@ -132,7 +136,9 @@ export class Store extends Handle {
   }
 
   /** @type {api.Store['put']} */
-  put(key, value, options = {}) {
+  put(key, value, options = NO_OPTIONS) {
+    const written = options === NO_OPTIONS && typeof value === 'string' && this.#executeText('put', key, value);
+    if (written) return { context: written.context, etag: written.etag };
     checkOptions('put', options);
     const { context, etag } = this.#execute('put', putOperation(key, value, options, true), options);
     return { context, etag };
@@ -311,6 +317,21 @@ export class Store extends Handle {
    */
   #execute(action, operation, options) {
     return call(action, operation.key, () => this.#backend.execute(operation, options));
+  }
+
+  /**
+   * @param {string} action
+   * @param {Key} key
+   * @param {string} [value]
+   */
+  #executeText(action, key, value) {
+    // The usual way has the errors for invalid keys.
+    if (typeof key !== 'string' || key === '') return undefined;
+    try {
+      return this.#backend.executeText(key, value);
+    } catch (thrown) {
+      throw toError(thrown, action, keyBytes('key', key));
+    }
   }
 
   /**

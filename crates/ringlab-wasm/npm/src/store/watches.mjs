@@ -24,6 +24,11 @@ export class Watches {
   /** @type {Uint8Array[]} The keys of the latest writes, as a ring buffer. */
   #recent = [];
 
+  /** Whether a write must call `wakeKey`. */
+  get needsKeys() {
+    return this.#lists.size > 0 || this.#byKey.size > 0 || this.#epoch !== undefined;
+  }
+
   get revision() {
     return { epoch: (this.#epoch ??= crypto.getRandomValues(new Uint32Array(2)).join()), writes: this.#writes };
   }
