@@ -6,6 +6,7 @@
 mod endpoint;
 mod clock;
 mod topology;
+mod identity;
 mod connections;
 mod monitor;
 mod failure;
@@ -103,10 +104,11 @@ impl Gateway {
             }
         };
         let redial = async {
+            let (connections, seed) = (&self.monitor.connections, &self.monitor.endpoint().seed);
             loop {
                 sleep(REDIAL_INTERVAL).await;
                 if !self.topology().clustered
-                    && let Err(error) = self.monitor.follow_address().await
+                    && let Err(error) = connections.follow(seed).await
                 {
                     tracing::debug!(%error, "cannot open a new connection to Valkey");
                 }

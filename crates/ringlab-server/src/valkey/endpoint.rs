@@ -10,8 +10,8 @@ use redis::io::AsyncDNSResolver;
 use redis::io::tcp::TcpSettings;
 use redis::io::tcp::socket2::TcpKeepalive;
 use redis::{
-    AsyncConnectionConfig, Client, ClientTlsConfig, ConnectionAddr, ConnectionInfo,
-    IntoConnectionInfo, RedisFuture, RedisResult, TlsCertificates,
+    AsyncConnectionConfig, Client, ClientTlsConfig, ConnectionAddr, ConnectionInfo, InfoDict,
+    IntoConnectionInfo, RedisFuture, RedisResult, TlsCertificates, cmd,
 };
 
 use crate::{Error, Tls};
@@ -111,7 +111,17 @@ impl Endpoint {
         self.info.redis_settings().db()
     }
 
-    pub(super) async fn connect(&self, address: &Address) -> RedisResult<MultiplexedConnection> {
+    /// Opens a connection, and returns it with the server's reply to `INFO`.
+    pub(super) async fn connect(
+        &self,
+        address: &Address,
+    ) -> RedisResult<(MultiplexedConnection, InfoDict)> {
+        let mut connection = self.dial(address).await?;
+        let info = cmd("INFO").query_async(&mut connection).await?;
+        Ok((connection, info))
+    }
+
+    async fn dial(&self, address: &Address) -> RedisResult<MultiplexedConnection> {
         let config = AsyncConnectionConfig::new()
             .set_connection_timeout(Some(NODE_TIMEOUT))
             .set_response_timeout(Some(NODE_TIMEOUT));

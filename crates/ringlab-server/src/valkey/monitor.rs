@@ -76,21 +76,6 @@ impl Monitor {
         self.publish(Topology::new(known.description.clone(), nodes))
     }
 
-    /// Reconnects to a single server if its address now leads to another primary. Established
-    /// connections do not notice when a DNS name or a virtual IP moves.
-    pub(super) async fn follow_address(&self) -> RedisResult<()> {
-        let seed = &self.endpoint().seed;
-        let mut connection = self.endpoint().connect(seed).await?;
-        let mut found = Node::standalone(seed.clone());
-        found.update(&cmd("INFO").query_async(&mut connection).await?, 0);
-        let is_current = |node: &Node| node.run_id == found.run_id;
-        if found.is_up() && !self.topology().nodes.iter().any(is_current) {
-            tracing::info!(address = %seed, "the address leads to another primary; reconnecting");
-            self.connections.retain(|_| false);
-        }
-        Ok(())
-    }
-
     /// Returns the slots that `node` is sending away, each with the id of its target. Only the
     /// nodes involved know of a migration.
     pub(super) async fn migrations(&self, node: &Node) -> RedisResult<Vec<(u16, String)>> {
@@ -157,15 +142,12 @@ impl Monitor {
     }
 
     fn publish(&self, topology: Topology) -> Arc<Topology> {
+        let listed: BTreeSet<_> = topology.nodes.iter().map(|node| &node.address).collect();
+        self.connections.retain(|address| listed.contains(address));
         // A single server that has become a replica is dialled again, in case its address has moved.
-        let is_kept = |node: &&Node| topology.clustered || node.is_up();
-        let kept: BTreeSet<_> = topology
-            .nodes
-            .iter()
-            .filter(is_kept)
-            .map(|node| &node.address)
-            .collect();
-        self.connections.retain(|address| kept.contains(address));
+        if !topology.clustered && !topology.ready {
+            self.connections.discard(&self.endpoint().seed);
+        }
         let topology = Arc::new(topology);
         let previous = self.latest.send_replace(topology.clone());
         if previous.ready && !topology.ready {

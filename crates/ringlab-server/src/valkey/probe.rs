@@ -31,7 +31,7 @@ impl Gateway {
         let key = keys.find(|key| node.serves(slot_of(key.as_bytes())))?;
         let command = cmd("SET").arg(key).arg("").arg("XX").clone();
         // While Valkey pauses writes, this blocks its connection, so no request may share that.
-        let mut connection = self.monitor.endpoint().connect(&node.address).await.ok()?;
+        let (mut connection, _) = self.monitor.endpoint().connect(&node.address).await.ok()?;
         connection.set_response_timeout(REPLY_TIME_MAX);
         let error = command.exec_async(&mut connection).await.err()?;
         matches!(error.code(), Some("OOM" | "MISCONF" | "NOREPLICAS"))

@@ -186,6 +186,7 @@ impl<'a> Request<'a> {
         let timeout = (self.deadline - RETRY_PAUSE).saturating_duration_since(Instant::now());
         let replies = connection.send(commands, timeout).await?;
         self.has_unanswered_write = false;
+        connection.release();
         Ok(replies)
     }
 }

@@ -6,6 +6,7 @@ mod relay;
 mod network;
 mod resending;
 mod pauses;
+mod failovers;
 mod expiry;
 mod conditions;
 mod reads;
@@ -58,10 +59,15 @@ fn primary_and_replica() -> (Node, Node) {
 }
 
 fn with_replica(primary: Node) -> (Node, Node) {
+    let replica = replica_of(&primary);
+    (primary, replica)
+}
+
+fn replica_of(primary: &Node) -> Node {
     let replica = Node::start(&["--replicaof", "127.0.0.1", &primary.port.to_string()]);
     wait_until("the replica is in sync", || {
         primary.info("slave0").contains("state=online")
             && replica.info("master_link_status") == "up"
     });
-    (primary, replica)
+    replica
 }

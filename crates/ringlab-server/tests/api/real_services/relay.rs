@@ -24,6 +24,7 @@ pub(super) struct Relay {
     trap: Mutex<Option<(&'static str, Hold)>>,
     /// That command, and its connection to the server.
     held: Mutex<Option<(Vec<u8>, TcpStream)>>,
+    clients: Mutex<Vec<TcpStream>>,
 }
 
 /// What the gateway sees of a connection whose command is held back.
@@ -60,6 +61,14 @@ impl Relay {
         *self.trap.lock().unwrap() = Some((text, hold));
     }
 
+    /// Closes the open connections. The gateway notices at its next command on each.
+    pub(super) fn close_connections(&self) {
+        for client in self.clients.lock().unwrap().drain(..) {
+            // This fails if the gateway has closed it already.
+            client.shutdown(Shutdown::Both).ok();
+        }
+    }
+
     /// Sends the held command on to the server.
     pub(super) fn deliver(&self) {
         let (bytes, mut server) = self.held.lock().unwrap().take().expect("a command is held");
@@ -72,6 +81,7 @@ impl Relay {
             0 => return io::copy(&mut client, &mut io::sink()).map(drop),
             port => TcpStream::connect(("127.0.0.1", port))?,
         };
+        self.clients.lock().unwrap().push(client.try_clone()?);
         let loses_replies = AtomicBool::new(false);
         let copy = |is_reply: bool, mut from: &TcpStream, mut to: &TcpStream| {
             let mut buffer = [0; 4096];
