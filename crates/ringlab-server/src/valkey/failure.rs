@@ -4,11 +4,56 @@ use redis::{Arg, Cmd, RedisError};
 
 use crate::api_error::{ApiError, Code, Remedy};
 
+/// The codes with which Valkey refuses a command before it has changed anything.
+const REFUSAL_CODES: [&str; 17] = [
+    "ASK",
+    "BUSY",
+    "CLUSTERDOWN",
+    "CROSSSLOT",
+    "EXECABORT",
+    "LOADING",
+    "MASTERDOWN",
+    "MISCONF",
+    "MOVED",
+    "NOAUTH",
+    "NOPERM",
+    "NOREPLICAS",
+    "NOSCRIPT",
+    "OOM",
+    "READONLY",
+    "TRYAGAIN",
+    "WRONGTYPE",
+];
+/// How the refusals with the general code `ERR` start. Proxies use that code for their own errors too.
+const REFUSAL_TEXTS: [&str; 4] = [
+    UNKNOWN_COMMAND,
+    "Could not find scripting engine",
+    "invalid expire time",
+    "Protocol error: invalid bulk length",
+];
+const UNKNOWN_COMMAND: &str = "unknown command";
+/// The commands that the scripts run through `call` in `prelude.lua`.
+const SCRIPT_COMMANDS: [&str; 11] = [
+    "EXISTS",
+    "GET",
+    "GETEX",
+    "GETRANGE",
+    "PEXPIRE",
+    "PEXPIRETIME",
+    "PTTL",
+    "SET",
+    "SETRANGE",
+    "STRLEN",
+    "UNLINK",
+];
+
 /// An error, with the command that drew it. The same words can mean different things: an unknown
 /// `EVAL` has stored nothing, but an unknown `WAIT` follows a write.
 pub(super) struct Failure {
     /// The command's name, or `None` if the error is not the reply to a known one.
     command: Option<String>,
+    /// Whether a script has reported the error, which it does only if it has changed nothing.
+    is_from_script: bool,
     pub(super) error: RedisError,
 }
 
@@ -22,9 +67,22 @@ impl Failure {
         let inner = error
             .detail()
             .filter(|_| name.starts_with("EVAL"))
-            .and_then(|detail| detail.strip_suffix(']')?.rsplit_once(" ["));
-        let command = Some(inner.map_or(&*name, |(_, inner)| inner).to_owned());
-        Self { command, error }
+            .and_then(|detail| detail.strip_suffix(']')?.rsplit_once(" ["))
+            .map(|(_, inner)| inner)
+            .filter(|inner| SCRIPT_COMMANDS.contains(inner));
+        Self {
+            command: Some(inner.unwrap_or(&name).to_owned()),
+            is_from_script: inner.is_some(),
+            error,
+        }
+    }
+
+    /// Returns whether the error proves that its command has changed nothing, and never will. A proxy
+    /// may answer with any other error after it has passed the command on.
+    pub(super) fn is_refusal(&self) -> bool {
+        self.is_from_script
+            || REFUSAL_CODES.iter().any(|code| self.has_code(code))
+            || REFUSAL_TEXTS.iter().any(|text| self.is_general(text))
     }
 
     pub(super) fn has_code(&self, code: &str) -> bool {
@@ -34,8 +92,7 @@ impl Failure {
     /// Returns whether the server runs no scripts for the gateway: an ACL forbids them, the
     /// commands are disabled, or there is no Lua engine.
     pub(super) fn lacks_scripts(&self) -> bool {
-        // Lua's own errors start with the position in the script, so it did run.
-        self.lacks(["EVAL", "EVALSHA"]) && !self.error.to_string().contains("user_script:")
+        self.lacks(["EVAL", "EVALSHA"]) && self.is_refusal()
     }
 
     /// Returns whether an ACL forbids transactions, or the commands are disabled.
@@ -51,9 +108,14 @@ impl Failure {
             && (self.has_code("ERR") || (self.has_code("NOPERM") && self.mentions("command")))
     }
 
+    /// Returns whether the error has the code `ERR`, followed by `text`.
+    fn is_general(&self, text: &str) -> bool {
+        self.has_code("ERR") && self.error.detail().is_some_and(|it| it.starts_with(text))
+    }
+
     fn is_unknown_command(&self) -> bool {
         // A script gets "Unknown command called from script", with small variations.
-        self.mentions("unknown command") || self.mentions("command called from")
+        self.mentions(UNKNOWN_COMMAND) || self.mentions("command called from")
     }
 
     fn mentions(&self, words: &str) -> bool {
@@ -66,6 +128,7 @@ impl From<RedisError> for Failure {
     fn from(error: RedisError) -> Self {
         Self {
             command: None,
+            is_from_script: false,
             error,
         }
     }
@@ -98,7 +161,13 @@ pub(super) fn api_error(failure: impl Into<Failure>) -> ApiError {
             Code::Unsupported,
             &format!("this needs {command}, which Valkey has disabled; enable it"),
         ),
-        Some("ERR") => (Code::Internal, &format!("Valkey refused {command}")),
+        Some("ERR") if failure.is_refusal() => {
+            (Code::Internal, &format!("Valkey refused {command}"))
+        }
+        Some(_) if !failure.is_refusal() && !failure.has_code("UNBLOCKED") => (
+            Code::Unavailable,
+            &format!("{command} got an unexpected error; see the logs of Valkey and of any proxy"),
+        ),
         _ => {
             let (code, state) = if failure.error.is_timeout() {
                 (Code::Timeout, "did not answer in time")

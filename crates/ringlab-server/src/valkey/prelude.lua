@@ -1,6 +1,7 @@
 -- Precedes each script that writes. stamp.rs describes the header.
 --
 -- An error reply ends with the command that drew it, as in ' [SET]', and means that nothing changed.
+-- failure.rs lists the commands that it accepts there.
 local key = KEYS[1]
 
 local MAGIC = '\245RL'

@@ -2,7 +2,8 @@
 //!
 //! A write is sent again only after Valkey has answered the previous attempt. An unanswered one may
 //! still be on its way, for example in a proxy. If a second attempt were acknowledged, the first could
-//! arrive afterwards and undo the client's next write.
+//! arrive afterwards and undo the client's next write. An error that is not one of Valkey's known
+//! refusals may come from such a proxy, so it does not count as an answer.
 
 use std::io::{self, ErrorKind};
 use std::time::Duration;
@@ -156,6 +157,10 @@ impl<'a> Request<'a> {
             match reply {
                 _ if index < 2 * asks && index.is_multiple_of(2) => refused_asking = reply.err(),
                 Ok(value) => values.push(value),
+                Err(failure) if index < before_wait && !failure.is_refusal() => {
+                    self.has_unanswered_write = access.is_write();
+                    return Err(failure);
+                }
                 Err(failure) if index < before_wait => {
                     self.may_have_written = had_written;
                     // Without `ASKING`, the node redirects the command back to where it came from.

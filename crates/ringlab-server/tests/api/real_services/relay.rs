@@ -32,6 +32,8 @@ pub(super) struct Relay {
 pub(super) enum Hold {
     Closed,
     Silent,
+    /// The relay answers with this error, and passes on later commands.
+    Error(&'static str),
 }
 
 impl Relay {
@@ -91,10 +93,16 @@ impl Relay {
                 let trap = self.trap.lock().unwrap().take_if(|(text, _)| sends(*text));
                 if let Some((_, hold)) = trap {
                     *self.held.lock().unwrap() = Some((bytes.to_vec(), to.try_clone()?));
-                    return match hold {
-                        Hold::Closed => from.shutdown(Shutdown::Both),
-                        Hold::Silent => Ok(()),
-                    };
+                    match hold {
+                        Hold::Closed => return from.shutdown(Shutdown::Both),
+                        Hold::Silent => return Ok(()),
+                        Hold::Error(error) => {
+                            // The gateway may test the connection just before a write.
+                            let commands = 1 + usize::from(sends("INFO"));
+                            from.write_all(format!("-{error}\r\n").repeat(commands).as_bytes())?;
+                        }
+                    }
+                    continue;
                 }
                 if sends("EVAL") && self.loses_next_reply.swap(false, SeqCst) {
                     loses_replies.store(true, SeqCst);

@@ -55,6 +55,47 @@ fn a_write_that_a_proxy_holds_is_not_sent_again() {
 
 #[test]
 #[ignore = "needs other servers"]
+fn only_valkeys_own_refusals_mean_that_a_write_has_not_run() {
+    let node = Node::start(&[]);
+    let (relay, server) = Relay::start(&node);
+    let writes = [
+        ("PUT /v1/keys/a", "late", "EVAL"),
+        ("DELETE /v1/keys/a", "", "UNLINK"),
+        ("POST /v1/increment", r#"{"key":"a"}"#, "EVAL"),
+        ("POST /v1/touch", r#"{"key":"a","ttl":60}"#, "EVAL"),
+        ("POST /v1/batch", BATCH, "EVAL"),
+        ("POST /v1/admin/import", RECORD, "EVAL"),
+    ];
+    for (target, body, command) in writes {
+        for error in [
+            "ERR Connection timed out",
+            "upstream failure",
+            "ERR no reply from the backend [192.0.2.1:6379]",
+            "ERR command timed out [EVALSHA]",
+            "UNBLOCKED by the proxy",
+        ] {
+            server.put("a", "1").assert(204);
+            relay.hold_next(command, Hold::Error(error));
+            let text = server.send(target, &[], body).text();
+            assert!(text.contains(r#""may_be_stored":true"#), "{target}: {text}");
+            assert!(text.contains(r#""code":"unavailable""#), "{target}: {text}");
+            let state: (String, i64) = (node.query(("GET", "a")), node.query(("TTL", "a")));
+            assert_eq!(
+                state,
+                ("1".into(), -1),
+                "{target} was repeated after {error}"
+            );
+        }
+    }
+
+    relay.hold_next("EVAL", Hold::Error("LOADING Valkey is loading the dataset"));
+    server.put("a", "2").assert(204);
+    relay.hold_next("EVAL", Hold::Error("BUSY Valkey is busy running a script."));
+    server.put("a", "3").assert_refused(503, "unavailable");
+}
+
+#[test]
+#[ignore = "needs other servers"]
 fn an_import_of_missing_keys_does_not_repeat_a_held_write() {
     let node = Node::start(&[]);
     let (relay, server) = Relay::start(&node);
