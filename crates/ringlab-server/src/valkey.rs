@@ -4,6 +4,7 @@
 //! [`Survey`] reads a cluster's slots, keys and sizes for planning.
 
 mod endpoint;
+mod rejection;
 mod clock;
 mod topology;
 mod identity;
@@ -65,6 +66,8 @@ pub(crate) struct Gateway {
     write_log: WriteLog,
     /// Whether the last attempt to run a script succeeded.
     has_run_script: AtomicBool,
+    /// Whether the last attempt to run a script was refused, because Valkey runs none for the gateway.
+    lacks_scripts: AtomicBool,
     /// Whether transactions were refused since the last refresh.
     lacks_transactions: AtomicBool,
 }
@@ -85,6 +88,7 @@ impl Gateway {
             listings: Listings::default(),
             write_log: WriteLog::new(),
             has_run_script: AtomicBool::new(false),
+            lacks_scripts: AtomicBool::new(false),
             lacks_transactions: AtomicBool::new(false),
         })
     }

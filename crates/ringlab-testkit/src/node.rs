@@ -113,7 +113,8 @@ impl Node {
         self.child.kill().and_then(|()| self.child.wait()).ok();
     }
 
-    fn connect(&self) -> RedisResult<Connection> {
+    /// Opens a connection that stays usable when the node accepts no others.
+    pub fn connect(&self) -> RedisResult<Connection> {
         Client::open(self.url())?.get_connection()
     }
 

@@ -14,6 +14,7 @@ use redis::{
     IntoConnectionInfo, RedisFuture, RedisResult, TlsCertificates, cmd,
 };
 
+use super::rejection;
 use crate::{Error, Tls};
 
 /// How long a node may take to accept a connection or to answer a read.
@@ -116,9 +117,17 @@ impl Endpoint {
         &self,
         address: &Address,
     ) -> RedisResult<(MultiplexedConnection, InfoDict)> {
-        let mut connection = self.dial(address).await?;
-        let info = cmd("INFO").query_async(&mut connection).await?;
-        Ok((connection, info))
+        let connect = async {
+            let mut connection = self.dial(address).await?;
+            let info = cmd("INFO").query_async(&mut connection).await?;
+            RedisResult::Ok((connection, info))
+        };
+        match connect.await {
+            Err(error) if rejection::is_rejection(&error) => {
+                Err(rejection::explain(address, self.uses_tls()).await.into())
+            }
+            result => result,
+        }
     }
 
     async fn dial(&self, address: &Address) -> RedisResult<MultiplexedConnection> {

@@ -1,5 +1,6 @@
 //! The key operations of a gateway.
 
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use futures_util::future::BoxFuture;
@@ -9,7 +10,8 @@ use tokio::time::sleep;
 
 use super::Gateway;
 use super::read::versions;
-use crate::api_error::{ApiResult, Code, Remedy};
+use super::script::NEEDS_SCRIPTS;
+use crate::api_error::{ApiError, ApiResult, Code, Remedy};
 use crate::backend::{Backend, Counts, KeySizes, KeyState, Usage, WriteReport};
 use crate::watches::Writes;
 
@@ -18,6 +20,17 @@ use crate::watches::Writes;
 pub(super) const CONTEXT: &str = "unsupported";
 /// The interval at which watched keys are reread to detect writes by other gateways and clients.
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
+
+impl Gateway {
+    fn refuse_context(&self) -> ApiError {
+        let cause = "the Valkey backend keeps no siblings, so it cannot honour a causal context";
+        // Clients fall back to a context after a condition has been refused.
+        if self.lacks_scripts.load(Ordering::Relaxed) {
+            return Code::Unsupported.error(format!("{cause}, and {NEEDS_SCRIPTS}"));
+        }
+        Code::Unsupported.error(cause).advise(Remedy::UseCondition)
+    }
+}
 
 impl Backend for Gateway {
     fn read<'a>(&'a self, key: &'a [u8], quorum: Quorum) -> BoxFuture<'a, ApiResult<Versions>> {
@@ -58,9 +71,7 @@ impl Backend for Gateway {
         Box::pin(async move {
             check_read_quorum(write.quorum)?;
             if write.context.is_some() {
-                let cause =
-                    "the Valkey backend keeps no siblings, so it cannot honour a causal context";
-                return Err(Code::Unsupported.error(cause).advise(Remedy::UseCondition));
+                return Err(self.refuse_context());
             }
             let etag = self.apply(write).await;
             self.write_log.append(&[token(&write.key)]);

@@ -10,6 +10,7 @@ use tokio::sync::watch;
 use super::clock::Clock;
 use super::connections::Connections;
 use super::endpoint::{Address, Endpoint};
+use super::rejection::AT_MAXCLIENTS;
 use super::topology::{Node, Topology};
 use crate::Error;
 
@@ -30,6 +31,9 @@ impl Monitor {
         let seed = &monitor.endpoint().seed;
         let topology = monitor.discover(seed, &mut Answers::new()).await;
         monitor.publish(topology.map_err(|problem| {
+            if problem == AT_MAXCLIENTS {
+                return monitor.endpoint().error(problem);
+            }
             let remedy = "check the address, the credentials and whether it expects TLS";
             monitor.endpoint().error(format!("{problem}; {remedy}"))
         })?);

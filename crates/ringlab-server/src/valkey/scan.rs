@@ -12,7 +12,7 @@ use ringlab_core::store::api::{Content, Entry, Page, Scan};
 
 use super::keys::CONTEXT;
 use super::monitor::Monitor;
-use super::topology::Topology;
+use super::topology::{Node, Topology};
 use super::{Gateway, api_error};
 use crate::api_error::{ApiError, ApiResult, Code};
 
@@ -127,7 +127,14 @@ pub(super) fn check_ready(topology: &Topology) -> ApiResult<()> {
     if topology.ready {
         return Ok(());
     }
-    Err(Code::Unavailable.error("some slots have no working primary, so keys would be missed"))
+    let problem = "some slots have no working primary, so keys would be missed";
+    let cause = |node: &Node| Some(format!("{}: {}", node.address, node.problem.as_ref()?));
+    Err(
+        Code::Unavailable.error(match topology.primaries().find_map(cause) {
+            Some(cause) => format!("{problem} ({cause})"),
+            None => problem.to_owned(),
+        }),
+    )
 }
 
 fn fingerprint(topology: &Topology) -> u64 {

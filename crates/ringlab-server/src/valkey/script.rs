@@ -12,6 +12,9 @@ use super::{Gateway, stamp};
 use crate::api_error::{ApiError, ApiResult, Code};
 use crate::backend::Permit;
 
+pub(super) const NEEDS_SCRIPTS: &str = "conditional writes, counters, touch and imports of missing \
+    keys need Lua scripts; check that Valkey has them, and allows the gateway's user EVAL and EVALSHA";
+
 pub(super) struct Script {
     text: String,
     sha1: String,
@@ -118,6 +121,10 @@ impl<'a> Session<'a> {
             None => self.send(|| commands("EVAL", &script.text)).await,
         };
         has_run_script.store(result.is_ok(), Ordering::Relaxed);
+        let lacks_scripts = result.as_ref().is_err_and(Failure::lacks_scripts);
+        self.gateway
+            .lacks_scripts
+            .store(lacks_scripts, Ordering::Relaxed);
         result
     }
 
@@ -141,9 +148,5 @@ impl<'a> Session<'a> {
 
 /// Returns the error for a request that has no fallback on a server without scripts.
 pub(super) fn needs_scripts(failure: &Failure) -> ApiError {
-    Code::Unsupported.error(format!(
-        "conditional writes, counters and touch need Lua scripts; check that Valkey has them, and \
-         allows the gateway's user EVAL and EVALSHA ({})",
-        failure.error
-    ))
+    Code::Unsupported.error(format!("{NEEDS_SCRIPTS} ({})", failure.error))
 }

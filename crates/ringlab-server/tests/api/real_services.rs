@@ -11,6 +11,7 @@ mod expiry;
 mod conditions;
 mod reads;
 mod acl;
+mod maxclients;
 mod counters;
 mod overlaps;
 mod listings;

@@ -272,7 +272,12 @@ impl Import<'_> {
             let may_repeat = |error: &ApiError| self.may_repeat(record, error);
             match retry_if(may_repeat, || backend.write(&write)).await {
                 Err(error) if error.code == Code::PreconditionFailed => return Ok(Fate::LeftOut),
-                Err(error) if error.code == Code::Unsupported => write.condition = None,
+                // Only Ringlab's own nodes have contexts to fall back on.
+                Err(error)
+                    if error.code == Code::Unsupported && self.app.store.cluster().is_ok() =>
+                {
+                    write.condition = None;
+                }
                 written => return written.map(|_| Fate::Stored),
             }
         }

@@ -173,6 +173,18 @@ fn without_scripts_only_conditional_writes_are_refused() {
             let message = put_if(&server, "a", &condition, "").assert_refused(501, "unsupported");
             assert!(message.contains("EVALSHA"), "{message}");
         }
+        // An import and the clients try a context if a store has no conditions.
+        let record = r#"{"key":"b","siblings":[{"value":"YQ=="}]}"#;
+        for response in [
+            server.send("POST /v1/admin/import?missing_only=true", &[], record),
+            put_if(&server, "a", &server.get("a").context(), "jam"),
+        ] {
+            let text = response.assert(501).text();
+            assert!(
+                text.contains("EVALSHA") && !text.contains("If-Match"),
+                "{text}"
+            );
+        }
         assert_eq!(node.query::<String>(("GET", "a")), "tea");
         node.run(("RPUSH", "queue", "job"));
         server.put("queue", "x").assert_refused(409, "conflict");
