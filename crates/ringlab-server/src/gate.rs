@@ -158,7 +158,7 @@ fn redirect_health_check<B>(request: &mut Request<B>) {
     }
     match request.uri().path() {
         "/healthz" | "/readyz" | "/readyz/node" | "/readyz/any" => {}
-        "/" | "*" => *request.uri_mut() = Uri::from_static("/readyz/node"),
+        "/" | "*" => *request.uri_mut() = Uri::from_static("/readyz/any"),
         _ => return,
     }
     *request.method_mut() = Method::GET;

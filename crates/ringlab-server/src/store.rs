@@ -47,13 +47,13 @@ impl Store {
         }
     }
 
-    /// Fails unless this process can serve at least some keys.
+    /// Fails unless this process can read at least some keys.
     pub(crate) fn check_serves_keys(&self) -> ApiResult<()> {
         match self {
             Self::Ringlab(cluster) => cluster.check_serves_keys(),
-            Self::Valkey(gateway) if gateway.topology().primaries().any(|it| it.is_up()) => Ok(()),
+            Self::Valkey(gateway) if gateway.topology().serves_any_keys() => Ok(()),
             Self::Valkey(_) => Err(Code::Unavailable
-                .error("no slot has a working primary")
+                .error("no slot has a primary that serves reads")
                 .advise(Remedy::SeeStatus)),
         }
     }

@@ -9,6 +9,7 @@ mod clock;
 mod topology;
 mod identity;
 mod connections;
+mod read_probe;
 mod monitor;
 mod failure;
 mod routing;
@@ -25,7 +26,7 @@ mod slot;
 mod sorted;
 mod listings;
 mod overview;
-mod probe;
+mod write_probe;
 mod survey;
 
 use std::sync::Arc;
@@ -39,7 +40,7 @@ use self::endpoint::Endpoint;
 pub use self::endpoint::Options;
 use self::failure::api_error;
 use self::listings::Listings;
-use self::monitor::Monitor;
+use self::monitor::{Monitor, Probing};
 pub use self::survey::Survey;
 use self::topology::Topology;
 use crate::Error;
@@ -74,7 +75,7 @@ pub(crate) struct Gateway {
 
 impl Gateway {
     pub(crate) async fn connect(options: &Options) -> Result<Self, Error> {
-        let monitor = Monitor::connect(Endpoint::new(options)?).await?;
+        let monitor = Monitor::connect(Endpoint::new(options)?, Probing::Reads).await?;
         let (endpoint, topology) = (monitor.endpoint(), monitor.topology());
         topology
             .check_supports(options)

@@ -39,6 +39,8 @@ async fn readyz(State(app): AppState) -> HttpResult<&'static str> {
 }
 
 /// Check that this process can take requests, whatever the state of other nodes
+///
+/// A gateway has no node of its own, and answers as it does to `/readyz/any`.
 #[utoipa::path(
     get, path = "/readyz/node", tag = "operations", security(()),
     responses((status = 200, description = "Ready", body = String)),
@@ -46,12 +48,12 @@ async fn readyz(State(app): AppState) -> HttpResult<&'static str> {
 async fn node_readyz(State(app): AppState) -> HttpResult<&'static str> {
     match app.store.cluster() {
         Ok(cluster) => cluster.check_process_ready()?,
-        Err(_) => app.backend.check_ready()?,
+        Err(_) => app.store.check_serves_keys()?,
     }
     Ok("ok")
 }
 
-/// Check that this process can serve at least some keys
+/// Check that this process can read at least some keys
 ///
 /// This is the check for a load balancer. It fails on a process that is cut off from the others.
 #[utoipa::path(

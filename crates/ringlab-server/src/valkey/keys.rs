@@ -132,7 +132,7 @@ impl Backend for Gateway {
 
     fn check_ready(&self) -> ApiResult<()> {
         let topology = self.topology();
-        if topology.ready
+        if topology.serves_all_keys()
             && topology
                 .primaries()
                 .all(|node| node.replicas + 1 >= self.options.w)
@@ -140,7 +140,7 @@ impl Backend for Gateway {
             return Ok(());
         }
         Err(Code::Unavailable
-            .error("some slots lack a primary or replicas")
+            .error("some slots lack a working primary or replicas")
             .advise(Remedy::SeeStatus))
     }
 

@@ -10,33 +10,45 @@ use tokio::sync::watch;
 use super::clock::Clock;
 use super::connections::Connections;
 use super::endpoint::{Address, Endpoint};
+use super::read_probe::probe_reads;
 use super::rejection::AT_MAXCLIENTS;
 use super::topology::{Node, Topology};
 use crate::Error;
 
 pub(super) struct Monitor {
     pub(super) connections: Connections,
+    probing: Probing,
     latest: watch::Sender<Arc<Topology>>,
+}
+
+/// What each refresh tests besides the topology.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Probing {
+    Off,
+    /// Whether the primaries serve reads.
+    Reads,
 }
 
 /// Each node's reply to `INFO`, or the reason that it gave none.
 type Answers = BTreeMap<Address, Result<(Clock, InfoDict), String>>;
 
 impl Monitor {
-    pub(super) async fn connect(endpoint: Endpoint) -> Result<Self, Error> {
+    pub(super) async fn connect(endpoint: Endpoint, probing: Probing) -> Result<Self, Error> {
         let monitor = Self {
             connections: Connections::new(endpoint),
+            probing,
             latest: watch::Sender::new(Arc::new(Topology::new(String::new(), Vec::new()))),
         };
-        let seed = &monitor.endpoint().seed;
-        let topology = monitor.discover(seed, &mut Answers::new()).await;
-        monitor.publish(topology.map_err(|problem| {
+        let (seed, mut answers) = (&monitor.endpoint().seed, Answers::new());
+        let topology = monitor.discover(seed, &mut answers).await;
+        let topology = topology.map_err(|problem| {
             if problem == AT_MAXCLIENTS {
                 return monitor.endpoint().error(problem);
             }
             let remedy = "check the address, the credentials and whether it expects TLS";
             monitor.endpoint().error(format!("{problem}; {remedy}"))
-        })?);
+        })?;
+        monitor.publish(topology, &answers).await;
         Ok(monitor)
     }
 
@@ -49,7 +61,8 @@ impl Monitor {
         self.latest.borrow().clone()
     }
 
-    /// Takes the topology from the first node that answers. If none does, all are marked as down.
+    /// Takes the topology from the first node that answers, preferring one that is not cut off from
+    /// the cluster. If none answers, all are marked as down.
     pub(super) async fn refresh(&self) -> Arc<Topology> {
         let known = self.topology();
         let mut nodes = known.nodes.clone();
@@ -64,10 +77,15 @@ impl Monitor {
         // Asking all at once makes any number of silent nodes cost one timeout.
         let mut answers = Answers::new();
         self.ask(&sources, &mut answers).await;
+        let mut from_minority = None;
         for source in &sources {
             let problem = match self.discover(source, &mut answers).await {
                 Ok(topology) if topology.primaries().next().is_some() => {
-                    return self.publish(topology);
+                    if !topology.is_from_minority() {
+                        return self.publish(topology, &answers).await;
+                    }
+                    from_minority.get_or_insert(topology);
+                    continue;
                 }
                 // A node that was removed and reset knows no slots.
                 Ok(_) => "it knows of no assigned slot".to_owned(),
@@ -77,7 +95,9 @@ impl Monitor {
                 node.problem = Some(problem);
             }
         }
-        self.publish(Topology::new(known.description.clone(), nodes))
+        let topology =
+            from_minority.unwrap_or_else(|| Topology::new(known.description.clone(), nodes));
+        self.publish(topology, &answers).await
     }
 
     /// Returns the slots that `node` is sending away, each with the id of its target. Only the
@@ -145,7 +165,11 @@ impl Monitor {
         Ok(reply.split_inclusive('\n').map(complete).collect())
     }
 
-    fn publish(&self, topology: Topology) -> Arc<Topology> {
+    async fn publish(&self, mut topology: Topology, answers: &Answers) -> Arc<Topology> {
+        if self.probing == Probing::Reads {
+            let has_answered = |node: &Node| answers.get(&node.address).is_some_and(Result::is_ok);
+            probe_reads(&self.connections, &mut topology, has_answered).await;
+        }
         let listed: BTreeSet<_> = topology.nodes.iter().map(|node| &node.address).collect();
         self.connections.retain(|address| listed.contains(address));
         // A single server that has become a replica is dialled again, in case its address has moved.
@@ -154,7 +178,7 @@ impl Monitor {
         }
         let topology = Arc::new(topology);
         let previous = self.latest.send_replace(topology.clone());
-        if previous.ready && !topology.ready {
+        if previous.serves_all_keys() && !topology.serves_all_keys() {
             tracing::warn!("some slots have no working primary; see `ringlab status`");
         }
         topology

@@ -9,7 +9,7 @@ use redis::{RedisResult, cmd, pipe};
 use tokio::time::{Instant, sleep_until};
 
 use super::endpoint::{Address, Endpoint, Options};
-use super::monitor::Monitor;
+use super::monitor::{Monitor, Probing};
 use super::scan::check_unchanged;
 use super::topology::Topology;
 use crate::Error;
@@ -39,7 +39,7 @@ impl Survey {
     /// Fails if the node is unreachable or not in a cluster, or if a slot is migrating or has no
     /// working primary.
     pub async fn start(options: &Options, keys_per_second: NonZeroU32) -> Result<Self, Error> {
-        let monitor = Monitor::connect(Endpoint::new(options)?).await?;
+        let monitor = Monitor::connect(Endpoint::new(options)?, Probing::Off).await?;
         if !monitor.topology().clustered {
             let problem = "it is not in cluster mode, so it has no slots; name a node of a cluster";
             return Err(monitor.endpoint().error(problem));

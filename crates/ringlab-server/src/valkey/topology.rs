@@ -7,6 +7,9 @@ use super::clock::Clock;
 use super::endpoint::{Address, Options};
 use super::slot::{SLOTS, slot_of};
 
+/// Enough to find a key even for a node that has one slot.
+const KEY_CANDIDATES_MAX: u32 = 1 << 18;
+
 #[derive(Clone, Debug)]
 pub(crate) struct Topology {
     pub(crate) clustered: bool,
@@ -38,11 +41,23 @@ pub(crate) struct Node {
     /// The replicas that are connected.
     pub(crate) replicas: u32,
     pub(crate) problem: Option<String>,
+    pub(super) reads: Reads,
+    /// Whether the node that described the cluster cannot reach this one.
+    is_suspected: bool,
     /// Changes when the node restarts.
     pub(super) run_id: String,
     pub(super) clock: Clock,
     version: Vec<u32>,
     has_aof: bool,
+}
+
+/// What a primary answered when it was asked for a key.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(super) enum Reads {
+    #[default]
+    Untested,
+    Served,
+    Refused(String),
 }
 
 impl Topology {
@@ -72,13 +87,29 @@ impl Topology {
             bytes: node.bytes,
             commands: node.commands,
             replicas: node.replicas,
-            problem: node.problem.clone(),
+            problem: node.fault().map(str::to_owned),
         };
         ValkeyStatus {
             clustered: self.clustered,
-            ready: self.ready,
+            ready: self.serves_all_keys(),
             nodes: self.nodes.iter().map(node).collect(),
         }
+    }
+
+    pub(super) fn serves_all_keys(&self) -> bool {
+        self.ready && self.primaries().all(|node| node.fault().is_none())
+    }
+
+    /// Returns whether at least some keys can be read.
+    pub(crate) fn serves_any_keys(&self) -> bool {
+        self.primaries().any(|node| node.reads == Reads::Served)
+    }
+
+    /// Returns whether the node that described the cluster reaches no majority of the primaries. The
+    /// others may have promoted replicas without its knowledge.
+    pub(super) fn is_from_minority(&self) -> bool {
+        let suspected = self.primaries().filter(|node| node.is_suspected).count();
+        2 * suspected >= self.primaries().count()
     }
 
     /// Returns the nodes that serve slots.
@@ -218,6 +249,7 @@ impl Node {
             alias: alias.map(str::to_owned),
             replica_of: (*primary != "-").then(|| (*primary).to_owned()),
             slots: slots.iter().filter_map(range).collect(),
+            is_suspected: flags.split(',').any(|flag| flag.starts_with("fail")),
             problem: failure.map(|flag| format!("the cluster has flagged it `{flag}`")),
             ..Self::default()
         })
@@ -248,6 +280,20 @@ impl Node {
 
     pub(crate) fn is_up(&self) -> bool {
         self.problem.is_none()
+    }
+
+    /// Returns why the node is down, or else why it refuses reads.
+    pub(super) fn fault(&self) -> Option<&str> {
+        match (&self.problem, &self.reads) {
+            (Some(reason), _) | (None, Reads::Refused(reason)) => Some(reason),
+            (None, Reads::Untested | Reads::Served) => None,
+        }
+    }
+
+    /// Returns a key that starts with `prefix` and belongs to this node.
+    pub(super) fn find_key(&self, prefix: &str) -> Option<String> {
+        let mut keys = (0..KEY_CANDIDATES_MAX).map(|index| format!("{prefix}{index}"));
+        keys.find(|key| self.serves(slot_of(key.as_bytes())))
     }
 
     pub(super) fn serves(&self, slot: u16) -> bool {

@@ -159,6 +159,11 @@ impl TestServer {
         self.call("GET /v1/admin/status").assert(200).json()
     }
 
+    /// Returns the status of each check that is meant for a load balancer.
+    pub(crate) fn balancer_checks(&self) -> [u16; 3] {
+        ["GET /readyz/any", "OPTIONS /", "OPTIONS *"].map(|target| self.call(target).status)
+    }
+
     /// Returns how much of a limit is in use, as the metrics have it.
     #[track_caller]
     pub(crate) fn used(&self, limit: &str) -> usize {

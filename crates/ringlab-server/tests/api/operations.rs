@@ -51,7 +51,7 @@ fn health_counts_the_copies_that_remain_after_shrinking() {
 fn the_check_for_balancers_passes_while_only_some_keys_lack_a_quorum() {
     let mut server = TestServer::new(4);
     server.restart_without(&[3, 4]);
-    server.wait_for(|| server.call("GET /readyz/any").status == 200);
+    server.wait_for(|| server.balancer_checks() == [200; 3]);
     server.call("GET /readyz").assert(503);
 }
 
@@ -70,7 +70,8 @@ fn readiness_status_and_metrics_agree_with_requests() {
         assert_eq!(health()["no_quorum_ranges"], json!(without_quorum));
         assert_eq!(server.status()["ready"], is_ready);
         assert_eq!(server.call("GET /readyz").status == 200, is_ready);
-        assert_eq!(server.call("GET /readyz/any").status == 200, is_ready);
+        let status = if is_ready { 200 } else { 503 };
+        assert_eq!(server.balancer_checks(), [status; 3]);
         server.call("GET /readyz/node").assert(200);
         assert_eq!(server.put("cart", "tea").status == 204, is_ready);
         let metrics = server.call("GET /metrics").text();

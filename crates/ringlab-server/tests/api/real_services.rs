@@ -7,6 +7,7 @@ mod network;
 mod resending;
 mod pauses;
 mod failovers;
+mod readiness;
 mod expiry;
 mod conditions;
 mod reads;

@@ -143,10 +143,12 @@ fn a_cluster_keeps_serving_and_loses_no_acknowledged_write() {
             load.await_writes(50);
         }
         network.drop_packets(AROUND_HOST_1, 100, || {
-            let check = |host| Http::new(&url(host)).status("GET", "/readyz/any", "");
-            wait_until("only host 1 fails the balancer's check", || {
-                HOSTS.map(check) == [503, 200, 200].map(Some)
-            });
+            for (method, path) in [("GET", "/readyz/any"), ("OPTIONS", "/")] {
+                let check = |host| Http::new(&url(host)).status(method, path, "");
+                wait_until("only host 1 fails the balancer's check", || {
+                    HOSTS.map(check) == [503, 200, 200].map(Some)
+                });
+            }
         });
         await_all_live();
         load.check();

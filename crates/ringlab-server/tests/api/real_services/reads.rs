@@ -10,7 +10,7 @@ use ringlab_testkit::Node;
 use super::gateway;
 use crate::harness::TestServer;
 
-/// The commands that the other client runs just before and just after each `GETRANGE`.
+/// The commands that the other client runs just before and just after each `GETRANGE` of `lock`.
 type Interruption = [&'static [&'static str]; 2];
 
 /// Starts a gateway whose commands reach `node` one at a time.
@@ -37,7 +37,8 @@ fn forward(
     let (mut commands, mut replies) = (BufReader::new(client), BufReader::new(server));
     loop {
         let command = read_message(&mut commands)?;
-        let is_interrupted = command.windows(8).any(|word| word == b"GETRANGE");
+        let text = String::from_utf8_lossy(&command);
+        let is_interrupted = text.contains("GETRANGE") && text.contains("lock");
         let mut interrupt = |words| {
             if is_interrupted {
                 Cmd::new().arg(words).exec(&mut other).unwrap();

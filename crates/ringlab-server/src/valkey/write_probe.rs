@@ -7,18 +7,15 @@ use redis::cmd;
 
 use super::Gateway;
 use super::failure::api_error;
-use super::slot::slot_of;
 use super::topology::Node;
 
-/// Enough to find a key even for a node that has one slot.
-const CANDIDATES_MAX: u32 = 1 << 18;
 const REPLY_TIME_MAX: Duration = Duration::from_secs(1);
 
 impl Gateway {
     /// Describes why each primary that is up refuses writes, if it does.
     pub(crate) async fn write_refusals(&self) -> Vec<String> {
         let topology = self.topology();
-        let primaries = topology.primaries().filter(|node| node.is_up());
+        let primaries = topology.primaries().filter(|node| node.fault().is_none());
         let refusals = join_all(primaries.map(|node| self.probe(node))).await;
         refusals.into_iter().flatten().collect()
     }
@@ -27,14 +24,16 @@ impl Gateway {
     /// any other write.
     async fn probe(&self, node: &Node) -> Option<String> {
         let random = getrandom::u64().ok()?;
-        let mut keys = (0..CANDIDATES_MAX).map(|index| format!("ringlab-probe-{random:x}-{index}"));
-        let key = keys.find(|key| node.serves(slot_of(key.as_bytes())))?;
+        let key = node.find_key(&format!("ringlab-probe-{random:x}-"))?;
         let command = cmd("SET").arg(key).arg("").arg("XX").clone();
         // While Valkey pauses writes, this blocks its connection, so no request may share that.
         let (mut connection, _) = self.monitor.endpoint().connect(&node.address).await.ok()?;
         connection.set_response_timeout(REPLY_TIME_MAX);
         let error = command.exec_async(&mut connection).await.err()?;
-        matches!(error.code(), Some("OOM" | "MISCONF" | "NOREPLICAS"))
-            .then(|| format!("{} refuses writes: {}", node.address, api_error(error)))
+        matches!(
+            error.code(),
+            Some("OOM" | "MISCONF" | "NOREPLICAS" | "CLUSTERDOWN")
+        )
+        .then(|| format!("{} refuses writes: {}", node.address, api_error(error)))
     }
 }
