@@ -6,6 +6,7 @@
 mod endpoint;
 mod rejection;
 mod clock;
+mod replicas;
 mod topology;
 mod identity;
 mod connections;

@@ -29,7 +29,7 @@ impl Gateway {
         &self,
         key: &[u8],
         script: &str,
-        access: Access<'_>,
+        access: Access,
     ) -> ApiResult<Option<(String, usize)>> {
         // This always sends the text. Valkey would pause `EVALSHA` of a script that it has not cached,
         // because it cannot see the flags.

@@ -61,6 +61,13 @@ impl Monitor {
         self.latest.borrow().clone()
     }
 
+    /// Returns once the topology meets `condition`.
+    pub(super) async fn wait_until(&self, condition: impl Fn(&Topology) -> bool) {
+        let mut topologies = self.latest.subscribe();
+        // This fails only if the sender is gone, and `self` owns that.
+        topologies.wait_for(|it| condition(it)).await.ok();
+    }
+
     /// Takes the topology from the first node that answers, preferring one that is not cut off from
     /// the cluster. If none answers, all are marked as down.
     pub(super) async fn refresh(&self) -> Arc<Topology> {
@@ -176,6 +183,7 @@ impl Monitor {
         if !topology.clustered && !topology.ready {
             self.connections.discard(&self.endpoint().seed);
         }
+        topology.continue_from(&self.topology());
         let topology = Arc::new(topology);
         let previous = self.latest.send_replace(topology.clone());
         if previous.serves_all_keys() && !topology.serves_all_keys() {

@@ -8,13 +8,14 @@
 use std::io::{self, ErrorKind};
 use std::time::Duration;
 
-use redis::{Cmd, Pipeline, RedisError, RedisResult, RetryMethod, Value};
+use redis::{Pipeline, RedisError, RedisResult, RetryMethod, Value};
 use tokio::time::{Instant, sleep, timeout_at};
 
-use super::Gateway;
 use super::connections::Lane;
 use super::endpoint::{Address, NODE_TIMEOUT};
 use super::failure::Failure;
+use super::wait::Wait;
+use super::{Gateway, REFRESH_INTERVAL};
 
 /// How long a request keeps trying.
 const DEADLINE: Duration = Duration::from_secs(10);
@@ -27,7 +28,7 @@ const REDIRECTS_MAX: u32 = 3;
 pub(super) struct Request<'a> {
     gateway: &'a Gateway,
     pub(super) key: &'a [u8],
-    deadline: Instant,
+    pub(super) deadline: Instant,
     /// Whether a write has been sent and not refused.
     pub(super) may_have_written: bool,
     /// Whether a write that has run is repeated if a failover interrupts its wait for copies.
@@ -37,18 +38,18 @@ pub(super) struct Request<'a> {
 }
 
 #[derive(Clone, Copy)]
-pub(super) enum Access<'a> {
+pub(super) enum Access {
     Read,
     /// Reads between `MULTI` and `EXEC`.
     ReadTransaction,
     /// Commands that change nothing, but that Valkey pauses as if they were writes.
     PausableRead,
     Write,
-    /// A write, followed on the same connection by this `WAIT` or `WAITAOF`.
-    WriteAndWait(&'a Cmd),
+    /// A write, followed on the same connection by `WAIT` or `WAITAOF`.
+    WriteAndWait(Wait),
 }
 
-impl Access<'_> {
+impl Access {
     const fn is_write(self) -> bool {
         matches!(self, Self::Write | Self::WriteAndWait(_))
     }
@@ -86,7 +87,7 @@ impl<'a> Request<'a> {
     pub(super) async fn execute(
         &mut self,
         commands: impl FnMut() -> Pipeline,
-        access: Access<'_>,
+        access: Access,
     ) -> Result<Vec<Value>, Failure> {
         let result = timeout_at(self.deadline, self.retry(commands, access)).await;
         result.map_err(|_| RedisError::from(io::Error::from(ErrorKind::TimedOut)))?
@@ -95,7 +96,7 @@ impl<'a> Request<'a> {
     async fn retry(
         &mut self,
         mut commands: impl FnMut() -> Pipeline,
-        access: Access<'_>,
+        access: Access,
     ) -> Result<Vec<Value>, Failure> {
         let (mut redirect, mut redirects) = (None, 0);
         loop {
@@ -107,7 +108,7 @@ impl<'a> Request<'a> {
                 Ok(replies) => return Ok(replies),
                 Err(failure) => failure,
             };
-            if !is_transient(&failure.error)
+            if !(is_transient(&failure.error) || self.awaits_replica(&failure))
                 || self.has_unanswered_write
                 || (self.may_have_written && !self.is_repeatable)
                 || Instant::now() + 2 * RETRY_PAUSE >= self.deadline
@@ -129,12 +130,25 @@ impl<'a> Request<'a> {
         }
     }
 
+    /// Returns whether `min-replicas-to-write` has refused a write because a replica has only just gone.
+    fn awaits_replica(&self, failure: &Failure) -> bool {
+        if !failure.has_code("NOREPLICAS") {
+            return false;
+        }
+        let may_be_unnoticed = (self.deadline - DEADLINE).elapsed() < 2 * REFRESH_INTERVAL;
+        let topology = self.gateway.topology();
+        topology.primary_of(self.key).is_some_and(|node| {
+            node.history.before_disruption() > 0
+                || (may_be_unnoticed && node.history.expected() > 0)
+        })
+    }
+
     async fn attempt(
         &mut self,
         address: &Address,
         is_ask: bool,
         mut pipeline: Pipeline,
-        access: Access<'_>,
+        access: Access,
     ) -> Result<Vec<Value>, Failure> {
         // `ASKING` covers the next command or transaction, so each read needs its own.
         let asks = match access {
@@ -147,7 +161,7 @@ impl<'a> Request<'a> {
         }
         let (before_wait, had_written) = (pipeline.len(), self.may_have_written);
         if let Access::WriteAndWait(wait) = access {
-            pipeline.add_command(wait.clone());
+            pipeline.add_command(wait.command());
         }
         let replies = self.exchange(address, &pipeline, access).await?;
         let (mut values, mut refused_asking) = (Vec::new(), None);
@@ -176,7 +190,7 @@ impl<'a> Request<'a> {
         &mut self,
         address: &Address,
         commands: &Pipeline,
-        access: Access<'_>,
+        access: Access,
     ) -> RedisResult<Vec<Value>> {
         let connections = &self.gateway.monitor.connections;
         let connection = connections.lease(address, access.lane()).await?;
@@ -188,8 +202,18 @@ impl<'a> Request<'a> {
         (self.may_have_written, self.has_unanswered_write) = (true, true);
         // There is no other attempt to save time for. The wait ends just before the request is
         // cancelled, so that a silent connection is discarded with its undelivered bytes.
-        let timeout = (self.deadline - RETRY_PAUSE).saturating_duration_since(Instant::now());
-        let replies = connection.send(commands, timeout).await?;
+        let deadline = self.deadline - RETRY_PAUSE;
+        let timeout = deadline.saturating_duration_since(Instant::now());
+        let mut replies = connection.send(commands, timeout).await?;
+        if let (Access::WriteAndWait(wait), [written @ .., reply]) = (access, &mut replies[..])
+            && wait.lacks_replicas(reply)
+            && !written.iter().any(|it| matches!(it, Value::ServerError(_)))
+        {
+            let extended = self
+                .gateway
+                .extend_wait(self.key, wait, &connection, reply, deadline);
+            Box::pin(extended).await?;
+        }
         self.has_unanswered_write = false;
         connection.release();
         Ok(replies)

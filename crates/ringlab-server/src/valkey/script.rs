@@ -53,7 +53,8 @@ impl<'a> Session<'a> {
         w: Option<u32>,
     ) -> ApiResult<Self> {
         let request = Request::new(gateway, key);
-        let wait = gateway.wait_for(key, w.unwrap_or(gateway.options.w))?;
+        let copies = w.unwrap_or(gateway.options.w);
+        let wait = gateway.wait_for(key, copies, request.deadline).await?;
         let mut permits = Vec::new();
         if wait.is_some() {
             permits.push(gateway.key_waits.wait(token(key)).await?);
@@ -132,11 +133,7 @@ impl<'a> Session<'a> {
         &mut self,
         commands: impl FnMut() -> Pipeline,
     ) -> Result<Replies, Failure> {
-        let wait = self.wait.map(Wait::command);
-        let access = match &wait {
-            Some(wait) => Access::WriteAndWait(wait),
-            None => Access::Write,
-        };
+        let access = self.wait.map_or(Access::Write, Access::WriteAndWait);
         let mut replies = self.request.execute(commands, access).await?;
         let confirmation = self.wait.map_or(Ok(()), |wait| wait.check(replies.pop()));
         Ok(Replies {

@@ -5,6 +5,7 @@ use ringlab_client::{ValkeyNode, ValkeyStatus};
 
 use super::clock::Clock;
 use super::endpoint::{Address, Options};
+use super::replicas::Replicas;
 use super::slot::{SLOTS, slot_of};
 
 /// Enough to find a key even for a node that has one slot.
@@ -40,6 +41,7 @@ pub(crate) struct Node {
     pub(crate) commands: u64,
     /// The replicas that are connected.
     pub(crate) replicas: u32,
+    pub(super) history: Replicas,
     pub(crate) problem: Option<String>,
     pub(super) reads: Reads,
     /// Whether the node that described the cluster cannot reach this one.
@@ -120,6 +122,22 @@ impl Topology {
     pub(super) fn primary_of(&self, key: &[u8]) -> Option<&Node> {
         let slot = slot_of(key);
         self.nodes.iter().find(|node| node.serves(slot))
+    }
+
+    /// Carries over each shard's history of replicas from the `earlier` topology.
+    pub(super) fn continue_from(&mut self, earlier: &Self) {
+        for node in &mut self.nodes {
+            let Some(&[first_slot, _]) = node.slots.first() else {
+                continue;
+            };
+            let same_node = earlier.primaries().find(|other| other.id == node.id);
+            let predecessor = || earlier.primaries().find(|other| other.serves(first_slot));
+            match same_node.or_else(predecessor) {
+                Some(before) if node.is_up() => node.history.continue_from(&before.history),
+                Some(before) => node.history = before.history.clone(),
+                None => {}
+            }
+        }
     }
 
     pub(super) fn clock_of(&self, key: &[u8]) -> Clock {
@@ -265,6 +283,7 @@ impl Node {
         self.bytes = info.get("used_memory").unwrap_or_default();
         self.commands = info.get("total_commands_processed").unwrap_or_default();
         self.replicas = info.get("connected_slaves").unwrap_or_default();
+        self.history = Replicas::from_info(info);
         self.run_id = text("run_id");
         self.version = text("redis_version")
             .split('.')

@@ -1,12 +1,16 @@
 //! Planned failovers, in which the former primary stays up as a replica.
 
 use std::sync::atomic::Ordering::SeqCst;
+use std::thread;
+use std::time::Duration;
 
-use ringlab_testkit::{Node, free_port};
+use ringlab_server::valkey::Options;
+use ringlab_testkit::{Cluster, Node, free_port, wait_until};
 
 use super::relay::Relay;
-use super::{begin, primary_and_replica, replica_of};
+use super::{begin, gateway, primary_and_replica, replica_of};
 use crate::client::Response;
+use crate::harness::TestServer;
 
 /// Makes `node` a replica that receives nothing, like one that is far behind its primary.
 fn demote(node: &Node) {
@@ -65,4 +69,76 @@ fn a_gateway_that_has_only_seen_replicas_reads_from_any() {
     relay.target.store(second.port, SeqCst);
     relay.close_connections();
     assert_eq!(server.get("a").assert(200).text(), "tea");
+}
+
+/// Disconnects the replicas of `primary`, or lets them connect again. They log in as `default`.
+fn allow_replicas(primary: &Node, is_allowed: bool) {
+    let sign = if is_allowed { '+' } else { '-' };
+    let rules = ["psync", "sync"].map(|command| format!("{sign}{command}"));
+    primary.run(("ACL", "SETUSER", "default", &rules));
+    if !is_allowed {
+        primary.run(("CLIENT", "KILL", "TYPE", "replica"));
+    }
+}
+
+#[test]
+#[ignore = "needs other servers"]
+fn writes_wait_for_a_former_primary_that_is_slow_to_follow() {
+    let cluster = Cluster::start();
+    let (old, new) = (&cluster.nodes[0], &cluster.nodes[3]);
+    let server = TestServer::with(1, |config| {
+        config.backend.insert(Options::new(cluster.url())).w = 2;
+    });
+    server.wait_for(|| server.put("b", "tea").status == 204);
+    allow_replicas(new, false);
+    new.run(("CLUSTER", "FAILOVER"));
+    wait_until("the nodes have swapped", || old.info("role") == "slave");
+
+    // The first write usually precedes the gateway's next refresh, and outlasts one `WAIT`.
+    let early = begin(&server, "PUT /v1/keys/%7Bb%7Dearly", "jam");
+    thread::sleep(Duration::from_secs(3));
+    let late = begin(&server, "PUT /v1/keys/%7Bb%7Dlate", "ham");
+    allow_replicas(new, true);
+    Response::read(early).assert(204);
+    Response::read(late).assert(204);
+    assert_eq!(old.query::<u32>("DBSIZE"), 3);
+}
+
+#[test]
+#[ignore = "needs other servers"]
+fn writes_wait_for_a_replica_that_has_just_gone() {
+    for (key, min_replicas) in [("a?w=2", 0), ("a", 1)] {
+        let (primary, _replica) = primary_and_replica();
+        primary.run(("CONFIG", "SET", "min-replicas-to-write", min_replicas));
+        let server = gateway(primary.url());
+        allow_replicas(&primary, false);
+        let early = begin(&server, &format!("PUT /v1/keys/{key}"), "tea");
+        server.wait_for(|| server.nodes("replicas") == [0]);
+        let late = begin(&server, &format!("PUT /v1/keys/{key}"), "tea");
+        // A shard that never had so many replicas does not wait.
+        let message = server
+            .put("b?w=3", "jam")
+            .assert_refused(503, "quorum_unreachable");
+        assert!(message.contains("add a replica"), "{message}");
+        allow_replicas(&primary, true);
+        Response::read(early).assert(204);
+        Response::read(late).assert(204);
+    }
+}
+
+#[test]
+#[ignore = "nightly: needs other servers"]
+fn writes_stop_waiting_for_a_replica_that_stays_away() {
+    let (primary, replica) = primary_and_replica();
+    let server = gateway(primary.url());
+    drop(replica);
+    server.wait_for(|| server.nodes("replicas") == [0]);
+    let put = || {
+        server
+            .put("a?w=2", "tea")
+            .assert_refused(503, "quorum_unreachable")
+    };
+    assert!(put().contains("the replica that has gone"));
+    server.wait_for(|| put().contains("add a replica"));
+    assert_eq!(primary.query::<u32>("DBSIZE"), 0);
 }
