@@ -11,8 +11,9 @@ struct File<'a> {
     text: &'a str,
 }
 
-/// Returns the embedded files of the `wanted` system, or else of the first that is recognized.
-/// Those that are written out line by line keep their line numbers.
+/// Returns the embedded files of the `wanted` system as one text. If no system is wanted, the first
+/// file that is recognized decides. Blank lines put each file at its line in `text`, so errors have the
+/// right line number, unless the file was written as a string with escaped line breaks.
 pub(crate) fn embedded(text: &str, wanted: Option<Source>) -> Option<String> {
     if let Some(files) = described(text, wanted) {
         return join(files, wanted);
@@ -22,7 +23,8 @@ pub(crate) fn embedded(text: &str, wanted: Option<Source>) -> Option<String> {
         return None;
     }
     let (documents, mut files) = (Yaml::parse_all(text).ok()?, Vec::new());
-    // A text that is not YAML may still parse as one long string, but not as a quoted one.
+    // YAML reads almost any plain text as one long string. A document therefore counts only if it is a
+    // mapping, or a string in quotes.
     let is_quoted = text.trim_start().starts_with(['"', '\'']);
     for document in &documents {
         if is_quoted || document.entries("a mapping").is_ok() {
@@ -32,7 +34,8 @@ pub(crate) fn embedded(text: &str, wanted: Option<Source>) -> Option<String> {
     join(files, wanted)
 }
 
-/// Returns the files in the output of `kubectl describe configmap`. Each follows its name and a rule.
+/// Returns the files in the output of `kubectl describe configmap`. There, each file follows a line
+/// with its name and a line of four dashes.
 fn described(text: &str, wanted: Option<Source>) -> Option<Vec<File<'_>>> {
     let lines: Vec<_> = text.split_inclusive('\n').collect();
     let is_underlined = |index: usize, rule| {
