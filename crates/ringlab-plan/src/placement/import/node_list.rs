@@ -1,8 +1,12 @@
 //! Parser for plain lists of nodes: one per line, a table with a header, JSON or YAML.
 
-use std::collections::BTreeMap;
-use std::net::Ipv6Addr;
+mod numbers;
+mod row;
 
+use std::collections::BTreeMap;
+
+use self::numbers::without_zero_fraction;
+use self::row::Row;
 use super::text::check_not_elided;
 use super::words::{Names, Word};
 use super::yaml::Yaml;
@@ -139,22 +143,6 @@ fn quoted_length(text: &str) -> Option<usize> {
     }
 }
 
-/// Appends `port` to the node's address, or else to its name.
-fn add_port(node: &mut Node, port: &str) -> Result<(), String> {
-    let port: u16 = port
-        .parse()
-        .map_err(|_| format!("expected a port, found {port:?}"))?;
-    let host = node.address.as_mut().unwrap_or(&mut node.name);
-    if host.parse::<Ipv6Addr>().is_ok() {
-        *host = format!("[{host}]:{port}");
-    } else if !host.contains(':') || host.ends_with(']') {
-        *host += &format!(":{port}");
-    } else if !host.ends_with(&format!(":{port}")) {
-        return Err(format!("{host:?} has another port than {port}: keep one"));
-    }
-    Ok(())
-}
-
 /// Returns whether a line without a header has only empty cells after the name.
 fn has_blank_weight(line: &str) -> bool {
     let cells = cells(line, delimiter(line));
@@ -185,6 +173,12 @@ fn cells(line: &str, delimiter: Option<char>) -> Vec<&str> {
     });
     let cells = cells.filter(|cell| delimiter.is_some() || !cell.is_empty());
     cells.map(|cell| cell.trim().trim_matches('"')).collect()
+}
+
+/// Like [`cells`], with the position of each.
+fn placed_cells(line: Word<'_>, delimiter: Option<char>) -> Vec<Word<'_>> {
+    line.parts(cells(line.text, delimiter).into_iter())
+        .collect()
 }
 
 struct Header {
@@ -253,40 +247,34 @@ impl Header {
             .collect()
     }
 
-    fn row(&self, line: &str) -> Result<Node, String> {
-        let cells = cells(line, self.delimiter);
-        if cells
-            .iter()
-            .skip(self.columns.len())
-            .any(|cell| !cell.is_empty())
-        {
-            return Err(format!(
+    fn row<'a>(&self, line: Word<'a>) -> Result<Row<'a>, ImportError> {
+        let cells = placed_cells(line, self.delimiter);
+        let mut extra = cells.iter().skip(self.columns.len());
+        if let Some(cell) = extra.find(|cell| !cell.text.is_empty()) {
+            return Err(cell.error(format!(
                 "expected {} columns, found {}",
                 self.columns.len(),
                 cells.len()
-            ));
+            )));
         }
-        let (mut node, mut port) = (Node::new(""), None);
-        for (column, cell) in self
-            .columns
-            .iter()
-            .zip(cells)
-            .filter(|(_, cell)| !cell.is_empty())
-        {
-            match (column.as_str(), cell.split_once(',')) {
+        let (mut row, mut port) = (Row::new("", line), None);
+        let pairs = self.columns.iter().zip(cells);
+        for (column, cell) in pairs.filter(|(_, cell)| !cell.text.is_empty()) {
+            let text = cell.text;
+            match (column.as_str(), text.split_once(',')) {
                 ("weight", Some((whole, fraction))) if fraction.len() == 3 && whole != "0" => {
-                    return Err(format!(
-                        "the comma in {cell:?} could mark decimals or thousands: write {whole}.{fraction} or {whole}{fraction}"
-                    ));
+                    return Err(cell.error(format!(
+                        "the comma in {text:?} could mark decimals or thousands: write {whole}.{fraction} or {whole}{fraction}"
+                    )));
                 }
-                ("weight", _) => node.set(column, &cell.replace(',', "."))?,
+                ("weight", _) => row.set(column, &text.replace(',', "."), cell)?,
                 ("port", _) => port = Some(cell),
-                (known, _) if Node::ATTRIBUTES.contains(&known) => node.set(column, cell)?,
+                (known, _) if Node::ATTRIBUTES.contains(&known) => row.set(column, text, cell)?,
                 _ => {}
             }
         }
-        port.map_or(Ok(()), |port| add_port(&mut node, port))?;
-        Ok(node)
+        port.map_or(Ok(()), |port| row.add_port(port))?;
+        Ok(row)
     }
 }
 
@@ -301,13 +289,15 @@ impl NodeList {
         if let Some(header) = &header
             && let Some(line) = lines.next()
         {
-            for column in header
+            let columns = header
                 .columns
                 .iter()
-                .filter(|column| !column.is_empty() && !is_known(column))
+                .zip(placed_cells(line, header.delimiter));
+            for (column, cell) in
+                columns.filter(|(column, _)| !column.is_empty() && !is_known(column))
             {
                 // Ignoring a column such as "Weight (GB)" would silently give every node weight 1.
-                let word = line.with_text(column);
+                let word = cell.with_text(column);
                 word.check_spelling(&["weight", "zone", "datacenter"])?;
                 if column.contains("weight")
                     && !header.columns.iter().any(|other| other == "weight")
@@ -326,14 +316,15 @@ impl NodeList {
                     .push(line.warning("skipped a repeated header"));
                 continue;
             }
-            let node = match &header {
-                Some(header) => header.row(line.text),
-                None => Node::parse(&cells(line.text, delimiter(line.text)).join(" "), 1.0),
+            let row = match &header {
+                Some(header) => header.row(line),
+                None => Row::parse(line, &placed_cells(line, delimiter(line.text))),
             };
-            if self.is_total(line.text, header.as_ref(), node.as_ref().ok()) {
+            let node = row.as_ref().ok().map(|row| &row.node);
+            if self.is_total(line.text, header.as_ref(), node) {
                 self.warnings.push(line.warning("skipped a total"));
             } else {
-                self.push(node.map_err(|message| line.error(message))?, line)?;
+                self.push(row?)?;
                 let blanks = match &header {
                     Some(header) => header.blanks(line.text),
                     None => Vec::from_iter(has_blank_weight(line.text).then_some("weight")),
@@ -404,6 +395,7 @@ impl NodeList {
         }
         for (key, value) in root.entries("a mapping")? {
             let word = value.word();
+            let count = word.with_text(without_zero_fraction(word.text));
             match key.text() {
                 "nodes" => self.read_nodes(value)?,
                 "algorithm" => {
@@ -413,9 +405,9 @@ impl NodeList {
                             .map_err(|error| word.error(error.to_string()))?,
                     )
                 }
-                "replicas" => self.replicas = Some(word.number("a number of replicas")?),
+                "replicas" => self.replicas = Some(count.number("a number of replicas")?),
                 "virtual_nodes" | "virtualNodes" | "vnodes" => {
-                    self.virtual_nodes = Some(word.number("a number of virtual nodes")?)
+                    self.virtual_nodes = Some(count.number("a number of virtual nodes")?)
                 }
                 _ => {
                     return Err(key
@@ -429,14 +421,15 @@ impl NodeList {
 
     fn read_nodes(&mut self, nodes: &Yaml) -> Result<(), ImportError> {
         for item in nodes.items("a list of nodes")? {
-            let mut node = Node::new("");
+            let mut row = Row::new("", item.word());
             if let Ok(attributes) = item.entries("a node") {
                 for (key, value) in attributes
                     .iter()
                     .filter(|(key, value)| key.text() != "port" && value.text() != "null")
                 {
-                    let result = node.set(key.text(), value.scalar("a name or a number")?);
-                    result.map_err(|message| key.word().error(message))?;
+                    let is_known = Node::ATTRIBUTES.contains(&key.text());
+                    let place = if is_known { value } else { key }.word();
+                    row.set(key.text(), value.scalar("a name or a number")?, place)?;
                 }
                 for (key, _) in attributes
                     .iter()
@@ -445,34 +438,34 @@ impl NodeList {
                     self.note_blank(key.text(), key.word());
                 }
                 if let Some(port) = item.get("port").filter(|port| port.text() != "null") {
-                    add_port(&mut node, port.text())
-                        .map_err(|message| port.word().error(message))?;
+                    row.add_port(port.word())?;
                 }
             } else {
-                item.scalar("a node")?.clone_into(&mut node.name);
+                item.scalar("a node")?.clone_into(&mut row.node.name);
             }
-            self.push(node, item.word())?;
+            self.push(row)?;
         }
         Ok(())
     }
 
-    fn push(&mut self, mut node: Node, source: Word<'_>) -> Result<(), ImportError> {
-        check_not_elided(source)?;
-        if node.name.is_empty() {
-            node.name = node.address.take().unwrap_or_default();
+    fn push(&mut self, mut row: Row<'_>) -> Result<(), ImportError> {
+        check_not_elided(row.source)?;
+        if row.node.name.is_empty() {
+            row.node.name = row.node.address.take().unwrap_or_default();
         }
-        if !node.tokens.is_empty() {
-            return Err(source.error(
+        if !row.node.tokens.is_empty() {
+            return Err(row.place_of("tokens").error(
                 "a node list does not take tokens: give their number as the weight, or for \
                  Cassandra use the output of `nodetool ring`",
             ));
-        } else if matches!(node.role, Role::Replica { .. }) {
-            return Err(source.error(
+        } else if matches!(row.node.role, Role::Replica { .. }) {
+            return Err(row.place_of("replica-of").error(
                 "a node list does not take replica-of: set the number of replicas, or for Redis \
                  use the output of `CLUSTER NODES`",
             ));
         }
-        self.nodes.push(self.names.admit(node, source)?);
+        let place = row.place_of(row.node.invalid_attribute().unwrap_or("name"));
+        self.nodes.push(self.names.admit(row.node, place)?);
         Ok(())
     }
 }

@@ -76,6 +76,23 @@ impl<'a> Word<'a> {
         }
     }
 
+    /// Gives each of `parts` its position. They must be slices of this word's text, in order.
+    pub(super) fn parts(self, parts: impl Iterator<Item = &'a str>) -> impl Iterator<Item = Self> {
+        parts.scan(self, |rest, part| {
+            let offset = part.as_ptr().addr() - rest.text.as_ptr().addr();
+            let (before, text) = rest.text.split_at(offset);
+            *rest = match before.rsplit_once('\n') {
+                Some((above, left)) => Self {
+                    text,
+                    line: rest.line + above.matches('\n').count() + 1,
+                    column: left.chars().count() + 1,
+                },
+                None => rest.slice_from(offset),
+            };
+            Some(rest.with_text(part))
+        })
+    }
+
     /// Returns a word with the same position and different text.
     pub(super) const fn with_text(self, text: &'a str) -> Self {
         Self { text, ..self }

@@ -244,6 +244,23 @@ impl Node {
         Ok(node)
     }
 
+    /// Returns the attribute for which [`Self::rounded`] fails, if it does.
+    pub(crate) fn invalid_attribute(&self) -> Option<&'static str> {
+        self.rounded().err()?;
+        let is_bad_label = |it: &Option<String>| it.iter().any(|it| it.parse::<Zone>().is_err());
+        let is_bad_alias =
+            |it: &Option<String>| it.iter().any(|it| it.parse::<NodeName>().is_err());
+        let checks = [
+            ("name", WeightedNode::named(&self.name).is_err()),
+            ("zone", is_bad_label(&self.zone)),
+            ("datacenter", is_bad_label(&self.datacenter)),
+            ("address", is_bad_alias(&self.address)),
+            ("id", is_bad_alias(&self.id)),
+        ];
+        let failed = checks.into_iter().find(|&(_, is_invalid)| is_invalid);
+        Some(failed.map_or("weight", |(attribute, _)| attribute))
+    }
+
     /// Converts the node for a system whose weights are integers.
     pub(super) fn weighted(&self) -> Result<WeightedNode, PlacementError> {
         if self.weight.fract() != 0.0 {
@@ -261,10 +278,25 @@ impl Node {
 
     /// Parses `name [address] [weight [zone]] [attribute=value]...`, separated by spaces or commas.
     pub(crate) fn parse(line: &str, default_weight: f64) -> Result<Self, String> {
+        Self::parse_words(Self::words(line), default_weight, |_| {})
+    }
+
+    /// Splits the description that [`Self::parse`] takes.
+    pub(crate) fn words(line: &str) -> impl Iterator<Item = &str> {
         let is_separator = |character: char| character.is_whitespace() || character == ',';
-        let mut words = line.split(is_separator).filter(|word| !word.is_empty());
+        line.split(is_separator).filter(|word| !word.is_empty())
+    }
+
+    /// Like [`Self::parse`]. It calls `on_attribute` with each attribute's canonical name, before it
+    /// takes the next word. An error is about the last word that it took.
+    pub(crate) fn parse_words<'a>(
+        mut words: impl Iterator<Item = &'a str>,
+        default_weight: f64,
+        mut on_attribute: impl FnMut(&str),
+    ) -> Result<Self, String> {
         let name = words.next().filter(|name| !name.contains('='));
         let mut node = Self::new(name.ok_or("expected a node's name or address first")?);
+        on_attribute("name");
         node.weight = default_weight;
         let (mut previous, mut seen) = ("", Vec::new());
         while let Some(word) = words.next() {
@@ -298,6 +330,7 @@ impl Node {
             }
             seen.push(attribute);
             node.set(attribute, value)?;
+            on_attribute(attribute);
             previous = attribute;
         }
         Ok(node)

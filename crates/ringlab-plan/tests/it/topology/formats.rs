@@ -119,6 +119,47 @@ fn a_node_list_may_have_ports_and_notes() {
 }
 
 #[test]
+fn a_node_list_may_have_whole_numbers_as_spreadsheets_save_them() {
+    for text in [
+        "host,port\na,6379.0\nb,7000.00\n",
+        "host;port\na;6379,0\nb;7000,000\n",
+        "host,port\na,\"6,379\"\nb,\"7,000.00\"\n",
+        "host;port\na;6.379\nb;7\u{a0}000\n",
+        r#"{"replicas": 1.0, "nodes": [{"host": "a", "port": 6379.0}, {"host": "b", "port": 7000}]}"#,
+    ] {
+        assert_eq!(names(text), ["a:6379", "b:7000"], "{text}");
+    }
+    let topology = parse("name,id\na,7.0\nb,v1.0\n").unwrap();
+    let ids = Vec::from_iter(topology.nodes().iter().flat_map(|node| node.id.as_deref()));
+    assert_eq!(ids, ["7", "v1.0"]);
+}
+
+#[test]
+#[rustfmt::skip]
+fn an_error_in_a_node_list_names_its_cell() {
+    for (text, message) in [
+        ("host,port\na,6379.5", "line 2, column 3: expected a port"),
+        ("host,port\na,65536.0", "line 2, column 3: expected a port"),
+        ("host,port\na,7.000", "line 2, column 3: the port \"7.000\" could have decimals or thousands"),
+        ("host,port,weight\r\né, 1, \"x\"\r\n", "line 2, column 8: expected a number"),
+        ("host,notes,weight\na,\"two\nlines\",x", "line 3, column 8: expected a number"),
+        ("weight,zone,host\n1,z,a\n1,z,a", "line 3, column 5: a node named a already exists"),
+        ("host,zone,weight\na,z,-1", "line 2, column 5: \"a\" has weight -1"),
+        ("host,weight\na,1,,2", "line 2, column 6: expected 2 columns"),
+        ("host,port,wieght\na,1,2", "line 1, column 11: unknown setting"),
+        ("host,token\na,5", "line 2, column 3: a node list does not take tokens"),
+        ("a 1\nb 2 eu extra", "line 2, column 8: expected weight=NUMBER"),
+        ("a 1\nb zone=eu weight=-1", "line 2, column 11: \"b\" has weight -1"),
+        ("a;1\nb;weight=x", "line 2, column 3: expected a number"),
+        ("- name: a\n  weight: -1", "line 2, column 11: \"a\" has weight -1"),
+        ("- name: a\n  colour: red", "line 2, column 3: unknown node attribute"),
+    ] {
+        let error = parse(text).unwrap_err().to_string();
+        assert!(error.contains(message), "{text:?}: {error}");
+    }
+}
+
+#[test]
 fn envoy_does_not_hash_mirrored_requests() {
     let cluster = |name| {
         format!(
