@@ -192,6 +192,9 @@ fn a_refilling_node_is_not_ready_and_does_not_count_as_a_copy() {
     let probe = |cluster: &Processes, id, path| cluster[id].http().status("GET", path, "");
     assert_eq!(probe(&cluster, 1, "/readyz"), Some(503));
     assert_eq!(probe(&cluster, 1, "/readyz/node"), Some(200));
+    for (method, path) in [("GET", "/readyz/any"), ("OPTIONS", "/")] {
+        assert_eq!(cluster[1].http().status(method, path, ""), Some(503));
+    }
 
     cluster.restart(3, &[]);
     wait_until("the node refills", || {
