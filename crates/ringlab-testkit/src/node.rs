@@ -71,8 +71,7 @@ impl Node {
     /// Runs a command on a new connection.
     #[track_caller]
     pub fn query<T: FromRedisValue>(&self, command: impl ToRedisArgs) -> T {
-        let mut connection = self.connect().expect("the node is running");
-        let reply = redis::Cmd::new().arg(command).query(&mut connection);
+        let reply = redis::Cmd::new().arg(command).query(&mut self.connection());
         reply.expect("the command succeeds")
     }
 
@@ -80,6 +79,12 @@ impl Node {
     #[track_caller]
     pub fn run(&self, command: impl ToRedisArgs) {
         self.query(command)
+    }
+
+    /// Opens a connection, which stays usable when the node accepts no others.
+    #[track_caller]
+    pub fn connection(&self) -> Connection {
+        self.connect().expect("the node is running")
     }
 
     /// Returns a field of `INFO`, or an empty string.
@@ -113,8 +118,7 @@ impl Node {
         self.child.kill().and_then(|()| self.child.wait()).ok();
     }
 
-    /// Opens a connection that stays usable when the node accepts no others.
-    pub fn connect(&self) -> RedisResult<Connection> {
+    fn connect(&self) -> RedisResult<Connection> {
         Client::open(self.url())?.get_connection()
     }
 

@@ -33,7 +33,7 @@ fn a_gateway_that_cannot_start_names_maxclients() {
         ["--tls-auth-clients", "no"],
     ];
     let node = Node::start(settings.as_flattened());
-    let mut admin = node.connect().unwrap();
+    let mut admin = node.connection();
     run(&mut admin, "ACL SETUSER default nopass");
     run(&mut admin, "CONFIG SET maxclients 1");
 
@@ -52,7 +52,7 @@ fn requests_and_the_status_name_maxclients() {
     let node = Node::start(&[]);
     node.run(("SET", "a", "tea"));
     let server = gateway(node.url());
-    let mut admin = node.connect().unwrap();
+    let mut admin = node.connection();
     run(&mut admin, "CONFIG SET maxclients 1");
 
     // Only the connection for reads is open so far.
