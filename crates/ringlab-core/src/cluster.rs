@@ -26,7 +26,7 @@ use std::fmt;
 use std::time::Duration;
 
 #[cfg(feature = "serde")]
-pub use self::backup::{ImportOptions, Imported};
+pub use self::backup::{Export, Import, ImportOptions, Imported};
 pub use self::builder::ClusterBuilder;
 use self::changes::Changes;
 use self::driver::Driver;

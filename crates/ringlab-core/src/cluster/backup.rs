@@ -1,21 +1,19 @@
 //! Saves and restores a cluster's keys in the server's [backup] format.
 
-use super::Cluster;
-use super::keys::DEPLOYMENT;
-use crate::kv::{Code, ReadOptions, Result};
-use crate::ring::hash::token;
-use crate::store::api::{ApiResult, Quorum, Scan, Write};
-use crate::store::backup::{self, Restored};
-use crate::store::model::settings::Merge;
+mod export;
+mod import;
 
-/// How much of a backup the reader copies at a time.
-const CHUNK_BYTES: usize = 64 << 10;
+pub use self::export::Export;
+pub use self::import::Import;
+use super::Cluster;
+use crate::kv::{ReadOptions, Result};
 
 /// The options of [`Cluster::import_with`].
 #[derive(Clone, Copy, Debug, Default)]
 #[must_use]
 pub struct ImportOptions {
     missing_only: bool,
+    replace: bool,
 }
 
 impl ImportOptions {
@@ -28,6 +26,13 @@ impl ImportOptions {
     /// A backup with two different records of one key is then refused.
     pub const fn missing_only(mut self, missing_only: bool) -> Self {
         self.missing_only = missing_only;
+        self
+    }
+
+    /// Deletes every key first, so that the cluster holds exactly the backup. The nodes and the settings
+    /// stay.
+    pub const fn replace(mut self, replace: bool) -> Self {
+        self.replace = replace;
         self
     }
 }
@@ -74,18 +79,11 @@ impl Cluster {
     ///
     /// Fails like [`Self::list`], or if R is out of range.
     pub fn export_with(&self, prefix: impl AsRef<[u8]>, options: ReadOptions) -> Result<String> {
-        let scan = Scan::new(prefix.as_ref().to_vec(), options.quorum()?);
-        let mut records = Vec::new();
-        let mut keys = 0;
-        let scanned = self.scan_all(scan, &mut |entry| {
-            records.extend(backup::record(&entry)?);
-            keys += 1;
-            Ok(())
-        });
-        scanned
-            .map_err(|error| self.explain(error, &Vec::from_iter(self.crashed.keys().copied())))?;
-        let lines = [backup::header(keys), records, backup::trailer(keys)].concat();
-        Ok(String::from_utf8(lines).map_err(|error| Code::Internal.error(error))?)
+        let (mut export, mut records) = (Export::new(prefix.as_ref(), options)?, String::new());
+        while let Some(page) = export.next_records(self)? {
+            records.push_str(&page);
+        }
+        Ok([export.header(), records, export.trailer()].concat())
     }
 
     /// Replaces the keys that are in a backup, leaves the others alone, and returns the number of
@@ -111,74 +109,10 @@ impl Cluster {
         backup: impl AsRef<[u8]>,
         options: ImportOptions,
     ) -> Result<Imported> {
-        let (mut reader, mut imported) = (backup::Reader::default(), Imported::default());
-        let mut repeated = backup::RepeatedKeys::default();
-        let mut draft = self.clone();
-        draft.reseed(token(backup.as_ref()).0 ^ self.unix_millis());
-        for chunk in backup.as_ref().chunks(CHUNK_BYTES) {
-            reader.push(chunk);
-            while let Some(line) = reader.next_line()? {
-                let Some(record) = line.record()? else {
-                    continue;
-                };
-                if options.missing_only {
-                    repeated.check(line.number, &record)?;
-                }
-                let result = backup::check_limits(&record.objects, &self.config)
-                    .and_then(|()| draft.import_record(record, options, &mut imported));
-                result.map_err(|mut error| {
-                    error.may_be_stored = false;
-                    backup::at_line(line.number, error)
-                })?;
-            }
+        let mut import = Import::new(self, backup.as_ref(), options)?;
+        for chunk in backup.as_ref().chunks(Import::CHUNK_BYTES) {
+            import.push(chunk)?;
         }
-        reader.finish()?;
-        *self = draft;
-        Ok(imported)
-    }
-
-    fn import_record(
-        &mut self,
-        mut record: Restored,
-        options: ImportOptions,
-        imported: &mut Imported,
-    ) -> ApiResult<()> {
-        if options.missing_only
-            && !self
-                .fetch(&record.key, Quorum::default())?
-                .objects
-                .is_empty()
-        {
-            imported.kept += 1;
-            return Ok(());
-        }
-        let now = self.unix_millis();
-        imported.keys += 1;
-        imported.expired += u64::from(record.has_expired(now));
-        record
-            .objects
-            .retain(|object| object.expires_at.is_none_or(|at| at > now));
-        self.restore(record)
-    }
-
-    /// Writes all values with the same context, so they replace the old ones but not each other.
-    fn restore(&mut self, Restored { key, mut objects }: Restored) -> ApiResult<()> {
-        let mut write = Write::replacing(key, None, Quorum::default());
-        if objects.len() <= 1 {
-            write.object = objects.pop();
-            return self.write(DEPLOYMENT.write_request(&write)?).map(drop);
-        }
-        if self.config.settings().merge == Merge::LastWriterWins {
-            return Err(Code::TooManySiblings.error(format!(
-                "the key has {} concurrent values, but this store keeps only one; merge them at the source",
-                objects.len()
-            )));
-        }
-        write.context = Some(self.fetch(&write.key, write.quorum)?.context);
-        for object in objects {
-            write.object = Some(object);
-            self.store(&write)?;
-        }
-        Ok(())
+        import.finish(self)
     }
 }

@@ -10,7 +10,7 @@ use super::membership::check_size;
 use super::{Cluster, Route};
 use crate::kv::{Code, Result};
 use crate::ring::NodeId;
-use crate::ring::hash_ring::{HashRingBuilder, Node};
+use crate::ring::hash_ring::{HashRing, HashRingBuilder, Node};
 use crate::store::api::{ApiError, ApiResult, Remedy};
 use crate::store::model::settings::Settings;
 use crate::store::node::{NodeResources, StartOptions};
@@ -123,9 +123,16 @@ impl ClusterBuilder {
         let config = configure(&self.settings).map_err(explain)?;
         let ring = self.ring.build().map_err(ApiError::from)?;
         check_size(&ring)?;
+        Ok(Cluster::start(ring, config, start)?)
+    }
+}
+
+impl Cluster {
+    /// Starts the nodes of `ring` with empty disks, at the time `start` since 1970.
+    pub(super) fn start(ring: HashRing, config: Config, start: Duration) -> ApiResult<Self> {
         let sizes = config.settings().quorum_config();
         let layout = Layout::settled(1, Arc::new(ring.ring().clone()), sizes);
-        let mut cluster = Cluster {
+        let mut cluster = Self {
             driver: Driver::default(),
             crashed: BTreeMap::new(),
             ring,
@@ -152,9 +159,7 @@ impl ClusterBuilder {
         cluster.set_replicas_agree(true);
         Ok(cluster)
     }
-}
 
-impl Cluster {
     /// Opens a node's disk, which is empty if the node is about to join.
     pub(super) fn recover(&mut self, id: NodeId, disk: MemoryDisk) -> ApiResult<store::Node> {
         let options = self.start_options(id);

@@ -326,25 +326,30 @@ impl Cluster {
         visitor: &mut dyn FnMut(api::Entry) -> ApiResult<()>,
     ) -> ApiResult<()> {
         loop {
-            let (plan, mut slices) = (ScanPlan::new(&scan, &self.placement)?, Vec::new());
-            for (id, tokens) in plan.sources() {
-                if let Some(node) = self.driver.nodes().get(&id) {
-                    slices.extend(Slice::read(
-                        node,
-                        self.version,
-                        &self.placement,
-                        &tokens,
-                        &scan.prefix,
-                    )?);
-                }
-            }
-            let page = plan.merge(slices, self.presentation())?;
+            let page = self.scan_stored(&scan)?;
             let has_more = scan.advance(&page);
             page.entries.into_iter().try_for_each(&mut *visitor)?;
             if !has_more {
                 return Ok(());
             }
         }
+    }
+
+    /// Reads the next page of a scan, in the order of the ring.
+    pub(super) fn scan_stored(&self, scan: &Scan) -> ApiResult<api::Page> {
+        let (plan, mut slices) = (ScanPlan::new(scan, &self.placement)?, Vec::new());
+        for (id, tokens) in plan.sources() {
+            if let Some(node) = self.driver.nodes().get(&id) {
+                slices.extend(Slice::read(
+                    node,
+                    self.version,
+                    &self.placement,
+                    &tokens,
+                    &scan.prefix,
+                )?);
+            }
+        }
+        plan.merge(slices, self.presentation())
     }
 
     pub(super) fn presentation(&self) -> Presentation {

@@ -1,9 +1,12 @@
 //! Exports and imports.
 
+use std::collections::BTreeSet;
+
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use super::{SECOND, assert_fails, three};
+use crate::cluster::ImportOptions;
 use crate::kv::{Code, ReadOptions};
 
 const BACKUP: &str = r#"{"format":"ringlab-export","version":1,"estimated_keys":2}
@@ -130,4 +133,32 @@ fn an_import_of_missing_keys_refuses_a_repeated_key_only_if_its_records_differ()
     }
     let imported = cluster.import_with(BACKUP.repeat(2), options).unwrap();
     assert_eq!((imported.keys, imported.kept), (2, 2));
+}
+
+#[test]
+fn a_replacing_import_leaves_exactly_the_backup_on_the_same_nodes() {
+    let replace = ImportOptions::new().replace(true);
+    let mut cluster = three().build().unwrap();
+    cluster.add("d").unwrap();
+    cluster.remove("a").unwrap();
+    cluster.put("other", "old").unwrap();
+    cluster.crash("b").unwrap();
+    let mut etags = BTreeSet::new();
+    for _ in 0..3 {
+        cluster.import_with(BACKUP, replace).unwrap();
+        assert!(etags.insert(cluster.read("cart").unwrap().etag));
+        cluster.put("other", "new").unwrap();
+    }
+    let cut = &BACKUP[..BACKUP.rfind("{\"end").unwrap()];
+    assert!(cluster.import_with(cut, replace).is_err());
+    assert_eq!(cluster.get("other").unwrap(), Some("new".into()));
+
+    cluster.import_with(BACKUP, replace).unwrap();
+    assert!(!cluster.is_running("b"));
+    cluster.restart("b").unwrap();
+    cluster.add("a").unwrap();
+    assert_eq!(
+        sorted_lines(&cluster.export().unwrap()),
+        sorted_lines(BACKUP)
+    );
 }

@@ -1,0 +1,145 @@
+//! Restores a backup into a *draft*: a copy of the cluster, which replaces it only if the whole backup is valid.
+
+use super::{ImportOptions, Imported};
+use crate::cluster::Cluster;
+use crate::cluster::keys::DEPLOYMENT;
+use crate::kv::{Code, Result};
+use crate::ring::hash::token;
+use crate::store::api::{ApiResult, Quorum, Write};
+use crate::store::backup::{self, Restored};
+use crate::store::model::settings::Merge;
+
+/// An import in progress, for a caller that must not block for long. It is not part of the stable API.
+#[doc(hidden)]
+#[derive(Debug)]
+pub struct Import {
+    draft: Cluster,
+    options: ImportOptions,
+    reader: backup::Reader,
+    repeated: backup::RepeatedKeys,
+    imported: Imported,
+}
+
+impl Import {
+    /// How much of a backup to push at a time. The reader copies what it is given.
+    pub const CHUNK_BYTES: usize = 16 << 10;
+
+    /// Starts an import into `cluster`. The new ETags depend on `backup`, which the caller then pushes.
+    pub fn new(cluster: &Cluster, backup: &[u8], options: ImportOptions) -> Result<Self> {
+        let mut draft = if options.replace {
+            cluster.without_keys()?
+        } else {
+            cluster.clone()
+        };
+        draft.reseed(token(backup).0 ^ cluster.unix_millis());
+        Ok(Self {
+            draft,
+            options,
+            reader: backup::Reader::default(),
+            repeated: backup::RepeatedKeys::default(),
+            imported: Imported::default(),
+        })
+    }
+
+    /// Applies the next bytes of the backup to the draft.
+    pub fn push(&mut self, chunk: &[u8]) -> Result<()> {
+        self.reader.push(chunk);
+        while let Some(line) = self.reader.next_line()? {
+            let Some(record) = line.record()? else {
+                continue;
+            };
+            if self.options.missing_only {
+                self.repeated.check(line.number, &record)?;
+            }
+            let draft = &mut self.draft;
+            let result = backup::check_limits(&record.objects, &draft.config)
+                .and_then(|()| draft.import_record(record, self.options, &mut self.imported));
+            result.map_err(|mut error| {
+                error.may_be_stored = false;
+                backup::at_line(line.number, error)
+            })?;
+        }
+        Ok(())
+    }
+
+    /// Fails unless the bytes so far are a complete backup.
+    pub fn check_complete(&self) -> Result<()> {
+        Ok(self.reader.finish()?)
+    }
+
+    /// Returns the draft's changes, like [`Cluster::take_changes`].
+    pub fn take_changes(&mut self) -> Result<Vec<(String, Option<Vec<u8>>)>> {
+        self.draft.take_changes()
+    }
+
+    /// Puts the draft in the place of `cluster`, of which only the clock may have changed since the start.
+    pub fn finish(mut self, cluster: &mut Cluster) -> Result<Imported> {
+        self.check_complete()?;
+        if self.draft.now() != cluster.now() {
+            self.draft.set_time(cluster.now());
+        }
+        *cluster = self.draft;
+        Ok(self.imported)
+    }
+}
+
+impl Cluster {
+    /// Returns an empty cluster with the same nodes, settings and time. The same nodes are down in it.
+    fn without_keys(&self) -> Result<Self> {
+        let mut empty = Self::start(self.ring.clone(), self.config.clone(), self.unix_time())?;
+        empty.start = self.start;
+        empty.lineage = self.lineage.clone();
+        empty.track_changes(self.changes.is_tracking());
+        if !self.crashed.is_empty() {
+            empty.crash_all(&Vec::from_iter(
+                self.crashed.keys().map(|&id| self.name(id)),
+            ))?;
+        }
+        Ok(empty)
+    }
+
+    fn import_record(
+        &mut self,
+        mut record: Restored,
+        options: ImportOptions,
+        imported: &mut Imported,
+    ) -> ApiResult<()> {
+        if options.missing_only
+            && !self
+                .fetch(&record.key, Quorum::default())?
+                .objects
+                .is_empty()
+        {
+            imported.kept += 1;
+            return Ok(());
+        }
+        let now = self.unix_millis();
+        imported.keys += 1;
+        imported.expired += u64::from(record.has_expired(now));
+        record
+            .objects
+            .retain(|object| object.expires_at.is_none_or(|at| at > now));
+        self.restore(record)
+    }
+
+    /// Writes all values with the same context, so they replace the old ones but not each other.
+    fn restore(&mut self, Restored { key, mut objects }: Restored) -> ApiResult<()> {
+        let mut write = Write::replacing(key, None, Quorum::default());
+        if objects.len() <= 1 {
+            write.object = objects.pop();
+            return self.write(DEPLOYMENT.write_request(&write)?).map(drop);
+        }
+        if self.config.settings().merge == Merge::LastWriterWins {
+            return Err(Code::TooManySiblings.error(format!(
+                "the key has {} concurrent values, but this store keeps only one; merge them at the source",
+                objects.len()
+            )));
+        }
+        write.context = Some(self.fetch(&write.key, write.quorum)?.context);
+        for object in objects {
+            write.object = Some(object);
+            self.store(&write)?;
+        }
+        Ok(())
+    }
+}
