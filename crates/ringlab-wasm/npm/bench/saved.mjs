@@ -90,8 +90,8 @@ async function visit(page, store) {
  */
 async function awaitedPuts(title, owner, other) {
   const contenders = [
-    { name: 'The owner; target 0.55', tab: owner, isOurs: true },
-    { name: 'Another tab; target 0.4', tab: other, isOurs: true },
+    { name: 'The owner', tab: owner, isOurs: true },
+    { name: 'Another tab', tab: other, isOurs: true },
     { name: 'idb-keyval', tab: owner, isOurs: false },
   ].map((contender) => ({ ...contender, rates: /** @type {number[]} */ ([]) }));
   for (let round = 0; round < PUT_ROUNDS; round += 1)
