@@ -4,6 +4,7 @@
 //! slow, so each option is a parameter, a key's values stay in memory for the package to decode, and
 //! listings go to a [`Reply`] piece by piece.
 
+mod backup;
 mod headroom;
 mod plain;
 mod reply;
@@ -12,13 +13,14 @@ mod versions;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use js_sys::{Array, Map};
-use ringlab_core::cluster::{ImportOptions, Moved};
+use ringlab_core::cluster::Moved;
 use ringlab_core::kv::{
     self, Condition, IncrementOptions, ListOptions, ReadOptions, TouchOptions, WriteOptions,
 };
 use ringlab_core::{Cluster, Node};
 use wasm_bindgen::prelude::*;
 
+pub use self::backup::{Export, Import};
 pub use self::reply::Reply;
 use self::reply::{failure, object, unix_millis};
 
@@ -97,10 +99,7 @@ impl Store {
     /// Sets each changed key in `changes` to its record, or to `undefined` if it is missing.
     #[wasm_bindgen(js_name = takeChanges)]
     pub fn take_changes(&mut self, changes: &Map) -> Result<(), JsValue> {
-        for (key, line) in self.0.take_changes().map_err(failure)? {
-            let record = line.as_deref().map(String::from_utf8_lossy);
-            changes.set(&key.into(), &record.as_deref().into());
-        }
+        backup::set_records(changes, self.0.take_changes().map_err(failure)?);
         Ok(())
     }
 
@@ -188,24 +187,6 @@ impl Store {
             .set(w.map(count), TouchOptions::w);
         let deadline = self.0.touch_with(key, seconds(ttl), options);
         Ok(deadline.map_err(failure)?.map(unix_millis))
-    }
-
-    /// Returns a backup of the keys with a prefix.
-    pub fn export(&self, prefix: &[u8], r: Option<f64>) -> Result<String, JsValue> {
-        let options = ReadOptions::new().set(r.map(count), ReadOptions::r);
-        self.0.export_with(prefix, options).map_err(failure)
-    }
-
-    /// Restores a backup, and returns `{ keys, expired, kept }`.
-    pub fn import(&mut self, backup: &[u8], missing_only: bool) -> Result<JsValue, JsValue> {
-        let options = ImportOptions::new().missing_only(missing_only);
-        headroom::reserve_for_import(backup.len());
-        let imported = self.0.import_with(backup, options).map_err(failure)?;
-        Ok(object([
-            ("keys", (imported.keys as f64).into()),
-            ("expired", (imported.expired as f64).into()),
-            ("kept", (imported.kept as f64).into()),
-        ]))
     }
 
     /// Lists all keys with a prefix.

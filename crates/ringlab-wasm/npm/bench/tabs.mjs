@@ -1,4 +1,4 @@
-// Measures bursts and live lists between two tabs, for `saved.mjs`. The contenders take turns in each round.
+// Measures bursts, live lists and backups between two tabs, for `saved.mjs`. The contenders take turns in each round.
 
 import { median } from './median.mjs';
 
@@ -36,6 +36,19 @@ async function prepare({ modules, ...sizes }) {
   };
   /** @type {AsyncGenerator[]} */
   let lists = [];
+  /** @type {number[]} */
+  const tasks = [];
+  new PerformanceObserver((list) => tasks.push(...list.getEntries().map(({ duration }) => duration))).observe({
+    type: 'longtask',
+  });
+  let backup = '';
+  const longCalls = {
+    export: async () => (backup = await db.export()),
+    async watchEntries() {
+      for await (const entries of db.watchEntries()) return entries;
+    },
+    import: () => db.import(backup, { replace: true }),
+  };
   return {
     /** @param {boolean} isOurs */
     async burstRate(isOurs) {
@@ -80,6 +93,17 @@ async function prepare({ modules, ...sizes }) {
       await Promise.all(lists.map((list) => list.next()));
       for (const list of lists) list.next();
       await new Promise((resolve) => setTimeout(resolve, 200));
+    },
+    /** @param {keyof typeof longCalls} name */
+    async time(name) {
+      const start = now();
+      await longCalls[name]();
+      return now() - start;
+    },
+    /** Gives the longest task since the last call. Browsers report only those over 50 ms. */
+    async longestTask() {
+      await new Promise((resolve) => setTimeout(resolve, 200));
+      return Math.max(0, ...tasks.splice(0));
     },
     async putRate() {
       const start = now();
@@ -141,4 +165,22 @@ export async function measureTabs(...pages) {
       return (await other.evaluate((it) => it.arrival())) - start;
     },
   );
+  await measureLongCalls(tabs);
+}
+
+/** @param {import('@playwright/test').JSHandle<Awaited<ReturnType<typeof prepare>>>[]} tabs The owner, and another tab. */
+async function measureLongCalls(tabs) {
+  const longestTasks = () => Promise.all(tabs.map((tab) => tab.evaluate((it) => it.longestTask())));
+  console.log(
+    `\n| On ${SIZES.keys} keys | Called in | ms | Longest task in either tab, ms | Target |\n|---|---|--:|--:|--:|`,
+  );
+  for (const name of /** @type {const} */ (['export', 'watchEntries', 'import'])) {
+    for (const [index, tab] of tabs.entries()) {
+      await longestTasks();
+      const ms = await tab.evaluate((it, name) => it.time(name), name);
+      const cells = [name, index === 0 ? 'the owner' : 'another tab', ms.toFixed(0)];
+      const longest = Math.max(...(await longestTasks())) || 'under 50';
+      console.log(`| ${cells.join(' | ')} | ${longest} | ${name === 'import' ? '' : 'at most 100'} |`);
+    }
+  }
 }

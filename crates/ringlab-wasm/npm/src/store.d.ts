@@ -81,15 +81,29 @@ export interface ExportOptions {
   r?: number | undefined;
 }
 
-/** A client of a `Store`. It has two methods that the client of a server lacks. */
+/** A client of a `Store`. It has three methods that the client of a server lacks. */
 export interface StoreClient<K extends Key = Key> extends Client<K> {
   /**
-   * Deletes every key, for all tabs, and keeps the nodes and settings. No write that this page has started earlier takes effect
-   * afterwards. Clients and watches carry on.
+   * Deletes every key, for all tabs, and keeps the nodes and settings. No write that began earlier, in any tab, takes effect
+   * afterwards: it fails with `aborted` instead. Clients and watches carry on.
    */
   clear(options?: CallOptions): Promise<void>;
-  /** Gives a backup, like the `export` of a `Store`. */
+  /** Gives a backup, like the `export` of a `Store`. It is one snapshot, although the page keeps running meanwhile. */
   export(options?: ExportOptions & CallOptions): Promise<string>;
+  /**
+   * Restores a backup, for all tabs, like the `import` of a `Store`. It takes effect whole or not at all, and later calls wait for
+   * it. With `replace`, it also ends earlier writes as `clear` does.
+   */
+  import(
+    backup: string | ArrayBufferView | ArrayBuffer | BackupFile,
+    options?: ImportOptions & Omit<CallOptions, 'r' | 'w'>,
+  ): Promise<Imported>;
+}
+
+/** A `Blob` or a `File`. */
+export interface BackupFile {
+  readonly size: number;
+  arrayBuffer(): Promise<ArrayBuffer>;
 }
 
 export interface StoreNode extends Required<NodeSpec> {
@@ -185,8 +199,8 @@ export class Store<K extends Key = Key> {
   /** Gives a backup in the format of `ringlab export`, with keys, siblings, content types and deadlines. */
   export(options?: ExportOptions): string;
   /**
-   * Replaces the keys that are in a backup, leaves the others alone, and gives the number of records. If it fails, the error
-   * names the line and nothing has changed.
+   * Writes the keys that are in a backup, and gives the number of records. Other keys stay, unless you pass `replace`. If it
+   * fails, the error names the line and nothing has changed.
    */
   import(backup: string | Uint8Array, options?: ImportOptions): Imported;
   /** Gives an independent copy, with the same data, nodes, options and time. It is not saved, and clients stay with the original. */
@@ -236,6 +250,8 @@ export class Store<K extends Key = Key> {
 export interface ImportOptions {
   /** Leaves the keys that have a value as they are. Keys that were deleted since the backup come back. */
   missingOnly?: boolean | undefined;
+  /** Deletes all other keys, so that the store holds exactly the backup. The nodes and settings stay. */
+  replace?: boolean | undefined;
 }
 
 export interface Imported {

@@ -111,8 +111,6 @@ declare module '#wasm' {
     ): number;
     increment(key: Uint8Array, by: number, ttl: Maybe<number>, r: Maybe<number>, w: Maybe<number>): { count: number; expiresAt?: number };
     touch(key: Uint8Array, ttl: number, r: Maybe<number>, w: Maybe<number>): Maybe<number>;
-    export(prefix: Uint8Array, r: Maybe<number>): string;
-    import(backup: Uint8Array, missingOnly: boolean): { keys: number; expired: number; kept: number };
     readPlain(key: number): number;
     writePlain(key: number, contentType: number, value: number): number;
     copy(unixMillis: Maybe<number>): Store;
@@ -139,6 +137,23 @@ declare module '#wasm' {
     now(): number;
     advance(millis: number): void;
     setTime(unixMillis: number): boolean;
+  }
+
+  export class Export {
+    constructor(prefix: Uint8Array, r: Maybe<number>);
+    nextRecords(store: Store): Maybe<string>;
+    header(): string;
+    trailer(): string;
+    free(): void;
+  }
+
+  export class Import {
+    constructor(store: Store, backup: Uint8Array, missingOnly: boolean, replace: boolean);
+    step(): boolean;
+    takeChanges(changes: Map<string, Maybe<string>>): void;
+    /** Also frees the import. */
+    finish(store: Store): { keys: number; expired: number; kept: number };
+    free(): void;
   }
 
   export function render(document: Document, asMarkdown: boolean, maxRows: number): string;

@@ -21,6 +21,7 @@ import { react } from './react.mjs';
 import { reactive } from './reactive.mjs';
 import { savedFaults } from './saved-faults.mjs';
 import { saved } from './saved.mjs';
+import { application } from './tabs-application.mjs';
 import { tabs } from './tabs.mjs';
 import { testingWithLibraries } from './testing-libraries.mjs';
 import { nightly } from './tier.mjs';
@@ -123,6 +124,7 @@ const savedPage = await install('saved', 'consumers/client', 'consumers/saved');
 saved(savedPage);
 savedFaults(savedPage);
 tabs(savedPage);
+application(savedPage);
 react(await install('react'));
 if (nightly) hotReload(await install('hot-reload', 'examples/vite'));
 

@@ -41,6 +41,16 @@ export async function examples(folder) {
       await page.click('#clear');
       await page.getByText('Left to do: 0').waitFor();
       assert.equal(await page.locator('li').count(), 0);
+      const backup = readFileSync(await download.path());
+      const restore = async (buffer) => {
+        const [chooser] = await Promise.all([page.waitForEvent('filechooser'), page.getByText('Restore').click()]);
+        await chooser.setFiles({ name: 'todos.ndjson', mimeType: 'text/plain', buffer });
+      };
+      await restore(backup.subarray(0, -9));
+      await page.getByText('truncated').waitFor();
+      await restore(backup);
+      await page.getByText('Left to do: 1').waitFor();
+      assert.deepEqual([await page.locator('li').count(), await page.textContent('#error')], [2, '']);
     });
   });
   check('example: keys moving between nodes', async () => {

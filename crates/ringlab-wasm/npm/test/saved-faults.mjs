@@ -23,7 +23,7 @@ async function devtools(tab, command, parameters) {
 }
 
 /** Gives a profile on disk, and a function that runs a script in a new browser with that profile. */
-function onDisk(url) {
+export function onDisk(url) {
   const profile = temporaryFolder();
   const visit = async (script, quotaSize) => {
     const executablePath = process.env.CHROME ?? '/usr/bin/chromium';

@@ -27,6 +27,7 @@ export function randomTabs(folder) {
       await withTabs(name, async (open) => {
         // WebKit discards any transaction that starts in pagehide.
         if (nightly) await goBack(await open(address), name !== 'WebKit');
+        await restore(await open(address), await open(address));
         await churn(() => open(`${address}busy.html#${SEED}`));
       }).finally(stop);
     });
@@ -98,6 +99,19 @@ async function goBack(tab, savesOnPagehide) {
   await navigate(tab, 'location.reload()', '!window.opened');
   assert.equal(await increment(), 5);
   await tab.close();
+}
+
+/** A file goes to the owner in a message, and takes a transaction of several steps there. */
+async function restore(owner, other) {
+  for (const tab of [owner, other]) {
+    await until(tab, 'window.Store');
+    await tab.evaluate("Store.connect('restored', { timeout: 60_000 }).then((db) => (window.db = db).put('old', 'x'))");
+  }
+  const lines = "Array.from({ length: 600 }, (_, id) => JSON.stringify({ key: `k${id}`, siblings: [{ value: '' }] }))";
+  assert.deepEqual(await other.evaluate(`db.import(new File(${lines}, 'backup'), { replace: true })`), { keys: 600 });
+  await owner.close();
+  assert.equal(await other.evaluate('db.watchEntries().next().then(({ value }) => value.length)'), 600);
+  await other.close();
 }
 
 async function churn(open) {

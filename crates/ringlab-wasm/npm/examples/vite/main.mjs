@@ -24,6 +24,17 @@ find('export').onclick = async () => {
   URL.revokeObjectURL(href);
 };
 
+const chooser = /** @type {HTMLInputElement} */ (find('backup'));
+find('restore').onclick = () => chooser.click();
+chooser.onchange = () => {
+  const [file] = chooser.files ?? [];
+  // Choosing the same file again would otherwise be no change.
+  chooser.value = '';
+  if (!file || !confirm(`Replace the list in all tabs with ${file.name}?`)) return;
+  find('error').textContent = '';
+  db.import(file, { replace: true });
+};
+
 find('clear').onclick = () => confirm('Erase the list in all tabs?') && db.clear();
 
 /** @param {import('ringlab/store').ListedEntry} todo */

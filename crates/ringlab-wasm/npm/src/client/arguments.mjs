@@ -64,6 +64,7 @@ const VALUE = { ttl, contentType: text(/^[!-~]([ -~]*[!-~])?$/, 'printable ASCII
 export const CLIENT = { ...REQUEST, merge: callback, concurrency: integer(1) };
 const RANGE = { ...CALL, start: checkedElsewhere, end: checkedElsewhere, reverse: flag };
 const LIST = { ...RANGE, limit: integer(0), pageSize: integer(1, 10_000) };
+export const IMPORT = { missingOnly: flag, replace: flag };
 const OPERATION = { op: checkedElsewhere, key: checkedElsewhere };
 
 /** @satisfies {Record<string, Record<string, Rule>>} */
@@ -96,6 +97,7 @@ const OPTIONS = {
   watchEntries: { ...LIST, merge: callback, onError: callback },
   clear: CALL,
   export: { ...CALL, prefix: checkedElsewhere },
+  import: { timeout: CALL.timeout, retries: CALL.retries, signal: CALL.signal, ...IMPORT },
   batch: { ...CALL, merge: callback },
   'a get in a batch': OPERATION,
   'a put in a batch': { ...OPERATION, value: checkedElsewhere, ...PRECONDITION, ...VALUE },

@@ -12,9 +12,11 @@ import {
   putOperation,
   touchOperation,
 } from './arguments.mjs';
+import { backupData, importMode } from './backup.mjs';
+import { sendBatch } from './batch.mjs';
 import { NOW } from './clock.mjs';
 import { keptType, mergedEntry, siblingsError, toSiblings } from './entries.mjs';
-import { ClientError, aborted, invalidArgument, quoteKey, requestError } from './errors.mjs';
+import { ClientError, aborted, invalidArgument, quoteKey, requestError, wasCleared } from './errors.mjs';
 import { PAGE_LIMIT, openCursor, pages, sealCursor } from './listing.mjs';
 import { LiveList } from './live-list.mjs';
 import { link } from './semaphore.mjs';
@@ -24,17 +26,14 @@ import { Entry, decodeKey } from './value.mjs';
 import { Watcher } from './watcher.mjs';
 
 /** @import * as api from '../client.js' */
-/** @import { Failed, Failure, Operation, Request, Result, Success, Transport } from './transport.js' */
+/** @import { Failed, Failure, Operation, Request, Result, Scope, Success, Suspend, Transport } from './transport.js' */
 /** @import { Turn } from './turns.mjs' */
 
-const BATCH_OPERATIONS_MAX = 1000;
-/** The encoded size at which a batch is split. Proxies limit a request to 1 MiB. */
-const BATCH_BYTES_MAX = 1_000_000;
-/** More than the field names and numbers of one operation take in JSON. */
-const OPERATION_OVERHEAD_BYTES = 160;
 const UPDATE_ATTEMPTS = 100;
 const UPDATE_BACKOFF_MS = 10;
 const WATCH_BACKOFF_MS = 100;
+/** A live list lets other tasks run after it has created this many entries. */
+const ENTRIES_PER_TASK = 4096;
 /** A watch also outlasts these failures of a saved store, although a call is not repeated for them. */
 const WATCH_RETRY_CODES = ['locked', 'storage_failed'];
 /** What a watch sends for the ETag of a key that has no value. */
@@ -98,15 +97,26 @@ export class Client {
   async update(key, change, options = {}) {
     checkOptions('update', options);
     if (typeof change !== 'function') throw invalidArgument('the second argument of update', 'a function', change);
-    const [read, { clears }] = [getOperation(key), this.#transport];
-    return this.#call(async () => {
-      const turn = await this.#turns.take(read.key, this.#sender.limitsOf(options));
+    const [read, { order }, limits] = [getOperation(key), this.#transport, this.#sender.limitsOf(options)];
+    read.startedAt = order?.now();
+    /** @param {Suspend} suspend */
+    const run = async (suspend) => {
+      const turn = await this.#turns.take(read.key, limits);
       if ('code' in turn) throw requestError('update', read.key, turn);
       try {
-        return await this.#update(read, change, turn, options, clears);
+        return await this.#update(read, change, turn, suspend, options);
+      } catch (error) {
+        // An update that began before a clear ends with it. It must neither see nor replace what is written afterwards.
+        if (wasCleared(error)) return undefined;
+        throw error;
       } finally {
         turn.end();
       }
+    };
+    return this.#call(async () => {
+      const outcome = await (order ? order.runUpdate(read, this, limits, run) : run((result) => result));
+      if (outcome && 'error' in outcome) throw requestError('update', read.key, outcome.error);
+      return outcome;
     });
   }
 
@@ -197,15 +207,10 @@ export class Client {
     return this.#call(async () => {
       /** @type {api.BatchResult[]} */
       const outcomes = [];
-      const [parts, { clears, keepsOrder }] = [[...split(Array.from(operations, batchOperation))], this.#transport];
-      const send = (/** @type {Operation[]} */ part) => this.#sender.execute(part, options, clears);
-      // All parts must enter the queue now, or a later call would run between them.
-      const queued = keepsOrder ? parts.map(send) : [];
-      for (const [number, part] of parts.entries()) {
-        const results = await (queued[number] ?? send(part));
-        for (const [index, operation] of part.entries())
-          outcomes.push(await this.#toOutcome(operation, results[index], options));
-      }
+      const checked = Array.from(operations, batchOperation);
+      const results = await sendBatch(this.#transport, this.#sender, checked, options);
+      for (const [index, operation] of checked.entries())
+        outcomes.push(await this.#toOutcome(operation, results[index], options));
       return outcomes;
     });
   }
@@ -222,7 +227,16 @@ export class Client {
     checkOptions('export', options);
     const { prefix = '' } = options;
     const send = this.#transport.export?.bind(this.#transport, keyBytes('prefix', prefix));
-    return (await this.#callStore('export', send, options, 'use the command `ringlab export`')).backup;
+    const { parts } = await this.#callStore('export', send, options, 'use the command `ringlab export`');
+    // Unlike `join`, this copies nothing yet.
+    return parts.reduce((text, part) => text + part);
+  }
+
+  /** @type {import('../store.js').StoreClient['import']} */
+  async import(backup, options = {}) {
+    checkOptions('import', options);
+    const send = this.#transport.import?.bind(this.#transport, backupData(backup), importMode(options));
+    return (await this.#callStore('import', send, options, 'use the command `ringlab import`')).imported;
   }
 
   /** @type {api.Client['close']} */
@@ -271,6 +285,17 @@ export class Client {
   }
 
   /**
+   * On a `Store`, sends a request once the earlier calls allow it.
+   * @template T
+   * @param {Scope} scope
+   * @param {api.CallOptions} options
+   * @param {() => Promise<T>} send
+   */
+  #inOrder(scope, options, send) {
+    return this.#transport.order?.run(scope, this.#sender.limitsOf(options), send) ?? send();
+  }
+
+  /**
    * Runs a call that only the transport of a `Store` has.
    * @template {{ error?: Failure }} T
    * @param {string} method
@@ -281,7 +306,10 @@ export class Client {
   async #callStore(method, send, options, remedy) {
     if (!send) throw new ClientError('unsupported', `only a client of a Store has ${method}(); on a server, ${remedy}`);
     if (options.signal?.aborted) throw requestError(method, undefined, aborted(options.signal, false));
-    const outcome = await this.#call(() => send(this.#sender.requestOf(options)));
+    const request = { ...this.#sender.requestOf(options), startedAt: this.#transport.order?.now() };
+    // A clear ends the updates and batches in progress, and so need not wait for them.
+    const scope = method === 'clear' ? 'nothing' : 'store';
+    const outcome = await this.#call(() => this.#inOrder(scope, options, () => send(request)));
     if (outcome.error) throw requestError(method, undefined, outcome.error);
     return /** @type {T} */ (outcome);
   }
@@ -304,31 +332,32 @@ export class Client {
    * @param {api.CallOptions} options
    */
   async #execute(action, operation, options) {
-    const [result] = await this.#sender.execute([operation], options);
-    return unwrap(action, operation, result);
+    if (operation.op !== 'get') operation.startedAt = this.#transport.order?.now();
+    const operations = [operation];
+    const outcome = await this.#inOrder(operations, options, () => this.#sender.execute(operations, options));
+    return unwrap(action, operation, Array.isArray(outcome) ? outcome[0] : outcome);
   }
 
   /**
    * @param {Operation} read
    * @param {api.Change} change
    * @param {Turn} turn
+   * @param {Suspend} suspend
    * @param {api.UpdateOptions} options
-   * @param {number | undefined} clears The transport's count when the call began.
    */
-  async #update(read, change, turn, options, clears) {
-    // An update that began before a `clear` ends with it. It must neither see nor replace what is written afterwards.
-    const wasCleared = () => clears !== this.#transport.clears;
-    const { attempts = UPDATE_ATTEMPTS, signal } = options;
+  async #update(read, change, turn, suspend, options) {
+    const { attempts = UPDATE_ATTEMPTS, signal, merge = this.#merge } = options;
+    /** @type {api.GetOptions} */
+    const merging = { merge: merge && ((siblings, key) => suspend(merge(siblings, key))) };
     for (let round = 0; round < attempts; round += 1) {
       if (round > 0) await this.#sender.backOff({ round: round - 1, firstMs: UPDATE_BACKOFF_MS, signal });
-      const found = await this.#execute('update', read, options);
-      if (wasCleared()) return undefined;
-      const old = await this.#toEntry(read.key, found, options);
-      const data = await turn.waitFor(change(old));
-      if (wasCleared()) return undefined;
+      const found = unwrap('update', read, (await this.#sender.execute([read], options))[0]);
+      const old = await this.#toEntry(read.key, found, merging);
+      const data = await turn.waitFor(suspend(change(old)));
       if (data === undefined || (data === null && !old)) return old;
       const put = data === null ? undefined : replacement(read.key, data, old, options);
-      const result = await this.#replace(put ?? deleteOperation(read.key, {}), found, options);
+      const write = { ...(put ?? deleteOperation(read.key, {})), startedAt: read.startedAt };
+      const result = await this.#replace(write, found, options);
       if (!result.error) return put && new Entry(put, result);
       if (result.error.code !== 'precondition_failed' || result.error.mayBeStored)
         throw requestError('update', read.key, result.error);
@@ -343,7 +372,9 @@ export class Client {
    * @param {api.ListOptions} options
    */
   #pages(method, query, options) {
-    return pages(method, query, options, (next) => this.#call(() => this.#sender.list(next, options)));
+    return pages(method, query, options, (next) =>
+      this.#call(() => this.#inOrder('store', options, () => this.#sender.list(next, options))),
+    );
   }
 
   /**
@@ -382,13 +413,14 @@ export class Client {
     for await (const { items } of this.#follow('watchEntries', range.prefix, () => list.next(), options, stop)) {
       const entries = [];
       for (const { key, found } of items) {
+        if ((entries.length + 1) % ENTRIES_PER_TASK === 0) await this.#transport.nextTask?.();
         const entry =
           found.siblings?.length === 1
             ? new Entry(found.siblings[0], found)
             : await this.#toEntry(keyBytes('key', key), found, options);
         if (entry) entries.push(Object.assign(entry, { key }));
       }
-      yield entries;
+      if (!stop.signal.aborted) yield entries;
     }
   }
 
@@ -408,6 +440,9 @@ export class Client {
     const unlink = link(options.signal, stop);
     this.#watches.add(stop);
     try {
+      // Its first state includes the page's earlier calls.
+      const { order } = this.#transport;
+      if (order && !order.isIdle) await order.run('store', { timeout: Infinity, signal }, async () => {});
       for (let failures = 0; ;) {
         const found = await next();
         if (signal.aborted && !options.signal?.aborted) return;
@@ -534,28 +569,4 @@ function replacement(key, data, old, { ttl, contentType }) {
     contentType: contentType ?? keptType(old?.contentType, put.contentType),
     expiresAt: ttl === undefined ? old?.expiresAt : undefined,
   };
-}
-
-/**
- * Splits a batch into parts that each fit in one request.
- * @param {Operation[]} operations
- */
-function* split(operations) {
-  let [start, bytes] = [0, 0];
-  for (const [index, { key, value, contentType = '', context = '', ifMatch = '' }] of operations.entries()) {
-    // Percent-encoding can triple a key, and base64 adds a third to a value.
-    const size =
-      3 * key.length +
-      (4 / 3) * (value?.length ?? 0) +
-      contentType.length +
-      context.length +
-      ifMatch.length +
-      OPERATION_OVERHEAD_BYTES;
-    if (index - start === BATCH_OPERATIONS_MAX || (index > start && bytes + size > BATCH_BYTES_MAX)) {
-      yield operations.slice(start, index);
-      [start, bytes] = [index, 0];
-    }
-    bytes += size;
-  }
-  if (start < operations.length) yield operations.slice(start);
 }

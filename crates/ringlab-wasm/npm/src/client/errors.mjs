@@ -71,6 +71,17 @@ export function aborted(signal, mayBeStored) {
   return { code: 'aborted', message: 'the call was aborted', mayBeStored, cause: signal.reason };
 }
 
+/** @type {Failure} What a `Store` answers to a write that began before a clear. */
+export const CLEARED = {
+  code: 'aborted',
+  message: 'the store was cleared, or replaced by an import, after the call began',
+  mayBeStored: false,
+  cause: { name: 'StoreCleared' },
+};
+
+/** @param {any} error */
+export const wasCleared = (error) => error?.code === 'aborted' && error.cause?.name === 'StoreCleared';
+
 /** @param {Uint8Array} key */
 export function quoteKey(key) {
   const decoded = decodeKey(key);

@@ -7,11 +7,13 @@ import { decodeKey } from './value.mjs';
 
 /** @import { ListOptions } from '../client.js' */
 /** @import { Sender } from './sender.mjs' */
-/** @import { Failed, ListChange, ListItem, ListMark, ListQuery, Transport } from './transport.js' */
+/** @import { Failed, ListChange, ListItem, ListMark, ListQuery, Success, Transport } from './transport.js' */
 
 const POLL_INTERVAL_MS = 1000;
 /** Each state of a list takes time in proportion to its length. So a long one pauses, and merges more writes. */
 const LONG_LIST = { keysMin: 250, pauseMsPerKey: 0.02 };
+/** The number of different hashes and digests. The sum of two is still exact. */
+const DIGESTS = 2 ** 52;
 
 export class LiveList {
   #transport;
@@ -20,7 +22,7 @@ export class LiveList {
   #options;
   /** @type {ListItem[]} */
   #items = [];
-  /** @type {string | undefined} That of `#items`, once they have been read. */
+  /** @type {number | undefined} That of `#items`, once they have been read. */
   #digest;
   /** @type {ListMark | undefined} */
   #mark;
@@ -52,12 +54,13 @@ export class LiveList {
       const after = this.#digest === undefined ? undefined : { digest: this.#digest, mark: this.#mark };
       const change = await (transport.watchList?.(this.#query, after, request) ?? this.#poll());
       if (change.error) return change;
-      if (!change.items) continue;
-      const items = change.isPatch ? patched(this.#items, change.items, this.#query) : change.items;
+      if (!change.parts) continue;
+      const read = /** @type {ListItem[]} */ ([]).concat(...change.parts);
+      const items = change.isPatch ? patched(this.#items, read, this.#query) : read;
       // Without a mark, the store reads the whole listing.
       this.#mark = items && change.mark;
       if (!items) continue;
-      [this.#items, this.#digest] = [items, digestOf(items)];
+      [this.#items, this.#digest] = [items, digestOf([items])];
       if (!transport.watchList) this.#pauseMs = POLL_INTERVAL_MS;
       else this.#pauseMs = items.length < LONG_LIST.keysMin ? 0 : Math.ceil(items.length * LONG_LIST.pauseMsPerKey);
       if (this.#digest !== after?.digest) return { items };
@@ -82,8 +85,8 @@ export class LiveList {
       throw error;
     }
     // A listing goes on after a failure only if the server cannot order it. It may then also repeat a key.
-    const items = (failed ? inOrder(listed) : listed).map(({ key, found }) => ({ key: decodeKey(key), found }));
-    return { items };
+    const items = (failed ? inOrder(listed) : listed).map(({ key, found }) => listItem(decodeKey(key), found));
+    return { parts: [items] };
   }
 }
 
@@ -116,11 +119,36 @@ function patched(before, patch, { reverse, limit }) {
 }
 
 /**
- * Gives a text that changes whenever the listing does.
- * @param {ListItem[]} items
+ * @param {ListItem['key']} key
+ * @param {Success} found
+ * @returns {ListItem}
  */
-export function digestOf(items) {
-  return items.map(({ key, found }) => `${key}${found.etag}${found.siblings?.[0]?.expiresAt ?? ''}`).join();
+export function listItem(key, found) {
+  const text = `${key}${found.etag}${found.siblings?.[0]?.expiresAt ?? ''}`;
+  // Two multiplicative hashes, whose constants are those of FNV-1a and of the golden ratio.
+  let [low, high] = [0x811c_9dc5, 0];
+  for (let index = 0; index < text.length; index += 1) {
+    const unit = text.charCodeAt(index);
+    low = Math.imul(low ^ unit, 0x0100_0193);
+    high = Math.imul(high ^ unit, 0x9e37_79b1);
+    high ^= high >>> 15;
+  }
+  return { key, found, hash: (high >>> 0) * 2 ** 20 + (low >>> 12) };
+}
+
+/**
+ * Gives a number that changes whenever the listing does, except with a chance of one in `DIGESTS`.
+ * @param {ListItem[][]} parts
+ */
+export function digestOf(parts) {
+  let sum = 0;
+  for (const items of parts) {
+    for (const { hash } of items) {
+      sum += hash;
+      if (sum >= DIGESTS) sum -= DIGESTS;
+    }
+  }
+  return sum;
 }
 
 /**

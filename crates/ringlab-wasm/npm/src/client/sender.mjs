@@ -25,11 +25,6 @@ const TRANSIENT_CODES = ['network', 'timeout', 'request_timeout', 'overloaded', 
 /** What a proxy answers while it cannot pass a request on. */
 const TRANSIENT_STATUSES = [408, 429, 502, 503, 504];
 
-/** @type {Failed} */
-const CLEARED = {
-  error: { code: 'aborted', message: 'the store was cleared while the call was waiting', mayBeStored: false },
-};
-
 /**
  * Sends a request. Gives its transient failure, if any, and whether nothing is left that may be repeated.
  * @typedef {(request: Request) => Promise<{ failure?: Failure, isFinal: boolean }>} Attempt
@@ -85,10 +80,9 @@ export class Sender {
    * Runs operations that fit in one request, and gives the last result of each.
    * @param {Operation[]} operations
    * @param {CallOptions} options
-   * @param {number} [clears] The transport's count when the call began. After a further `clear`, it must not write.
    * @returns {Promise<Result[]>}
    */
-  async execute(operations, options, clears = this.#transport.clears) {
+  async execute(operations, options) {
     if (this.#transport.keepsOrder) {
       const outcome = await this.#transport.execute(operations, this.requestOf(options));
       return Array.isArray(outcome) ? outcome : operations.map(() => outcome);
@@ -98,7 +92,7 @@ export class Sender {
     let pending = operations.map((_, index) => index);
     while (pending.length > 0) {
       const sent = pending;
-      await this.#executeInto(results, sent, operations, options, clears);
+      await this.#executeInto(results, sent, operations, options);
       pending = repeatable(sent, operations, results, (index) => isDeferred(operations[index], results[index]));
       if (pending.length === sent.length) break;
     }
@@ -111,9 +105,8 @@ export class Sender {
    * @param {number[]} pending Indexes into `operations` and `results`.
    * @param {Operation[]} operations
    * @param {CallOptions} options
-   * @param {number | undefined} clears
    */
-  async #executeInto(results, pending, operations, options, clears) {
+  async #executeInto(results, pending, operations, options) {
     /** @param {number} index */
     const isSafe = (index) => {
       const { error } = results[index];
@@ -126,8 +119,7 @@ export class Sender {
     const lane = operations.length === 1 ? operations[0].key.join() : 'batch';
     const abort = await this.#repeat(lane, options, async (request) => {
       const sent = pending.map((index) => operations[index]);
-      const isLate = clears !== this.#transport.clears && sent.some(({ op }) => op !== 'get');
-      const outcome = isLate ? CLEARED : await this.#transport.execute(sent, request);
+      const outcome = await this.#transport.execute(sent, request);
       pending.forEach((index, position) => {
         results[index] = Array.isArray(outcome) ? outcome[position] : outcome;
       });

@@ -1,6 +1,8 @@
 // What the client needs from its environment. `ringlab/client` implements it with HTTP and real timers,
 // `ringlab/testing` with a simulated cluster in virtual time, and `ringlab/store` with a cluster in memory.
 
+import type { Imported } from '../store.js';
+
 export interface Transport {
   /** Names the store when a client is logged. */
   readonly description: string;
@@ -14,8 +16,8 @@ export interface Transport {
   readonly isolatesCalls?: boolean;
   /** Whether it queues the requests, runs them in the order of the calls, and repeats them itself. */
   readonly keepsOrder?: boolean;
-  /** How often `clear` has been called. */
-  readonly clears?: number;
+  /** Orders the calls of all its clients. Only a `Store` has one. */
+  readonly order?: Order;
   /**
    * Runs 1 to 1,000 operations, those on one key in order, and gives a result for each. If the request
    * fails as a whole, as on a timeout or an abort, it gives one failure instead. An increment or a touch is always alone.
@@ -29,9 +31,13 @@ export interface Transport {
   watch(keys: WatchedKey[], waitMs: number, request: Request): Promise<Changes | Failed>;
   /** Waits until a whole listing is not in the state `after`. Without this method, the client polls. */
   watchList?(query: ListQuery, after: ListState | undefined, request: Request): Promise<ListChange | Failed>;
-  /** Deletes every key. Only a `Store` has this and `export`. */
+  /** Deletes every key. Only a `Store` has this, `export` and `import`. */
   clear?(request: Request): Promise<{ error?: Failure }>;
-  export?(prefix: Uint8Array, request: Request): Promise<{ error?: undefined; backup: string } | Failed>;
+  /** Gives the text of a backup in parts. */
+  export?(prefix: Uint8Array, request: Request): Promise<{ error?: undefined; parts: string[] } | Failed>;
+  import?(backup: Uint8Array | Blob, mode: ImportMode, request: Request): Promise<ImportResult>;
+  /** Lets the page run other tasks. */
+  nextTask?(): Promise<void>;
   /** Like `sleep`, but starts again whenever a request is answered. */
   sleepUntilStalled?(ms: number, signal: AbortSignal | undefined): Promise<void>;
   /** Resolves after `ms` whole milliseconds, or as soon as `signal` aborts. */
@@ -42,6 +48,34 @@ export interface Transport {
   now(): number;
 }
 
+export type Limits = Pick<Request, 'timeout' | 'signal'>;
+
+/** What a call reads or writes. With `nothing`, it waits only for the earlier calls to start. */
+export type Scope = Operation[] | 'store' | 'nothing';
+
+/** Passes on what a function of the application has returned. If that is a promise, later calls may run until it settles. */
+export type Suspend = <T>(result: T | PromiseLike<T>) => T | PromiseLike<T>;
+
+/** Each `run` method calls `start` once the earlier calls allow it, or else gives the failure of that wait. */
+export interface Order {
+  /** Whether any call would start at once. */
+  readonly isIdle: boolean;
+  /** Gives the time at which a call begins, in Unix microseconds. It rises with each call. */
+  now(): number;
+  run<T>(scope: Scope, limits: Limits, start: () => Promise<T>): Promise<T | Failed>;
+  /** Also keeps all later calls waiting until it has ended. */
+  runAlone<T>(scope: Scope, limits: Limits, start: () => Promise<T>): Promise<T | Failed>;
+  /** Also keeps later calls on its key waiting until it has ended, except for the updates of the same client. */
+  runUpdate<T>(read: Operation, client: object, limits: Limits, start: (suspend: Suspend) => Promise<T>): Promise<T | Failed>;
+}
+
+export interface ImportMode {
+  missingOnly: boolean;
+  replace: boolean;
+}
+
+export type ImportResult = { error?: undefined; imported: Imported } | Failed;
+
 export interface Request {
   /** The server to ask, from 0 to `addresses - 1`. */
   address: number;
@@ -51,6 +85,12 @@ export interface Request {
   signal?: AbortSignal;
   r?: number;
   w?: number;
+  /** For a clear or an import, as in an `Operation`. */
+  startedAt?: number;
+  /** The page that has sent it, if the store has several. */
+  peer?: string;
+  /** Is called now and then during an export or an import. */
+  onProgress?: () => void;
 }
 
 /** A validated operation. It has at most one of `context`, `ifMatch` and `ifAbsent`. */
@@ -70,6 +110,8 @@ export interface Operation {
   ifAbsent?: boolean;
   /** What an increment adds. */
   by?: number;
+  /** When its call began, by `Order.now`. If set, a `Store` refuses the operation after a later clear. */
+  startedAt?: number;
 }
 
 export type Result = Success | Failed;
@@ -151,15 +193,15 @@ export interface ListMark {
 
 /** What a client has of a listing. */
 export interface ListState {
-  digest: string;
+  digest: number;
   mark: ListMark | undefined;
 }
 
 export interface ListChange {
   error?: undefined;
-  /** Undefined if the wait has ended without a change. */
-  items?: ListItem[];
-  /** Whether `items` has only the keys that were written since the mark, in any order. A missing key has no siblings. */
+  /** The items, in parts that are quick to pass to another page. Undefined if the wait has ended without a change. */
+  parts?: ListItem[][];
+  /** Whether `parts` has only the keys that were written since the mark, in any order. A missing key has no siblings. */
   isPatch?: boolean;
   mark?: ListMark;
 }
@@ -168,4 +210,6 @@ export interface ListItem {
   /** A string if it is valid UTF-8. */
   key: string | Uint8Array;
   found: Success;
+  /** Of the key, the ETag and the deadline. */
+  hash: number;
 }

@@ -2,6 +2,7 @@
 
 import {
   CLIENT,
+  IMPORT,
   abortSignal,
   callback,
   flag,
@@ -10,6 +11,7 @@ import {
   integer,
   keyBytes,
 } from '../client/arguments.mjs';
+import { importMode } from '../client/backup.mjs';
 import { ClientError, invalidArgument } from '../client/errors.mjs';
 import { checkFields } from '../options.mjs';
 import { settingsOf } from '../settings.mjs';
@@ -51,7 +53,6 @@ export const OPEN = {
 };
 export const CONNECT = { ...CLIENT, ...OPEN, canOwn: flag };
 const MOVES = { limit: integer(0) };
-const IMPORT = { missingOnly: flag };
 const EXPORT = { prefix: checkedElsewhere, r: integer(1) };
 
 /**
@@ -108,9 +109,9 @@ export function exportQuery(options) {
 }
 
 /** @param {ImportOptions} options */
-export function importsMissingOnly(options) {
+export function checkedImportMode(options) {
   checkRules('import', IMPORT, options);
-  return options.missingOnly ?? false;
+  return importMode(options);
 }
 
 /** @param {string | NodeSpec} node */

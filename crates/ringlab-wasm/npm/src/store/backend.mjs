@@ -60,7 +60,7 @@ export class Backend {
     const time = Date.now() + this.lead;
     if (time !== this.#time) {
       // A value that has expired leaves the database too, or it would return if the clock went back.
-      if (cluster.setTime(time)) this.saved?.writer.schedule();
+      if (cluster.setTime(time)) this.saved?.writer.saveExpiries();
       this.#time = time;
       this.watches.wakeExpired(time);
     }

@@ -1,8 +1,10 @@
-// Gives the event loop a turn now and then, so that a client that polls cannot starve the timer that it is waiting for.
+// Gives the event loop a turn now and then, so that a client that polls cannot starve the timer that it is waiting for, and a
+// long listing cannot block the page.
 
 import { inAdjacentTasks } from '../host.mjs';
 
 const REQUESTS_PER_TASK = 256;
+const KEYS_PER_REQUEST = 3;
 /**
  * A fake clock does not wait for a real task, and runs on without the caller. So under fake timers only a loop that is
  * almost certainly polling has to wait.
@@ -18,9 +20,9 @@ export class Pacer {
   /** @type {Promise<void> | undefined} Resolves in the next task, and resets the count. */
   #nextTask;
 
-  /** Counts a request, and gives what its response has to wait for, if anything. */
-  count() {
-    this.#requests += 1;
+  /** Counts a request, and gives what its response has to wait for, if anything. One with many keys counts as several. */
+  count(keys = 0) {
+    this.#requests += 1 + Math.floor(keys / KEYS_PER_REQUEST);
     if (this.#requests < REQUESTS_PER_TASK) return undefined;
     this.#nextTask ??= new Promise((resolve) => {
       const reset = () => {

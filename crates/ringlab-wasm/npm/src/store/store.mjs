@@ -19,12 +19,14 @@ import { Entry, decodeKey } from '../client/value.mjs';
 import { Handle, LOGGED, RAW, alive } from '../handle.mjs';
 import { checkArguments } from '../options.mjs';
 import { HashRing } from '../index.mjs';
-import { LOCK, OPEN, exportQuery, importsMissingOnly, movesLimit, nodeName, nodeOf } from './arguments.mjs';
+import { LOCK, OPEN, checkedImportMode, exportQuery, movesLimit, nodeName, nodeOf } from './arguments.mjs';
 import { Backend, createCluster } from './backend.mjs';
+import { exportSteps, importAtOnce } from './backup.mjs';
 import { ListReply, MovesReply, call, copyKey, toError } from './reply.mjs';
 import { announceBusy } from './saved/lock.mjs';
 import { SavedStore } from './saved/saved.mjs';
 import { SavedTransport } from './saved/transport.mjs';
+import { runAtOnce } from './steps.mjs';
 import { connect } from './tabs/connect.mjs';
 import { StoreTransport } from './transport.mjs';
 
@@ -208,16 +210,16 @@ export class Store extends Handle {
   /** @type {api.Store['export']} */
   export(options = {}) {
     const { prefix, r } = exportQuery(options);
-    return call('export', undefined, () => this.#backend.cluster().export(prefix, r));
+    const steps = exportSteps(() => this.#backend.cluster(), prefix, r);
+    return call('export', undefined, () => runAtOnce(steps)).parts.join('');
   }
 
   /** @type {api.Store['import']} */
   import(backup, options = {}) {
-    const missingOnly = importsMissingOnly(options);
-    const { keys, expired, kept } = this.#administer('import', (cluster) =>
-      cluster.import(toBytes('the backup', backup), missingOnly),
-    );
-    return { keys, ...(expired > 0 && { expired }), ...(kept > 0 && { kept }) };
+    const [mode, bytes] = [checkedImportMode(options), toBytes('the backup', backup)];
+    const imported = this.#administer('import', (cluster) => importAtOnce(cluster, bytes, mode));
+    if (mode.replace) this.#transport.noteReplacement();
+    return imported;
   }
 
   clone() {

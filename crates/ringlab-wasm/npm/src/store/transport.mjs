@@ -1,51 +1,56 @@
 // Carries a client's requests to a `Store` on the same thread.
 
-import { aborted } from '../client/errors.mjs';
-import { toBytes } from '../client/data.mjs';
+import { CLEARED, aborted } from '../client/errors.mjs';
 import { digestOf } from '../client/live-list.mjs';
+import { Draft, exportSteps, importAtOnce, readFile } from './backup.mjs';
+import { Clears } from './clears.mjs';
+import { listSteps, nextExpiry, readPatch } from './list-reader.mjs';
+import { CallOrder } from './order.mjs';
 import { Pacer } from './pacer.mjs';
-import { ListReply, copyKey, decodeVersions, isFailure } from './reply.mjs';
+import { ListReply, decodeVersions, isFailure } from './reply.mjs';
+import { nextTask, runInTasks } from './steps.mjs';
 import { REAL_TIMERS, firstOf, timer } from './waiting.mjs';
 
-/** @import { Failed, ListItem, ListMark, ListQuery, Operation, Request, Result, Success, Transport } from '../client/transport.js' */
+/** @import { Failed, ImportMode, ImportResult, Operation, Request, Result, Transport } from '../client/transport.js' */
+/** @import { Clear } from './clears.mjs' */
 /** @import { Backend } from './backend.mjs' */
 /** @import { Trigger } from './waiting.mjs' */
+
+/** @typedef {{ backup: Uint8Array | Blob, mode: ImportMode, clear: Clear | undefined }} ImportTask `clear` is set for a replacement. */
 
 /** @implements {Transport} */
 export class StoreTransport {
   addresses = 1;
   watchKeysMax = 1;
   watchWaitMs = Infinity;
-  clears = 0;
+  nextTask = nextTask;
+  clears = new Clears();
+  /** Keeps requests waiting during an import, also those of other pages. Each then runs in a method that ends in `InTurn`. */
+  #requests = new CallOrder();
   #backend;
   #pacer = new Pacer();
 
   /** @param {Backend} backend */
   constructor(backend) {
     this.#backend = backend;
+    this.order = new CallOrder({ isSaved: backend.saved !== undefined });
     this.description = backend.saved?.name ?? 'in memory';
   }
 
   /** @type {Transport['execute']} */
-  async execute(operations, request) {
-    return this.respond(this.executeAll(operations, request));
+  execute(operations, request) {
+    return this.#requests.run(operations, request, () => this.executeInTurn(operations, request));
   }
 
   /** @type {NonNullable<Transport['executeNow']>} */
   executeNow(operation, quorum) {
-    if (this.#pacer.count()) return undefined;
+    if (!this.order.isIdle || !this.#requests.isIdle || this.#pacer.count()) return undefined;
     return attempt(() => this.#backend.execute(operation, quorum));
   }
 
   /** @type {Transport['list']} */
-  async list({ prefix, start, end, reverse, values, limit, cursor }, { r }) {
-    return this.respond(
-      attempt(() => {
-        const reply = new ListReply((key) => key.slice());
-        const next = this.#backend.cluster().page(prefix, start, end, reverse, limit, cursor, r, values, reply);
-        return { keys: reply.keys, values: reply.found, cursor: next };
-      }),
-    );
+  list(query, request) {
+    return this.#requests.run('store', request, () => this.read(() => this.#readPage(query, request), request));
   }
 
   /** @type {Transport['watch']} */
@@ -63,15 +68,23 @@ export class StoreTransport {
 
   /** @type {NonNullable<Transport['watchList']>} */
   async watchList(query, after, { signal, r }) {
-    const { watches, saved } = this.#backend;
+    const backend = this.#backend;
+    const { watches, saved } = backend;
     let mark = after?.mark;
     while (!signal?.aborted) {
       if (saved?.staleness) return {};
-      const change = attempt(() => this.#readList(query, mark, r));
-      if (change.error) return change;
-      if (change.isPatch ? change.items.length > 0 : digestOf(change.items) !== after?.digest)
-        return this.respond(change);
-      const { deadline } = change.mark;
+      const patch = attempt(() => mark && readPatch(backend, query, mark, r));
+      if (!patch) {
+        const whole = await runInTasks(listSteps(backend, query, r), { signal });
+        if (whole.error) return whole;
+        if (digestOf(whole.parts) !== after?.digest) return this.respond(whole);
+        // The next round finds what was written meanwhile.
+        mark = whole.mark;
+        continue;
+      }
+      if (patch.error) return patch;
+      if (patch.parts[0].length > 0) return this.respond(patch);
+      const { deadline } = patch.mark;
       /** @type {Trigger} No write before the one that wakes it was in the range. */
       const written = (fire) => {
         const wake = () => {
@@ -80,31 +93,39 @@ export class StoreTransport {
         };
         return watches.addList(query, { deadline, wake });
       };
-      mark = change.mark;
+      mark = patch.mark;
       await this.#awaitChange(written, deadline, signal);
     }
     return { error: aborted(signal, false) };
   }
 
   /** @type {NonNullable<Transport['clear']>} */
-  async clear(request) {
-    this.clears += 1;
-    const reply = new ListReply((key) => key.slice());
-    let deleted = 0;
-    const { error } = attempt(() => {
-      this.#backend.cluster().list(new Uint8Array(), reply);
-      for (const key of reply.keys) {
-        this.#backend.execute({ op: 'delete', key }, request);
-        deleted += 1;
-      }
-      return {};
-    });
-    return this.respond({ error: error && { ...error, mayBeStored: error.mayBeStored || deleted > 0 } });
+  clear(request) {
+    return this.#requests.run('store', request, () => this.clearInTurn(request));
   }
 
   /** @type {NonNullable<Transport['export']>} */
-  async export(prefix, { r }) {
-    return this.respond(attempt(() => ({ backup: this.#backend.cluster().export(prefix, r) })));
+  export(prefix, request) {
+    const steps = exportSteps(() => this.#backend.cluster(), prefix, request.r);
+    const run = async () => this.respond(await runInTasks(steps, request));
+    return this.#requests.run('store', request, () => this.read(run, request));
+  }
+
+  /** @type {NonNullable<Transport['import']>} */
+  import(backup, mode, request) {
+    return this.#requests.runAlone('store', request, async () => {
+      if (this.clears.hasEnded(request.startedAt, request.peer)) return { error: CLEARED };
+      const clear = mode.replace ? this.clears.next(request) : undefined;
+      const result = await this.importInTurn({ backup, mode, clear }, request);
+      if (clear && !result.error) this.clears.latest = clear;
+      return result;
+    });
+  }
+
+  /** Ends the clients' writes in progress, because the `Store` itself has run a replacing import. */
+  noteReplacement() {
+    this.clears.latest = this.clears.next({ startedAt: this.order.now() });
+    this.#backend.saved?.writer.saveReplacement(this.clears.latest);
   }
 
   /**
@@ -125,47 +146,98 @@ export class StoreTransport {
 
   /**
    * @protected
+   * @type {Transport['execute']}
+   */
+  async executeInTurn(operations, request) {
+    return this.respond(this.executeAll(operations, request), operations.length);
+  }
+
+  /**
+   * @protected
+   * @type {NonNullable<Transport['clear']>}
+   */
+  async clearInTurn(request) {
+    this.clears.latest = this.clears.next(request);
+    const reply = new ListReply((key) => key.slice());
+    let deleted = 0;
+    const { error } = attempt(() => {
+      this.#backend.cluster().list(new Uint8Array(), reply);
+      for (const key of reply.keys) {
+        this.#backend.execute({ op: 'delete', key }, request);
+        deleted += 1;
+      }
+      return {};
+    });
+    return this.respond({ error: error && { ...error, mayBeStored: error.mayBeStored || deleted > 0 } });
+  }
+
+  /**
+   * @protected
+   * @param {ImportTask} task
+   * @param {Request} request
+   * @returns {Promise<ImportResult>}
+   */
+  async importInTurn({ backup, mode }, request) {
+    const file = ArrayBuffer.isView(backup) ? { bytes: backup } : await readFile(backup);
+    if (file.error) return file;
+    const [{ watches }, cluster, draft] = [this.#backend, () => this.#backend.cluster(), new Draft()];
+    const { epoch, writes } = watches.revision;
+    try {
+      const { error } = await runInTasks(draft.steps(cluster, file.bytes, mode), request);
+      if (error) return { error };
+      // The methods of the `Store` itself cannot wait, and the draft lacks what they have done meanwhile.
+      const isCurrent = watches.revision.epoch === epoch && watches.revision.writes === writes;
+      return attempt(() => ({
+        imported: isCurrent ? draft.finish(cluster()) : importAtOnce(cluster(), file.bytes, mode),
+      }));
+    } finally {
+      watches.wakeAll();
+      draft.free();
+    }
+  }
+
+  /**
+   * Runs a request that only reads.
+   * @protected
+   * @type {<T extends { error?: unknown }>(read: () => Promise<T>, request: Request) => Promise<T | Failed>}
+   */
+  read(read) {
+    return read();
+  }
+
+  /**
+   * @protected
    * @param {Operation[]} operations
    * @param {Request} request
    * @returns {Result[]}
    */
   executeAll(operations, request) {
-    return operations.map((operation) => attempt(() => this.#backend.execute(operation, request)));
+    return operations.map((operation) =>
+      this.clears.hasEnded(operation.startedAt, request.peer)
+        ? { error: CLEARED }
+        : attempt(() => this.#backend.execute(operation, request)),
+    );
   }
 
   /**
    * @protected
    * @template T
    * @param {T} response
+   * @param {number} [keys] How many the request has read or written.
    * @returns {T | Promise<T>}
    */
-  respond(response) {
-    return this.#pacer.count()?.then(() => response) ?? response;
+  respond(response, keys) {
+    return this.#pacer.count(keys)?.then(() => response) ?? response;
   }
 
-  /**
-   * Reads the keys of a listing that were written since `mark`, or all of them if that is not enough.
-   * @param {ListQuery} query
-   * @param {ListMark | undefined} mark
-   * @param {number | undefined} r
-   */
-  #readList(query, mark, r) {
-    const backend = this.#backend;
-    const isValid = mark && backend.cluster().now() < mark.deadline;
-    const written = isValid ? backend.watches.writtenSince(mark.revision, query) : undefined;
-    /** @type {(query: ListQuery) => ListItem[]} */
-    const read = (query) => {
-      const { keys, found } = backend.list(query, { r });
-      return keys.map((key, index) => ({ key, found: found[index] }));
-    };
-    /** @type {(key: Uint8Array) => ListItem} Unlike a get, a listing leaves the replicas and `lastRoute` as they are. */
-    const readKey = (key) => {
-      const [first] = read({ ...query, prefix: key, reverse: false, limit: 1 });
-      return first && toBytes('the key', first.key).length === key.length ? first : { key: copyKey(key), found: {} };
-    };
-    const items = written ? written.map(readKey) : read(query);
-    const deadline = Math.min(nextExpiry(items.map(({ found }) => found)), written && mark ? mark.deadline : Infinity);
-    return { items, isPatch: Boolean(written), mark: { revision: backend.watches.revision, deadline } };
+  /** @type {Transport['list']} */
+  async #readPage({ prefix, start, end, reverse, values, limit, cursor }, { r }) {
+    const reply = new ListReply((key) => key.slice());
+    const page = attempt(() => {
+      const next = this.#backend.cluster().page(prefix, start, end, reverse, limit, cursor, r, values, reply);
+      return { keys: reply.keys, values: reply.found, cursor: next };
+    });
+    return this.respond(page, reply.keys.length);
   }
 
   /**
@@ -180,23 +252,15 @@ export class StoreTransport {
   }
 }
 
-/** @param {Success[]} results */
-function nextExpiry(results) {
-  let earliest = Infinity;
-  for (const { siblings = [] } of results)
-    for (const { expiresAt = Infinity } of siblings) earliest = Math.min(earliest, expiresAt);
-  return earliest;
-}
-
 /**
  * Calls the binding, and gives its failure as a result.
  * @template T
  * @param {() => T} binding
- * @returns {(T & { error?: undefined }) | Failed}
+ * @returns {(T extends object ? T & { error?: undefined } : T) | Failed}
  */
 function attempt(binding) {
   try {
-    return /** @type {T & {}} */ (binding());
+    return /** @type {any} */ (binding());
   } catch (error) {
     if (isFailure(error)) return { error };
     throw error;

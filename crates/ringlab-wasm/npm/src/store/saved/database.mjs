@@ -2,18 +2,21 @@
 //
 // Format 1 is version 1 of the database `ringlab:NAME`. Its object store `records` maps each percent-encoded key to that
 // key's line of a backup, which the key's versions may follow (see `cluster/saved_versions.rs` in the core). Its object store
-// `metadata` has the nodes and the settings, under the key `store`. The other keys there are those of `fence.mjs`. They are
-// optional, and release 0.6.0 ignores them.
+// `metadata` has the nodes and the settings, under the key `store`. The other keys there are those of `fence.mjs`, and
+// `clear`, which says when the store was last emptied. They are optional, and a release that does not know one ignores it.
 
-import { storeError } from './errors.mjs';
+import { storageError, storeError } from './errors.mjs';
 import { Fence } from './fence.mjs';
+import { issueInSteps } from './long-write.mjs';
 
 /** @import { ClientError } from '../../client/errors.mjs' */
 /** @import { StoreOptions } from '../../store.js' */
+/** @import { Clear } from '../clears.mjs' */
 
 /** @typedef {Pick<StoreOptions, 'nodes' | 'virtualNodes' | 'settings'>} Metadata */
 /** @typedef {[key: string, record: string | Metadata | undefined]} Change `undefined` deletes the record. */
 /** @typedef {'cleared' | 'taken'} Loss The database was deleted, or has another owner. */
+/** @typedef {{ signal: AbortSignal, onProgress?: () => void }} Pacing */
 
 /** The key of a change to the metadata. No record has it. */
 export const METADATA = '';
@@ -38,6 +41,8 @@ export class Database {
   writes = { begun: 0, committed: 0 };
   /** @type {ClientError | undefined} What every call throws after a loss. */
   loss;
+  /** @type {Clear | undefined} Is saved with a change to `ALL_RECORDS`, for the next owner, unless there is no space. */
+  lastClear;
   /** @type {(loss: Loss) => void} */
   onLoss = () => {};
 
@@ -124,6 +129,43 @@ export class Database {
   }
 
   /**
+   * Like `write`, for more changes than one task should issue. Until the last is issued, the signal aborts the transaction.
+   * @param {Change[]} changes
+   * @param {Clear | undefined} clear The new `lastClear`, if any.
+   * @param {Pacing} pacing
+   */
+  async writeInSteps(changes, clear, { signal, onProgress }) {
+    const number = (this.writes.begun += 1);
+    let [mayHaveCommitted, unlisten] = [false, () => {}];
+    const attempt = () =>
+      this.#transact('readwrite', (records, metadata, abort) => {
+        signal.throwIfAborted();
+        const stop = () => abort(signal.reason);
+        signal.addEventListener('abort', stop);
+        unlisten = () => signal.removeEventListener('abort', stop);
+        /** @type {Parameters<typeof issueInSteps>[2]} */
+        const issue = (part, isLast) => {
+          apply(part, records, metadata, clear ?? this.lastClear);
+          onProgress?.();
+          if (!isLast) return;
+          unlisten();
+          mayHaveCommitted = true;
+          this.#commit(metadata, true);
+        };
+        this.#fence.check(metadata, (isOwner) =>
+          isOwner ? issueInSteps(changes, records, issue, abort) : abort(this.#lose('taken')),
+        );
+      }).finally(() => unlisten());
+    await this.#retrying(attempt, signal).catch((error) => {
+      if (!mayHaveCommitted || isOverQuota(error)) throw this.loss ?? error;
+      throw this.loss
+        ? lossError(this.name, true)
+        : Object.assign(storageError(this.name, error), { mayBeStored: true });
+    });
+    [this.lastClear, this.writes.committed] = [clear ?? this.lastClear, number];
+  }
+
+  /**
    * Hands a transaction to the browser, which completes it even if the page runs no other task.
    * @param {Change[]} changes
    */
@@ -131,7 +173,7 @@ export class Database {
     if (!this.#fence.isClaimed) return this.#checkAndWrite(changes, false);
     return this.#transact('readwrite', (records, metadata) => {
       this.#fence.guard(metadata);
-      apply(changes, records, metadata);
+      apply(changes, records, metadata, this.lastClear);
       records.transaction.commit();
     });
   }
@@ -144,21 +186,29 @@ export class Database {
 
   /**
    * @param {Change[]} changes
-   * @param {boolean} mayClaim
+   * @param {boolean} mayUseSpace
    */
-  #checkAndWrite(changes, mayClaim) {
+  #checkAndWrite(changes, mayUseSpace) {
     return this.#transact('readwrite', (records, metadata, abort) =>
       this.#fence.check(metadata, (isOwner) => {
         try {
           if (!isOwner) throw this.#lose('taken');
-          apply(changes, records, metadata);
-          if (mayClaim && !this.#fence.isClaimed) this.#fence.claim(metadata);
-          else records.transaction.commit();
+          apply(changes, records, metadata, mayUseSpace ? this.lastClear : undefined);
+          this.#commit(metadata, mayUseSpace);
         } catch (error) {
           abort(error);
         }
       }),
     );
+  }
+
+  /**
+   * @param {IDBObjectStore} metadata
+   * @param {boolean} mayClaim Whether to complete a claim that a full quota has prevented.
+   */
+  #commit(metadata, mayClaim) {
+    if (mayClaim && !this.#fence.isClaimed) this.#fence.claim(metadata);
+    else metadata.transaction.commit();
   }
 
   /**
@@ -191,10 +241,11 @@ export class Database {
    * Tries once more on a new connection, because a browser can break one without closing it.
    * @template T
    * @param {() => Promise<T>} attempt
+   * @param {AbortSignal} [signal] Aborts the attempt, which is then no reason to retry.
    */
-  #retrying(attempt) {
+  #retrying(attempt, signal) {
     return attempt().catch((error) => {
-      if (isOverQuota(error)) throw error;
+      if (isOverQuota(error) || signal?.aborted) throw error;
       this.#disconnect();
       return attempt();
     });
@@ -261,12 +312,15 @@ function lossError(name, mayBeStored) {
  * @param {Change[]} changes
  * @param {IDBObjectStore} records
  * @param {IDBObjectStore} metadata
+ * @param {Clear | undefined} clear
  */
-function apply(changes, records, metadata) {
+function apply(changes, records, metadata, clear) {
   for (const [key, record] of changes) {
     if (key === METADATA) metadata.put(record, 'store');
-    else if (key === ALL_RECORDS) records.clear();
-    else if (record === undefined) records.delete(key);
+    else if (key === ALL_RECORDS) {
+      records.clear();
+      if (clear) metadata.put(clear, 'clear');
+    } else if (record === undefined) records.delete(key);
     else records.put(record, key);
   }
 }

@@ -1,10 +1,10 @@
 // Loads a store from its database, in tasks that are short enough to keep a page responsive.
 
 import { ClientError } from '../../client/errors.mjs';
-import { inAdjacentTasks } from '../../host.mjs';
 import { mergedSettings } from '../arguments.mjs';
 import { createCluster } from '../backend.mjs';
 import { isFailure } from '../reply.mjs';
+import { TASK_MS, nextTask } from '../steps.mjs';
 import { abortable } from '../waiting.mjs';
 import { storeError } from './errors.mjs';
 
@@ -15,18 +15,9 @@ import { storeError } from './errors.mjs';
 /** @typedef {OpenOptions & { onProgress?: () => void }} LoadOptions */
 /** @typedef {(place: string, cause: string) => void} ReportDamage Throws, unless the caller accepts damage. */
 
-const TASK_MS = 8;
 /** The browser decodes a read in one task, and sizes are unknown beforehand. So reads start small, and follow the last one. */
 const RECORDS_PER_READ = { first: 8, max: 256 };
 const BYTES_PER_READ = 1 << 20;
-
-const endTask = () =>
-  new Promise((resolve) =>
-    inAdjacentTasks(
-      () => resolve(undefined),
-      () => {},
-    ),
-  );
 
 /**
  * Claims the database, and gives its contents.
@@ -44,11 +35,15 @@ export async function load(database, options) {
     if (!onDamage) throw error;
     onDamage(error);
   };
-  const reading = database.claim().then(() => database.read((_, metadata) => [metadata.get('store')]));
-  const saved = validated((await abortable(reading, signal))[0], report);
+  const reading = database
+    .claim()
+    .then(() => database.read((_, metadata) => [metadata.get('store'), metadata.get('clear')]));
+  const [stored, clear] = await abortable(reading, signal);
+  if (Number.isFinite(clear?.time)) database.lastClear = clear;
+  const saved = validated(stored, report);
   const wanted = withOptions(saved, options);
   // Validating has started a cluster too, which is slow while the browser still compiles its code.
-  await endTask();
+  await nextTask();
   const cluster = emptyCluster(wanted);
   try {
     await loadRecords(database, cluster, report, options);
@@ -112,15 +107,15 @@ function validated(metadata, report) {
  */
 async function loadRecords(database, cluster, report, { signal, onProgress }) {
   let taskEnd = 0;
-  const nextTask = async () => {
-    await endTask();
+  const pause = async () => {
+    await nextTask();
     signal?.throwIfAborted();
     onProgress?.();
     taskEnd = performance.now() + TASK_MS;
   };
   for await (const [keys, records] of readAll(database, signal)) {
     for (const [index, key] of keys.entries()) {
-      if (performance.now() > taskEnd) await nextTask();
+      if (performance.now() > taskEnd) await pause();
       const damage = loadRecord(cluster, key, records[index], database.seed);
       if (damage) report(`the record ${JSON.stringify(key)}`, damage);
     }

@@ -5,6 +5,7 @@ import { ClientError, invalidArgument } from '../../client/errors.mjs';
 import { link } from '../../client/semaphore.mjs';
 import { abortable, steppedTimer } from '../waiting.mjs';
 import { storageError, storeError } from './errors.mjs';
+import { isPrerendering, untilOpened } from './page.mjs';
 
 /** @typedef {{ wait?: boolean, signal?: AbortSignal }} LockOptions */
 /** @typedef {() => Promise<unknown>} Unlock */
@@ -60,6 +61,8 @@ export function checkSavable(name) {
  * @returns {Promise<Unlock>}
  */
 export async function lock(name, purpose, { wait = false, signal }) {
+  if (isPrerendering()) await untilOpened(signal);
+  if (signal?.aborted) throw storageError(name, undefined, signal);
   const [id, patience] = [`ringlab:${name}`, new AbortController()];
   const mode = purpose === 'connect' ? 'shared' : 'exclusive';
   const unlink = link(signal, patience);

@@ -1,4 +1,6 @@
-// Follows the page as it is unloaded, cached, frozen and restored. A worker gets none of these events.
+// Follows the page as it is prerendered, unloaded, cached, frozen and restored. A worker gets none of these events.
+
+import { firstOf } from '../waiting.mjs';
 
 /**
  * @typedef {object} PageListener
@@ -14,6 +16,22 @@ let departure;
 
 export const isPage = () => 'document' in globalThis;
 export const isLeaving = () => departure !== undefined;
+
+/** Until the user opens a page that it has prerendered, the browser holds back that page's Web Locks and messages. */
+export const isPrerendering = () => Boolean(/** @type {any} */ (globalThis.document)?.prerendering);
+
+/**
+ * Waits until the user opens a prerendered page, or `signal` aborts.
+ * @param {AbortSignal | undefined} signal
+ */
+export function untilOpened(signal) {
+  /** @type {import('../waiting.mjs').Trigger} */
+  const opened = (fire) => {
+    document.addEventListener('prerenderingchange', fire);
+    return () => document.removeEventListener('prerenderingchange', fire);
+  };
+  return firstOf([opened], signal);
+}
 
 /**
  * Adds a listener, and gives a function that removes it.

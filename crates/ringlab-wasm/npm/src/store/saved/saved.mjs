@@ -14,6 +14,7 @@ import { Writer } from './writer.mjs';
 
 /** @import { ClientError } from '../../client/errors.mjs' */
 /** @import { OpenOptions } from '../../store.js' */
+/** @import { Clear } from '../clears.mjs' */
 /** @import { Loss } from './database.mjs' */
 /** @import { LockOptions, Unlock } from './lock.mjs' */
 
@@ -115,6 +116,10 @@ export class SavedStore {
     return this.#contents.writer;
   }
 
+  get lastClear() {
+    return this.#contents.database.lastClear;
+  }
+
   /** Whether what a client reads now has to wait for `confirm`. An exclusive owner in a page is told of any loss in time. */
   get needsConfirmation() {
     const { database, writer } = this.#contents;
@@ -133,13 +138,16 @@ export class SavedStore {
     return isProven() ? undefined : database.loss;
   }
 
-  /** Empties the store at once, and resolves when that has been committed or has failed. */
-  async clear() {
+  /**
+   * Empties the store at once, and resolves when that has been committed or has failed.
+   * @param {Clear} clear
+   */
+  async clear(clear) {
     const { cluster, metadata, writer } = this.#contents;
     const empty = (this.#contents.cluster = emptyCluster(metadata));
     const crashed = cluster.nodes().flatMap(({ name, isRunning }) => (isRunning ? [] : [name]));
     if (crashed.length > 0) empty.crash(crashed);
-    const cleared = writer.clear(empty);
+    const cleared = writer.clear(empty, clear);
     cluster.free();
     this.onChange();
     return { error: await cleared };
@@ -158,6 +166,7 @@ export class SavedStore {
   }
 
   async flush() {
+    if (this.writer.importing) await this.writer.importing;
     if (this.staleness) await this.reload();
     if (!this.staleness) await this.writer.flush();
     const dropped = this.#dropped;

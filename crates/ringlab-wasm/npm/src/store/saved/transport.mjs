@@ -3,6 +3,7 @@
 import { StoreTransport } from '../transport.mjs';
 import { firstOf, steppedTimer, within } from '../waiting.mjs';
 import { toFailure } from './errors.mjs';
+import { importSaved } from './import.mjs';
 import { followPage, isLeaving } from './page.mjs';
 
 /** @import { Failed, Operation, Request, Result, Transport } from '../../client/transport.js' */
@@ -23,8 +24,11 @@ export class SavedTransport extends StoreTransport {
     this.#saved = saved;
   }
 
-  /** @type {Transport['execute']} */
-  async execute(operations, request) {
+  /**
+   * @protected
+   * @type {Transport['execute']}
+   */
+  async executeInTurn(operations, request) {
     const stale = this.#saved.staleness && (await this.#reload(request));
     if (stale) return stale;
     const results = this.executeAll(operations, request);
@@ -48,36 +52,39 @@ export class SavedTransport extends StoreTransport {
     return mustWait ? undefined : super.executeNow(operation, quorum);
   }
 
-  /** @type {Transport['list']} */
-  list(query, request) {
-    return this.#read(() => super.list(query, request), request);
-  }
-
   /** @type {Transport['watch']} */
   async watch(keys, waitMs, request) {
-    const result = await this.#read(() => super.watch(keys, waitMs, request), request);
+    const result = await this.read(() => super.watch(keys, waitMs, request), request);
     return isLeaving() && !result.error ? untilPageReturns(request).then(() => ({ changes: [] })) : result;
   }
 
   /** @type {NonNullable<Transport['watchList']>} */
   async watchList(query, after, request) {
-    const result = await this.#read(() => super.watchList(query, after, request), request);
+    const result = await this.read(() => super.watchList(query, after, request), request);
     return isLeaving() && !result.error ? untilPageReturns(request).then(() => ({})) : result;
   }
 
-  /** @type {NonNullable<Transport['export']>} */
-  export(prefix, request) {
-    return this.#read(() => super.export(prefix, request), request);
-  }
-
-  /** @type {NonNullable<Transport['clear']>} */
-  async clear(request) {
-    this.clears += 1;
+  /**
+   * @protected
+   * @type {NonNullable<Transport['clear']>}
+   */
+  async clearInTurn(request) {
     const stale = this.#saved.staleness && (await this.#reload(request));
     if (stale) return stale;
     // This throws if the store has been freed.
     this.#backend.cluster().now();
-    return awaitStorage(this.#saved.clear(), request, true);
+    this.clears.latest = this.clears.next(request);
+    return awaitStorage(this.#saved.clear(this.clears.latest), request, true);
+  }
+
+  /**
+   * @protected
+   * @param {import('../transport.mjs').ImportTask} task
+   * @param {Request} request
+   */
+  async importInTurn(task, request) {
+    const stale = this.#saved.staleness && (await this.#reload(request));
+    return stale ?? importSaved(this.#backend, this.#saved, task, request);
   }
 
   /** @type {Transport['sleep']} */
@@ -90,11 +97,12 @@ export class SavedTransport extends StoreTransport {
   }
 
   /**
+   * @protected
    * @template {{ error?: unknown }} T
    * @param {() => Promise<T>} read
    * @param {Request} request
    */
-  async #read(read, request) {
+  async read(read, request) {
     const result = (this.#saved.staleness && (await this.#reload(request))) ?? (await read());
     return result.error ? result : ((await this.#confirm(request)) ?? result);
   }

@@ -7,7 +7,8 @@ import { isLeaving } from './page.mjs';
 /** @import { Store as RawStore } from '#wasm' */
 /** @import { ClientError } from '../../client/errors.mjs' */
 /** @import { Failure } from '../../client/transport.js' */
-/** @import { Change, Database, Metadata } from './database.mjs' */
+/** @import { Clear } from '../clears.mjs' */
+/** @import { Change, Database, Metadata, Pacing } from './database.mjs' */
 
 /**
  * @typedef {object} Batch
@@ -22,6 +23,8 @@ import { isLeaving } from './page.mjs';
 const RETRY_INTERVAL_MS = 1000;
 /** After this many refused transactions, the rest of a batch fails without being tried apart. */
 const REFUSALS_MAX = 32;
+/** The record of a change to `ALL_RECORDS` that must not be saved without the changes that follow it. */
+const REPLACEMENT = 'replacement';
 
 export class Writer {
   #database;
@@ -38,6 +41,11 @@ export class Writer {
   busy;
   /** @type {ClientError | undefined} Why a write failed that nobody was waiting for, until a flush has reported or saved it. */
   unreported;
+  /** @type {ClientError | undefined} What a write throws during an import. */
+  #refusal;
+  /** @type {Promise<void> | undefined} Resolves when that import has ended. */
+  importing;
+  #isWritingImport = false;
 
   /**
    * @param {Database} database
@@ -53,15 +61,28 @@ export class Writer {
     this.#pending.set(METADATA, metadata);
   }
 
-  /** Has the changes so far committed soon, with those that follow before the next microtask. */
+  /** Must precede each write to the cluster. It has the write committed soon, with those that follow before the next microtask. */
   schedule() {
-    if (!this.#next) {
-      /** @type {Batch} */
-      const batch = { failures: Promise.resolve(this.busy).then(() => this.#run(batch)), awaited: [] };
-      [this.#next, this.busy] = [batch, batch.failures];
-    }
-    if (isLeaving()) Promise.resolve().then(() => this.hurry());
-    return this.#next;
+    if (this.#refusal) throw this.#refusal;
+    this.#nextBatch();
+  }
+
+  /** Has the values that have expired deleted soon. */
+  saveExpiries() {
+    this.#nextBatch();
+  }
+
+  /**
+   * Makes `schedule` throw during an import, whose draft would lack the write. Gives a function that ends this.
+   * @param {ClientError} refusal
+   */
+  refuseWrites(refusal) {
+    let end = () => {};
+    [this.#refusal, this.importing] = [refusal, new Promise((resolve) => (end = resolve))];
+    return () => {
+      this.#refusal = this.importing = undefined;
+      end();
+    };
   }
 
   /**
@@ -69,7 +90,7 @@ export class Writer {
    * @param {(Uint8Array | string)[]} keys
    */
   async commit(keys) {
-    const batch = this.schedule();
+    const batch = this.#nextBatch();
     batch.awaited.push(...keys);
     const failures = await batch.failures;
     return failures.size === 0 ? [] : keys.map((key) => failures.get(nameOf(key)) ?? failures.get(ALL_RECORDS));
@@ -78,32 +99,69 @@ export class Writer {
   /**
    * Replaces the changes so far with one that deletes all records, and gives its failure, if any.
    * @param {RawStore} cluster The empty one, whose changes follow.
+   * @param {Clear} clear
    */
-  async clear(cluster) {
+  async clear(cluster, clear) {
     this.#cluster = cluster;
-    const metadata = [...this.#pending].filter(([key]) => key === METADATA);
-    this.#pending = new Map([[ALL_RECORDS, undefined], ...metadata]);
+    this.#restart(clear, undefined);
     return (await this.commit([ALL_RECORDS]))[0];
+  }
+
+  /**
+   * Has all records replaced with the cluster's tracked changes, in one transaction.
+   * @param {Clear} clear
+   */
+  saveReplacement(clear) {
+    this.#restart(clear, REPLACEMENT);
+  }
+
+  /**
+   * Commits the records of an import in one transaction, between two batches. If that fails, nothing of it is kept.
+   * @template T
+   * @param {Map<string, string | undefined>} records
+   * @param {Clear | undefined} clear Given if they replace all others.
+   * @param {Pacing} pacing
+   * @param {(isAttached: boolean) => T} onCommit Applies the import to the cluster, unless that has been freed.
+   */
+  async writeImport(records, clear, pacing, onCommit) {
+    while (this.busy) await this.busy;
+    /** @type {Change[]} A failed clear has to be saved first, with the writes that followed it. */
+    const first = clear || this.#failed.has(ALL_RECORDS) ? [[ALL_RECORDS, undefined]] : [];
+    const retries = !clear && first.length > 0 ? this.#failedChanges() : [];
+    let end = () => {};
+    const turn = new Promise((resolve) => (end = () => resolve(undefined)));
+    [this.busy, this.#isWritingImport] = [turn, true];
+    try {
+      await this.#database.writeInSteps([...first, ...retries, ...records], clear, pacing);
+      for (const key of this.#failed.keys())
+        if (key !== METADATA && (first.length > 0 || records.has(key))) this.#failed.delete(key);
+      // Only expiries can be pending, and those are of the former data.
+      this.#pending = new Map(this.#pendingMetadata());
+      return onCommit(this.#cluster !== undefined);
+    } finally {
+      this.#isWritingImport = false;
+      if (this.busy === turn) this.busy = undefined;
+      end();
+    }
   }
 
   /** Tries every unsaved write, and tells whether any remain. */
   async retry() {
-    await Object.assign(this.schedule(), { isRetry: true }).failures;
+    await Object.assign(this.#nextBatch(), { isRetry: true }).failures;
     return this.#failed.size > 0;
   }
 
   async flush() {
-    await Object.assign(this.schedule(), { isFlush: true, isRetry: true }).failures;
+    await Object.assign(this.#nextBatch(), { isFlush: true, isRetry: true }).failures;
     this.unreported = undefined;
     for (const { error } of this.#failed.values()) throw error;
   }
 
   /** Writes the next batch ahead of its turn, for a page that is leaving. If the page lives on, that turn gives the outcome. */
   hurry() {
-    if (!this.#next) return;
-    const metadata = [...this.#pending].filter(([key]) => key === METADATA);
+    if (!this.#next || this.#isWritingImport) return;
     const isWritten = this.#next.wasHurried && !this.#pending.has(ALL_RECORDS);
-    const changes = [...(isWritten ? metadata : this.#pending), ...this.#takeChanges()];
+    const changes = [...(isWritten ? this.#pendingMetadata() : this.#pending), ...this.#takeChanges()];
     this.#next.wasHurried = true;
     if (changes.length > 0) this.#database.writeAtOnce(changes).catch(() => {});
   }
@@ -117,6 +175,34 @@ export class Writer {
       // The WebAssembly has trapped, which the call that caused it has reported.
     }
     this.#cluster = undefined;
+  }
+
+  #nextBatch() {
+    if (!this.#next) {
+      /** @type {Batch} */
+      const batch = { failures: Promise.resolve(this.busy).then(() => this.#run(batch)), awaited: [] };
+      [this.#next, this.busy] = [batch, batch.failures];
+    }
+    if (isLeaving()) Promise.resolve().then(() => this.hurry());
+    return this.#next;
+  }
+
+  /**
+   * Replaces the pending changes with one that deletes all records.
+   * @param {Clear} clear
+   * @param {typeof REPLACEMENT | undefined} record
+   */
+  #restart(clear, record) {
+    this.#database.lastClear = clear;
+    this.#pending = new Map([[ALL_RECORDS, record], ...this.#pendingMetadata()]);
+  }
+
+  #pendingMetadata() {
+    return [...this.#pending].filter(([key]) => key === METADATA);
+  }
+
+  #failedChanges() {
+    return Array.from(this.#failed.values(), ({ change }) => change);
   }
 
   #takeChanges() {
@@ -140,17 +226,16 @@ export class Writer {
       for (const key of this.#failed.keys()) if (key !== METADATA) this.#failed.delete(key);
     } else if (this.#failed.has(ALL_RECORDS)) {
       // A failed clear has to be saved first, because it would otherwise delete the writes that followed it.
-      const failed = Array.from(this.#failed.values(), ({ change }) => change);
-      this.#pending = new Map([[ALL_RECORDS, undefined], ...failed, ...this.#pending]);
+      this.#pending = new Map([[ALL_RECORDS, undefined], ...this.#failedChanges(), ...this.#pending]);
     }
     const changes = [...this.#pending];
     this.#pending.clear();
     for (const [key] of changes) this.#failed.delete(key);
-    const retries = batch.isRetry ? Array.from(this.#failed.values(), ({ change }) => change) : [];
+    const retries = batch.isRetry ? this.#failedChanges() : [];
     await this.#save(changes);
     await this.#save(retries);
     if (this.#failed.size === 0) this.unreported = undefined;
-    else if (!batch.isRetry && performance.now() - this.#failedAt > RETRY_INTERVAL_MS) this.schedule().isRetry = true;
+    else if (!batch.isRetry && performance.now() - this.#failedAt > RETRY_INTERVAL_MS) this.#nextBatch().isRetry = true;
     if (this.busy === batch.failures) this.busy = undefined;
     return this.#report(batch, changes);
   }
@@ -167,7 +252,7 @@ export class Writer {
         for (const [key] of part) this.#failed.delete(key);
       } catch (cause) {
         refusals += 1;
-        if (part.length > 1 && refusals < REFUSALS_MAX && !this.#database.loss) {
+        if (part.length > 1 && part[0][1] !== REPLACEMENT && refusals < REFUSALS_MAX && !this.#database.loss) {
           part.sort((one, other) => sizeOf(one) - sizeOf(other));
           const firstPut = part.findIndex((change) => sizeOf(change) > 0);
           const middle = firstPut > 0 ? firstPut : part.length >> 1;

@@ -11,11 +11,9 @@ import { Owner } from './owner.mjs';
 /**
  * @typedef {object} Listener
  * @property {() => OpenOptions} options Gives those with which to load the store.
- * @property {(message: ToPeer) => void} announce Is called after the election, while the store is loading, and after that.
+ * @property {(message: ToPeer) => void} announce Takes the messages that are for all peers.
  * @property {(error?: unknown) => void} onEnd It has lost the store or, with an error, could not load it. It must be closed.
  */
-
-const PROGRESS_INTERVAL_MS = 50;
 
 export class Candidate {
   #name;
@@ -57,16 +55,13 @@ export class Candidate {
     const { signal } = this.#closed;
     this.#unlock = await requestLock(electionName(this.#name), steal ? { steal } : { signal }, () => onEnd());
     if (signal.aborted) return this.yield();
-    this.owner = new Owner(this.#name, () => onEnd());
+    this.owner = new Owner(
+      this.#name,
+      (message) => signal.aborted || announce(message),
+      () => onEnd(),
+    );
     announce(this.owner.announcement);
-    const { id } = this.owner;
-    let announcedAt = -Infinity;
-    const onProgress = () => {
-      if (performance.now() - announcedAt < PROGRESS_INTERVAL_MS) return;
-      announcedAt = performance.now();
-      announce({ type: 'loading', id });
-    };
-    await this.owner.load({ ...options(), onProgress }, steal);
+    await this.owner.load(options(), steal);
     if (!signal.aborted) announce(this.owner.announcement);
   }
 }

@@ -9,6 +9,8 @@ import { loader } from '../../instance.mjs';
 import { CONNECT, mergedSettings } from '../arguments.mjs';
 import { storageError } from '../saved/errors.mjs';
 import { checkSavable } from '../saved/lock.mjs';
+import { isPrerendering, untilOpened } from '../saved/page.mjs';
+import { nextTask } from '../steps.mjs';
 import { REAL_TIMERS, firstOf, steppedTimer, timer, within } from '../waiting.mjs';
 import { Peer } from './peer.mjs';
 
@@ -68,7 +70,7 @@ class TabTransport {
   watchKeysMax = 1;
   watchWaitMs = Infinity;
   keepsOrder = true;
-  clears = 0;
+  nextTask = nextTask;
   #name;
   #peer;
   /** @type {Set<Member>} */
@@ -79,6 +81,7 @@ class TabTransport {
     this.#name = name;
     this.description = name;
     this.#peer = new Peer(name, () => [...this.#clients].filter(({ canOwn }) => canOwn).at(-1));
+    this.order = this.#peer.order;
   }
 
   /** @param {ConnectOptions} options */
@@ -117,6 +120,10 @@ class TabTransport {
     const request = { timeout: timeout ?? (wait ? Infinity : TIMEOUT_MS), signal: stop.signal };
     let cancelWait = () => {};
     try {
+      if (isPrerendering()) {
+        if (member.canOwn) download({ ...request, timeout: Infinity });
+        await untilOpened(stop.signal);
+      }
       let error = member.canOwn ? await download({ ...request, timeout: timeout ?? Infinity }) : undefined;
       /** @type {Failure | undefined} */
       let locked;
@@ -165,8 +172,12 @@ class TabTransport {
 
   /** @type {NonNullable<Transport['clear']>} */
   clear(request) {
-    this.clears += 1;
-    return this.#peer.call({ method: 'clear' }, request);
+    return this.#peer.call({ method: 'clear', startedAt: request.startedAt }, request);
+  }
+
+  /** @type {NonNullable<Transport['import']>} */
+  import(backup, mode, request) {
+    return this.#peer.call({ method: 'import', backup, mode, startedAt: request.startedAt }, request);
   }
 
   /** @type {NonNullable<Transport['export']>} */

@@ -8,22 +8,27 @@ import { failureOf, toFailure } from '../saved/errors.mjs';
 import { withOptions } from '../saved/load.mjs';
 import { SavedStore } from '../saved/saved.mjs';
 import { SavedTransport } from '../saved/transport.mjs';
+import { runInTasks } from '../steps.mjs';
 import { REAL_TIMERS, firstOf, timer } from '../waiting.mjs';
 import { PROTOCOL, inboxName } from './names.mjs';
+import { isCancellable, isWatch } from './queue.mjs';
 
+/** @import { OpenOptions } from '../../store.js' */
 /** @import { Metadata } from '../saved/database.mjs' */
-/** @import { LoadOptions } from '../saved/load.mjs' */
 /** @import { Announcement, CallMessage, Task, ToOwner, ToPeer } from './protocol.js' */
 
 /** How long a watch is held. A tab that crashes does not cancel its own. */
 const WATCH_MS = 300_000;
 /** Nor does it say that it has gone, so the peer that was heard from longest ago makes room. */
 const PEERS_MAX = 64;
+const PROGRESS_INTERVAL_MS = 50;
 
 export class Owner {
   id = crypto.randomUUID();
   #name;
+  #announce;
   #onDeposed;
+  #progressAt = -Infinity;
   #closed = new AbortController();
   /** @type {Promise<unknown> | undefined} */
   #loading;
@@ -32,18 +37,18 @@ export class Owner {
   /** @type {Map<string, { inbox: BroadcastChannel, lastNumber: number }>} */
   #peers = new Map();
   #hasForgottenPeers = false;
-  /** @type {Map<string, AbortController>} By peer and number. */
-  #watches = new Map();
-  /** @type {Map<string, Promise<unknown>>} The running calls, likewise. */
+  /** @type {Map<string, { task: Task, cancel: AbortController | undefined, answered: Promise<unknown> }>} By peer and number. */
   #calls = new Map();
   #isServing = true;
 
   /**
    * @param {string} name
+   * @param {(message: ToPeer) => void} announce Sends a message to all peers.
    * @param {() => void} onDeposed Is called when it can no longer serve.
    */
-  constructor(name, onDeposed) {
+  constructor(name, announce, onDeposed) {
     this.#name = name;
+    this.#announce = announce;
     this.#onDeposed = onDeposed;
   }
 
@@ -53,17 +58,18 @@ export class Owner {
   }
 
   /**
-   * @param {LoadOptions} options
+   * @param {OpenOptions} options
    * @param {boolean} mayHaveRival Whether the previous owner may still be running.
    */
   load(options, mayHaveRival) {
     const { signal } = this.#closed;
-    const opening = SavedStore.open(this.#name, { ...options, signal }, this.#onDeposed);
+    const opening = SavedStore.open(this.#name, { ...options, signal, onProgress: this.#onProgress }, this.#onDeposed);
     return (this.#loading = opening.then(async (saved) => {
       if (mayHaveRival) await firstOf([timer(REAL_TIMERS, LEASE_MS)], signal);
       const backend = new Backend(() => saved.cluster, 0, saved);
       saved.onChange = () => backend.watches.wakeAll();
       this.#store = { saved, transport: new SavedTransport(backend, saved) };
+      this.#store.transport.clears.latest = saved.lastClear;
     }));
   }
 
@@ -90,22 +96,32 @@ export class Owner {
   handle(message, reply) {
     const { from, number } = message;
     const id = callId(from, number);
-    if (message.type === 'cancel') return this.#watches.get(id)?.abort();
+    if (message.type === 'cancel') return this.#calls.get(id)?.cancel?.abort();
+    const { task } = message;
+    const cancel = isCancellable(task) ? new AbortController() : undefined;
     const wasWorking = !hasStopped();
-    const running = this.#run(message.task, id);
+    const running = this.#run(task, from, cancel);
     // A call that causes a trap gets its error, because it would stop the next owner too. Other calls go to that owner.
-    const hasCausedTrap = wasWorking && hasStopped();
-    const call = running
+    // An export or an import goes on in later tasks, and is the likely cause of a trap in those.
+    const hasCausedTrap = wasWorking && (hasStopped() || task.method === 'export' || task.method === 'import');
+    const answered = running
       .catch((cause) => {
         const isStopped = hasStopped();
         if (isStopped) this.#onDeposed();
         return isStopped && !hasCausedTrap ? undefined : { error: failureOf(this.#name, cause, true) };
       })
-      .then((outcome) => {
+      .then(async (/** @type {any} */ outcome) => {
+        const partsSent = outcome?.parts?.length > 1 ? outcome.parts.length : 0;
+        if (partsSent > 0)
+          await runInTasks(sendParts(outcome.parts.splice(0), number, reply), { signal: cancel?.signal });
         this.#calls.delete(id);
-        reply(outcome ? { type: 'answer', id: this.id, number, outcome } : { type: 'ended', numbers: [number] });
+        if (!outcome) return reply({ type: 'ended', numbers: [number] });
+        const clearedAt = this.#store?.transport.clears.latest?.time ?? 0;
+        if (clearedAt > 0 && (task.method === 'clear' || task.method === 'import'))
+          this.#announce({ type: 'cleared', time: clearedAt });
+        reply({ type: 'answer', id: this.id, number, outcome, partsSent, clearedAt });
       });
-    this.#calls.set(id, call);
+    this.#calls.set(id, { task, cancel, answered });
   }
 
   /** Tells the other peers which of their calls to take to the next owner. Calls from this page still run. */
@@ -119,8 +135,9 @@ export class Owner {
   async close() {
     this.#isServing = false;
     this.#closed.abort();
-    for (const watch of this.#watches.values()) watch.abort();
-    await Promise.allSettled([this.#loading, ...this.#calls.values()]);
+    const calls = [...this.#calls.values()];
+    for (const { task, cancel } of calls) if (isWatch(task)) cancel?.abort();
+    await Promise.allSettled([this.#loading, ...calls.map(({ answered }) => answered)]);
     this.resign();
     for (const { inbox } of this.#peers.values()) inbox.close();
     const closed = this.#store?.saved.close();
@@ -131,32 +148,39 @@ export class Owner {
 
   /**
    * @param {Task} task
-   * @param {string} id
+   * @param {string} peer
+   * @param {AbortController | undefined} cancel
    */
-  async #run(task, id) {
+  async #run(task, peer, cancel) {
     const { saved, transport } =
       /** @type {{ saved: SavedStore, transport: SavedTransport }} Peers wait for `isReady`. */ (this.#store);
     // The caller keeps the time.
-    const request = { address: 0, timeout: Infinity, r: task.r, w: task.w };
+    const request = { address: 0, timeout: Infinity, signal: cancel?.signal, r: task.r, w: task.w, peer };
+    const onProgress = this.#onProgress;
     if (task.method === 'execute') return transport.execute(task.operations, request);
     if (task.method === 'list') return transport.list(task.query, request);
-    if (task.method === 'clear') return transport.clear(request);
-    if (task.method === 'export') return transport.export(task.prefix, request);
+    if (task.method === 'clear') return transport.clear({ ...request, startedAt: task.startedAt });
+    if (task.method === 'export') return transport.export(task.prefix, { ...request, onProgress });
+    if (task.method === 'import')
+      return transport.import(task.backup, task.mode, { ...request, startedAt: task.startedAt, onProgress });
     if (task.method === 'connect') return task.options ? tryOptions(saved.metadata, task.options) : {};
-    const watch = new AbortController();
-    const cancel = timer(REAL_TIMERS, WATCH_MS)(() => watch.abort());
-    this.#watches.set(id, watch);
+    const stopTimer = timer(REAL_TIMERS, WATCH_MS)(() => cancel?.abort());
     try {
-      const held = { ...request, signal: watch.signal };
       const outcome = await (task.method === 'watch'
-        ? transport.watch(task.keys, WATCH_MS, held)
-        : transport.watchList(task.query, task.after, held));
-      return watch.signal.aborted ? { changes: [] } : outcome;
+        ? transport.watch(task.keys, WATCH_MS, request)
+        : transport.watchList(task.query, task.after, request));
+      return cancel?.signal.aborted ? { changes: [] } : outcome;
     } finally {
-      cancel();
-      this.#watches.delete(id);
+      stopTimer();
     }
   }
+
+  /** Keeps the calls that wait for long work from timing out. */
+  #onProgress = () => {
+    if (performance.now() - this.#progressAt < PROGRESS_INTERVAL_MS) return;
+    this.#progressAt = performance.now();
+    this.#announce({ type: 'progress', id: this.id });
+  };
 
   /**
    * @param {string} to
@@ -184,6 +208,16 @@ export class Owner {
 
 /** @type {(peer: string, number: number) => string} */
 const callId = (peer, number) => `${peer}:${number}`;
+
+/**
+ * @param {unknown[]} parts
+ * @param {number} number That of the request.
+ * @param {(message: ToPeer) => void} reply
+ */
+function* sendParts(parts, number, reply) {
+  for (const part of parts) yield reply({ type: 'part', number, part });
+  return {};
+}
 
 /**
  * Gives the failure that a peer would otherwise meet only when it takes over.

@@ -2,12 +2,13 @@
 // requests, and replaces an owner that has stopped answering.
 
 import { aborted } from '../../client/errors.mjs';
+import { CallOrder } from '../order.mjs';
 import { failureOf, storeError, toFailure } from '../saved/errors.mjs';
 import { followPage, isLeaving } from '../saved/page.mjs';
 import { REAL_TIMERS, timer } from '../waiting.mjs';
 import { Candidate } from './candidate.mjs';
 import { PROTOCOL, electionName, inboxName } from './names.mjs';
-import { Queue, isWatch, isWrite } from './queue.mjs';
+import { Queue, isCancellable, isWrite } from './queue.mjs';
 import { Timeouts } from './timeouts.mjs';
 
 /** @import { Failure, Request } from '../../client/transport.js' */
@@ -46,6 +47,7 @@ export class Peer {
   #isDispatchDue = false;
   #isClosed = false;
   timeouts = new Timeouts();
+  order = new CallOrder({ isSaved: true, timer: (ms) => (fire) => this.timeouts.add(ms, fire) });
 
   /**
    * @param {string} name
@@ -93,7 +95,7 @@ export class Peer {
       const giveUp = () => {
         const { request } = call;
         this.#queue.withdraw(call);
-        if (request && isWatch(task))
+        if (request && isCancellable(task))
           this.#tellOwner({ type: 'cancel', from: this.#id, to: request.owner, number: request.number });
         const mayBeStored = request !== undefined && isWrite(task);
         call.settle({ error: signal?.aborted ? aborted(signal, mayBeStored) : this.#timedOut(timeout, mayBeStored) });
@@ -229,7 +231,10 @@ export class Peer {
     this.#broadcast({ type: 'ping', from: this.#id, view: this.#view });
   }
 
-  /** @param {Message} message */
+  /**
+   * @param {Message} message
+   * @returns {unknown}
+   */
   #receive(message) {
     switch (message?.type) {
       case 'ping':
@@ -242,7 +247,7 @@ export class Peer {
         // A worker is not told when its page's locks are dropped. If the other is wrong, another election does no harm.
         if (this.#candidate?.owner) this.#standAgain(false);
         return this.#hear(message);
-      case 'loading':
+      case 'progress':
         if (message.id !== this.#owner?.id) return;
         this.timeouts.noteProgress();
         return this.#hear(this.#owner);
@@ -250,7 +255,18 @@ export class Peer {
         if (this.#options() || this.#owner?.isReady) return;
         this.#forgetOwner();
         return this.#failAll(message.error);
+      case 'cleared':
+        return this.order.catchUp(message.time);
+      case 'part':
+        return this.#queue.addPart(message.number, message.part);
       case 'answer': {
+        this.order.catchUp(message.clearedAt);
+        if (message.partsSent > 0) {
+          message.outcome.parts = this.#queue.partsOf(message.number);
+          // The browser has dropped one, or the owner has stopped sending them.
+          if (message.outcome.parts.length < message.partsSent)
+            return this.#receive({ type: 'ended', numbers: [message.number] });
+        }
         const kind = this.#queue.answer(message.number, message.outcome);
         if (kind === 'progress') this.timeouts.noteProgress();
         if (message.id === this.#owner?.id) {

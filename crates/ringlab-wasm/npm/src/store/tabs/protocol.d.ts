@@ -4,7 +4,7 @@
 // Releases meet when a site is updated. So `Ping`, `Announcement` and the names in `names.mjs` must never change, and a change
 // to anything else needs a new `PROTOCOL`.
 
-import type { Failure, ListQuery, ListState, Operation, WatchedKey } from '../../client/transport.js';
+import type { Failure, ImportMode, ListQuery, ListState, Operation, WatchedKey } from '../../client/transport.js';
 import type { Metadata } from '../saved/database.mjs';
 
 /** Asks the owner to announce itself. */
@@ -32,7 +32,8 @@ export type Task = { r?: number; w?: number } & (
   | { method: 'list'; query: ListQuery }
   | { method: 'watch'; keys: WatchedKey[] }
   | { method: 'watchList'; query: ListQuery; after: ListState | undefined }
-  | { method: 'clear' }
+  | { method: 'clear'; startedAt: number | undefined }
+  | { method: 'import'; startedAt: number | undefined; backup: Uint8Array | Blob; mode: ImportMode }
   | { method: 'export'; prefix: Uint8Array }
 );
 
@@ -49,11 +50,16 @@ export type ToOwner =
 
 export type ToPeer =
   | Announcement
-  /** The owner has loaded more of the store. */
-  | { type: 'loading'; id: string }
+  /** The owner has loaded, imported or exported more of the store. */
+  | { type: 'progress'; id: string }
+  /** The store was emptied. A peer's later calls must count as begun after `time`. */
+  | { type: 'cleared'; time: number }
   /** An owner could not load the store. A peer that may own it tries that itself instead. */
   | { type: 'failed'; error: Failure }
-  | { type: 'answer'; id: string; number: number; outcome: any }
+  /** One of the `parts` of a large outcome, which would take too long to copy in one task. */
+  | { type: 'part'; number: number; part: unknown }
+  /** `partsSent` counts the parts that have preceded it. `clearedAt` repeats the latest `cleared`, which a peer may have missed. */
+  | { type: 'answer'; id: string; number: number; outcome: any; partsSent: number; clearedAt: number }
   /** Calls that the owner could not finish, or those of an `awaiting` that it is not running. No answer to them will follow. */
   | { type: 'ended'; numbers: number[] }
   /** The owner takes no more calls, and has not begun this peer's after `lastNumber`. */

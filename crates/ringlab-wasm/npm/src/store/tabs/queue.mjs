@@ -20,6 +20,7 @@
  * @property {Task} task
  * @property {Call[]} calls
  * @property {Set<string>} reads The keys of its gets, or `ALL_KEYS`.
+ * @property {unknown[]} [parts] Those of its outcome that have arrived ahead of the answer.
  */
 
 /** Watches do not count. */
@@ -129,6 +130,23 @@ export class Queue {
   }
 
   /**
+   * @param {number} number
+   * @param {unknown} part
+   */
+  addPart(number, part) {
+    const request = this.#sent.get(number);
+    if (request) (request.parts ??= []).push(part);
+  }
+
+  /**
+   * Gives the parts of a request's outcome that have arrived.
+   * @param {number} number
+   */
+  partsOf(number) {
+    return this.#sent.get(number)?.parts ?? [];
+  }
+
+  /**
    * Settles the calls of a request, and keeps those for the next owner that this one has refused.
    * @param {number} number
    * @param {Result | Result[]} outcome
@@ -202,7 +220,13 @@ export class Queue {
 export const isWatch = ({ method }) => method === 'watch' || method === 'watchList';
 
 /** @param {Task} task */
-export const isWrite = (task) => task.method === 'clear' || operationsOf(task).some(({ op }) => op !== 'get');
+export const isCancellable = (task) => isWatch(task) || task.method === 'export' || task.method === 'import';
+
+/** @param {Task} task */
+const writesAnyKey = ({ method }) => method === 'clear' || method === 'import';
+
+/** @param {Task} task */
+export const isWrite = (task) => writesAnyKey(task) || operationsOf(task).some(({ op }) => op !== 'get');
 
 /** @param {Task} task */
 const operationsOf = (task) => (task.method === 'execute' ? task.operations : []);
@@ -229,6 +253,6 @@ const isRefusal = ({ error }) => error?.code === 'unavailable' && !error.mayBeSt
  */
 function overwrites(task, reads) {
   if (reads.size === 0 || !isWrite(task)) return false;
-  if (task.method === 'clear' || reads.has(ALL_KEYS)) return true;
+  if (writesAnyKey(task) || reads.has(ALL_KEYS)) return true;
   return operationsOf(task).some(({ op, key }) => op !== 'get' && reads.has(key.join()));
 }

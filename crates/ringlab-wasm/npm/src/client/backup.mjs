@@ -1,0 +1,35 @@
+// Validates the arguments of `import`.
+
+import { toBytes } from './data.mjs';
+import { ClientError, invalidArgument } from './errors.mjs';
+
+/** @import { ImportMode } from './transport.js' */
+
+/**
+ * Gives a file, or bytes that the application cannot change any more.
+ * @param {any} backup
+ * @returns {Uint8Array | Blob}
+ */
+export function backupData(backup) {
+  if (typeof backup === 'string') return toBytes('the backup', backup);
+  if (ArrayBuffer.isView(backup)) return new Uint8Array(backup.buffer, backup.byteOffset, backup.byteLength).slice();
+  // Unlike `instanceof`, the tag also identifies the objects of another realm.
+  const type = backup?.[Symbol.toStringTag];
+  if (type === 'ArrayBuffer') return new Uint8Array(backup).slice();
+  if (type === 'Blob' || type === 'File') return backup;
+  throw invalidArgument('the backup', 'a string, a Uint8Array, an ArrayBuffer, a Blob or a File', backup);
+}
+
+/**
+ * @param {Partial<ImportMode>} options
+ * @returns {ImportMode}
+ */
+export function importMode({ missingOnly = false, replace = false }) {
+  if (missingOnly && replace) {
+    throw new ClientError(
+      'invalid_argument',
+      '`replace` deletes the keys that `missingOnly` would keep; pass only one of them',
+    );
+  }
+  return { missingOnly, replace };
+}

@@ -1,0 +1,114 @@
+// Exports and imports, as steps that can run at once or in short tasks.
+
+import { Export, Import } from '#wasm';
+
+import { runAtOnce } from './steps.mjs';
+
+/** @import { Store as RawStore } from '#wasm' */
+/** @import { Failed, ImportMode } from '../client/transport.js' */
+/** @import { Imported } from '../store.js' */
+/** @import { Steps } from './steps.mjs' */
+
+/**
+ * Gives the text of a backup in parts. It shows the cluster as it is at the first step.
+ * @param {() => RawStore} cluster
+ * @param {Uint8Array} prefix
+ * @param {number | undefined} r
+ * @returns {Steps<{ parts: string[] }>}
+ */
+export function* exportSteps(cluster, prefix, r) {
+  const snapshot = cluster().copy(undefined);
+  let writer;
+  try {
+    writer = new Export(prefix, r);
+    const parts = [];
+    for (let records; (records = writer.nextRecords(snapshot)) !== undefined; yield) if (records) parts.push(records);
+    return { parts: [writer.header(), ...parts, writer.trailer()] };
+  } finally {
+    writer?.free();
+    snapshot.free();
+  }
+}
+
+/** An import that has been applied to a copy of the cluster, and has no effect until it is finished. */
+export class Draft {
+  /** @type {Import | undefined} */
+  #import;
+  /** @type {Map<string, string | undefined>} What a saved store has to write, by percent-encoded key. */
+  records = new Map();
+
+  /**
+   * @param {() => RawStore} cluster It must not be written to between the first step and `finish`.
+   * @param {Uint8Array} backup
+   * @param {ImportMode} mode
+   * @param {boolean} [collectsRecords] Whether the caller saves `records`, in place of the cluster's tracked changes.
+   * @returns {Steps<{}>}
+   */
+  *steps(cluster, backup, { missingOnly, replace }, collectsRecords) {
+    const running = (this.#import = new Import(cluster(), backup, missingOnly, replace));
+    for (let isDone = false; !isDone; yield) {
+      isDone = running.step();
+      if (collectsRecords) running.takeChanges(this.records);
+    }
+    return {};
+  }
+
+  /**
+   * @param {RawStore} cluster
+   * @returns {Imported}
+   */
+  finish(cluster) {
+    const running = /** @type {Import} */ (this.#import);
+    // The call frees it.
+    this.#import = undefined;
+    const { keys, expired, kept } = running.finish(cluster);
+    return { keys, ...(expired > 0 && { expired }), ...(kept > 0 && { kept }) };
+  }
+
+  free() {
+    this.#import?.free();
+    this.#import = undefined;
+  }
+}
+
+/**
+ * @param {RawStore} cluster
+ * @param {Uint8Array} backup
+ * @param {ImportMode} mode
+ */
+export function importAtOnce(cluster, backup, mode) {
+  const draft = new Draft();
+  try {
+    runAtOnce(draft.steps(() => cluster, backup, mode));
+    return draft.finish(cluster);
+  } finally {
+    draft.free();
+  }
+}
+
+/**
+ * @param {Blob} file
+ * @returns {Promise<{ error?: undefined, bytes: Uint8Array } | Failed>}
+ */
+export async function readFile(file) {
+  try {
+    return { bytes: new Uint8Array(await (file.arrayBuffer?.() ?? withFileReader(file))) };
+  } catch (/** @type {any} */ cause) {
+    const message = `the file cannot be read (${cause?.message}); it may have been changed or moved, so choose it again`;
+    return { error: { code: 'bad_request', message, mayBeStored: false } };
+  }
+}
+
+/**
+ * A `Blob` of jsdom has no `arrayBuffer`.
+ * @param {Blob} file
+ * @returns {Promise<ArrayBuffer>}
+ */
+function withFileReader(file) {
+  return new Promise((resolve, reject) => {
+    const reader = new FileReader();
+    reader.onload = () => resolve(/** @type {ArrayBuffer} */ (reader.result));
+    reader.onerror = () => reject(reader.error);
+    reader.readAsArrayBuffer(file);
+  });
+}

@@ -1,0 +1,71 @@
+// A client's import into a saved store. It is committed first, in one transaction, and only then takes effect in memory. So a
+// failure at any point leaves both as they were.
+
+import { aborted } from '../../client/errors.mjs';
+import { link } from '../../client/semaphore.mjs';
+import { Draft, readFile } from '../backup.mjs';
+import { runInTasks } from '../steps.mjs';
+import { storageError, storeError, toFailure } from './errors.mjs';
+import { followPage } from './page.mjs';
+
+/** @import { ImportResult, Request } from '../../client/transport.js' */
+/** @import { Backend } from '../backend.mjs' */
+/** @import { ImportTask } from '../transport.mjs' */
+/** @import { SavedStore } from './saved.mjs' */
+
+/**
+ * No other request of a client may run meanwhile.
+ * @param {Backend} backend
+ * @param {SavedStore} saved
+ * @param {ImportTask} task
+ * @param {Request} request
+ * @returns {Promise<ImportResult>}
+ */
+export async function importSaved(backend, saved, { backup, mode, clear }, { signal, onProgress }) {
+  const [{ name, writer }, cluster, draft, stop] = [saved, backend.cluster(), new Draft(), new AbortController()];
+  const unlink = link(signal, stop);
+  // A page that is suspended in the middle of a transaction would keep the next owner from loading the store.
+  const unfollow = followPage({ onLeave: () => stop.abort() });
+  const pacing = { signal: stop.signal, onProgress };
+  const problem = 'is importing a backup; await that, or write through a client, which waits for it';
+  const allowWrites = writer.refuseWrites(storeError(name, 'unavailable', problem));
+  try {
+    const file = ArrayBuffer.isView(backup) ? { bytes: backup } : await readFile(backup);
+    if (file.error) return file;
+    await writer.busy;
+    const { error } = await runInTasks(
+      draft.steps(() => backend.cluster(), file.bytes, mode, true),
+      pacing,
+    );
+    stop.signal.throwIfAborted();
+    if (error) return { error };
+    return await writer.writeImport(draft.records, clear, pacing, (isAttached) => {
+      if (!isAttached) throw interruption(name);
+      backend.watches.wakeAll();
+      return { imported: draft.finish(cluster) };
+    });
+  } catch (/** @type {any} */ cause) {
+    if (cause?.code === 'TRAPPED' || cause?.code === 'FREED') throw cause;
+    if (cause === stop.signal.reason && signal?.aborted) return { error: aborted(signal, false) };
+    const error = cause === stop.signal.reason ? interruption(name) : storageError(name, cause);
+    if (error.code !== 'disk_full') return { error: toFailure(error, error.mayBeStored) };
+    const remedy =
+      'The browser needs room for the backup beside the present data; free disk space, or delete keys first';
+    return { error: toFailure(storeError(name, 'disk_full', `has reached this site's quota. ${remedy}`), false) };
+  } finally {
+    allowWrites();
+    unfollow();
+    unlink();
+    draft.free();
+  }
+}
+
+/**
+ * It counts as in doubt, like any write whose owner has gone. Otherwise the page would send it again, after its later calls.
+ * @param {string} name
+ */
+function interruption(name) {
+  const problem =
+    'was closed, or the page that owns it was closed or suspended, during the import; import the backup again';
+  return storeError(name, 'unavailable', problem, { mayBeStored: true });
+}

@@ -1,0 +1,57 @@
+// Runs long work without blocking the page. The work is a generator, which yields wherever it can be interrupted.
+
+import { aborted } from '../client/errors.mjs';
+import { inAdjacentTasks } from '../host.mjs';
+import { isFailure } from './reply.mjs';
+
+/** @import { Failed, Request } from '../client/transport.js' */
+
+/**
+ * @template T
+ * @typedef {Generator<void, T, void>} Steps
+ */
+
+/** How long the work goes on before other tasks get a turn. */
+export const TASK_MS = 8;
+
+/** @returns {Promise<void>} */
+export const nextTask = () => new Promise((resolve) => inAdjacentTasks(resolve, () => {}));
+
+/**
+ * Runs all steps without a pause.
+ * @template T
+ * @param {Steps<T>} steps
+ */
+export function runAtOnce(steps) {
+  for (;;) {
+    const step = steps.next();
+    if (step.done) return step.value;
+  }
+}
+
+/**
+ * Runs the steps in short tasks, the first of them at once. Gives a failure of the binding as a result.
+ * @template T
+ * @param {Steps<T>} steps
+ * @param {Pick<Request, 'signal' | 'onProgress'>} request
+ * @returns {Promise<(T & { error?: undefined }) | Failed>}
+ */
+export async function runInTasks(steps, { signal, onProgress }) {
+  try {
+    while (!signal?.aborted) {
+      const taskEnd = performance.now() + TASK_MS;
+      do {
+        const step = steps.next();
+        if (step.done) return /** @type {T & {}} */ (step.value);
+      } while (performance.now() < taskEnd);
+      onProgress?.();
+      await nextTask();
+    }
+    return { error: aborted(signal, false) };
+  } catch (error) {
+    if (isFailure(error)) return { error };
+    throw error;
+  } finally {
+    steps.return(/** @type {T} */ (undefined));
+  }
+}

@@ -1,0 +1,143 @@
+// Tests the order, the imports and the long reads of a client of a store in memory.
+
+import assert from 'node:assert/strict';
+import { createRequire } from 'node:module';
+import { join } from 'node:path';
+import { setImmediate as nextTask } from 'node:timers/promises';
+
+import { outOfOrder } from '../consumers/saved/order.mjs';
+import { check } from './harness.mjs';
+
+const keys = (length) => Array.from({ length }, (_, id) => `key/${String(id).padStart(5, '0')}`);
+const puts = (length) => keys(length).map((key) => ({ op: 'put', key, value: 'x' }));
+
+export function storeClients(folder) {
+  const require = createRequire(join(folder, 'package.json'));
+  const { Store } = require('ringlab/store');
+  const filled = (length, options) => {
+    const store = new Store(options);
+    for (const key of keys(length)) store.put(key, 'old');
+    return store;
+  };
+  order(Store);
+  imports(filled, require('ringlab/client').connect);
+  longReads(filled);
+}
+
+function order(Store) {
+  check('store client: unawaited calls take effect in their order, with seeds 1 to 10', async () => {
+    for (let seed = 1; seed <= 10; seed += 1) {
+      const store = new Store();
+      assert.deepEqual(await outOfOrder([store.connect(), store.connect()], seed), [], `seed ${seed}`);
+    }
+  });
+
+  check('store client: a function that returns a promise can await later calls', async () => {
+    const store = new Store();
+    const db = store.connect({ merge: () => db.siblings('cart').then(({ values }) => `${values.length}`) });
+    const { context } = store.siblings('cart');
+    for (const item of ['tea', 'jam']) store.put('cart', item, { context });
+    const updates = [
+      db.update('cart', (old) => `${old.text()} merged`),
+      db.update('k', () => db.export().then(() => 'first')),
+      db.update('k', (old) => `${old.text()}, second`),
+    ];
+    await db.get('k');
+    assert.deepEqual(
+      (await Promise.all(updates)).map((entry) => entry.text()),
+      ['2 merged', 'first', 'first, second'],
+    );
+  });
+
+  check('store client: a call that waits obeys its signal, and keeps its bytes', async () => {
+    const store = new Store();
+    const [db, stop, bytes] = [store.connect(), new AbortController(), Uint8Array.of(1)];
+    const batch = db.batch(puts(1001));
+    const [aborted, kept] = [db.put('aborted', 'x', { signal: stop.signal }), db.put('kept', bytes)];
+    bytes[0] = 2;
+    stop.abort();
+    await assert.rejects(aborted, { code: 'aborted', mayBeStored: false });
+    await Promise.all([batch, kept]);
+    assert.deepEqual([store.get('aborted'), [...store.get('kept').bytes]], [undefined, [1]]);
+  });
+
+  check('store client: a clear or a replacing import ends the batches and updates before it', async () => {
+    const empty = new Store().export();
+    for (const end of [(store) => store.connect().clear(), (store) => store.import(empty, { replace: true })]) {
+      const store = new Store();
+      const db = store.connect();
+      let resume;
+      const slow = new Promise((resolve) => (resume = resolve));
+      const update = db.update('slow', () => slow);
+      await nextTask();
+      const batch = db.batch(puts(2001));
+      await end(store);
+      await db.put('user', 'ben');
+      resume('x');
+      const { error } = (await batch).at(-1);
+      assert.deepEqual([error.code, error.mayBeStored, await update], ['aborted', false, undefined]);
+      assert.match(error.message, /cleared, or replaced/);
+      assert.deepEqual(store.list(), ['user']);
+    }
+  });
+}
+
+function imports(filled, connect) {
+  check('store client: an import takes text, bytes or a file, whole or not at all', async () => {
+    const backup = filled(3).export();
+    const utf16 = Buffer.from(`\uFEFF${backup.replaceAll('\n', '\r\n')}`, 'utf16le');
+    for (const file of [backup, utf16, new Uint8Array(utf16).buffer, new File([utf16], 'backup.ndjson')]) {
+      const store = filled(5, { nodes: 4, n: 2 });
+      const [db, { etag }] = [store.connect(), store.get('key/00000')];
+      for (const length of [0, 40, file.size ?? file.byteLength ?? file.length].map((end) => Math.max(end - 9, 0)))
+        await assert.rejects(db.import(file.slice(0, length), { replace: true }), {
+          code: 'bad_request',
+          mayBeStored: false,
+        });
+      assert.deepEqual(await db.import(file, { missingOnly: true }), { keys: 0, kept: 3 });
+      assert.deepEqual([store.list().length, store.get('key/00000').etag], [5, etag]);
+      const lists = db.watchEntries();
+      await lists.next();
+      assert.deepEqual(await db.import(file, { replace: true }), { keys: 3 });
+      assert.deepEqual([store.export(), store.nodes.length, store.replicas('k').length], [backup, 4, 2]);
+      assert.deepEqual((await lists.next()).value, store.entries());
+      await assert.rejects(db.put('key/00000', 'x', { ifMatch: etag }), { code: 'precondition_failed' });
+    }
+  });
+
+  check('store client: an import names a wrong argument', async () => {
+    const db = filled(0).connect();
+    await assert.rejects(db.import(undefined), { code: 'invalid_argument', message: /a Blob or a File/ });
+    await assert.rejects(db.import('', { replace: true, missingOnly: true }), { message: /only one of them/ });
+    const moved = Object.assign(new Blob([]), { arrayBuffer: () => Promise.reject(new Error('gone')) });
+    await assert.rejects(db.import(moved), { message: /cannot be read \(gone\).*no effect/ });
+    await assert.rejects(connect('http://127.0.0.1:1').import(''), { code: 'unsupported', message: /ringlab import/ });
+  });
+
+  check('store client: a long import keeps a direct write, and can be aborted', async () => {
+    const [backup, store, stop] = [filled(5000).export(), filled(0), new AbortController()];
+    const db = store.connect();
+    const aborted = db.import(backup, { signal: stop.signal });
+    stop.abort();
+    await assert.rejects(aborted, { code: 'aborted', mayBeStored: false });
+    const imported = db.import(backup);
+    store.put('direct', 'x');
+    assert.deepEqual(store.list(), ['direct']);
+    assert.deepEqual([await imported, store.list().length], [{ keys: 5000 }, 5001]);
+  });
+}
+
+function longReads(filled) {
+  check('store client: a long export or live list is one snapshot, although other tasks write meanwhile', async () => {
+    const store = filled(10_000);
+    const [db, backup, lists] = [store.connect(), store.export(), store.connect().watchEntries()];
+    let isRead = false;
+    const reading = Promise.all([db.export(), lists.next()]).finally(() => (isRead = true));
+    let tasks = 0;
+    for (; !isRead; tasks += 1) await nextTask().then(() => store.put(`key/0${9999 - tasks}`, 'new'));
+    const [exported, { value: first }] = await reading;
+    assert.ok(tasks > 2 && exported === backup);
+    assert.deepEqual([first.length, first.filter((entry) => entry.text() !== 'old')], [10_000, []]);
+    assert.deepEqual((await lists.next()).value, store.entries());
+  });
+}
