@@ -1,7 +1,7 @@
-// Runs the React recipe of docs/recipes.md: its unit test, and a page that is rendered in Node and hydrated under StrictMode.
+// Runs the React recipe of docs/recipes.md: its types, its hook, its unit test, and a page that is rendered in Node and hydrated under StrictMode.
 
 import assert from 'node:assert/strict';
-import { cpSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { build } from 'esbuild';
@@ -11,23 +11,55 @@ import { onPage } from './browser.mjs';
 import { assertVitestPasses } from './client/vitest.mjs';
 import { check } from './harness.mjs';
 import { nightly } from './tier.mjs';
-import { home, node } from './workspace.mjs';
+import { home, node, tool } from './workspace.mjs';
 
 export function react(folder) {
-  for (const name of ['react', 'react-dom', 'vitest', 'jsdom'])
+  mkdirSync(join(folder, 'node_modules/@types'));
+  for (const name of ['react', 'react-dom', '@types/react', '@types/react-dom', 'vitest', 'jsdom'])
     symlinkSync(join(home, 'node_modules', name), join(folder, 'node_modules', name), 'junction');
   const page = readFileSync(join(root, 'docs/recipes.md'), 'utf8');
-  for (const [, code, name] of page.matchAll(/^```jsx\n(\/\/ (\S+).*?)^```/gms))
+  const files = Array.from(page.matchAll(/^```tsx?\n(\/\/ (\S+).*?)^```/gms), ([, code, name]) => {
     writeFileSync(join(folder, name), code);
+    return name;
+  });
   const bundle = (code, outfile, options) => {
-    const stdin = { contents: `import App from './todos.jsx'; ${code}`, loader: 'jsx', resolveDir: folder };
+    const stdin = { contents: `import App from './todos'; ${code}`, loader: 'jsx', resolveDir: folder };
     return build({ stdin, outfile: join(folder, outfile), bundle: true, format: 'esm', jsx: 'automatic', ...options });
   };
 
-  if (nightly) check('React recipe: the unit test', () => assertVitestPasses(folder, ['todos.test.jsx'], 1));
+  check('React recipe: strict TypeScript', async () => {
+    assert.equal(files.length, 3);
+    const strictness = '--strict --exactOptionalPropertyTypes --noUncheckedIndexedAccess --verbatimModuleSyntax';
+    const options = `${strictness} --noEmit --skipLibCheck --jsx react-jsx --target es2022 --module preserve`;
+    await tool(folder, 'typescript/bin/tsc', ...options.split(' '), ...files);
+  });
+
+  check('React recipe: the hook gives neither an empty list while it loads, nor the former one', async () => {
+    const program = `import { JSDOM } from 'jsdom'; import { createRoot } from 'react-dom/client';
+      import { Store } from 'ringlab/store'; import { useEntries } from './use-entries';
+      globalThis.window = new JSDOM().window;
+      const [store, renders] = [new Store(), new Set()];
+      const [db, root] = [store.connect(), createRoot(window.document.createElement('div'))];
+      function List({ prefix, onLoad }) {
+        const entries = useEntries(db, prefix);
+        renders.add(prefix + ': ' + entries?.map(({ key }) => key));
+        if (entries) onLoad();
+      }
+      for (const prefix of ['a', 'b']) {
+        store.put(prefix + 1, '');
+        await new Promise((onLoad) => root.render(<List prefix={prefix} onLoad={onLoad} />));
+      }
+      console.log([...renders].join());`;
+    await bundle(program, 'hook.mjs', { packages: 'external' });
+    assert.equal(await node(folder, 'hook.mjs'), 'a: undefined,a: a1,b: undefined,b: b1');
+  });
+
+  if (nightly) check('React recipe: the unit test', () => assertVitestPasses(folder, ['todos.test.tsx'], 1));
 
   check('React recipe: server rendering, hydration and a reload', async () => {
-    const server = "import { renderToString } from 'react-dom/server'; console.log(renderToString(<App />));";
+    const server = `import * as exported from './todos'; import { renderToString } from 'react-dom/server';
+      console.log(renderToString(<App />));
+      if (!Object.values(exported).every(({ name }) => /^[A-Z]/.test(name))) throw 'Fast Refresh needs only components';`;
     await bundle(server, 'server.mjs', { packages: 'external' });
     const html = await node(folder, 'server.mjs');
     assert.match(html, /Loading/);
