@@ -18,15 +18,36 @@ import { runAtOnce } from './steps.mjs';
  */
 export function* exportSteps(cluster, prefix, r) {
   const snapshot = cluster().copy(undefined);
-  let writer;
   try {
-    writer = new Export(prefix, r);
-    const parts = [];
-    for (let records; (records = writer.nextRecords(snapshot)) !== undefined; yield) if (records) parts.push(records);
-    return { parts: [writer.header(), ...parts, writer.trailer()] };
+    return { parts: yield* backupParts(snapshot, prefix, r) };
   } finally {
-    writer?.free();
     snapshot.free();
+  }
+}
+
+/**
+ * @param {RawStore} cluster
+ * @param {Uint8Array} prefix
+ * @param {number | undefined} r
+ */
+export function exportAtOnce(cluster, prefix, r) {
+  return runAtOnce(backupParts(cluster, prefix, r)).join('');
+}
+
+/**
+ * @param {RawStore} cluster
+ * @param {Uint8Array} prefix
+ * @param {number | undefined} r
+ * @returns {Steps<string[]>}
+ */
+function* backupParts(cluster, prefix, r) {
+  const writer = new Export(prefix, r);
+  try {
+    const parts = [];
+    for (let records; (records = writer.nextRecords(cluster)) !== undefined; yield) if (records) parts.push(records);
+    return [writer.header(), ...parts, writer.trailer()];
+  } finally {
+    writer.free();
   }
 }
 

@@ -21,12 +21,11 @@ import { checkArguments } from '../options.mjs';
 import { HashRing } from '../index.mjs';
 import { LOCK, OPEN, checkedImportMode, exportQuery, movesLimit, nodeName, nodeOf } from './arguments.mjs';
 import { Backend, createCluster } from './backend.mjs';
-import { exportSteps, importAtOnce } from './backup.mjs';
+import { exportAtOnce, importAtOnce } from './backup.mjs';
 import { ListReply, MovesReply, call, copyKey, toError } from './reply.mjs';
 import { announceBusy } from './saved/lock.mjs';
 import { SavedStore } from './saved/saved.mjs';
 import { SavedTransport } from './saved/transport.mjs';
-import { runAtOnce } from './steps.mjs';
 import { connect } from './tabs/connect.mjs';
 import { StoreTransport } from './transport.mjs';
 
@@ -210,8 +209,7 @@ export class Store extends Handle {
   /** @type {api.Store['export']} */
   export(options = {}) {
     const { prefix, r } = exportQuery(options);
-    const steps = exportSteps(() => this.#backend.cluster(), prefix, r);
-    return call('export', undefined, () => runAtOnce(steps)).parts.join('');
+    return call('export', undefined, () => exportAtOnce(this.#backend.cluster(), prefix, r));
   }
 
   /** @type {api.Store['import']} */
