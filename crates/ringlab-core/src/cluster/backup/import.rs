@@ -20,6 +20,7 @@ pub struct Import {
     imported: Imported,
 }
 
+#[doc(hidden)]
 impl Import {
     /// How much of a backup to push at a time. The reader copies what it is given.
     pub const CHUNK_BYTES: usize = 16 << 10;
@@ -86,7 +87,7 @@ impl Import {
 impl Cluster {
     /// Returns an empty cluster with the same nodes, settings and time. The same nodes are down in it.
     fn without_keys(&self) -> Result<Self> {
-        let mut empty = Self::start(self.ring.clone(), self.config.clone(), self.unix_time())?;
+        let mut empty = Self::start(self.ring.clone(), self.config, self.unix_time())?;
         empty.start = self.start;
         empty.lineage = self.lineage.clone();
         empty.track_changes(self.changes.is_tracking());
