@@ -78,6 +78,11 @@ function order(Store) {
       assert.deepEqual([error.code, error.mayBeStored, await update], ['aborted', false, undefined]);
       assert.match(error.message, /cleared, or replaced/);
       assert.deepEqual(store.list(), ['user']);
+      const interrupted = (function* () {
+        yield* puts(1);
+        end(store);
+      })();
+      assert.deepEqual([(await db.batch(interrupted))[0].error.code, store.list()], ['aborted', []]);
     }
   });
 }

@@ -29,8 +29,6 @@ export async function sendBatch({ order, keepsOrder }, sender, operations, optio
     return results;
   };
   if (!order) return send();
-  const startedAt = order.now();
-  for (const operation of operations) operation.startedAt = startedAt;
   const limits = sender.limitsOf(options);
   const outcome = await (keepsOrder || parts.length < 2
     ? order.run(operations, limits, send)

@@ -207,7 +207,10 @@ export class Client {
     return this.#call(async () => {
       /** @type {api.BatchResult[]} */
       const outcomes = [];
+      // Encoding a large batch takes long enough for another tab to clear the store meanwhile.
+      const startedAt = this.#transport.order?.now();
       const checked = Array.from(operations, batchOperation);
+      for (const operation of checked) operation.startedAt = startedAt;
       const results = await sendBatch(this.#transport, this.#sender, checked, options);
       for (const [index, operation] of checked.entries())
         outcomes.push(await this.#toOutcome(operation, results[index], options));
