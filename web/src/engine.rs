@@ -14,7 +14,7 @@ use std::rc::{Rc, Weak};
 use gloo::events::EventListener;
 use gloo::render::{AnimationFrame, request_animation_frame};
 use gloo::timers::callback::Timeout;
-use js_sys::{Array, Promise, Uint8Array};
+use js_sys::{Promise, Uint8Array};
 use ringlab_sim::engine::protocol::{Command, KeySource, Subject};
 use ringlab_sim::lab::protocol::{Action, BranchId, Control, Watch};
 use wasm_bindgen::prelude::wasm_bindgen;
@@ -202,10 +202,8 @@ impl EngineHandle {
     }
 
     /// Sends a request to a view's service.
-    pub(crate) fn request(&self, envelope: Envelope, file: Option<&File>) {
-        self.0
-            .borrow_mut()
-            .post(to_js(&ToWorker::Request(envelope), file));
+    pub(crate) fn request(&self, envelope: Envelope) {
+        self.post(&ToWorker::Request(envelope));
     }
 
     /// Passes the services' replies to `on_reply` until the result is dropped.
@@ -244,7 +242,7 @@ impl EngineHandle {
     }
 
     fn post(&self, message: &ToWorker) {
-        self.0.borrow_mut().post(to_js(message, None));
+        self.0.borrow_mut().post(to_js(message));
     }
 
     fn receive(&self, data: &JsValue) {
@@ -339,7 +337,7 @@ impl EngineHandle {
             if let Some(generation) = connection.generation
                 && let Some(poll) = connection.poller.poll(now_ms)
             {
-                connection.post(to_js(&ToWorker::Poll(generation, Box::new(poll)), None));
+                connection.post(to_js(&ToWorker::Poll(generation, Box::new(poll))));
             }
         }
         self.schedule_frame();
@@ -362,7 +360,6 @@ impl Connection {
     }
 }
 
-fn to_js(message: &ToWorker, file: Option<&File>) -> JsValue {
-    let bytes = Uint8Array::from(encode(message).as_slice());
-    Array::of2(&bytes, &file.cloned().into()).into()
+fn to_js(message: &ToWorker) -> JsValue {
+    Uint8Array::from(encode(message).as_slice()).into()
 }

@@ -22,7 +22,7 @@ mod transcoder;
 use std::rc::Rc;
 
 use gloo::events::EventListener;
-use js_sys::{Array, Uint8Array};
+use js_sys::Uint8Array;
 use wasm_bindgen::JsCast;
 use web_sys::{File, MessageEvent};
 
@@ -53,11 +53,10 @@ pub fn start() {
             } else {
                 loading::load_file(&worker, file.clone(), Default::default());
             }
-        } else if let Some(parts) = data.dyn_ref::<Array>()
-            && let Some(bytes) = parts.get(0).dyn_ref::<Uint8Array>()
+        } else if let Some(bytes) = data.dyn_ref::<Uint8Array>()
             && let Some(message) = decode(&bytes.to_vec())
         {
-            state::handle_message(&worker, &services, message, parts.get(1).dyn_into().ok());
+            state::handle_message(&worker, &services, message);
         }
     });
     // Keep the listener for the lifetime of the worker.

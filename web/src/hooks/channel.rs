@@ -2,7 +2,6 @@
 
 use std::marker::PhantomData;
 
-use web_sys::File;
 use yew::{Callback, hook, use_effect_with, use_mut_ref};
 
 use super::use_engine;
@@ -15,12 +14,7 @@ pub struct Sender<C>(EngineHandle, PhantomData<C>);
 impl<C: Channel> Sender<C> {
     /// Sends a request.
     pub fn send(&self, request: &C::Request) {
-        self.0.request(Envelope::new(C::NAME, request), None);
-    }
-
-    /// Sends a request with a file, whose contents are not copied.
-    pub fn send_with_file(&self, request: &C::Request, file: &File) {
-        self.0.request(Envelope::new(C::NAME, request), Some(file));
+        self.0.request(Envelope::new(C::NAME, request));
     }
 }
 

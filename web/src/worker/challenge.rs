@@ -6,7 +6,6 @@ mod tests;
 use std::rc::Rc;
 
 use ringlab_sim::lab::Lab;
-use web_sys::File;
 
 use super::service::Service;
 use super::state::WorkerState;
@@ -21,12 +20,7 @@ pub(super) struct Challenges;
 impl Service for Challenges {
     type Channel = ChallengeChannel;
 
-    fn handle(
-        self: Rc<Self>,
-        worker: &Rc<WorkerState>,
-        (run, attempt): (u32, Attempt),
-        _: Option<File>,
-    ) {
+    fn handle(self: Rc<Self>, worker: &Rc<WorkerState>, (run, attempt): (u32, Attempt)) {
         if let Some(verdict) = worker.with_lab(|lab| judge(&attempt, lab)) {
             let solution = (verdict.status == Status::Solved).then(|| {
                 let mut link = worker.link()?;

@@ -50,7 +50,7 @@ fn restore_keys(kept: &str, source: &KeySource) -> Option<Keyspace> {
 impl Service for Links {
     type Channel = LinkChannel;
 
-    fn handle(self: Rc<Self>, worker: &Rc<WorkerState>, request: LinkRequest, _: Option<File>) {
+    fn handle(self: Rc<Self>, worker: &Rc<WorkerState>, request: LinkRequest) {
         let run = |view, paused, has_keys: bool| {
             let mut link = worker.link()?;
             (link.view, link.paused) = (view, paused);

@@ -4,7 +4,6 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use ringlab_core::keyspace::KeyspaceBuilder;
-use web_sys::File;
 
 use super::service::Service;
 use super::state::{Purpose, WorkerState};
@@ -16,12 +15,7 @@ pub(super) struct Rehearsals;
 impl Service for Rehearsals {
     type Channel = LiveChannel;
 
-    fn handle(
-        self: Rc<Self>,
-        worker: &Rc<WorkerState>,
-        Rehearsal { link, keys }: Rehearsal,
-        _: Option<File>,
-    ) {
+    fn handle(self: Rc<Self>, worker: &Rc<WorkerState>, Rehearsal { link, keys }: Rehearsal) {
         let mut keyspace = KeyspaceBuilder::new(keys.len() as u64);
         for (key, bytes) in keys {
             // Valkey allows empty and huge keys, which a sample can do without.

@@ -63,7 +63,7 @@ pub(super) struct KeyFiles;
 impl Service for KeyFiles {
     type Channel = KeysChannel;
 
-    fn handle(self: Rc<Self>, worker: &Rc<WorkerState>, request: KeysRequest, _: Option<File>) {
+    fn handle(self: Rc<Self>, worker: &Rc<WorkerState>, request: KeysRequest) {
         let (file, reading) = worker.last_file.borrow().clone().unzip();
         match (request, file) {
             (KeysRequest::Reread(options), Some(file)) => load_file(worker, file, options),

@@ -13,7 +13,6 @@ use ringlab_sim::engine::protocol::KeySource;
 use ringlab_sim::lab::protocol::{Link, TimedAction};
 use ringlab_sim::lab::{Lab, words};
 use wasm_bindgen_futures::spawn_local;
-use web_sys::File;
 
 use self::pasted::Entry;
 use super::job::{Cancelled, Job, Jobs};
@@ -38,12 +37,7 @@ pub(super) struct Marker(Jobs);
 impl Service for Marker {
     type Channel = MarkingChannel;
 
-    fn handle(
-        self: Rc<Self>,
-        _: &Rc<WorkerState>,
-        (id, text): (u32, Option<String>),
-        _: Option<File>,
-    ) {
+    fn handle(self: Rc<Self>, _: &Rc<WorkerState>, (id, text): (u32, Option<String>)) {
         let mut job = self.0.start();
         let (header, entries) = match text.as_deref().map(pasted::parse) {
             Some(Ok(entries)) => entries,

@@ -13,7 +13,7 @@ use ringlab_sim::engine::protocol::ClusterSpec;
 use serde::{Deserialize, Serialize};
 use wasm_bindgen::JsCast;
 use wasm_bindgen_futures::spawn_local;
-use web_sys::{File, MessageEvent, MessagePort};
+use web_sys::{MessageEvent, MessagePort};
 
 use super::link::Links;
 use super::service::Service;
@@ -164,7 +164,7 @@ pub(super) struct Planner;
 impl Service for Planner {
     type Channel = PlanChannel;
 
-    fn handle(self: Rc<Self>, worker: &Rc<WorkerState>, request: Request, _: Option<File>) {
+    fn handle(self: Rc<Self>, worker: &Rc<WorkerState>, request: Request) {
         if let Some(spec) = worker.spec() {
             worker
                 .planner
@@ -180,7 +180,7 @@ pub(super) struct DroppedFiles;
 impl Service for DroppedFiles {
     type Channel = DropChannel;
 
-    fn handle(self: Rc<Self>, worker: &Rc<WorkerState>, text: String, _: Option<File>) {
+    fn handle(self: Rc<Self>, worker: &Rc<WorkerState>, text: String) {
         worker.planner.send(ToPlanner::Identify(text), None);
     }
 }

@@ -3,8 +3,6 @@
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-use web_sys::File;
-
 use super::scope;
 use super::state::WorkerState;
 use crate::wire::{Channel, Envelope, FromWorker};
@@ -18,7 +16,6 @@ pub(super) trait Service: Default + 'static {
         self: Rc<Self>,
         worker: &Rc<WorkerState>,
         request: <Self::Channel as Channel>::Request,
-        file: Option<File>,
     );
 
     /// Sends a message to the view.
@@ -30,7 +27,7 @@ pub(super) trait Service: Default + 'static {
     }
 }
 
-type Handler = Box<dyn Fn(&Rc<WorkerState>, &Envelope, Option<File>)>;
+type Handler = Box<dyn Fn(&Rc<WorkerState>, &Envelope)>;
 
 /// The registered services, by channel name.
 #[derive(Default)]
@@ -39,20 +36,15 @@ pub(super) struct Services(BTreeMap<&'static str, Handler>);
 impl Services {
     pub(super) fn with<S: Service>(mut self) -> Self {
         let service = Rc::new(S::default());
-        let handler: Handler = Box::new(move |worker, envelope, file| {
-            Rc::clone(&service).handle(worker, envelope.open(), file);
+        let handler: Handler = Box::new(move |worker, envelope| {
+            Rc::clone(&service).handle(worker, envelope.open());
         });
         self.0.insert(S::Channel::NAME, handler);
         self
     }
 
-    pub(super) fn dispatch(
-        &self,
-        worker: &Rc<WorkerState>,
-        envelope: &Envelope,
-        file: Option<File>,
-    ) {
+    pub(super) fn dispatch(&self, worker: &Rc<WorkerState>, envelope: &Envelope) {
         let handler = self.0.get(envelope.channel.as_str());
-        handler.expect("every channel has a registered service")(worker, envelope, file);
+        handler.expect("every channel has a registered service")(worker, envelope);
     }
 }

@@ -65,17 +65,12 @@ pub(super) enum Purpose {
 }
 
 /// Handles a message from the dashboard.
-pub(super) fn handle_message(
-    worker: &Rc<WorkerState>,
-    services: &Services,
-    message: ToWorker,
-    file: Option<File>,
-) {
+pub(super) fn handle_message(worker: &Rc<WorkerState>, services: &Services, message: ToWorker) {
     match message {
         ToWorker::Load(source) => loading::load_source(worker, source, Purpose::Replace),
         ToWorker::CancelLoading => worker.cancel(),
         ToWorker::RetryDownload => worker.retry_download(),
-        ToWorker::Request(envelope) => services.dispatch(worker, &envelope, file),
+        ToWorker::Request(envelope) => services.dispatch(worker, &envelope),
         ToWorker::Poll(generation, poll) => worker.poll(generation, *poll),
     }
 }
