@@ -23,7 +23,7 @@ const TIMEOUT_MS = 120_000;
  */
 function copyPicture(name) {
   const svg = /** @type {SVGSVGElement} */ (document.querySelector('.ownership-surface svg')?.cloneNode(true));
-  svg.setAttribute('viewBox', `0 0 ${svg.getAttribute('width')} ${svg.getAttribute('height')}`);
+  svg.removeAttribute('style');
   svg.classList.add(name);
   return svg.outerHTML;
 }

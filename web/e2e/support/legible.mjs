@@ -95,3 +95,15 @@ export function expectLegible(page, context = '') {
     })
     .toEqual([]);
 }
+
+/** Runs in the page. Returns the size on the screen of each piece of text, to a tenth of a pixel. */
+export function fontSizes() {
+  const hasText = (element) => [...element.childNodes].some((node) => node instanceof Text && node.data.trim());
+  return [...document.querySelectorAll('#app *')]
+    .filter((element) => hasText(element) && element.checkVisibility())
+    .map((element) => {
+      const scale = element.ownerSVGElement?.getScreenCTM().a ?? 1;
+      return Math.round(Number.parseFloat(getComputedStyle(element).fontSize) * scale * 10) / 10;
+    })
+    .filter((size) => size > 0);
+}

@@ -8,8 +8,8 @@ use yew::{
 
 use super::Colour;
 use super::export::ExportButtons;
-use super::geometry::{Point, px};
-use crate::ui::size::use_size;
+use super::geometry::{Point, drawing};
+use crate::ui::size::{rem, scale, use_size};
 
 /// Returns a reference for [`Figure`] and the width that is available to its drawing.
 #[hook]
@@ -84,8 +84,6 @@ pub(super) struct Props {
 
 #[component]
 pub(super) fn Figure(props: &Props) -> Html {
-    let (width, height) = (px(props.size.0), px(props.size.1));
-    let view_box = format!("0 0 {width} {height}");
     html! {
         <figure class="chart" ref={&props.node} aria-label={&props.title}>
             <figcaption>
@@ -96,9 +94,7 @@ pub(super) fn Figure(props: &Props) -> Html {
                 }
             </figcaption>
             <div class="chart-plot">
-                <svg class="drawing" {width} {height} viewBox={view_box} role="img" aria-label={&props.summary}>
-                    { props.children.clone() }
-                </svg>
+                { drawing(props.size, Some(props.summary.clone()), props.children.clone()) }
                 if !props.stops.points.is_empty() {
                     <Reader stops={props.stops.clone()} title={&props.title} width={props.size.0} />
                 }
@@ -182,7 +178,7 @@ fn Reader(props: &ReaderProps) -> Html {
             {onkeydown}
         >
             if let Some(marked) = marked {
-                <div class="chart-rule" style={format!("left: {}px", px(props.stops.points[marked].0))} />
+                <div class="chart-rule" style={format!("left: {}", rem(props.stops.points[marked].0))} />
             }
             { index.map(|index| tooltip(props, index)) }
         </div>
@@ -201,8 +197,9 @@ fn tooltip(props: &ReaderProps, index: usize) -> Html {
 /// Places a tooltip above a point. It shifts left in proportion to x, so it stays within `width`.
 pub(crate) fn tip_style((x, y): Point, width: f64) -> String {
     format!(
-        "left: {x:.0}px; top: {:.0}px; translate: -{:.0}% -100%",
-        y - 10.0,
+        "left: {}; top: {}; translate: -{:.0}% -100%",
+        rem(x),
+        rem(y - 10.0),
         x / width * 100.0
     )
 }
@@ -210,8 +207,9 @@ pub(crate) fn tip_style((x, y): Point, width: f64) -> String {
 /// Returns the pointer's position relative to an element.
 pub(crate) fn pointer_in(node: &NodeRef, event: &MouseEvent) -> Option<Point> {
     let bounds = node.cast::<Element>()?.get_bounding_client_rect();
+    let scale = scale();
     Some((
-        f64::from(event.client_x()) - bounds.left(),
-        f64::from(event.client_y()) - bounds.top(),
+        (f64::from(event.client_x()) - bounds.left()) / scale,
+        (f64::from(event.client_y()) - bounds.top()) / scale,
     ))
 }

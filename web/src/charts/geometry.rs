@@ -2,9 +2,11 @@
 
 use std::f64::consts::TAU;
 
-use yew::{Html, html};
+use yew::{AttrValue, Html, html};
 
-/// An x and a y coordinate in CSS pixels.
+use crate::ui::size::rem;
+
+/// An x and a y coordinate in [units](crate::ui::size), which are also called pixels here.
 pub(crate) type Point = (f64, f64);
 
 /// Formats a coordinate for an attribute.
@@ -12,6 +14,17 @@ pub(crate) fn px(value: f64) -> String {
     let mut text = String::new();
     push_number(&mut text, value);
     text
+}
+
+/// Wraps shapes in a drawing of this size, which grows with the page's text. `label` describes it for
+/// screen readers.
+pub(crate) fn drawing((width, height): Point, label: Option<AttrValue>, shapes: Html) -> Html {
+    let style = format!("width: {}; height: {}", rem(width), rem(height));
+    let (width, height) = (px(width), px(height));
+    let view_box = format!("0 0 {width} {height}");
+    html! {
+        <svg class="drawing" {width} {height} viewBox={view_box} {style} role={label.is_some().then_some("img")} aria-label={label}>{ shapes }</svg>
+    }
 }
 
 /// Appends `value` with one decimal. A frame has thousands of these, for which `format!` is too slow.
@@ -81,6 +94,18 @@ impl Path {
     pub(crate) fn draw(self, class: &'static str) -> Html {
         html! { if !self.0.is_empty() { <path {class} d={self.0} /> } }
     }
+}
+
+/// Returns the part of a quadratic curve between two values of `t`.
+pub(crate) fn section([from, control, to]: [Point; 3], start: f64, end: f64) -> [Point; 3] {
+    [(start, start), (start, end), (end, end)].map(|(one, other)| {
+        let (first, last) = ((1.0 - one) * (1.0 - other), one * other);
+        let blend = |from, control, to| first * from + (1.0 - first - last) * control + last * to;
+        (
+            blend(from.0, control.0, to.0),
+            blend(from.1, control.1, to.1),
+        )
+    })
 }
 
 /// Returns the point at `t`, from 0 to 1, on a quadratic curve.

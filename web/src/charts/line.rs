@@ -190,7 +190,7 @@ fn draw_series(series: &Series, x: &Scale, y: &Scale) -> Html {
 
 /// Writes each line's tag at its end. If they do not all fit, only the highest and the lowest do.
 fn draw_tags(props: &Props, x: &Scale, y: &Scale) -> Html {
-    const GAP: f64 = 9.0;
+    const GAP: f64 = 11.0;
     let ends = props.series.iter().filter_map(|series| {
         let &(at, value) = series.points.last().filter(|point| point.1.is_finite())?;
         Some((series, series.tag.as_ref()?, (x.map(at), y.map(value))))
@@ -209,7 +209,7 @@ fn draw_tags(props: &Props, x: &Scale, y: &Scale) -> Html {
         html! {
             <g style={series.colour.style()}>
                 { polyline("c-line", [end, (end.0 + 6.0, row)]) }
-                { label("c-strong c-tag", (end.0 + 8.0, row - 0.5), tag) }
+                { label("c-strong", (end.0 + 8.0, row - 0.5), tag) }
             </g>
         }
     });

@@ -10,7 +10,7 @@ use yew::prelude::*;
 use super::caption;
 use crate::charts::Colour;
 use crate::charts::figure::Entry;
-use crate::charts::geometry::{Path, Point, px, rect};
+use crate::charts::geometry::{Path, Point, drawing, rect};
 use crate::charts::labels::{label, shorten, width_of};
 use crate::ui::size::use_size;
 
@@ -146,8 +146,8 @@ fn draw(Props { trace, names }: &Props, (width, height): Point) -> Html {
     let start = trace.start.since(Instant::ZERO).as_secs_f64();
     let ticks = (start.ceil() as u64..=(start + span) as u64)
         .filter(|second| second.is_multiple_of(span as u64 / 4));
-    html! {
-        <svg class="drawing" width={px(width)} height={px(height)}>
+    let shapes = html! {
+        <>
             { pings.draw("g-ping") }
             <g>{ for lanes }</g>
             { unanswered.draw("g-unanswered") }
@@ -155,8 +155,9 @@ fn draw(Props { trace, names }: &Props, (width, height): Point) -> Html {
             { found.draw("o-marked") }
             <g>{ for words }</g>
             <g>{ for ticks.map(|second| label("o-small c-middle", (x(Instant(second * 1_000_000)), height - 7.0), &format!("{second} s"))) }</g>
-        </svg>
-    }
+        </>
+    };
+    drawing((width, height), None, shapes)
 }
 
 fn arrow(path: &mut Path, x: f64, from: f64, to: f64, head: f64) {

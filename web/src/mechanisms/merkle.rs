@@ -6,7 +6,7 @@ use ringlab_sim::lab::protocol::{MerkleComparison, MerkleLevel};
 use yew::prelude::*;
 
 use super::caption;
-use crate::charts::geometry::{Point, polyline, px, rect};
+use crate::charts::geometry::{Point, drawing, polyline, rect};
 use crate::charts::labels::{label, shorten};
 use crate::format::numbers::{count, duration};
 use crate::format::text::plural;
@@ -235,10 +235,11 @@ fn draw(Props { trees, names }: &Props, step: usize, (width, height): Point) -> 
             ),
         ]
     });
-    html! {
-        <svg class="drawing" width={px(width)} height={px(height)}>
+    let shapes = html! {
+        <>
             <g translate="no">{ for shapes }</g>
             <g>{ for figures }</g>
-        </svg>
-    }
+        </>
+    };
+    drawing((width, height), None, shapes)
 }

@@ -9,6 +9,7 @@ use super::{caption, name};
 use crate::charts::geometry::{Path, px};
 use crate::format::text::{brief, user_name};
 use crate::ui::prose::prose;
+use crate::ui::size::rem;
 
 const ROWS: usize = 3;
 const ROW_LENGTH_MAX: usize = 3;
@@ -127,9 +128,9 @@ pub(super) fn draw(frame: &Frame, table: &NodeTable) -> Html {
                 edges.line([(from, top + BOX_HEIGHT), (x, top + PITCH), (x, y)]);
             }
             let style = format!(
-                "left: {}%; top: {}px; width: {}%",
+                "left: {}%; top: {}; width: {}%",
                 px(x),
-                px(y),
+                rem(y),
                 px(width - 2.0)
             );
             boxes.push(html! { <li class={is_current[index].then_some("current")} {style}>{ describe(writes, index, table) }</li> });

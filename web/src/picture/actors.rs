@@ -46,7 +46,7 @@ fn chip(layout: &Layout, stop: Stop, user: &str) -> Option<Chip> {
     let half = if layout.is_large() {
         (width_of(&text) * 0.58 + 14.0, 15.0)
     } else {
-        (width_of(&text) * 0.45 + 8.0, 10.0)
+        (width_of(&text) * 0.48 + 8.0, 10.0)
     };
     Some(Chip { at, half, text })
 }

@@ -6,8 +6,8 @@ use yew::{Html, classes, html};
 use super::columns::node_style;
 use super::layout::{Columns, Layout};
 use super::scene::{Node, Scene};
-use crate::charts::geometry::px;
 use crate::ui::prose::prose;
+use crate::ui::size::rem;
 
 /// The narrowest column, in pixels, that has room for a card.
 const PITCH_MIN: f64 = 40.0;
@@ -66,11 +66,11 @@ pub(crate) fn draw(scene: &Scene, layout: &Layout, nodes: &[NodeCards]) -> Optio
         columns.baseline - columns.height,
     );
     let style = format!(
-        "--pitch: {}px; --middle: {}px; --top: {}px; --width: {}px",
-        px(columns.pitch),
-        px(middle),
-        px(top),
-        px(layout.levels.0 * 1.4)
+        "--pitch: {}; --middle: {}; --top: {}; --width: {}",
+        rem(columns.pitch),
+        rem(middle),
+        rem(top),
+        rem(layout.levels.0 * 1.4)
     );
     let label = match &scene.followed {
         Some(key) => format!("Copies of “{key}”"),
@@ -83,14 +83,14 @@ pub(crate) fn draw(scene: &Scene, layout: &Layout, nodes: &[NodeCards]) -> Optio
 
 fn place(scene: &Scene, columns: &Columns, index: usize) -> String {
     let height = if scene.has_few_keys {
-        px(columns.height) + "px"
+        rem(columns.height)
     } else {
         "auto".to_owned()
     };
     format!(
-        "left: {}px; top: {}px; height: {height};",
-        px(columns.xs[index]),
-        px(columns.baseline)
+        "left: {}; top: {}; height: {height};",
+        rem(columns.xs[index]),
+        rem(columns.baseline)
     )
 }
 

@@ -12,7 +12,7 @@ use crate::format::text::plural;
 /// The width of a digit and the height of a line, relative to the font size.
 const DIGIT_WIDTH: f64 = 0.63;
 const LINE_HEIGHT: f64 = 1.2;
-const FONT_SIZE_MIN: f64 = 9.0;
+const FONT_SIZE_MIN: f64 = 11.0;
 
 /// How the counts are written, which depends on the width of a column.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -63,7 +63,7 @@ impl Counts {
 }
 
 fn font_size_max(radius: f64) -> f64 {
-    (radius / 15.0).clamp(10.0, 16.0)
+    (radius / 15.0).clamp(FONT_SIZE_MIN, 16.0)
 }
 
 /// Returns the count, and the signed difference unless that is zero.

@@ -5,8 +5,9 @@ use yew::{Callback, Html, classes, html};
 use super::actors::{arrowhead, route};
 use super::layout::Layout;
 use super::scene::Scene;
-use crate::charts::geometry::{Path, along, px};
+use crate::charts::geometry::{Path, along, drawing};
 use crate::request::story::Stop;
+use crate::ui::size::rem;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Envelope {
@@ -47,14 +48,14 @@ pub(crate) fn draw(
         path.curve(curve);
         routes.push(html! { <g class={class.clone()}>{ path.draw("o-route") }{ arrowhead(curve).draw("o-route-head") }</g> });
         marks.push(html! {
-            <span key={id} class={classes!("envelope", class)} style={format!("left: {}px; top: {}px", px(x), px(y))} onclick={on_pick.reform(move |_| id)}>
+            <span key={id} class={classes!("envelope", class)} style={format!("left: {}; top: {}", rem(x), rem(y))} onclick={on_pick.reform(move |_| id)}>
                 { index + 1 }
             </span>
         });
     }
     html! {
         <div class="envelopes" aria-hidden="true">
-            <svg width={px(layout.size.0)} height={px(layout.size.1)}>{ for routes }</svg>
+            { drawing(layout.size, None, routes.into_iter().collect()) }
             <div>{ for marks }</div>
         </div>
     }

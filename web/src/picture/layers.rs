@@ -16,7 +16,7 @@ use super::scene::{Change, Keys, Node, Scene};
 use super::{columns, hints, legend, markers, named, names};
 use crate::charts::Colour;
 use crate::charts::band::Band;
-use crate::charts::geometry::{Path, circle, px};
+use crate::charts::geometry::{Path, circle, drawing};
 use crate::charts::labels::{LINE_HEIGHT, label, spread, width_of};
 use crate::format::key_names;
 use crate::format::numbers::count;
@@ -83,8 +83,8 @@ pub(super) fn Picture(props: &Props) -> Html {
         labels: Vec::new(),
         ..**layout
     });
-    html! {
-        <svg class="drawing" width={px(layout.size.0)} height={px(layout.size.1)} role="img" aria-label={legend::summary(scene)}>
+    let shapes = html! {
+        <>
             <Rim scene={without_dots} layout={rim} />
             <Interior scene={scene.clone()} {layout} />
             <DotLayer scene={scene.clone()} {layout} />
@@ -96,8 +96,9 @@ pub(super) fn Picture(props: &Props) -> Html {
             <g>{ actors::draw(scene, layout, player.as_ref(), *tally) }</g>
             <g>{ named::draw(scene, layout) }</g>
             <g>{ traced.and_then(|index| trace(scene, layout, index)) }</g>
-        </svg>
-    }
+        </>
+    };
+    drawing(layout.size, Some(legend::summary(scene).into()), shapes)
 }
 
 #[component]

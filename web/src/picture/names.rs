@@ -20,7 +20,7 @@ const STEPS: u32 = 50;
 const STEP: f64 = 6.0;
 /// A smaller ring has no room for names.
 const RADIUS_MIN: f64 = 100.0;
-const FONT_SIZE_MIN: f64 = 8.0;
+const FONT_SIZE_MIN: f64 = 11.0;
 /// The width and height to leave free for a control in the corner.
 const CORNER_CONTROL: Point = (156.0, 32.0);
 
@@ -108,8 +108,13 @@ fn width_of(text: &str) -> f64 {
     text.chars().map(width).sum()
 }
 
+/// Does the same for a tile, whose letters `picture.css` sets closer together.
+fn tile_width_of(text: &str) -> f64 {
+    width_of(text) - 0.04 * text.chars().count() as f64
+}
+
 fn font_size(layout: &Layout) -> f64 {
-    (layout.levels.0 / 19.0).clamp(10.0, 15.0)
+    (layout.levels.0 / 19.0).clamp(FONT_SIZE_MIN, 15.0)
 }
 
 /// Gives each name the nearest free place to its dot.
@@ -272,7 +277,9 @@ fn tile_sizes((width, height): Point) -> (Point, [f64; 2]) {
 /// Returns each key's name for the tiles in cells of this size.
 pub(super) fn for_tiles(scene: &Scene, cell: Point) -> Vec<String> {
     let ((width, _), [least, _]) = tile_sizes(cell);
-    scene.dots.names(&|text| width_of(text) * least <= width)
+    scene
+        .dots
+        .names(&|text| tile_width_of(text) * least <= width)
 }
 
 /// Draws a copy as a tile, which is filled for a primary. An empty place has only an outline.
@@ -289,7 +296,7 @@ pub(super) fn tile(
         reach,
     } = area;
     let ((width, height), [least, largest]) = tile_sizes((2.0 * reach.0, 2.0 * reach.1));
-    let size = (width / width_of(name)).max(least).min(largest);
+    let size = (width / tile_width_of(name)).max(least).min(largest);
     let class = classes!(
         "o-name",
         "o-tile",

@@ -86,7 +86,7 @@ fn roles(scene: &Scene, layout: &Layout, replicas: &[NodeId]) -> Html {
         } else {
             22.0
         };
-        let fits = width_of("primary") * 0.8 <= columns.pitch;
+        let fits = width_of("primary") * 0.9 <= columns.pitch;
         let class = if layout.is_large() && columns.pitch > 56.0 {
             "o-callout c-middle c-halo"
         } else {

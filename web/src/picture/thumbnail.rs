@@ -10,6 +10,7 @@ use super::layout::Layout;
 use super::scene::{Presence, Scene};
 use super::stage::use_visible_size;
 use crate::format::numbers::percent;
+use crate::ui::size::scale;
 
 #[derive(PartialEq, Properties)]
 pub(super) struct Props {
@@ -48,7 +49,8 @@ pub(super) fn Thumbnail(props: &Props) -> Html {
 fn button(scene: &Scene, layout: &Rc<Layout>, on_select: &Callback<NodeId>) -> Html {
     let (scene, layout, on_select) = (scene.clone(), layout.clone(), on_select.clone());
     let onclick = move |event: MouseEvent| {
-        let hit = layout.node_at(&scene, (event.offset_x().into(), event.offset_y().into()));
+        let [x, y] = [event.offset_x(), event.offset_y()].map(|it| f64::from(it) / scale());
+        let hit = layout.node_at(&scene, (x, y));
         let mut members = scene
             .nodes
             .iter()

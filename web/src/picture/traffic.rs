@@ -20,6 +20,7 @@ use crate::charts::figure::Entry;
 use crate::charts::geometry::{Point, along};
 use crate::spans::position;
 use crate::ui::dom::now_ms;
+use crate::ui::size::scale;
 
 const FLIGHT_MS: f64 = 900.0;
 
@@ -170,7 +171,7 @@ impl Animator {
 impl Surface {
     fn new(canvas: &NodeRef, scene: &Scene, layout: &Rc<Layout>) -> Option<Self> {
         let canvas: HtmlCanvasElement = canvas.cast()?;
-        let ratio = window()?.device_pixel_ratio().min(2.0);
+        let ratio = window()?.device_pixel_ratio().min(2.0) * scale();
         let (width, height) = (
             (layout.size.0 * ratio) as u32,
             (layout.size.1 * ratio) as u32,

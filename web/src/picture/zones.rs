@@ -25,7 +25,7 @@ pub(super) fn draw(scene: &Scene, columns: &Columns) -> Html {
     let groups = nodes.chunk_by(|one, other| one.1 == other.1).map(|group| {
         let (zone, width) = (group[0].1.0, columns.pitch * group.len() as f64);
         let left = group[0].0 - columns.pitch / 2.0;
-        let name = Some(format!("zone {zone}")).filter(|name| width_of(name) * 0.8 <= width);
+        let name = Some(format!("zone {zone}")).filter(|name| width_of(name) * 0.92 <= width);
         html! {
             <g data-zone={zone.to_owned()}>
                 { rect("o-zone", (left + 0.5, top), width - 1.0, columns.baseline - top + 30.0) }

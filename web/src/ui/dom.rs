@@ -1,8 +1,8 @@
-//! Focus management across components, and the page's clock.
+//! Focus and scrolling across components, and the page's clock.
 
 use gloo::timers::callback::Timeout;
 use wasm_bindgen::{JsCast, JsValue};
-use web_sys::{Event, HtmlElement};
+use web_sys::{Element, Event, HtmlElement, ScrollIntoViewOptions, ScrollLogicalPosition};
 
 const FOCUS_ATTEMPTS_MAX: u32 = 200;
 const FOCUS_RETRY_MS: u32 = 10;
@@ -33,6 +33,13 @@ fn retry_focus(id: &'static str, attempts: u32) {
 pub fn has_focus_within(selector: &str) -> bool {
     let active = gloo::utils::document().active_element();
     active.is_some_and(|active| matches!(active.closest(selector), Ok(Some(_))))
+}
+
+/// Scrolls as little as possible to bring an element into view.
+pub(crate) fn reveal(element: &Element) {
+    let options = ScrollIntoViewOptions::new();
+    options.set_block(ScrollLogicalPosition::Nearest);
+    element.scroll_into_view_with_scroll_into_view_options(&options);
 }
 
 /// Opens a URL fragment as a link would, so that Back returns to the current run.

@@ -11,7 +11,7 @@ use super::current::Copies;
 use super::model::{Column, HEAD_HEIGHT, Order, ROW_HEIGHT, Scale, Window};
 use super::row::Row;
 use crate::hooks::NODE_TABLE_ID;
-use crate::ui::size::use_size;
+use crate::ui::size::{self, rem, use_size};
 use crate::ui::widgets::Tone;
 
 /// Rows are rendered for at least this many pixels, so that they stay while the table is hidden.
@@ -86,7 +86,7 @@ pub(super) fn NodeList(props: &Props) -> Html {
     let window = Window::new(rows.len(), *scrolled, height.max(VIEWPORT_HEIGHT_MIN));
     let onscroll = move |event: Event| {
         // Round to whole rows, so that scrolling within a row causes no render.
-        let top = f64::from(event.target_unchecked_into::<Element>().scroll_top());
+        let top = f64::from(event.target_unchecked_into::<Element>().scroll_top()) / size::scale();
         scrolled.set((top / ROW_HEIGHT).floor() * ROW_HEIGHT);
     };
     let visible = (window.first..window.end).map(|position| {
@@ -115,13 +115,14 @@ pub(super) fn NodeList(props: &Props) -> Html {
 
 /// Scrolls as little as possible to show the row at `position`.
 fn reveal(viewport: &Element, position: usize) {
-    let top = (position as f64 * ROW_HEIGHT) as i32;
-    let least = top + (HEAD_HEIGHT + ROW_HEIGHT) as i32 - viewport.client_height();
+    let pixels = |units: f64| (units * size::scale()) as i32;
+    let top = pixels(position as f64 * ROW_HEIGHT);
+    let least = top + pixels(HEAD_HEIGHT + ROW_HEIGHT) - viewport.client_height();
     viewport.set_scroll_top(viewport.scroll_top().clamp(least.min(top), top));
 }
 
 fn spacer(rows: usize) -> Html {
-    html! { <tr style={format!("height: {}px", rows as f64 * ROW_HEIGHT)} aria-hidden="true" /> }
+    html! { <tr style={format!("height: {}", rem(rows as f64 * ROW_HEIGHT))} aria-hidden="true" /> }
 }
 
 fn heading(column: Column, props: &Props, order: &UseStateHandle<Order>) -> Html {
