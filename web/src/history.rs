@@ -15,6 +15,7 @@ use std::ops::Deref;
 use std::rc::Rc;
 use std::sync::Arc;
 
+use ringlab_core::ring::NodeId;
 use ringlab_core::sorted::SortedMap;
 use ringlab_sim::engine::protocol::HistoryEntry;
 use yew::prelude::*;
@@ -44,6 +45,11 @@ impl Deref for Entries {
     fn deref(&self) -> &Self::Target {
         &self.0
     }
+}
+
+/// Returns a node's share of the ring, if the entry has few enough keys to have measured it.
+pub(crate) fn ring_share(entry: &HistoryEntry, node: NodeId) -> Option<f64> {
+    entry.ring_shares.get(entry.index_of(node)?).copied()
 }
 
 /// Returns the `style` attribute that colours every node of a history.

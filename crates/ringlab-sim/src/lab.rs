@@ -32,6 +32,8 @@ pub mod test_run;
 pub mod words;
 
 mod goal;
+mod loads;
+mod replay;
 mod run;
 mod timeline;
 mod undo;
@@ -47,29 +49,35 @@ use std::time::Duration;
 use ringlab_core::keyspace::Keyspace;
 
 use self::goal::Goal;
+use self::loads::{Origin, Shelved};
 use self::protocol::{
     ACTIONS_MAX, Action, ActionKind, Control, Frame, LabError, Link, LinkError, Poll, RunSummary,
     Watch,
 };
+use self::replay::Replay;
 use self::run::{Rejection, command_label};
 use self::timeline::Timeline;
-use self::undo::{Other, Undone};
+use self::undo::Undone;
 use self::view::View;
 use crate::engine::Engine;
-use crate::engine::protocol::{ClusterSpec, Command, KeySource, Refusal, Subject};
+use crate::engine::protocol::{ClusterSpec, Command};
 use crate::world::cluster::HOLD_STEP;
 
 /// A simulated cluster driven by [`Control`]s and observed through [`Frame`]s.
 #[derive(Debug)]
 pub struct Lab {
     timeline: Timeline,
-    other: Option<Other>,
+    origin: Origin,
+    /// The runs from before each load or fresh start. The latest is last.
+    earlier: Vec<Shelved>,
     /// The latest is last.
     undone: Vec<Undone>,
     /// The kind of the last action, if it was recorded and is still the end of the log.
     amendable: Option<ActionKind>,
     deferred: Option<Deferred>,
     goal: Option<Goal>,
+    /// The actions that a load has yet to take again. Meanwhile, `goal` is a seek to their estimated end.
+    replay: Option<Replay>,
     /// Controls that wait for the goal to be reached.
     queue: VecDeque<Control>,
     view: View,
@@ -101,7 +109,9 @@ impl Lab {
                 .is_in_past()
                 .then(|| Goal::seek(timeline.now(), target)),
             timeline,
-            other: None,
+            origin: Origin::default(),
+            earlier: Vec::new(),
+            replay: None,
             undone: Vec::new(),
             amendable: None,
             deferred: None,
@@ -133,6 +143,9 @@ impl Lab {
         frame.seeking = self
             .goal
             .map(|goal| goal.progress(&self.timeline, &frame.snapshot));
+        if let Some((seeking, replay)) = frame.seeking.as_mut().zip(self.replay.as_ref()) {
+            [seeking.last_action, _] = replay.remaining(self.timeline.now());
+        }
         self.report_undo(&mut frame);
         if let Some(Deferred { virtual_nodes, .. }) = self.deferred {
             frame.queued_virtual_nodes = Some(virtual_nodes);
@@ -193,23 +206,6 @@ impl Lab {
         )
     }
 
-    /// Starts a new timeline with other keys and the current nodes, settings and workload.
-    /// Undo returns to the previous timeline.
-    ///
-    /// If a replay has yet to take some of its actions, it starts again with the new keys instead.
-    pub fn load(&mut self, keys: KeySource, keyspace: Arc<Keyspace>) {
-        let mut link = self.destination();
-        if link.actions.len() <= self.timeline.taken().len() {
-            link = self.without_history();
-        }
-        link.set_keys(&keys);
-        link.spec.writes.clear();
-        if let Some(previous) = self.start_over(link, keyspace) {
-            self.keep_for_undo(previous, "Load keys");
-            self.apply_queued();
-        }
-    }
-
     /// Returns a link that replays the current branch up to the current time.
     #[must_use]
     pub fn link(&self) -> Link {
@@ -219,8 +215,13 @@ impl Lab {
     /// Like [`link`](Self::link), but during a seek or a replay the link leads to where that will end.
     #[must_use]
     pub fn destination(&self) -> Link {
-        match self.goal {
-            Some(Goal::Seek { target, .. }) => self.timeline.link_to(target),
+        match (&self.replay, self.goal) {
+            (Some(replay), _) => {
+                let mut link = self.link();
+                replay.extend(&mut link);
+                link
+            }
+            (None, Some(Goal::Seek { target, .. })) => self.timeline.link_to(target),
             _ => self.link(),
         }
     }
@@ -244,7 +245,8 @@ impl Lab {
     }
 
     fn pursue_goals(&mut self, has_time: &mut dyn FnMut() -> bool) {
-        while let Some(goal) = self.goal
+        while self.pursue_replay(has_time)
+            && let Some(goal) = self.goal
             && goal.pursue(&mut self.timeline, has_time)
         {
             self.goal = None;
@@ -267,6 +269,12 @@ impl Lab {
         if matches!(control, Control::Seek(_) | Control::Switch(_)) {
             (self.deferred, self.amendable) = (None, None);
         }
+        if matches!(
+            control,
+            Control::Seek(_) | Control::Switch(_) | Control::CancelSeek
+        ) {
+            self.stop_replay();
+        }
         match control {
             Control::Undo { keep } => self.undo(keep),
             Control::Redo => self.redo(),
@@ -282,11 +290,7 @@ impl Lab {
                 Ok(end) => self.goal = Some(Goal::seek(self.timeline.now(), end)),
                 Err(error) => self.rejections.push(error.into()),
             },
-            Control::ClearHistory => {
-                self.start_over(self.without_history(), self.engine().keyspace().clone());
-                self.other = None;
-                self.undone.clear();
-            }
+            Control::ClearHistory => self.clear_history(),
         }
     }
 
@@ -297,12 +301,15 @@ impl Lab {
             }
             Action::Command(Command::Settle) => self.goal = Some(Goal::settle(self.timeline.now())),
             Action::Command(command) if self.crosses_load(&command) => {
-                self.undone.clear();
-                self.switch_timelines();
+                if command == Command::Undo {
+                    self.undo_load();
+                } else {
+                    self.redo();
+                }
             }
             action => {
                 if self.record(action) {
-                    self.forget_undone();
+                    self.undone.clear();
                 }
             }
         }
@@ -322,6 +329,8 @@ impl Lab {
                 }),
             );
         }
+        // In the past, the action takes the place of those that a load brought along.
+        self.origin.actions = self.origin.actions.min(self.timeline.taken().len());
         let result = self.timeline.act(action);
         self.amendable = result.is_ok().then_some(kind);
         match result {
@@ -346,44 +355,5 @@ impl Lab {
         if let Some(deferred) = self.deferred.take_if(|_| is_due) {
             self.record(Command::VirtualNodes(deferred.virtual_nodes).into());
         }
-    }
-
-    /// Returns a link that starts with the current nodes, settings, written keys and workload.
-    fn without_history(&self) -> Link {
-        Link {
-            workload: self.timeline.run.workload(),
-            ..Link::new(self.engine().full_spec()).with_config(&self.engine().config())
-        }
-    }
-
-    /// Starts a timeline that replays `link`. Returns the previous one, unless the link's spec is rejected.
-    fn start_over(&mut self, link: Link, keyspace: Arc<Keyspace>) -> Option<Timeline> {
-        let target = link.at;
-        match Timeline::new(link, keyspace) {
-            Ok(timeline) => {
-                // Replacing the timeline clears the goal, so it must come first.
-                let previous = self.replace_timeline(timeline);
-                self.goal = self
-                    .timeline
-                    .is_in_past()
-                    .then(|| Goal::seek(self.timeline.now(), target));
-                Some(previous)
-            }
-            Err(reason) => {
-                self.rejections.push(Rejection::Engine(Refusal {
-                    subject: Subject::Situation,
-                    reason,
-                }));
-                None
-            }
-        }
-    }
-
-    fn replace_timeline(&mut self, mut timeline: Timeline) -> Timeline {
-        timeline.run.engine.continue_snapshots_of(self.engine());
-        self.timeline.drop_checkpoints();
-        (self.deferred, self.amendable) = (None, None);
-        (self.goal, self.view) = (None, View::default());
-        std::mem::replace(&mut self.timeline, timeline)
     }
 }

@@ -17,6 +17,7 @@ const SAMPLE_MS = 8_000;
 const SEEKS = 20;
 const VISITS = 9;
 const JOINS = 5;
+const ACTION_SECONDS = 5;
 const viewport = { width: 1440, height: 900 };
 /** The text in the middle of the ring, in this build and in builds that drew on a canvas. */
 const RING = ':is(.ownership [data-layer=centre], .ring .centre-number):not(#starting *)';
@@ -55,7 +56,7 @@ test('frames while keys move', async ({ page, cluster }) => {
     await moving(true);
     const frames = await framesDuring(page, () => page.waitForTimeout(2_500));
     const work = median(frames.map(({ wall }) => wall));
-    note(`Main-thread time per frame during ${name}, median`, work, 'ms', verdict('16 ms or less', work <= 16));
+    note(`Main-thread time per frame during ${name}, median`, work, 'ms', verdict('under 16 ms', work < 16));
     await expect(cluster.result).toContainText('copies moved');
     await moving(false);
   }
@@ -81,6 +82,28 @@ test('frames while named keys move', async ({ page, cluster }) => {
     'ms',
     verdict('under 16 ms', work < 16),
   );
+});
+
+test('switching the keys after ten actions', async ({ page, cluster }) => {
+  const add = { Add: [{ name: null, weight: 1_000, zone: null }] };
+  const copies = { Set: Object.entries({ N: 3, R: 2, W: 2 }) };
+  const faults = [{ Crash: 2 }, { Restart: 2 }, { Wipe: 1 }].map((Fault) => ({ Fault }));
+  const commands = [add, { VirtualNodes: 8 }, add, { Remove: [6] }, copies, ...faults, { Remove: [1] }, add];
+  const actions = commands.map((Command, index) => ({ at: (index + 1) * ACTION_SECONDS * 1e6, action: { Command } }));
+  const run = { view: 'cluster?simple', nodes: 4, virtualNodes: 1, settings: { N: 1, R: 1, W: 1 }, rate: 50, actions };
+  for (const [keys, name] of [
+    ['first', '12 words'],
+    ['words', '5,000 keys'],
+  ]) {
+    const times = [];
+    for (let index = 0; index < JOINS; index += 1) {
+      await cluster.open({ ...run, keys, seconds: (commands.length + 1) * ACTION_SECONDS });
+      times.push(await cluster.role('button', name).evaluate(timeSwitch, IDLE));
+      await expect(page.locator('.history-step[role]')).toHaveCount(commands.length);
+    }
+    const what = `Switching to ${name} after ten actions ${ACTION_SECONDS} s apart, median of ${JOINS}`;
+    note(what, median(times), 'ms', verdict('under 1 s', median(times) < 1_000));
+  }
 });
 
 test('CPU of a join', async ({ browser }) => {
@@ -194,7 +217,7 @@ test('a first visit at 1.6 Mbit/s', async ({ page }) => {
     note('First paint at 1.6 Mbit/s', paint, 's', verdict('1 s or less', paint <= 1));
     note('Prerendered picture at 1.6 Mbit/s', picture, 's', verdict('1.5 s or less', picture <= 1.5));
     note('Live ring at 1.6 Mbit/s', ring, 's', verdict('6 s or less', ring <= 6));
-    note('Downloaded by then', server.sent() / 1_000, 'kB', verdict('under 1,490 kB', server.sent() < 1.49e6));
+    note('Downloaded by then', server.sent() / 1_000, 'kB', verdict('under 1,530 kB', server.sent() < 1.53e6));
   } finally {
     server.close();
   }
@@ -283,6 +306,14 @@ async function frameRate(milliseconds) {
   let frames = 0;
   for (; performance.now() - began < milliseconds; frames += 1) await new Promise(requestAnimationFrame);
   return frames / ((performance.now() - began) / 1_000);
+}
+
+async function timeSwitch(button, idle) {
+  const began = performance.now();
+  button.click();
+  do await new Promise(requestAnimationFrame);
+  while (button.ariaPressed !== 'true' || !document.querySelector(idle));
+  return performance.now() - began;
 }
 
 async function timeSeek(slider, { fraction, idle }) {

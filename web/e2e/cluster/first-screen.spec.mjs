@@ -150,6 +150,17 @@ test(
   },
 );
 
+test('a request waits at its first step while the page is paused', { tag: '@long' }, async ({ cluster, page }) => {
+  await page.clock.install();
+  await cluster.open('');
+  await cluster.click('Pause');
+  await cluster.click('Put');
+  await page.clock.runFor(2_000);
+  await expect(page.locator('.narration-number')).toHaveText('1/8');
+  await cluster.click('Play');
+  await expect(page.locator('.key-result')).toContainText('Stored');
+});
+
 test('more copies join the primaries in their columns', { tag: '@long' }, async ({ cluster, page }) => {
   const picture = pictureOf(page);
   await cluster.open('');

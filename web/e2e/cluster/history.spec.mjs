@@ -43,7 +43,7 @@ test(
     await cluster.finish();
     await page.locator('#view-cluster [data-node=node-2] circle').click({ force: true });
     await cluster.click('Crash', cluster.selected);
-    await expect(cluster.result).toContainText('keys cannot be read');
+    await expect(cluster.result).toContainText('keys unreadable');
     await expect(steps.last().locator('.unreachable')).toHaveText('2');
     await expect(steps.last().locator('.ribbon')).toHaveCount(0);
 

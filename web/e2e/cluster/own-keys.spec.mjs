@@ -46,6 +46,27 @@ test('pasted keys move by name, survive a reload, and enter a link only on reque
   await expect(page.getByRole('alert')).toContainText('This link uses 3 keys');
 });
 
+test(
+  'Undo returns to pasted keys through several loads, and says when it unloads them',
+  LONG,
+  async ({ cluster, page }) => {
+    await paste(cluster, 'apple\nguava\nlychee');
+    await expect(page.locator(NAMES)).toHaveCount(3);
+    for (const name of ['12 words', '5,000 keys']) {
+      await cluster.click(name);
+      await expect(cluster.role('button', name)).toHaveAttribute('aria-pressed', 'true');
+    }
+    for (const names of [12, 3, 0]) {
+      await cluster.click('Undo');
+      await expect(page.locator(NAMES)).toHaveCount(names);
+    }
+    await expect(cluster.result).toContainText('Undo unloaded your 3 keys');
+    await cluster.role('switch', 'Details').check();
+    await cluster.click('Redo');
+    await expect(page.locator(NAMES)).toHaveCount(3);
+  },
+);
+
 test('a list on one line asks how many keys it is', LONG, async ({ cluster, page }) => {
   await paste(cluster, 'key, 42, carol');
   await cluster.click('Yes, 3 keys');

@@ -2,6 +2,7 @@
 
 import { expect, test } from '../support/course.mjs';
 import { expectLegible } from '../support/legible.mjs';
+import { seahash } from '../support/oracle.mjs';
 import { expectAccessible } from '../support/test.mjs';
 
 const LONG = { tag: '@long' };
@@ -16,20 +17,38 @@ test.beforeEach(async ({ cluster, page }) => {
   await expect(names(page)).toHaveCount(12);
 });
 
-test('the switch keeps the cluster and can be undone, and a link has the words', async ({ cluster, page }) => {
+test('the switch keeps the run and can be undone, and a link has the words', async ({ cluster, page }) => {
   await cluster.click('Add node');
   await expect(cluster.result).toContainText('2 keys moved');
   await cluster.click('5,000 keys');
   await expect(page.locator('[data-layer=centre]')).toHaveText('5,000keys on 5 nodes');
+  await expect(cluster.result).toContainText('778 keys moved');
   await cluster.click('Undo');
   await expect(cluster.role('button', '12 words')).toHaveAttribute('aria-pressed', 'true');
   await cluster.open(await cluster.copyLink());
   await names(page).getByText('guava').click({ force: true });
   const strip = cluster.role('region', 'Selected key');
+  await expect(strip).toContainText(/^guava is on node5\./);
   await expect(strip).toContainText('so it moved from node4 to node5.');
   await expect(strip).toBeInViewport({ ratio: 1 });
   await expectLegible(page);
 });
+
+test(
+  'the comparison gives the remainders of each word’s hash',
+  { tag: ['@long', '@ci'] },
+  async ({ cluster, page }) => {
+    await expect(page.locator('[data-ring-share]')).toHaveCount(4);
+    await cluster.click('Add node');
+    await cluster.role('switch', 'Compare with hash mod n').check();
+    const items = cluster.role('list', 'Remainders').getByRole('listitem');
+    await expect(items).toHaveCount(12);
+    for (const text of await items.allTextContents()) {
+      const [word] = text.split(' ');
+      expect(text).toBe(`${word} mod 4 = ${seahash(word) % 4n}, mod 5 = ${seahash(word) % 5n}`);
+    }
+  },
+);
 
 test('unreadable and unwritable words differ, and the legend is in view', LONG, async ({ cluster, course, page }) => {
   await cluster.role('slider', 'Copies of each key').fill('1');
@@ -37,7 +56,7 @@ test('unreadable and unwritable words differ, and the legend is in view', LONG, 
   for (const node of ['node2', 'node3']) await course.act(node, 'Crash');
   await expect(names(page, 'no-quorum')).toHaveText(['apple', 'plum']);
   await expect(names(page, 'read-only')).toHaveCount(6);
-  await expect(cluster.role('list', 'Legend')).toContainText(/for reads.*for writes/);
+  await expect(cluster.role('list', 'Legend')).toContainText(/Unreadable.*Unwritable/);
   await expect(cluster.role('list', 'Legend')).toBeInViewport({ ratio: 1 });
   await expectLegible(page);
 });

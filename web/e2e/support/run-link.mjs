@@ -13,9 +13,13 @@ const SETTINGS = {
   LogSegmentBytes: 8_192,
 };
 
-const BUILT_IN = { sample: 'Sample', words: { Own: { label: 'the sample words', keys: 12 } } };
+const BUILT_IN = {
+  sample: 'Sample',
+  words: { Own: { label: 'the sample words', keys: 12 } },
+  first: { Own: { label: 'npm-downloads-5k.csv', keys: 5_000 } },
+};
 
-/** Returns the fragment of a run. `keys` is a number of generated keys, 'sample' or 'words'. */
+/** Returns the fragment of a run. `keys` is a number of generated keys, 'sample', 'words' or 'first', for a first visit's. */
 export function runLink(options = {}) {
   const { nodes = 8, virtualNodes = 256, keys = 1_000, rate = 0, seconds = 0, paused = true } = options;
   const node = (_, index) => ({ id: index + 1, name: `node-${index + 1}`, weight: 1_000, zone: 'abc'[index % 3] });

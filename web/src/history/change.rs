@@ -179,11 +179,52 @@ impl<'a> Change<'a> {
         }
     }
 
+    /// Returns whether the change removed `member` while it was down.
+    pub(super) fn is_dead(self, member: &Member) -> bool {
+        self.after.held.dead.contains(&member.id)
+    }
+
+    /// Returns whether a flow is the former share of a dead node, and not data that it sent.
+    pub(super) fn is_former_share(self, flow: &Flow) -> bool {
+        (self.before.members[flow.from.clone()].iter()).all(|it| self.is_dead(it))
+    }
+
+    /// Counts the copies that take the place of those on dead nodes.
+    pub(super) fn copies_from_dead(self) -> u64 {
+        let flows = self.after.held.ring.flows.iter();
+        flows
+            .filter(|it| self.is_former_share(it))
+            .map(|it| it.keys)
+            .sum()
+    }
+
+    /// Returns what the surviving replicas sent in place of dead nodes.
+    pub(super) fn supplied(self) -> Vec<Flow> {
+        let flows = self
+            .after
+            .held
+            .supplied
+            .iter()
+            .filter_map(|&(from, to, keys)| {
+                Some(Flow::between(
+                    self.before.index_of(from)?,
+                    self.after.index_of(to)?,
+                    keys,
+                ))
+            });
+        flows.collect()
+    }
+
     /// Writes a flow as `node4 → node5: 780`.
     pub(super) fn describe(self, flow: &Flow) -> String {
         let from = names(&self.before.members, &flow.from);
         let to = names(&self.after.members, &flow.to);
-        format!("{from} → {to}: {}", count(flow.keys))
+        let keys = count(flow.keys);
+        if self.is_former_share(flow) {
+            format!("{from}’s share → {to}: {keys}")
+        } else {
+            format!("{from} → {to}: {keys}")
+        }
     }
 }
 

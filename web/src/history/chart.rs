@@ -26,6 +26,8 @@ const TAGGED_SHARE_MIN: f64 = 0.095;
 /// The room for a tag on a bar, and for a word of a label, in pixels.
 const TAG_WIDTH: f64 = 20.0;
 const WORD_WIDTH: f64 = 60.0;
+/// The most letters that fit below the figure of an ordinary step.
+const WORD_LENGTH_MAX: usize = 10;
 /// The most parts of a bar that get a colour each. Beyond that, neighbours share one.
 const STRIPES_MAX: usize = 128;
 
@@ -176,7 +178,8 @@ fn Step(props: &StepProps) -> Html {
     let class = classes!(
         "history-step",
         (change.is_failure() || after.lost_keys() > 0).then_some("failure"),
-        (props.progress != Progress::Done).then_some("pending")
+        (props.progress != Progress::Done).then_some("pending"),
+        (word.len() > WORD_LENGTH_MAX).then_some("wide")
     );
     let name = format!(
         "{}: {figure} {word}. Fullest node: {} its fair share.",
@@ -193,7 +196,7 @@ fn Step(props: &StepProps) -> Html {
     }
 }
 
-fn outline(ribbon: &Ribbon<'_>) -> String {
+fn outline(ribbon: &Ribbon) -> String {
     let [[top, bottom], [end_top, end_bottom]] = ribbon
         .spans
         .map(|(top, bottom)| [top, bottom].map(|y| px(y * 1e3)));
@@ -202,19 +205,32 @@ fn outline(ribbon: &Ribbon<'_>) -> String {
     )
 }
 
-/// Draws each ribbon in its giver's colour. Among many nodes they are hairlines of one colour.
+/// Draws each ribbon in its giver's colour, and a dead node's former share as an outline.
+/// Among many nodes they are hairlines of one colour.
 fn draw_ribbons(change: Change<'_>, placement: Placement) -> Html {
     let ribbons = ribbons::of(change, placement);
     let (moved, kept): (Vec<_>, Vec<_>) = ribbons.iter().partition(|it| it.flow.is_some());
+    let is_former = |ribbon: &Ribbon| {
+        ribbon
+            .flow
+            .as_ref()
+            .is_some_and(|it| change.is_former_share(it))
+    };
     if change.before.members.len().max(change.after.members.len()) > COLUMNS_MAX {
-        return html! { <path class="ribbons-many" d={moved.into_iter().map(outline).collect::<String>()} /> };
+        let sent = moved.into_iter().filter(|it| !is_former(it));
+        return html! { <path class="ribbons-many" d={sent.map(outline).collect::<String>()} /> };
     }
     let paths = kept.into_iter().chain(moved).map(|ribbon| {
         let giver = &change.before.members[ribbon.ends[0].start];
+        let class = match ribbon.flow {
+            None => "ribbon-kept",
+            Some(_) if is_former(ribbon) => "ribbon-former",
+            Some(_) => "ribbon",
+        };
         html! {
-            <path class={if ribbon.flow.is_some() { "ribbon" } else { "ribbon-kept" }} style={Colour::Node(giver.id).style()} d={outline(ribbon)}>
-                if let Some(flow) = ribbon.flow {
-                    <title>{ change.describe(flow) }</title>
+            <path {class} style={Colour::Node(giver.id).style()} d={outline(ribbon)}>
+                if let Some(flow) = &ribbon.flow {
+                    <title>{ change.describe(flow) + if is_former(ribbon) { ", sent by the surviving replicas" } else { "" } }</title>
                 }
             </path>
         }

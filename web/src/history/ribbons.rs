@@ -11,9 +11,9 @@ use crate::format::numbers::ratio;
 
 /// Keys on their way from one bar to the next.
 #[derive(Debug)]
-pub(super) struct Ribbon<'a> {
+pub(super) struct Ribbon {
     /// `None` for the keys that stay on their node.
-    pub flow: Option<&'a Flow>,
+    pub flow: Option<Flow>,
     /// The members at its left and its right end.
     pub ends: [Range<usize>; 2],
     /// Its top and bottom at each end.
@@ -31,7 +31,7 @@ pub(super) fn edges(keys: &[u64]) -> Vec<f64> {
     [0.0].into_iter().chain(sums).collect()
 }
 
-pub(super) fn of(change: Change<'_>, placement: Placement) -> Vec<Ribbon<'_>> {
+pub(super) fn of(change: Change<'_>, placement: Placement) -> Vec<Ribbon> {
     let moves = placement.of(change.after);
     let ribbon = |flow, ends, keys| Ribbon {
         flow,
@@ -44,7 +44,7 @@ pub(super) fn of(change: Change<'_>, placement: Placement) -> Vec<Ribbon<'_>> {
     for flow in &moves.flows {
         kept[flow.from.start] = kept[flow.from.start].saturating_sub(flow.keys);
         ribbons.push(ribbon(
-            Some(flow),
+            Some(flow.clone()),
             [flow.from.clone(), flow.to.clone()],
             flow.keys,
         ));
@@ -71,11 +71,46 @@ pub(super) fn of(change: Change<'_>, placement: Placement) -> Vec<Ribbon<'_>> {
         &edges(&placement.of(change.before).after),
     );
     stack(&mut ribbons, 1, &moves.after, &edges(&moves.after));
+    if placement == Placement::Ring {
+        let supplies = supplies(change, &ribbons);
+        ribbons.extend(supplies);
+    }
     ribbons
 }
 
+/// Lays out what the surviving replicas sent in place of dead nodes. A receiver's ribbons divide the part of
+/// its bar that the dead nodes' `ribbons` lead to, because several senders may have sent the same key.
+fn supplies(change: Change<'_>, ribbons: &[Ribbon]) -> Vec<Ribbon> {
+    let supplied = change.supplied();
+    let mut tops = edges(&change.before.held.ring.after);
+    let mut supplies = Vec::new();
+    let is_former = |it: &&Ribbon| {
+        it.flow
+            .as_ref()
+            .is_some_and(|it| change.is_former_share(it))
+    };
+    for former in ribbons.iter().filter(is_former) {
+        let senders = || supplied.iter().filter(|it| it.to == former.ends[1]);
+        let total = senders().map(|it| it.keys).sum();
+        let [left, (mut top, bottom)] = former.spans;
+        let heights = [left.1 - left.0, bottom - top];
+        for flow in senders() {
+            let [from, to] = heights.map(|height| height * ratio(flow.keys, total));
+            let start = &mut tops[flow.from.start];
+            supplies.push(Ribbon {
+                flow: Some(flow.clone()),
+                ends: [flow.from.clone(), flow.to.clone()],
+                spans: [(*start, *start + from), (top, top + to)],
+                keys: flow.keys,
+            });
+            (*start, top) = (*start + from, top + to);
+        }
+    }
+    supplies
+}
+
 /// Stacks one end of each ribbon on its node, in the order of the other ends, so that few cross.
-fn stack(ribbons: &mut [Ribbon<'_>], side: usize, keys: &[u64], edges: &[f64]) {
+fn stack(ribbons: &mut [Ribbon], side: usize, keys: &[u64], edges: &[f64]) {
     sorted::sort_by_key(ribbons, |it| (it.ends[side].start, it.ends[1 - side].start));
     let mut tops = edges.to_vec();
     for ribbon in ribbons {

@@ -1,5 +1,6 @@
 //! The history as a table, with the latest change first.
 
+use ringlab_sim::engine::protocol::Flow;
 use yew::prelude::*;
 
 use super::change::{Change, Pending, Placement};
@@ -38,14 +39,12 @@ pub(super) fn ChangeTable(props: &Props) -> Html {
 fn row(change: Change<'_>, pending: Option<Pending>) -> Html {
     let entry = change.after;
     let summary = change.summary(change.progress(pending));
-    let flows = Vec::from_iter(
-        entry
-            .held
-            .ring
-            .flows
-            .iter()
-            .map(|flow| change.describe(flow)),
+    let describe = |flows: &[Flow]| Vec::from_iter(flows.iter().map(|flow| change.describe(flow)));
+    let (flows, supplied) = (
+        describe(&entry.held.ring.flows),
+        describe(&change.supplied()),
     );
+    let pairs = flows.len() + supplied.len();
     html! {
         <tr key={entry.id}>
             <th scope="row">
@@ -62,10 +61,14 @@ fn row(change: Change<'_>, pending: Option<Pending>) -> Html {
             }
             <td class="number">{ Placement::Ring.peak(entry) }</td>
             <td>
-                if flows.len() > 1 {
+                if pairs > 1 {
                     <details>
-                        <summary>{ format!("{} pairs", flows.len()) }</summary>
+                        <summary>{ format!("{pairs} pairs") }</summary>
                         <p translate="no">{ flows.join("\n") }</p>
+                        if !supplied.is_empty() {
+                            <p class="muted">{ "Sent by the survivors:" }</p>
+                            <p translate="no">{ supplied.join("\n") }</p>
+                        }
                     </details>
                 } else {
                     <p translate="no">{ flows.concat() }</p>

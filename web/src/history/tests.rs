@@ -65,7 +65,7 @@ fn each_kind_of_action_has_its_own_words() {
     says(
         page,
         Fault::Crash(NODE),
-        &["cannot be read", "until node1 is back"],
+        &["keys unreadable", "until node1 is back"],
     );
     says(
         page,
@@ -96,19 +96,23 @@ fn each_kind_of_action_has_its_own_words() {
         add(),
         &[
             "copies moved",
-            "node7 got a copy of",
             "changed the primary of",
+            "took from all 6 nodes, because its virtual nodes are scattered",
         ],
     );
     says(
         page,
         Fault::Wipe(NODE),
-        &["a copy short", "restarted and refilled"],
+        &[
+            "keys short of copies",
+            "restarted and refilled",
+            "(short of copies)",
+        ],
     );
     says(
         page,
         Fault::Restart(NODE),
-        &["fully copied again", "what other nodes have"],
+        &["fully copied again", "the other replicas refilled"],
     );
 }
 
@@ -119,12 +123,12 @@ fn a_failure_gives_its_cause_and_a_remedy() {
     says(
         page,
         Fault::Crash(NODE),
-        &["cannot be written", "both copies", "Keeping 3 copies"],
+        &["keys unwritable", "both copies", "Keeping 3 copies"],
     );
     says(
         page,
         Fault::Crash(NodeId(3)),
-        &["cannot be read", "cannot be written", "5 copies on 5 nodes"],
+        &["keys unreadable", "are unwritable", "5 copies on 5 nodes"],
     );
     says(page, Fault::Heal, &["readable again"]);
     says(
@@ -168,6 +172,78 @@ fn a_change_that_waits_or_copies_nothing_says_why() {
         &["100 copies to make", "is waiting", "(waiting)"],
     );
     says(&mut open(0), add(), &["there are no keys"]);
+}
+
+#[test]
+fn the_survivors_supply_the_share_of_a_dead_node() {
+    for (fault, command, phrase) in [
+        (
+            Fault::Wipe(NODE),
+            Command::Remove(vec![NODE]),
+            "node1 was empty, so",
+        ),
+        (
+            Fault::Crash(NODE),
+            Command::Remove(vec![NODE]),
+            "node1 was down, so",
+        ),
+        (
+            Fault::Crash(NODE),
+            Command::Replace(vec![NODE]),
+            "The old node1 was down, so",
+        ),
+    ] {
+        let page = &mut open(300);
+        page.send(keep_copies(3), 1_000);
+        page.send(fault, 0);
+        says(
+            page,
+            command,
+            &["copies made", phrase, "came from the surviving replicas"],
+        );
+        let change = last(page);
+        let given = change.after.held.ring.flows.iter();
+        assert!(
+            given
+                .map(|it| change.describe(it))
+                .all(|it| it.starts_with("node1’s share →"))
+        );
+        let sent: u64 = change.supplied().iter().map(|it| it.keys).sum();
+        assert_eq!(sent, 2 * change.copies_from_dead());
+    }
+}
+
+#[test]
+fn a_node_that_was_only_waited_for_hands_its_own_copies_over() {
+    let page = &mut open_words();
+    page.send(keep_copies(2), 1_000);
+    page.send(Fault::Crash(NODE), 0);
+    says(page, add(), &["will move from node1 to node5"]);
+}
+
+#[test]
+fn only_virtual_nodes_are_blamed_for_taking_from_everyone() {
+    let page = &mut open(300);
+    page.send(keep_copies(3), 1_000);
+    page.send(add(), 1_000);
+    assert!(
+        !last(page)
+            .summary(Progress::Done)
+            .sentence
+            .contains("virtual")
+    );
+    page.send(keep_copies(1), 1_000);
+    page.send(Command::VirtualNodes(64), 0);
+    says(
+        page,
+        add(),
+        &["node6 took from all 5 nodes, because its virtual nodes are scattered."],
+    );
+    says(
+        page,
+        Command::Remove(vec![NODE]),
+        &["node1 gave to all 5 nodes, because"],
+    );
 }
 
 #[test]

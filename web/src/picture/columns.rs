@@ -27,6 +27,7 @@ pub(crate) fn draw(scene: &Scene, columns: &Columns) -> Html {
             { zones::draw(scene, columns) }
             if !scene.has_few_keys {
                 if scene.is_crowded() { { bars(scene, columns) } } else { { wells(scene, columns) } }
+                <g>if scene.has_ring_shares() { { ring_shares(scene, columns) } }</g>
                 if !scene.has_names() { { fair_shares(scene, columns) } }
                 if scene.has_copies() && !scene.is_crowded() && !columns.has_names { { vacated(scene, columns) } }
                 { counts::draw(scene, columns) }
@@ -60,6 +61,23 @@ fn wells(scene: &Scene, columns: &Columns) -> Html {
         }
     });
     html! { <g>{ for wells }</g> }
+}
+
+/// Draws each node's share of the ring as a bar, as high as its keys would stand if they were spread evenly.
+/// The figure stands at the top of the column, if that is free.
+fn ring_shares(scene: &Scene, columns: &Columns) -> Html {
+    let bars = scene.nodes.iter().zip(&columns.xs).filter_map(|(node, x)| {
+        let (share, half) = (node.ring_share?, columns.pitch * 0.49);
+        let (top, bottom) = (columns.level(share), columns.level(0.0));
+        let text = format!("{:.0}%", share * 100.0);
+        Some(html! {
+            <g style={Colour::Node(node.id).style()} data-ring-share={format!("{share:.4}")}>
+                { rect("o-ring-share", (x - half, top), 2.0 * half, bottom - top) }
+                if columns.has_headroom { { label("c-middle", (*x, columns.baseline - columns.height + 6.0), &text) } }
+            </g>
+        })
+    });
+    bars.collect()
 }
 
 /// Outlines the part of each column that the change empties.
@@ -189,7 +207,7 @@ fn names(scene: &Scene, columns: &Columns) -> Html {
             badge_xs.push(x);
             badge_end = x + radius;
             let word = node.status.and_then(|status| {
-                let half = width_of(status) * 0.45;
+                let half = width_of(status) * 0.5;
                 let row = word_ends[..rows].iter().position(|&end| end <= x - half)?;
                 word_ends[row] = x + half;
                 let class = match node.presence {
@@ -198,7 +216,7 @@ fn names(scene: &Scene, columns: &Columns) -> Html {
                 };
                 Some(label(
                     class,
-                    (x, y + radius + 7.0 + 11.0 * row as f64),
+                    (x, y + radius + 7.0 + 12.0 * row as f64),
                     status,
                 ))
             });

@@ -1,5 +1,7 @@
 //! The sampled keys, and how each one looks.
 
+use std::ops::Range;
+
 use ringlab_core::ring::NodeId;
 use ringlab_core::ring::hash::{Token, token};
 use ringlab_sim::engine::protocol::pair_replicas;
@@ -35,6 +37,8 @@ pub(crate) struct Replica {
     pub is_pending: bool,
     /// Whether it should be on a disk that does not have it.
     pub is_missing: bool,
+    /// Whether `from` is dead, so that the copy comes from another replica.
+    pub is_from_dead: bool,
 }
 
 impl Replica {
@@ -43,9 +47,19 @@ impl Replica {
         self.to.is_some() && self.from != self.to
     }
 
+    /// Returns whether its old node is still a member, but has lost its disk.
+    fn is_missing_before(&self, key: &SampledKey, state: KeyState) -> bool {
+        let rank = key.former.iter().position(|&node| Some(node) == self.from);
+        !self.is_from_dead && rank.is_some_and(|rank| state.is_missing_before(rank))
+    }
+
     /// Returns the node that has it now.
     pub(crate) const fn node(&self) -> Option<NodeId> {
-        if self.is_pending { self.from } else { self.to }
+        match self.is_pending {
+            true if self.is_from_dead => None,
+            true => self.from,
+            false => self.to,
+        }
     }
 }
 
@@ -60,6 +74,8 @@ pub(crate) struct Dots {
     pub lost: Vec<Token>,
     /// Those keys themselves, if they are few.
     pub lost_names: Vec<Vec<u8>>,
+    /// The nodes that the change removed while they were down.
+    dead: Vec<NodeId>,
 }
 
 /// How a dot is painted. Dots are drawn in this order, so that later ones are on top.
@@ -138,6 +154,7 @@ impl Dots {
             total_keys: Some(sample.total_keys),
             lost: sample.lost.clone(),
             lost_names: sample.lost_names.clone(),
+            dead: sample.dead.clone(),
             ..Self::default()
         };
         for (index, key) in sample.keys.iter().enumerate() {
@@ -160,15 +177,19 @@ impl Dots {
 
     /// Shows every copy on its old node, for a change whose transfer has not begun. Writes reach the new
     /// nodes already, but a copy that they leave there serves no reads and replaces no old one.
-    pub(crate) fn before_transfer(mut self) -> Self {
-        for dot in &mut self.all {
+    pub(crate) fn before_transfer(sample: &KeySample, states: &[KeyState]) -> Self {
+        let mut dots = Self::new(sample, states, Change::Shown);
+        for dot in &mut dots.all {
             dot.state.is_pending |= dot.moves() && dot.state.is_on_former;
         }
-        for replica in &mut self.replicas {
-            replica.is_pending |=
-                replica.from != replica.to && self.all[replica.dot].state.is_on_former;
+        for replica in &mut dots.replicas {
+            let (key, state) = (&sample.keys[replica.dot], dots.all[replica.dot].state);
+            if replica.from != replica.to && state.is_on_former {
+                replica.is_pending = true;
+                replica.is_missing = replica.is_missing_before(key, state);
+            }
         }
-        self
+        dots
     }
 
     fn push(&mut self, key: &SampledKey, state: KeyState, change: Change) {
@@ -185,22 +206,31 @@ impl Dots {
             (dot.from, dot.to) = (dot.primary(), dot.primary());
         }
         if former(key).len().max(key.replicas.len()) <= 1 {
-            self.replicas.push(only_copy((self.all.len(), &dot)));
+            self.replicas.push(Replica {
+                is_from_dead: dot.moves() && self.dead.contains(&dot.from),
+                ..only_copy((self.all.len(), &dot))
+            });
             return self.all.push(dot);
         }
         for (rank, [from, to]) in pair_replicas(former(key), &key.replicas).enumerate() {
             let is_absent = to.is_none() || state.is_missing_at(rank);
+            let is_from_dead = from != to && from.is_some_and(|node| self.dead.contains(&node));
             let is_pending = from != to && state.is_on_former && is_absent;
             let mut replica = Replica {
                 dot: self.all.len(),
                 from,
                 to,
                 is_pending,
-                is_missing: is_absent && !is_pending,
+                is_missing: is_absent,
+                is_from_dead,
             };
+            if is_pending {
+                replica.is_missing = replica.is_missing_before(key, state);
+            }
             // A copy that is still to be made keeps its place, so that it can be seen to arrive.
-            if change == Change::Hidden && !(is_pending && from.is_none()) {
+            if change == Change::Hidden && !(is_pending && replica.node().is_none()) {
                 (replica.from, replica.to) = (replica.node(), replica.node());
+                replica.is_from_dead = false;
             }
             self.replicas
                 .extend(replica.from.or(replica.to).map(|_| replica));
@@ -230,6 +260,33 @@ impl Dots {
         replica.node() == Some(self.all[replica.dot].primary())
     }
 
+    /// Returns the indices of all copies of the same key as the one at `index`.
+    pub(super) fn siblings(&self, index: usize) -> Range<usize> {
+        let (before, after) = self.replicas.split_at(index);
+        let is_same = |other: &&Replica| other.dot == after[0].dot;
+        index - before.iter().rev().take_while(is_same).count()
+            ..index + after.iter().take_while(is_same).count()
+    }
+
+    /// Returns the copy that the one at `index` is made from when it arrives. That is itself if its old
+    /// node hands it over. Otherwise every replica that `can_send` its copy does, and the key picks one.
+    pub(crate) fn source(&self, index: usize, can_send: &dyn Fn(usize) -> bool) -> Option<usize> {
+        let has_data = |it: &Replica| it.from.is_some() && !it.is_from_dead;
+        let replica = &self.replicas[index];
+        if replica.moves() && has_data(replica) {
+            return Some(index);
+        }
+        let is_sender = |&other: &usize| {
+            let sibling = &self.replicas[other];
+            // A copy that has been deleted counts as missing too.
+            let was_there = !sibling.is_missing || sibling.node().is_none();
+            other != index && has_data(sibling) && was_there && can_send(other)
+        };
+        let senders = self.siblings(index).filter(is_sender);
+        let choice = (self.all[replica.dot].id >> 16) as usize;
+        senders.clone().nth(choice.checked_rem(senders.count())?)
+    }
+
     /// Returns whether some dots stand out, so that the others should fade.
     pub(crate) fn has_subject(&self) -> bool {
         self.replicas
@@ -246,6 +303,7 @@ fn only_copy((index, dot): (usize, &Dot)) -> Replica {
         to: Some(dot.to),
         is_pending: dot.state.is_pending,
         is_missing: dot.is_missing(),
+        is_from_dead: false,
     }
 }
 

@@ -17,7 +17,7 @@ use super::layout::{Columns, Layout};
 use super::names::{self, Area};
 use super::scene::Scene;
 use crate::charts::Colour;
-use crate::charts::geometry::{Path, Point, along};
+use crate::charts::geometry::{Path, Point, along, section};
 use crate::ui::dom::now_ms;
 
 /// The length of the trail behind a flying primary, as a part of its flight.
@@ -66,7 +66,7 @@ pub(super) fn DotLayer(props: &Props) -> Html {
         move || drop(frame)
     });
     let draw = |paint: &dyn Fn(&mut Painter<'_>, usize, Option<f64>)| {
-        let mut painter = Painter::new(props)?;
+        let mut painter = Painter::new(props, &departures)?;
         for (index, &departure) in departures.iter().enumerate() {
             paint(&mut painter, index, departure);
         }
@@ -127,6 +127,7 @@ struct Painter<'a> {
     scene: &'a Scene,
     layout: &'a Layout,
     columns: &'a Columns,
+    departures: &'a [Option<f64>],
     has_subject: bool,
     /// Whether some keys lack a quorum.
     has_outage: bool,
@@ -138,7 +139,7 @@ struct Painter<'a> {
 }
 
 impl<'a> Painter<'a> {
-    fn new(Props { scene, layout }: &'a Props) -> Option<Self> {
+    fn new(Props { scene, layout }: &'a Props, departures: &'a [Option<f64>]) -> Option<Self> {
         let columns = layout.columns.as_ref()?;
         let radius = if scene.is_crowded() {
             3.0
@@ -149,6 +150,7 @@ impl<'a> Painter<'a> {
             scene,
             layout,
             columns,
+            departures,
             has_subject: !scene.has_names() && scene.dots.has_subject(),
             has_outage: scene.dots.all.iter().any(|dot| dot.state.lacks_quorum),
             ring: Batches::new(layout.dot_radius),
@@ -185,10 +187,10 @@ impl<'a> Painter<'a> {
         let has_left = replica.from != replica.to
             && !replica.is_pending
             && (progress > 0.0 || replica.to.is_none());
-        if let Some(from) = replica.from.filter(|_| has_left) {
+        if let Some(from) = replica.from.filter(|_| has_left || replica.is_from_dead) {
             self.add(replica, (Look::Vacated, scene.colour(from)), before);
         }
-        if progress < 1.0 && !replica.is_missing {
+        if progress < 1.0 && (replica.is_pending || !replica.is_missing) {
             self.add(replica, (Look::Reserved, Colour::Muted), after);
         }
     }
@@ -197,7 +199,7 @@ impl<'a> Painter<'a> {
     /// selected node, or else one that moves, or else the primary.
     fn stands_for_key(&self, index: usize) -> bool {
         let (replicas, selected) = (&self.scene.dots.replicas, self.scene.selected);
-        let chosen = self.siblings(index).min_by_key(|&index| {
+        let chosen = self.scene.dots.siblings(index).min_by_key(|&index| {
             let replica = &replicas[index];
             (
                 selected.is_some() && replica.node() != selected,
@@ -207,12 +209,16 @@ impl<'a> Painter<'a> {
         chosen == Some(index)
     }
 
-    /// Returns the indices of all copies of the same key.
-    fn siblings(&self, index: usize) -> std::ops::Range<usize> {
-        let (before, after) = self.scene.dots.replicas.split_at(index);
-        let is_same = |other: &&Replica| other.dot == after[0].dot;
-        index - before.iter().rev().take_while(is_same).count()
-            ..index + after.iter().take_while(is_same).count()
+    /// Returns the copy that the one at `index` flies from. A node that is down gives nothing, and neither
+    /// does one that is itself being refilled.
+    fn source(&self, index: usize) -> Option<usize> {
+        let scene = self.scene;
+        scene.dots.source(index, &|other| {
+            let sibling = &scene.dots.replicas[other];
+            let node = sibling.from.and_then(|node| scene.node(node));
+            node.is_some_and(|node| !node.is_unreachable())
+                && (sibling.moves() || self.departures[other].is_none())
+        })
     }
 
     fn copy(&mut self, index: usize, progress: f64) {
@@ -222,36 +228,40 @@ impl<'a> Painter<'a> {
         else {
             return;
         };
+        let is_flying = progress > 0.0 && progress < 1.0 && !replica.is_missing;
+        let source = (is_flying || replica.is_from_dead)
+            .then(|| self.source(index))
+            .flatten();
         // A dot keeps the colour of the node that it came from.
+        let origin = if replica.is_from_dead {
+            source.and_then(|source| scene.dots.replicas[source].from)
+        } else {
+            replica.from
+        };
         let (resting, mut colour) = look(
             scene,
             replica,
-            replica.from.unwrap_or(node),
+            origin.unwrap_or(node),
             self.has_subject && (self.has_outage || !self.is_dense()),
         );
         if scene.has_copies() && scene.colour(node) == Colour::Muted {
             // This tells the copy that is out of reach from those that it leaves without a quorum.
             colour = Colour::Muted;
         }
-        let is_new = replica.from.is_none() || !replica.moves();
-        if progress == 1.0 || replica.is_missing {
-            self.add(replica, (resting, colour), after);
-        } else if progress > 0.0 {
-            // A new copy comes from one that stays.
-            let source = self.siblings(index).find(|&other| is_new && other != index);
-            let from = source
-                .and_then(|other| self.layout.in_columns[other])
-                .map_or(before, |it| it[0]);
+        let start = source.and_then(|source| self.layout.in_columns[source]);
+        if let Some([from, _]) = start.filter(|_| is_flying) {
             let route = route(self.columns, from, after);
-            let at = |lag: f64| along(route, ease((progress - lag * TRAIL).max(0.0)));
+            let (tail, head) = (ease((progress - TRAIL).max(0.0)), ease(progress));
             if scene.dots.is_primary(replica) {
-                self.trails
-                    .entry(colour)
-                    .or_default()
-                    .line([0.0, 0.2, 0.4, 0.6, 0.8, 1.0].map(at));
+                let trail = self.trails.entry(colour).or_default();
+                trail.curve(section(route, tail, head));
             }
-            self.add(replica, (Look::Flying, colour), at(0.0));
-        } else if !is_new {
+            self.add(replica, (Look::Flying, colour), along(route, head));
+        } else if replica.is_pending {
+            self.add(replica, (resting, colour), before);
+        } else if progress > 0.0 || replica.is_missing {
+            self.add(replica, (resting, colour), after);
+        } else if replica.moves() && replica.from.is_some() && !replica.is_from_dead {
             self.add(replica, (resting, colour), before);
         }
     }

@@ -40,9 +40,14 @@ const BADGE_STRIP: f64 = 40.0;
 pub(super) const CARD_HEIGHT: f64 = 40.0;
 /// How far inside the band the dots of named keys are, which keeps them clear of the markers.
 const NAMED_DEPTH: u8 = 60;
-/// The least width and height of a key's name in a column, and the greatest height.
-const NAME_SIZE_MIN: Point = (24.0, 9.0);
+/// The least width and height of a key's name in a column, a comfortable height, and the greatest.
+const NAME_SIZE_MIN: Point = (30.0, 11.0);
+const NAME_HEIGHT_EASY: f64 = 13.0;
 const NAME_HEIGHT_MAX: f64 = 22.0;
+/// The width of a column that fits a word of six letters.
+const NAMED_PITCH: f64 = 46.0;
+/// The height of a line of text at the top of a column.
+const HEADROOM: f64 = 14.0;
 /// The room for the user and the client beside the ring, if they do not fit in a corner.
 const ACTOR_COLUMN: f64 = 76.0;
 /// The height of the strip for them below the ring, if they fit in neither.
@@ -96,6 +101,8 @@ pub(crate) struct Columns {
     pub has_names: bool,
     /// Those names, by the index of their key.
     pub names: Vec<String>,
+    /// Whether a line of text fits inside every column, above its copies.
+    pub has_headroom: bool,
     /// The bottom of the first row.
     floor: f64,
     /// The middle of the gap that partitioned nodes are behind.
@@ -116,6 +123,8 @@ impl Columns {
         let widest = if scene.has_few_keys { 0.58 } else { 0.42 };
         let span = if scene.has_copies() && !scene.has_names() && radius < LABELLED_RADIUS_MIN {
             1.72
+        } else if scene.has_names() && radius * 1.6 < NAMED_PITCH * nodes as f64 {
+            1.8
         } else {
             1.6
         };
@@ -146,7 +155,8 @@ impl Columns {
         let room = (height - lift).max(1.0);
         let dots = scene.dots.count(|it| it.to.is_some()).max(1) as f64;
         let fairest = scene.nodes.iter().map(|node| node.fair).fold(0.0, f64::max);
-        let tallest = tallest.max((fairest * dots).ceil() as usize);
+        let ring_shares = scene.nodes.iter().filter_map(|node| node.ring_share);
+        let tallest = tallest.max((ring_shares.fold(fairest, f64::max) * dots).ceil() as usize);
         let tallest = tallest.max(scene.capacity).max(1);
         let spacing_for = |across: usize| {
             let (along, up) = (
@@ -162,7 +172,11 @@ impl Columns {
             .rev()
             .max_by(|&one, &other| spacing_for(one).0.total_cmp(&spacing_for(other).0))
             .unwrap_or(1);
-        let named = name_grid((pitch * 0.92, room), tallest)
+        let fill = if pitch < NAMED_PITCH { 1.0 } else { 0.92 };
+        // Names give up some height for the shares of the ring, as long as they stay easy to read.
+        let can_spare = room - HEADROOM >= tallest as f64 * NAME_HEIGHT_EASY;
+        let headroom = HEADROOM * f64::from(can_spare && scene.has_ring_shares());
+        let named = name_grid((pitch * fill, room - headroom), tallest)
             .filter(|_| scene.has_names() && !scene.is_crowded());
         let (across, spacing) = named.unwrap_or((across, spacing_for(across)));
         let full_height = if scene.is_crowded() {
@@ -177,6 +191,8 @@ impl Columns {
             baseline,
             has_names: named.is_some(),
             names: named.map_or_else(Vec::new, |_| names::for_tiles(scene, spacing)),
+            has_headroom: pitch >= NAME_SIZE_MIN.0
+                && tallest.div_ceil(across) as f64 * spacing.1 < room - HEADROOM + 1.0,
             floor: baseline - lift,
             height,
             counts,
@@ -368,7 +384,7 @@ impl Layout {
         let room = self.projection.length(self.levels.0) / scene.ranges.all.len() as f64;
         (self.levels.0 * 0.047)
             .min(room / 6.0)
-            .clamp(if self.has_labels() { 10.0 } else { 7.0 }, 16.0)
+            .clamp(if self.has_labels() { 10.0 } else { 8.0 }, 16.0)
     }
 
     pub(crate) fn is_below_columns(&self, (_, y): Point) -> bool {

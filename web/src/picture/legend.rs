@@ -1,8 +1,7 @@
 //! Says in words what the picture shows.
 
-use ringlab_sim::lab::protocol::KeyState;
-
-use super::dots::Replica;
+use super::dots::{Look, Replica};
+use super::key_state::Outage;
 use super::layout::Layout;
 use super::scene::{Change, Presence, Scene};
 use crate::charts::Colour;
@@ -13,8 +12,16 @@ use crate::format::text::plural;
 /// Explains the marks that are in the picture now.
 pub(crate) fn entries(scene: &Scene) -> Vec<Entry> {
     let has = |is_counted: fn(&Replica) -> bool| scene.dots.replicas.iter().any(is_counted);
-    let has_key =
-        |is_counted: fn(KeyState) -> bool| scene.dots.all.iter().any(|dot| is_counted(dot.state));
+    let outage = |look, symbol| {
+        let mut dots = scene.dots.all.iter();
+        let (dot, colour) =
+            dots.find_map(|dot| Some((dot, dot.alarm().filter(|it| it.0 == look)?.1)))?;
+        Some(Entry::new(
+            symbol,
+            colour,
+            Outage::of(dot.state, scene)?.name,
+        ))
+    };
     let has_moved = has(|it| it.moves() && it.from.is_some() && !it.is_pending);
     let has_sizes = scene.has_copies() && !scene.is_crowded() && !scene.has_names();
     let entries = [
@@ -24,10 +31,16 @@ pub(crate) fn entries(scene: &Scene) -> Vec<Entry> {
             Colour::Muted,
             "Fair share",
         ),
+        (
+            scene.has_ring_shares(),
+            "▒",
+            Colour::Muted,
+            "Node’s share of the ring",
+        ),
         (has_sizes, "●", Colour::Muted, "Primary"),
         (has_sizes, "•", Colour::Muted, "Other copy"),
         (
-            !scene.has_few_keys && has(|it| it.is_missing && it.to.is_some()),
+            !scene.has_few_keys && has(|it| it.is_missing && it.node().is_some()),
             "○",
             Colour::Muted,
             "Not on that disk",
@@ -46,32 +59,17 @@ pub(crate) fn entries(scene: &Scene) -> Vec<Entry> {
             has_moved && !scene.is_crowded(),
             "◍",
             Colour::Muted,
-            "Arrivals keep their old node’s colour",
+            if has(|it| it.is_from_dead) {
+                "Arrivals have a sender’s colour"
+            } else {
+                "Arrivals keep their old node’s colour"
+            },
         ),
         (
             (scene.has_names() || !scene.has_copies()) && has(|it| it.moves() && it.is_pending),
             if scene.has_names() { "┄" } else { "·" },
             Colour::Muted,
             "Yet to be transferred",
-        ),
-        (
-            has_key(|it| it.lacks_read_quorum),
-            "●",
-            Colour::Bad,
-            "No strict quorum for reads",
-        ),
-        (
-            has_key(|it| it.lacks_write_quorum && !it.lacks_read_quorum),
-            "■",
-            Colour::Warn,
-            "Readable, but no strict quorum for writes",
-        ),
-        // A live cluster does not say which quorum a range lacks.
-        (
-            has_key(|it| it.lacks_quorum && !it.lacks_read_quorum && !it.lacks_write_quorum),
-            "●",
-            Colour::Bad,
-            "No quorum among its replicas",
         ),
         (!scene.dots.lost.is_empty(), "✕", Colour::Bad, "Lost key"),
         (
@@ -84,6 +82,8 @@ pub(crate) fn entries(scene: &Scene) -> Vec<Entry> {
     let shown = entries.into_iter().filter(|(is_shown, ..)| *is_shown);
     shown
         .map(|(_, symbol, colour, text)| Entry::new(symbol, colour, text))
+        .chain(outage(Look::NoQuorum, "●"))
+        .chain(outage(Look::ReadOnly, "■"))
         .collect()
 }
 

@@ -34,6 +34,8 @@ pub(crate) struct Node {
     pub share: f64,
     /// The fraction that its weight calls for.
     pub fair: f64,
+    /// The fraction that its part of the ring would give it, if the keys are too few to show that.
+    pub ring_share: Option<f64>,
     pub keys: Keys,
     /// Its zone, if zones are to be drawn.
     pub zone: Option<String>,
@@ -191,6 +193,8 @@ pub(crate) struct Scene {
     pub reduced_motion: bool,
     /// Whether positions are Ringlab's tokens, so that each range ends at a virtual node.
     pub has_tokens: bool,
+    /// Whether other nodes stand in for replicas that cannot be reached.
+    pub is_sloppy: bool,
     /// Whether a control covers the top right corner.
     pub has_corner_control: bool,
     /// Whether to say in the picture that nodes can be selected.
@@ -217,7 +221,21 @@ impl Scene {
 
     /// Returns whether the columns have more than each key's primary.
     pub(crate) fn has_copies(&self) -> bool {
-        !self.has_few_keys && self.dots.replicas.len() > self.dots.all.len()
+        !self.has_few_keys && self.has_replicas()
+    }
+
+    /// Returns whether keys have several copies.
+    pub(crate) fn has_replicas(&self) -> bool {
+        self.dots.replicas.len() > self.dots.all.len()
+    }
+
+    /// Returns whether each column shows its node's share of the ring behind its keys.
+    pub(crate) fn has_ring_shares(&self) -> bool {
+        self.has_ring()
+            && !self.has_few_keys
+            && !self.is_crowded()
+            && !self.dots.all.is_empty()
+            && self.nodes.iter().any(|node| node.ring_share.is_some())
     }
 
     /// Returns whether the keys are few enough to be drawn by name.
@@ -248,14 +266,17 @@ impl Scene {
             "the keys"
         };
         let share = format!("{} of {whole}", percent(node.share));
+        let ring_share = node.ring_share.filter(|_| self.has_ring_shares());
+        let ring_share = ring_share.map(|share| format!(", with {} of the ring", percent(share)));
+        let ring_share = ring_share.unwrap_or_default();
         match node.keys.primaries.filter(|_| self.has_copies()) {
             _ if !self.shows_counts => share,
             Some(primaries) => format!(
-                "{share} ({}), and is the primary of {}",
+                "{share} ({}){ring_share}, and is the primary of {}",
                 count(node.keys.count),
                 plural(primaries, "key", "keys")
             ),
-            None => format!("{share} ({})", count(node.keys.count)),
+            None => format!("{share} ({}){ring_share}", count(node.keys.count)),
         }
     }
 

@@ -7,6 +7,7 @@ use ringlab_sim::lab::protocol::KeySample;
 use yew::prelude::*;
 
 use super::dots::Dots;
+use super::remainders;
 use super::scene::{Change, Node, Ranges, Scene, drawn_nodes};
 use super::stacks::share_scale;
 use super::thumbnail::{Thumbnail, use_replay};
@@ -48,10 +49,15 @@ pub(crate) fn SideBySide(props: &Props) -> Html {
     ];
     share_scale(&mut scenes);
     let [ring, modulo] = scenes;
+    let remainders = props
+        .sample
+        .get()
+        .and_then(|it| remainders::draw(&modulo, it));
     html! {
         <div class="side-by-side">
             <Thumbnail title="Consistent hashing" moved={props.moved[0]} scene={ring} on_select={props.on_select.clone()} />
             <Thumbnail title="hash mod n" moved={props.moved[1]} scene={modulo} on_select={props.on_select.clone()} />
+            { remainders.unwrap_or_default() }
             <p class="muted small">{ "The same keys, change and scale. What moves keeps its old node’s colour. Select a node to break or change it. " }{ replay }</p>
         </div>
     }

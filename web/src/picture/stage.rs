@@ -1,5 +1,6 @@
 //! The area that holds a drawing, with its pointer and keyboard handling.
 
+use std::cell::RefCell;
 use std::rc::Rc;
 
 use ringlab_core::ring::NodeId;
@@ -11,6 +12,7 @@ use super::cards::{self, NodeCards};
 use super::dots::Dot;
 use super::envelopes::{self, Envelope};
 use super::gestures::{Gesture, use_wheel};
+use super::key_state::Outage;
 use super::layers::Picture;
 use super::layout::{Layout, Target};
 use super::legend::caption;
@@ -26,6 +28,7 @@ use crate::request::player::{Player, narration};
 use crate::request::story::HASH_STEP;
 use crate::spans::position;
 use crate::state::Focus;
+use crate::ui::dom::reveal;
 use crate::ui::prose::prose;
 use crate::ui::size::use_size;
 
@@ -99,6 +102,8 @@ pub(crate) fn Stage(props: &Props) -> Html {
         Layout::new(scene, *size)
     });
     let mut scene = props.scene.clone();
+    // Flights would cost every frame as much as if they could be seen.
+    scene.reduced_motion |= props.hidden;
     if let Some(Player { story, step, .. }) = &props.player {
         let has_reached = |index| scene.reduced_motion || *step >= index;
         scene.pin = has_reached(HASH_STEP).then(|| Pin {
@@ -120,23 +125,42 @@ pub(crate) fn Stage(props: &Props) -> Html {
     }
     let is_whole = scene.window.is_whole();
     use_wheel(&node, layout.projection, is_whole, props.on_move.as_ref());
-    let on_pointer = use_pointer(props, &node, &layout, &hover);
+    let (stage, was_tapped) = (use_node_ref(), use_mut_ref(|| false));
+    let on_pointer = use_pointer(props, &node, &layout, &hover, &was_tapped);
+    let picked = (
+        props.scene.selected,
+        props.scene.pin.as_ref().map(|pin| pin.token),
+    );
+    use_effect_with((picked, stage.clone()), move |(_, stage)| {
+        // A key that is being typed is selected too, but its field must stay in view.
+        let stage = stage.cast::<Element>();
+        if let Some(strip) = stage.and_then(|it| it.query_selector(".strip").ok()?)
+            && was_tapped.take()
+        {
+            reveal(&strip);
+        }
+    });
     let stale = hover.setter();
     use_effect_with((scene.window, props.scene.selected), move |_| {
         stale.set(None)
     });
     let (animator, surface) = (props.animator.clone(), canvas.clone());
-    use_effect_with((scene.clone(), layout.clone()), move |(scene, layout)| {
-        animator.attach(&surface, scene, layout);
-        move || animator.detach()
-    });
+    use_effect_with(
+        (scene.clone(), layout.clone(), props.hidden),
+        move |(scene, layout, is_hidden)| {
+            if !is_hidden {
+                animator.attach(&surface, scene, layout);
+            }
+            move || animator.detach()
+        },
+    );
     let onkeydown = {
         let (props, layout, hover) = (props.clone(), layout.clone(), hover.clone());
         move |event: KeyboardEvent| handle_key(&event, &props, &layout, &hover)
     };
     let left = hover.setter();
     html! {
-        <div class={classes!("ownership-stage", scene.has_actors.then_some("narrated"))} hidden={props.hidden}>
+        <div class={classes!("ownership-stage", scene.has_actors.then_some("narrated"))} hidden={props.hidden} ref={stage}>
             <div
                 class="ownership-surface" ref={node} tabindex="0" role="application" aria-label={if props.on_move.is_some() { KEYBOARD_HELP } else { FIXED_KEYBOARD_HELP }}
                 data-zoomed={(!is_whole).to_string()} data-hover={hover.is_some().to_string()}
@@ -183,8 +207,9 @@ fn use_pointer(
     node: &NodeRef,
     layout: &Rc<Layout>,
     hover: &Hover,
+    was_tapped: &Rc<RefCell<bool>>,
 ) -> Callback<PointerEvent> {
-    let gesture = use_mut_ref(Gesture::default);
+    let (gesture, was_tapped) = (use_mut_ref(Gesture::default), was_tapped.clone());
     let (props, node, layout, hover) =
         (props.clone(), node.clone(), layout.clone(), hover.setter());
     Callback::from(move |event: PointerEvent| {
@@ -207,10 +232,11 @@ fn use_pointer(
                     // A finger covers many dots, so it means their column.
                     let is_coarse = event.pointer_type() == "touch" && !props.scene.has_names();
                     let node = layout.node_at(&props.scene, at).filter(|_| is_coarse);
-                    props.pick(
-                        node.map(Target::Node)
-                            .or_else(|| layout.hit(&props.scene, at)),
-                    );
+                    let target = node
+                        .map(Target::Node)
+                        .or_else(|| layout.hit(&props.scene, at));
+                    was_tapped.replace(target.is_some());
+                    props.pick(target);
                 }
                 gesture.release(id);
                 hover.set(None);
@@ -311,14 +337,13 @@ fn whereabouts(scene: &Scene, dot: &Dot) -> String {
     let name = |&id| scene.node(id).map(|node| node.title());
     let replicas: Vec<_> = dot.replicas.iter().filter_map(name).collect();
     let origin = scene.node(dot.from).filter(|_| dot.moves());
-    let news = match origin {
-        _ if dot.state.lacks_read_quorum => "No strict quorum for reads. ".to_owned(),
-        _ if dot.state.lacks_write_quorum => "No strict quorum for writes. ".to_owned(),
-        _ if dot.state.lacks_quorum => "No quorum. ".to_owned(),
+    let outage = Outage::of(dot.state, scene).map(|outage| format!("{}. ", outage.name));
+    let news = outage.unwrap_or_else(|| match origin {
+        Some(node) if dot.state.is_pending && node.is_unreachable() => String::new(),
         Some(node) if dot.state.is_pending => format!("Yet to leave {}. ", node.name),
         Some(node) => format!("Its primary was {}. ", node.name),
         None => String::new(),
-    };
+    });
     let when = if dot.state.is_pending {
         " after the change"
     } else {

@@ -202,6 +202,7 @@ fn scene_of(placement: &Placement) -> Scene {
             },
             share: node.share,
             fair: node.fair,
+            ring_share: None,
             keys: Keys::default(),
             zone: None,
         })

@@ -43,6 +43,7 @@ fn scene(count: u32) -> Scene {
         presence: Presence::Up,
         share: f64::from(count).recip(),
         fair: f64::from(count).recip(),
+        ring_share: None,
         keys: Keys::default(),
         zone: None,
     };

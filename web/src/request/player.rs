@@ -54,13 +54,15 @@ impl Player {
     }
 }
 
-/// Starts to play whenever the story's id or `run` changes. With reduced motion, the user steps.
+/// Starts to play whenever the story's id or `run` changes. With reduced motion, or while the page
+/// `is_paused`, the user steps.
 /// Unless it `is_brisk`, each step stays long enough to be read.
 #[hook]
 pub(crate) fn use_player(
     story: Option<Rc<Story>>,
     run: u32,
     reduced_motion: bool,
+    is_paused: bool,
     is_brisk: bool,
 ) -> Option<Player> {
     let id = story.as_ref().map(|story| (run, story.id));
@@ -74,7 +76,7 @@ pub(crate) fn use_player(
     };
     let player = story.map(|story| Player {
         step: step.min(story.steps.len() - 1),
-        is_playing: plays && !reduced_motion && step + 1 < story.steps.len(),
+        is_playing: plays && !reduced_motion && !is_paused && step + 1 < story.steps.len(),
         story,
         go: go.clone(),
         shows_all: reduced_motion,

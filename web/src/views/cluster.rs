@@ -134,6 +134,7 @@ pub(crate) fn ClusterView(Props { frame: props, card }: &Props) -> Html {
         (*story).clone(),
         props.state.generation,
         view.reduced_motion,
+        view.playback.paused,
         props.lesson.is_none(),
     );
     let colours = use_memo(props.state.layouts.clone(), |_| {

@@ -4,13 +4,14 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use ringlab_core::keyspace::Load;
+use ringlab_core::ring::hash::Token;
 use ringlab_core::ring::{NodeId, Ring, TokenRange};
 use ringlab_core::store::health::Health;
 use ringlab_core::store::model::pair::{Key, Value};
 use ringlab_core::store::model::version::Siblings;
 
 use super::{COORDINATOR_NAME, Engine, inspect, modulo};
-use crate::engine::protocol::{Command, Condition, KeyLoad, Revisions, UndoAction};
+use crate::engine::protocol::{Command, Condition, Inspect, KeyLoad, Revisions, UndoAction};
 use crate::world::cluster::{Cluster, Node};
 
 impl Engine {
@@ -36,6 +37,24 @@ impl Engine {
     /// Returns whether a membership change is in progress.
     pub(crate) const fn is_changing(&self) -> bool {
         self.progress.is_some()
+    }
+
+    /// Returns the number of layout changes so far, including the one in progress.
+    pub(crate) const fn changes_begun(&self) -> u32 {
+        self.changes_begun
+    }
+
+    /// Returns whether a user's request is unanswered.
+    pub(crate) fn has_pending_requests(&self) -> bool {
+        !self.pending_requests.is_empty()
+    }
+
+    /// Returns the token that is inspected, if one is.
+    pub(crate) const fn inspected_token(&self) -> Option<Token> {
+        match self.inspect {
+            Inspect::Token(token) => Some(token),
+            Inspect::Node(_) | Inspect::Nothing => None,
+        }
     }
 
     /// Sends a held message on after `delay`, or drops it. Returns whether it was held.

@@ -150,6 +150,11 @@ impl Engine {
         })
     }
 
+    /// Returns whether `node` was removed or replaced while it was down, and so handed nothing over.
+    pub(crate) fn is_dead(&self, node: NodeId) -> bool {
+        self.faults.is_lost(node)
+    }
+
     /// Returns the load of all replicas on `node`. A stopped node reports its last state.
     pub(crate) fn held_by(&self, node: NodeId) -> Load {
         let holder = self.cluster.node(node).filter(|_| self.has_data(node));

@@ -198,10 +198,15 @@ impl History {
         let members = self.members(engine);
         let previous = self.entries.last().map(Arc::as_ref);
         let old_spec = self.specs.last().unwrap_or(&engine.spec);
+        let old_members = previous.map_or(&members, |entry| &entry.members);
+        let old_ids = old_members.iter().map(|member| member.id);
+        let dead =
+            Vec::from_iter(old_ids.filter(|&id| engine.is_dead(id) && !engine.is_in_spec(id)));
         let change = Change {
             rings: [&self.ring, &engine.ring],
             replication: [old_spec, &engine.spec].map(|spec| spec.settings.replication()),
-            members: [previous.map_or(&members, |entry| &entry.members), &members],
+            members: [old_members, &members],
+            dead: &dead,
         };
         let total = engine.contents.total().keys;
         let moves = match (previous, &cause) {
@@ -263,6 +268,7 @@ impl History {
                 entry.members = members;
                 [entry.ring, entry.modulo] = moves.primaries;
                 [entry.held.ring, entry.held.modulo] = moves.copies;
+                entry.ring_shares.clone_from(&base.ring_shares);
                 entry.quorum = base.quorum;
                 entry.virtual_nodes = base.virtual_nodes;
                 entry.running_totals = base.running_totals;

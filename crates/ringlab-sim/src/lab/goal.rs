@@ -10,7 +10,7 @@ use super::timeline::Timeline;
 use crate::engine::protocol::Snapshot;
 
 /// Simulated time after which settling gives up, for example under total packet loss.
-const SETTLE_TIMEOUT: Duration = Duration::from_secs(120);
+pub(super) const SETTLE_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// The point at which to stop.
 #[derive(Clone, Copy, Debug)]
@@ -81,7 +81,7 @@ impl Goal {
     }
 }
 
-fn is_settled_or_blocked(run: &Run) -> bool {
+pub(super) fn is_settled_or_blocked(run: &Run) -> bool {
     let engine = &run.engine;
     if run.has_held_messages() {
         return true;

@@ -2,6 +2,7 @@
 
 mod activity;
 mod application;
+mod backlog;
 mod content;
 mod copies;
 mod gossip_log;
@@ -28,6 +29,7 @@ use ringlab_core::time::Instant;
 
 use self::activity::Activity;
 use self::application::Application;
+pub(super) use self::backlog::Backlog;
 use self::copies::Copies;
 use self::gossip_log::GossipLog;
 pub(super) use self::labels::{command_label, count, describe, shorten};
@@ -77,6 +79,8 @@ pub(super) struct Run {
     pub(super) copies: Copies,
     /// The number of actions that were accepted.
     pub(super) actions: u32,
+    /// The work that was in progress just before each action of the log.
+    pub(super) backlogs: Vec<Backlog>,
     /// The latest crash, and how long the coordinator took to detect it.
     crash: Option<(NodeId, Instant)>,
     pub(super) detection: Option<(NodeId, Duration)>,
@@ -117,6 +121,7 @@ impl Run {
             users: Users::default(),
             copies: Copies::default(),
             actions: 0,
+            backlogs: Vec::new(),
             crash: None,
             detection: None,
             last_action: None,
@@ -215,6 +220,7 @@ impl Run {
             Action::Command(command) => Before::command(command, &self.engine),
             _ => Before::default(),
         };
+        self.backlogs.push(self.backlog());
         let result = self.dispatch(action);
         if result.is_ok() {
             if let Some(key) = action.requested_key().filter(|_| timed.reserves_key) {

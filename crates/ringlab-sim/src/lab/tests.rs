@@ -7,6 +7,7 @@ mod held;
 mod history;
 mod inspection;
 mod links;
+mod loads;
 mod loss;
 mod mechanisms;
 mod reads;
@@ -26,7 +27,7 @@ use ringlab_core::time::Instant;
 
 use super::protocol::*;
 use super::*;
-use crate::engine::protocol::{Fault, NewNode, Request, Setting, User};
+use crate::engine::protocol::{Fault, KeySource, NewNode, Request, Setting, User};
 
 const KEYS: u32 = 500;
 const SECOND: Duration = Duration::from_secs(1);

@@ -24,7 +24,7 @@ const BRANCHES_MAX: usize = 8;
 /// Number of events between checks of the caller's time budget.
 const EVENTS_PER_TIME_CHECK: u32 = 32;
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct Timeline {
     /// The state at the current time.
     pub(super) run: Run,
@@ -117,26 +117,51 @@ impl Timeline {
         }
         self.branch.check_room(self.applied, &action)?;
         let (label, _) = describe(&action, &self.run.engine);
-        let keyspace = self.run.engine.keyspace();
         let timed = TimedAction {
             at: self.now(),
-            reserves_key: action
-                .requested_key()
-                .is_some_and(|key| keyspace.find(key).is_some()),
+            reserves_key: self.reserves_key(&action),
             action,
         };
         let result = self.run.apply(&timed);
         if result.as_ref().is_err_and(Rejection::had_no_effect) {
+            self.run.backlogs.pop();
             return result;
         }
         if self.is_in_past() {
             self.last_id += 1;
             self.enter(self.branch.fork(self.last_id, label, &self.position()));
         }
+        self.append(timed);
+        result
+    }
+
+    /// Takes an action of another run now, at the end of the branch. It is recorded even if it is
+    /// rejected, because it may be accepted again on other keys.
+    pub(super) fn repeat(&mut self, mut timed: TimedAction) -> Result<(), Rejection> {
+        timed.at = self.now();
+        let result = self.run.apply(&timed);
+        self.append(timed);
+        result
+    }
+
+    fn append(&mut self, timed: TimedAction) {
         self.branch.push(timed);
         self.applied += 1;
         self.branch.extend_to(&self.run, self.applied);
-        result
+    }
+
+    /// Puts the part of `link` that continues past now ahead of the timeline, which must be at its end.
+    pub(super) fn schedule(&mut self, link: Link) {
+        for timed in link.actions.into_iter().skip(self.applied) {
+            self.branch.push(timed);
+        }
+        self.branch.info.end = link.at;
+    }
+
+    /// Returns whether `action` is a request for a loaded key.
+    pub(super) fn reserves_key(&self, action: &Action) -> bool {
+        let keyspace = self.run.engine.keyspace();
+        (action.requested_key()).is_some_and(|key| keyspace.find(key).is_some())
     }
 
     /// Returns the actions that the run has taken.

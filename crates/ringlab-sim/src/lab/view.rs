@@ -169,6 +169,12 @@ impl View {
                 let replicas = engine.layout().placement().replicas(key.token());
                 (key.bytes().to_vec(), replicas.to_vec())
             }),
+            notices: Vec::new(),
+            unloaded: None,
+            inspected: engine
+                .inspected_token()
+                .filter(|_| watch.sample)
+                .and_then(|token| sample::at_token(engine, token, self.health.assess(engine))),
             snapshot,
         }
     }

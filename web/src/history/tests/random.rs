@@ -1,16 +1,21 @@
-//! Compares the results, the columns and the dots with the nodes' disks, under random actions.
+//! Compares the results, the columns, the dots, Details and a key's explanation with the nodes' disks, under
+//! random actions.
 
 use std::collections::BTreeMap;
+use std::rc::Rc;
 
 use ringlab_core::ring::hash::Token;
-use ringlab_core::ring::{Replication, Ring};
-use ringlab_sim::engine::protocol::{Cause, HistoryEntry, NAMED_KEYS_MAX};
+use ringlab_core::ring::{Replication, Ring, TokenRange};
+use ringlab_sim::engine::protocol::{Cause, Condition, HistoryEntry, Inspect, NAMED_KEYS_MAX};
+use ringlab_sim::lab::protocol::{ReplicaVersions, Watch};
 
 use super::*;
 use crate::history::outcome::Outcome;
-use crate::picture::dots::Dots;
-use crate::picture::scene;
+use crate::picture::dots::{Dots, Replica};
+use crate::picture::key_state;
+use crate::picture::scene::{self, Scene};
 use crate::ui::tags::Tags;
+use crate::views::cluster::nodes::current::{as_it_stands, is_announcing};
 use crate::views::cluster::ring::nodes;
 use crate::worker::tests::random;
 
@@ -54,16 +59,17 @@ impl Truth {
         nodes
     }
 
-    fn largest_share(&self) -> f64 {
-        let share = |node| -> f64 {
-            let ranges = self.ring.ranges().map(|(range, _)| range);
-            ranges
-                .filter(|range| self.replicas(range.to).contains(node))
-                .map(|range| range.share())
-                .sum()
+    fn share_of(&self, node: NodeId) -> f64 {
+        let share = |range: TokenRange| {
+            let replicas = self.replicas(range.to);
+            f64::from(replicas.contains(&node)) * range.share() / replicas.len() as f64
         };
-        let shares = self.disks.keys().map(share);
-        shares.clone().fold(0.0, f64::max) * self.disks.len() as f64 / shares.sum::<f64>()
+        self.ring.ranges().map(|(range, _)| share(range)).sum()
+    }
+
+    fn largest_share(&self) -> f64 {
+        let shares = self.disks.keys().map(|&node| self.share_of(node));
+        shares.fold(0.0, f64::max) * self.disks.len() as f64
     }
 
     fn fullest(&self) -> f64 {
@@ -103,6 +109,7 @@ fn check_faults(
         other => panic!("{other:?}"),
     };
     page.send(fault, 100);
+    check_explanations(page);
     if tokens.len() < keys {
         assert_eq!(last(page).outcome(), Outcome::Lost(truth.on(node)));
         assert_eq!(last(page).keys_of(node).gained, -(truth.on(node) as i64));
@@ -112,6 +119,7 @@ fn check_faults(
     }
     if other != node && !is_wipe {
         page.send(Fault::Crash(other), 100);
+        check_explanations(page);
         assert_eq!(reported(page), below(&[node, other]));
     }
     page.send(Fault::Heal, if is_wipe { 20_000 } else { 3_000 });
@@ -122,12 +130,16 @@ fn check_faults(
     );
 }
 
-fn check_change(page: &mut Page, tokens: &[Token], command: Command) {
+fn check_change(page: &mut Page, tokens: &[Token], fault: Option<Fault>, command: Command) {
     let (old, spec) = (Truth::of(page), page.lab.spec());
+    if let Some(fault) = fault {
+        page.send(fault, 0);
+    }
     page.send(command.clone(), 0);
     if !page.state.frame.blockers.is_empty() {
         assert_eq!(last(page).progress(pending(&page.state)), Progress::Blocked);
         check_dots(page, &Truth::of(page), scene::Change::Shown);
+        check_explanations(page);
         page.send(Fault::Heal, 0);
     }
     page.send(Command::Settle, 0);
@@ -195,6 +207,9 @@ fn check_change(page: &mut Page, tokens: &[Token], command: Command) {
         );
     }
     check_dots(page, &new, scene::Change::Hidden);
+    for (node, share) in change.after.members.iter().zip(&change.after.ring_shares) {
+        assert!((share - new.share_of(node.id)).abs() < 1e-9);
+    }
 
     let layouts = [&old, &new].map(|it| (&it.ring, it.replication));
     let live = HistoryEntry::observed_with_copies(
@@ -206,6 +221,7 @@ fn check_change(page: &mut Page, tokens: &[Token], command: Command) {
         &[],
     );
     assert_eq!((&live.held.ring, live.held.ideal), (&held.ring, held.ideal));
+    check_explanations(page);
 }
 
 /// Checks that each copy on a disk is one dot, unless the dots are a sample.
@@ -225,11 +241,103 @@ fn check_dots(page: &Page, truth: &Truth, change: scene::Change) {
     }
 }
 
+/// Returns the picture that the page draws.
+fn scene_of(page: &Page) -> Scene {
+    let state = &page.state;
+    let (sample, states) = (state.sample.get().unwrap(), &state.frame.key_states);
+    let dots = if is_announcing(state) {
+        Dots::before_transfer(sample, states)
+    } else {
+        Dots::new(sample, states, scene::Change::Shown)
+    };
+    Scene {
+        nodes: Rc::new(nodes(state, &Tags::default(), false)),
+        dots: Rc::new(dots),
+        ..Scene::default()
+    }
+}
+
+/// Checks that Details counts what the picture does, and what the page says about some keys against
+/// their copies on the disks. No transfer may be under way.
+fn check_explanations(page: &mut Page) {
+    let (scene, state) = (scene_of(page), page.state.clone());
+    let table = as_it_stands(state.nodes.get().unwrap(), &state);
+    for row in &table.rows {
+        let drawn = |it: &Replica| it.node() == Some(row.id) && !it.is_missing;
+        if scene.has_replicas() {
+            assert_eq!(scene.node(row.id).unwrap().keys.count, row.held.keys);
+        }
+        if scene.dots.total_keys == Some(scene.dots.all.len() as u64) {
+            assert_eq!(scene.dots.count(drawn), row.held.keys, "{}", row.name);
+        }
+    }
+    for (index, dot) in scene.dots.all.iter().enumerate().take(6) {
+        let mut watch = Watch::default();
+        (watch.key, watch.sample) = (Some(dot.key.clone()), true);
+        page.lab
+            .control(Command::Inspect(Inspect::Token(dot.token)));
+        let frame = page.lab.frame(&watch);
+        let (key, inspected) = frame.inspected.unwrap();
+        assert_eq!(
+            (&key.key, inspected),
+            (&dot.key, state.frame.key_states[index])
+        );
+
+        let text = key_state::describe(&scene, &scene.dots, index);
+        let mut copies = frame.key.unwrap().replicas;
+        copies.retain(|it| !it.is_hint && !it.is_moving);
+        let serving = copies.len();
+        copies.retain(|it| !it.versions.is_empty());
+        let up = copies
+            .iter()
+            .filter(|it| it.condition == Condition::Well)
+            .count();
+        let (_, r, _) = table.effective;
+        if state.transfer.is_none() {
+            assert_eq!(text.starts_with("is unreadable"), up < r as usize, "{text}");
+        }
+        assert!(up == serving || text.contains(": it is on"), "{text}");
+        for node in scene.nodes.iter().filter(|_| copies.len() <= 3) {
+            let is_named = text.split([' ', ',']).any(|word| word == node.name);
+            let holds = |it: &ReplicaVersions| scene.node(it.node).unwrap().name == node.name;
+            assert_eq!(is_named, copies.iter().any(holds), "{}: {text}", node.name);
+        }
+    }
+}
+
+/// Removes or replaces a node that is down, and compares the senders with the engine's plan.
+fn check_dead(page: &mut Page, fault: Fault, node: NodeId, command: Command) {
+    page.send(fault, 0);
+    page.send(command, 0);
+    check_explanations(page);
+    page.send(Command::Settle, 0);
+    let (scene, change) = (scene_of(page), last(page));
+    assert_eq!(change.after.held.dead, [node]);
+    let planned = &page.state.change.get().unwrap().links;
+    let sends = |from, to, keys| {
+        planned
+            .iter()
+            .any(|it| (it.0, it.1) == (from, to) && it.2.keys >= keys)
+    };
+    for &(from, to, keys) in &change.after.held.supplied {
+        assert!(sends(from, to, keys), "{from:?} to {to:?}");
+    }
+    let replicas = &scene.dots.replicas;
+    for (index, replica) in replicas.iter().enumerate().filter(|it| it.1.moves()) {
+        let source = scene.dots.source(index, &|_| true).unwrap();
+        assert!(sends(
+            replicas[source].from.unwrap(),
+            replica.to.unwrap(),
+            1
+        ));
+    }
+}
+
 fn run(keys: u32, copies: u32, actions: u32) {
     println!("{keys} keys and {copies} copies, which are also the seed");
     let (page, mut random) = (&mut open(keys), random((keys * 5 + copies).into()));
     let mut tokens = Vec::from_iter((0..keys).map(|row| page.lab.engine().keyspace().token(row)));
-    check_change(page, &tokens, keep_copies(copies));
+    check_change(page, &tokens, None, keep_copies(copies));
     for _ in 0..actions {
         let nodes = page.lab.spec().nodes.clone();
         let [node, other] = [(); 2].map(|()| nodes[random(nodes.len())].id);
@@ -238,7 +346,14 @@ fn run(keys: u32, copies: u32, actions: u32) {
             Fault::Crash(node),
             Fault::Partition(vec![node]),
         ];
-        let command = match random(9) {
+        let has_copies = page.state.nodes.get().unwrap().effective.0 > 1;
+        let command = match random(11) {
+            kind @ 9.. if has_copies && nodes.len() > 2 => {
+                let command = [Command::Remove, Command::Replace][kind - 9](vec![node]);
+                println!("{command:?} while it is down");
+                check_dead(page, faults[random(2)].clone(), node, command);
+                continue;
+            }
             kind @ 0..3 => {
                 check_faults(page, &mut tokens, node, faults[kind].clone(), other);
                 continue;
@@ -248,19 +363,20 @@ fn run(keys: u32, copies: u32, actions: u32) {
             5 | 6 if nodes.len() > 2 => Command::Remove(vec![node]),
             _ => add(),
         };
-        let has_crash = random(3) == 0;
-        println!("{command:?}, after a crash: {has_crash}");
-        if has_crash {
-            page.send(Fault::Crash(node), 0);
-        }
-        check_change(page, &tokens, command);
+        let can_wipe =
+            has_copies && !matches!(command, Command::Remove(_) | Command::VirtualNodes(_));
+        let fault = faults[usize::from(!can_wipe || random(2) == 0)].clone();
+        let fault = (random(3) == 0).then_some(fault);
+        println!("{command:?}, after {fault:?}");
+        check_change(page, &tokens, fault, command);
         page.send(Fault::Heal, 2_000);
+        page.send(Command::Settle, 0);
     }
 }
 
 #[test]
 fn figures_agree_with_the_disks() {
-    run(12, 3, 12);
+    run(12, 3, 20);
 }
 
 #[test]

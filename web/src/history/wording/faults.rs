@@ -69,18 +69,17 @@ impl Change<'_> {
                 format!("reads and writes need {}, so both fail {until}", needs(r))
             }
             _ => format!(
-                "a read needs {} and a write {w}, so {} cannot be written {until}",
+                "a read needs {} and a write {w}, so {} unwritable {until}",
                 needs(r),
-                plural(unwritable, "key", "keys")
+                keys_are(unwritable)
             ),
         };
         let remedy = self.remedy(absent.len() as u32).filter(|_| is_bad);
-        let (keys, what, word) = match (unreadable, unwritable, under_replicated) {
-            (1.., ..) => (unreadable, "cannot be read", "unreadable"),
-            (_, 1.., _) => (unwritable, "cannot be written", "read-only"),
-            (.., 1..) if absent.len() > 1 => (under_replicated, "short of copies", "degraded"),
-            (.., 1..) => (under_replicated, "a copy short", "degraded"),
-            _ => (0, "affected", "affected"),
+        let (keys, state) = match (unreadable, unwritable, under_replicated) {
+            (1.., ..) => (unreadable, "unreadable"),
+            (_, 1.., _) => (unwritable, "unwritable"),
+            (.., 1..) => (under_replicated, "short of copies"),
+            _ => (0, "affected"),
         };
         Summary {
             sentence: format!(
@@ -94,7 +93,7 @@ impl Change<'_> {
                 (_, 1..) => Tone::Warn,
                 _ => Tone::Neutral,
             },
-            ..self.counting(keys, KEYS, what, word)
+            ..self.counting(keys, KEYS, state, state)
         }
     }
 
@@ -117,11 +116,13 @@ impl Change<'_> {
     pub(super) fn recovery(self, before: Impact, after: Impact) -> Summary {
         let mut members = self.before.members.iter().zip(&self.after.members);
         let was_wiped = members.any(|(old, new)| old.is_wiped && !new.is_wiped);
-        let keys = |keys| plural(keys, "key", "keys");
         let effect = match (after.unreadable, after.unwritable, after.under_replicated) {
-            (left @ 1.., ..) => format!("{} still cannot be read", keys(left)),
-            (_, left @ 1.., _) => format!("{} still cannot be written", keys(left)),
-            (.., left @ 1..) => format!("a copy of {} is still missing", keys(left)),
+            (left @ 1.., ..) => format!("{} still unreadable", keys_are(left)),
+            (_, left @ 1.., _) => format!("{} still unwritable", keys_are(left)),
+            (.., left @ 1..) => format!("{} still short of copies", keys_are(left)),
+            _ if was_wiped && self.has_copies() => {
+                "the other replicas refilled the empty disk, as far as they had copies".to_owned()
+            }
             _ if was_wiped => {
                 "a wiped node gets back only what other nodes have a copy of".to_owned()
             }
@@ -166,4 +167,8 @@ impl Change<'_> {
             ],
         )
     }
+}
+
+fn keys_are(keys: u64) -> String {
+    plural(keys, "key is", "keys are")
 }

@@ -17,7 +17,15 @@ impl Change<'_> {
     pub(super) fn moved(self, copies: u64, node: Option<&Member>, progress: Progress) -> Summary {
         let (held, subject) = (&self.after.held, self.subject());
         let growth = held.ring.growth();
-        let mut summary = if growth != 0 && held.ring.moved() == 0 {
+        // A live cluster's history also counts the keys that no replica was left to supply.
+        let from_dead = if held.supplied.is_empty() {
+            0
+        } else {
+            self.copies_from_dead()
+        };
+        let mut summary = if from_dead > 0 && from_dead == held.ring.moved() {
+            self.counting_copies(copies as i64, progress)
+        } else if growth != 0 && held.ring.moved() == 0 && held.dead.is_empty() {
             self.counting_copies(growth, progress)
         } else {
             self.counting(
@@ -44,6 +52,7 @@ impl Change<'_> {
         summary.named = self.named(progress);
         summary.merged = self.merged(progress);
         let unfairness = node.and_then(|node| self.unfairness(node, copies, progress));
+        let scatter = node.and_then(|node| self.scatter(node, progress));
         summary.sentence = if copies == 0 {
             let rerouted = (primaries > 0).then(|| format!(" It {changed} {second}."));
             format!(
@@ -52,18 +61,32 @@ impl Change<'_> {
                 self.why_nothing(node),
                 rerouted.unwrap_or_default()
             )
+        } else if from_dead > 0 {
+            let primaries = summary
+                .named
+                .is_empty()
+                .then(|| format!(" {subject} {changed} {second}."));
+            self.supply(from_dead, progress) + &primaries.unwrap_or_default()
+        } else if let Some(scatter) = scatter.as_ref().filter(|_| !summary.named.is_empty()) {
+            scatter.clone()
         } else if !self.has_copies() {
-            match unfairness {
+            let first = match unfairness {
                 Some(sentence) => sentence,
                 None if summary.named.is_empty() => format!("{subject} {changed} {second}."),
                 None => format!(
                     "{subject} {} no other key.",
                     progress.tense("moves", "moved")
                 ),
-            }
+            };
+            first + &scatter.map(|it| format!(" {it}")).unwrap_or_default()
         } else {
             let first = node.filter(|_| summary.named.is_empty()).map(|node| {
-                unfairness.unwrap_or_else(|| self.holding(node, copies, progress)) + " "
+                let reasons = Vec::from_iter(unfairness.into_iter().chain(scatter));
+                if reasons.is_empty() {
+                    self.holding(node, copies, progress) + " "
+                } else {
+                    reasons.join(" ") + " "
+                }
             });
             format!("{}{subject} {changed} {second}.", first.unwrap_or_default())
         };
@@ -100,6 +123,62 @@ impl Change<'_> {
         )
     }
 
+    /// Says who sent the `copies` that dead nodes could not.
+    fn supply(self, copies: u64, progress: Progress) -> String {
+        let dead = self.before.members.iter().filter(|it| self.is_dead(it));
+        let (nodes, its) = match Vec::from_iter(dead)[..] {
+            [only] => {
+                let is_replaced = self.after.members.iter().any(|it| it.name == only.name);
+                let state = if only.is_wiped { "empty" } else { "down" };
+                let old = if is_replaced { "The old " } else { "" };
+                (
+                    format!("{old}{} {} {state}", only.name, progress.tense("is", "was")),
+                    "its",
+                )
+            }
+            ref all => (
+                format!("{} nodes {} down", all.len(), progress.tense("are", "were")),
+                "their",
+            ),
+        };
+        format!(
+            "{nodes}, so {} for {its} share {} from the surviving replicas.",
+            if copies == 1 {
+                "the copy"
+            } else {
+                "the copies"
+            },
+            progress.tense("will come", "came")
+        )
+    }
+
+    /// Explains a join or a removal that involves several other nodes because of its virtual nodes.
+    fn scatter(self, node: &Member, progress: Progress) -> Option<String> {
+        // With one virtual node, all primaries come from one neighbour or go to one.
+        if self.after.ring.flows.len() < 2 || !self.after.held.dead.is_empty() {
+            return None;
+        }
+        let (verb, others) = match self.after.index_of(node.id) {
+            Some(_) => (progress.tense("takes from", "took from"), self.before),
+            None => (progress.tense("gives to", "gave to"), self.after),
+        };
+        let nodes = match self.after.held.ring.flows.len() {
+            0 | 1 => return None,
+            2 if others.members.len() == 2 => "both nodes".to_owned(),
+            nodes if nodes == others.members.len() => format!("all {nodes} nodes"),
+            nodes => format!("{nodes} nodes"),
+        };
+        let are = if self.after.index_of(node.id).is_some() {
+            "are"
+        } else {
+            progress.tense("are", "were")
+        };
+        Some(format!(
+            "{} {verb} {nodes}, because its virtual nodes {are} scattered.",
+            node.name
+        ))
+    }
+
     /// Explains a join or a removal that moved far fewer or more copies than the node's weight calls for.
     fn unfairness(self, node: &Member, copies: u64, progress: Progress) -> Option<String> {
         let amount = match ratio(copies, self.after.held.ideal) {
@@ -133,6 +212,9 @@ impl Change<'_> {
             _ if self.after.total() == 0 => "there are no keys",
             _ if node.is_some_and(|node| node.fair == 0.0) => "a node of weight 0 holds no keys",
             _ if self.is_everywhere() => "every node already has every key",
+            _ if (self.before.members.iter()).any(|it| it.is_wiped && self.is_dead(it)) => {
+                "a wiped disk has nothing to give"
+            }
             Some(UndoAction::Add(..)) => "no key hashes into the new ranges",
             Some(UndoAction::Remove(..) | UndoAction::Replace(..)) => "no key was stored there",
             Some(UndoAction::Reweight(_)) => {

@@ -56,9 +56,11 @@ impl Change<'_> {
     /// Groups the moved keys by the way that they go.
     pub(super) fn named(self, progress: Progress) -> Vec<Named> {
         let mut moves = Vec::from_iter(&self.after.held.named);
-        sorted::sort_by_key(&mut moves, |it| (it.to, it.from));
+        let dead = &self.after.held.dead;
+        let ends = |it: &KeyMove| (it.to, it.from.filter(|node| !dead.contains(node)));
+        sorted::sort_by_key(&mut moves, |it| ends(it));
         let names = self.names();
-        let groups = moves.chunk_by(|one, other| (one.from, one.to) == (other.from, other.to));
+        let groups = moves.chunk_by(|one, other| ends(one) == ends(other));
         let groups = groups.filter_map(|moves| {
             Some(group(
                 &names,
@@ -118,18 +120,16 @@ impl Change<'_> {
 
     fn predicate(self, moved: &KeyMove, progress: Progress) -> Option<String> {
         let to = &member(self.after, moved.to)?.name;
-        // The other replicas stand in for a giver that is down.
+        // The other replicas stand in for a giver that is dead.
         let giver = moved.from.and_then(|node| member(self.before, node));
-        Some(
-            match giver.filter(|it| !(it.is_unreachable && self.has_copies())) {
-                Some(from) => format!(
-                    "{} from {} to {to}",
-                    progress.tense("will move", "moved"),
-                    from.name
-                ),
-                None => format!("{} a new copy on {to}", progress.tense("will get", "got")),
-            },
-        )
+        Some(match giver.filter(|it| !self.is_dead(it)) {
+            Some(from) => format!(
+                "{} from {} to {to}",
+                progress.tense("will move", "moved"),
+                from.name
+            ),
+            None => format!("{} a new copy on {to}", progress.tense("will get", "got")),
+        })
     }
 
     /// Returns each key with its name.

@@ -23,6 +23,7 @@ use crate::state::Action;
 use crate::ui::headline::HealthHeadline;
 use crate::ui::prose::prose;
 use crate::ui::widgets::{Notice, Progress, Stat, Tone};
+use crate::wire::keys::own_keys;
 
 #[component]
 pub(super) fn Headline(panel: &PanelProps) -> Html {
@@ -129,9 +130,32 @@ fn error(state: &EngineState) -> Option<AttrValue> {
     state.error.clone().or(refusal)
 }
 
+/// The most notices that are shown in full.
+const NOTICES_MAX: usize = 2;
+
+/// Says what the latest load of keys, or its undoing, has left out.
+fn load_notice(state: &EngineState) -> Option<String> {
+    let frame = &state.frame;
+    if let Some((label, keys)) = frame.unloaded.as_ref().and_then(own_keys) {
+        return Some(format!(
+            "Undo unloaded your {} from {label}. Until your next action, Redo in Details brings them back.",
+            plural(keys, "key", "keys")
+        ));
+    }
+    let mut sentences = Vec::from_iter(frame.notices.iter().take(NOTICES_MAX).cloned());
+    let more = (frame.notices.len() - sentences.len()) as u64;
+    sentences.extend(
+        (more > 0).then(|| format!("{} left out too.", plural(more, "other was", "others were"))),
+    );
+    (!sentences.is_empty()).then(|| sentences.join(" "))
+}
+
 /// Returns whether the activity is more than the progress of a change.
 pub(super) fn needs_attention(state: &EngineState) -> bool {
-    error(state).is_some() || replay(state).is_some() || !state.frame.blockers.is_empty()
+    error(state).is_some()
+        || load_notice(state).is_some()
+        || replay(state).is_some()
+        || !state.frame.blockers.is_empty()
 }
 
 /// Renders the latest error, and what the cluster is busy with.
@@ -141,7 +165,8 @@ pub(crate) fn activity(panel: &PanelProps, engine: &EngineHandle) -> Option<Html
         state.error.is_some() && state.frame.blockers.is_empty() && panel.view.attempt().is_none();
     let error = error(state);
     let work = work(panel, engine);
-    (error.is_some() || work.is_some()).then(|| {
+    let notice = load_notice(state);
+    (error.is_some() || notice.is_some() || work.is_some()).then(|| {
         html! {
             <div class="activity">
                 if let Some(error) = error {
@@ -149,6 +174,9 @@ pub(crate) fn activity(panel: &PanelProps, engine: &EngineHandle) -> Option<Html
                         { error }
                         { has_remedies.then(|| remedies::buttons(remedies::for_unreachable_node(panel), engine)) }
                     </Notice>
+                }
+                if let Some(notice) = notice {
+                    <Notice tone={Tone::Warn}>{ prose(&notice) }</Notice>
                 }
                 { work }
             </div>

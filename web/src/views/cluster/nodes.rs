@@ -1,7 +1,7 @@
 //! The Nodes tab: the table of all nodes, or the details of the selected one.
 
 mod add;
-pub(super) mod current;
+pub(crate) mod current;
 pub mod model;
 mod report;
 mod row;
@@ -14,7 +14,7 @@ use ringlab_sim::spec::NODES_MAX;
 use yew::prelude::*;
 
 use self::add::AddNode;
-use self::current::{copies, is_measured, is_planned, with_actual_requests};
+use self::current::{as_it_stands, copies, is_measured, is_planned};
 use self::table::{Columns, NodeList};
 use super::PanelProps;
 use super::faults::status;
@@ -32,7 +32,7 @@ pub(super) fn Nodes(props: &PanelProps) -> Html {
     let Some(table) = state.nodes.get() else {
         return Html::default();
     };
-    let table = &Rc::new(with_actual_requests(table, state));
+    let table = &Rc::new(as_it_stands(table, state));
     let options = vec![
         (Columns::Load, "Load".into()),
         (Columns::Layout, "Layout".into()),

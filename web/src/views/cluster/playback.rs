@@ -134,7 +134,7 @@ fn Scrubber(PanelProps { state, .. }: &PanelProps) -> Html {
     }
 }
 
-/// Returns the seek in progress if it replays a link or a branch, and not a move on the timeline.
+/// Returns the seek in progress if it replays a link, a branch or a run on other keys, and not a move on the timeline.
 pub(super) fn replay(state: &EngineState) -> Option<Seeking> {
     let is_replay = |seeking: &Seeking| seeking.target.is_some() && state.seek_target.is_none();
     state.frame.seeking.filter(is_replay)
@@ -163,7 +163,7 @@ pub(super) fn Replay(&ReplayProps { seeking, now }: &ReplayProps) -> Html {
                 <strong>{ "Replaying" }</strong>{ " " }
                 <span class="muted small">{ format!("{} of {}", time(now), time(target)) }</span>
             </p>
-            <progress class="progress" max="1" value={format!("{:.3}", seeking.fraction)} aria-label="Replaying the link" />
+            <progress class="progress" max="1" value={format!("{:.3}", seeking.fraction)} aria-label="Replaying the run" />
             <div class="row">
                 if target.since(seeking.last_action) > LONG_REPLAY {
                     <button class="button" {onclick}>{ label }</button>

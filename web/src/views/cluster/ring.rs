@@ -12,7 +12,7 @@ use std::rc::Rc;
 use ringlab_core::ring::NodeId;
 use ringlab_core::ring::hash::token;
 use ringlab_sim::engine::protocol::{
-    Command, Condition, Inspect, Inspection, NAMED_KEYS_MAX, NodeState, Phase, Setting, UndoAction,
+    Command, Condition, Inspect, Inspection, NAMED_KEYS_MAX, NodeState, Setting, UndoAction,
 };
 use ringlab_sim::lab::protocol::ActionKind;
 use yew::prelude::*;
@@ -24,13 +24,13 @@ use super::held::{self, HeldMessages};
 use super::history::{ClusterResult, pending, use_past_change};
 use super::key_form::tally;
 use super::node_actions::NodeActions;
-use super::nodes::current::{has_copies, is_planned, keys_now};
+use super::nodes::current::{copies_now, has_copies, is_announcing, is_planned, keys_now};
 use super::nodes::model::fair_held;
 use super::{Feature, FrameProps, cards};
 use crate::engine::state::{EngineState, Throttled};
 use crate::format::numbers::ratio;
 use crate::format::text::brief;
-use crate::history::Change;
+use crate::history::{Change, ring_share};
 use crate::hooks::{action, use_dispatch, use_engine, use_shared};
 use crate::picture::{Animator, Keys, Node, Pin, Presence, UserKey};
 use crate::request::Player;
@@ -137,6 +137,8 @@ pub(super) fn Ring(
             sample={state.sample.clone()}
             {key_states}
             pinned_move={pinned_move(state, view)}
+            inspected={state.frame.inspected.clone()}
+            is_sloppy={state.frame.health.is_sloppy}
             is_lesson={props.lesson.is_some()}
             hints={if is_present { state.frame.hints.clone() } else { Vec::new() }}
             is_changing={state.transfer.is_some()}
@@ -192,13 +194,6 @@ fn moved_shares(state: &EngineState) -> Option<[f64; 2]> {
     })
 }
 
-fn is_announcing(state: &EngineState) -> bool {
-    state
-        .transfer
-        .as_ref()
-        .is_some_and(|transfer| transfer.phase == Phase::Announce)
-}
-
 pub(crate) fn nodes(state: &EngineState, tags: &Tags, is_about_zones: bool) -> Vec<Node> {
     let Some(table) = state.nodes.get() else {
         return Vec::new();
@@ -212,18 +207,17 @@ pub(crate) fn nodes(state: &EngineState, tags: &Tags, is_about_zones: bool) -> V
     // Old copies stay on their disks until a change is over.
     let is_early = is_planned(state) || has_copies && state.transfer.is_some();
     let last_change = Change::last(state.entries()).filter(|_| !is_early);
-    let announced = Change::last_of_layout(state.entries()).filter(|_| is_announcing(state));
+    let serving = match Change::last_of_layout(state.entries()) {
+        Some(change) if is_planned(state) => Some(change.before),
+        _ => state.entries().last(),
+    };
     let nodes = table.rows.iter().zip(fair_held(table)).map(|(row, fair)| {
         let (word, tone) = status(row, &state.frame);
         let primaries = keys_now(row, is_planned(state));
-        let count = match announced {
-            _ if !has_copies => primaries,
-            // Like the dots, this leaves out what writes have put on a new replica ahead of the transfer.
-            Some(change) => row
-                .held
-                .keys
-                .min(change.most_held_before(row.id, table.total.keys)),
-            None => row.held.keys,
+        let count = if has_copies {
+            copies_now(row, state)
+        } else {
+            primaries
         };
         let changed = last_change
             .map(|change| change.keys_of(row.id))
@@ -242,6 +236,7 @@ pub(crate) fn nodes(state: &EngineState, tags: &Tags, is_about_zones: bool) -> V
             },
             share: ratio(count, table.total.keys * u64::from(table.effective.0)),
             fair,
+            ring_share: serving.and_then(|entry| ring_share(entry, row.id)),
             keys: Keys {
                 count,
                 primaries: Some(primaries),
@@ -279,6 +274,7 @@ fn replaced_node(id: NodeId, is_dead: bool) -> Node {
         presence,
         share: 0.0,
         fair: 0.0,
+        ring_share: None,
         keys: Keys::default(),
         zone: None,
     }

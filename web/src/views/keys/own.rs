@@ -66,7 +66,7 @@ pub(super) fn OwnKeys() -> Html {
                 <button class="button" onclick={load_words}>{ "Try 12 sample words" }</button>
             </div>
             <div hidden={question.is_none()}>{ question }</div>
-            <p class="muted small">{ "Up to 5,000,000 keys or 500 MB, plain or gzip. They stay in this tab, and start a new history with all nodes up." }</p>
+            <p class="muted small">{ "Up to 5,000,000 keys or 500 MB, plain or gzip. They stay in this tab, and your actions so far are replayed on them." }</p>
         </div>
     }
 }

@@ -227,6 +227,7 @@ fn nodes(cluster: &Cluster, shares: &Shares, has_zones: bool) -> Vec<picture::No
             } else {
                 shares.get(&NodeId(node.id)).copied().unwrap_or_default()
             },
+            ring_share: None,
             fair,
             zone: has_zones.then(|| node.zone.clone()),
         }

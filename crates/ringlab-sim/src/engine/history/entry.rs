@@ -8,6 +8,9 @@ use super::flows::{Change, Moves, index_of};
 use crate::engine::protocol::{Cause, HistoryEntry, Holdings, Redistribution};
 use crate::engine::report::balance;
 
+/// The most nodes for which every entry measures the shares of the ring.
+const MEASURED_NODES_MAX: usize = 32;
+
 impl HistoryEntry {
     /// Creates the entry after `previous`, without its quorum, faults or named keys.
     pub(super) fn following(
@@ -19,6 +22,7 @@ impl HistoryEntry {
         let Moves {
             primaries: [ring, modulo],
             copies: [held, held_by_modulo],
+            supplied,
         } = moves;
         let total = Load {
             keys: ring.after.iter().sum(),
@@ -38,6 +42,7 @@ impl HistoryEntry {
             running_totals: previous.map_or([0; 2], |entry| entry.running_totals),
             is_estimate: false,
             ring_peaks: None,
+            ring_shares: Vec::new(),
             ring,
             modulo,
             held: Holdings {
@@ -46,11 +51,16 @@ impl HistoryEntry {
                 modulo: held_by_modulo,
                 running_totals: previous.map_or([0; 2], |entry| entry.held.running_totals),
                 spreads_over_zones: change.replication[1].spread == Spread::Zones,
+                dead: change.dead.to_vec(),
+                supplied,
                 ..Holdings::default()
             },
         };
         if matches!(entry.cause, Cause::VirtualNodes(_)) && entry.has_few_keys() {
             entry.ring_peaks = Some([0, 1].map(|side| ring_peak(change, side)));
+        }
+        if entry.has_few_keys() && entry.members.len() <= MEASURED_NODES_MAX {
+            entry.ring_shares = ring_shares(change, 1);
         }
         if previous.is_some_and(|previous| entry.has_other_members(previous)) {
             entry.running_totals[0] += entry.ring.moved();
@@ -71,12 +81,13 @@ impl HistoryEntry {
         Moves {
             primaries: [still(&self.ring), still(&self.modulo)],
             copies: [still(&self.held.ring), still(&self.held.modulo)],
+            supplied: Vec::new(),
         }
     }
 }
 
-/// Returns the largest part of the ring that a node stores, as a multiple of its fair share. O(points).
-fn ring_peak(change: Change<'_>, side: usize) -> f64 {
+/// Returns each member's part of the ring, counting every replica of a range. O(points).
+fn ring_shares(change: Change<'_>, side: usize) -> Vec<f64> {
     let (ring, members) = (change.rings[side], change.members[side]);
     let mut shares = vec![0.0; members.len()];
     for (range, _) in ring.ranges() {
@@ -85,9 +96,14 @@ fn ring_peak(change: Change<'_>, side: usize) -> f64 {
             shares[index] += range.share() / replicas.len() as f64;
         }
     }
-    let storing = members
+    shares
+}
+
+/// Returns the largest part of the ring that a node stores, as a multiple of its fair share.
+fn ring_peak(change: Change<'_>, side: usize) -> f64 {
+    let storing = change.members[side]
         .iter()
-        .zip(shares)
+        .zip(ring_shares(change, side))
         .filter(|(member, _)| member.fair_held > 0.0);
     storing
         .map(|(member, share)| share / member.fair_held)

@@ -2,7 +2,7 @@
 
 use ringlab_core::ring::hash::{Token, token};
 use ringlab_core::ring::{NodeId, PreferenceList, Replication, Ring, TokenRange};
-use ringlab_core::sorted;
+use ringlab_core::sorted::{self, SortedMap};
 
 use crate::engine::protocol::{Flow, KeyMove, Member, Redistribution, pair_replicas};
 
@@ -15,12 +15,16 @@ pub(super) struct Change<'a> {
     pub(super) rings: [&'a Ring; 2],
     pub(super) replication: [Replication; 2],
     pub(super) members: [&'a [Member]; 2],
+    /// The members that it removes while they are down.
+    pub(super) dead: &'a [NodeId],
 }
 
 /// What happens on the ring and under `hash mod n`.
 pub(super) struct Moves {
     pub(super) primaries: [Redistribution; 2],
     pub(super) copies: [Redistribution; 2],
+    /// See [`Holdings::supplied`](crate::engine::protocol::Holdings::supplied).
+    pub(super) supplied: Vec<(NodeId, NodeId, u64)>,
 }
 
 /// Sorts keys into classes that a change treats alike, so that only the classes need to be placed.
@@ -88,7 +92,30 @@ impl<'a> Counter<'a> {
                 self.place(self.change)
             },
             primaries,
+            supplied: self.supplied(),
         }
+    }
+
+    /// Counts the copies that surviving replicas send in place of dead ones.
+    fn supplied(&self) -> Vec<(NodeId, NodeId, u64)> {
+        let change = self.change;
+        let mut sent = SortedMap::<_, u64>::new();
+        for &(token, keys) in self.runs.iter().filter(|_| !change.dead.is_empty()) {
+            let (old, new) = (change.replicas(0, token), change.replicas(1, token));
+            for ends in pair_replicas(&old, &new) {
+                if let [Some(from), Some(to)] = ends
+                    && change.dead.contains(&from)
+                {
+                    for &sender in old.iter().filter(|node| !change.dead.contains(node)) {
+                        let copies = sent.entry((sender, to)).or_default();
+                        *copies = copies.saturating_add_signed(keys);
+                    }
+                }
+            }
+        }
+        let sent = sent.into_iter().filter(|&(_, copies)| copies > 0);
+        sent.map(|((from, to), copies)| (from, to, copies))
+            .collect()
     }
 
     fn place(&self, change: Change<'_>) -> [Redistribution; 2] {

@@ -42,10 +42,13 @@ impl HistoryEntry {
             copies,
             old.unwrap_or_default(),
         );
+        let down = old.into_iter().flatten().filter(|it| it.is_unreachable);
+        let dead = Vec::from_iter(down.map(|it| it.id).filter(|&id| ring.node(id).is_none()));
         let change = Change {
             rings: layouts.map(|layout| layout.0),
             replication: layouts.map(|layout| layout.1),
             members: [old.unwrap_or(&new), &new],
+            dead: &dead,
         };
         let mut ascending = tokens.to_vec();
         sorted::sort(&mut ascending);

@@ -61,6 +61,10 @@ pub struct HistoryEntry {
     /// It is measured only when the virtual nodes change and there are [few keys](Self::has_few_keys).
     #[serde(default)]
     pub ring_peaks: Option<[f64; 2]>,
+    /// Each member's part of all copies if keys were spread evenly over the ring. It is empty unless there
+    /// are [few keys](Self::has_few_keys) and at most a few dozen nodes.
+    #[serde(default)]
+    pub ring_shares: Vec<f64>,
 }
 
 /// What a change does to all the copies that the nodes hold.
@@ -85,6 +89,14 @@ pub struct Holdings {
     /// The keys that the event destroyed, under the same limit.
     #[serde(default)]
     pub lost_names: Vec<Vec<u8>>,
+    /// The nodes that were removed or replaced while down. Their flows are only the shares that they had,
+    /// because they sent nothing.
+    #[serde(default)]
+    pub dead: Vec<NodeId>,
+    /// The copies that were sent in their place, as (sender, receiver, copies). Every surviving replica of
+    /// a key sends its own, in case another missed a write.
+    #[serde(default)]
+    pub supplied: Vec<(NodeId, NodeId, u64)>,
 }
 
 /// A copy that a node receives in a change.
@@ -93,7 +105,7 @@ pub struct Holdings {
 pub struct KeyMove {
     /// The key.
     pub key: Vec<u8>,
-    /// The node that gives its copy up, or `None` if the key gains a copy.
+    /// The node that gives its copy up, or `None` if the key gains a copy. It may be [dead](Holdings::dead).
     pub from: Option<NodeId>,
     /// The node that receives it.
     pub to: NodeId,
@@ -271,6 +283,18 @@ impl HistoryEntry {
     #[must_use]
     pub fn index_of(&self, node: NodeId) -> Option<usize> {
         self.members.binary_search_by_key(&node, |it| it.id).ok()
+    }
+}
+
+impl Flow {
+    /// Creates a flow between two members, given as indices.
+    #[must_use]
+    pub const fn between(from: usize, to: usize, keys: u64) -> Self {
+        Self {
+            from: from..from + 1,
+            to: to..to + 1,
+            keys,
+        }
     }
 }
 

@@ -1,12 +1,14 @@
 //! Actions: the inputs that change a run's history. Links store them by variant and field name.
 
+use std::sync::Arc;
+
 use ringlab_core::ring::NodeId;
 use ringlab_core::store::{ConfigError, Parameter};
 use ringlab_core::time::Instant;
 use serde::{Deserialize, Serialize};
 
 use super::{Call, Fate, TestFailure};
-use crate::engine::protocol::{Command, Fault, Request, User};
+use crate::engine::protocol::{Command, Fault, KeySource, Request, User};
 use crate::spec::EXPONENT_MAX;
 
 /// Maximum background requests per simulated second.
@@ -301,6 +303,13 @@ impl TimedAction {
             at,
             action: action.into(),
             reserves_key: false,
+        }
+    }
+
+    /// Makes the cluster that the action opens, if it opens one, name other keys.
+    pub(crate) fn set_keys(&mut self, keys: &KeySource) {
+        if let Action::Command(Command::Open(spec)) = &mut self.action {
+            Arc::make_mut(spec).keys = keys.clone();
         }
     }
 }

@@ -9,10 +9,10 @@ use serde::{Deserialize, Serialize};
 
 use super::{
     Action, ActionKind, GossipTrace, HeldMessage, KeyReplicas, KeySample, KeyState, KeyWrite,
-    LabError, MerkleComparison, NodeDetails, ReplicaVersions, Sequence, Series, TestReport,
-    UserRequest, Workload, WrongRead,
+    LabError, MerkleComparison, NodeDetails, ReplicaVersions, SampledKey, Sequence, Series,
+    TestReport, UserRequest, Workload, WrongRead,
 };
-use crate::engine::protocol::{Condition, HistoryUpdate, KeyLoad, Snapshot, UndoAction};
+use crate::engine::protocol::{Condition, HistoryUpdate, KeyLoad, KeySource, Snapshot, UndoAction};
 
 /// The number of a branch, starting at 1.
 pub type BranchId = u32;
@@ -152,6 +152,17 @@ pub struct Frame {
     /// The workload's [hot key](super::Skew::HotKey), and its replicas.
     #[serde(default)]
     pub hot_key: Option<(Vec<u8>, Vec<NodeId>)>,
+    /// Sentences about what the latest load of keys left out or dropped, until the next action.
+    #[serde(default)]
+    pub notices: Vec<String>,
+    /// The source of the user's own keys that [`Control::Undo`](super::Control::Undo) has just unloaded.
+    /// Redo brings them back, until the next action.
+    #[serde(default)]
+    pub unloaded: Option<KeySource>,
+    /// The key at the inspected token, which need not be in the sample, and its state. `None` unless the
+    /// sample is watched.
+    #[serde(default)]
+    pub inspected: Option<(SampledKey, KeyState)>,
 }
 
 /// What is needed to draw an earlier change on the ring.

@@ -8,7 +8,6 @@
 //! The JSON names the fields and variants of [`Link`] and its parts, so renaming one breaks links.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
@@ -187,9 +186,7 @@ impl Link {
     pub fn set_keys(&mut self, keys: &KeySource) {
         self.spec.keys = keys.clone();
         for timed in &mut self.actions {
-            if let Action::Command(Command::Open(spec)) = &mut timed.action {
-                Arc::make_mut(spec).keys = keys.clone();
-            }
+            timed.set_keys(keys);
         }
     }
 

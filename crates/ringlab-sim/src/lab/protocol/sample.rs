@@ -21,6 +21,9 @@ pub struct KeySample {
     /// The lost keys themselves, if both they and the remaining keys are few enough to be named.
     #[serde(default)]
     pub lost_names: Vec<Vec<u8>>,
+    /// The former replicas that the last change removed or replaced while they were down.
+    #[serde(default)]
+    pub dead: Vec<NodeId>,
 }
 
 /// A key, and what the last membership change does to it.
@@ -84,6 +87,9 @@ pub struct KeyState {
     /// A bit for each of its [replicas](SampledKey::replicas) that has no copy, from the lowest.
     #[serde(default)]
     pub(crate) missing: u16,
+    /// A bit for each of its [former](SampledKey::former) replicas that has lost its disk.
+    #[serde(default)]
+    pub(crate) missing_before: u16,
 }
 
 impl KeyState {
@@ -91,5 +97,11 @@ impl KeyState {
     #[must_use]
     pub const fn is_missing_at(self, rank: usize) -> bool {
         rank < u16::BITS as usize && self.missing >> rank & 1 == 1
+    }
+
+    /// Returns whether the [former](SampledKey::former) replica at `rank` has lost its disk.
+    #[must_use]
+    pub const fn is_missing_before(self, rank: usize) -> bool {
+        rank < u16::BITS as usize && self.missing_before >> rank & 1 == 1
     }
 }

@@ -4,7 +4,6 @@
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use super::*;
-use crate::engine::protocol::UndoAction;
 
 #[test]
 fn acting_in_the_past_starts_a_branch_and_keeps_the_original() {
@@ -153,27 +152,6 @@ fn a_full_log_is_cleared_without_losing_the_cluster() {
     lab.control(Control::ClearHistory);
     assert_eq!(lab.then(Action::Delay(1), 0).impairments.delay_ms, 1);
     assert_eq!(lab.link().spec, *spec);
-}
-
-#[test]
-fn loading_keys_can_be_undone_and_redone() {
-    let mut lab = lab(10);
-    let before = lab.then(add_node(), 3);
-    lab.load(
-        KeySource::Own {
-            label: "empty".into(),
-            keys: 0,
-        },
-        keyspace(0),
-    );
-    let loaded = lab.wait(1);
-    assert_eq!(
-        (loaded.health.nodes, loaded.health.keys, loaded.end),
-        (9, 0, at(1))
-    );
-    assert_eq!(loaded.snapshot.undo, Some(UndoAction::Load));
-    assert_eq!(lab.then(Command::Undo, 0).series, before.series);
-    assert_eq!(lab.then(Command::Redo, 0).series, loaded.series);
 }
 
 #[test]

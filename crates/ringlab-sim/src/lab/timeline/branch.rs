@@ -10,7 +10,7 @@ use crate::lab::run::{Recording, Run};
 /// Maximum encoded size of a branch's actions. One put can have a megabyte.
 const LOG_BYTES_MAX: usize = 32 << 20;
 
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Branch {
     pub(crate) info: BranchInfo,
     /// The metrics at the furthest position reached, so that charts keep showing the future.
@@ -24,7 +24,7 @@ pub(crate) struct Branch {
 }
 
 /// A point in history, which several branches may pass through.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct Position {
     pub(super) at: Instant,
     pub(super) applied: usize,

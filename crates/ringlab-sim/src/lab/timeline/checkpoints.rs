@@ -21,7 +21,7 @@ const BYTES_MAX: u64 = 384 << 20;
 const CURRENT_BRANCH_WEIGHT: u64 = 4;
 
 /// The checkpoints of all branches, in time order.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct Checkpoints(Vec<(Position, Run)>);
 
 /// Returns the first time after `now` at which a checkpoint is due.

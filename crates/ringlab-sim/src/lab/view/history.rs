@@ -35,6 +35,7 @@ impl SentHistory {
         let rings = (Some(&before), &after);
         let mut sample = sample::primaries(&run.engine, rings);
         sample.total_keys = entry.total();
+        sample.dead.clone_from(&entry.held.dead);
         sample.lost_names.clone_from(&entry.held.lost_names);
         sample.lost = sample.lost_names.iter().map(|key| token(key)).collect();
         // A lost key may have been put again since.

@@ -42,9 +42,7 @@ impl SampleCache {
             if followed.is_some_and(|followed| followed.key == key.key) {
                 *state = self::state(engine, key);
             }
-            state.lacks_read_quorum = health.no_read_quorum.contains(key.token);
-            state.lacks_write_quorum = health.no_write_quorum.contains(key.token);
-            state.lacks_quorum = state.lacks_read_quorum || state.lacks_write_quorum;
+            assess_quorums(state, key.token, health);
         }
         (is_new.then(|| sample.clone()), self.states.clone())
     }
@@ -54,13 +52,50 @@ impl SampleCache {
 fn draw(engine: &Engine) -> KeySample {
     let mut sample = primaries(engine, engine.rings());
     for key in &mut sample.keys {
-        key.replicas = engine.planned_replicas(key.token);
-        if let Some(replicas) = engine.previous_replicas(key.token) {
-            key.set_former(&replicas);
+        place(engine, key);
+        for &node in key.former.iter().filter(|&&node| engine.is_dead(node)) {
+            if !sample.dead.contains(&node) {
+                sample.dead.push(node);
+            }
         }
-        key.set_former(&engine.layout().placement().replicas(key.token));
     }
     sample
+}
+
+/// Describes the key at a token like a sampled one. If there is none, its name is empty.
+pub(super) fn at_token(
+    engine: &Engine,
+    token: Token,
+    health: &Health,
+) -> Option<(SampledKey, KeyState)> {
+    let (before, after) = engine.rings();
+    let to = after.primary(token)?;
+    let from = before.and_then(|ring| ring.primary(token));
+    let mut key = SampledKey::new(token, from.unwrap_or(to), to);
+    let only = TokenRange {
+        after: Token(token.0.wrapping_sub(1)),
+        to: token,
+    };
+    key.key = (engine.keys_in(only, 1).pop()).map_or_else(Vec::new, |stored| stored.key);
+    place(engine, &mut key);
+    let mut state = state(engine, &key);
+    assess_quorums(&mut state, token, health);
+    Some((key, state))
+}
+
+/// Fills in a key's replicas before and after the last change.
+fn place(engine: &Engine, key: &mut SampledKey) {
+    key.replicas = engine.planned_replicas(key.token);
+    if let Some(replicas) = engine.previous_replicas(key.token) {
+        key.set_former(&replicas);
+    }
+    key.set_former(&engine.layout().placement().replicas(key.token));
+}
+
+fn assess_quorums(state: &mut KeyState, token: Token, health: &Health) {
+    state.lacks_read_quorum = health.no_read_quorum.contains(token);
+    state.lacks_write_quorum = health.no_write_quorum.contains(token);
+    state.lacks_quorum = state.lacks_read_quorum || state.lacks_write_quorum;
 }
 
 /// Draws a sample with each key's primary on two rings, and no replicas. It examines a bounded
@@ -93,6 +128,7 @@ pub(super) fn primaries(engine: &Engine, (before, after): (Option<&Ring>, &Ring)
         modulo,
         lost: lost.iter().map(|&index| candidates[index].token).collect(),
         lost_names: engine.lost_names(),
+        dead: Vec::new(),
     }
 }
 
@@ -132,6 +168,9 @@ fn state(engine: &Engine, sampled: &SampledKey) -> KeyState {
         is_pending: serving.first() != Some(&sampled.to) && !is_copied,
         is_on_former: *serving == *sampled.former,
         missing,
+        missing_before: (sampled.former.iter().rev()).fold(0, |bits, &node| {
+            bits << 1 | u16::from(!engine.has_data(node))
+        }),
         ..KeyState::default()
     }
 }

@@ -9,7 +9,7 @@ use yew::prelude::*;
 
 use super::pending;
 use crate::format::numbers::ratio;
-use crate::history::Change;
+use crate::history::{Change, ring_share};
 use crate::hooks::{action, use_dispatch, use_engine};
 use crate::picture::dots::Dots;
 use crate::picture::scene::{self, Ranges, Scene};
@@ -76,6 +76,7 @@ fn scene_of(change: Change<'_>, past: &PastChange, reduced_motion: bool) -> Scen
             presence,
             share: ratio(keys.count, total),
             fair,
+            ring_share: ring_share(change.after, member.id),
             keys,
             zone: None,
         }

@@ -23,6 +23,20 @@ pub(crate) fn is_planned(state: &EngineState) -> bool {
     changes_nodes && (is_uncommitted || !state.frame.health.dead.is_empty())
 }
 
+/// Returns whether a change has started, but its transfer has not.
+pub(crate) fn is_announcing(state: &EngineState) -> bool {
+    (state.transfer.as_ref()).is_some_and(|transfer| transfer.phase == Phase::Announce)
+}
+
+/// Returns the number of copies on this node. Like the dots, it leaves out what writes have put on a new
+/// replica ahead of the transfer.
+pub(crate) fn copies_now(row: &NodeRow, state: &EngineState) -> u64 {
+    let announced = is_announcing(state).then(|| Change::last_of_layout(state.entries()));
+    let most = (announced.flatten().zip(state.nodes.get()))
+        .map(|(change, table)| change.most_held_before(row.id, table.total.keys));
+    row.held.keys.min(most.unwrap_or(u64::MAX))
+}
+
 /// Returns whether keys have several copies, or do at either end of the change in progress.
 pub(crate) fn has_copies(state: &EngineState) -> bool {
     let running = state
@@ -74,10 +88,13 @@ pub(super) fn is_measured(state: &EngineState) -> bool {
     state.frame.workload.skew != Skew::Dataset
 }
 
-/// Gives each row the requests that it gets now: those it has served, if the traffic has a skew of
-/// its own, or else those of its current keys.
-pub(super) fn with_actual_requests(table: &NodeTable, state: &EngineState) -> NodeTable {
+/// Gives each row the copies that the picture counts, and the requests that it gets now: those it has
+/// served, if the traffic has a skew of its own, or else those of its current keys.
+pub(crate) fn as_it_stands(table: &NodeTable, state: &EngineState) -> NodeTable {
     let (mut table, served) = (table.clone(), &state.frame.served);
+    for row in &mut table.rows {
+        row.held.keys = copies_now(row, state);
+    }
     if is_measured(state) {
         for row in &mut table.rows {
             let index = served.binary_search_by_key(&row.id, |&(node, _)| node);

@@ -3,17 +3,18 @@
 use ringlab_core::ring::hash::{self, Token};
 use ringlab_core::ring::{NodeId, TokenRange};
 use ringlab_sim::engine::protocol::{Inspection, KeyLoad};
+use ringlab_sim::lab::protocol::KeySample;
 use yew::prelude::*;
 
-use super::panel::Props;
+use super::panel::{Props, dots_of};
 use super::sidebar::{Find, describe};
 use crate::charts::figure::Entry;
 use crate::format::numbers::{bytes, percent, short_count, token};
 use crate::format::text::{self, plural};
-use crate::picture::legend;
-use crate::picture::scene::{Node, Scene};
+use crate::picture::scene::{Change, Node, Scene};
 use crate::picture::walk::explain_skips;
 use crate::picture::window::Move;
+use crate::picture::{key_state, legend};
 use crate::spans::position;
 use crate::state::Focus;
 use crate::ui::prose::prose;
@@ -132,16 +133,30 @@ pub(super) fn footer(props: &Props, scene: &Scene) -> Html {
 }
 
 fn replicas(props: &Props, scene: &Scene, owners: &[NodeId]) -> Html {
+    let is_planned = (props.inspected.as_ref()).is_some_and(|(_, state)| state.is_on_former);
     html! {
         <div class="key-replicas">
-            <h3>{ "Replicas, primary first" }</h3>
+            <h3>{ if is_planned { "Replicas after the change" } else { "Replicas, primary first" } }</h3>
             <ol aria-label="Replicas">{ for owners.iter().filter_map(|&id| scene.node(id)).map(|node| node_row(props, node)) }</ol>
         </div>
     }
 }
 
+/// Says how the stored key that hashes to `at` is now, and where.
+fn present_state(props: &Props, scene: &Scene, at: Token) -> Option<String> {
+    if let Some(index) = scene.dots.all.iter().position(|dot| dot.token == at) {
+        return Some(key_state::describe(scene, &scene.dots, index));
+    }
+    let (key, state) = props.inspected.clone().filter(|(key, _)| key.token == at)?;
+    let mut sample = KeySample::default();
+    sample.keys.push(key);
+    sample.dead.clone_from(&props.sample.get()?.dead);
+    let dots = dots_of(&sample, &[state], Change::Hidden, props.is_announcing);
+    Some(key_state::describe(scene, &dots, 0))
+}
+
 /// Says why the selected key has its replicas.
-fn reason(props: &Props, scene: &Scene) -> Option<String> {
+fn reason(props: &Props, scene: &Scene, is_stored: bool) -> Option<String> {
     let rule = match &scene.pin.as_ref()?.replicas[..] {
         [only] => format!("The next node clockwise is {}", scene.node(*only)?.name),
         all => format!("It belongs to the next {} nodes clockwise", all.len()),
@@ -149,6 +164,7 @@ fn reason(props: &Props, scene: &Scene) -> Option<String> {
     let moved = props
         .pinned_move
         .as_ref()
+        .filter(|_| is_stored)
         .map(|moved| format!(", so it {moved}"));
     Some(format!(
         ". {rule}{}. {}",
@@ -161,13 +177,17 @@ fn heading(props: &Props, scene: &Scene, at: Token, has_key: bool, found: Option
     let is_exact = props.has_details;
     let in_view = || Some(&*scene.named_keys()?.iter().find(|key| key.token == at)?.key);
     let sampled = || scene.dots.keys().find(|key| hash::token(key) == at);
-    let verb = if has_key {
-        " hashes to "
+    let state = if has_key {
+        present_state(props, scene, at)
     } else if scene.dots.lost.contains(&at) {
-        " is lost. It hashes to "
+        Some("is lost".to_owned())
     } else {
-        " is not stored. It hashes to "
+        Some("is not stored".to_owned())
     };
+    let verb = state.map_or_else(
+        || " hashes to ".to_owned(),
+        |it| format!(" {it}. It hashes to "),
+    );
     let key = found
         .filter(|key| hash::token(key) == at)
         .or_else(in_view)
@@ -175,7 +195,7 @@ fn heading(props: &Props, scene: &Scene, at: Token, has_key: bool, found: Option
     html! {
         <p role="status">
             if let Some(key) = key {
-                <strong translate="no"><bdi>{ scene.name_of(key) }</bdi></strong>{ verb }
+                <strong translate="no"><bdi>{ scene.name_of(key) }</bdi></strong>{ prose(&verb) }
             } else {
                 { if is_exact { "Token " } else { "The position " } }
             }
@@ -184,7 +204,7 @@ fn heading(props: &Props, scene: &Scene, at: Token, has_key: bool, found: Option
             } else {
                 { format!("{} of the way round", percent(position(at))) }
             }
-            { reason(props, scene).map(|reason| prose(&reason)) }
+            { reason(props, scene, has_key).map(|reason| prose(&reason)) }
         </p>
     }
 }

@@ -7,8 +7,7 @@ use crate::hooks::{use_dispatch, use_engine, use_shared};
 use crate::state::Action;
 use crate::ui::widgets::Segments;
 
-const EFFECT: &str =
-    "Keeps the nodes and settings, and starts a new history with all nodes up. Undo takes it back.";
+const EFFECT: &str = "Replays your actions on the other keys. Undo takes it back.";
 
 /// With the user's own keys, neither option is pressed.
 #[component]

@@ -7,7 +7,7 @@ use ringlab_core::ring::hash::token;
 use ringlab_core::ring::{NodeId, TokenRange};
 use ringlab_core::time::Instant;
 use ringlab_sim::engine::protocol::Inspection;
-use ringlab_sim::lab::protocol::{self, KeySample, KeyState, KeyWindow};
+use ringlab_sim::lab::protocol::{self, KeySample, KeyState, KeyWindow, SampledKey};
 use yew::prelude::*;
 
 use super::details;
@@ -36,6 +36,9 @@ pub(super) struct Props {
     pub nodes: Rc<Vec<Node>>,
     pub sample: Section<KeySample>,
     pub key_states: Rc<Vec<KeyState>>,
+    /// The selected key, which the sample may lack.
+    pub inspected: Option<(SampledKey, KeyState)>,
+    pub is_sloppy: bool,
     /// Whether a lesson says what to do next.
     pub is_lesson: bool,
     /// What the last change did to the selected key, such as `moved from node4 to node5`.
@@ -129,6 +132,9 @@ pub(super) fn Ownership(props: &Props) -> Html {
         }
     });
     let compared = props.compared;
+    let on_select = use_callback(props.on_focus.clone(), |node, on_focus| {
+        on_focus.emit(Focus::Node(node))
+    });
     let on_show = on_change.reform(|is_on| if is_on { Change::Shown } else { Change::Hidden });
     let shows_traffic = props.has_details && !props.reduced_motion;
     html! {
@@ -155,7 +161,7 @@ pub(super) fn Ownership(props: &Props) -> Html {
                 footer={(!props.has_details).then(|| details::footer(props, &scene))}
             />
             if let Some(moved) = compared {
-                <SideBySide ranges={scene.ranges.clone()} nodes={props.nodes.clone()} sample={props.sample.clone()} {moved} on_select={props.on_focus.reform(Focus::Node)} reduced_motion={props.reduced_motion} />
+                <SideBySide ranges={scene.ranges.clone()} nodes={props.nodes.clone()} sample={props.sample.clone()} {moved} {on_select} reduced_motion={props.reduced_motion} />
             }
             if props.has_details {
                 <div class="ownership-side">
@@ -209,6 +215,19 @@ fn use_change(props: &Props) -> (Change, Callback<Change>) {
     (change, choose)
 }
 
+pub(super) fn dots_of(
+    sample: &KeySample,
+    states: &[KeyState],
+    change: Change,
+    is_announcing: bool,
+) -> Dots {
+    if is_announcing {
+        Dots::before_transfer(sample, states)
+    } else {
+        Dots::new(sample, states, change)
+    }
+}
+
 #[hook]
 fn use_scene(props: &Props, window: Window, change: Change, found: Option<&[u8]>) -> Scene {
     let ranges = use_memo(props.ring.clone(), |ring| {
@@ -222,14 +241,8 @@ fn use_scene(props: &Props, window: Window, change: Change, found: Option<&[u8]>
             props.is_announcing,
         ),
         |(sample, states, change, is_announcing)| {
-            match sample.get() {
-                // Only a change that is shown has the old nodes of its copies.
-                Some(sample) if *is_announcing => {
-                    Dots::new(sample, states, Change::Shown).before_transfer()
-                }
-                Some(sample) => Dots::new(sample, states, *change),
-                None => Dots::default(),
-            }
+            let dots = |sample| dots_of(sample, states, *change, *is_announcing);
+            sample.get().map(dots).unwrap_or_default()
         },
     );
     let pin = props.pin.clone().map(|pin| Pin {
@@ -256,6 +269,7 @@ fn use_scene(props: &Props, window: Window, change: Change, found: Option<&[u8]>
         pin,
         reduced_motion: props.reduced_motion,
         has_tokens: true,
+        is_sloppy: props.is_sloppy,
         has_corner_control: !props.has_details && !props.is_lesson,
         invites: !props.is_lesson,
         shows_counts: true,

@@ -9,6 +9,9 @@ use crate::format::text::{list, plural};
 use crate::ui::headline::{self, HAS_QUORUMS};
 use crate::ui::widgets::Tone;
 
+const ARE: [&str; 2] = ["is", "are"];
+const HAVE: [&str; 2] = ["has", "have"];
+
 pub(crate) fn tone(health: &ClusterHealth, impairments: &Impairments) -> Tone {
     let is_impaired = has_faults(health) || *impairments != Impairments::default();
     let is_wrong = health.recent_wrong_reads > 0 || is_impaired && has_many_errors(health);
@@ -133,14 +136,24 @@ fn availability(health: &ClusterHealth) -> String {
             std::cmp::Ordering::Equal => "quorum",
         };
         if health.without_replica == below_quorum(health) {
+            return without_replica(health);
+        }
+        let keys = below_quorum(health);
+        // Other nodes may stand in for the missing replicas.
+        if health.is_sloppy {
             return format!(
-                "{} no replica available.",
-                keys_have(health.without_replica, health)
+                "{} too few replicas for a {quorum}.",
+                keys_with(keys, HAVE, health)
             );
         }
+        let state = if health.below_read_quorum == keys {
+            "unreadable"
+        } else {
+            "unwritable"
+        };
         format!(
-            "{} too few replicas for a {quorum}.",
-            keys_have(below_quorum(health), health)
+            "{} {state}, with too few replicas for a {quorum}.",
+            keys_with(keys, ARE, health)
         )
     } else if has_many_errors(health) {
         format!(
@@ -166,14 +179,11 @@ pub(crate) fn details(health: &ClusterHealth) -> Vec<String> {
         details.push(availability(health));
     }
     if health.without_replica > 0 && health.without_replica != below_quorum(health) {
-        details.push(format!(
-            "{} no replica available.",
-            keys_have(health.without_replica, health)
-        ));
+        details.push(without_replica(health));
     } else if health.under_replicated > health.without_replica {
         details.push(format!(
-            "{} a replica unavailable.",
-            keys_have(health.under_replicated, health)
+            "{} short of copies.",
+            keys_with(health.under_replicated, ARE, health)
         ));
     }
     if health.unavailable < below_quorum(health) {
@@ -210,8 +220,16 @@ fn below_quorum(health: &ClusterHealth) -> u64 {
     health.below_read_quorum.max(health.below_write_quorum)
 }
 
-fn keys_have(keys: u64, health: &ClusterHealth) -> String {
-    let verb = if keys == 1 { "has" } else { "have" };
+fn without_replica(health: &ClusterHealth) -> String {
+    format!(
+        "{} unreadable, with no replica available.",
+        keys_with(health.without_replica, ARE, health)
+    )
+}
+
+/// Writes a number of keys and their share, followed by the singular or the plural of a verb.
+fn keys_with(keys: u64, [one, many]: [&str; 2], health: &ClusterHealth) -> String {
+    let verb = if keys == 1 { one } else { many };
     format!(
         "{} ({}) {verb}",
         plural(keys, "key", "keys"),

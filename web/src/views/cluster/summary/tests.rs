@@ -188,7 +188,7 @@ fn impact_names_the_quorum_that_is_lost() {
     (cluster.keys, cluster.below_write_quorum) = (10, 1);
     assert_eq!(
         plain(&health::impact(&cluster)),
-        "1 key (10.0%) has too few replicas for a write quorum."
+        "1 key (10.0%) is unwritable, with too few replicas for a write quorum."
     );
 }
 
