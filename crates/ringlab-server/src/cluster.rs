@@ -80,6 +80,8 @@ pub(crate) struct Cluster {
     saved_epoch: AtomicU32,
     limits: Limits,
     is_stopping: AtomicBool,
+    /// Whether a get may be answered on its caller's thread.
+    reads_directly: AtomicBool,
 }
 
 struct State {
@@ -134,6 +136,7 @@ impl Cluster {
             peers,
             limits: Limits::default(),
             is_stopping: AtomicBool::new(false),
+            reads_directly: AtomicBool::new(true),
         })
     }
 

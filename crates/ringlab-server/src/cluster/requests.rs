@@ -1,6 +1,7 @@
 //! Drives the core's [`Client`]: waits for turns and slots, sends rounds to the nodes' threads, and times
 //! them out.
 
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 use std::{iter, slice};
 
@@ -35,12 +36,18 @@ impl Cluster {
         }
     }
 
+    /// Leaves every get to the nodes' threads.
+    pub(crate) fn stop_reading_directly(&self) {
+        self.reads_directly.store(false, Ordering::Relaxed);
+    }
+
     /// Answers a get on the calling thread, by the core's direct path. Returns `None` instead of waiting for
     /// anything, and the get must then be sent as usual.
     pub(super) fn read_directly(&self, request: &Request) -> Option<Siblings> {
         let is_get = request.command().kind() == RequestKind::Get;
+        let is_allowed = self.peers.is_none() && self.reads_directly.load(Ordering::Relaxed);
         // The get ends before another request could miss its slot, so a free one is enough.
-        if !is_get || self.peers.is_some() || !self.limits.operations.has_room() {
+        if !is_get || !is_allowed || !self.limits.operations.has_room() {
             return None;
         }
         let state = self.state.try_read().ok()?;
