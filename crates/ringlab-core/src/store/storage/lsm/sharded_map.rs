@@ -63,7 +63,13 @@ impl<V: Clone> ShardedMap<V> {
         // Checking first saves copying a shared group for a key that is missing.
         self.get(key)?;
         self.len -= 1;
-        self.shard_mut(self.shard_of(key.token())).remove(key)
+        let shard = self.shard_mut(self.shard_of(key.token()));
+        let removed = shard.remove(key);
+        if shard.is_empty() {
+            // A B-tree keeps its last node, which has room for 11 entries.
+            shard.clear();
+        }
+        removed
     }
 
     pub(super) fn pop_first(&mut self) -> Option<(Key, V)> {
