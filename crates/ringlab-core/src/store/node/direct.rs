@@ -92,6 +92,7 @@ impl Node<MemoryDisk> {
     }
 
     /// Merges a record while no request is in flight. In memory, it is durable at once.
+    #[cfg(feature = "serde")]
     pub(crate) fn store_record(&mut self, key: &Key, record: &Siblings) {
         self.replica.store_synced(key, record);
     }

@@ -71,6 +71,7 @@ impl<D: Disk> Replica<D> {
     }
 
     /// Merges a record into an engine in memory, which has nothing to sync.
+    #[cfg(feature = "serde")]
     pub(crate) fn store_synced(&mut self, key: &Key, record: &Siblings) {
         debug_assert!(self.storage.engine().is_in_memory());
         self.merge(key, record);
