@@ -43,7 +43,7 @@ enum Store {
 }
 
 impl Store {
-    /// Opens a `Database` of three nodes, one of one node, and redb.
+    /// Opens the three stores to compare: a `Database` with three nodes, a `Database` with one, and redb.
     async fn open_all(directory: &Path) -> Result<[Self; 3]> {
         let ringlab = |nodes| {
             let mut config = Config::default();

@@ -17,7 +17,8 @@ pub(super) const AT_MAXCLIENTS: &str =
     "it has reached maxclients; raise that setting, or disconnect other clients";
 const UNEXPLAINED: &str = "it closed a new connection without an answer, as a server at \
                            maxclients or a proxy without a server does";
-/// How long to wait for the error. A server that has room again sends nothing.
+/// How long to wait for Valkey's `maxclients` error on a new connection. A server that is below that
+/// limit again sends nothing, so the wait must end by itself.
 const WAIT_MAX: Duration = Duration::from_millis(300);
 const ERROR_BYTES_MAX: u64 = 256;
 const MAXCLIENTS_REPLY: &str = "max number of clients";

@@ -204,7 +204,8 @@ impl Lab {
         complete.rfind(|timeline| !timeline.is_in_past() && is_same(timeline.link()))
     }
 
-    /// Keeps a run for Undo. If that exceeds a limit, the user's own keys are the last to go.
+    /// Keeps a run for Undo. If too many runs or keys are then kept, earlier runs are dropped, and those
+    /// with the user's own keys are dropped last.
     fn shelve(&mut self, run: Shelved) {
         let keys = |run: &Shelved| u64::from(run.keyspace().len());
         while self.earlier.iter().map(keys).sum::<u64>() > EARLIER_KEYS_MAX {

@@ -6,7 +6,8 @@
 //! the driver sends the request as usual. `cluster/tests/direct.rs` checks that the two paths give the
 //! same answers, and leave the same records.
 //!
-//! Gets can take this path on any disk. Writes can only in memory, where they need no sync.
+//! Gets can take this path with any storage. Writes can take it only in a store in memory, because on a
+//! disk they must wait for a sync.
 
 use crate::ring::{NodeId, PreferenceList};
 use crate::store::model::pair::Key;
@@ -20,8 +21,8 @@ use super::{ClusterView, check_not_overtaken, new_version, replicas, too_large};
 
 /// The replicas that a direct write changes.
 pub(crate) trait LocalReplicas {
-    /// Has `issuer` assign a dot to `write`, and returns `record` with that version. Stores nothing.
-    /// Returns `None` if the issuer refuses the write.
+    /// Returns `record` with `write` added as a new version, without storing it. The replica `issuer` assigns
+    /// the version's dot, which identifies it. Returns `None` if that replica refuses the write.
     fn add_version(
         &mut self,
         issuer: NodeId,

@@ -72,7 +72,8 @@ impl Siblings {
 }
 
 impl ETag {
-    /// Returns the tag as text. Every response has one, and padding a number is several times as slow.
+    /// Returns the tag as hexadecimal digits. Every response needs them, and `format!` with zero padding
+    /// is several times as slow.
     pub(crate) fn digits(self) -> [u8; HEX_DIGITS] {
         let digit = |index: usize| (self.0 >> (4 * (HEX_DIGITS - 1 - index))) as usize % 16;
         std::array::from_fn(|index| b"0123456789abcdef"[digit(index)])

@@ -43,7 +43,7 @@ pub struct Attempt {
 enum Step {
     /// Sends the client's write.
     Write,
-    /// Sends it again, while no other write of the key runs.
+    /// Sends the client's write again, while no other write of the key runs.
     WriteAlone,
     /// Copies the key's record to a quorum, for the sake of the tokenless version with this dot.
     Copy(Dot),
@@ -53,7 +53,7 @@ enum Step {
     SealOwn(FencingToken, Box<Answer>),
     /// Sends the client's get.
     Read,
-    /// Sends it again, while no write of the key runs.
+    /// Sends the client's get again, while no write of the key runs.
     ReadAlone,
     /// Reads all replicas, and stores a confirmation unless they agree.
     Confirm,

@@ -1,4 +1,4 @@
-//! Loading other keys into a run, and taking that back.
+//! Tests that loading other keys replays a run, and that Undo restores the earlier run.
 
 #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
 use wasm_bindgen_test::wasm_bindgen_test as test;
