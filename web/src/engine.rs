@@ -228,10 +228,15 @@ impl EngineHandle {
         self.schedule_frame();
     }
 
-    /// Stops the clock, and then sends `control`. The caller also pauses the view, but that reaches this
-    /// handle only after a render, and a poll in between would run past the time that `control` leads to.
-    pub(crate) fn send_paused(&self, control: Control) {
+    /// Stops the clock at once. The caller also pauses the view, but that reaches this handle only after
+    /// a render, and a poll in between would advance the time.
+    pub(crate) fn pause(&self) {
         self.0.borrow_mut().poller.pause();
+    }
+
+    /// Calls [`Self::pause`], and then sends `control`.
+    pub(crate) fn send_paused(&self, control: Control) {
+        self.pause();
         self.send(control);
     }
 

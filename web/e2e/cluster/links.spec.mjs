@@ -41,6 +41,27 @@ test(
   },
 );
 
+test('a paused link stays at its time while the page renders slowly', { tag: '@long' }, async ({ cluster, page }) => {
+  const link = { rate: 1_000, seconds: 1 };
+  await cluster.open(link);
+  const digest = await cluster.digest();
+  await cluster.open({ nodes: 3, paused: false });
+  // Yew leaves the rest of its work to a timer whenever the clock has advanced by 16 ms.
+  await page.evaluate(() => {
+    const [{ now }, wait] = [Date, setTimeout];
+    let skipped = 0;
+    Date.now = () => now() + (skipped += 20);
+    window.setTimeout = (run, ms) => wait(run, ms || 100);
+    window.restoreTimers = () => ([Date.now, window.setTimeout] = [now, wait]);
+  });
+  await cluster.paste(runLink(link));
+  await expect(cluster.role('button', 'Play')).toBeVisible();
+  await page.waitForTimeout(2_000);
+  await page.evaluate(() => window.restoreTimers());
+  await cluster.idle();
+  expect(await cluster.digest()).toBe(digest);
+});
+
 for (const [version, encode] of Object.entries({ v1: firstFragment, v2: fragment })) {
   test(`a ${version} link still opens`, { tag: ['@long', '@ci'] }, async ({ cluster }) => {
     await cluster.open(encode({ nodes: 5, keys: 500, settings: { virtual: 64, n: 4 } }));

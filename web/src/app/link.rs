@@ -12,7 +12,9 @@ use super::views_host::LatestPlan;
 use crate::course::progress;
 use crate::engine::state::Throttled;
 use crate::format::text::{plural, reason as sentence};
-use crate::hooks::{Dispatch, Sender, action, prefers_details, use_channel, use_dispatch};
+use crate::hooks::{
+    Dispatch, Sender, action, prefers_details, use_channel, use_dispatch, use_engine,
+};
 use crate::linked::LinkedView;
 use crate::route::View;
 use crate::state::Action;
@@ -94,12 +96,17 @@ impl Problem {
 /// Opens the URL's link, rewrites the URL after each action, and reports problems with either.
 #[component]
 pub(super) fn AddressBar(props: &Props) -> Html {
-    let dispatch = use_dispatch();
+    let (dispatch, engine) = (use_dispatch(), use_engine());
     let problem = use_state_eq(|| None);
     let links = use_channel::<LinkChannel>({
         let (problem, dispatch, generation) =
             (problem.clone(), dispatch.clone(), props.state.generation);
-        move |reply| on_reply(reply, generation, &problem, &dispatch)
+        move |reply| {
+            if matches!(reply, LinkReply::Accepted { paused: true, .. }) {
+                engine.pause();
+            }
+            on_reply(reply, generation, &problem, &dispatch)
+        }
     });
     let navigations = use_navigation(&links, props);
     let state = &props.state;
