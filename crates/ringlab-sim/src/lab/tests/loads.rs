@@ -53,6 +53,18 @@ fn a_load_keeps_the_history_the_faults_and_what_waits() {
 }
 
 #[test]
+fn a_load_replays_nothing_after_the_history_is_cleared() {
+    let mut lab = lab(10);
+    lab.then(add_node(), 2);
+    lab.then(Fault::Crash(NodeId(3)), 1);
+    lab.control(Control::ClearHistory);
+    let frame = lab.load_words();
+    assert_eq!(frame.health.keys, 12);
+    assert!(frame.health.down.is_empty());
+    assert!(lab.link().actions.is_empty());
+}
+
+#[test]
 fn an_action_waits_for_what_had_ended_before_it() {
     let mut lab = lab(0);
     lab.load_words();
