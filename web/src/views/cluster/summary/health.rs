@@ -179,7 +179,8 @@ pub(crate) fn details(health: &ClusterHealth) -> Vec<String> {
         details.push(availability(health));
     }
     if health.without_replica > 0 && health.without_replica != below_quorum(health) {
-        details.push(without_replica(health));
+        let keys = keys_with(health.without_replica, HAVE, health);
+        details.push(format!("{keys} no replica available at all."));
     } else if health.under_replicated > health.without_replica {
         details.push(format!(
             "{} short of copies.",
