@@ -35,7 +35,7 @@ test(
     await cluster.role('switch', 'Compare with hash mod n').uncheck();
     await cluster.click('Table');
     await expect(cluster.role('table', 'Changes')).toContainText(
-      new RegExp(`Add node-5${moved} keys movedAdding.*keys\\.10,000`),
+      new RegExp(`Add node-5${moved} keys movedAdding.*keys\\. node-5 took from all 4 nodes.*\\.10,000`),
     );
     await cluster.click('Chart');
 
@@ -98,45 +98,56 @@ test(
       await page.keyboard.press('f');
       await expect(cluster.result).toContainText('keys moved');
       expect(await places()).toEqual(before);
-      for (const part of [page.locator('[data-layer=ranges]'), cluster.role('button', 'Add node'), cluster.result])
+      // On a phone the result has no box of its own, because the ring is between its parts.
+      const result = await cluster.result.locator('.result-figure, .result-text, .baselines').all();
+      expect(result).toHaveLength(3);
+      for (const part of [page.locator('[data-layer=ranges]'), cluster.role('button', 'Add node'), ...result])
         await expect(part).toBeInViewport({ ratio: 0.999 });
     }
   },
 );
 
-test('seeded random actions leave all text legible in every window', { tag: '@long' }, async ({ cluster, page }) => {
-  test.slow();
-  let seed = Number(process.env.RINGLAB_SEED ?? 7);
-  const random = (bound) => (seed = (seed * 48_271) % 2_147_483_647) % bound;
-  const clickAny = (selector) =>
-    page.locator(selector).evaluateAll((all, pick) => all[pick % all.length]?.click(), random(1e6));
-  const actions = [
-    () => cluster.click('Add node'),
-    () => cluster.role('slider', 'Virtual nodes per node').fill(String(random(8))),
-    () => cluster.role('slider', 'Copies of each key').fill(String(random(3))),
-    () => clickAny('.cluster :is(button:not(.play), [role=option], .compare-switch input):visible'),
-    () => clickAny('.result button, .key-form button'),
-    async () => {
-      await page.keyboard.press('Escape');
-      await cluster.idle();
-      for (const key of [...Array(1 + random(3)).fill('ArrowDown'), 'Enter'])
-        await page.locator('.ownership-surface').press(key);
-      await cluster.idle();
-      await clickAny('.strip button');
-      const menu = cluster.role('combobox', 'Picture');
-      await cluster.idle();
-      if (await cluster.selected.isVisible()) await menu.selectOption({ index: random(4) });
+for (const first of (process.env.RINGLAB_SEED ?? '7,8,9').split(',').map(Number)) {
+  test(
+    `random actions of seed ${first} leave all text legible in every window`,
+    { tag: '@long' },
+    async ({ cluster, page }) => {
+      test.slow();
+      let seed = first;
+      const random = (bound) => (seed = (seed * 48_271) % 2_147_483_647) % bound;
+      const clickAny = (selector) =>
+        page.locator(selector).evaluateAll((all, pick) => all[pick % all.length]?.click(), random(1e6));
+      const actions = [
+        () => cluster.click('Add node'),
+        () => cluster.role('slider', 'Virtual nodes per node').fill(String(random(8))),
+        () => cluster.role('slider', 'Copies of each key').fill(String(random(3))),
+        () => clickAny('.cluster :is(button:not(.play), [role=option], .compare-switch input):visible'),
+        () => clickAny('.result button, .key-form button'),
+        async () => {
+          await page.keyboard.press('Escape');
+          await cluster.idle();
+          for (const key of [...Array(1 + random(3)).fill('ArrowDown'), 'Enter'])
+            await page.locator('.ownership-surface').press(key);
+          await cluster.idle();
+          await clickAny('.strip button');
+          const menu = cluster.role('combobox', 'Picture');
+          await cluster.idle();
+          if (await cluster.selected.isVisible()) await menu.selectOption({ index: random(4) });
+        },
+      ];
+      await page.emulateMedia({ reducedMotion: 'reduce' });
+      await cluster.open({ nodes: 4, virtualNodes: 1, keys: 5_000, rate: 5, seconds: 3, view });
+      for (let step = 0; step < 10 * WINDOWS.length; step += 1) {
+        await page.setViewportSize(WINDOWS[step % WINDOWS.length]);
+        await actions[random(actions.length)]();
+        // The explanation of a wrong read opens Details.
+        await cluster.role('switch', 'Details').evaluate((details) => details.checked && details.click());
+        await cluster.idle();
+        await expectLegible(page, `step ${step}`);
+        await clickAny('.transfer button');
+        await cluster.idle();
+        await expectLegible(page, `after step ${step}`);
+      }
     },
-  ];
-  await page.emulateMedia({ reducedMotion: 'reduce' });
-  await cluster.open({ nodes: 4, virtualNodes: 1, keys: 5_000, rate: 5, seconds: 3, view });
-  for (let step = 0; step < 10 * WINDOWS.length; step += 1) {
-    await page.setViewportSize(WINDOWS[step % WINDOWS.length]);
-    await actions[random(actions.length)]();
-    await cluster.idle();
-    await expectLegible(page, `step ${step}`);
-    await clickAny('.transfer button');
-    await cluster.idle();
-    await expectLegible(page, `after step ${step}`);
-  }
-});
+  );
+}

@@ -3,6 +3,7 @@
 use yew::{Html, html};
 
 use super::layout::{Layout, distance};
+use super::names::Area;
 use super::scene::Scene;
 use crate::charts::geometry::{Path, Point, along, circle, px};
 use crate::charts::labels::{label, shorten, width_of};
@@ -49,6 +50,12 @@ fn chip(layout: &Layout, stop: Stop, user: &str) -> Option<Chip> {
         (width_of(&text) * 0.48 + 8.0, 10.0)
     };
     Some(Chip { at, half, text })
+}
+
+/// Returns the area that the coordinator's box covers, if it is drawn.
+pub(super) fn coordinator_area(layout: &Layout) -> Option<Area> {
+    let Chip { at, half, .. } = chip(layout, Stop::Coordinator, YOU)?;
+    Some(Area::new(at, (2.0 * half.0, 2.0 * half.1)))
 }
 
 pub(crate) fn draw(
@@ -100,9 +107,15 @@ fn counter(layout: &Layout, tally: Tally) -> Option<Html> {
         let class = if index < tally.counted { "o-vote o-counted" } else { "o-vote" };
         html! { <g style={format!("--turn: {index}")}>{ circle(class, (left + pitch * (f64::from(index) + 0.5), y), pitch * 0.38) }</g> }
     });
-    Some(
-        html! { <g data-layer="tally"><g>{ for marks }</g>{ label("o-callout c-halo", (left + circles + 3.0, y), &text) }</g> },
-    )
+    // In a small ring it reaches the band, so it needs a background.
+    let width = circles + 6.0 + width_of(&text) * 1.1;
+    Some(html! {
+        <g data-layer="tally">
+            <rect class="o-tally" x={px(left)} y={px(y - 7.5)} width={px(width)} height="15" rx="7.5" />
+            <g>{ for marks }</g>
+            { label("o-callout", (left + circles + 3.0, y), &text) }
+        </g>
+    })
 }
 
 /// Draws the steps so far. With reduced motion it draws them all, and numbers them.

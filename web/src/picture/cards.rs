@@ -9,8 +9,8 @@ use super::scene::{Node, Scene};
 use crate::ui::prose::prose;
 use crate::ui::size::rem;
 
-/// The narrowest column, in pixels, that has room for a card.
-const PITCH_MIN: f64 = 40.0;
+/// The narrowest column, in pixels, that has room for a card with the word "missing".
+const PITCH_MIN: f64 = 44.0;
 const VERSIONS_MAX: usize = 4;
 
 #[derive(Clone, Debug, PartialEq)]

@@ -5,8 +5,9 @@ use ringlab_core::sorted;
 use yew::{Html, html};
 
 use super::layout::{Columns, Layout};
+use super::names::Area;
 use super::scene::{Change, Node, Presence, Scene};
-use super::{counts, zones};
+use super::{actors, counts, zones};
 use crate::charts::Colour;
 use crate::charts::geometry::{Path, Point, circle, polyline, rect};
 use crate::charts::labels::{label, shorten, width_of};
@@ -20,8 +21,10 @@ const BADGE_PITCH_MIN: f64 = 17.0;
 const GAP_PITCH_MIN: f64 = 4.0;
 /// The least distance between the tags of narrower columns, in pixels.
 const TAG_SPACING: f64 = 30.0;
+/// The height of a row of statuses below the badges, in pixels.
+const STATUS_HEIGHT: f64 = 12.0;
 
-pub(crate) fn draw(scene: &Scene, columns: &Columns) -> Html {
+pub(crate) fn draw(scene: &Scene, layout: &Layout, columns: &Columns) -> Html {
     html! {
         <g>
             { zones::draw(scene, columns) }
@@ -33,7 +36,7 @@ pub(crate) fn draw(scene: &Scene, columns: &Columns) -> Html {
                 { counts::draw(scene, columns) }
             }
             { columns.cut.map(|x| cut(columns, x)) }
-            { names(scene, columns) }
+            { names(scene, layout, columns) }
         </g>
     }
 }
@@ -175,7 +178,7 @@ fn cut(columns: &Columns, x: f64) -> Html {
 
 /// Gives each node a badge if there is room. Otherwise only notable nodes get one, and some of the
 /// others a tag.
-fn names(scene: &Scene, columns: &Columns) -> Html {
+fn names(scene: &Scene, layout: &Layout, columns: &Columns) -> Html {
     let has_badges = columns.pitch >= BADGE_PITCH_MIN;
     let radius = if has_badges {
         (columns.pitch * 0.46).min(BADGE_RADIUS)
@@ -194,9 +197,7 @@ fn names(scene: &Scene, columns: &Columns) -> Html {
     // Where the last badge and the last word in each of two rows end.
     let (mut badge_end, mut word_ends) = (f64::MIN, [f64::MIN; 2]);
     let subject = scene.subject().and_then(|node| scene.index_of(node.id));
-    // In a small ring, the second row would reach the coordinator.
-    let is_small = scene.has_actors && columns.baseline - columns.top < SMALL_HEIGHT;
-    let rows = if is_small { 1 } else { 2 };
+    let coordinator = actors::coordinator_area(layout);
     let mut badge_xs = Vec::new();
     for index in order {
         let (node, (x, y)) = (&scene.nodes[index], columns.anchor(index));
@@ -208,17 +209,19 @@ fn names(scene: &Scene, columns: &Columns) -> Html {
             badge_end = x + radius;
             let word = node.status.and_then(|status| {
                 let half = width_of(status) * 0.5;
-                let row = word_ends[..rows].iter().position(|&end| end <= x - half)?;
+                let row = word_ends.iter().position(|&end| end <= x - half)?;
+                let at = (x, y + radius + 7.0 + STATUS_HEIGHT * row as f64);
+                // In a small ring, the second row can reach the coordinator.
+                let area = Area::new(at, (2.0 * half, STATUS_HEIGHT));
+                if row > 0 && coordinator.is_some_and(|other| other.overlaps(area)) {
+                    return None;
+                }
                 word_ends[row] = x + half;
                 let class = match node.presence {
                     Presence::Down => "o-small o-alarm c-middle c-halo",
                     _ => "o-small c-strong c-middle c-halo",
                 };
-                Some(label(
-                    class,
-                    (x, y + radius + 7.0 + 12.0 * row as f64),
-                    status,
-                ))
+                Some(label(class, at, status))
             });
             badges.push(badge(scene, node, (x, y), radius, word));
         } else if (index + 1).is_multiple_of(tag_every) {
@@ -264,4 +267,3 @@ pub(crate) fn node_style(node: NodeId) -> String {
     let (colour, [_, ink]) = (Colour::Node(node).style(), palette::css(node.0));
     format!("{colour}; --node-ink: var(--ink-{}, {ink})", node.0)
 }
-const SMALL_HEIGHT: f64 = 90.0;

@@ -133,7 +133,7 @@ fn Rim(Props { scene, layout, .. }: &Props) -> Html {
 fn Interior(Props { scene, layout, .. }: &Props) -> Html {
     html! {
         <g>
-            { layout.columns.as_ref().map(|columns| columns::draw(scene, columns)) }
+            { layout.columns.as_ref().map(|columns| columns::draw(scene, layout, columns)) }
             { scene.named_keys().map(|keys| named_keys(scene, layout, keys)) }
             { names::on_ring(scene, layout) }
             { lost_keys(scene, layout) }

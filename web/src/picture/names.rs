@@ -9,8 +9,8 @@ use super::dots::{Dot, Look, Replica};
 use super::layout::{Layout, distance};
 use super::markers;
 use super::scene::Scene;
-use crate::charts::Colour;
 use crate::charts::geometry::{Path, Point, px, rect};
+use crate::charts::{Colour, labels};
 
 /// The widths to try for the names on the ring, relative to the font size, until all have a place.
 const WIDTHS: [f64; 3] = [8.0, 5.0, 3.0];
@@ -208,6 +208,12 @@ fn obstacles(scene: &Scene, layout: &Layout) -> Vec<Area> {
                 .map(|&x| Area::new((x, top.midpoint(bottom)), (columns.pitch, bottom - top))),
         );
         areas.push(Area::new((x, bottom - 7.0), (190.0, 14.0)));
+        // A status is in one of two rows, and can be wider than its column.
+        let statuses = scene.nodes.iter().zip(&columns.xs);
+        areas.extend(statuses.filter_map(|(node, &x)| {
+            let width = labels::width_of(node.status?);
+            Some(Area::new((x, bottom - 7.0), (width, 24.0)))
+        }));
     }
     match layout.actors {
         Some(actors) => {
