@@ -1,6 +1,6 @@
 // Checks the headline, its colour, the totals and the drawing against the node table's count of each disk.
 
-import { dots, inColumn, landed } from './dots.mjs';
+import { dots, held, inColumn, landed } from './dots.mjs';
 import { expect } from './test.mjs';
 
 /** @typedef {import('./cluster.mjs').Cluster} Cluster */
@@ -79,10 +79,13 @@ export async function expectDrawn(cluster) {
   const caption = (await picture.locator('.ownership-caption').textContent()) ?? '';
   const isMoving = 'Planned' in rows[0] && !caption.includes(', 0 so far');
   const total = await picture.locator('[data-layer=centre]').textContent();
-  if (!total?.includes('in view'))
+  // A dead node's column is empty, so its keys have no primary until they have been copied.
+  const dead = await picture.locator('[data-status=dead]').evaluateAll((all) => all.map((it) => it.dataset.node));
+  for (const node of isMoving ? [] : dead) expect(await held(picture, node), `dead ${node}`).toBe(0);
+  if (!total?.includes('in view') && dead.length === 0)
     expect(await dots(picture, 'column'), caption).toHaveLength(number(/[\d,]+/.exec(total ?? '')?.[0]));
-  for (const { Node, Keys } of isMoving ? [] : rows)
-    expect(await inColumn(picture, Node), `${Node}: ${caption}`).toBe(number(Keys));
+  for (const { Node, Status, Keys, Copies } of isMoving ? [] : rows)
+    expect(await inColumn(picture, Node), `${Node}: ${caption}`).toBe(number(Status === 'dead' ? Copies : Keys));
   const isSettled = !('Planned' in rows[0]) && rows.every((row) => row.Status === 'up' || row.Status === 'removed');
   for (const { Node, Keys, Copies } of isSettled ? rows.filter((row) => row.Status === 'up') : []) {
     // A node deletes the copies that it gave up only at the end of a change.
