@@ -126,7 +126,7 @@ test(
   async ({ cluster, page }) => {
     const actions = [{ at: 29_999e6, action: { Command: { Fault: { Crash: 3 } } } }];
     await page.goto(`./${runLink({ rate: 1_000, seconds: 30_000, actions })}`);
-    await cluster.role('progressbar', 'Replaying the link').waitFor();
+    await cluster.role('progressbar', 'Replaying the run').waitFor();
     await cluster.role('switch', 'Details').uncheck();
     await expect(cluster.result).toContainText(/Replaying [\d.,]+\ss of 30,000/);
     await cluster.click('Cancel', cluster.result);
