@@ -234,7 +234,7 @@ impl EngineHandle {
         self.0.borrow_mut().poller.pause();
     }
 
-    /// Calls [`Self::pause`], and then sends `control`.
+    /// Stops the clock, and then sends `control`, so that the run stays at the time that it leads to.
     pub(crate) fn send_paused(&self, control: Control) {
         self.pause();
         self.send(control);

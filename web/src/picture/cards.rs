@@ -9,7 +9,7 @@ use super::scene::{Node, Scene};
 use crate::ui::prose::prose;
 use crate::ui::size::rem;
 
-/// The narrowest column, in pixels, that has room for a card with the word "missing".
+/// The narrowest column, in pixels, that can hold a card. Any narrower, and the note "missing" is clipped.
 const PITCH_MIN: f64 = 44.0;
 const VERSIONS_MAX: usize = 4;
 

@@ -21,7 +21,7 @@ const BADGE_PITCH_MIN: f64 = 17.0;
 const GAP_PITCH_MIN: f64 = 4.0;
 /// The least distance between the tags of narrower columns, in pixels.
 const TAG_SPACING: f64 = 30.0;
-/// The height of a row of statuses below the badges, in pixels.
+/// The line height, in pixels, of the words such as "crashed" that stand below the columns.
 const STATUS_HEIGHT: f64 = 12.0;
 
 pub(crate) fn draw(scene: &Scene, layout: &Layout, columns: &Columns) -> Html {
