@@ -12,6 +12,8 @@ import { check } from './harness.mjs';
 const FIXTURES = join(root, 'crates/ringlab-compat/fixtures');
 /** The first is as releases 0.6.0 and 0.7.0 write it. In the second, the records have their versions. */
 const [UNVERSIONED, FIXTURE] = ['indexeddb-v1.json', 'indexeddb-v1-versions.json'].map((name) => join(FIXTURES, name));
+/** Since 0.9.0, the metadata says when the store was last emptied. */
+const CLEARED = join(FIXTURES, 'indexeddb-v1-cleared.json');
 
 /** Gives a function that adds a test, which gets a tab and a way to open others with the same storage. */
 export function inTabs(folder, subject) {
@@ -86,6 +88,31 @@ function contents(test) {
     // Older releases must find the same JSON as they write.
     const parsed = ({ records }) => Object.values(records).map((record) => JSON.parse(record));
     assert.deepEqual(parsed(before.rows), parsed(JSON.parse(readFileSync(UNVERSIONED, 'utf8'))));
+  });
+
+  test('a store that 0.9.0 has cleared opens, and accepts writes on a clock that is behind the clear', async (tab) => {
+    if (process.env.RINGLAB_REWRITE && !existsSync(CLEARED)) {
+      const tables = await tab.evaluate(async () => {
+        const db = await Store.connect('recorded');
+        await db.put('cart', 'tea');
+        await db.clear();
+        await db.increment('visits');
+        return rows('recorded');
+      });
+      writeFileSync(CLEARED, `${JSON.stringify(tables, null, 2)}\n`);
+      await tab.reload();
+    }
+    const tables = JSON.parse(readFileSync(CLEARED, 'utf8'));
+    const { keys, visits, clear } = await tab.evaluate(async (tables) => {
+      Date.now = () => Date.UTC(2020, 0);
+      await rows('shop', tables);
+      const db = await Store.connect('shop');
+      const [{ keys }, visits] = [await db.page(), await db.increment('visits')];
+      await db.clear();
+      return { keys, visits, clear: (await rows('shop')).metadata.clear };
+    }, tables);
+    assert.deepEqual({ keys, visits }, { keys: ['visits'], visits: 2 });
+    assert.ok(clear.time > tables.metadata.clear.time, 'the next clear counts as later than the saved one');
   });
 
   test('concurrent writes share a transaction, and expired records are deleted', async (tab) => {
