@@ -12,6 +12,8 @@ use crate::tools::{self, installing};
 use crate::{files, notices};
 
 const MIN_NODE_VERSION: u32 = 20;
+/// The oldest release that is tested. Earlier ones with the same major version are not refused.
+const SUPPORTED_NODE: &str = "20.19";
 /// A copy of the lock file from the last install, used to skip redundant installs.
 const INSTALLED: &str = "node_modules/.installed-package-lock.json";
 const PROFILE_VARIABLE: &str = "RINGLAB_NPM_PROFILE";
@@ -31,7 +33,7 @@ pub(crate) fn node(checkout: &Checkout) -> Result<(), Failure> {
     match found.as_deref().map(major) {
         Some(Some(version)) if version >= MIN_NODE_VERSION => Ok(()),
         _ => Err(Failure::Missing(format!(
-            "Node {MIN_NODE_VERSION} or newer is needed, {}: install it from nodejs.org or your \
+            "Node {SUPPORTED_NODE} or newer is needed, {}: install it from nodejs.org or your \
              system's packages",
             found.map_or("none was found".into(), |version| format!(
                 "{version} was found"
