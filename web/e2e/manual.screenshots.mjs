@@ -1,11 +1,11 @@
-// Records the manual's screenshots of the Cluster view in docs/dashboard/. It needs ImageMagick's `convert`.
+// Records the manual's screenshots in docs/dashboard/. It needs ImageMagick's `convert`.
 // After `cargo xtask build`, run:
 //   npx playwright test --config web/e2e/playwright.config.mjs --project=screenshots manual
 
 import { execFileSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 
-import { expect, test } from './support/cluster.mjs';
+import { expect, test } from './support/course.mjs';
 
 test.use({ viewport: { width: 1440, height: 900 }, contextOptions: { reducedMotion: 'reduce' } });
 
@@ -36,4 +36,12 @@ test('Details after a join', async ({ cluster, page }) => {
   await expect(cluster.result).toContainText('778 keys moved');
   await expect(cluster.clock).toContainText(/^1\d\./);
   await capture(page, 'details');
+});
+
+test('a hot key in the course', async ({ cluster, course, page }) => {
+  await cluster.open('#learn/virtual-nodes/2');
+  await course.guide.getByRole('button', { name: 'No', exact: true }).click();
+  await course.action.click();
+  await expect(course.guide).toContainText('As you predicted');
+  await capture(page, 'course');
 });
