@@ -8,6 +8,11 @@ use crate::store::storage::key_range::has_value;
 
 use super::KeyEntry;
 
+/// The size of a [`Span`] on a 64-bit target. It decides where a sorted run ends, and so the disk
+/// operations, which must be the same in WebAssembly.
+const SPAN_BYTES: usize = 16;
+const _: () = assert!(size_of::<Span>() <= SPAN_BYTES);
+
 #[derive(Clone, Debug, Default)]
 pub(super) struct KeyBuffer {
     bytes: Vec<u8>,
@@ -40,7 +45,7 @@ impl KeyBuffer {
     }
 
     pub(super) fn memory_bytes(&self) -> usize {
-        self.bytes.len() + size_of_val(&self.spans[..])
+        self.bytes.len() + self.spans.len() * SPAN_BYTES
     }
 
     pub(super) fn sort(&mut self) {
