@@ -10,12 +10,12 @@ mod tampering;
 #[cfg(unix)]
 mod write_back;
 
-use std::cell::{Cell, OnceCell, RefCell};
 use std::collections::BTreeMap;
 use std::fs::{self, File, OpenOptions, TryLockError};
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
 use ringlab_core::store::storage::Task;
 use ringlab_core::store::storage::disk::{Disk, DiskError, Operation};
@@ -56,21 +56,21 @@ const TAIL_BYTES: usize = 1024;
 pub struct Directory {
     path: PathBuf,
     /// Cached file handles, by name.
-    files: RefCell<BTreeMap<String, OpenFile>>,
+    files: Mutex<BTreeMap<String, OpenFile>>,
     /// The directory itself, kept open so that syncing it needs no free descriptor.
     handle: Option<File>,
     /// The identity of `handle`.
     id: Option<FileId>,
-    retries_without_descriptors: Cell<bool>,
+    retries_without_descriptors: AtomicBool,
     /// The files that a sync has written back since the last [`Self::restore_files`].
     #[cfg(unix)]
-    restored: RefCell<std::collections::BTreeSet<String>>,
-    sync_thread: OnceCell<SyncThread>,
+    restored: Mutex<std::collections::BTreeSet<String>>,
+    sync_thread: OnceLock<SyncThread>,
     /// The name of the file that the thread is syncing.
     syncing: Option<String>,
-    task_thread: OnceCell<TaskThread>,
+    task_thread: OnceLock<TaskThread>,
     /// Holds the directory lock. The task thread's copy has none.
-    lock: RefCell<Option<File>>,
+    lock_file: Mutex<Option<File>>,
 }
 
 #[derive(Clone, Debug)]
@@ -132,10 +132,11 @@ impl OpenFile {
 
 impl Drop for Directory {
     fn drop(&mut self) {
-        let files = self.files.get_mut().values_mut();
-        for open in files.filter(|open| open.preallocated > open.length) {
-            // If this fails, recovery skips the zeros, as it does after a crash.
-            open.trim().ok();
+        for open in lock(&self.files).values_mut() {
+            if open.preallocated > open.length {
+                // If this fails, recovery skips the zeros, as it does after a crash.
+                open.trim().ok();
+            }
         }
         // No task may write once the lock is free.
         self.task_thread.take();
@@ -175,7 +176,7 @@ impl Directory {
         }
         let id = directory.handle.as_ref().map(FileId::of).transpose();
         directory.id = id.map_err(lock_error)?;
-        directory.lock.replace(Some(lock));
+        directory.lock_file = Mutex::new(Some(lock));
         // A killed process may have left a rename unsynced, and recovery deletes files based on it.
         directory.sync_names(LOCK_FILE, Ok(()))?;
         Ok(directory)
@@ -195,9 +196,9 @@ impl Directory {
 
     /// Closing the files is not enough: a child process that is being started has copies of them.
     fn unlock(&self) {
-        if let Some(lock) = self.lock.take() {
+        if let Some(file) = lock(&self.lock_file).take() {
             // This fails only where the directory could not be locked.
-            let _ = [&lock]
+            let _ = [&file]
                 .into_iter()
                 .chain(&self.handle)
                 .try_for_each(File::unlock);
@@ -207,16 +208,16 @@ impl Directory {
     fn unlocked(path: PathBuf) -> Self {
         Self {
             path,
-            files: RefCell::default(),
+            files: Mutex::default(),
             handle: None,
             id: None,
-            retries_without_descriptors: Cell::new(true),
+            retries_without_descriptors: AtomicBool::new(true),
             #[cfg(unix)]
-            restored: RefCell::default(),
-            sync_thread: OnceCell::new(),
+            restored: Mutex::default(),
+            sync_thread: OnceLock::new(),
             syncing: None,
-            task_thread: OnceCell::new(),
-            lock: RefCell::default(),
+            task_thread: OnceLock::new(),
+            lock_file: Mutex::default(),
         }
     }
 
@@ -229,7 +230,8 @@ impl Directory {
     /// Chooses whether running out of file descriptors is [`DiskError::Full`], which a running node
     /// retries, or a [`DiskError::Failed`] that names the cause, which suits a start.
     pub fn retry_without_descriptors(&self, retries: bool) {
-        self.retries_without_descriptors.set(retries);
+        self.retries_without_descriptors
+            .store(retries, Ordering::Relaxed);
     }
 
     /// Checks that the path still leads to the directory that was opened.
@@ -290,7 +292,7 @@ impl Directory {
         operation: Operation,
         action: impl FnOnce(&mut OpenFile) -> io::Result<T>,
     ) -> Result<T, DiskError> {
-        let mut files = self.files.borrow_mut();
+        let mut files = lock(&self.files);
         if !files.contains_key(name) {
             let opened = self.locate(name).and_then(|path| open_existing(&path));
             let opened = opened.map_err(|error| self.open_error(operation, name, &error))?;
@@ -307,7 +309,8 @@ impl Directory {
 
     /// Converts the error of an operation that needs a file descriptor.
     fn open_error(&self, operation: Operation, name: &str, error: &io::Error) -> DiskError {
-        if is_out_of_descriptors(error) && !self.retries_without_descriptors.get() {
+        if is_out_of_descriptors(error) && !self.retries_without_descriptors.load(Ordering::Relaxed)
+        {
             return indeterminate(operation, name, error);
         }
         to_disk_error(operation, name, error)
@@ -315,7 +318,7 @@ impl Directory {
 
     fn sync_job(&self, name: &str) -> Result<SyncJob, DiskError> {
         let file = self.with_file(name, Operation::Sync, |open| Ok(open.file.clone()))?;
-        let files = self.files.borrow();
+        let files = lock(&self.files);
         let place = |name| Some((files.get(name)?.id, self.path.join(name)));
         let places = [name, MANIFEST].map(place);
         Ok(SyncJob { file, places })
@@ -340,6 +343,12 @@ impl Directory {
     }
 }
 
+/// Locks a part of a [`Directory`]. One thread uses a directory at a time, so these mutexes are never
+/// contended. They let a server share an idle node, which owns a directory, between readers.
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
 impl Disk for Directory {
     fn create(&mut self, name: &str) -> Result<(), DiskError> {
         let mut options = private_file();
@@ -347,7 +356,7 @@ impl Disk for Directory {
         let created = self.locate(name).and_then(|path| options.open(path));
         let open = created.and_then(OpenFile::new);
         let open = open.map_err(|error| self.open_error(Operation::Name, name, &error))?;
-        self.files.get_mut().insert(name.to_owned(), open);
+        lock(&self.files).insert(name.to_owned(), open);
         self.sync_names(name, Ok(()))
     }
 
@@ -398,7 +407,7 @@ impl Disk for Directory {
                 .is_some_and(|kind| kind == "keys" || kind == "runs");
             path == table || is_derived && path.file_stem() == table.file_stem()
         };
-        self.files.get_mut().retain(|name, _| !is_output(name));
+        lock(&self.files).retain(|name, _| !is_output(name));
         thread.start(task)
     }
 
@@ -425,7 +434,7 @@ impl Disk for Directory {
     }
 
     fn length(&self, name: &str) -> Result<u64, DiskError> {
-        if let Some(open) = self.files.borrow().get(name) {
+        if let Some(open) = lock(&self.files).get(name) {
             return Ok(open.length);
         }
         let length = self
@@ -439,8 +448,8 @@ impl Disk for Directory {
         let renamed = self
             .locate(from)
             .and_then(|from| fs::rename(from, self.path.join(to)));
-        let files = self.files.get_mut();
         if renamed.is_ok() {
+            let mut files = lock(&self.files);
             files.remove(to);
             if let Some(open) = files.remove(from) {
                 files.insert(to.to_owned(), open);
@@ -450,7 +459,7 @@ impl Disk for Directory {
     }
 
     fn delete(&mut self, name: &str) -> Result<(), DiskError> {
-        self.files.get_mut().remove(name);
+        lock(&self.files).remove(name);
         let deleted = self.locate(name).and_then(fs::remove_file);
         self.sync_names(name, deleted)
     }

@@ -6,7 +6,7 @@ use std::io;
 
 use super::tampering::is_essential;
 use super::write_back::{holds_records, is_exact_copy};
-use super::{Directory, OpenFile, open_existing};
+use super::{Directory, OpenFile, lock, open_existing};
 
 /// The files that a [`Directory`] had open, and that a restart would not all find. They stay open, and
 /// so readable, until this is dropped.
@@ -18,7 +18,7 @@ impl Directory {
     /// be written afterwards.
     #[must_use]
     pub fn stranded_files(&self) -> Option<StrandedFiles> {
-        let files = self.files.borrow();
+        let files = lock(&self.files);
         let mut essential = files.iter().filter(|(name, _)| is_essential(name));
         let is_stranded = essential.any(|(name, open)| !open.id.is_at(&self.path.join(name)));
         (is_stranded || self.check_in_place().is_err()).then(|| StrandedFiles(files.clone()))

@@ -3,10 +3,11 @@
 use std::fs::File;
 use std::io;
 use std::path::PathBuf;
-use std::sync::{Arc, mpsc};
+use std::sync::{Arc, Mutex, mpsc};
 use std::thread;
 
 use super::file_id::FileId;
+use super::lock;
 
 /// A file to sync, and the places in which a restart will look for its contents.
 #[derive(Debug)]
@@ -32,7 +33,7 @@ impl SyncJob {
 #[derive(Debug)]
 pub(super) struct SyncThread {
     jobs: mpsc::Sender<SyncJob>,
-    results: mpsc::Receiver<io::Result<bool>>,
+    results: Mutex<mpsc::Receiver<io::Result<bool>>>,
 }
 
 impl SyncThread {
@@ -47,6 +48,7 @@ impl SyncThread {
                 }
             }
         })?;
+        let results = Mutex::new(results);
         Ok(Self { jobs, results })
     }
 
@@ -57,7 +59,7 @@ impl SyncThread {
 
     /// Waits for the result of the sync that was started.
     pub(super) fn finish(&self) -> io::Result<bool> {
-        let result = self.results.recv();
+        let result = lock(&self.results).recv();
         result.unwrap_or_else(|_| Err(io::Error::other("the sync thread has stopped")))
     }
 }

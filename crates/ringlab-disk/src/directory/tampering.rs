@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use super::file_id::FileId;
 use super::write_back::{holds_records, is_log};
-use super::{Directory, LOCK_FILE, MANIFEST, OpenFile, private_file, read_at};
+use super::{Directory, LOCK_FILE, MANIFEST, OpenFile, lock, private_file, read_at};
 
 /// The files without records that a node cannot do without. An operator may delete the rest.
 const METADATA_FILES: [&str; 3] = [MANIFEST, "node", "identity"];
@@ -39,9 +39,9 @@ impl Directory {
         if self.keep_locked().is_err() {
             return Vec::new();
         }
-        let restored = self.restored.take().into_iter();
+        let restored = std::mem::take(&mut *lock(&self.restored)).into_iter();
         let mut found: Vec<_> = restored.map(|name| (name, Tampering::Restored)).collect();
-        let mut files = self.files.borrow_mut();
+        let mut files = lock(&self.files);
         for (name, open) in files.iter_mut().filter(|(name, _)| is_essential(name)) {
             let has_changed = !name.ends_with(".table") && has_lost_bytes(name, open);
             if has_changed && (is_log(name) || !open.is_in_memory()) {
@@ -66,7 +66,7 @@ impl Directory {
 
     fn restore_if_displaced(&self, name: &str) -> io::Result<()> {
         let path = self.locate(name)?;
-        let mut files = self.files.borrow_mut();
+        let mut files = lock(&self.files);
         let Some(open) = files.get_mut(name).filter(|open| !open.id.is_at(&path)) else {
             return Ok(());
         };
@@ -79,7 +79,7 @@ impl Directory {
                 "{name} was deleted or replaced, and cannot be written back: {error}"
             ))
         })?;
-        self.restored.borrow_mut().insert(name.to_owned());
+        lock(&self.restored).insert(name.to_owned());
         Ok(())
     }
 
@@ -87,7 +87,7 @@ impl Directory {
     /// file was replaced or is gone, which a cleanup job takes for the oldest file of all.
     fn keep_locked(&self) -> io::Result<()> {
         let path = self.locate(LOCK_FILE)?;
-        let Some(held) = self.lock.borrow().as_ref().map(FileId::of) else {
+        let Some(held) = lock(&self.lock_file).as_ref().map(FileId::of) else {
             // This is the task thread's copy, and the node's own holds the lock.
             return Ok(());
         };
@@ -98,9 +98,9 @@ impl Directory {
             thread::sleep(RECURSIVE_DELETE_TIME);
             self.check_in_place()?;
         }
-        let lock = private_file().create(true).truncate(false).open(&path)?;
-        lock.try_lock()?;
-        self.lock.replace(Some(lock));
+        let file = private_file().create(true).truncate(false).open(&path)?;
+        file.try_lock()?;
+        *lock(&self.lock_file) = Some(file);
         Ok(())
     }
 }

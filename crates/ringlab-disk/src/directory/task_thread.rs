@@ -1,18 +1,19 @@
 //! A thread that runs slices of flushes and compactions, one at a time.
 
 use std::io;
+use std::sync::Mutex;
 use std::sync::mpsc::{self, TryRecvError};
 use std::thread;
 
 use ringlab_core::store::storage::Task;
 
-use super::Directory;
+use super::{Directory, lock};
 
 /// Dropping this waits for the running task, so that no write outlasts the directory's lock.
 #[derive(Debug)]
 pub(super) struct TaskThread {
     tasks: mpsc::Sender<Box<Task>>,
-    results: mpsc::Receiver<Box<Task>>,
+    results: Mutex<mpsc::Receiver<Box<Task>>>,
     is_running: bool,
     finished: Option<Box<Task>>,
 }
@@ -28,13 +29,13 @@ impl TaskThread {
                 for mut task in requests {
                     task.run(&mut directory);
                     // The node may change or delete any of these files before the next task.
-                    directory.files.get_mut().clear();
+                    lock(&directory.files).clear();
                     replies.send(task).ok();
                 }
             })?;
         Ok(Self {
             tasks,
-            results,
+            results: Mutex::new(results),
             is_running: false,
             finished: None,
         })
@@ -49,7 +50,7 @@ impl TaskThread {
 
     pub(super) fn is_finished(&mut self) -> bool {
         if self.is_running {
-            let result = self.results.try_recv();
+            let result = lock(&self.results).try_recv();
             self.is_running = matches!(result, Err(TryRecvError::Empty));
             self.finished = result.ok();
         }
@@ -58,7 +59,7 @@ impl TaskThread {
 
     pub(super) fn finish(&mut self) -> Option<Box<Task>> {
         if std::mem::take(&mut self.is_running) {
-            self.finished = self.results.recv().ok();
+            self.finished = lock(&self.results).recv().ok();
         }
         self.finished.take()
     }

@@ -285,7 +285,10 @@ fn copies_of_its_descriptors_do_not_keep_a_dropped_directory_locked() {
     let root = tempfile::tempdir().unwrap();
     let directory = Directory::open(root.path()).unwrap();
     let copy = |file: &Option<File>| file.as_ref().unwrap().try_clone().unwrap();
-    let _inherited = [copy(&directory.lock.borrow()), copy(&directory.handle)];
+    let _inherited = [
+        copy(&super::lock(&directory.lock_file)),
+        copy(&directory.handle),
+    ];
     drop(directory);
     assert!(Directory::open(root.path()).is_ok());
 }
