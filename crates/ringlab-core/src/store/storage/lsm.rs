@@ -19,6 +19,7 @@ mod ordered_keys;
 mod memtable;
 mod in_memory;
 mod sstable;
+mod locked;
 mod cache;
 mod lookups;
 mod merge;
@@ -44,7 +45,6 @@ mod background;
 mod offline;
 
 use std::borrow::Cow;
-use std::cell::RefCell;
 use std::fmt;
 use std::ops::ControlFlow;
 use std::sync::Arc;
@@ -69,6 +69,7 @@ use dead_bytes::DeadBytes;
 use garbage::Garbage;
 use key_index::KeyIndex;
 use leftovers::TableCheck;
+use locked::Locked;
 use lookups::{Flushed, RecentLookups};
 use memtable::{Entry, Memtable};
 use merge::{Merge, Source, Stored};
@@ -187,9 +188,9 @@ pub struct Lsm<D> {
     dead: DeadBytes,
     reclaim: Reclaim,
     space: Space,
-    keys: RefCell<KeyIndex>,
-    cache: RefCell<Cache>,
-    lookups: RefCell<RecentLookups>,
+    keys: Locked<KeyIndex>,
+    cache: Locked<Cache>,
+    lookups: Locked<RecentLookups>,
     written: u64,
     durable: u64,
     stopped: bool,
@@ -283,8 +284,8 @@ impl<D: Disk> Lsm<D> {
     /// Continues on a copy of the disk, with an empty block cache.
     pub(crate) fn move_to(&mut self, disk: D) {
         self.disk = disk;
-        self.cache.take();
-        self.lookups.take();
+        self.cache = Locked::default();
+        self.lookups = Locked::default();
     }
 
     /// Returns each table's Bloom filter bits per entry, oldest table first.
@@ -329,17 +330,18 @@ impl<D: Disk> Lsm<D> {
         if let Some(record) = self.find_unflushed(key) {
             return Some(Cow::Borrowed(record));
         }
-        // Any error ends the search, and none leaves this function.
-        let cached = |table: &Table, index| self.cache.borrow_mut().get(table, index);
-        let found = self.find_in_tables(key, |table, index| {
-            cached(table, index).ok_or(LsmError::Stopped)
-        });
-        Some(Cow::Owned(match found.ok()? {
-            Some((_, found)) if !found.bytes().is_empty() => {
-                decode(key.token(), found.bytes()).ok()?
+        let cache = self.cache.read();
+        for table in self.tables.iter().rev() {
+            for index in table.blocks_with(key.token()) {
+                match cache.get(table, index)?.find(key).ok()? {
+                    None => {}
+                    // This is a deletion marker, which hides the records in older tables.
+                    Some([]) => return Some(Cow::Owned(Siblings::default())),
+                    Some(record) => return decode(key.token(), record).ok().map(Cow::Owned),
+                }
             }
-            _ => Siblings::default(),
-        }))
+        }
+        Some(Cow::Owned(Siblings::default()))
     }
 
     /// Returns the entry of `key` in the memtables, which may be a deletion marker.
@@ -358,14 +360,10 @@ impl<D: Disk> Lsm<D> {
 
     /// Returns the record of `key` in the tables, unless it has been deleted there.
     fn find_flushed(&self, key: &Key) -> Result<Option<Flushed>, LsmError> {
-        if let Some(result) = self.lookups.borrow().get(key) {
+        if let Some(result) = self.lookups.read().get(key) {
             return Ok(result.clone());
         }
-        let block = |table: &Table, index| {
-            let mut cache = self.cache.borrow_mut();
-            cache.block(&self.disk, table, index, self.settings.cache_bytes)
-        };
-        let result = match self.find_in_tables(key, block)? {
+        let result = match self.find_in_tables(key)? {
             // An empty entry is a deletion marker. The search has stopped at it, so older records
             // stay hidden.
             Some((table, found)) if !found.bytes().is_empty() => Some(Flushed {
@@ -376,22 +374,20 @@ impl<D: Disk> Lsm<D> {
             _ => None,
         };
         if self.manages_space && !self.tables.is_empty() {
-            let mut lookups = self.lookups.borrow_mut();
+            let mut lookups = self.lookups.write();
             lookups.insert(key, result.as_ref(), self.settings.cache_bytes);
         }
         Ok(result)
     }
 
     /// Returns the newest flushed entry of `key`, with the number of its table.
-    fn find_in_tables(
-        &self,
-        key: &Key,
-        block: impl Fn(&Table, usize) -> Result<Arc<[u8]>, LsmError>,
-    ) -> Result<Option<(u64, BlockValue)>, LsmError> {
+    fn find_in_tables(&self, key: &Key) -> Result<Option<(u64, BlockValue)>, LsmError> {
         for table in self.tables.iter().rev() {
-            if let Some(found) =
-                table.find(key.token(), key.bytes(), |index| block(table, index))?
-            {
+            let block = |index| {
+                let mut cache = self.cache.write();
+                cache.block(&self.disk, table, index, self.settings.cache_bytes)
+            };
+            if let Some(found) = table.find(key.token(), key.bytes(), block)? {
                 return Ok(Some((table.number(), found)));
             }
         }

@@ -1,13 +1,16 @@
 //! A size-limited block cache with second-chance eviction.
 
 use std::collections::VecDeque;
-use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, OnceLock};
 
+use crate::codec::Malformed;
 use crate::sorted::SortedMap;
+use crate::store::model::pair::Key;
 use crate::store::storage::disk::Disk;
 
 use super::error::LsmError;
-use super::sstable::Table;
+use super::sstable::{EntryOffsets, Table};
 
 /// Cached blocks, by table number and block index.
 #[derive(Clone, Debug, Default)]
@@ -18,18 +21,44 @@ pub(super) struct Cache {
     bytes: u64,
 }
 
-#[derive(Clone, Debug)]
-struct CachedBlock {
-    block: Arc<[u8]>,
-    referenced: bool,
+#[derive(Debug)]
+pub(super) struct CachedBlock {
+    bytes: Arc<[u8]>,
+    /// Built by the first direct get, so that a block which is read only once pays nothing for it. At four
+    /// bytes for each entry, it does not count towards the cache's size.
+    offsets: OnceLock<EntryOffsets>,
+    /// Atomic, because direct gets share the cache.
+    is_referenced: AtomicBool,
+}
+
+impl CachedBlock {
+    /// Returns the encoded record of `key`, if this block has it.
+    pub(super) fn find(&self, key: &Key) -> Result<Option<&[u8]>, Malformed> {
+        let offsets = self.offsets.get_or_init(|| EntryOffsets::of(&self.bytes));
+        let value = offsets.find(&self.bytes, key.token(), key.bytes())?;
+        Ok(value.map(|value| &self.bytes[value]))
+    }
+}
+
+impl Clone for CachedBlock {
+    fn clone(&self) -> Self {
+        Self {
+            bytes: self.bytes.clone(),
+            offsets: OnceLock::new(),
+            is_referenced: self.is_referenced.load(Ordering::Relaxed).into(),
+        }
+    }
 }
 
 impl Cache {
     /// Returns a block of `table` if it is cached.
-    pub(super) fn get(&mut self, table: &Table, index: usize) -> Option<Arc<[u8]>> {
-        let cached = self.tables.get_mut(&table.number())?[index].as_mut()?;
-        cached.referenced = true;
-        Some(cached.block.clone())
+    pub(super) fn get(&self, table: &Table, index: usize) -> Option<&CachedBlock> {
+        let cached = self.tables.get(&table.number())?[index].as_ref()?;
+        // A needless store would take the cache line away from the other readers.
+        if !cached.is_referenced.load(Ordering::Relaxed) {
+            cached.is_referenced.store(true, Ordering::Relaxed);
+        }
+        Some(cached)
     }
 
     /// Returns a block of `table`, reading and caching it on a miss.
@@ -40,8 +69,8 @@ impl Cache {
         index: usize,
         bytes_max: u64,
     ) -> Result<Arc<[u8]>, LsmError> {
-        if let Some(block) = self.get(table, index) {
-            return Ok(block);
+        if let Some(cached) = self.get(table, index) {
+            return Ok(cached.bytes.clone());
         }
         let block = table.read_block(disk, index)?;
         self.insert(table, index, block.clone());
@@ -55,7 +84,7 @@ impl Cache {
         let bytes = blocks
             .iter()
             .flatten()
-            .map(|cached| cached.block.len() as u64);
+            .map(|cached| cached.bytes.len() as u64);
         self.bytes -= bytes.sum::<u64>();
         self.queue.retain(|slot| slot.0 != table);
     }
@@ -68,12 +97,12 @@ impl Cache {
             let slot = self.tables.get_mut(&table).map(|blocks| &mut blocks[index]);
             let Some(slot) = slot else { continue };
             match slot {
-                Some(cached) if cached.referenced => {
-                    cached.referenced = false;
+                Some(cached) if cached.is_referenced.load(Ordering::Relaxed) => {
+                    cached.is_referenced = false.into();
                     self.queue.push_back((table, index));
                 }
                 slot => {
-                    let freed = slot.take().map_or(0, |cached| cached.block.len() as u64);
+                    let freed = slot.take().map_or(0, |cached| cached.bytes.len() as u64);
                     self.bytes -= freed;
                 }
             }
@@ -88,8 +117,9 @@ impl Cache {
         self.bytes += block.len() as u64;
         self.queue.push_back((table.number(), index));
         blocks[index] = Some(CachedBlock {
-            block,
-            referenced: false,
+            bytes: block,
+            offsets: OnceLock::new(),
+            is_referenced: false.into(),
         });
     }
 }

@@ -11,6 +11,7 @@ use crate::store::model::pair::Key;
 use crate::store::storage::disk::{Disk, DiskError, exists};
 
 use super::counts::Counts;
+use super::locked::Locked;
 use super::manifest::Manifest;
 use super::sstable::writer::TableWriter;
 use super::{DeadBytes, Lsm, LsmError, Memtable, sstable};
@@ -84,7 +85,7 @@ impl<D: Disk> Lsm<D> {
         for table in &tables {
             self.forget_table(table.number());
         }
-        self.lookups.take();
+        self.lookups = Locked::default();
         let format = self.log_format;
         let tables = tables.iter().map(|table| table.number());
         let names = tables.map(sstable::file_name);

@@ -96,7 +96,7 @@ impl<D: Disk> Lsm<D> {
     pub(crate) fn needs_tick(&self) -> bool {
         let reclaim = &self.reclaim;
         let is_waiting =
-            reclaim.is_paused() || reclaim.request.is_some() || self.keys.borrow().has_lost_files();
+            reclaim.is_paused() || reclaim.request.is_some() || self.keys.read().has_lost_files();
         reclaim.written > 0 || !self.is_idle() || is_waiting || self.space.needs_tick()
     }
 

@@ -1,7 +1,6 @@
 //! Opening and crash recovery. The log is replayed and flushed to a table, so the engine starts
 //! with an empty log unless the disk is full.
 
-use std::cell::RefCell;
 use std::sync::Arc;
 
 use crate::codec::{Malformed, Reader};
@@ -18,12 +17,13 @@ use super::compaction::Job;
 use super::error::{Corruption, LsmError, Part};
 use super::garbage::Garbage;
 use super::leftovers::{LiveStore, SMALL_STORE_BYTES, TableCheck};
+use super::locked::Locked;
 use super::manifest::{Listed, MANIFEST, Manifest, corruption};
 use super::memtable::{Entry, Memtable};
 use super::settings::LsmSettings;
 use super::space::{flush_bytes, has_space_for};
 use super::sstable::{self, Table};
-use super::{Cache, DeadBytes, KIND_WRITE, Lsm, Reclaim, Space, WAL, WAL_V1, quarantine};
+use super::{DeadBytes, KIND_WRITE, Lsm, Reclaim, Space, WAL, WAL_V1, quarantine};
 
 /// A report of the recovery that ran when the engine was opened.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -498,12 +498,12 @@ fn empty<D>(disk: D, settings: LsmSettings, log_format: LogFormat, log: Log) -> 
         is_in_memory: false,
         manages_space: false,
         counts: Default::default(),
-        keys: RefCell::default(),
+        keys: Locked::default(),
         dead: DeadBytes::default(),
         reclaim: Reclaim::default(),
         space: Space::UNLIMITED,
-        cache: RefCell::new(Cache::default()),
-        lookups: RefCell::default(),
+        cache: Locked::default(),
+        lookups: Locked::default(),
         written: 0,
         durable: 0,
         stopped: false,

@@ -136,7 +136,7 @@ impl<D: Disk> Lsm<D> {
             .chain([&self.memtable])
             .map(flush_bytes);
         // A key file is written twice, as sorted runs and merged.
-        let key_bytes = |table: &Table| 2 * self.keys.borrow().file_bytes(table.number());
+        let key_bytes = |table: &Table| 2 * self.keys.read().file_bytes(table.number());
         let tables = self.tables.iter();
         let tables = tables.map(|table| self.rewritten_bytes(table) + key_bytes(table));
         memtables.chain(tables).max().unwrap_or(0)

@@ -5,6 +5,7 @@
 
 pub(super) mod cursor;
 mod id;
+mod offsets;
 pub(super) mod reader;
 pub(super) mod writer;
 
@@ -22,6 +23,7 @@ use super::checksum::{Address, CHECKSUM_BYTES, unseal};
 use super::error::{Corruption, LsmError, Part};
 
 pub(super) use id::TableId;
+pub(super) use offsets::EntryOffsets;
 
 /// Length of the footer: the five fields of [`Footer`], the magic number and a checksum.
 const FOOTER_BYTES: usize = 6 * 8 + CHECKSUM_BYTES;
@@ -145,28 +147,29 @@ impl Table {
         key: &[u8],
         mut block: impl FnMut(usize) -> Result<Arc<[u8]>, LsmError>,
     ) -> Result<Option<BlockValue>, LsmError> {
-        // A refill or a join writes in token order, so many of its tables cover only part of the ring.
-        let bounds = self.blocks.first().zip(self.blocks.last());
-        let is_in_range =
-            bounds.is_some_and(|(low, high)| (low.first..=high.last).contains(&token));
-        if !is_in_range || !self.filter.may_contain(token) {
-            return Ok(None);
-        }
-        let mut index = self.block_of(token);
-        // Keys that share a token may span several blocks.
-        while self
-            .blocks
-            .get(index)
-            .is_some_and(|block| block.first <= token)
-        {
+        for index in self.blocks_with(token) {
             let block = block(index)?;
             let value = find_in(&block, key).map_err(|_| self.corruption(index))?;
             if let Some(value) = value {
                 return Ok(Some(BlockValue { block, value }));
             }
-            index += 1;
         }
         Ok(None)
+    }
+
+    /// Returns the indexes of the blocks that may have a key with `token`.
+    pub(super) fn blocks_with(&self, token: Token) -> Range<usize> {
+        // A refill or a join writes in token order, so many of its tables cover only part of the ring.
+        let bounds = self.blocks.first().zip(self.blocks.last());
+        let is_in_range =
+            bounds.is_some_and(|(low, high)| (low.first..=high.last).contains(&token));
+        if !is_in_range || !self.filter.may_contain(token) {
+            return 0..0;
+        }
+        let start = self.block_of(token);
+        // Keys that share a token may span several blocks.
+        let candidates = self.blocks[start..].iter();
+        start..start + candidates.take_while(|block| block.first <= token).count()
     }
 
     /// Reads a block and verifies its checksum. A bad sector in it is reported as corruption.

@@ -18,6 +18,7 @@ use super::counts::Counts;
 use super::dead_bytes::Amount;
 use super::error::{LsmError, Part};
 use super::key_index::key_file_name;
+use super::locked::Locked;
 use super::manifest::{Listed, Manifest};
 use super::merge::Stored;
 use super::neighbours::Neighbours;
@@ -380,7 +381,7 @@ impl<D: Disk> Lsm<D> {
         // The manifest is durable, so the engine can switch to the new tables and give up the
         // inputs.
         self.tables = tables;
-        self.lookups.take();
+        self.lookups = Locked::default();
         let logs = std::mem::replace(&mut self.first_log, first_log)..first_log;
         if flushed {
             self.garbage.memtable = Arc::unwrap_or_clone(self.frozen.take().unwrap_or_default());

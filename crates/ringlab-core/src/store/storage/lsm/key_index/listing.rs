@@ -107,7 +107,7 @@ impl<D: Disk> Lsm<D> {
                 Err(Failure::KeyFile(table)) => {
                     // The listing starts over without this file. Each retry removes one, so the
                     // loop ends.
-                    let mut index = self.keys.borrow_mut();
+                    let mut index = self.keys.write();
                     index.files.remove(&table);
                     index.lost.insert(table);
                 }
@@ -127,7 +127,7 @@ impl<D: Disk> Lsm<D> {
         let reverse = range.reverse;
         let remember = |run: DeletedRun, edge| {
             if let Some(gap) = run.into_gap(edge, reverse) {
-                self.keys.borrow_mut().gaps.insert(gap);
+                self.keys.write().gaps.insert(gap);
             }
         };
         let mut run = DeletedRun::new(range.first_edge());
@@ -155,7 +155,7 @@ impl<D: Disk> Lsm<D> {
                 break;
             }
             // An earlier listing may have found that all keys around this one are deleted.
-            let gap = self.keys.borrow().gaps.around(&key).cloned();
+            let gap = self.keys.read().gaps.around(&key).cloned();
             if let Some(gap) = gap {
                 range.skip_to(if reverse { gap.start } else { gap.end });
                 keys = self.keys_in(&range)?;
@@ -167,7 +167,7 @@ impl<D: Disk> Lsm<D> {
 
     /// Raises the start of a range past the gap that it is in, which saves seeking twice.
     fn skip_gap_at_start(&self, range: &mut KeyRange) {
-        let index = self.keys.borrow();
+        let index = self.keys.read();
         if let Some(gap) = index.gaps.around(&range.start) {
             range.raise_start(gap.end.clone());
         }
@@ -212,7 +212,7 @@ impl<D: Disk> Lsm<D> {
     }
 
     fn table_keys(&self, table: &Arc<Table>, range: &KeyRange) -> Result<Source<'_>, Failure> {
-        let mut index = self.keys.borrow_mut();
+        let mut index = self.keys.write();
         let number = table.number();
         if let Some(file) = index.files.get(&number) {
             let mut cursor = KeyCursor::new(file.clone(), range.clone());

@@ -191,7 +191,7 @@ fn a_restart_takes_the_counts_from_disk_and_keeps_no_flushed_key_in_memory() {
     let mut engine = restart(engine);
     let (keys, _) = list(&engine, KeyRange::default(), u64::MAX).unwrap();
     assert!(keys.into_iter().eq((10..5_100).map(numbered)));
-    assert!(engine.keys.borrow().in_memory.is_empty());
+    assert!(engine.keys.read().in_memory.is_empty());
     let saved = (engine.known_load().unwrap(), engine.live_bytes());
     let counted = (engine.count_records(drop).unwrap(), engine.live_bytes());
     assert_eq!(saved, counted);
@@ -217,7 +217,7 @@ fn an_earlier_release_may_change_the_tables() {
         expected
     );
     assert_eq!(files(&engine, KEYS_SUFFIX).len(), engine.tables());
-    assert!(engine.keys.borrow().in_memory.is_empty());
+    assert!(engine.keys.read().in_memory.is_empty());
 }
 
 #[test]
@@ -247,7 +247,7 @@ fn a_large_table_whose_key_file_is_corrupt_is_rewritten() {
     settle(&mut engine);
     let (keys, _) = list(&engine, KeyRange::default(), u64::MAX).unwrap();
     assert_eq!(keys.len(), 20_000);
-    assert!(engine.keys.borrow().in_memory.is_empty());
+    assert!(engine.keys.read().in_memory.is_empty());
 }
 
 #[test]
