@@ -18,7 +18,8 @@ use crate::store::model::version::{Actor, Dot, Fencing, Siblings, Version, Versi
 const DIGITS: [u8; 4] = *b" \t\r\n";
 /// The inverse of [`DIGITS`]. Searching that instead would mispredict a branch for most digits.
 const DIGIT_VALUES: [Option<u8>; 33] = {
-    let (mut values, mut value) = ([None; 33], 0);
+    let mut values = [None; 33];
+    let mut value = 0;
     while value < DIGITS.len() {
         values[DIGITS[value] as usize] = Some(value as u8);
         value += 1;
@@ -32,6 +33,8 @@ const SHIFTS: [u8; 4] = [6, 4, 2, 0];
 pub(super) fn append(line: &mut Vec<u8>, record: &Siblings, objects: &[Object]) -> ApiResult<()> {
     let mut saved = Siblings::default();
     for version in record.versions() {
+        // A single version has superseded all others, and a reload leaves no copy of those. Only siblings need
+        // their whole contexts, which show that none of them supersedes another.
         let mut context = match record.versions() {
             [only] => origins(only),
             _ => version.context.clone(),
@@ -61,28 +64,38 @@ pub(super) fn decode(
     values: &[Value],
     fencing: Option<Fencing>,
 ) -> Option<Siblings> {
-    let mut bytes = Vec::with_capacity(digits.len() / SHIFTS.len());
-    for digits in digits.chunks(SHIFTS.len()) {
-        let mut byte = 0;
-        for &digit in digits {
-            byte = (byte << 2) | DIGIT_VALUES.get(usize::from(digit)).copied()??;
-        }
-        bytes.push(byte);
-    }
-    let (mut record, mut used) = (Siblings::default(), 0);
+    let bytes = parse_digits(digits)?;
+    let mut record = Siblings::default();
+    let mut values_seen = 0;
     for version in Siblings::decode(&bytes).ok()?.versions() {
         let mut value = None;
         if let Some(position) = &version.value {
             let position = Reader::new(position.bytes()).length().ok()?;
-            // The line has the values in the order of their first versions.
-            used += usize::from(position == used);
+            // The line has the values in the order of their first versions, so a version has either a value
+            // that was seen before, or the next one.
+            if position == values_seen {
+                values_seen += 1;
+            }
             value = Some(values.get(position)?.clone());
         }
         let mut context = version.context.clone();
         context.fencing = fencing_for(value.as_ref(), fencing);
         record.write(version.dot, context, value);
     }
-    (used == values.len()).then_some(record)
+    (values_seen == values.len()).then_some(record)
+}
+
+/// Converts digits in base 4 to bytes. Returns `None` if any character is not such a digit.
+fn parse_digits(digits: &[u8]) -> Option<Vec<u8>> {
+    let mut bytes = Vec::with_capacity(digits.len() / SHIFTS.len());
+    for digits_of_byte in digits.chunks(SHIFTS.len()) {
+        let mut byte = 0;
+        for &digit in digits_of_byte {
+            byte = (byte << 2) | DIGIT_VALUES.get(usize::from(digit)).copied()??;
+        }
+        bytes.push(byte);
+    }
+    Some(bytes)
 }
 
 /// Returns a record for a line that was saved without versions. The same line and seed give the same dots.
@@ -97,7 +110,8 @@ pub(super) fn derive(
         // The two highest bits mark hints and origins.
         since: (token(line).0 >> 2) ^ u64::from(seed),
     };
-    let (mut record, mut context) = (Siblings::default(), VersionVector::default());
+    let mut record = Siblings::default();
+    let mut context = VersionVector::default();
     for (counter, value) in (1..).zip(values) {
         context.fencing = fencing_for(Some(value), fencing);
         record.write(Dot { actor, counter }, context.clone(), Some(value.clone()));
@@ -121,17 +135,18 @@ impl Cluster {
             return record;
         };
         let is_own = |dot: Dot| dot.actor == version.dot.actor;
-        if !self.changes.is_tracking()
-            || version.value.is_none()
-            || version.context.dots().all(is_own)
-            || !self.crashed.is_empty()
-            || self.all_nodes().any(|node| node.hints() > 0)
-        {
+        let is_saved_value = self.changes.is_tracking() && version.value.is_some();
+        if !is_saved_value || version.context.dots().all(is_own) {
+            return record;
+        }
+        // A crashed node or a hint may hold an older version, which would come back as a sibling.
+        if !self.crashed.is_empty() || self.all_nodes().any(|node| node.hints() > 0) {
             return record;
         }
         let mut shortened = Siblings::default();
         shortened.write(version.dot, origins(version), version.value.clone());
-        let (replicas, now) = (self.placement.replicas(key.token()), self.unix_millis());
+        let replicas = self.placement.replicas(key.token());
+        let now = self.unix_millis();
         let has_record = |id| {
             let stored = self.driver.nodes()[id].storage().try_get(key);
             stored.is_ok_and(|stored| stored == record)
@@ -151,7 +166,8 @@ impl Cluster {
 
 /// Returns the context of `version` with only the entries that name the value which a touch has renewed.
 fn origins(version: &Version) -> VersionVector {
-    let (superseded, mut origins) = (version.superseded(), VersionVector::default());
+    let superseded = version.superseded();
+    let mut origins = VersionVector::default();
     origins.fencing = version.context.fencing;
     for dot in version
         .context
