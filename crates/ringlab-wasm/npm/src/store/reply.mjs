@@ -14,6 +14,8 @@ const VALUE_HEADER_BYTES = 16;
 // Views of the module's memory. They become empty when it grows.
 let bytes = new Uint8Array();
 let view = new DataView(bytes.buffer);
+/** The text of the latest result. The next usually has the same place and length, and a new view takes long to make. */
+let textBytes = bytes;
 
 /**
  * Copies the result of a read or a write out of the module's memory. The binding's `store/versions.rs` has the layout.
@@ -24,8 +26,13 @@ export function decodeVersions(address) {
     bytes = new Uint8Array(memory().buffer);
     view = new DataView(bytes.buffer);
   }
-  let offset = address + HEADER_BYTES + view.getUint32(address + 4, true);
-  const text = lenientDecoder.decode(bytes.subarray(address + HEADER_BYTES, offset));
+  const textStart = address + HEADER_BYTES;
+  const textLength = view.getUint32(address + 4, true);
+  if (textBytes.length !== textLength || textBytes.byteOffset !== textStart) {
+    textBytes = new Uint8Array(view.buffer, textStart, textLength);
+  }
+  const text = lenientDecoder.decode(textBytes);
+  let offset = textStart + textLength;
   const contextEnd = view.getUint32(address + 8, true);
   const etagEnd = contextEnd + view.getUint32(address + 12, true);
   /** @type {Sibling[]} */
