@@ -17,7 +17,8 @@ const KEYS: u64 = 100_000;
 const HOT_KEYS: u64 = 10_000;
 const VALUE: &[u8] = &[b'v'; 100];
 const TABLE: TableDefinition<&str, &[u8]> = TableDefinition::new("keys");
-const CALLERS: [u64; 2] = [1, 64];
+const CALLERS: [Callers; 2] = [Callers::Futures(1), Callers::Futures(64)];
+const READERS: [Callers; 3] = [CALLERS[0], CALLERS[1], Callers::Threads(2)];
 const ROUNDS: usize = 5;
 const ROUND_TIME: Duration = Duration::from_millis(500);
 
@@ -35,6 +36,14 @@ impl Operation {
     const fn is_put(self, call: u32) -> bool {
         matches!(self, Self::Put) || matches!(self, Self::Mixed) && call % 2 == 1
     }
+}
+
+/// Callers of a `Database`, each with one call in progress. redb's callers always have a thread each.
+#[derive(Clone, Copy, Debug)]
+enum Callers {
+    /// They share one thread.
+    Futures(u64),
+    Threads(u64),
 }
 
 enum Store {
@@ -76,35 +85,45 @@ impl Store {
         }
     }
 
-    /// Returns the operations per second of `callers` that each wait for their last one: futures for
-    /// Ringlab, and threads for redb.
-    async fn rate(&self, operation: Operation, callers: u64) -> Result<f64> {
+    /// Returns the operations per second of all callers together.
+    async fn rate(&self, operation: Operation, callers: Callers) -> Result<f64> {
+        let (Callers::Futures(count) | Callers::Threads(count)) = callers;
         let keys = match operation {
             Operation::HotGet => HOT_KEYS,
             _ => KEYS,
         };
         let start = Instant::now();
         let numbers = |caller: u64| {
-            let numbers = (caller * keys / callers..).map(move |number| number * 7_919 % keys);
+            let numbers = (caller * keys / count..).map(move |number| number * 7_919 % keys);
             numbers.take_while(move |_| start.elapsed() < ROUND_TIME)
         };
-        let counts = match self {
-            Self::Ringlab(database) => {
+        let counts = match (self, callers) {
+            (Self::Ringlab(database), Callers::Futures(_)) => {
                 let call = |caller| call_ringlab(database, operation, numbers(caller));
-                try_join_all((0..callers).map(call)).await?
+                try_join_all((0..count).map(call)).await?
             }
-            Self::Redb(database) => std::thread::scope(|scope| {
-                let call =
-                    |caller| scope.spawn(move || call_redb(database, operation, numbers(caller)));
-                let threads = Vec::from_iter((0..callers).map(call));
-                let counts = threads.into_iter().map(|thread| thread.join());
-                counts
-                    .map(|count| count.expect("no caller panics"))
-                    .collect::<Result<_>>()
+            (Self::Ringlab(database), Callers::Threads(_)) => on_threads(count, |caller| {
+                let runtime = tokio::runtime::Builder::new_current_thread().build()?;
+                runtime.block_on(call_ringlab(database, operation, numbers(caller)))
+            })?,
+            (Self::Redb(database), _) => on_threads(count, |caller| {
+                call_redb(database, operation, numbers(caller))
             })?,
         };
         Ok(f64::from(counts.iter().sum::<u32>()) / start.elapsed().as_secs_f64())
     }
+}
+
+/// Runs `call` with each number below `count` on a thread of its own, and returns the results.
+fn on_threads(count: u64, call: impl Fn(u64) -> Result<u32> + Sync) -> Result<Vec<u32>> {
+    let call = &call;
+    std::thread::scope(|scope| {
+        let threads = Vec::from_iter((0..count).map(|caller| scope.spawn(move || call(caller))));
+        let results = threads.into_iter().map(|thread| thread.join());
+        results
+            .map(|result| result.expect("no caller panics"))
+            .collect()
+    })
 }
 
 fn key(number: u64) -> String {
@@ -158,19 +177,23 @@ fn insert(database: &redb::Database, numbers: impl IntoIterator<Item = u64>) -> 
     Ok(transaction.commit()?)
 }
 
-/// Prints the median rate of each store, from rounds in which they take turns.
-async fn measure(stores: &[Store; 3], operation: Operation, callers: u64) -> Result<()> {
-    let mut rates = [[0.0; ROUNDS]; 3];
+/// Prints a row of median rates for each kind of callers, from rounds in which all cells take turns.
+async fn measure(stores: &[Store; 3], operation: Operation, callers: &[Callers]) -> Result<()> {
+    let mut rows = vec![[[0.0; ROUNDS]; 3]; callers.len()];
     for round in 0..ROUNDS {
-        for (store, rates) in stores.iter().zip(&mut rates) {
-            rates[round] = store.rate(operation, callers).await?;
+        for (&callers, row) in callers.iter().zip(&mut rows) {
+            for (store, rates) in stores.iter().zip(row) {
+                rates[round] = store.rate(operation, callers).await?;
+            }
         }
     }
-    let [three, one, redb] = rates.map(|mut rates| {
-        rates.sort_by(f64::total_cmp);
-        rates[ROUNDS / 2]
-    });
-    println!("| {operation:?} | {callers} | {three:.0} | {one:.0} | {redb:.0} |");
+    for (callers, row) in callers.iter().zip(rows) {
+        let [three, one, redb] = row.map(|mut rates| {
+            rates.sort_by(f64::total_cmp);
+            rates[ROUNDS / 2]
+        });
+        println!("| {operation:?} | {callers:?} | {three:.0} | {one:.0} | {redb:.0} |");
+    }
     Ok(())
 }
 
@@ -182,14 +205,12 @@ async fn main() -> Result<()> {
     try_join_all(stores.iter().map(Store::fill)).await?;
     println!("| Per second | Callers | `Database`, 3 nodes | 1 node | redb |");
     println!("|---|--:|--:|--:|--:|");
-    for operation in [Operation::Put, Operation::Get, Operation::Mixed] {
-        for callers in CALLERS {
-            measure(&stores, operation, callers).await?;
-        }
-    }
+    measure(&stores, Operation::Put, &CALLERS).await?;
+    measure(&stores, Operation::Get, &READERS).await?;
+    measure(&stores, Operation::Mixed, &CALLERS).await?;
     join_all(stores.map(Store::close)).await;
     let stores = Store::open_all(directory.path()).await?;
-    measure(&stores, Operation::HotGet, 1).await?;
+    measure(&stores, Operation::HotGet, &CALLERS[..1]).await?;
     join_all(stores.map(Store::close)).await;
     Ok(())
 }
