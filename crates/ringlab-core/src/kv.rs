@@ -51,8 +51,8 @@ pub use self::error::{Error, Result};
 pub use self::options::{
     Condition, IncrementOptions, ListOptions, ReadOptions, TouchOptions, WriteOptions,
 };
-#[doc(hidden)]
-pub use self::results::system_time;
 pub use self::results::{Count, Entry, Page, Value, Versions, Written};
+#[doc(hidden)]
+pub use self::results::{only_value, system_time};
 #[doc(inline)]
 pub use crate::store::api::Code;

@@ -15,6 +15,7 @@ mod rescue;
 mod view;
 mod keys;
 mod requests;
+mod direct;
 mod grouped_writes;
 mod ordering;
 mod epoch;
@@ -40,9 +41,10 @@ mod warnings;
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
-use std::sync::atomic::{AtomicBool, AtomicU32};
-use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
+use std::sync::atomic::{AtomicBool, AtomicU32, AtomicUsize};
+use std::sync::{Arc, PoisonError};
 
+use crossbeam_utils::sync::{ShardedLock, ShardedLockReadGuard, ShardedLockWriteGuard};
 use ringlab_client::{NewNode, Plan, Progress};
 use ringlab_core::ring::{NodeId, Ring};
 use ringlab_core::store::model::version::ClusterId;
@@ -69,7 +71,7 @@ use crate::{Config, Error};
 pub(crate) struct Cluster {
     id: ClusterId,
     path: PathBuf,
-    state: RwLock<State>,
+    state: ShardedLock<State>,
     /// Held while nodes are started or retired, and while an operator's request is submitted.
     data_dir: Arc<Mutex<DataDir>>,
     transport: Arc<dyn Transport>,
@@ -80,8 +82,8 @@ pub(crate) struct Cluster {
     saved_epoch: AtomicU32,
     limits: Limits,
     is_stopping: AtomicBool,
-    /// Whether a get may be answered on its caller's thread.
-    reads_directly: AtomicBool,
+    /// How many threads make requests, if a server has said so. See [`Self::read_directly`].
+    caller_threads: AtomicUsize,
 }
 
 struct State {
@@ -124,7 +126,7 @@ impl Cluster {
         Ok(Self {
             id: data_dir.cluster(),
             path: config.data.clone(),
-            state: RwLock::new(State {
+            state: ShardedLock::new(State {
                 nodes,
                 layout,
                 retired_with_set_aside_files: data_dir.retired_with_set_aside_files(),
@@ -136,7 +138,7 @@ impl Cluster {
             peers,
             limits: Limits::default(),
             is_stopping: AtomicBool::new(false),
-            reads_directly: AtomicBool::new(true),
+            caller_threads: AtomicUsize::new(usize::MAX),
         })
     }
 
@@ -164,11 +166,11 @@ impl Cluster {
         }
     }
 
-    fn state(&self) -> RwLockReadGuard<'_, State> {
+    fn state(&self) -> ShardedLockReadGuard<'_, State> {
         self.state.read().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn state_mut(&self) -> RwLockWriteGuard<'_, State> {
+    fn state_mut(&self) -> ShardedLockWriteGuard<'_, State> {
         self.state.write().unwrap_or_else(PoisonError::into_inner)
     }
 }

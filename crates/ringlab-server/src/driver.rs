@@ -79,7 +79,7 @@ struct Driver {
     /// When the sync that runs in the background began. The next one waits for it.
     syncing_since: Option<Instant>,
     file_check: FileCheck,
-    after_verification: Option<Box<dyn FnOnce() + Send>>,
+    after_verification: Option<Box<dyn FnOnce() + Send + Sync>>,
     is_stopping: bool,
 }
 

@@ -57,10 +57,9 @@ impl Server {
                 .is_ok_and(|cluster| cluster.local_nodes() > 1);
         if has_replicas && config.http_threads.is_none() {
             listener.workers_mut().use_half();
-            // Reading every replica would overload those few threads, while the nodes' cores stood idle.
-            if let Ok(cluster) = store.cluster() {
-                cluster.stop_reading_directly();
-            }
+        }
+        if let Ok(cluster) = store.cluster() {
+            cluster.set_caller_threads(listener.workers().active());
         }
         Ok(Self {
             config,

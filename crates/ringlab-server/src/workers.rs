@@ -45,6 +45,11 @@ impl Workers {
         Ok(Self { all, active })
     }
 
+    /// Returns how many of the workers take new connections.
+    pub(crate) const fn active(&self) -> usize {
+        self.active
+    }
+
     /// Gives new connections to only half of the workers, which leaves cores to other threads.
     pub(crate) fn use_half(&mut self) {
         self.active = self.all.len().div_ceil(2);

@@ -22,6 +22,15 @@ use crate::support::{Server, files, wait_until};
 const WRITERS: usize = 8;
 /// Small enough that flushes and compactions never stop.
 const SETTINGS: &str = "--set=memtable-bytes=8192,log-segment-bytes=8192";
+/// Gets take the direct path while there is a thread for each node. A join makes four nodes.
+const DIRECT_GETS: &str = "--http-threads=4";
+const GETS_BY_MESSAGES: &str = "--http-threads=2";
+const MOMENTS_OF_THREE_NODES: [Moment; 4] = [
+    Moment::Random,
+    Moment::Change,
+    Moment::NewTable,
+    Moment::Change,
+];
 
 #[derive(Clone, Copy)]
 enum Moment {
@@ -36,15 +45,13 @@ enum Moment {
 #[test]
 #[ignore = "slow"]
 fn three_nodes_keep_every_acknowledged_write() {
-    run(
-        3,
-        &[
-            Moment::Random,
-            Moment::Change,
-            Moment::NewTable,
-            Moment::Change,
-        ],
-    );
+    run(3, GETS_BY_MESSAGES, &MOMENTS_OF_THREE_NODES);
+}
+
+#[test]
+#[ignore = "slow"]
+fn three_nodes_with_direct_gets_keep_every_acknowledged_write() {
+    run(3, DIRECT_GETS, &MOMENTS_OF_THREE_NODES);
 }
 
 /// No replica can hide a loss here.
@@ -53,6 +60,7 @@ fn three_nodes_keep_every_acknowledged_write() {
 fn one_node_keeps_every_acknowledged_write() {
     run(
         1,
+        DIRECT_GETS,
         &[
             Moment::NewTable,
             Moment::Change,
@@ -75,9 +83,9 @@ fn rounds_and_rng(test: &str, default_rounds: usize) -> (usize, Rng) {
     (rounds, Rng::with_seed(seed))
 }
 
-fn run(nodes: usize, moments: &[Moment]) {
-    let (rounds, mut rng) = rounds_and_rng(&format!("--nodes={nodes}"), 4);
-    let mut server = Server::start(&[&format!("--nodes={nodes}"), SETTINGS]);
+fn run(nodes: usize, threads: &str, moments: &[Moment]) {
+    let (rounds, mut rng) = rounds_and_rng(&format!("--nodes={nodes} {threads}"), 4);
+    let mut server = Server::start(&[&format!("--nodes={nodes}"), threads, SETTINGS]);
     let mut writers: Vec<_> = (0..WRITERS).map(|id| Writer::new(id, rng.fork())).collect();
     let acknowledged = Arc::new(AtomicU64::new(0));
     let mut kills = BTreeMap::<String, u32>::new();

@@ -6,6 +6,7 @@ use bytes::Bytes;
 
 use super::{Code, Condition, Result};
 use crate::store::api::{self, Listing, Object, Reply};
+use crate::store::model::version::Siblings;
 
 /// Everything that a key holds.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -90,17 +91,8 @@ impl Versions {
     ///
     /// Fails with [`Code::Conflict`] if the key has siblings.
     pub fn value(&self) -> Result<Option<Bytes>> {
-        match &self.values[..] {
-            [] => Ok(None),
-            [value] => Ok(Some(value.bytes.clone())),
-            siblings => Err(Code::Conflict
-                .error(format!(
-                    "the key has {} concurrent values (siblings); get them with `read`, merge them, \
-                     and put the result with that read's context",
-                    siblings.len()
-                ))
-                .into()),
-        }
+        check_no_siblings(self.values.len())?;
+        Ok(self.values.first().map(|value| value.bytes.clone()))
     }
 
     /// Returns the condition that the key is still in this state, which may be that it is missing.
@@ -150,6 +142,28 @@ impl From<Listing> for Page {
         let entries = entries.into_iter().map(entry).collect();
         Self { entries, cursor }
     }
+}
+
+/// Returns what [`Versions::value`] would for `record`, without encoding its context and its entity tag.
+///
+/// # Errors
+///
+/// Fails if the record has siblings, or a later release wrote it.
+pub fn only_value(record: &Siblings) -> Result<Option<Bytes>> {
+    let mut objects = Object::decode_all(record.values())?;
+    check_no_siblings(objects.len())?;
+    Ok(objects.pop().map(|object| object.bytes))
+}
+
+fn check_no_siblings(values: usize) -> Result<()> {
+    if values <= 1 {
+        return Ok(());
+    }
+    let message = format!(
+        "the key has {values} concurrent values (siblings); get them with `read`, merge them, \
+         and put the result with that read's context"
+    );
+    Err(Code::Conflict.error(message).into())
 }
 
 /// Converts a deadline, for the stores in this crate and in `ringlab-server`.

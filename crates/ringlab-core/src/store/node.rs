@@ -59,6 +59,8 @@ pub use self::repair::RepairStatus;
 pub use self::space::DiskUsage;
 pub use self::startup::{NodeResources, OpenError};
 pub use self::v1::constructors::format;
+#[doc(hidden)]
+pub use crate::store::coordinator::direct::DirectRead;
 pub use crate::store::membership::ownership::held_ranges;
 pub use crate::store::recovery::PossibleLoss;
 

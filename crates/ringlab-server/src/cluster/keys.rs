@@ -91,13 +91,6 @@ impl Backend for Cluster {
 }
 
 impl Cluster {
-    /// Like [`Backend::read`], but returns `None` instead of waiting for anything or failing.
-    pub(crate) fn read_at_once(&self, key: &[u8], quorum: Quorum) -> Option<Versions> {
-        let request = self.deployment().read_request(key, quorum).ok()?;
-        let record = self.read_directly(&request)?;
-        self.deployment().versions(key, &record).ok()
-    }
-
     /// Fails unless a node of this process can coordinate requests.
     pub(crate) fn check_node_ready(&self) -> ApiResult<()> {
         let is_serving = (self.state().nodes.values()).any(|node| node.report().is_serving());
@@ -131,7 +124,7 @@ impl Cluster {
             && w.is_none_or(|w| w >= sizes.w)
     }
 
-    pub(super) fn deployment(&self) -> Deployment {
+    pub(crate) fn deployment(&self) -> Deployment {
         Deployment::new(self.id, self.peers.is_none())
     }
 

@@ -1,6 +1,6 @@
 //! Shares the core's [`Sequencer`] between tasks, and keeps it right when a task is dropped.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
 
 use ringlab_core::store::Sequencer;
 use ringlab_core::store::api::Client;
@@ -23,7 +23,7 @@ pub(super) struct WriteOrder(Arc<Shared>);
 
 #[derive(Default)]
 struct Shared {
-    sequencer: Mutex<Sequencer<Ticket>>,
+    sequencer: RwLock<Sequencer<Ticket>>,
     refusals: Refusals,
 }
 
@@ -112,15 +112,18 @@ impl WriteOrder {
         }
     }
 
-    /// Returns the sequencer, unless another thread is using it.
-    pub(super) fn try_sequencer(&self) -> Option<MutexGuard<'_, Sequencer<Ticket>>> {
-        self.0.sequencer.try_lock().ok()
-    }
-
-    fn sequencer(&self) -> MutexGuard<'_, Sequencer<Ticket>> {
+    /// Returns the sequencer for the calls that change nothing.
+    pub(super) fn shared_sequencer(&self) -> RwLockReadGuard<'_, Sequencer<Ticket>> {
         self.0
             .sequencer
-            .lock()
+            .read()
+            .unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn sequencer(&self) -> RwLockWriteGuard<'_, Sequencer<Ticket>> {
+        self.0
+            .sequencer
+            .write()
             .unwrap_or_else(PoisonError::into_inner)
     }
 }

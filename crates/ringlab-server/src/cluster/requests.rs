@@ -1,22 +1,21 @@
 //! Drives the core's [`Client`]: waits for turns and slots, sends rounds to the nodes' threads, and times
 //! them out.
 
-use std::sync::atomic::Ordering;
+use std::slice;
 use std::time::Duration;
-use std::{iter, slice};
 
 use ringlab_core::ring::NodeId;
 use ringlab_core::store::Request;
 use ringlab_core::store::api::Client;
 use ringlab_core::store::model::version::Siblings;
 use ringlab_core::store::protocol::RequestKind;
-use ringlab_core::store::supervision::{Fitness, NodeReport};
+use ringlab_core::store::supervision::NodeReport;
 use tokio::time::Instant;
 
 use super::Cluster;
 use super::ordering::{Rounds, Turns};
 use crate::api_error::ApiResult;
-use crate::driver::{Job, NodeHandle, ReplyTo};
+use crate::driver::{Job, ReplyTo};
 
 /// How long a request may wait for its key's turn, and again in a node's queue.
 pub(super) const QUEUE_TIME_MAX: Duration = Duration::from_secs(5);
@@ -30,38 +29,12 @@ pub(super) struct Coordinator {
 
 impl Cluster {
     pub(super) async fn execute(&self, request: Request) -> ApiResult<Siblings> {
-        match self.read_directly(&request) {
-            Some(record) => Ok(record),
-            None => self.finish(&mut self.client(request)).await,
+        if request.command().kind() == RequestKind::Get
+            && let Some(record) = self.read_directly(request.clone())
+        {
+            return Ok(record);
         }
-    }
-
-    /// Leaves every get to the nodes' threads.
-    pub(crate) fn stop_reading_directly(&self) {
-        self.reads_directly.store(false, Ordering::Relaxed);
-    }
-
-    /// Answers a get on the calling thread, by the core's direct path. Returns `None` instead of waiting for
-    /// anything, and the get must then be sent as usual.
-    pub(super) fn read_directly(&self, request: &Request) -> Option<Siblings> {
-        let is_get = request.command().kind() == RequestKind::Get;
-        let is_allowed = self.peers.is_none() && self.reads_directly.load(Ordering::Relaxed);
-        // The get ends before another request could miss its slot, so a free one is enough.
-        if !is_get || !is_allowed || !self.limits.operations.has_room() {
-            return None;
-        }
-        let state = self.state.try_read().ok()?;
-        let placement = state.layout.placement();
-        let idle = |id| state.nodes.get(&id).map(NodeHandle::idle);
-        let mut client = Client::new(request.clone(), self.deployment(), placement.sizes.r);
-        // No report is needed, because the direct path checks each replica itself.
-        let coordinator = client.pick_coordinator(placement, iter::empty(), |_| Fitness::Fit)?;
-        let round = client.start(&mut *self.write_order.try_sequencer()?);
-        let peer = |id, stage| idle(id)?.record_at_once(client.key(), stage);
-        let outcome = idle(coordinator)?.read_directly(&round, peer)?;
-        // The first round of a get leaves no trace in the sequencer, so it can be abandoned at any point.
-        client.conclude(&mut *self.write_order.try_sequencer()?, Some(outcome));
-        client.result()?.ok()
+        self.finish(&mut self.client(request)).await
     }
 
     pub(super) fn client(&self, request: Request) -> Client {

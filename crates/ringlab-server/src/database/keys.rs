@@ -10,7 +10,8 @@ use ringlab_core::kv::{
     self, Bytes, IncrementOptions, ListOptions, Page, ReadOptions, TouchOptions, Versions,
     WriteOptions, Written,
 };
-use ringlab_core::store::api::{Listing, Operation, Reply};
+use ringlab_core::store::api::{Deployment, Listing, Operation, Quorum, Reply};
+use ringlab_core::store::model::version::Siblings;
 
 use super::Database;
 use super::lifecycle::Open;
@@ -29,7 +30,13 @@ impl Database {
     /// Fails like [`Self::read`], or with [`Conflict`](kv::Code::Conflict) if the key has siblings. Those arise
     /// only from writes with a context, and from quorums that need not overlap.
     pub async fn get(&self, key: impl AsRef<[u8]>) -> kv::Result<Option<Bytes>> {
-        self.read(key).await?.value()
+        let key = key.as_ref();
+        yield_now_and_then().await;
+        if let Some((record, _)) = self.read_directly(key, Quorum::default()) {
+            return kv::only_value(&record);
+        }
+        let operation = ReadOptions::new().into_operation(key)?;
+        Versions::from(self.execute(operation).await?).value()
     }
 
     /// Returns all of a key's values with their metadata, and what a later write needs to replace
@@ -55,12 +62,22 @@ impl Database {
         let operation = options.into_operation(key.as_ref())?;
         yield_now_and_then().await;
         if let Operation::Read(key, quorum) = &operation
-            && let Store::Ringlab(cluster) = &self.state.enter()?.store
-            && let Some(versions) = cluster.read_at_once(key, *quorum)
+            && let Some((record, deployment)) = self.read_directly(key, *quorum)
         {
-            return Ok(Reply::from(versions).into());
+            return Ok(Reply::from(deployment.versions(key, &record)?).into());
         }
         Ok(self.execute(operation).await?.into())
+    }
+
+    /// Reads a record on this thread. Returns `None` instead of waiting for a node or failing.
+    fn read_directly(&self, key: &[u8], quorum: Quorum) -> Option<(Siblings, Deployment)> {
+        let open = self.state.enter().ok()?;
+        let Store::Ringlab(cluster) = &open.store else {
+            return None;
+        };
+        let deployment = cluster.deployment();
+        let request = deployment.read_request(key, quorum).ok()?;
+        Some((cluster.read_directly(request)?, deployment))
     }
 
     /// Stores a value in place of whatever the key holds.

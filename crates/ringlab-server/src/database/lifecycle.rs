@@ -34,6 +34,8 @@ pub(super) struct State {
 #[derive(Clone)]
 pub(super) struct Progress {
     is_closing: watch::Sender<bool>,
+    /// Never marked as seen. Unlike borrowing the flag, asking whether it has changed takes no lock.
+    closing: watch::Receiver<bool>,
     /// Its sender is dropped once the thread has stopped the store and freed the directory.
     stopped: watch::Receiver<()>,
 }
@@ -69,6 +71,7 @@ impl State {
             open: Weak::new(),
             progress: Progress {
                 is_closing: is_closing.clone(),
+                closing: is_closing.subscribe(),
                 stopped,
             },
         };
@@ -149,7 +152,7 @@ impl Drop for AbortOnDrop {
 
 impl Progress {
     pub(super) fn is_closing(&self) -> bool {
-        *self.is_closing.borrow()
+        self.closing.has_changed().unwrap_or(true)
     }
 
     pub(super) fn has_stopped(&self) -> bool {

@@ -58,7 +58,7 @@ impl AttachedNode {
     }
 
     /// Runs `action` once the node has verified its disk, and has synced the result.
-    pub(crate) fn after_verification(&mut self, action: impl FnOnce() + Send + 'static) {
+    pub(crate) fn after_verification(&mut self, action: impl FnOnce() + Send + Sync + 'static) {
         self.driver.after_verification = Some(Box::new(action));
     }
 

@@ -1,19 +1,26 @@
 //! Lets other threads look at a node while its own thread waits for a job.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, PoisonError};
 
-use ringlab_core::ring::NodeId;
+use crossbeam_utils::sync::{ShardedLock, ShardedLockWriteGuard};
+use ringlab_core::store::Request;
 use ringlab_core::store::model::pair::Key;
 use ringlab_core::store::model::version::Siblings;
+use ringlab_core::store::node::DirectRead;
 use ringlab_core::store::protocol::layout::Stage;
-use ringlab_core::store::{Outcome, Request};
 
 use super::Driver;
+use crate::clock;
 
-/// Holds a node's driver between two of its turns. During a turn and after the last, the node's thread owns
-/// the driver, so no other thread can delay the release of its directory.
+/// Holds a node's driver between two of its turns, where any number of readers can share it.
+///
+/// Before each turn, the node's thread waits for the readers that are present, and new ones are turned away.
+/// Each holds the lock for one lookup in memory. A reader never owns the driver, so the node's directory is
+/// released by the node's own thread.
+///
+/// The lock is sharded by thread, so that readers do not write to the same cache line.
 #[derive(Clone, Default)]
-pub(crate) struct IdleNode(Arc<Mutex<Option<Box<Driver>>>>);
+pub(crate) struct IdleNode(Arc<ShardedLock<Option<Box<Driver>>>>);
 
 impl IdleNode {
     /// Leaves `driver` here while `wait` runs.
@@ -22,32 +29,37 @@ impl IdleNode {
         driver: Box<Driver>,
         wait: impl FnOnce() -> T,
     ) -> (Box<Driver>, T) {
-        *self.lock() = Some(driver);
+        *self.write() = Some(driver);
         let result = wait();
-        let driver = self.lock().take();
+        let driver = self.write().take();
         (driver.expect("only this thread takes the driver"), result)
     }
 
     /// Calls `Node::read_directly`, unless the node is busy.
-    pub(crate) fn read_directly(
-        &self,
-        request: &Request,
-        peer: impl FnMut(NodeId, Stage) -> Option<Siblings>,
-    ) -> Option<Outcome> {
-        let mut idle = self.0.try_lock().ok()?;
-        let driver = idle.as_mut()?;
-        // As at the start of a turn, so that a jump of the clock expires values at once.
-        driver.read_wall_clock();
-        driver.node.read_directly(driver.now(), request, peer)
+    pub(crate) fn read_directly<'a>(&self, request: &'a Request) -> Option<DirectRead<'a>> {
+        // The node may have been idle for a second. A new reading lets a jump of the clock expire values at once.
+        self.look(|it| {
+            it.node
+                .read_directly(it.now(), clock::local_time(), request)
+        })
     }
 
     /// Calls `Node::record_at_once`, unless the node is busy.
     pub(crate) fn record_at_once(&self, key: &Key, stage: Stage) -> Option<Siblings> {
-        let idle = self.0.try_lock().ok()?;
-        idle.as_ref()?.node.record_at_once(key, stage)
+        self.look(|driver| driver.node.record_at_once(key, stage))
     }
 
-    fn lock(&self) -> MutexGuard<'_, Option<Box<Driver>>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    /// Runs `action` while a reader is present.
+    #[cfg(test)]
+    pub(crate) fn while_read<T>(&self, action: impl FnOnce() -> Option<T>) -> Option<T> {
+        self.look(|_| action())
+    }
+
+    fn look<T>(&self, look: impl FnOnce(&Driver) -> Option<T>) -> Option<T> {
+        look(self.0.try_read().ok()?.as_deref()?)
+    }
+
+    fn write(&self) -> ShardedLockWriteGuard<'_, Option<Box<Driver>>> {
+        self.0.write().unwrap_or_else(PoisonError::into_inner)
     }
 }

@@ -11,7 +11,7 @@ use fastrand::Rng;
 
 use self::history::{History, Outcome};
 use self::user::User;
-use super::{Moment, rounds_and_rng, start_change};
+use super::{DIRECT_GETS, GETS_BY_MESSAGES, Moment, rounds_and_rng, start_change};
 use crate::support::{Server, wait_until};
 
 const USERS: usize = 5;
@@ -21,8 +21,18 @@ const UPDATES_PER_ROUND: u64 = 60;
 #[test]
 #[ignore = "slow"]
 fn one_process_is_linearizable() {
+    run_one_process(GETS_BY_MESSAGES);
+}
+
+#[test]
+#[ignore = "slow"]
+fn one_process_with_direct_gets_is_linearizable() {
+    run_one_process(DIRECT_GETS);
+}
+
+fn run_one_process(threads: &str) {
     // With the default, a read may return before a quorum has the value that it returns.
-    let server = Server::start(&["--set=read-repair=blocking"]);
+    let server = Server::start(&["--set=read-repair=blocking", threads]);
     run(server, &[Moment::Random, Moment::Change, Moment::Change]);
 }
 

@@ -43,7 +43,8 @@ impl Driver<MemoryDisk> {
             let write = node.write_directly(now, request, |id| self.nodes.get(&id))?;
             return write.store(self);
         }
-        node.read_directly(now, request, |id, stage| {
+        let read = node.read_directly(now, unix_time, request)?;
+        let answer = read.finish(|id, stage| {
             #[cfg(test)]
             let id = match self.tampering {
                 Some(Tampering::TrustsCoordinator) if self.nodes.contains_key(&id) => coordinator,
@@ -51,7 +52,8 @@ impl Driver<MemoryDisk> {
             };
             let key = request.command().key();
             self.nodes.get(&id)?.record_at_once(key, stage)
-        })
+        });
+        answer.map(Outcome::Values)
     }
 
     /// Returns a node that must be running, for changes that cause no effects.

@@ -20,12 +20,14 @@
 //!   [`give_up`](Client::give_up), and still ends a turn that it has.
 //! - A driver whose turns can outlive their clients, as the server's do, calls
 //!   [`Sequencer::finish`] in place of step 6.
+//! - The first round of a get needs no turn, and changes nothing in the sequencer. A driver whose threads
+//!   read by the direct path can share the sequencer, by calling [`start_read`](Client::start_read) and
+//!   [`may_answer`](Client::may_answer) in place of steps 3 to 6.
 //! - After step 6, a request without a result must go on to step 1, because a touch keeps its turn
 //!   from one round to the next.
 //!
 //! The clients of one process share a [`Sequencer`], which has the queue of each key and the
-//! current
-//! fencing token.
+//! current fencing token.
 
 use super::{ApiError, ApiResult, Code, Deployment, record_of};
 use crate::ring::NodeId;
@@ -132,6 +134,24 @@ impl Client {
         };
         self.sent = request.command().kind();
         request
+    }
+
+    /// Like [`start`](Self::start), for the first round of a get. Returns `None` for any other round.
+    pub fn start_read<T>(&mut self, sequencer: &Sequencer<T>) -> Option<Request> {
+        if self.needs_turn() {
+            return None;
+        }
+        Some(match self.is_fenced {
+            true => sequencer.next_round(&mut self.attempt),
+            false => self.request().clone(),
+        })
+    }
+
+    /// Returns whether the record that a round from [`start_read`](Self::start_read) has `found` is the result.
+    /// If not, the driver drops this client, and begins the get again with all steps.
+    #[must_use]
+    pub fn may_answer<T>(&self, sequencer: &Sequencer<T>, found: &Siblings) -> bool {
+        !(self.is_fenced && sequencer.must_read_again(&self.attempt, found))
     }
 
     /// Returns the epoch that must be on disk before the round is sent, if it could raise a fence. After

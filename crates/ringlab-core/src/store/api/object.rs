@@ -77,7 +77,7 @@ impl Object {
     }
 
     /// Decodes the distinct ones among `values`.
-    pub(super) fn decode_all<'a>(values: impl Iterator<Item = &'a Value>) -> ApiResult<Vec<Self>> {
+    pub(crate) fn decode_all<'a>(values: impl Iterator<Item = &'a Value>) -> ApiResult<Vec<Self>> {
         let decode = |value: &Value| {
             Self::decode(Bytes::from_owner(Shared(value.clone())), value.expires_at())
         };

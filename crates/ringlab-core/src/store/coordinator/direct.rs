@@ -16,6 +16,7 @@
 use crate::ring::{NodeId, PreferenceList};
 use crate::store::model::pair::Key;
 use crate::store::model::version::{Siblings, Version};
+use crate::store::protocol::layout::Stage;
 use crate::store::protocol::{Answer, Command, NewVersion, Outcome, Request, RequestKind};
 
 use super::config::RequestConfig;
@@ -38,6 +39,16 @@ pub(crate) trait LocalReplicas {
     fn store(&mut self, replica: NodeId, key: &Key, before: &Siblings, record: &Siblings);
 }
 
+/// The read of a get or a write, which has seen the coordinator's record but not the other replicas'.
+#[must_use]
+pub struct DirectRead<'a> {
+    if_agreed: Agreed<'a>,
+    /// The coordinator's stage, at which the other replicas must be too.
+    stage: Stage,
+    /// Whether the other replicas are known to have the coordinator's record.
+    stands_for_all: bool,
+}
+
 /// A request whose replicas all have the same record.
 pub(crate) struct Agreed<'a> {
     request: &'a Request,
@@ -55,18 +66,17 @@ pub(crate) struct DirectWrite<'a> {
     version: NewVersion,
 }
 
-impl<'a> Agreed<'a> {
-    /// Looks at the replicas of the request's key. `look` returns a replica's record only if that replica
-    /// could answer at once: see `Node::record_at_once`.
+impl<'a> DirectRead<'a> {
+    /// Starts from `record`, which is the coordinator's own.
     ///
     /// `have_every_write` says that all nodes are running, and that none has missed a write. Only a driver
     /// that runs one request at a time can know that.
-    pub(crate) fn find(
+    pub(crate) fn begin(
         coordinator: NodeId,
         request: &'a Request,
         view: ClusterView<'_>,
+        record: Siblings,
         have_every_write: bool,
-        mut look: impl FnMut(NodeId) -> Option<Siblings>,
     ) -> Option<Self> {
         debug_assert!(
             view.layout.change().is_none(),
@@ -82,7 +92,6 @@ impl<'a> Agreed<'a> {
         if config.hedge_percentile > 0 || replicas.first() != Some(&coordinator) {
             return None;
         }
-        let record = look(coordinator)?;
         // Replicas that have had the same writes can still differ, because each replaces expired
         // values and purges tombstones in its own time. So the coordinator's record stands for the
         // others only if it has neither a deadline nor a tombstone.
@@ -91,28 +100,53 @@ impl<'a> Agreed<'a> {
             value.is_some_and(|value| value.expires_at().is_none())
         };
         let stands_for_all = have_every_write && record.versions().iter().all(is_permanent);
-        if !stands_for_all {
+        let count = replicas.len() as u32;
+        let needed = config.quorum_size(request.command.kind(), placement.sizes, count);
+        Some(Self {
+            stage: view.layout.stage(),
+            stands_for_all,
+            if_agreed: Agreed {
+                request,
+                config,
+                replicas,
+                needed: needed.min(count) as usize,
+                record,
+            },
+        })
+    }
+
+    /// Answers the get, or returns `None` if the driver must send it as usual. `look` is
+    /// `Node::record_at_once` of another node, or `None` if that node is busy or down.
+    #[must_use]
+    pub fn finish(self, look: impl FnMut(NodeId, Stage) -> Option<Siblings>) -> Option<Answer> {
+        self.compare(look)?.read()
+    }
+
+    /// Checks that the other replicas have the coordinator's record.
+    ///
+    /// As with messages, each replica is read at another moment, and the coordinator may have moved on. A
+    /// replica that has learned of a change since then shows no record for the earlier stage.
+    pub(crate) fn compare(
+        self,
+        mut look: impl FnMut(NodeId, Stage) -> Option<Siblings>,
+    ) -> Option<Agreed<'a>> {
+        let agreed = self.if_agreed;
+        if !self.stands_for_all {
             // R replicas would be enough for the answer. Looking at all keeps read repair, because any
             // difference then goes to the path with messages.
-            for &other in &replicas[1..] {
-                if look(other)? != record {
+            for &other in &agreed.replicas[1..] {
+                if look(other, self.stage)? != agreed.record {
                     return None;
                 }
             }
         }
-        let count = replicas.len() as u32;
-        let needed = config.quorum_size(request.command.kind(), placement.sizes, count);
-        Some(Self {
-            request,
-            config,
-            replicas,
-            needed: needed.min(count) as usize,
-            record,
-        })
+        Some(agreed)
     }
+}
 
+impl<'a> Agreed<'a> {
     /// Answers a get.
-    pub(crate) fn read(self) -> Option<Outcome> {
+    fn read(self) -> Option<Answer> {
         debug_assert_eq!(self.request.command.kind(), RequestKind::Get);
         // With messages, R replies come first, and any doubt about them takes a further step. So the
         // agreement of the other replicas is not claimed here.
@@ -120,10 +154,7 @@ impl<'a> Agreed<'a> {
             return None;
         }
         let record = visible(self.record, &self.config);
-        Some(Outcome::Values(answer(
-            record,
-            &self.replicas[..self.needed],
-        )))
+        Some(answer(record, &self.replicas[..self.needed]))
     }
 
     /// Checks a put or a delete, and builds its version.

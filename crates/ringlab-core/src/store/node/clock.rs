@@ -44,7 +44,11 @@ impl<D: Disk> Node<D> {
     /// [clocks](crate::store::Input::PeerClock) of a majority of the members. Then it is their median.
     #[must_use]
     pub fn expiry_clock(&self, now: Instant) -> u64 {
-        let local = self.wall_time(now);
+        self.expiry_clock_from(now, self.wall_time(now))
+    }
+
+    /// Returns the [expiry clock](Self::expiry_clock) for a wall clock that reads `local` at `now`.
+    pub(super) fn expiry_clock_from(&self, now: Instant, local: Duration) -> u64 {
         let differs = |time: Duration| time.abs_diff(local) > SKEW_MAX;
         // Every request calls this, so the usual case avoids collecting and sorting the clocks.
         let mut readings = self.peer_clocks.values().flatten();
@@ -53,7 +57,7 @@ impl<D: Disk> Node<D> {
         }
         // An unknown clock counts as agreeing with the local one, so only a majority of all members
         // can overrule that.
-        let clocks = self.member_clocks(now).into_iter();
+        let clocks = self.member_clocks(now, local).into_iter();
         let mut clocks: Vec<_> = clocks.map(|time| time.unwrap_or(local)).collect();
         sorted::sort(&mut clocks);
         // An even number of clocks has two medians. The one nearer to the local clock counts.
@@ -66,7 +70,7 @@ impl<D: Disk> Node<D> {
     /// Returns the time up to which expired values may be dropped for good: the earliest on any
     /// member's clock, or 0 unless a majority of the clocks are known.
     pub(super) fn agreed_clock(&self, now: Instant) -> u64 {
-        let clocks = self.member_clocks(now);
+        let clocks = self.member_clocks(now, self.wall_time(now));
         let known = clocks.iter().flatten();
         let is_majority = 2 * known.clone().count() > clocks.len();
         // Dropping a value cannot be undone. A node that is cut off must not do it by its own
@@ -96,7 +100,10 @@ impl<D: Disk> Node<D> {
         Some(at_start.saturating_add(now.since(self.started_at)))
     }
 
-    fn wall_time(&self, now: Instant) -> Duration {
+    /// Returns the node's wall clock at `now`, going by the latest reading that it was given.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn wall_time(&self, now: Instant) -> Duration {
         match self.wall_clock {
             Some(reading) => reading.advanced_to(now),
             None => self.unix_time(now).unwrap_or(now.since(Instant::ZERO)),
@@ -104,11 +111,11 @@ impl<D: Disk> Node<D> {
     }
 
     /// Returns the time on each member's clock, if known. A member that the driver has never
-    /// mentioned shares the local clock.
-    fn member_clocks(&self, now: Instant) -> Vec<Option<Duration>> {
+    /// mentioned shares the `local` clock.
+    fn member_clocks(&self, now: Instant, local: Duration) -> Vec<Option<Duration>> {
         let clock = |member| match self.peer_clocks.get(member) {
             Some(reading) => reading.map(|reading| reading.advanced_to(now)),
-            None => Some(self.wall_time(now)),
+            None => Some(local),
         };
         self.membership.members().iter().map(clock).collect()
     }

@@ -1,13 +1,15 @@
 //! A node's side of the coordinator's [direct path](crate::store::coordinator::direct).
 
+use std::time::Duration;
+
 use crate::ring::NodeId;
 use crate::store::coordinator::ClusterView;
-use crate::store::coordinator::direct::{Agreed, DirectWrite};
+use crate::store::coordinator::direct::{DirectRead, DirectWrite};
 use crate::store::model::health::Health;
 use crate::store::model::pair::Key;
 use crate::store::model::version::Siblings;
 use crate::store::protocol::layout::Stage;
-use crate::store::protocol::{NewVersion, Outcome, Request};
+use crate::store::protocol::{NewVersion, Request};
 use crate::store::recovery::Write;
 use crate::store::storage::disk::{Disk, MemoryDisk};
 use crate::time::Instant;
@@ -30,31 +32,29 @@ impl<D: Disk> Node<D> {
         may_answer.then(|| self.replica.synced_record(key))?
     }
 
-    /// Answers a get without messages, or returns `None` if the driver must send it as usual. `peer` is
-    /// [`Self::record_at_once`] of another node, or `None` if that is busy or down.
+    /// Begins a get without messages, or returns `None` if the driver must send it as usual. The wall clock
+    /// reads `unix_time` at `now`.
+    ///
+    /// The result does not borrow the node, so a driver with threads can release the node before it looks at
+    /// the other replicas.
     #[must_use]
-    pub fn read_directly(
+    pub fn read_directly<'a>(
         &self,
         now: Instant,
-        request: &Request,
-        mut peer: impl FnMut(NodeId, Stage) -> Option<Siblings>,
-    ) -> Option<Outcome> {
-        let view = self.settled_view(now)?;
-        let key = request.command.key();
-        let stage = view.layout.stage();
-        let look = |id| match id == self.id {
-            true => self.record_at_once(key, stage),
-            false => peer(id, stage),
-        };
-        Agreed::find(self.id, request, view, self.replicas_agree, look)?.read()
+        unix_time: Duration,
+        request: &'a Request,
+    ) -> Option<DirectRead<'a>> {
+        let view = self.settled_view(self.expiry_clock_from(now, unix_time))?;
+        let record = self.record_at_once(request.command.key(), view.layout.stage())?;
+        DirectRead::begin(self.id, request, view, record, self.replicas_agree)
     }
 
-    fn settled_view(&self, now: Instant) -> Option<ClusterView<'_>> {
+    fn settled_view(&self, unix_millis: u64) -> Option<ClusterView<'_>> {
         Some(ClusterView {
             layout: self.membership.stable_layout()?,
             settings: self.config.settings(),
             may_have_missed_commit: false,
-            unix_millis: self.expiry_clock(now),
+            unix_millis,
             // A replica that can be looked at is up, whatever the failure detector believes.
             health: &|_| Health::Up,
         })
@@ -72,7 +72,7 @@ impl Node<MemoryDisk> {
     ) -> Option<DirectWrite<'a>> {
         self.set_deadline(request, now).ok()?;
         let request = &*request;
-        let view = self.settled_view(now)?;
+        let view = self.settled_view(self.expiry_clock(now))?;
         let key = request.command.key();
         let stage = view.layout.stage();
         // A direct write cannot be declined halfway, so every replica is asked before any stores
@@ -82,8 +82,10 @@ impl Node<MemoryDisk> {
             node.recovery
                 .may_write(write, &node.membership, &node.replica)
         };
-        let look = |id| node(id).filter(may_write)?.record_at_once(key, stage);
-        Agreed::find(self.id, request, view, self.replicas_agree, look)?.write(view)
+        let look = |id, stage| node(id).filter(may_write)?.record_at_once(key, stage);
+        let record = look(self.id, stage)?;
+        let read = DirectRead::begin(self.id, request, view, record, self.replicas_agree)?;
+        read.compare(look)?.write(view)
     }
 
     /// Returns `record` with `write` as a new version, unless this replica refuses that.

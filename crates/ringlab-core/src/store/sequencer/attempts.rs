@@ -168,11 +168,8 @@ impl<T> Sequencer<T> {
     /// Returns the request to send, with a new ID, for a round that has been admitted. Pass its
     /// outcome to [`conclude`](Self::conclude).
     pub fn start(&mut self, attempt: &mut Attempt) -> Request {
-        attempt.rounds = attempt.rounds.saturating_add(1);
-        attempt.fencing_token = self.fencing_token;
-        attempt.conditional_count = self.recent.conditional_count();
+        let mut request = self.next_round(attempt);
         let key = attempt.request.command.key();
-        let mut request = attempt.round(self.recent.failed_below(key));
         // From here on, a get of the key may overlap with a touch. See `has_raced_with_touch`.
         if (request.condition.is_some() || matches!(request.round, Round::Seal(_)))
             && let Some(queue) = self.queues.get_mut(key)
@@ -193,6 +190,20 @@ impl<T> Sequencer<T> {
             expires,
         });
         request
+    }
+
+    /// Does the part of [`start`](Self::start) that changes only `attempt`. A round that needs no turn has no
+    /// other part.
+    pub(crate) fn next_round(&self, attempt: &mut Attempt) -> Request {
+        attempt.rounds = attempt.rounds.saturating_add(1);
+        attempt.fencing_token = self.fencing_token;
+        attempt.conditional_count = self.recent.conditional_count();
+        attempt.round(self.recent.failed_below(attempt.request.command.key()))
+    }
+
+    /// Returns whether a round that needed no turn must be repeated alone, after it has `found` this record.
+    pub(crate) fn must_read_again(&self, attempt: &Attempt, found: &Siblings) -> bool {
+        attempt.step == Step::Read && self.has_raced_with_touch(attempt, found)
     }
 
     /// Takes the outcome of a round, or `None` if the driver has stopped waiting for it. Returns whether
@@ -260,9 +271,9 @@ impl<T> Sequencer<T> {
             }
             // The copy's read has missed the version, so the write must make its check again.
             (Step::Copy(_), _) => Some(Step::Write),
-            (Step::Read, Outcome::Values(answer)) => self
-                .has_raced_with_touch(attempt, &answer.siblings)
-                .then_some(Step::ReadAlone),
+            (_, Outcome::Values(answer)) if self.must_read_again(attempt, &answer.siblings) => {
+                Some(Step::ReadAlone)
+            }
             // These rounds have removed the doubt, and the client still needs its answer.
             (Step::Confirm, Outcome::Stored(_)) | (Step::SealOther(_), _) => Some(Step::Read),
             _ => None,

@@ -5,7 +5,7 @@ use std::time::Duration;
 use ringlab_core::ring::NodeId;
 use ringlab_core::store::model::version::Siblings;
 use ringlab_core::store::storage::disk::MemoryDisk;
-use ringlab_core::store::{Level, Outcome, Request};
+use ringlab_core::store::{Level, Request};
 use ringlab_core::time::Instant;
 
 use super::cluster::{Cluster, key, put};
@@ -21,10 +21,9 @@ fn text(record: &Siblings) -> String {
 fn read_directly(cluster: &Cluster) -> Option<String> {
     let coordinator = cluster.node(cluster.replicas("k")[0]);
     let peer = |id: NodeId, stage| cluster.node(id.0).record_at_once(&key("k"), stage);
-    match coordinator.read_directly(Instant::ZERO, &Request::get(key("k")), peer)? {
-        Outcome::Values(answer) => Some(text(&answer.siblings)),
-        outcome => panic!("{outcome:?}"),
-    }
+    let request = Request::get(key("k"));
+    let read = coordinator.read_directly(Instant::ZERO, Duration::ZERO, &request)?;
+    Some(text(&read.finish(peer)?.siblings))
 }
 
 /// Returns a cluster in which `k` has a value, and the key's last replica.

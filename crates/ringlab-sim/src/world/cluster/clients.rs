@@ -84,8 +84,8 @@ impl Cluster {
         };
         let peer = |id, stage| look(idle(id)?, key, stage);
         let now = self.local_time(coordinator);
-        let outcome = idle(coordinator).and_then(|node| node.read_directly(now, request, peer));
-        let Some(Outcome::Values(answer)) = outcome else {
+        let begin = |node: &Node| node.read_directly(now, node.wall_time(now), request);
+        let Some(answer) = idle(coordinator).and_then(|node| begin(node)?.finish(peer)) else {
             return false;
         };
         let began = Event::RequestBegan {
