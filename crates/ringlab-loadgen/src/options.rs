@@ -13,7 +13,7 @@ Sections (default: all but growth):
   etcd      Three nodes against three etcd members, at a tenth of --keys
   valkey    One node against Valkey with appendfsync always and bare hyper, at a tenth of --keys
   gateway   The Valkey gateway against an empty handler, Valkey and twemproxy, at 1% of --keys
-  processes Three processes against three etcd members, at 1% of --keys
+  processes Three processes against three etcd members, at a tenth of --keys
   failure   Five processes before and after one is killed or frozen, at 1% of --keys
   batch     Batches of 100 puts against single puts and those of --baseline, at a tenth of --keys
   baseline  Puts and gets against those of --baseline, at --keys; on a gateway, at 1% of --keys
@@ -29,8 +29,7 @@ Options:
   --rounds COUNT  Measurements per throughput figure; the median is shown [default: 3]
   --minutes M     Stop after this long and report what was measured [default: 8]
   --binary FILE   The ringlab executable [default: a fresh release build]
-  --baseline FILE An older ringlab executable; the targets of batch and import assume 0.3.0,
-                  and those of baseline the last release [default: none]
+  --baseline FILE The ringlab executable of the last release [default: none]
   --dir DIR       Where data and server.json go; must be on a real disk [default: target/bench]
 
 etcd and valkey-server come from PATH, or else from conda-forge through micromamba.

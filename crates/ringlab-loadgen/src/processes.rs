@@ -14,7 +14,7 @@ pub(crate) async fn against_etcd(options: &Options, report: &mut Report) -> Resu
     let members = servers::etcd(directory.path()).await?;
     let nodes = servers::ringlab_processes(&options.binary, 3, directory.path()).await?;
     let (ringlab, etcd) = (system(&nodes, &nodes), system(&members, &members));
-    let keys = options.few_keys();
+    let keys = options.keys / 10;
     load::fill(&ringlab, 0..keys).await?;
     load::fill(&etcd, 0..keys).await?;
     report.table(format!("Three processes, {keys} keys"));
