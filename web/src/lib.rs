@@ -8,20 +8,16 @@
 pub mod app;
 pub mod charts;
 mod course;
-mod curriculum;
 pub mod engine;
-pub mod format;
 mod history;
 pub mod hooks;
-pub mod linked;
 mod mechanisms;
 mod picture;
 mod request;
-pub mod route;
-mod setup;
-pub mod spans;
 pub mod state;
+#[cfg(test)]
+mod tests;
 pub mod ui;
 pub mod views;
-pub mod wire;
-pub mod worker;
+
+use ringlab_workers::{curriculum, format, linked, route, setup, spans, wire};

@@ -1,5 +1,5 @@
 //! Entry point of the planner's worker.
 
 fn main() {
-    ringlab_web::worker::start_planner();
+    ringlab_workers::worker::start_planner();
 }

@@ -1,5 +1,5 @@
 //! Entry point of the web worker.
 
 fn main() {
-    ringlab_web::worker::start();
+    ringlab_workers::worker::start();
 }

@@ -13,8 +13,8 @@ use ringlab_sim::lab::protocol::{Control, TimedAction};
 
 use super::{Change, Placement, Progress, ribbons};
 use crate::setup::{first_visit, keep_copies};
+use crate::tests::Page;
 use crate::views::cluster::history::{latest, pending};
-use crate::worker::tests::Page;
 
 const NODE: NodeId = NodeId(1);
 

@@ -1,6 +1,6 @@
 //! The Compare view: the same keys and the same change under each algorithm.
 
-pub(crate) mod algorithms;
+mod algorithms;
 
 use std::rc::Rc;
 

@@ -1,6 +1,5 @@
 //! Checks that only the dashboard's worker uses the engine. The UI sees commands and snapshots.
-//! Also checks that the worker and the modules below it use no Yew, and that the Cluster view
-//! knows no chapter.
+//! Also checks that the page does not import the worker, and that the Cluster view knows no chapter.
 
 use super::Violation;
 use super::paths::{is_within, references};
@@ -26,35 +25,22 @@ const SHARED: &[&str] = &[
     "ringlab_sim::spec",
 ];
 
-/// The worker and the modules that it can use.
-const WITHOUT_YEW: &[&str] = &[
-    "curriculum",
-    "format",
-    "linked",
-    "route",
-    "setup",
-    "spans",
-    "wire",
-    "worker",
-];
-
-/// Returns whether the file at `path` in `web/src/` must not use `target`, although no layer forbids it.
+/// Returns whether the file at `path` in a crate's `src/` must not use `target`, although no layer forbids it.
 fn is_banned(path: &str, target: &str) -> bool {
-    let module = path.split(['/', '.']).next().unwrap_or_default();
-    if path.contains("/tests") {
-        return false;
-    }
-    (is_within(target, "yew") && WITHOUT_YEW.contains(&module))
-        || (is_within(target, "crate::worker") && module != "worker")
+    (is_within(target, "ringlab_workers::worker") && !path.starts_with("bin/"))
         || (is_within(target, "crate::curriculum") && path.starts_with("views/cluster"))
 }
 
 pub(super) fn check(repository: &Repository) -> Vec<Violation> {
     let mut violations = Vec::new();
     for file in &repository.files {
-        let Some(path) = file.path.strip_prefix("web/src/") else {
+        let roots = ["web/src/", "web/workers/src/"];
+        let Some(path) = roots.iter().find_map(|root| file.path.strip_prefix(root)) else {
             continue;
         };
+        if path.split(['/', '.']).any(|segment| segment == "tests") {
+            continue;
+        }
         for reference in references(&file.text) {
             let within = |module: &&str| is_within(&reference.path, module);
             if is_banned(path, &reference.path) {
@@ -91,7 +77,7 @@ mod tests {
             "use ringlab_sim::*;",
         ] {
             assert!(!allows("web/src/app.rs", text), "{text}");
-            assert!(allows("web/src/worker/state.rs", text), "{text}");
+            assert!(allows("web/workers/src/worker/state.rs", text), "{text}");
         }
     }
 
@@ -104,9 +90,9 @@ mod tests {
 
     #[test]
     fn worker_and_components_stay_apart() {
-        assert!(!allows("web/src/wire/link.rs", "use yew::Html;"));
-        assert!(!allows("web/src/app.rs", "use crate::worker::start;"));
-        assert!(allows("web/src/ui/prose.rs", "use yew::Html;"));
+        let text = "use ringlab_workers::worker::start;";
+        assert!(!allows("web/src/app.rs", text));
+        assert!(allows("web/src/bin/worker.rs", text));
     }
 
     #[test]

@@ -55,7 +55,7 @@ const CRATES: &[(&str, &[&str])] = &[
         ],
     ),
     (
-        "web/src/",
+        "web/workers/src/",
         &[
             "format",
             "spans",
@@ -65,6 +65,20 @@ const CRATES: &[(&str, &[&str])] = &[
             "linked",
             "wire",
             "worker",
+        ],
+    ),
+    (
+        "web/src/",
+        &[
+            // The modules that the page imports from `ringlab-workers`.
+            "format",
+            "spans",
+            "setup",
+            "route",
+            "curriculum",
+            "linked",
+            "wire",
+            // Its own modules.
             "ui",
             "charts",
             "engine",
@@ -170,11 +184,15 @@ mod tests {
     #[test]
     fn dashboard_modules_are_layered() {
         for (file, text, expected) in [
-            ("views/cluster.rs", "use crate::course::card;", 1),
-            ("worker/link.rs", "use crate::ui::dom;", 1),
-            ("worker/link.rs", "use crate::curriculum::judge;", 0),
+            ("src/views/cluster.rs", "use crate::course::card;", 1),
+            ("workers/src/wire.rs", "use crate::worker::start;", 1),
+            (
+                "workers/src/worker/link.rs",
+                "use crate::curriculum::judge;",
+                0,
+            ),
         ] {
-            let repository = Repository::from_files([(format!("web/src/{file}"), text)]);
+            let repository = Repository::from_files([(format!("web/{file}"), text)]);
             assert_eq!(check(&repository).len(), expected, "{file}: {text}");
         }
     }

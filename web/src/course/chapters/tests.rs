@@ -9,7 +9,7 @@ use crate::course::findings::{Facts, Finding, NO_CHOICE};
 use crate::course::step::Deed;
 use crate::curriculum::chapters::{CITY, lisbon, start};
 use crate::setup::{Setup, put};
-use crate::worker::tests::Page;
+use crate::tests::Page;
 
 fn with_facts<T>(page: &Page, since: u32, read: impl FnOnce(&Facts<'_>) -> T) -> T {
     let table = page.state.nodes.get().expect("a complete frame");

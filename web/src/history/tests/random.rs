@@ -20,7 +20,7 @@ use crate::picture::scene::{self, Scene};
 use crate::ui::tags::Tags;
 use crate::views::cluster::nodes::current::{as_it_stands, shows_old_owners};
 use crate::views::cluster::ring::nodes;
-use crate::worker::tests::random;
+use ringlab_workers::worker::testing::random;
 
 /// What the disks hold, and where the keys should be.
 struct Truth {

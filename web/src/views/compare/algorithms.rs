@@ -1,12 +1,15 @@
 //! Says how each algorithm works and what its catch is, and shows the code that uses it.
 
+#[cfg(test)]
+mod tests;
+
 use yew::prelude::*;
 
 const RUST: &str = include_str!("example.rs.txt");
 const JAVASCRIPT: &str = include_str!("example.js.txt");
 
 /// Each general-purpose algorithm's name, idea and catch.
-pub(crate) const ALGORITHMS: [(&str, &str, &str); 9] = [
+const ALGORITHMS: [(&str, &str, &str); 9] = [
     (
         "ring",
         "Each node has many points on a circle, and a key goes to the next point.",

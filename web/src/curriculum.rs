@@ -1,8 +1,0 @@
-//! The rules of the course: its addresses, the runs that its steps start with, and its challenges.
-//!
-//! The worker needs these to open and mark a run. The text and the components are in `course`.
-
-pub(crate) mod address;
-pub(crate) mod attempt;
-pub(crate) mod chapters;
-pub(crate) mod judge;

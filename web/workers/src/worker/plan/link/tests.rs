@@ -1,0 +1,111 @@
+//! Tests of links to plans.
+
+#[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
+use wasm_bindgen_test::wasm_bindgen_test as test;
+
+use ringlab_plan::placement::Topology;
+
+use super::super::topology::{change, choices, open};
+use super::*;
+use crate::wire::plan::{Config, Inputs, Question, Staged};
+
+fn topology(config: &Config) -> Topology {
+    open(config, &choices(config), &ClusterSpec::fresh(1)).unwrap()
+}
+
+fn share(text: &str, changes: Vec<Staged>) -> Result<SharedPlan, String> {
+    let mut inputs = Inputs {
+        changes,
+        ..Inputs::default()
+    };
+    inputs.config.text = text.to_owned();
+    let fragment = encode(
+        SharedPlan {
+            inputs,
+            tab: Question::Failures,
+        },
+        &ClusterSpec::fresh(1),
+        "v3.run",
+    )?;
+    let (plan, run) = decode(&fragment).unwrap();
+    assert_eq!(run, "v3.run");
+    Ok(plan.unwrap())
+}
+
+#[test]
+fn every_system_is_shared_without_the_pasted_text() {
+    for text in [
+        include_str!("../../../../../src/views/plan/examples/nginx.conf"),
+        include_str!("../../../../../src/views/plan/examples/haproxy.cfg"),
+        include_str!("../../../../../src/views/plan/examples/envoy.yaml"),
+        include_str!("../../../../../src/views/plan/examples/twemproxy.yml"),
+        include_str!("../../../../../src/views/plan/examples/redis.txt"),
+        include_str!("../../../../../src/views/plan/examples/cassandra.txt"),
+        include_str!("../../../../../src/views/plan/examples/nodes.csv"),
+        "upstream a { server x:80 down; server y:80; server z:80 backup; hash $arg_id; }\nserver { auth_basic hunter2; }",
+        "upstream a { hash $uri; server x:80; server y:80; server x:80; }",
+        "upstream a { ip_hash; server 10.0.0.1; server 10.0.0.2 weight=3; }",
+        "backend b\n balance source\n stats auth me:hunter2\n default-server weight 5\n server a 10.0.0.1:80 cookie hunter2\n server b 10.0.0.2:80 disabled",
+        "backend b\n mode http\n balance url_param id # hunter2\n hash-type consistent djb2\n server a 10.0.0.1:80\n server b 10.0.0.2:80",
+        "p:\n  redis_auth: hunter2\n  hash_tag: \"{}\"\n  distribution: modula\n  servers:\n   - 10.0.0.1:11211:1\n   - 10.0.0.2:6379:2",
+        "Topic: t PartitionCount: 2 Configs: min.insync.replicas=2,password=hunter2\nTopic: t Partition: 0 Leader: 2 Replicas: 1,2 Isr: 1,2\nTopic: t Partition: 1 Leader: 1 Replicas: 1,2 Isr: 1,2",
+        "[relay]\nRELAY_METHOD = consistent-hashing\nDESTINATIONS = 10.0.0.1:2004:a, 10.0.0.2:2004:b\nAMQP_PASSWORD = hunter2",
+        "cluster c fnv1a_ch replication 2 10.0.0.1:2003=a 10.0.0.2:2003=b 10.0.0.3:2003=c ; # hunter2",
+        "name,weight,password\na,1,hunter2\nb,2,hunter2",
+        r#"{"algorithm": "jump", "nodes": ["a", "b", "c"]}"#,
+    ] {
+        let shared = share(text, Vec::new()).unwrap_or_else(|error| panic!("{error}\n{text}"));
+        assert!(!format!("{shared:?}").contains("hunter2"), "{shared:?}");
+        assert_eq!(share(&shared.inputs.config.text, Vec::new()), Ok(shared));
+    }
+}
+
+#[test]
+fn an_invalid_topology_is_not_shared() {
+    let error = share("upstream a {", Vec::new()).unwrap_err();
+    assert!(error.contains("correct the topology"));
+}
+
+#[test]
+fn the_second_format_still_opens() {
+    let fragment =
+        include_str!("../../../../../../crates/ringlab-compat/fixtures/link-plan2/link.txt");
+    let Inputs {
+        config, changes, ..
+    } = decode(fragment.trim()).unwrap().0.unwrap().inputs;
+    let topic = topology(&config);
+    assert_eq!(topic.topics(), ["audit", "trips"]);
+    let after = change(&topic, &changes)
+        .unwrap()
+        .apply(&topic, &[])
+        .unwrap();
+    assert_eq!(after.nodes()[0].brokers.as_ref().unwrap().leader(), None);
+}
+
+#[test]
+fn damaged_links_are_refused() {
+    for fragment in ["plan1.", "plan1.AAAA.v3.x", "plan1.ä.v3.x"] {
+        assert_eq!(decode(fragment), Err(LinkError::Broken), "{fragment}");
+    }
+}
+
+#[test]
+fn the_first_format_still_opens() {
+    let fragment =
+        include_str!("../../../../../../crates/ringlab-compat/fixtures/link-plan1/link.txt");
+    let (plan, run) = decode(fragment.trim()).unwrap();
+    let SharedPlan { inputs, tab } = plan.unwrap();
+    assert!(inputs.config.text.contains("- 10.0.0.6:11211:1 cache6"));
+    assert_eq!(topology(&inputs.config).name(), "twemproxy");
+    assert!(matches!(
+        inputs.changes[..],
+        [Staged::Add(_), Staged::Remove(_), Staged::Reweight(_, 2.0)]
+    ));
+    assert_eq!(tab, Question::Failures);
+    assert_eq!(
+        ringlab_sim::lab::protocol::Link::from_fragment(run)
+            .unwrap()
+            .view,
+        "plan"
+    );
+}
