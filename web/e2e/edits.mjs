@@ -13,9 +13,11 @@ import { join } from 'node:path';
 import { root } from '../../crates/ringlab-wasm/npm/paths.mjs';
 import { check, report } from '../../crates/ringlab-wasm/npm/test/harness.mjs';
 import { temporaryFolder } from '../../crates/ringlab-wasm/npm/test/workspace.mjs';
+import { runLink } from './support/run-link.mjs';
 
 const BUILD_MS_MAX = 15 * 60_000;
 const BUILDS = ['target/wasm-dev', 'target/wasm32-unknown-unknown/wasm-dev'];
+const CORE = 'crates/ringlab-core/src/ring/spec.rs';
 const VIEW = 'web/src/views/cluster/ring/controls.rs';
 
 /** Copies the sources and the dashboard's build. The files keep their times, so Cargo compiles nothing again. */
@@ -58,7 +60,8 @@ await logs(/server listening/);
 const browser = await chromium.launch({ executablePath: process.env.CHROME });
 const page = await browser.newPage();
 const isLive = () => page.locator('#starting').waitFor({ state: 'detached', timeout: BUILD_MS_MAX });
-await page.goto(address);
+// Without a GPU, a running page would take much of a core from the build.
+await page.goto(address + runLink({ view: 'cluster?simple', nodes: 4, keys: 'words', paused: true }));
 await isLive();
 
 function edit(path, before, after) {
@@ -104,6 +107,17 @@ check('edits: a script of the loader', async () => {
   assert.ok(await contains('worker_loader.js', '// Edited.'));
 });
 
+// The compiler's incremental caches hold the checkout's path, so this edit is slow: it fills them again for the copy.
+check('edits: a first line of the core', async () => {
+  await editAndReload(CORE, '"a node needs a name"', '"a node needs a first edit"');
+  assert.ok(await contains('worker_bg.wasm', 'a node needs a first edit'));
+});
+
+check('edits: a sentence of the workers', async () => {
+  await editAndReload('web/workers/src/worker/link.rs', 'or has been changed"', 'or has been edited"');
+  assert.ok(await contains('worker_bg.wasm', 'is incomplete or has been edited'));
+});
+
 check('edits: a sentence in a component, which leaves the workers as they are', async () => {
   const before = await workers();
   await editAndReload(VIEW, '{ "Add node" }', '{ "Add one node" }');
@@ -122,7 +136,7 @@ check('edits: new code in a component, after an edit that does not compile', asy
 });
 
 check('edits: a line of the core', async () => {
-  await editAndReload('crates/ringlab-core/src/ring/spec.rs', '"a node needs a name"', '"a node needs an edit"');
+  await editAndReload(CORE, '"a node needs a first edit"', '"a node needs an edit"');
   assert.ok(await contains('worker_bg.wasm', 'a node needs an edit'));
 });
 
