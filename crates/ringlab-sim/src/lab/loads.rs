@@ -31,7 +31,8 @@ pub(super) struct Origin {
     pub(super) has_deferred: bool,
     /// See [`Frame::notices`](super::protocol::Frame::notices).
     pub(super) notices: Vec<String>,
-    /// Identifies the runs that only loads lie between. An action, an undo or a seek renews it.
+    /// An identity, compared by pointer. A load passes it on to the new run, and an action, an undo or a
+    /// seek replaces it. So two runs share it only if the user has done nothing but load keys in between.
     pub(super) lineage: Rc<()>,
 }
 
