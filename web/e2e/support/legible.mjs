@@ -41,11 +41,12 @@ export async function illegible() {
     const layer = element.closest(
       '.chart-tip, .scrubber-note, dialog, thead, .node-actions, .node-list th:last-child, .cluster:not(.simple) .summary-text, .cards, .envelope, .o-pill, .o-hop, [data-layer=tally]',
     );
+    const { a: along = 1, b: across = 0 } = element.getScreenCTM?.() ?? {};
+    const isUpright = Math.abs(across) > Math.abs(along) || getComputedStyle(element).writingMode !== 'horizontal-tb';
     range.selectNodeContents(walker.currentNode);
     for (const { left, right, top, bottom } of range.getClientRects()) {
       // A line's box includes the space above and below its letters.
       const margin = Number.parseFloat(getComputedStyle(element).fontSize) * 0.2;
-      const isUpright = element.closest('[transform*="rotate(-90"]');
       let box = isUpright
         ? { left: left + margin, right: right - margin, top, bottom }
         : { left, right, top: top + margin, bottom: bottom - margin };
