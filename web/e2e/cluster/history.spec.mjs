@@ -107,6 +107,17 @@ test(
   },
 );
 
+test('the ways out of a waiting change leave the history its bars', { tag: '@long' }, async ({ cluster, page }) => {
+  const add = { Add: [{ name: null, weight: 1_000, zone: null }] };
+  const commands = [add, { Remove: [5] }, add, { Remove: [2] }, add, { Fault: { Crash: 3 } }, add, add, add];
+  const actions = commands.map((Command, index) => ({ at: (index + 1) * 2e6, action: { Command } }));
+  await page.setViewportSize(WINDOWS[0]);
+  await cluster.open({ nodes: 4, settings: { N: 1, R: 1, W: 1 }, actions, seconds: 20, view });
+  await expect(cluster.result).toContainText('2 later actions');
+  expect((await page.locator('.history-bar').last().boundingBox()).height).toBeGreaterThan(60);
+  await expectLegible(page);
+});
+
 for (const first of (process.env.RINGLAB_SEED ?? '7,8,9').split(',').map(Number)) {
   test(
     `random actions of seed ${first} leave all text legible in every window`,
