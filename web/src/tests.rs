@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use ringlab_core::ring::NodeId;
 use ringlab_sim::engine::protocol::{
-    Answer, Command, Condition, DatasetSpec, Fault, KeySource, NewNode, NodeRow, Request,
+    Answer, Command, Condition, DatasetSpec, Fault, KeySource, NewNode, NodeRow, Request, Setting,
     Shape, User,
 };
 use ringlab_sim::lab::Lab;
@@ -182,6 +182,20 @@ fn a_put_folds_its_read_into_one_step_and_counts_the_answers() {
             "The put succeeded: “city” is stored.",
         ]
     );
+}
+
+#[test]
+fn a_failed_put_says_which_nodes_keep_its_copy() {
+    let mut page = Page::new();
+    page.send(keep_copies(3), 1_000);
+    page.send(Command::Set(vec![(Setting::R, 1), (Setting::W, 3)]), 1_000);
+    page.send(crash(1), 0);
+    page.send(put("city"), 3_000);
+    let outcome = page.story().and_then(|story| story.outcome);
+    let outcome = outcome.expect("the request has ended");
+    assert!(outcome.starts_with("The put failed"), "{outcome}");
+    assert!(outcome.ends_with("The write stays on node4."), "{outcome}");
+    assert!(page.cards().contains(&"Lisbon v1".to_owned()));
 }
 
 #[test]

@@ -364,7 +364,13 @@ fn conclusion(
         (_, Some(faulty)) => format!("it needed {}, and {faulty}", needed(round)),
         (_, None) => format!("it needed {}, and got too few in time", needed(round)),
     };
-    (format!("The {verb} failed: {reason}."), HopKind::Failure)
+    let mut text = format!("The {verb} failed: {reason}.");
+    let writers = nodes_with(round, |it| it == ContactResult::Counted);
+    if round.is_write && !writers.is_empty() {
+        let writers = list(writers.into_iter().map(name));
+        text += &format!(" The write stays on {writers}.");
+    }
+    (text, HopKind::Failure)
 }
 
 fn needed(round: &Round) -> String {
