@@ -149,6 +149,20 @@ test('a file replays what the clients saw under faults', { tag: ['@long', '@ci']
   await expect(cluster.role('region', 'Failure')).toBeHidden();
 });
 
+test('the ring plays a request only on the nodes that it met', { tag: '@long' }, async ({ cluster, page }) => {
+  const { link } = await failure(lostUpdate);
+  const [user, changes] = [page.locator('[data-actor=phone]'), page.locator('.history-step[role]')];
+  await cluster.open(new URL(link).hash);
+  await expect(user).toBeVisible();
+  await cluster.click('Add node');
+  await expect(changes).toHaveCount(1);
+  await expect(cluster.controls).toContainText('The cluster has changed since');
+  await expect(user).toBeHidden();
+  await cluster.click('Rewind to it');
+  await expect(user).toBeVisible();
+  await expect(changes).toHaveCount(0);
+});
+
 test('a replay that differs says so, and a damaged file is refused', { tag: '@long' }, async ({ cluster, page }) => {
   const { recording } = await failure(lostUpdate);
   const json = inflateSync(Buffer.from(recording.slice('v4.'.length), 'base64url')).toString();

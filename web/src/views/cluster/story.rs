@@ -3,6 +3,7 @@
 use ringlab_sim::lab::protocol::{ActionKind, OperationKind};
 
 use super::PanelProps;
+use super::test::outdated_after;
 use crate::engine::nodes::name_of;
 use crate::engine::state::EngineState;
 use crate::format::text::{brief, list, user_name};
@@ -27,7 +28,8 @@ pub(crate) fn current(panel: &PanelProps) -> Option<Story> {
         let operation = report
             .operations
             .iter()
-            .find(|it| it.number == report.selected)?;
+            .find(|it| it.number == report.selected)
+            .filter(|it| outdated_after(state, it).is_none())?;
         let sequence = report.sequence.as_ref()?;
         let verb = match operation.kind {
             OperationKind::Get => "get",

@@ -4,13 +4,19 @@ mod text;
 
 use std::iter::once;
 
-use ringlab_sim::lab::protocol::{LostUpdate, OperationSummary, Party, TestReport, TestedKey};
+use ringlab_core::time::Instant;
+use ringlab_sim::engine::protocol::Condition;
+use ringlab_sim::lab::protocol::{
+    LostUpdate, MarkerKind, OperationSummary, Party, TestReport, TestedKey,
+};
 use yew::prelude::*;
 
 use super::PanelProps;
 use super::figures::names;
 use super::playback::seek;
 use crate::engine::EngineHandle;
+use crate::engine::nodes::row_of;
+use crate::engine::state::EngineState;
 use crate::format::numbers::count;
 use crate::format::text::{key as shorten_key, plural};
 use crate::hooks::{use_dispatch, use_engine};
@@ -39,6 +45,29 @@ pub(super) fn use_test_tab(props: &PanelProps) -> bool {
         }
     });
     has_test
+}
+
+/// Returns the last instant of the selected `operation`, if the cluster or the condition of a node that it
+/// asked has changed since. The ring then contradicts the request's steps.
+pub(super) fn outdated_after(state: &EngineState, operation: &OperationSummary) -> Option<Instant> {
+    let (ended, table) = (operation.ended?, state.nodes.get()?);
+    let round = state
+        .frame
+        .test
+        .as_ref()?
+        .sequence
+        .as_ref()?
+        .rounds
+        .last()?;
+    let mut markers = state.series.get()?.markers.iter();
+    // A test often acts in the instant in which it gets a reply.
+    let has_changed =
+        markers.any(|it| it.kind == MarkerKind::Change && (ended..=state.now).contains(&it.at));
+    let has_other_faults = round.contacts.iter().any(|contact| {
+        let was_well = round.faulty.iter().all(|it| it.0 != contact.node);
+        row_of(table, contact.node).is_none_or(|row| was_well != (row.condition == Condition::Well))
+    });
+    (has_changed || has_other_faults).then(|| Instant(ended.0.saturating_sub(1)))
 }
 
 #[component]
@@ -92,6 +121,12 @@ pub(super) fn Test(PanelProps { state, .. }: &PanelProps) -> Html {
                 { operations(report, &select) }
                 <h3>{ format!("Request #{} in the cluster", selected.number) }</h3>
                 if let (Some(sequence), Some(Party::Node(coordinator))) = (report.sequence.clone(), recipient) {
+                    if let Some(time) = outdated_after(state, selected) {
+                        <p class="row muted">
+                            { "The cluster has changed since, so the ring does not play it." }
+                            <button class="button" onclick={on_seek.reform(move |_| time)}>{ "Rewind to it" }</button>
+                        </p>
+                    }
                     <RequestDiagram {sequence} {coordinator} names={names(state)} />
                 } else if let Some(ended) = selected.ended.filter(|&ended| ended < state.now && text::reached_cluster(selected)) {
                     <p class="row muted">
