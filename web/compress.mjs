@@ -11,6 +11,8 @@ const [folder, quality] = process.argv.slice(2);
 const params = {
   [constants.BROTLI_PARAM_QUALITY]: Number(quality),
   [constants.BROTLI_PARAM_LGWIN]: constants.BROTLI_MAX_WINDOW_BITS,
+  // Slightly smaller than the default for the WebAssembly modules.
+  [constants.BROTLI_PARAM_LGBLOCK]: constants.BROTLI_MIN_INPUT_BLOCK_BITS,
 };
 
 const names = (await readdir(folder, { recursive: true })).filter((name) => /\.(html|js|wasm|csv)$/.test(name));
