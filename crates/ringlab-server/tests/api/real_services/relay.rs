@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex};
 use std::thread;
 use std::time::Duration;
 
-use ringlab_testkit::Node;
+use ringlab_testkit::{Node, wait_until};
 
 use super::gateway;
 use crate::harness::TestServer;
@@ -98,6 +98,7 @@ impl Relay {
         };
         self.clients.lock().unwrap().push(client.try_clone()?);
         let loses_replies = AtomicBool::new(false);
+        let is_reply_due = Mutex::new(false);
         let copy = |is_reply: bool, mut from: &TcpStream, mut to: &TcpStream| {
             let mut buffer = [0; 4096];
             while let Ok(length @ 1..) = from.read(&mut buffer) {
@@ -110,7 +111,9 @@ impl Relay {
                         Hold::Closed => return from.shutdown(Shutdown::Both),
                         Hold::Silent => return Ok(()),
                         Hold::Error(error) => {
-                            // The gateway may test the connection just before a write.
+                            // The gateway may test the connection just before a write, without waiting.
+                            // If this error overtook that reply, each command would get the other's.
+                            wait_until("the server replies", || !*is_reply_due.lock().unwrap());
                             let commands = 1 + usize::from(sends("INFO"));
                             from.write_all(format!("-{error}\r\n").repeat(commands).as_bytes())?;
                         }
@@ -125,6 +128,10 @@ impl Relay {
                     thread::sleep(Duration::from_millis(millis.into()));
                 }
                 let is_lost = is_reply && loses_replies.load(SeqCst);
+                // The lock is held while a reply is written, because the next command can follow at once.
+                let mut is_due = is_reply_due.lock().unwrap();
+                *is_due = !is_reply;
+                let _writing = is_reply.then_some(is_due);
                 if self.epoch.load(SeqCst) == epoch && !is_lost {
                     to.write_all(bytes)?;
                 }
