@@ -4,8 +4,10 @@ use std::time::Duration;
 
 use ringlab_core::ring::TokenRange;
 use ringlab_core::ring::hash::{Token, token};
+use ringlab_core::store::model::settings::Settings;
+use ringlab_core::store::protocol::layout::MembershipChange;
 use ringlab_core::store::storage::disk::{Disk, MemoryDisk};
-use ringlab_core::store::{AdminCommand, AdminError, Level, Request};
+use ringlab_core::store::{AdminCommand, AdminError, Level, Parameter, Request};
 
 use super::cluster::{Cluster, key, put};
 
@@ -99,6 +101,34 @@ fn damage_to_two_replicas_is_reported_and_to_one_is_harmless() {
             );
         }
     }
+}
+
+#[test]
+fn a_cluster_with_fewer_than_n_nodes_reports_the_loss_of_an_earlier_write() {
+    let mut cluster = Cluster::new(3);
+    cluster.configure(Parameter::ANTI_ENTROPY, 0);
+    cluster.isolated.insert(1);
+    cluster.write(0, put("late", "v"));
+    cluster.run_for(2 * SECOND);
+    cluster.isolated.clear();
+    cluster.run_for(2 * SECOND);
+    // This change copies nothing, because each read then asks all three nodes.
+    let mut sizes = Settings::DEFAULT.quorum_config();
+    (sizes.replication.n, sizes.r, sizes.w) = (5, 3, 3);
+    let change = MembershipChange {
+        sizes: Some(sizes),
+        ..MembershipChange::default()
+    };
+    let command = AdminCommand::Change(change.into());
+    cluster.admin(0, command).unwrap();
+    cluster.run_for(5 * SECOND);
+    for id in [0, 2] {
+        cluster.restore(id, &MemoryDisk::default());
+    }
+    cluster.run_for(20 * SECOND);
+    assert_eq!(cluster.values(1, "late"), [""; 0]);
+    let loss = cluster.node(1).possible_loss().expect("it is reported");
+    assert!(loss.ranges.contains(key("late").token()));
 }
 
 #[test]
