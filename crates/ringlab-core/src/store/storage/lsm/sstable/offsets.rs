@@ -67,6 +67,9 @@ const fn tag(token: Token) -> u16 {
 
 #[cfg(test)]
 mod tests {
+    #[cfg(all(target_arch = "wasm32", target_os = "unknown"))]
+    use wasm_bindgen_test::wasm_bindgen_test as test;
+
     use super::*;
     use crate::codec::write_bytes;
 
