@@ -41,8 +41,9 @@ impl Operation {
 /// Callers of a `Database`, each with one call in progress. redb's callers always have a thread each.
 #[derive(Clone, Copy, Debug)]
 enum Callers {
-    /// They share one thread.
+    /// This many futures, which share one thread.
     Futures(u64),
+    /// This many threads, with one future each.
     Threads(u64),
 }
 

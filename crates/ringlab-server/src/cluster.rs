@@ -82,7 +82,8 @@ pub(crate) struct Cluster {
     saved_epoch: AtomicU32,
     limits: Limits,
     is_stopping: AtomicBool,
-    /// How many threads make requests, if a server has said so. See [`Self::read_directly`].
+    /// The number of a server's HTTP threads, or `usize::MAX` for a `Database`. Gets take the direct path only
+    /// while this is at least the number of nodes.
     caller_threads: AtomicUsize,
 }
 

@@ -144,7 +144,8 @@ impl From<Listing> for Page {
     }
 }
 
-/// Returns what [`Versions::value`] would for `record`, without encoding its context and its entity tag.
+/// Returns the only value in `record`, or `None` if the key is missing. This is quicker than
+/// [`Versions::value`], because building a [`Versions`] also encodes a context and an entity tag.
 ///
 /// # Errors
 ///

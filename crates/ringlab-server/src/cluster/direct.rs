@@ -17,7 +17,8 @@ impl Cluster {
 
     /// Answers a get, or returns `None` if it must be sent as usual. It never waits for a node.
     ///
-    /// Readers share every lock here, and release each before they take the next replica's or compare records.
+    /// All locks here are read locks, so gets do not exclude each other. A get locks one node at a time, and
+    /// holds no lock while it compares records.
     pub(crate) fn read_directly(&self, request: Request) -> Option<Siblings> {
         // The get ends before another request could miss its slot, so a free one is enough.
         if self.peers.is_some() || !self.limits.operations.has_room() {

@@ -1,5 +1,6 @@
 //! Checks that only the dashboard's worker uses the engine. The UI sees commands and snapshots.
-//! Also checks that the page does not import the worker, and that the Cluster view knows no chapter.
+//! Also checks that the page does not import the worker, and that the Cluster view does not import the
+//! course's `curriculum` module.
 
 use super::Violation;
 use super::paths::{is_within, references};

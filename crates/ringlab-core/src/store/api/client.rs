@@ -136,7 +136,8 @@ impl Client {
         request
     }
 
-    /// Like [`start`](Self::start), for the first round of a get. Returns `None` for any other round.
+    /// Returns the request to send for the first round of a get, or `None` for any other round. Unlike
+    /// [`start`](Self::start), it only reads the sequencer, so several threads can call it at once.
     pub fn start_read<T>(&mut self, sequencer: &Sequencer<T>) -> Option<Request> {
         if self.needs_turn() {
             return None;
@@ -148,7 +149,7 @@ impl Client {
     }
 
     /// Returns whether the record that a round from [`start_read`](Self::start_read) has `found` is the result.
-    /// If not, the driver drops this client, and begins the get again with all steps.
+    /// If not, the driver must repeat the get with a new client, following steps 1 to 6 in the module's documentation.
     #[must_use]
     pub fn may_answer<T>(&self, sequencer: &Sequencer<T>, found: &Siblings) -> bool {
         !(self.is_fenced && sequencer.must_read_again(&self.attempt, found))

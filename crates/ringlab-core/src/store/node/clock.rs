@@ -47,7 +47,8 @@ impl<D: Disk> Node<D> {
         self.expiry_clock_from(now, self.wall_time(now))
     }
 
-    /// Returns the [expiry clock](Self::expiry_clock) for a wall clock that reads `local` at `now`.
+    /// Like [`Self::expiry_clock`], but takes this node's wall-clock time as `local` instead of using the
+    /// stored reading.
     pub(super) fn expiry_clock_from(&self, now: Instant, local: Duration) -> u64 {
         let differs = |time: Duration| time.abs_diff(local) > SKEW_MAX;
         // Every request calls this, so the usual case avoids collecting and sorting the clocks.

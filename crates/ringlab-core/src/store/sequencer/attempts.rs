@@ -201,7 +201,8 @@ impl<T> Sequencer<T> {
         attempt.round(self.recent.failed_below(attempt.request.command.key()))
     }
 
-    /// Returns whether a round that needed no turn must be repeated alone, after it has `found` this record.
+    /// Returns whether a get that has read the record `found` must read again while no write of its key runs,
+    /// because a concurrent touch may change the result.
     pub(crate) fn must_read_again(&self, attempt: &Attempt, found: &Siblings) -> bool {
         attempt.step == Step::Read && self.has_raced_with_touch(attempt, found)
     }

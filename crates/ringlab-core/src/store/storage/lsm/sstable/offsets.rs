@@ -27,7 +27,7 @@ impl EntryOffsets {
         Self(slots(block).unwrap_or_default().into())
     }
 
-    /// Returns where `block`, which must be the one that was indexed, has the value of `key`.
+    /// Returns the byte range of the value of `key` in `block`. These offsets must have been built from `block`.
     pub(in super::super) fn find(
         &self,
         block: &[u8],
