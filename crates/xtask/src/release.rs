@@ -120,20 +120,25 @@ fn try_files(checkout: &Checkout, profile: Profile) -> Result<Tally, Failure> {
     Ok(tally)
 }
 
-/// Packages the workspace's crates into the subfolder `package` of `target`, without building them.
+fn published_crates() -> impl Iterator<Item = &'static str> {
+    LIBRARIES.into_iter().chain([COMMAND])
+}
+
+/// Packages the published crates into the subfolder `package` of `target`, without building them.
 pub(crate) fn package_crates(checkout: &Checkout, target: &str) -> Result<(), Failure> {
     process::run(
         checkout
             .cargo()
-            .args(["package", "--workspace", "--no-verify", "--allow-dirty"])
+            .args(["package", "--no-verify", "--allow-dirty"])
+            .args(published_crates().map(|name| format!("--package={name}")))
             // Cargo would warn of each test that is left out.
             .args(["--locked", "--quiet", "--target-dir", target]),
     )
 }
 
 fn copy_crates(checkout: &Checkout, output: &Path) -> Result<(), Failure> {
-    let names = LIBRARIES.into_iter().chain([COMMAND]);
-    let packages = names.map(|name| format!("{CRATES_FOLDER}/package/{name}-{VERSION}.crate"));
+    let packages =
+        published_crates().map(|name| format!("{CRATES_FOLDER}/package/{name}-{VERSION}.crate"));
     process::run(checkout.command("cp").args(packages).arg(output))
 }
 
