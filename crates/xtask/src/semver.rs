@@ -21,26 +21,23 @@ pub(crate) fn run(checkout: &Checkout, args: &[OsString]) -> Result<(), Failure>
     };
     tools::cargo_semver_checks(checkout)?;
     // The tool does not follow re-exports, so ringlab-compat imports each path of `ringlab` instead.
-    for name in release::LIBRARIES
+    let packages = release::LIBRARIES
         .into_iter()
-        .filter(|&name| name != "ringlab")
-    {
-        process::run(
-            checkout
-                .cargo()
-                // A minor release may add and deprecate items, whatever the version numbers say.
-                .args([
-                    "semver-checks",
-                    "--release-type",
-                    "minor",
-                    "--package",
-                    name,
-                ])
-                .arg("--baseline-rev")
-                .arg(revision)
-                // The tool treats hidden items as removed, so this makes the aliases visible to it.
-                .env("RUSTDOCFLAGS", "--cfg semver_checks"),
-        )?;
-    }
-    Ok(())
+        .filter(|&name| name != "ringlab");
+    process::run(
+        checkout
+            .cargo()
+            // A minor release may add and deprecate items, whatever the version numbers say.
+            .args(["semver-checks", "--release-type", "minor"])
+            .args(packages.map(|name| format!("--package={name}")))
+            .arg("--baseline-rev")
+            .arg(revision)
+            // The tool treats hidden items as removed, so this makes the aliases visible to it.
+            .env("RUSTDOCFLAGS", "--cfg semver_checks")
+            // Otherwise it would build the dependencies again for each version of each crate.
+            .env(
+                "CARGO_BUILD_BUILD_DIR",
+                checkout.path("target/semver-checks/build"),
+            ),
+    )
 }
