@@ -38,7 +38,12 @@ fn man_pages_describe_each_command() {
 fn a_build_without_the_dashboard_says_how_to_get_one() {
     let workspace = Server::new(&[]);
     for option in ["--listen=127.0.0.1:0", "--out=site"] {
-        workspace.fails(&["dashboard", option], 1, "cargo xtask dist");
+        // The published binary has the dashboard, and would serve it until it is stopped.
+        let mut command = workspace.command(crate::support::CARGO_BINARY);
+        let output = command.args(["dashboard", option]).output().unwrap();
+        let message = String::from_utf8_lossy(&output.stderr);
+        assert_eq!(output.status.code(), Some(1), "{message}");
+        assert!(message.contains("cargo xtask dist"), "{message}");
     }
     assert!(!workspace.path("site").exists());
 }

@@ -22,8 +22,11 @@ const TIMEOUT: Duration = Duration::from_secs(120);
 /// Each key's values.
 pub(crate) type Contents = BTreeMap<String, Vec<String>>;
 
+/// The executable that Cargo builds with these tests, even if [`binary`] is another one.
+pub(crate) const CARGO_BINARY: &str = env!("CARGO_BIN_EXE_ringlab");
+
 pub(crate) fn binary() -> PathBuf {
-    env::var_os("RINGLAB_TEST_BINARY").map_or(env!("CARGO_BIN_EXE_ringlab").into(), PathBuf::from)
+    env::var_os("RINGLAB_TEST_BINARY").map_or(CARGO_BINARY.into(), PathBuf::from)
 }
 
 pub(crate) struct KillOnDrop(pub(crate) Child);

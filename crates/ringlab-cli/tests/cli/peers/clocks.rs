@@ -3,10 +3,10 @@
 use ringlab_testkit::{Node, tool};
 
 use super::processes::Processes;
-use crate::support::{Server, wait_until};
+use crate::support::{CARGO_BINARY, Server, wait_until};
 
 /// faketime works through the dynamic linker, and the published binary is static.
-const DYNAMIC_BINARY: &str = env!("CARGO_BIN_EXE_ringlab");
+const DYNAMIC_BINARY: &str = CARGO_BINARY;
 
 /// Shifts the wall clock of a server from its next start.
 fn shift_clock(server: &mut Server, offset: &str) {
