@@ -178,7 +178,7 @@ pub(crate) fn e2e(checkout: &Checkout) -> Result<Tally, Failure> {
     process::count(&mut page_tests(checkout, "page")?)
 }
 
-/// Runs a shard of the tests that are tagged `@long`, such as `1/2`.
+/// Runs a shard of the tests that are tagged `@long`, such as `1/3`.
 pub(crate) fn e2e_long(checkout: &Checkout, shard: &str) -> Result<Tally, Failure> {
     // A test replays a link natively.
     process::run(&mut build_beside_tests(checkout, "sim"))?;

@@ -15,10 +15,10 @@ pub(crate) struct Group {
 #[rustfmt::skip]
 pub(crate) const GROUPS: &[Group] = &[
     group("native-rest", Profile::Test, &["native-core", "native-sim", "native-server", "native-cli", "native-other"]),
-    group("e2e-long", Profile::Test, &["e2e-long-1", "e2e-long-2"]),
+    group("e2e-long", Profile::Test, &["e2e-long-1", "e2e-long-2", "e2e-long-3"]),
     group("webkit", Profile::Test, &["browsers-page", "browsers-store"]),
     group("npm-release", Profile::Release, &["npm", "npm-consumers"]),
-    group("e2e-release", Profile::Release, &["e2e", "e2e-long-1", "e2e-long-2", "browsers-page", "browsers-store"]),
+    group("e2e-release", Profile::Release, &["e2e", "e2e-long-1", "e2e-long-2", "e2e-long-3", "browsers-page", "browsers-store"]),
     group("live-release", Profile::Release, &["live"]),
 ];
 
