@@ -2,6 +2,7 @@
 //! full disks and partitions.
 
 use std::path::PathBuf;
+use std::sync::Mutex;
 use std::{env, fs};
 
 use crate::checkout::Checkout;
@@ -99,6 +100,9 @@ fn require_root(checkout: &Checkout, reason: &str) -> Result<(), Failure> {
 
 /// Builds the command of a release from the repository's history, unless that has been done.
 fn released_binary(checkout: &Checkout, revision: &str) -> Result<PathBuf, Failure> {
+    // Steps in both lanes need the binaries, and all are built in one folder.
+    static TURN: Mutex<()> = Mutex::new(());
+    let _turn = TURN.lock().expect("no build has panicked");
     let folder = checkout.path(RELEASES_FOLDER);
     let binary = folder.join(format!("ringlab-{revision}"));
     if binary.exists() {

@@ -119,7 +119,7 @@ pub(crate) const STEPS: &[Step] = &[
     Step::new("build-release", Release, "the archive, the npm tarballs and the crates",
         |checkout| single(release::published(checkout))).reads(Pages::All).uses(Artefact::AllFiles),
     Step::new("build-old", Release, "the binaries of earlier releases",
-        |checkout| single(rehearsals::build_releases(checkout))),
+        |checkout| single(rehearsals::build_releases(checkout))).in_background(),
 
     Step::new("native", Default, "the core's quick tests, unoptimized",
         |checkout| native::quick(checkout, &["ringlab-core".into()])).in_background().covered_by("native-core"),
