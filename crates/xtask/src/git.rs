@@ -11,6 +11,11 @@ const PATHS_PER_COMMAND: usize = 200;
 
 /// Returns the files that Git tracks or would add, relative to the root.
 pub(crate) fn sources(checkout: &Checkout) -> Result<Vec<PathBuf>, Failure> {
+    sources_in(checkout, &[])
+}
+
+/// Returns the [`sources`] that `pathspecs` select.
+pub(crate) fn sources_in(checkout: &Checkout, pathspecs: &[&str]) -> Result<Vec<PathBuf>, Failure> {
     let mut git = checkout.command("git");
     git.args([
         "ls-files",
@@ -19,7 +24,7 @@ pub(crate) fn sources(checkout: &Checkout) -> Result<Vec<PathBuf>, Failure> {
         "--others",
         "--exclude-standard",
     ]);
-    let listing = stdout(&mut git, &[0])?;
+    let listing = stdout(git.arg("--").args(pathspecs), &[0])?;
     let paths = listing.split_terminator('\0').map(PathBuf::from);
     // Git also lists a tracked file that has been deleted.
     let mut paths = Vec::from_iter(paths.filter(|path| checkout.root().join(path).is_file()));

@@ -1,8 +1,10 @@
 //! The table of test steps, and the commands that run each.
 
 mod selection;
+mod sources;
 
 pub(crate) use self::selection::{GROUPS, Selection};
+pub(crate) use self::sources::{Sources, TEST_CODE};
 use crate::checkout::Checkout;
 use crate::native::Suite;
 use crate::process::Failure;
@@ -22,7 +24,7 @@ pub(crate) struct Step {
     pub(crate) lane: Lane,
     /// A step that does all that this one does. A tier that has both runs only that one.
     pub(crate) covered_by: Option<&'static str>,
-    pub(crate) pages: Pages,
+    pub(crate) sources: Sources,
     pub(crate) artefact: Option<Artefact>,
     pub(crate) run: Run,
 }
@@ -35,15 +37,6 @@ pub(crate) enum Lane {
     Foreground,
     /// Gets only the CPU time that the foreground leaves idle, so its steps must have no timeouts.
     Background,
-}
-
-/// The pages of the manual that a step reads. The release check repeats the step when one changes.
-#[derive(Clone, Copy, Debug)]
-pub(crate) enum Pages {
-    None,
-    /// Each page whose file name appears in the code that these Git pathspecs select.
-    NamedIn(&'static [&'static str]),
-    All,
 }
 
 /// A published file that a step builds or tests, and that the sources do not determine, because
@@ -62,7 +55,7 @@ impl Step {
             tier,
             lane: Lane::Foreground,
             covered_by: None,
-            pages: Pages::None,
+            sources: Sources::AllCode,
             artefact: None,
             run,
         }
@@ -78,8 +71,8 @@ impl Step {
         self
     }
 
-    pub(crate) const fn reads(mut self, pages: Pages) -> Step {
-        self.pages = pages;
+    pub(crate) const fn reads(mut self, sources: Sources) -> Step {
+        self.sources = sources;
         self
     }
 
@@ -94,16 +87,6 @@ fn single<T>(result: Result<T, Failure>) -> Result<Tally, Failure> {
     result.map(|_| Tally::one(true))
 }
 
-const NPM_PAGES: Pages = Pages::NamedIn(&["crates/ringlab-wasm/npm/test"]);
-const E2E_PAGES: Pages = Pages::NamedIn(&["web/e2e", "crates/ringlab-wasm/npm/test/tutorial*"]);
-const SIM_PAGES: Pages = Pages::NamedIn(&["crates/ringlab-sim"]);
-const OTHER_CRATES_PAGES: Pages = Pages::NamedIn(&[
-    "*.rs",
-    ":!crates/ringlab-cli",
-    ":!crates/ringlab-server",
-    ":!crates/ringlab-sim",
-]);
-
 /// All steps, in the order in which each lane runs them.
 #[rustfmt::skip]
 pub(crate) const STEPS: &[Step] = &[
@@ -117,7 +100,7 @@ pub(crate) const STEPS: &[Step] = &[
     Step::new("build-binary", Release, "the binary, with profile-guided optimization",
         |checkout| single(binary::build(checkout, Profile::Release.into()))),
     Step::new("build-release", Release, "the archive, the npm tarballs and the crates",
-        |checkout| single(release::published(checkout))).reads(Pages::All).uses(Artefact::AllFiles),
+        |checkout| single(release::published(checkout))).reads(Sources::Everything).uses(Artefact::AllFiles),
     Step::new("build-old", Release, "the binaries of earlier releases",
         |checkout| single(rehearsals::build_releases(checkout))).in_background(),
 
@@ -130,82 +113,82 @@ pub(crate) const STEPS: &[Step] = &[
     Step::new("seeds", Default, "20 simulated runs with random faults, as wasm32, which must match the native ones",
         checks::seeds).covered_by("wasm-all"),
     Step::new("links", Default, "the manual's links, in the repository and as it is shipped",
-        checks::links).reads(Pages::All),
+        checks::links).reads(Sources::Everything),
     Step::new("npm", Default, "the packed npm package in Node",
-        checks::npm).reads(NPM_PAGES),
+        checks::npm).reads(sources::NPM),
     Step::new("e2e", Default, "the dashboard's main paths in headless Chromium",
-        checks::e2e).reads(E2E_PAGES),
+        checks::e2e).reads(sources::PAGE),
 
     Step::new("fmt", Ci, "formatting of every crate",
         checks::fmt).in_background(),
     Step::new("tidy", Ci, "layering and version pins",
-        checks::tidy).in_background().reads(Pages::All),
+        checks::tidy).in_background().reads(Sources::Everything),
     Step::new("lint-js", Ci, "ESLint, tsc and Prettier on JavaScript",
         checks::lint_js).in_background(),
     Step::new("lint", Ci, "clippy on every crate",
         checks::lint).in_background(),
     Step::new("lint-wasm", Ci, "clippy on the bindings and the Yew example as wasm32",
-        checks::lint_wasm).in_background(),
+        checks::lint_wasm).in_background().reads(Sources::Shared),
     Step::new("lint-bench", Ci, "clippy on the benchmarks",
-        checks::lint_bench).in_background(),
+        checks::lint_bench).in_background().reads(Sources::Shared),
     Step::new("native-core", Ci, "the core's tests, optimized",
-        |checkout| native::run(checkout, Suite::Core)).in_background().reads(OTHER_CRATES_PAGES),
+        |checkout| native::run(checkout, Suite::Core)).in_background().reads(Sources::Shared),
     Step::new("native-sim", Ci, "the simulator's tests, including seeds of random faults",
-        |checkout| native::run(checkout, Suite::Simulator)).in_background().reads(SIM_PAGES),
+        |checkout| native::run(checkout, Suite::Simulator)).in_background().reads(sources::SIMULATOR),
     Step::new("trunk", Ci, "Trunk builds the same dashboard that the tests use",
-        |checkout| single(dashboard::compare_with_trunk(checkout))),
+        |checkout| single(dashboard::compare_with_trunk(checkout))).reads(Sources::Shared),
     Step::new("npm-consumers", Ci, "the packed npm package in other runtimes, bundlers and browsers",
-        checks::npm_consumers).reads(NPM_PAGES),
+        checks::npm_consumers).reads(sources::NPM_CONSUMERS),
     Step::new("native-server", Ci, "the server's tests, on real sockets, files and Valkey",
-        |checkout| native::run(checkout, Suite::Server)).reads(Pages::NamedIn(&["crates/ringlab-server"])),
+        |checkout| native::run(checkout, Suite::Server)).reads(sources::SERVER),
     Step::new("native-cli", Ci, "the command's tests, including clusters of processes that are killed",
-        |checkout| native::run(checkout, Suite::Command)).reads(Pages::NamedIn(&["crates/ringlab-cli"])).uses(Artefact::Binary),
+        |checkout| native::run(checkout, Suite::Command)).reads(sources::COMMAND).uses(Artefact::Binary),
     Step::new("native-other", Ci, "the tests of the other crates, including the released formats, and all doctests",
-        |checkout| native::run(checkout, Suite::Others)).reads(OTHER_CRATES_PAGES),
+        |checkout| native::run(checkout, Suite::Others)).reads(sources::OTHER_CRATES),
     Step::new("npm-client", Ci, "the JavaScript client and its adapters on real servers and behind nginx, and the recipes",
-        checks::npm_client).reads(NPM_PAGES).uses(Artefact::Binary),
+        checks::npm_client).reads(sources::NPM_CLIENT).uses(Artefact::Binary),
     Step::new("e2e-long-1", Ci, "a third of the dashboard's other tests: details, accessibility, random clicks and large inputs",
-        |checkout| checks::e2e_long(checkout, "1/3")).reads(E2E_PAGES),
+        |checkout| checks::e2e_long(checkout, "1/3")).reads(sources::PAGE),
     Step::new("e2e-long-2", Ci, "the second third of those tests",
-        |checkout| checks::e2e_long(checkout, "2/3")).reads(E2E_PAGES),
+        |checkout| checks::e2e_long(checkout, "2/3")).reads(sources::PAGE),
     Step::new("e2e-long-3", Ci, "the last third",
-        |checkout| checks::e2e_long(checkout, "3/3")).reads(E2E_PAGES),
+        |checkout| checks::e2e_long(checkout, "3/3")).reads(sources::PAGE),
     Step::new("browsers-page", Ci, "the dashboard in WebKit, and for a release also in Firefox",
-        other_browsers::page),
+        other_browsers::page).reads(sources::BROWSERS),
     Step::new("browsers-store", Ci, "the saved store in Chromium and WebKit, and for a release also in Firefox",
-        other_browsers::store),
+        other_browsers::store).reads(sources::BROWSERS),
 
     Step::new("package", Nightly, "library documentation and the packaged crates",
-        checks::package).in_background().reads(OTHER_CRATES_PAGES),
+        checks::package).in_background().reads(Sources::Shared),
     Step::new("native-bench", Nightly, "tests of the benchmarks",
-        checks::native_bench).in_background().reads(OTHER_CRATES_PAGES),
+        checks::native_bench).in_background().reads(Sources::Shared),
     Step::new("wasm", Nightly, "the core's unit tests as wasm32 in Node, without the slow ones",
         checks::wasm).covered_by("wasm-all"),
     Step::new("edits", Nightly, "each kind of edit reaches the page under `serve`; prints how long that takes",
-        checks::edits),
+        checks::edits).reads(sources::BROWSERS),
     Step::new("install", Nightly, "the archive and the npm tarballs, installed and run as the README says",
-        release::check).reads(Pages::All).uses(Artefact::AllFiles),
+        release::check).reads(Sources::Everything).uses(Artefact::AllFiles),
     Step::new("live", Nightly, "the archive, unpacked, and its Live view in Chromium",
-        checks::live).uses(Artefact::Binary),
+        checks::live).reads(sources::BROWSERS).uses(Artefact::Binary),
 
     Step::new("platforms", Release, "type checks for macOS and Windows",
-        platforms::type_check).in_background(),
+        platforms::type_check).in_background().reads(Sources::Shared),
     Step::new("semver", Release, "the public Rust API against the last release",
-        |checkout| single(semver::run(checkout, &[]))).in_background(),
+        |checkout| single(semver::run(checkout, &[]))).in_background().reads(Sources::Shared),
     Step::new("wasm-all", Release, "the tests of every portable library as wasm32 in Node, without the slow ones",
-        checks::wasm_all).reads(SIM_PAGES),
+        checks::wasm_all).reads(sources::SIMULATOR),
     Step::new("bindings-web", Release, "the tests of `bindings`, in Chromium",
-        checks::bindings_in_browser),
+        checks::bindings_in_browser).reads(Sources::Shared),
     Step::new("node-versions", Release, "`npm` on the optimized modules, with the oldest and the newest supported Node and npm",
-        platforms::node_versions).reads(NPM_PAGES),
+        platforms::node_versions).reads(sources::NPM),
     Step::new("upgrades", Release, "a rolling upgrade under load from earlier releases: a process, a cluster and gateways",
-        rehearsals::upgrades).uses(Artefact::Binary),
+        rehearsals::upgrades).reads(sources::COMMAND).uses(Artefact::Binary),
     Step::new("failovers", Release, "the gateway's failed writes, lost writes and stale reads under faults, against the last two releases",
-        rehearsals::failovers).uses(Artefact::Binary),
+        rehearsals::failovers).reads(sources::COMMAND).uses(Artefact::Binary),
     Step::new("power-cuts", Release, "power cuts under load, and a hung disk, on a loop device; needs root",
-        rehearsals::power_cuts).uses(Artefact::Binary),
+        rehearsals::power_cuts).reads(sources::COMMAND).uses(Artefact::Binary),
     Step::new("full-disks", Release, "changes and deletes on a full tmpfs, following the errors' advice; needs root",
-        rehearsals::full_disks).uses(Artefact::Binary),
+        rehearsals::full_disks).reads(sources::COMMAND).uses(Artefact::Binary),
     Step::new("partitions", Release, "a cluster and two gateways while packets are dropped between network namespaces; needs root",
-        rehearsals::partitions).uses(Artefact::Binary),
+        rehearsals::partitions).reads(sources::COMMAND).uses(Artefact::Binary),
 ];

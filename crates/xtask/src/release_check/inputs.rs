@@ -1,4 +1,4 @@
-//! Hashes what a step's result depends on: all code, the pages of the manual that it reads, the
+//! Hashes what a step's result depends on: the code and the pages that it reads, the
 //! published files that it tests, the toolchain and the variables that configure tests.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -10,7 +10,7 @@ use std::{env, fmt};
 use crate::checkout::Checkout;
 use crate::process::{self, Failure};
 use crate::profile::Profile;
-use crate::steps::{Artefact, Pages, Step};
+use crate::steps::{Artefact, Sources, Step, TEST_CODE};
 use crate::{dist, files, git};
 
 /// Pages that the compiler or a build reads, and which therefore count as code.
@@ -39,6 +39,8 @@ pub(super) struct Inputs<'a> {
     checkout: &'a Checkout,
     /// The hash of everything that all steps depend on.
     shared: u64,
+    /// The digest of each file of [`TEST_CODE`].
+    tests: BTreeMap<PathBuf, String>,
     /// The digest of each file of the manual.
     manual: BTreeMap<PathBuf, String>,
 }
@@ -49,6 +51,10 @@ impl<'a> Inputs<'a> {
             git::digests(checkout, git::sources(checkout)?)?
                 .into_iter()
                 .partition(|(path, _)| is_manual(path));
+        let test_code = BTreeSet::from_iter(git::sources_in(checkout, TEST_CODE)?);
+        let (tests, code): (BTreeMap<_, _>, BTreeMap<_, _>) = code
+            .into_iter()
+            .partition(|(path, _)| test_code.contains(path));
         static VERSIONS: OnceLock<[Option<String>; 2]> = OnceLock::new();
         let version = |program| process::stdout(checkout.command(program).arg("--version"));
         let versions = VERSIONS.get_or_init(|| ["rustc", "node"].map(version));
@@ -59,33 +65,43 @@ impl<'a> Inputs<'a> {
         Ok(Inputs {
             checkout,
             shared: hash((code, versions, variables)),
+            tests,
             manual,
         })
     }
 
     pub(super) fn of(&self, step: &Step) -> Result<Hashes, Failure> {
         Ok(Hashes {
-            sources: hash((self.shared, self.pages(step.pages)?)),
+            sources: hash((self.shared, self.selected(step.sources)?)),
             artefact: hash(self.artefact(step.artefact)?),
         })
     }
 
-    fn pages(&self, pages: Pages) -> Result<Vec<(&PathBuf, &String)>, Failure> {
-        let manual = self.manual.iter();
-        Ok(match pages {
-            Pages::None => Vec::new(),
-            Pages::All => manual.collect(),
-            Pages::NamedIn(pathspecs) => {
-                let code = [pathspecs, &[":!*.md"]].concat();
-                let names = git::matches(self.checkout, r"[A-Za-z0-9_-]+\.md", &code)?;
-                let names = BTreeSet::from_iter(names);
-                let is_named = |path: &Path| {
-                    let name = path.file_name().unwrap_or_default();
-                    names.contains(name.to_string_lossy().as_ref())
-                };
-                manual.filter(|(path, _)| is_named(path)).collect()
+    /// Returns the digests of the tests and the pages among `sources`.
+    fn selected(&self, sources: Sources) -> Result<Vec<(&PathBuf, &String)>, Failure> {
+        Ok(match sources {
+            Sources::Shared => Vec::new(),
+            Sources::Tests(pathspecs) => {
+                let paths = git::sources_in(self.checkout, pathspecs)?;
+                let tests = self.tests.iter().filter(|(path, _)| paths.contains(path));
+                tests.chain(self.pages_named_in(pathspecs)?).collect()
             }
+            Sources::AllCode => self.tests.iter().collect(),
+            Sources::Everything => self.tests.iter().chain(&self.manual).collect(),
         })
+    }
+
+    fn pages_named_in(&self, pathspecs: &[&str]) -> Result<Vec<(&PathBuf, &String)>, Failure> {
+        // The closing quote leaves out comments. A path may be relative to any folder, so it is
+        // matched without its leading `../`, and stands for each page that ends with it.
+        let pattern = r#"[A-Za-z0-9_-][A-Za-z0-9_/-]*\.md["']"#;
+        let strings = git::matches(self.checkout, pattern, pathspecs)?;
+        let is_named = |page: &Path| {
+            let mut paths = strings.iter().map(|it| it.trim_end_matches(['"', '\'']));
+            paths.any(|path| page.ends_with(path))
+        };
+        let pages = self.manual.iter();
+        Ok(pages.filter(|(page, _)| is_named(page)).collect())
     }
 
     /// Returns the digests of the artefact's files, or none if it has not been built.

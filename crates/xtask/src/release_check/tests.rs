@@ -7,7 +7,7 @@ use std::path::PathBuf;
 use super::*;
 use crate::dist::Archive;
 use crate::profile::Profile;
-use crate::steps::{Artefact, Pages};
+use crate::steps::{Artefact, Sources};
 use crate::tally::Tally;
 use crate::tier::Tier;
 use crate::{files, process};
@@ -24,10 +24,12 @@ fn act(checkout: &Checkout, name: &str) -> Result<Tally, Failure> {
 
 const STEPS: [Step; 4] = [
     Step::new("code", Tier::Ci, "", |checkout| act(checkout, "code")),
-    Step::new("binary", Tier::Ci, "", |checkout| act(checkout, "binary")).uses(Artefact::Binary),
+    Step::new("binary", Tier::Ci, "", |checkout| act(checkout, "binary"))
+        .reads(Sources::Shared)
+        .uses(Artefact::Binary),
     Step::new("named", Tier::Ci, "", |checkout| act(checkout, "named"))
-        .reads(Pages::NamedIn(&["tests"])),
-    Step::new("whole", Tier::Ci, "", |checkout| act(checkout, "whole")).reads(Pages::All),
+        .reads(Sources::Tests(&["crates/ringlab-cli"])),
+    Step::new("whole", Tier::Ci, "", |checkout| act(checkout, "whole")).reads(Sources::Everything),
 ];
 const ALL: &str = "code binary named whole";
 const AGAIN: Options = Options {
@@ -43,7 +45,8 @@ impl Repository {
         let repository = Repository(Checkout::at(&root));
         repository.write(".gitignore", "/target");
         repository.write("lib.rs", "1");
-        repository.write("tests/docs.rs", r#"include_str!("../docs/store.md")"#);
+        let test = r#"include_str!("../docs/store.md") // See `docs/speed.md`."#;
+        repository.write("crates/ringlab-cli/tests/docs.rs", test);
         repository.write("docs/store.md", "1");
         repository.write("docs/speed.md", "1");
         repository.git(&["init", "--quiet"]);
@@ -100,6 +103,11 @@ fn a_change_repeats_the_steps_that_read_the_file() {
         ("docs/speed.md", "whole"),
         ("docs/picture.png", "whole"),
         ("docs/store.md", "named whole"),
+        ("notes/store.md", "whole"),
+        ("crates/ringlab-cli/tests/cli/keys.rs", "code named whole"),
+        ("web/e2e/smoke.spec.mjs", "code whole"),
+        ("crates/ringlab-wasm/npm/test/harness.mjs", ALL),
+        ("crates/ringlab-server/tests/fixtures/0.9.0.tar.gz", ALL),
         ("docs/examples/nodes.csv", ALL),
         ("crates/ringlab-core/README.md", ALL),
         ("lib.rs", ALL),
