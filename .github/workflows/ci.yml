@@ -1,4 +1,4 @@
-# Runs .ci/run for each change, and the longer tests nightly. Both have been run only on Debian 12, hence the container.
+# Runs .ci/run for each change, and the longer tests nightly. Both support Debian 12, hence the container.
 name: CI
 
 on:
