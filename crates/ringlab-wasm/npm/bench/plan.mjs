@@ -9,6 +9,8 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 
 const BATCH_ROWS = 100_000;
+/** The jobs that are compared take turns this often, so that a change in the host's speed affects them alike. */
+const ROUNDS = 3;
 const NODES = Array.from({ length: 20 }, (_, index) => `192.0.2.${index + 1}:6379`);
 const ADDED = '192.0.2.99:6379';
 
@@ -58,6 +60,12 @@ async function measure(label, program, args) {
   return { seconds, peak, result: JSON.parse(stdout) };
 }
 
+/** @param {{ seconds: number }[]} runs */
+function medianSeconds(runs) {
+  const sorted = runs.map((run) => run.seconds).sort((a, b) => a - b);
+  return Number(sorted[Math.floor(sorted.length / 2)]);
+}
+
 /** @type {(label: string, command: string) => ReturnType<typeof measure>} */
 const ringlab = (label, command) => measure(label, binary, [...command.split(' '), '--keys', file, '--json']);
 const join = `plan --nodes ${NODES.join()} --add ${ADDED}`;
@@ -93,10 +101,16 @@ const ring = await balance(
 
 growTo(5e6);
 const script = fileURLToPath(new URL('plan-hashring.mjs', import.meta.url));
-const theirs = await measure('a join, scripted with `hashring`', 'node', [script, file, ADDED, ...NODES]);
-const same = await ringlab("`plan`, with `hashring`'s placement", `${join} --algorithm hashring`);
-assert.equal(same.result.moved.keys, theirs.result.moved.keys);
-const small = await ringlab("`plan`, on Ringlab's ring", join);
+const rounds = [];
+for (let round = 0; round < ROUNDS; round++) {
+  const theirs = await measure('a join, scripted with `hashring`', 'node', [script, file, ADDED, ...NODES]);
+  const same = await ringlab("`plan`, with `hashring`'s placement", `${join} --algorithm hashring`);
+  assert.equal(same.result.moved.keys, theirs.result.moved.keys);
+  rounds.push({ theirs, same, small: await ringlab("`plan`, on Ringlab's ring", join) });
+}
+const theirs = medianSeconds(rounds.map((round) => round.theirs));
+const same = medianSeconds(rounds.map((round) => round.same));
+const small = medianSeconds(rounds.map((round) => round.small));
 
 growTo(50e6);
 const large = await ringlab("`plan`, on Ringlab's ring", join);
@@ -104,9 +118,9 @@ const large = await ringlab("`plan`, on Ringlab's ring", join);
 console.log(`
 | Measurement | Target | Result |
 |---|---|--:|
-| speedup over \`hashring\`, with its placement | ≥ 20 | ${(theirs.seconds / same.seconds).toFixed(1)} |
-| speedup over \`hashring\`, on Ringlab's ring | ≥ 20 | ${(theirs.seconds / small.seconds).toFixed(1)} |
-| time for ten times the rows | ≤ 12 | ${(large.seconds / small.seconds).toFixed(1)} |
+| speedup over \`hashring\`, with its placement | ≥ 20 | ${(theirs / same).toFixed(1)} |
+| speedup over \`hashring\`, on Ringlab's ring | ≥ 20 | ${(theirs / small).toFixed(1)} |
+| time for ten times the rows | ≤ 12 | ${(large.seconds / small).toFixed(1)} |
 | MB for 50,000,000 rows | < 500 | ${(large.peak / 1e6).toFixed(0)} |
 | seconds of the slower \`balance\` | < 25 | ${Math.max(heavy.seconds, ring.seconds).toFixed(1)} |
 | \`failures\` relative to loading the keys | about 1 | ${(pairs.seconds / load.seconds).toFixed(1)} |`);
