@@ -74,7 +74,7 @@ pub struct ExtendedDetails {
     pub lost_before_seconds: Option<u64>,
     /// The nodes that it waits for as the leader of a change.
     pub awaited: Vec<NodeId>,
-    /// The peers that need records from it which their release cannot store.
+    /// The peers whose release is too old to store records that this node has to send them.
     pub outdated_peers: Vec<NodeId>,
     /// Why it cannot read a file, and the ranges that this affects.
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -27,7 +27,7 @@
 
 /** Watches do not count. */
 const REQUESTS_MAX = 4;
-/** A request takes no further call once it has this much. */
+/** The limits at which a request is full, so that further calls wait for the next one. */
 const REQUEST_FULL = { operations: 256, bytes: 1 << 20 };
 const ALL_KEYS = '*';
 /** @type {Failure} */
