@@ -5,6 +5,7 @@ use std::time::Instant;
 
 use anyhow::{Context, Result, ensure};
 use serde_json::{Value, json};
+use tempfile::TempDir;
 
 use crate::load::{self, Workload, pair};
 use crate::options::Options;
@@ -27,8 +28,7 @@ const DELETES_PER_BATCH: usize = 1_000;
 
 pub(crate) async fn run(options: &Options, report: &mut Report) -> Result<()> {
     let sizes = [options.keys, 10 * options.keys];
-    let small = measure(sizes[0], options).await?;
-    let large = measure(sizes[1], options).await?;
+    let [small, large] = measure(sizes, options).await?.map(Node::figures);
     println!("\n| One node | {} keys | {} keys |", sizes[0], sizes[1]);
     println!("|---|--:|--:|");
     for ((name, goal), (small, large)) in FIGURES.into_iter().zip(small.into_iter().zip(large)) {
@@ -38,36 +38,90 @@ pub(crate) async fn run(options: &Options, report: &mut Report) -> Result<()> {
     Ok(())
 }
 
-/// Fills one node with this many keys, and returns the measurements in the order of [`FIGURES`].
-async fn measure(keys: u64, options: &Options) -> Result<[f64; 6]> {
-    let directory = tempfile::tempdir_in(&options.directory)?;
-    let peak = |server: &Server| server.peak_megabytes().context("memory needs Linux");
-    let mut server = servers::ringlab(&options.binary, 1, directory.path()).await?;
-    load::fill_in_batches(Endpoint::Ringlab(server.address), 0..keys + PAGE_KEYS).await?;
-    let (mut restarts, mut under_load, mut starting) = (Vec::new(), 0f64, 0f64);
-    for _ in 0..options.rounds {
+/// A filled node and its measurements so far. Times are in milliseconds, and memory in MB.
+struct Node {
+    keys: u64,
+    server: Server,
+    directory: TempDir,
+    restarts: Vec<f64>,
+    memory_under_load: f64,
+    memory_at_start: f64,
+    pages: Vec<f64>,
+    pages_behind_deleted: Vec<f64>,
+}
+
+impl Node {
+    async fn fill(keys: u64, options: &Options) -> Result<Self> {
+        let directory = tempfile::tempdir_in(&options.directory)?;
+        let server = servers::ringlab(&options.binary, 1, directory.path()).await?;
+        load::fill_in_batches(Endpoint::Ringlab(server.address), 0..keys + PAGE_KEYS).await?;
+        Ok(Self {
+            keys,
+            server,
+            directory,
+            restarts: Vec::new(),
+            memory_under_load: 0.0,
+            memory_at_start: 0.0,
+            pages: Vec::new(),
+            pages_behind_deleted: Vec::new(),
+        })
+    }
+
+    async fn kill_under_load_and_restart(mut self, options: &Options) -> Result<Self> {
+        let peak = |server: &Server| server.peak_megabytes().context("memory needs Linux");
         let wait = load::wait(options.duration);
-        load::during(&server.alone(), Workload::Mixed, keys, wait).await?;
-        under_load = under_load.max(peak(&server)?);
+        load::during(&self.server.alone(), Workload::Mixed, self.keys, wait).await?;
+        self.memory_under_load = self.memory_under_load.max(peak(&self.server)?);
         // This sends SIGKILL.
-        drop(server);
+        drop(self.server);
         let start = Instant::now();
-        server = restart(&options.binary, directory.path()).await?;
-        restarts.push(milliseconds(start));
-        starting = starting.max(peak(&server)?);
+        self.server = restart(&options.binary, self.directory.path()).await?;
+        self.restarts.push(milliseconds(start));
+        self.memory_at_start = self.memory_at_start.max(peak(&self.server)?);
+        Ok(self)
     }
-    let mut pages = Vec::new();
-    for start in (0..PAGES).map(|_| fastrand::u64(..keys)) {
-        pages.push(read_page(&server, start, start).await?);
+
+    /// Returns the measurements in the order of [`FIGURES`].
+    fn figures(self) -> [f64; 6] {
+        [
+            median(self.restarts),
+            self.memory_under_load,
+            self.memory_at_start,
+            median(self.pages),
+            self.pages_behind_deleted[0],
+            median(self.pages_behind_deleted),
+        ]
     }
-    delete_first(&server, options.keys).await?;
-    let mut behind = Vec::new();
+}
+
+/// Measures a node of each size. They take turns, so that a change in the host's speed affects both.
+async fn measure(sizes: [u64; 2], options: &Options) -> Result<[Node; 2]> {
+    let mut small = Node::fill(sizes[0], options).await?;
+    let mut large = Node::fill(sizes[1], options).await?;
+    for _ in 0..options.rounds {
+        small = small.kill_under_load_and_restart(options).await?;
+        large = large.kill_under_load_and_restart(options).await?;
+    }
+    let mut nodes = [small, large];
     for _ in 0..PAGES {
-        behind.push(read_page(&server, 0, options.keys).await?);
+        for node in &mut nodes {
+            let start = fastrand::u64(..node.keys);
+            let time = read_page(&node.server, start, start).await?;
+            node.pages.push(time);
+        }
     }
-    let first_behind = behind[0];
-    let [restart, page, behind] = [restarts, pages, behind].map(median);
-    Ok([restart, under_load, starting, page, first_behind, behind])
+    for start in (0..options.keys).step_by(DELETES_PER_BATCH) {
+        for node in &nodes {
+            delete(&node.server, (start..options.keys).take(DELETES_PER_BATCH)).await?;
+        }
+    }
+    for _ in 0..PAGES {
+        for node in &mut nodes {
+            let time = read_page(&node.server, 0, options.keys).await?;
+            node.pages_behind_deleted.push(time);
+        }
+    }
+    Ok(nodes)
 }
 
 async fn restart(binary: &Path, directory: &Path) -> Result<Server> {
@@ -99,13 +153,10 @@ async fn read_page(server: &Server, start: u64, expected: u64) -> Result<f64> {
     Ok(elapsed)
 }
 
-async fn delete_first(server: &Server, count: u64) -> Result<()> {
-    for start in (0..count).step_by(DELETES_PER_BATCH) {
-        let numbers = (start..count).take(DELETES_PER_BATCH);
-        let operations = numbers.map(|number| json!({ "op": "delete", "key": pair(number).0 }));
-        let batch = json!({ "operations": Vec::from_iter(operations) });
-        http::fetch(server.address, "POST", "/v1/batch", &batch.to_string()).await?;
-    }
+async fn delete(server: &Server, numbers: impl Iterator<Item = u64>) -> Result<()> {
+    let operations = numbers.map(|number| json!({ "op": "delete", "key": pair(number).0 }));
+    let batch = json!({ "operations": Vec::from_iter(operations) });
+    http::fetch(server.address, "POST", "/v1/batch", &batch.to_string()).await?;
     Ok(())
 }
 
