@@ -189,6 +189,21 @@ function tabs(test) {
     await tab.evaluate(() => [store.put('cart', 'tea'), store.free()]);
     assert.deepEqual(await listings, [['cart'], []]);
   });
+
+  test("an immediate abort ends a new tab's first wait for it", async (tab, openTab) => {
+    await tab.evaluate(async () => void (window.store = await Store.open('shop')));
+    for (const method of ['open', 'delete']) {
+      const other = await openTab();
+      const result = await other.evaluate((method) => {
+        const controller = new AbortController();
+        const call = Store[method]('shop', { wait: true, signal: controller.signal });
+        controller.abort();
+        return Promise.race([outcome(call), new Promise((resolve) => setTimeout(resolve, 20_000, 'still waiting'))]);
+      }, method);
+      assert.match(result, /^aborted/, method);
+      assert.deepEqual(await other.evaluate(async () => (await navigator.locks.query()).pending), [], method);
+    }
+  });
 }
 
 function failures(test) {

@@ -26,6 +26,8 @@ const REFUSALS = {
 const UNDER_WAY = Symbol.for('ringlab.closing');
 /** @type {any} */
 const globals = globalThis;
+/** @type {Promise<unknown> | undefined} */
+let firstQuery;
 
 /** @param {string} name */
 const lockName = (name) => `ringlab:${name}`;
@@ -108,7 +110,10 @@ export async function holdsLocks(name) {
  * @param {() => void} [onStolen]
  * @returns {Promise<Unlock | undefined>}
  */
-export function requestLock(id, options, onStolen) {
+export async function requestLock(id, options, onStolen) {
+  // Chromium checks a page's permission on its first use of locks, and misses an abort that comes during that check.
+  // A query gets the check done first. If the query fails, so does the request.
+  if (options.signal) await (firstQuery ??= navigator.locks.query().catch(() => {}));
   return new Promise((resolve, reject) => {
     /** @type {((error: unknown) => void) | undefined} */
     let onFailure = reject;
