@@ -39,6 +39,7 @@ fn an_import_through_a_fast_process_keeps_live_keys_even_without_a_majority() {
     let mut cluster = Processes::start(2);
     cluster.stop(2);
     shift_clock(cluster.take_down(2), "+2h");
+    cluster.program = DYNAMIC_BINARY.into();
     cluster.restart(2, &[]);
     cluster.settle();
     wait_until("the status warns", || {
