@@ -93,6 +93,8 @@ pub(crate) const STEPS: &[Step] = &[
     // The release check builds first, so that no later step takes long.
     Step::new("build-tests", Release, "the native tests",
         |checkout| single(native::build_tests(checkout))),
+    Step::new("build-wasm", Release, "the tests of `wasm-all`",
+        |checkout| single(checks::build_wasm_tests(checkout))),
     Step::new("build-npm", Release, "the npm package's optimized modules",
         |checkout| single(node::stage(checkout, Profile::Release))),
     Step::new("build", Release, "the dashboard's release build and its size",
