@@ -144,9 +144,8 @@ impl<'a> Request<'a> {
         }
         let may_be_unnoticed = self.started.elapsed() < 2 * REFRESH_INTERVAL;
         let topology = self.gateway.topology();
-        topology.primary_of(self.key).is_some_and(|node| {
-            node.history.before_disruption() > 0
-                || (may_be_unnoticed && node.history.expected() > 0)
+        topology.history_of(self.key).is_some_and(|history| {
+            history.before_disruption() > 0 || (may_be_unnoticed && history.expected() > 0)
         })
     }
 

@@ -20,6 +20,9 @@ pub(crate) struct Topology {
     pub(crate) nodes: Vec<Node>,
     /// The reply to `CLUSTER NODES`.
     pub(crate) description: String,
+    /// The last known primaries of the slots that have none. During a failover, a node that has
+    /// learned of the demotion but not of the promotion lists the shard's slots as unassigned.
+    former_primaries: Vec<Node>,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -76,6 +79,7 @@ impl Topology {
             ready: served == usize::from(SLOTS),
             nodes,
             description,
+            former_primaries: Vec::new(),
         }
     }
 
@@ -124,20 +128,36 @@ impl Topology {
         self.nodes.iter().find(|node| node.serves(slot))
     }
 
+    /// Returns the primaries, and the last known one of each shard that has none.
+    fn known_primaries(&self) -> impl Iterator<Item = &Node> {
+        self.primaries().chain(&self.former_primaries)
+    }
+
+    /// Returns the history of the replicas of the key's shard, even while that has no primary.
+    pub(super) fn history_of(&self, key: &[u8]) -> Option<&Replicas> {
+        let slot = slot_of(key);
+        let primary = self.known_primaries().find(|node| node.serves(slot));
+        primary.map(|node| &node.history)
+    }
+
     /// Carries over each shard's history of replicas from the `earlier` topology.
     pub(super) fn continue_from(&mut self, earlier: &Self) {
+        let known = || earlier.known_primaries();
         for node in &mut self.nodes {
             let Some(&[first_slot, _]) = node.slots.first() else {
                 continue;
             };
-            let same_node = earlier.primaries().find(|other| other.id == node.id);
-            let predecessor = || earlier.primaries().find(|other| other.serves(first_slot));
+            let same_node = known().find(|other| other.id == node.id);
+            let predecessor = || known().find(|other| other.serves(first_slot));
             match same_node.or_else(predecessor) {
                 Some(before) if node.is_up() => node.history.continue_from(&before.history),
                 Some(before) => node.history = before.history.clone(),
                 None => {}
             }
         }
+        let is_unassigned = |&[slot, _]: &[u16; 2]| !self.primaries().any(|node| node.serves(slot));
+        let lacks_successor = |node: &&Node| node.slots.first().is_some_and(is_unassigned);
+        self.former_primaries = known().filter(lacks_successor).cloned().collect();
     }
 
     pub(super) fn clock_of(&self, key: &[u8]) -> Clock {
@@ -336,5 +356,42 @@ impl Node {
             .iter()
             .map(|&[first, last]| (first..=last).len())
             .sum()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Returns a cluster of one node, which has `replicas` and serves `slots`.
+    fn topology(id: &str, slots: &str, replicas: u32) -> Topology {
+        let line = format!("{id} 127.0.0.1:7000@17000 master - 0 0 1 connected {slots}");
+        let info = format!("run_id:{id}\r\nconnected_slaves:{replicas}\r\n");
+        let mut node = Node::parse(&line, false).unwrap();
+        node.update(&InfoDict::new(&info), 0);
+        Topology::new(line, vec![node])
+    }
+
+    /// Returns how many replicas the shard had before its disruption, as of the last refresh.
+    fn replicas_before_disruption(refreshes: impl IntoIterator<Item = Topology>) -> u32 {
+        let last = refreshes.into_iter().reduce(|earlier, mut topology| {
+            topology.continue_from(&earlier);
+            topology
+        });
+        last.unwrap().history_of(b"a").unwrap().before_disruption()
+    }
+
+    #[test]
+    fn a_failover_is_remembered_while_the_slots_have_no_primary() {
+        let old = || topology("old", "0-16383", 2);
+        let new = || topology("new", "0-16383", 0);
+        let unassigned = || topology("old", "", 0);
+        assert_eq!(replicas_before_disruption([old(), new()]), 2);
+        let before_promotion = [old(), unassigned(), unassigned(), new()];
+        assert_eq!(replicas_before_disruption(before_promotion), 2);
+        assert_eq!(replicas_before_disruption([old(), new(), unassigned()]), 2);
+        let after_promotion = [old(), new(), unassigned(), new()];
+        assert_eq!(replicas_before_disruption(after_promotion), 2);
+        assert_eq!(replicas_before_disruption([old(), unassigned(), old()]), 0);
     }
 }

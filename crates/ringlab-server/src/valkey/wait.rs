@@ -92,10 +92,10 @@ impl Gateway {
                 *reply = Value::ServerError(error.try_into()?);
                 break;
             }
-            expects_replicas |= self.topology().primary_of(key).is_some_and(|node| {
+            expects_replicas |= self.topology().history_of(key).is_some_and(|history| {
                 let has_just_gone =
-                    count_online(&info) < wait.replicas && node.history.expected() >= wait.replicas;
-                has_just_gone || node.history.before_disruption() >= wait.replicas
+                    count_online(&info) < wait.replicas && history.expected() >= wait.replicas;
+                has_just_gone || history.before_disruption() >= wait.replicas
             });
             let time_left = (deadline - DEADLINE_MARGIN).saturating_duration_since(Instant::now());
             // To Valkey, a timeout of 0 means no limit.
