@@ -20,7 +20,7 @@ pub(crate) struct Topology {
     pub(crate) nodes: Vec<Node>,
     /// The reply to `CLUSTER NODES`.
     pub(crate) description: String,
-    /// The last known primaries of the slots that have none. During a failover, a node that has
+    /// The previous primaries of slots that are now unassigned. During a failover, a node that has
     /// learned of the demotion but not of the promotion lists the shard's slots as unassigned.
     former_primaries: Vec<Node>,
 }
@@ -128,12 +128,13 @@ impl Topology {
         self.nodes.iter().find(|node| node.serves(slot))
     }
 
-    /// Returns the primaries, and the last known one of each shard that has none.
+    /// Returns each shard's current primary, or its previous primary if its slots are unassigned.
     fn known_primaries(&self) -> impl Iterator<Item = &Node> {
         self.primaries().chain(&self.former_primaries)
     }
 
-    /// Returns the history of the replicas of the key's shard, even while that has no primary.
+    /// Returns the current and recent replica counts of the shard that holds `key`. They remain
+    /// available during a failover, while the shard's slots are unassigned.
     pub(super) fn history_of(&self, key: &[u8]) -> Option<&Replicas> {
         let slot = slot_of(key);
         let primary = self.known_primaries().find(|node| node.serves(slot));
@@ -363,7 +364,7 @@ impl Node {
 mod tests {
     use super::*;
 
-    /// Returns a cluster of one node, which has `replicas` and serves `slots`.
+    /// Builds a topology whose only node is a primary with the given slot range and replica count.
     fn topology(id: &str, slots: &str, replicas: u32) -> Topology {
         let line = format!("{id} 127.0.0.1:7000@17000 master - 0 0 1 connected {slots}");
         let info = format!("run_id:{id}\r\nconnected_slaves:{replicas}\r\n");
@@ -372,7 +373,8 @@ mod tests {
         Topology::new(line, vec![node])
     }
 
-    /// Returns how many replicas the shard had before its disruption, as of the last refresh.
+    /// Applies the topologies in order, and returns how many replicas the gateway then remembers
+    /// from before the failover. Returns 0 if it has seen no failover.
     fn replicas_before_disruption(refreshes: impl IntoIterator<Item = Topology>) -> u32 {
         let last = refreshes.into_iter().reduce(|earlier, mut topology| {
             topology.continue_from(&earlier);
