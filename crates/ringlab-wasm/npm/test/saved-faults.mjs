@@ -7,7 +7,7 @@ import { join } from 'node:path';
 
 import { chromium } from '@playwright/test';
 
-import { inTabs } from './saved.mjs';
+import { inTabs, reloadSlowly } from './saved.mjs';
 import { temporaryFolder } from './workspace.mjs';
 
 export function savedFaults(folder) {
@@ -84,7 +84,7 @@ function ownership(test) {
       addEventListener('pagehide', () => store.connect().update('b', () => 'x'));
       addEventListener('pagehide', () => [store.put('c', 'x'), store.free()]);
     });
-    await tab.reload();
+    await reloadSlowly(tab);
     assert.deepEqual(await tab.evaluate(async () => (await Store.open('shop', { wait: true })).list()), [
       'a',
       'b',

@@ -1,5 +1,5 @@
 // Tests `Store.open` in Chromium. RINGLAB_REWRITE=1 writes the fixture, if it is missing.
-/* global Store, outcome, rows, store, noise, acknowledge */
+/* global Store, outcome, rows, store, noise, acknowledge, block */
 
 import assert from 'node:assert/strict';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
@@ -32,6 +32,15 @@ export function inTabs(folder, subject) {
         }),
       { timeout: 300_000 },
     );
+}
+
+/**
+ * Reloads a page, but blocks it for a second after its other `pagehide` listeners. Chromium aborts the transactions that are
+ * unfinished when it destroys a page. The delay lets them finish, and the page still runs no further task.
+ */
+export async function reloadSlowly(tab) {
+  await tab.evaluate(() => addEventListener('pagehide', () => block(1000)));
+  await tab.reload();
 }
 
 export function saved(folder) {

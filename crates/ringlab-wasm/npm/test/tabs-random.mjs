@@ -25,8 +25,7 @@ export function randomTabs(folder) {
     check(`saved store in ${name}: three tabs with seed ${SEED}`, async () => {
       const { address, stop } = await serve(folder);
       await withTabs(name, async (open) => {
-        // WebKit discards any transaction that starts in pagehide.
-        if (nightly) await goBack(await open(address), name !== 'WebKit');
+        if (nightly) await goBack(await open(address), name);
         await restore(await open(address), await open(address));
         await churn(() => open(`${address}busy.html#${SEED}`));
       }).finally(stop);
@@ -85,7 +84,7 @@ async function navigate(tab, action, condition) {
 }
 
 /** WebKit restores the first page with its open store, but without its lock. */
-async function goBack(tab, savesOnPagehide) {
+async function goBack(tab, browser) {
   const store = "(window.opened ??= Store.open('shop', { wait: true }))";
   const increment = () => tab.evaluate(`${store}.then((it) => it.connect().increment('count'))`);
   await until(tab, 'window.Store');
@@ -94,8 +93,11 @@ async function goBack(tab, savesOnPagehide) {
   assert.equal(await increment(), 2);
   await navigate(tab, 'history.back()', '!location.search');
   assert.equal(await increment(), 3);
-  if (!savesOnPagehide) return tab.close();
+  // WebKit discards any transaction that starts in pagehide.
+  if (browser === 'WebKit') return tab.close();
   await tab.evaluate(`${store}.then((it) => addEventListener('pagehide', () => it.increment('count')))`);
+  // Chromium aborts the transaction if it is unfinished when the page is destroyed.
+  if (browser === 'Chromium') await tab.evaluate("addEventListener('pagehide', () => block(1000))");
   await navigate(tab, 'location.reload()', '!window.opened');
   assert.equal(await increment(), 5);
   await tab.close();

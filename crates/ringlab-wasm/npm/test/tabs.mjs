@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict';
 
-import { inTabs } from './saved.mjs';
+import { inTabs, reloadSlowly } from './saved.mjs';
 
 const connect = (tab) => tab.evaluate(async () => void (window.db = await Store.connect('shop', { timeout: 120_000 })));
 const increment = (tab) => tab.evaluate(() => db.increment('count'));
@@ -188,7 +188,7 @@ function takeovers(test) {
     for (const tab of [owner, other]) await connect(tab);
     for (const [index, tab] of [other, owner].entries()) {
       await tab.evaluate(() => addEventListener('pagehide', () => db.increment('count')));
-      await tab.reload();
+      await (tab === owner ? reloadSlowly(tab) : tab.reload());
       await connect(tab);
       assert.equal(await tab.evaluate(async () => (await db.get('count'))?.json()), index + 1);
     }
