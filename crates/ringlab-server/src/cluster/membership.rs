@@ -171,6 +171,8 @@ impl Cluster {
                 None => self.start_new_node(node.id, data_dir)?,
             }
         }
+        // Otherwise a snapshot could have the new member in its layout, yet pass for a lone node's.
+        self.save_contacts(data_dir);
         self.submit(leader, AdminCommand::Change(request.into()))?;
         Ok((plan, change.after))
     }

@@ -9,7 +9,7 @@ use ringlab_core::ring::NodeId;
 use ringlab_wire::{Contact, Request};
 use tokio::time::timeout;
 
-use super::Cluster;
+use super::{Cluster, DataDir};
 use crate::config::NODES_MAX;
 use crate::driver::Report;
 use crate::peer::{Link, Network, Tasks, lock};
@@ -128,6 +128,16 @@ impl Cluster {
                 timeout(ANNOUNCEMENT_TIME_MAX, link.call(request))
             });
             join_all(announcements).await;
+        }
+    }
+
+    /// Saves the peers' addresses now, instead of in the supervisor's next round. A failure is only
+    /// logged, because a full disk must not block the change that would relieve it.
+    pub(super) fn save_contacts(&self, data_dir: &mut DataDir) {
+        if let Some(peers) = &self.peers
+            && let Err(error) = data_dir.record_network(&peers.network)
+        {
+            tracing::warn!(%error, "cannot save the peers' addresses");
         }
     }
 

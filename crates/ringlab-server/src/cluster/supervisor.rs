@@ -172,6 +172,8 @@ impl Cluster {
             cluster.rescue_all_files(data_dir);
             running.retain(|&id| data_dir.is_in_place(id));
             data_dir.renew_stamps(&running);
+            // A restored node refuses the members that its snapshot does not list.
+            cluster.save_contacts(data_dir);
             Ok(())
         });
         if let Err(error) = stopped.await {

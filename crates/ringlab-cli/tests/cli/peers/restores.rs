@@ -1,7 +1,11 @@
 //! Processes whose directories are restored from snapshots, and marked with `ringlab restored`.
 
+use std::fs;
+
+use serde_json::Value;
+
 use super::processes::Processes;
-use crate::support::{Contents, wait_until};
+use crate::support::{Contents, Server, wait_until};
 
 const RESTORE: &str =
     "rm -r ringlab-data && mv snapshot ringlab-data && ringlab restored --data ringlab-data";
@@ -85,6 +89,29 @@ fn a_process_that_joined_after_the_snapshot_is_refused_until_it_is_empty() {
     cluster.restart(4, &["--join", &cluster.address(1)]);
     cluster.settle();
     assert_eq!(cluster[4].contents(), old);
+}
+
+/// A restored process that lists no peer trusts its own copy, and accepts any node.
+#[test]
+#[ignore = "slow"]
+fn a_snapshot_from_just_after_a_join_lists_the_new_member() {
+    let mut cluster = Processes::start(1);
+    for size in 2..=4 {
+        cluster.join();
+        assert_eq!(saved_peers(&cluster[1]), size);
+    }
+    // Node 1 added the others. Nodes 2 and 3 have only just heard of node 4.
+    for id in [2, 3] {
+        cluster.stop(id);
+        assert_eq!(saved_peers(&cluster[id]), 4, "node {id}");
+    }
+}
+
+/// Returns the number of nodes whose addresses are in the server's `cluster.json`.
+fn saved_peers(server: &Server) -> usize {
+    let text = fs::read(server.path("ringlab-data/cluster.json")).unwrap();
+    let manifest: Value = serde_json::from_slice(&text).unwrap();
+    manifest["peers"].as_array().unwrap().len()
 }
 
 /// Takes the three founders back to their snapshots, as the manual says.
