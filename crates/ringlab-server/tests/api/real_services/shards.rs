@@ -87,6 +87,9 @@ fn a_shard_that_pauses_writes_leaves_slots_memory_and_connections() {
 
     // Had a request waited for the paused ones, they would have timed out by now.
     cluster.nodes[0].run(("CLIENT", "UNPAUSE"));
+    // Valkey 9.1.0 may not resume a paused pipeline until more arrives on its connection
+    // (valkey-io/valkey#4531). The puts with w=2 have their own connections, and make room for this one.
+    server.wait_for(|| server.put(STALLED, "tea").status == 204);
     assert_eq!(batch_statuses(Response::read(paused_batch)), [204; 256]);
     for put in puts {
         Response::read(put).assert(204);
