@@ -138,7 +138,12 @@ impl Cluster {
         let Some(id) = self.local_node().filter(|_| data_dir.is_joining()) else {
             return Ok(ControlFlow::Continue(()));
         };
-        match self.view().join_progress(id, Duration::ZERO) {
+        let progress = self.view().join_progress(id, Duration::ZERO);
+        // A node that was added and removed between two rounds looks as if it was never added.
+        let was_member = |node: &NodeHandle| node.report().was_member;
+        let was_member = self.state().nodes.get(&id).is_some_and(was_member);
+        match progress {
+            _ if was_member => data_dir.record_admission()?,
             JoinProgress::Admitted => data_dir.record_admission()?,
             JoinProgress::Failed => return Ok(ControlFlow::Break(())),
             JoinProgress::Unannounced | JoinProgress::Announced => {}
@@ -174,7 +179,7 @@ impl Cluster {
             data_dir.renew_stamps(&running);
             // A restored node refuses the members that its snapshot does not list.
             cluster.save_contacts(data_dir);
-            Ok(())
+            Ok(cluster.follow_join(data_dir).map(drop)?)
         });
         if let Err(error) = stopped.await {
             tracing::warn!(%error, "the shutdown is incomplete");

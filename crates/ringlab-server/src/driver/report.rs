@@ -54,6 +54,8 @@ pub(crate) struct Report {
     pub(crate) extended: ExtendedDetails,
     /// See [`Node::largest_record_bytes`]. Only a local node has it.
     pub(crate) largest_record_bytes: u64,
+    /// Whether a settled layout has included the node since it started. Only a local node has it.
+    pub(crate) was_member: bool,
     /// The time by which values expire, as of `published`. Only a local node has it.
     pub(super) expiry_clock: Option<u64>,
     /// Only a local node has them. They stay current while its thread waits for the disk.
@@ -85,6 +87,7 @@ impl Report {
             details: Details::default(),
             extended: ExtendedDetails::default(),
             largest_record_bytes: 0,
+            was_member: false,
             expiry_clock: None,
             sync_times: SyncTimes::default(),
             published: Instant::now(),

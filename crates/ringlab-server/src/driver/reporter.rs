@@ -102,6 +102,8 @@ impl Reporter {
             draft.settings = node.versioned_config();
             draft.has_deferred_change = node.deferred_change().is_some();
         }
+        let is_member = |layout: &Layout| layout.last_settled().1.ring.node(node.id()).is_some();
+        draft.was_member = draft.was_member || draft.layout.as_ref().is_some_and(is_member);
         if node.layout().and_then(Layout::change).is_none() {
             draft.settled_keys = node.load().keys;
         }

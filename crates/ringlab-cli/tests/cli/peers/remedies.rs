@@ -78,18 +78,13 @@ fn a_rolled_back_joiner_tries_again_but_a_removed_node_does_not() {
     let joiner = cluster.spawn_new(&["--standby"]);
     // The join can be announced, but no value gets through.
     cluster.limit_connections(joiner, Some(500_000));
-    let await_standby = |cluster: &Processes| {
-        wait_until("the standby is listed", || {
-            cluster[1].http().cluster()["standby"][0] == cluster.address(joiner)
-        });
-    };
-    await_standby(&cluster);
+    await_standby(&cluster, joiner);
     cluster[1].ok(&["node", "add", "--no-wait"]);
     cluster.await_start(joiner);
     cluster[1].ok(&["node", "cancel"]);
     cluster.limit_connections(joiner, None);
     await_log(&cluster[joiner], "trying again");
-    await_standby(&cluster);
+    await_standby(&cluster, joiner);
     assert_eq!(cluster[1].json(&["node", "add"])["added"][0], 3);
     assert_eq!(cluster[joiner].contents(), contents);
 
@@ -108,4 +103,40 @@ fn a_rolled_back_joiner_tries_again_but_a_removed_node_does_not() {
     cluster.take_url(joiner);
     await_keys_per_node(&cluster[joiner], 2);
     assert_eq!(cluster[joiner].http().cluster()["local_node"], 4);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_node_that_is_removed_right_after_its_join_does_not_try_again() {
+    for is_stopped in [false, true] {
+        let mut cluster = Processes::start(1);
+        cluster[1].fill(0..1, &"x".repeat(100_000));
+        // The value is held back, so that the process first sees its join in progress.
+        let joiner = cluster.spawn_new(&["--standby"]);
+        cluster.limit_connections(joiner, Some(50_000));
+        await_standby(&cluster, joiner);
+        cluster[1].ok(&["node", "add", "--no-wait"]);
+        cluster.await_start(joiner);
+        cluster.limit_connections(joiner, None);
+        cluster.settle();
+        cluster[1].ok(&["node", "remove", "2"]);
+        if is_stopped {
+            cluster.stop(joiner);
+            cluster.spawn(joiner, &[&format!("--join={}", cluster.address(1))]);
+            cluster.take_url(joiner);
+        }
+        let manifest = cluster[joiner].path("ringlab-data/cluster.json");
+        wait_until("the end of the join is recorded", || {
+            let log = cluster[joiner].log();
+            assert!(!log.contains("trying again"), "{log}");
+            !fs::read_to_string(&manifest).unwrap().contains("joining")
+        });
+        cluster[joiner].fails(&["get", "key"], 1, "--join and an empty directory");
+    }
+}
+
+fn await_standby(cluster: &Processes, id: u32) {
+    wait_until("the standby is listed", || {
+        cluster[1].http().cluster()["standby"][0] == cluster.address(id)
+    });
 }
