@@ -20,6 +20,8 @@ test(
     await cluster.addNode('node-5');
     await expect(cluster.results).toContainText(moved);
     await cluster.role('link', 'Cluster').click();
+    // Plan has a button of the same name.
+    await expect(cluster.results).toBeHidden();
     await cluster.click('Add node');
     await expect(cluster.result).toContainText(`${moved} keys to move`);
     await cluster.finish();

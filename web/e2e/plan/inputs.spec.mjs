@@ -36,10 +36,13 @@ test('work survives mistakes, other views and a look at an example', { tag: ['@l
   await expect(plan.topology.getByRole('alert')).toContainText(/line 2/i);
   await expect(plan.results.locator('[inert]')).toContainText(original.summary);
   await plan.text.fill(NGINX);
+  // Both views have these controls, and an action would keep waiting for one of the view that was left.
   await plan.role('link', 'Compare').click();
+  await expect(plan.role('heading', 'Compare algorithms')).toBeVisible();
   await expect(plan.text).toHaveValue(NGINX);
   await plan.choose('Example', 'Envoy');
   await plan.role('link', 'Plan').click();
+  await expect(plan.role('heading', 'Plan a change')).toBeVisible();
   await plan.click('Restore my topology');
   expect(await plan.json()).toEqual(original);
 });
