@@ -12,7 +12,7 @@ use crate::tally::Tally;
 use crate::{apt, files, services};
 
 /// The newest release of each protocol level, and the last two releases.
-const RELEASES: [&str; 5] = ["b63fe00", "83ff498e", "ab9cd80a", "e6ad1bea", "ae8ff44c"];
+const RELEASES: [&str; 5] = ["b63fe00", "83ff498e", "ab9cd80a", "ae8ff44c", "04d5a9a8"];
 const RELEASES_FOLDER: &str = "target/releases";
 
 /// Name filters for the tests that only these checks run.

@@ -6,7 +6,7 @@ use crate::checkout::Checkout;
 use crate::process::{self, Failure};
 use crate::{release, tools};
 
-const LAST_RELEASE: &str = "ae8ff44c";
+const LAST_RELEASE: &str = "04d5a9a8";
 
 /// Compares the library crates with the revision in `args`, or with the last release.
 pub(crate) fn run(checkout: &Checkout, args: &[OsString]) -> Result<(), Failure> {
