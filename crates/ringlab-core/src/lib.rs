@@ -18,6 +18,5 @@ mod compat;
 pub mod property;
 
 #[cfg(feature = "store")]
-#[doc(inline)]
 pub use cluster::{Cluster, ClusterBuilder};
 pub use ring::hash_ring::{HashRing, HashRingBuilder, NamedMove, NamedMovement, Node};

@@ -2,7 +2,7 @@
 //!
 //! A request goes from a **client** to a **coordinator**, which asks the **ring** where its key belongs.
 //! By default a key has N = 3 replicas, of which R = 2 must answer a read and W = 2 a write.
-//! This is how [`Cluster::put`] runs, and so does a put to the server:
+//! A put to the server runs like this:
 //!
 //! 1. The client, `store::api::Client`, takes a [`Request`](store::Request), whose key has been hashed. It
 //!    sends that to the key's first healthy replica, a [node](store::Node).
@@ -12,6 +12,9 @@
 //!    replaces. A put that brings the context of an earlier read skips this step.
 //! 4. It **writes** the new version to one replica, usually its own, and copies that replica's record
 //!    to the others. It answers once W of them have synced it to disk.
+//!
+//! [`Cluster::put`] follows the same rules in memory, with no log to sync. While a key's replicas are
+//! running and agree, it takes the *direct path*: the coordinator calls them instead of sending messages.
 //!
 //! `store::api` holds the rules that `Cluster`, the server and `ringlab/testing` share. It changes with
 //! the HTTP API, so it is hidden from these pages and is not stable. [`store::client::Client`] is another
@@ -27,7 +30,7 @@
 //! | [`HashRing`], [`Node`] | only map keys to named nodes, with weights and zones |
 //! | `Database`, in the crate `ringlab-server` | keep the values on disk |
 //!
-//! [`Cluster`] runs that whole path in memory:
+//! [`Cluster`] is a whole store on the calling thread:
 //!
 //! ```
 //! let mut cluster = ringlab::Cluster::builder().nodes(["a", "b", "c"]).build()?;
@@ -61,7 +64,8 @@
 //! | run nodes on your own network and disks | [`store`], and the example `own_driver` |
 //!
 //! This crate re-exports two others. `ringlab-plan` has [`placement`] and [`plan`], and `ringlab-core`
-//! has the rest. To compile only the ring, depend on `ringlab-core` without its default features.
+//! has the rest. These modules are documented in those crates, and have the same paths under `ringlab`.
+//! To compile only the ring, depend on `ringlab-core` without its default features.
 //!
 //! The crate has no clock, system randomness, threads or sockets. A driver supplies messages, the
 //! time and random numbers, and carries out the effects it gets back. The only I/O goes through the
@@ -73,15 +77,18 @@
 mod compat;
 
 pub use compat::*;
-#[cfg(feature = "testing")]
-#[doc(inline)]
-pub use ringlab_core::property;
 #[doc(inline)]
 pub use ringlab_core::{
-    Cluster, ClusterBuilder, HashRing, HashRingBuilder, NamedMove, NamedMovement, Node, cluster,
-    codec, keyspace, kv, ring, sorted, store, time,
+    Cluster, ClusterBuilder, HashRing, HashRingBuilder, NamedMove, NamedMovement, Node, kv,
 };
-#[doc(inline)]
+
+// Inlining a module of another crate would give each of its items a page for every path to it.
+#[cfg(feature = "testing")]
+#[doc(no_inline)]
+pub use ringlab_core::property;
+#[doc(no_inline)]
+pub use ringlab_core::{cluster, codec, keyspace, ring, sorted, store, time};
+#[doc(no_inline)]
 pub use ringlab_plan::{placement, plan};
 
 /// Runs the examples in the crate's README as doctests.

@@ -23,6 +23,7 @@ pub use self::membership::MembershipMessage;
 pub use self::outcome::{Certainty, Outcome};
 pub use self::settings::SettingsMessage;
 pub use self::tombstone_gc::TombstoneGcMessage;
+#[doc(no_inline)]
 pub use crate::store::protocol::event::{
     Event, ExchangeEnd, ExchangeRefusal, ExchangeStats, NodeState, OutcomeSummary, Phase, Refusal,
     RequestId, RequestKind,
