@@ -108,6 +108,9 @@ impl ClusterBuilder {
     /// assert_eq!(cluster.get("session:7")?, None);
     /// # Ok::<(), ringlab::kv::Error>(())
     /// ```
+    ///
+    /// On `wasm32-unknown-unknown`, `SystemTime::now()` panics. Read JavaScript's clock there, with the
+    /// crate `js-sys`: `UNIX_EPOCH + Duration::from_millis(js_sys::Date::now() as u64)`.
     pub const fn start_time(mut self, time: SystemTime) -> Self {
         self.start_time = Some(time);
         self

@@ -53,7 +53,8 @@ impl Cluster {
     }
 
     /// Sets the clock, to the nearest time in the years 1970 to 9963. To follow the system's clock,
-    /// pass `SystemTime::now()` before each request.
+    /// pass its time before each request. [`start_time`](super::ClusterBuilder::start_time) says how to
+    /// read it on `wasm32-unknown-unknown`, where `SystemTime::now()` panics.
     ///
     /// A step forward is like [`Self::advance`]. After a step back, the values that had expired stay
     /// gone, and the others keep their deadlines. That takes O(keys).
