@@ -156,7 +156,10 @@ fn check_input(text: &str) -> Result<String, ImportError> {
 
 fn check_size(bytes: usize) -> Result<(), ImportError> {
     if bytes > IMPORT_BYTES_MAX {
-        let message = format!("the input has {bytes} bytes; the limit is {IMPORT_BYTES_MAX}");
+        let message = format!(
+            "the input has {bytes} bytes; the limit is {IMPORT_BYTES_MAX}, so pass only the part that \
+             lists the nodes"
+        );
         return Err(ImportError::new(Position::START, message));
     }
     Ok(())

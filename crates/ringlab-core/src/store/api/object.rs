@@ -92,8 +92,9 @@ impl Object {
     ///
     /// Fails if the content type, or the value together with it, is too long.
     pub fn encode(&self) -> ApiResult<Value> {
-        let stored = envelope::encode(&self.content_type, &self.bytes)
-            .ok_or_else(|| ApiError::bad_request("the content type exceeds 255 bytes"))?;
+        let stored = envelope::encode(&self.content_type, &self.bytes).ok_or_else(|| {
+            ApiError::bad_request("the content type exceeds 255 bytes; shorten it")
+        })?;
         let value = Value::new(&stored).map_err(|error| Refusal::ValueTooLarge {
             bytes: error.bytes,
             limit: VALUE_BYTES_MAX as u64,

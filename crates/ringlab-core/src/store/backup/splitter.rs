@@ -75,7 +75,10 @@ impl Splitter {
                     .count();
             }
             if self.scanned - self.start > LINE_BYTES_MAX {
-                return Err(Code::TooLarge.error(format!("longer than {LINE_BYTES_MAX} bytes")));
+                return Err(Code::TooLarge.error(format!(
+                    "longer than {LINE_BYTES_MAX} bytes, which no export writes; use the backup as it \
+                     was exported"
+                )));
             }
             if self.open_objects == 0 {
                 let start = std::mem::replace(&mut self.start, self.scanned);
