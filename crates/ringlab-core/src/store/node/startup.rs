@@ -439,8 +439,8 @@ fn release_unowned<D: Disk>(
     is_legacy: bool,
 ) -> Result<RangeSet, LsmError> {
     let unowned = allowed_ranges(id, layout).complement();
-    // Recovery marks every range as corrupt if the disk may be an older copy.
     let is_removed = layout.change().is_none() && !layout.has(id);
+    // Recovery marks every range as corrupt if the disk may be an older copy.
     let is_restored = !is_legacy && recovered.corrupt_ranges.complement().is_empty();
     let is_empty = || {
         storage

@@ -57,7 +57,7 @@ pub(crate) enum Call {
 pub(crate) enum Replaces {
     /// Whatever the key holds: the write has no context.
     Current,
-    /// Those that the key's latest get returned, if there has been one.
+    /// The values that the key's latest get returned, if there has been one.
     LastRead,
     /// The same, but only if the key still has the ETag of that get.
     IfUnchanged,

@@ -32,7 +32,7 @@ pub(super) struct Counter<'a> {
     change: Change<'a>,
     /// A token and the number of keys of each run that lies in one range of both rings.
     runs: Vec<(Token, i64)>,
-    /// Those ranges, for the last run.
+    /// The range of each ring in which the last run lies.
     ranges: [Option<TokenRange>; 2],
     owners: [Vec<NodeId>; 2],
     /// The keys with each remainder by a common multiple of the numbers of `owners`.

@@ -227,7 +227,7 @@ pub struct Redistribution {
 /// Keys that went from one primary to another.
 ///
 /// Each end is one node, unless a change has hundreds of flows and more than two for each node.
-/// Those of neighbouring members are then added up.
+/// The flows of neighbouring members are then added up.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Flow {

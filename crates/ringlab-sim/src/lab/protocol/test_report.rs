@@ -86,7 +86,7 @@ pub struct OperationSummary {
     pub listed: u32,
     /// The writes whose versions this write superseded.
     pub replaced: Vec<u32>,
-    /// Those of them that are lost updates.
+    /// The superseded writes that are lost updates.
     pub lost: Vec<u32>,
     /// The start of the key or prefix, as text.
     #[serde(default)]

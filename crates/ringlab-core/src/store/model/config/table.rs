@@ -107,7 +107,7 @@ settings! {
     7 HEDGE_PERCENTILE {
         name: "hedge-percentile", level: V1, unit: Unit::Percent,
         min: 0, max: 99, default: 0,
-        description: "latency percentile after which a read asks more than R replicas; 0 asks all at once, and any other value turns the direct path off",
+        description: "latency percentile after which a read asks more than R replicas; 0 asks all at once, and any other value leaves the direct path to conditional requests",
         source: "Dynamo asks all N, section 5; Cassandra's speculative_retry is 99",
     }
     8 REQUEST_DEADLINE {

@@ -3,7 +3,7 @@
 use crate::codec::{Malformed, Reader, write_varint};
 use crate::ring::{REPLICAS_MAX, Replication, Spread};
 
-/// The replication factor and the read and write quorum config.
+/// The replication factor and the read and write quorum sizes.
 ///
 /// The configuration is part of the layout, so changing it follows the same protocol as a
 /// membership change.

@@ -40,7 +40,7 @@ pub(super) struct Entry {
     dot: Option<Dot>,
     /// The writes that this one superseded directly.
     pub(super) replaced: Vec<u32>,
-    /// Those of them that the client did not know of.
+    /// The superseded writes that the client did not know of.
     pub(super) lost: Vec<u32>,
     /// The deadline of the value that this write stored, in milliseconds since the Unix epoch.
     pub(super) deadline: Option<u64>,
