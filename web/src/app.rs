@@ -2,9 +2,9 @@
 //!
 //! Plan, Compare and Live are a second application in another module, which `views_host` downloads.
 
+mod browser_history;
 mod file_drop;
 mod header;
-mod history;
 mod keyboard;
 mod link;
 mod navigation;
@@ -82,7 +82,7 @@ fn Dashboard(Props { engine, state }: &Props) -> Html {
     let view = use_reducer(|| ViewState {
         route: initial_route(),
         // A link says so itself once it is decoded, and most have details.
-        has_details: Address::parse(&history::fragment()).is_none()
+        has_details: Address::parse(&browser_history::fragment()).is_none()
             && (prefers_details() || is_link()),
         ..ViewState::default()
     });
@@ -196,15 +196,15 @@ fn Page(props: &FrameProps) -> Html {
 /// Returns the route in the URL fragment. If the fragment is a saved simulation instead, its route
 /// is applied later, once the worker has decoded it.
 fn initial_route() -> Route {
-    match history::fragment().as_str() {
+    match browser_history::fragment().as_str() {
         "" => Route::new(View::available()[0], ""),
-        fragment => history::route_of(fragment).unwrap_or_default(),
+        fragment => browser_history::route_of(fragment).unwrap_or_default(),
     }
 }
 
 fn is_link() -> bool {
-    let fragment = history::fragment();
-    !fragment.is_empty() && history::route_of(&fragment).is_none()
+    let fragment = browser_history::fragment();
+    !fragment.is_empty() && browser_history::route_of(&fragment).is_none()
 }
 
 fn is_framed() -> bool {

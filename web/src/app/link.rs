@@ -7,7 +7,7 @@ use ringlab_core::time::Instant;
 use ringlab_sim::engine::protocol::KeySource;
 use yew::prelude::*;
 
-use super::history::{Entry, fragment, route_of, set_fragment};
+use super::browser_history::{Entry, fragment, route_of, set_fragment};
 use super::views_host::LatestPlan;
 use crate::course::progress;
 use crate::engine::state::Throttled;

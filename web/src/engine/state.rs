@@ -42,7 +42,7 @@ pub struct EngineState {
     /// The current simulated time.
     pub now: Instant,
     /// The digest of the event history.
-    pub history: u64,
+    pub digest: u64,
     /// The current cluster spec.
     pub spec: Section<Arc<ClusterSpec>>,
     /// The node table.
@@ -240,7 +240,7 @@ impl EngineState {
         self.pending = self.pending.after(&snapshot);
         self.number = snapshot.number;
         self.now = snapshot.now;
-        self.history = snapshot.history;
+        self.digest = snapshot.history;
         self.spec
             .update(generation, revisions.situation, snapshot.situation);
         self.nodes

@@ -37,7 +37,7 @@ pub(super) fn Settings(PanelProps { state, .. }: &PanelProps) -> Html {
             <h3 class="divided">{ "History" }</h3>
             <p class="muted">
                 { "A link to this moment replays to the digest " }
-                <code translate="no" class="digest">{ format_digest(state.history) }</code>
+                <code translate="no" class="digest">{ format_digest(state.digest) }</code>
             </p>
             <div class="row">
                 <button class="button danger" onclick={engine.on_click(Control::ClearHistory)}>
