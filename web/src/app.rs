@@ -42,7 +42,7 @@ use crate::state::ViewState;
 use crate::ui::dom::focus;
 use crate::ui::prose::NodeNames;
 use crate::ui::tags::Tags;
-use crate::views::cluster::{ClusterView, FrameProps, PANEL_ID, PanelProps};
+use crate::views::cluster::{ClusterView, FrameProps, PANEL_ID, PanelProps, Part, Screen};
 use crate::views::download_notice::DownloadNotice;
 
 /// Starts the worker and renders the dashboard, or the reason that the worker stopped.
@@ -122,14 +122,15 @@ fn Dashboard(Props { engine, state }: &Props) -> Html {
     use_effect_with((engine.clone(), playback), |(engine, playback)| {
         engine.set_playback(*playback)
     });
+    let screen = Screen::new(view.has_details, view.course.as_ref().map(course::lesson));
     use_effect_with(
-        (engine.clone(), view.has_details),
-        |(engine, has_details)| engine.set_animated(*has_details),
+        (engine.clone(), screen.has(Part::Traffic)),
+        |(engine, has_traffic)| engine.set_animated(*has_traffic),
     );
     let props = FrameProps {
         state: state.clone(),
         view: Rc::new((*view).clone()),
-        lesson: view.course.as_ref().map(course::lesson),
+        screen,
     };
     html! {
         <ContextProvider<EngineHandle> context={engine.clone()}>
@@ -174,7 +175,7 @@ fn Page(props: &FrameProps) -> Html {
     });
     html! {
         <>
-            if view.route.view == View::Cluster && view.has_details {
+            if view.route.view == View::Cluster && props.screen.has(Part::Panels) {
                 <a class="skip" href={format!("#{PANEL_ID}")} onclick={skip}>{ "Skip to the controls" }</a>
             }
             if !is_embedded { <Header ..props.throttled() /> }

@@ -22,7 +22,7 @@ use self::guide::Guide;
 use self::heading::Welcome;
 use crate::linked::Course;
 use crate::request::Player;
-use crate::views::cluster::{Lesson, PanelProps};
+use crate::views::cluster::{Lesson, PanelProps, Part};
 
 /// Returns what a step or a challenge needs of the Cluster view.
 pub(crate) fn lesson(course: &Course) -> Lesson {
@@ -48,11 +48,11 @@ pub(crate) fn lesson(course: &Course) -> Lesson {
 /// course. A challenge also gets `buttons`.
 pub(crate) fn card(panel: PanelProps, player: Option<Player>, buttons: Html) -> Html {
     let Some(course) = &panel.view.course else {
-        return html! { if !panel.view.has_details { <Welcome /> } };
+        return html! { if panel.screen.has(Part::Overview) { <Welcome /> } };
     };
     html! {
         <>
-            if !panel.view.has_details {
+            if panel.screen.has(Part::Guide) {
                 { heading::chapter(course) }
             }
             if let Some(attempt) = panel.view.attempt() {

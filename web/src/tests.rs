@@ -22,7 +22,7 @@ use crate::request::story::{HopKind, Stop, Story};
 use crate::setup::{self, Setup, first_visit, keep_copies};
 use crate::state::{Action, ViewState};
 use crate::views::cluster::summary::{balance, change};
-use crate::views::cluster::{PanelProps, cards, story};
+use crate::views::cluster::{PanelProps, Screen, cards, story};
 
 pub(crate) struct Page {
     pub lab: Lab,
@@ -99,7 +99,7 @@ impl Page {
         story::current(&PanelProps {
             state: Throttled(self.state.clone()),
             view: self.view.clone(),
-            lesson: None,
+            screen: Screen::new(self.view.has_details, None),
         })
     }
 

@@ -12,8 +12,8 @@ use crate::route::{Route, View};
 use crate::state::Action;
 use crate::ui::prose::prose;
 use crate::ui::widgets::Tone;
-use crate::views::cluster::PanelProps;
 use crate::views::cluster::headline::activity;
+use crate::views::cluster::{PanelProps, Part};
 use crate::views::field::Field;
 use crate::wire::challenge::ChallengeChannel;
 
@@ -90,7 +90,12 @@ pub(super) fn ChallengeCard(
             action(&dispatch, Action::Navigate(Route::new(View::Learn, ""))),
         ),
     };
-    let activity = activity(panel, &engine).filter(|_| !view.has_details);
+    let activity = if panel.screen.has(Part::Vitals) {
+        // The headline has it.
+        None
+    } else {
+        activity(panel, &engine)
+    };
     html! {
         <section class={classes!("guide", "challenge", tone.class())} aria-label="Challenge">
             <div id={CHALLENGE_TEXT} class="guide-text" tabindex="-1">

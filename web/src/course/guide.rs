@@ -18,9 +18,9 @@ use crate::state::{Action, ViewState};
 use crate::ui::click::on_single_click;
 use crate::ui::dom::{focus, focus_when_shown};
 use crate::ui::prose::prose;
-use crate::views::cluster::PanelProps;
 use crate::views::cluster::headline::activity;
 use crate::views::cluster::key_form::send;
+use crate::views::cluster::{PanelProps, Part};
 
 const FIRST_CHOICE: &str = "prediction-0";
 const STEP_TEXT: &str = "step-text";
@@ -60,7 +60,7 @@ pub(super) fn Guide(Props { panel, player }: &Props) -> Html {
     });
     let (finding, is_outdated) = use_finding((state.generation, place), step, facts.as_ref());
     let recapped = use_state_eq(|| None);
-    if view.has_details {
+    if !panel.screen.has(Part::Guide) {
         return Html::default();
     }
 

@@ -22,6 +22,7 @@ pub mod nodes;
 mod playback;
 pub mod request;
 pub(crate) mod ring;
+mod screen;
 pub mod settings;
 pub(crate) mod story;
 pub(crate) mod summary;
@@ -40,6 +41,7 @@ pub(crate) use self::lesson::{Feature, Lesson};
 use self::nodes::{Nodes, use_selection};
 use self::playback::PlaybackBar;
 use self::request::Request;
+pub(crate) use self::screen::{Part, Screen};
 use self::settings::Settings;
 use self::test::{Test, use_test_tab};
 use self::traffic::Traffic;
@@ -59,7 +61,7 @@ pub(crate) const PANEL_ID: &str = "cluster-panel";
 pub(crate) struct FrameProps {
     pub state: Rc<EngineState>,
     pub view: Rc<ViewState>,
-    pub lesson: Option<Lesson>,
+    pub screen: Screen,
 }
 
 /// Properties of a component that renders a few times a second.
@@ -67,7 +69,7 @@ pub(crate) struct FrameProps {
 pub(crate) struct PanelProps {
     pub state: Throttled,
     pub view: Rc<ViewState>,
-    pub lesson: Option<Lesson>,
+    pub screen: Screen,
 }
 
 impl FrameProps {
@@ -75,21 +77,12 @@ impl FrameProps {
         PanelProps {
             state: Throttled(self.state.clone()),
             view: self.view.clone(),
-            lesson: self.lesson,
+            screen: self.screen,
         }
     }
 }
 
 impl PanelProps {
-    pub(crate) fn shows(&self, feature: Feature) -> bool {
-        self.lesson.unwrap_or_default().shows.contains(&feature)
-    }
-
-    /// Returns whether a control of the ring is offered. The details have them all.
-    fn offers(&self, feature: Feature) -> bool {
-        self.view.has_details || self.shows(feature)
-    }
-
     /// Describes the action that Undo would take back. A lesson's preparation stays.
     fn undoable(&self) -> Option<&str> {
         let frame = &self.state.frame;
@@ -101,15 +94,6 @@ impl PanelProps {
             .undoable
             .as_deref()
             .filter(|_| is_own && self.view.attempt().is_none())
-    }
-
-    fn has_history(&self) -> bool {
-        !self.view.has_details && self.lesson.is_none()
-    }
-
-    /// Returns whether requests come from Ada and Ben, and not just from the reader.
-    fn names_users(&self) -> bool {
-        self.view.has_details || self.shows(Feature::Users)
     }
 }
 
@@ -128,7 +112,7 @@ pub(crate) struct Props {
 
 #[component]
 pub(crate) fn ClusterView(Props { frame: props, card }: &Props) -> Html {
-    let view = &props.view;
+    let FrameProps { view, screen, .. } = props;
     let story = use_memo(props.throttled(), |panel| {
         story::current(panel).map(Rc::new)
     });
@@ -137,7 +121,7 @@ pub(crate) fn ClusterView(Props { frame: props, card }: &Props) -> Html {
         &props.state,
         view.reduced_motion,
         view.playback.paused,
-        props.lesson.is_none(),
+        !screen.is_guided(),
     );
     let earlier = use_memo((props.throttled(), player.clone()), |(panel, player)| {
         story::state_at(panel, player.as_ref()).map(Rc::new)
@@ -153,25 +137,25 @@ pub(crate) fn ClusterView(Props { frame: props, card }: &Props) -> Html {
         AttrValue::from(colours(props.state.entries()))
     });
     html! {
-        <div ref={root} style={(*colours).clone()} class={classes!("cluster", (!view.has_details).then_some("simple"), if props.lesson.is_some() { "lesson" } else { "free" })}>
+        <div ref={root} style={(*colours).clone()} class={classes!("cluster", screen.classes())}>
             { card.emit((props.throttled(), player.clone())) }
             <Headline ..shown.throttled() />
             <div class="cluster-stage">
                 <div class="card cluster-ring"><ring::Ring frame={shown.clone()} player={player.clone()} /></div>
                 <SidePanel ..props.throttled() />
             </div>
-            if props.throttled().has_history() {
+            if screen.has(Part::Overview) {
                 <div class="outcomes">
                     <ClusterResult ..shown.throttled() />
                     <ClusterHistory ..shown.throttled() />
                 </div>
-            } else if let Some(mechanism) = props.lesson.and_then(Lesson::picture).filter(|_| !view.has_details) {
+            } else if let Some(mechanism) = screen.mechanism() {
                 { inside::figure(&shown.throttled(), mechanism) }
             }
-            if !view.has_details && props.throttled().shows(Feature::Requests) {
+            if screen.offers(Feature::Requests) {
                 <KeyForm panel={props.throttled()} {player} />
             }
-            if view.has_details {
+            if screen.has(Part::Panels) {
                 <section class="card cluster-timeline" aria-label="Timeline">
                     <PlaybackBar ..props.clone() />
                     <Charts ..props.throttled() />
@@ -197,7 +181,7 @@ fn SidePanel(props: &PanelProps) -> Html {
     let current = props.view.panel;
     // A panel that the user has left keeps its last rendering, and with it any unsent input.
     let rendered = use_mut_ref(<[Html; Panel::ALL.len()]>::default);
-    if !props.view.has_details {
+    if !props.screen.has(Part::Panels) {
         drop(rendered.take());
         return Html::default();
     }

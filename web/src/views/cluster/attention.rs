@@ -3,7 +3,7 @@
 use web_sys::Element;
 use yew::prelude::*;
 
-use super::{PanelProps, held};
+use super::{PanelProps, Part, held};
 use crate::ui::dom::reveal;
 
 const PICTURE: &str = ".ownership-stage:not([hidden]), .side-by-side";
@@ -15,16 +15,17 @@ pub(super) fn use_attention(root: &NodeRef, panel: &PanelProps, is_playing: bool
     let PanelProps {
         state,
         view,
-        lesson,
+        screen,
     } = panel;
     let frame = &state.frame;
     let subject = if is_playing || held::is_shown(frame) {
         Some(PICTURE)
     } else if !frame.blockers.is_empty() {
         Some(".activity")
+    } else if screen.has(Part::Guide) {
+        Some(screen.mechanism().map_or(PICTURE, |_| ".mechanism"))
     } else {
-        let lesson = lesson.filter(|_| !view.has_details);
-        lesson.map(|it| it.picture().map_or(PICTURE, |_| ".mechanism"))
+        None
     };
     // A selection or the next step of a lesson also changes the subject, but is no reason to scroll.
     let event = (frame.actions, frame.blockers.is_empty(), view.is_comparing);

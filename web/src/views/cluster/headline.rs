@@ -11,7 +11,7 @@ use super::faults::can_heal;
 use super::nodes::current::{has_copies, is_planned};
 use super::playback::{Replay, replay};
 use super::summary::{balance, change, health};
-use super::{PanelProps, remedies};
+use super::{PanelProps, Part, remedies};
 use crate::engine::EngineHandle;
 use crate::engine::nodes::name_of;
 use crate::engine::state::EngineState;
@@ -27,7 +27,7 @@ use crate::wire::keys::own_keys;
 
 #[component]
 pub(super) fn Headline(panel: &PanelProps) -> Html {
-    let PanelProps { state, view, .. } = panel;
+    let PanelProps { state, screen, .. } = panel;
     let (engine, dispatch) = (use_engine(), use_dispatch());
     html! {
         <section class="cluster-summary" aria-label="Summary">
@@ -38,9 +38,9 @@ pub(super) fn Headline(panel: &PanelProps) -> Html {
                 { loading(state, &engine) }
             }
             // A lesson's card shows the activity itself.
-            if view.has_details && state.nodes.get().is_some() {
+            if screen.has(Part::Vitals) && state.nodes.get().is_some() {
                 { activity(panel, &engine).unwrap_or_else(|| vitals(state, &engine)) }
-            } else if panel.has_history() && !needs_attention(state) {
+            } else if screen.has(Part::Overview) && !needs_attention(state) {
                 { activity(panel, &engine) }
             }
         </section>
@@ -53,10 +53,18 @@ fn sentences(
     engine: &EngineHandle,
     dispatch: &Dispatch,
 ) -> Html {
-    let PanelProps { state, view, .. } = panel;
+    let PanelProps {
+        state,
+        view,
+        screen,
+    } = panel;
     let frame = &state.frame;
     // The history states the cost of a change, which leaves this line to the balance.
-    let change = change::latest(state).filter(|_| !panel.has_history());
+    let change = if screen.has(Part::Overview) {
+        None
+    } else {
+        change::latest(state)
+    };
     let change = change.as_ref();
     let tone = health::tone(&frame.health, &frame.impairments);
     let has_failed_test = frame
@@ -67,7 +75,7 @@ fn sentences(
         _ if tone != Tone::Good => health::impact(&frame.health),
         Some(change) => change::cost(change, &frame.merged, has_copies(state)),
         None if has_failed_test => "The application's test failed: see the Test tab.".to_owned(),
-        None if has_large_cards(state) && (table.total.keys > 0 || panel.lesson.is_some()) => {
+        None if has_large_cards(state) && (table.total.keys > 0 || screen.is_guided()) => {
             let (n, r, w) = table.effective;
             format!(
                 "Each key has {}, with R\u{a0}=\u{a0}{r} and W\u{a0}=\u{a0}{w}.",
@@ -86,7 +94,7 @@ fn sentences(
         details.extend(change.and_then(change::primaries));
     }
     details.extend(state.change.get().and_then(change::data_loss));
-    if view.has_details && frame.health.down.is_empty() && !has_large_cards(state) {
+    if screen.has(Part::Vitals) && frame.health.down.is_empty() && !has_large_cards(state) {
         details.extend(match frame.workload.skew {
             Skew::Dataset => {
                 balance::busiest(table, change.and_then(|change| change.hottest.as_ref()))

@@ -6,8 +6,8 @@ use ringlab_sim::lab::protocol::{
 };
 use yew::prelude::*;
 
-use super::PanelProps;
 use super::request::text;
+use super::{Feature, PanelProps};
 use crate::engine::nodes::name_of;
 use crate::engine::state::EngineState;
 use crate::format::text::user_name;
@@ -98,8 +98,10 @@ pub(super) fn HeldMessages(panel: &PanelProps) -> Html {
     let (frame, index) = (&state.frame, picked(&state.frame, view));
     let (message, count) = (frame.held.get(index), frame.held.len());
     let request = request_in_view(frame, view);
+    let names_users = panel.screen.offers(Feature::Users);
     let text = match message {
-        Some(message) => describe(message, request.filter(|_| panel.names_users()), state),
+        Some(message) if names_users => describe(message, request, state),
+        Some(message) => describe(message, None, state),
         None if request.is_some_and(|it| it.answer.is_none()) => {
             "No message is held, so time runs until one is.".to_owned()
         }

@@ -6,9 +6,9 @@ mod past;
 use yew::prelude::*;
 
 pub(super) use self::past::use_past_change;
-use super::PanelProps;
 use super::headline::{activity, needs_attention};
 use super::inside::use_mechanism;
+use super::{PanelProps, Part};
 use crate::engine::state::EngineState;
 use crate::history::{Change, Entries, History, Pending, Progress, TITLE, result};
 use crate::hooks::{action, use_dispatch, use_engine};
@@ -49,10 +49,14 @@ pub(crate) fn latest(state: &EngineState) -> Option<Change<'_>> {
 
 #[component]
 pub(super) fn ClusterResult(panel: &PanelProps) -> Html {
-    let PanelProps { state, view, .. } = panel;
+    let PanelProps {
+        state,
+        view,
+        screen,
+    } = panel;
     let (engine, entries) = (use_engine(), state.entries());
     let shown = Change::find(entries, view.past_change).or_else(|| latest(state));
-    let has_notice = !view.has_details && needs_attention(state);
+    let has_notice = !screen.has(Part::Vitals) && needs_attention(state);
     result::draw(
         shown,
         pending(state),
@@ -62,10 +66,16 @@ pub(super) fn ClusterResult(panel: &PanelProps) -> Html {
 
 #[component]
 pub(super) fn ClusterHistory(panel: &PanelProps) -> Html {
-    let PanelProps { state, view, .. } = panel;
+    let PanelProps {
+        state,
+        view,
+        screen,
+    } = panel;
     let dispatch = use_dispatch();
+    // In Details, the tabs have the pictures and the key picker.
+    let has_menus = !screen.has(Part::Panels);
     let mut offered = Vec::new();
-    if !view.has_details {
+    if has_menus {
         offered.extend(view.selected().into_iter().flat_map(Mechanism::of_node));
         offered.extend(state.frame.followed.as_ref().map(|_| Mechanism::Versions));
     }
@@ -79,7 +89,7 @@ pub(super) fn ClusterHistory(panel: &PanelProps) -> Html {
     // The picker would hide the next action's entry.
     let close = action(&dispatch, Action::PickKeys(false));
     use_effect_with(state.sent, |_| move || close.emit(()));
-    let picks_keys = view.picks_keys && !view.has_details;
+    let picks_keys = view.picks_keys && has_menus;
     let (title, content) = if picks_keys {
         (
             Some(html! { <h3>{ "The keys on the ring" }</h3> }),
@@ -90,7 +100,7 @@ pub(super) fn ClusterHistory(panel: &PanelProps) -> Html {
     };
     html! {
         <History id="change" {entries} is_comparing={view.is_comparing} selected={view.past_change} pending={pending(state)} {on_select} {title} {content}>
-            if !view.has_details {
+            if has_menus {
                 <button class="button small" onclick={action(&dispatch, Action::PickKeys(!picks_keys))}>{ if picks_keys { "Done" } else { "Use my keys" } }</button>
             }
         </History>

@@ -47,9 +47,13 @@ pub(super) struct Props {
 
 #[component]
 pub(super) fn KeyForm(Props { panel, player }: &Props) -> Html {
-    let PanelProps { state, view, .. } = panel;
+    let PanelProps {
+        state,
+        view,
+        screen,
+    } = panel;
     let (engine, dispatch) = (use_engine(), use_dispatch());
-    let lesson = panel.lesson.unwrap_or_default();
+    let lesson = screen.lesson();
     let example = lesson.example;
     let (key, value) = (
         use_state_eq(|| AttrValue::from(example[0])),
@@ -69,7 +73,7 @@ pub(super) fn KeyForm(Props { panel, player }: &Props) -> Html {
     });
     let (key_input, value_input, user) =
         (use_node_ref(), use_node_ref(), use_state_eq(User::default));
-    let has_users = panel.names_users();
+    let has_users = screen.offers(Feature::Users);
     let sender = if has_users { *user } else { User::default() };
     let holds = view.holds;
     let submit = Callback::from({
@@ -113,6 +117,8 @@ pub(super) fn KeyForm(Props { panel, player }: &Props) -> Html {
         .reform(move |event: InputEvent| {
             value_setter.set(event_value(&event).unwrap_or_default().into());
         });
+    // The first screen keeps the switch back until the user has seen a request.
+    let can_hold = screen.is_guided() || holds || !state.frame.user_requests.is_empty();
     let is_suggested = lesson.suggests_put && state.frame.user_keys.is_empty();
     html! {
         <form class="key-form" aria-label="Request" {onsubmit}>
@@ -124,7 +130,7 @@ pub(super) fn KeyForm(Props { panel, player }: &Props) -> Html {
                 if has_users {
                     <Segments<User> label="User" options={users()} value={sender} on_change={move |next| user.set(next)} />
                 }
-                if panel.shows(Feature::Hold) && (panel.lesson.is_some() || holds || !state.frame.user_requests.is_empty()) {
+                if screen.offers(Feature::Hold) && can_hold {
                     <HoldSwitch ..panel.clone() />
                 }
                 <p class="key-result" role="status">{ result(state, view, player.as_ref()) }</p>

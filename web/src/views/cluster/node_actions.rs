@@ -49,7 +49,7 @@ pub(super) fn NodeActions(props: &PanelProps) -> Html {
         <section class="strip" aria-label="Selected node">
             <div class="row">
                 <strong class="clipped" translate="no">{ row.name.as_str() }</strong>
-                if props.shows(Feature::NodeEditor) { <Editor key={row.id.0} row={row.clone()} panel={props.clone()} /> }
+                if props.screen.offers(Feature::NodeEditor) { <Editor key={row.id.0} row={row.clone()} panel={props.clone()} /> }
             </div>
             <div class="strip-buttons">
                 for (label, command, is_enabled) in buttons {
@@ -97,7 +97,7 @@ fn Editor(EditorProps { row, panel }: &EditorProps) -> Html {
                 <Field id="selected-weight" class="inline short" label="Weight" value={panel.state.pending.get(&subject).unwrap_or_else(|| row.weight.to_string().into())} {on_commit}
                     refusal={panel.state.refusals.reason(&subject)} on_edit={engine.on_edit(subject)} />
             }
-            if panel.lesson.is_some() && panel.view.allows(Command::Rezone(node, row.zone.clone())) {
+            if panel.screen.is_guided() && panel.view.allows(Command::Rezone(node, row.zone.clone())) {
                 <Segments<&'static str> label="Zone" options={ZONES.map(|zone| (zone, format!("Zone {zone}").into())).to_vec()} value={zone} {on_change} />
             }
         </>

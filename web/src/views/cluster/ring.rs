@@ -3,41 +3,37 @@
 mod churn;
 mod controls;
 mod details;
+mod groups;
 mod key_switch;
 mod panel;
 mod sidebar;
 
-use std::rc::Rc;
-
 use ringlab_core::ring::NodeId;
 use ringlab_core::ring::hash::token;
-use ringlab_sim::engine::protocol::{
-    Command, Condition, Inspect, Inspection, NodeState, Setting, UndoAction,
-};
+use ringlab_sim::engine::protocol::{Command, Condition, Inspect, NodeState, Setting};
 use ringlab_sim::lab::protocol::ActionKind;
 use yew::prelude::*;
 
 use self::controls::Controls;
+use self::groups::{Cluster, Disks, LastChange, RequestInView, Selection};
 use self::panel::Ownership;
 use super::faults::{is_dead, status};
 use super::held::{self, HeldMessages};
-use super::history::{ClusterResult, pending, use_past_change};
-use super::key_form::tally;
+use super::history::{ClusterResult, use_past_change};
 use super::node_actions::NodeActions;
 use super::nodes::current::{
     changing_names, copies_now, has_copies, has_names, is_planned, keys_now, names_max,
-    shows_old_owners,
 };
 use super::nodes::model::fair_held;
-use super::{Feature, FrameProps, cards};
+use super::{Feature, FrameProps, Part, cards};
 use crate::engine::state::{EngineState, Throttled};
 use crate::format::numbers::ratio;
 use crate::format::text::brief;
 use crate::history::{Change, ring_share};
 use crate::hooks::{action, use_dispatch, use_engine, use_shared};
-use crate::picture::{Animator, Keys, Node, Pin, Presence, UserKey};
+use crate::picture::{Animator, Keys, Node, Presence, UserKey};
 use crate::request::Player;
-use crate::state::{Action, Focus, Panel, ViewState};
+use crate::state::{Action, Focus};
 use crate::ui::tags::Tags;
 use crate::ui::widgets::Tone;
 
@@ -48,73 +44,42 @@ pub(super) struct Props {
 }
 
 #[component]
-pub(super) fn Ring(
-    Props {
-        frame: props,
-        player,
-    }: &Props,
-) -> Html {
-    let FrameProps { state, view, .. } = props;
+pub(super) fn Ring(Props { frame, player }: &Props) -> Html {
+    let FrameProps {
+        state,
+        view,
+        screen,
+    } = frame;
     let (engine, dispatch) = (use_engine(), use_dispatch());
-    use_effect_with(engine.clone(), |engine| {
-        engine.watch(|watch| watch.sample = true)
-    });
-    let shared = use_shared();
-    let nodes = use_memo(
-        (
-            Throttled(state.clone()),
-            state.sample.clone(),
-            shared,
-            props.throttled().shows(Feature::Zones),
-        ),
-        |(state, _, shared, is_about_zones)| nodes(state, &shared.tags, *is_about_zones),
-    );
-    let animator = (*use_memo((), |()| Animator::default())).clone();
-    {
-        let (animator, state, view) = (animator.clone(), state.clone(), view.clone());
-        use_effect_with(state.number, move |_| {
-            // While keys move, nothing else does.
-            let transfer = state.transfer.as_ref();
-            let is_moving = transfer.is_some_and(|transfer| !transfer.is_stalled);
-            if !view.reduced_motion && !is_moving && state.frame.seeking.is_none() {
-                animator.launch(&state.frame, view.has_details);
-            }
-        });
-    }
+    let cluster = use_cluster(frame);
+    let animator = use_traffic(frame);
     let on_window = use_callback(engine.clone(), |window, engine| {
         engine.watch(|watch| watch.window = window)
     });
     // An earlier change would hide the next change or fault.
     let close = action(&dispatch, Action::ShowChange(None));
     use_effect_with((state.sent, state.load_count), |_| move || close.emit(()));
-    let (past, past_strip) = use_past_change(props).unzip();
-    let is_present = past.is_none();
-    let user_keys = use_memo(Throttled(state.clone()), |state| user_keys(state));
-    let cards = use_memo(Throttled(state.clone()), |state| cards::of(state));
+    let (past, past_strip) = use_past_change(frame).unzip();
+    let mut disks = use_disks(frame, player.as_ref());
+    let mut request = RequestInView::new(frame, player.as_ref());
+    if past.is_some() {
+        // The history records neither what was on the disks nor any messages.
+        disks.clear();
+        request.clear_messages();
+    }
+    let strip = if past.is_some() {
+        past_strip
+    } else if view.selected().is_some() && !screen.has(Part::Panels) {
+        // Details has these buttons in its Nodes tab.
+        Some(html! { <NodeActions ..frame.throttled() /> })
+    } else if held::is_shown(&state.frame) {
+        Some(html! { <HeldMessages ..frame.throttled() /> })
+    } else {
+        None
+    };
     let on_pick = use_callback(dispatch.clone(), |id, dispatch| {
         dispatch.dispatch(Action::Pick(id))
     });
-    let is_holding = held::is_shown(&state.frame);
-    let is_told = is_holding || player.is_some() && !view.shows(Panel::Test);
-    let strip = if !is_present {
-        past_strip
-    } else if !view.has_details && view.selected().is_some() {
-        Some(html! { <NodeActions ..props.throttled() /> })
-    } else {
-        is_holding.then(|| html! { <HeldMessages ..props.throttled() /> })
-    };
-    let moving = state.change.get().filter(|change| {
-        let is_of_nodes = !matches!(change.deed, UndoAction::Set(..) | UndoAction::Configure);
-        change.share_moved > 0.0 || is_of_nodes && change.to_copy.keys > 0
-    });
-    // A new state lays the whole picture out again, and the dots of a batch leave over a longer time anyway.
-    let key_states = use_memo(
-        (Throttled(state.clone()), state.sample.clone()),
-        |(state, _)| state.frame.key_states.clone(),
-    );
-    // Where the columns name their keys, cards take room from them only during a request.
-    let has_names = !cards::has_large_cards(state) && has_names(state);
-    let has_cards = is_present && (is_told || !has_names);
     let on_focus = use_callback(view.focus, move |focus, current| {
         // The action would toggle a selection that is already there.
         if focus != *current {
@@ -128,86 +93,155 @@ pub(super) fn Ring(
             Focus::Token(token) => Inspect::Token(token),
         }));
     });
-    let comparison = comparison(state, view);
+    let result = screen
+        .has(Part::Inspector)
+        .then(|| html! { <ClusterResult ..frame.throttled() /> });
     html! {
         <Ownership
-            ring={state.ownership.clone()}
-            sample={state.sample.clone()}
-            {key_states}
-            pinned_move={pinned_move(state, view)}
-            inspected={state.frame.inspected.clone()}
-            is_sloppy={state.frame.health.is_sloppy}
-            is_lesson={props.lesson.is_some()}
-            hints={if is_present { state.frame.hints.clone() } else { Vec::new() }}
-            is_changing={state.transfer.is_some()}
-            shows_old_owners={shows_old_owners(state)}
-            names_max={names_max(state)}
-            change_began={moving.map(|change| change.began)}
-            typed={view.typed.clone()}
-            player={player.clone()}
-            has_large_cards={cards::has_large_cards(state)}
-            followed={state.frame.followed.as_ref().filter(|_| has_cards).map(|key| brief(&key.key))}
-            envelopes={if is_present { held::envelopes(&state.frame, view) } else { Vec::new() }}
-            tally={tally(state, view, player.as_ref()).filter(|_| is_told && is_present)}
-            compared={comparison.and_then(Result::ok)}
-            nothing_to_compare={comparison.and_then(Result::err)}
-            result={view.has_details.then(|| html! { <ClusterResult ..props.throttled() /> })}
-            has_details={view.has_details}
-            keys={state.frame.window.clone()}
-            inspection={state.inspection.clone()}
-            pin={pin(state, view)}
-            focus={view.focus}
+            screen={*screen}
+            change={LastChange::new(state, past)}
+            selection={Selection::new(state, view)}
+            comparison={comparison(frame)}
             reduced_motion={view.reduced_motion}
-            cards={if has_cards { cards } else { Rc::default() }}
-            {nodes} {user_keys} {animator} {on_focus} {on_window} {on_pick} {past} {strip}
+            {cluster} {disks} {request} {result} {strip} {animator} {on_focus} {on_window} {on_pick}
         >
-            <Controls ..props.throttled() />
+            <Controls ..frame.throttled() />
         </Ownership>
     }
+}
+
+/// Returns the nodes and the keys. Those parts that cost a new layout follow the state only a few
+/// times a second.
+#[hook]
+fn use_cluster(frame: &FrameProps) -> Cluster {
+    let FrameProps { state, screen, .. } = frame;
+    let (engine, shared) = (use_engine(), use_shared());
+    use_effect_with(engine, |engine| engine.watch(|watch| watch.sample = true));
+    let sampled = (Throttled(state.clone()), state.sample.clone());
+    let nodes = use_memo(
+        (sampled.clone(), shared, screen.offers(Feature::Zones)),
+        |((state, _), shared, is_about_zones)| nodes(state, &shared.tags, *is_about_zones),
+    );
+    let key_states = use_memo(sampled, |(state, _)| state.frame.key_states.clone());
+    let user_keys = use_memo(Throttled(state.clone()), |state| user_keys(state));
+    Cluster {
+        ring: state.ownership.clone(),
+        nodes,
+        sample: state.sample.clone(),
+        key_states,
+        keys: state.frame.window.clone(),
+        user_keys,
+        names_max: names_max(state),
+        is_sloppy: state.frame.health.is_sloppy,
+    }
+}
+
+#[hook]
+fn use_disks(frame: &FrameProps, player: Option<&Player>) -> Disks {
+    let state = &frame.state;
+    let cards = use_memo(Throttled(state.clone()), |state| cards::of(state));
+    let mut disks = Disks {
+        has_large_cards: cards::has_large_cards(state),
+        hints: state.frame.hints.clone(),
+        ..Disks::default()
+    };
+    // Where the columns name their keys, cards take room from them only during a request.
+    let names_keys = !disks.has_large_cards && has_names(state);
+    if !names_keys || groups::shows_own_request(frame, player) {
+        disks.cards = cards;
+        disks.followed = state.frame.followed.as_ref().map(|key| brief(&key.key));
+    }
+    disks
+}
+
+/// Launches the requests of each frame on the canvas.
+#[hook]
+fn use_traffic(frame: &FrameProps) -> Animator {
+    let animator = use_memo((), |()| Animator::default());
+    let FrameProps {
+        state,
+        view,
+        screen,
+    } = frame.clone();
+    let launcher = animator.clone();
+    use_effect_with(state.number, move |_| {
+        // While keys move, nothing else does.
+        let is_moving = state.transfer.as_ref().is_some_and(|it| !it.is_stalled);
+        let is_replaying = state.frame.seeking.is_some();
+        if !view.reduced_motion && !is_moving && !is_replaying {
+            launcher.launch(&state.frame, screen.has(Part::Traffic));
+        }
+    });
+    (*animator).clone()
 }
 
 /// Returns the fraction of the copies that the last change moved, and that `hash mod n` would have,
 /// if that change is over and altered the number of nodes.
 pub(crate) fn compared_shares(state: &EngineState) -> Option<[f64; 2]> {
-    moved_shares(state).filter(|_| state.transfer.is_none())
+    if state.transfer.is_some() {
+        return None;
+    }
+    moved_shares(state)
 }
 
 /// Returns those fractions, or why there are none, if the comparison is on and would hide no selection.
-fn comparison(state: &EngineState, view: &ViewState) -> Option<Result<[f64; 2], &'static str>> {
+fn comparison(
+    FrameProps {
+        state,
+        view,
+        screen,
+    }: &FrameProps,
+) -> Option<Result<[f64; 2], &'static str>> {
+    let has_selection = view.focus != Focus::Ring || view.past_change.is_some();
+    if !view.is_comparing || has_selection {
+        return None;
+    }
     let frame = &state.frame;
-    let follows_fault = frame.last_action == Some(ActionKind::Fault) && view.course.is_none();
-    let is_free = view.focus == Focus::Ring && view.past_change.is_none();
-    (view.is_comparing && is_free).then(|| match moved_shares(state) {
-        _ if !frame.blockers.is_empty() => Err("Nothing to compare while the change is waiting."),
-        _ if frame.health.keys == 0 => Err("Nothing to compare without keys."),
-        Some(shares) if !follows_fault => Ok(shares),
+    if !frame.blockers.is_empty() {
+        return Some(Err("Nothing to compare while the change is waiting."));
+    }
+    if frame.health.keys == 0 {
+        return Some(Err("Nothing to compare without keys."));
+    }
+    // After a fault, the result is about that fault, whereas a lesson's text stays with the change.
+    let is_outdated = frame.last_action == Some(ActionKind::Fault) && !screen.is_guided();
+    Some(match moved_shares(state) {
+        Some(shares) if !is_outdated => Ok(shares),
         _ => Err("Nothing to compare until you add or remove a node."),
     })
 }
 
 fn moved_shares(state: &EngineState) -> Option<[f64; 2]> {
-    let has_owners = state.sample.get()?.modulo.is_some();
+    let has_modulo_owners = state.sample.get()?.modulo.is_some();
     let entry = state.entries().iter().rfind(|entry| !entry.is_fault())?;
     let has_resized = entry.modulo.before.len() != entry.modulo.after.len();
-    (has_owners && has_resized && entry.total() > 0).then(|| {
-        [&entry.held.ring, &entry.held.modulo].map(|it| ratio(it.received(), it.after.iter().sum()))
-    })
+    if !has_modulo_owners || !has_resized || entry.total() == 0 {
+        return None;
+    }
+    let placements = [&entry.held.ring, &entry.held.modulo];
+    Some(placements.map(|held| ratio(held.received(), held.after.iter().sum())))
 }
 
+/// Returns the nodes to draw, in id order.
 pub(crate) fn nodes(state: &EngineState, tags: &Tags, is_about_zones: bool) -> Vec<Node> {
     let Some(table) = state.nodes.get() else {
         return Vec::new();
     };
-    let has_zones = is_about_zones
-        || state
-            .spec
-            .get()
-            .is_some_and(|spec| spec.settings.get(Setting::Spread) == 1);
+    let spreads = state
+        .spec
+        .get()
+        .is_some_and(|spec| spec.settings.get(Setting::Spread) == 1);
+    let has_zones = is_about_zones || spreads;
     let has_copies = has_copies(state);
-    // Old copies stay on their disks until a change is over.
-    let is_early = is_planned(state) || has_copies && state.transfer.is_some();
-    let last_change = Change::last(state.entries()).filter(|_| !is_early);
+    let keeps_old_copies = has_copies && state.transfer.is_some();
+    let last_change = if is_planned(state) || keeps_old_copies {
+        // The disks do not show its gains and losses yet.
+        None
+    } else {
+        Change::last(state.entries())
+    };
     let serving = match Change::last_of_layout(state.entries()) {
+        // Until keys move, the shares of the ring are those from before the change.
         Some(change) if is_planned(state) => Some(change.before),
         _ => state.entries().last(),
     };
@@ -291,28 +325,4 @@ fn user_keys(state: &EngineState) -> Vec<UserKey> {
         token: token(key),
     });
     keys.chain(hot).collect()
-}
-
-/// Says what the last change did to the selected key, if it moved one copy of it.
-fn pinned_move(state: &EngineState, view: &ViewState) -> Option<String> {
-    let Focus::Token(token) = view.focus else {
-        return None;
-    };
-    let mut keys = state.sample.get()?.keys.iter().zip(&state.frame.key_states);
-    // The key may have moved although its change is not over.
-    let is_waiting = keys.any(|(key, state)| key.token == token && state.is_on_former);
-    Change::last_of_layout(state.entries())?.move_of(token, pending(state).filter(|_| is_waiting))
-}
-
-/// Marks the selected token.
-fn pin(state: &EngineState, view: &ViewState) -> Option<Pin> {
-    match (view.focus, state.inspection.get()?) {
-        (Focus::Token(_), Inspection::Range { token, owners, .. }) => Some(Pin {
-            token: *token,
-            replicas: owners.clone(),
-            former_points: Vec::new(),
-            key: None,
-        }),
-        _ => None,
-    }
 }

@@ -2,8 +2,8 @@
 
 use ringlab_sim::lab::protocol::{ActionKind, OperationKind};
 
-use super::PanelProps;
 use super::test::outdated_after;
+use super::{Feature, PanelProps, Part};
 use crate::engine::nodes::name_of;
 use crate::engine::state::EngineState;
 use crate::format::text::{brief, list, user_name};
@@ -16,7 +16,7 @@ pub(crate) fn current(panel: &PanelProps) -> Option<Story> {
     let PanelProps {
         state,
         view,
-        lesson,
+        screen,
     } = panel;
     let frame = &state.frame;
     let name = |node| name_of(state, node);
@@ -48,16 +48,17 @@ pub(crate) fn current(panel: &PanelProps) -> Option<Story> {
         return Story::new(&order, sequence, &name).filter(|story| view.focus.shows(story.token));
     }
     let trace = state.trace.get()?;
-    let is_in_view = !view.has_details || view.shows(Panel::Request) && view.explained.is_none();
+    let is_in_view =
+        !screen.has(Part::Panels) || view.shows(Panel::Request) && view.explained.is_none();
     // The user plays a held request, and the course sets its steps up with others.
-    let is_told = !super::held::is_shown(frame) && (state.has_acted || lesson.is_none());
+    let is_told = !super::held::is_shown(frame) && (state.has_acted || !screen.is_guided());
     // Without Details, the text about a selected key takes the place of the steps.
     let is_hidden =
-        !view.focus.shows(trace.token) || !view.has_details && view.focus != Focus::Ring;
+        !view.focus.shows(trace.token) || !screen.has(Part::Inspector) && view.focus != Focus::Ring;
     if frame.last_action != Some(ActionKind::Request) || !is_told || !is_in_view || is_hidden {
         return None;
     }
-    let user = if panel.names_users() {
+    let user = if screen.offers(Feature::Users) {
         user_name(trace.user)
     } else {
         YOU

@@ -19,6 +19,7 @@ use crate::picture::{key_state, legend};
 use crate::spans::position;
 use crate::state::Focus;
 use crate::ui::prose::prose;
+use crate::views::cluster::Part;
 use crate::views::swatch::Swatch;
 
 const KEYS_LISTED: usize = 6;
@@ -32,9 +33,10 @@ pub(super) fn details(
     on_move: &Callback<Move>,
 ) -> Html {
     let inspection = props
+        .selection
         .inspection
         .get()
-        .filter(|_| props.focus != Focus::Ring);
+        .filter(|_| props.selection.focus != Focus::Ring);
     let body = match (inspection, &scene.keys) {
         (
             Some(Inspection::Range {
@@ -77,7 +79,7 @@ pub(super) fn details(
             }
         },
         (_, Some(window)) => key_list(&window.keys, on_find),
-        _ if props.compared.is_some() => Html::default(),
+        _ if matches!(props.comparison, Some(Ok(_))) => Html::default(),
         _ => overview(scene),
     };
     html! {
@@ -90,16 +92,15 @@ pub(super) fn details(
 
 /// Explains the selected key below the picture, unless Details does so beside it.
 pub(super) fn key_strip(props: &Props, scene: &Scene, found: Option<&[u8]>) -> Option<Html> {
-    let inspection = props
-        .inspection
-        .get()
-        .filter(|_| !props.has_details && props.pin.is_some());
+    if props.screen.has(Part::Inspector) || props.selection.pin.is_none() {
+        return None;
+    }
     let Inspection::Range {
         token,
         has_key,
         owners,
         ..
-    } = inspection?
+    } = props.selection.inspection.get()?
     else {
         return None;
     };
@@ -113,7 +114,9 @@ pub(super) fn key_strip(props: &Props, scene: &Scene, found: Option<&[u8]>) -> O
 
 /// Renders the legend below the picture, and then what the selected node holds or else one hint.
 pub(super) fn footer(props: &Props, scene: &Scene) -> Html {
-    let is_idle = props.focus == Focus::Ring && props.strip.is_none() && props.player.is_none();
+    let is_idle = props.selection.focus == Focus::Ring
+        && props.strip.is_none()
+        && props.request.player.is_none();
     let note = match scene.selected.and_then(|id| scene.node(id)) {
         Some(node) => Some(format!("{} holds {}.", node.title(), scene.load_of(node))),
         None if is_idle => legend::cards(scene).or_else(|| Some(HINT.to_owned())),
@@ -132,11 +135,11 @@ pub(super) fn footer(props: &Props, scene: &Scene) -> Html {
 }
 
 pub(super) fn nothing_to_compare(props: &Props) -> Option<Html> {
-    Some(html! { <p class="nothing-to-compare" role="status">{ props.nothing_to_compare? }</p> })
+    Some(html! { <p class="nothing-to-compare" role="status">{ props.comparison?.err()? }</p> })
 }
 
 fn replicas(props: &Props, scene: &Scene, owners: &[NodeId]) -> Html {
-    let is_planned = (props.inspected.as_ref()).is_some_and(|(_, state)| state.is_on_former);
+    let is_planned = (props.selection.key.as_ref()).is_some_and(|(_, state)| state.is_on_former);
     html! {
         <div class="key-replicas">
             <h3>{ if is_planned { "Replicas after the change" } else { "Replicas, primary first" } }</h3>
@@ -150,11 +153,20 @@ fn present_state(props: &Props, scene: &Scene, at: Token) -> Option<String> {
     if let Some(index) = scene.dots.all.iter().position(|dot| dot.token == at) {
         return Some(key_state::describe(scene, &scene.dots, index));
     }
-    let (key, state) = props.inspected.clone().filter(|(key, _)| key.token == at)?;
+    let (key, state) = props
+        .selection
+        .key
+        .clone()
+        .filter(|(key, _)| key.token == at)?;
     let mut sample = KeySample::default();
     sample.keys.push(key);
-    sample.dead.clone_from(&props.sample.get()?.dead);
-    let dots = Dots::of_cluster(&sample, &[state], Change::Hidden, props.shows_old_owners);
+    sample.dead.clone_from(&props.cluster.sample.get()?.dead);
+    let dots = Dots::of_cluster(
+        &sample,
+        &[state],
+        Change::Hidden,
+        props.change.shows_old_owners,
+    );
     Some(key_state::describe(scene, &dots, 0))
 }
 
@@ -165,7 +177,8 @@ fn reason(props: &Props, scene: &Scene, is_stored: bool) -> Option<String> {
         all => format!("It belongs to the next {} nodes clockwise", all.len()),
     };
     let moved = props
-        .pinned_move
+        .selection
+        .last_move
         .as_ref()
         .filter(|_| is_stored)
         .map(|moved| format!(", so it {moved}"));
@@ -177,7 +190,7 @@ fn reason(props: &Props, scene: &Scene, is_stored: bool) -> Option<String> {
 }
 
 fn heading(props: &Props, scene: &Scene, at: Token, has_key: bool, found: Option<&[u8]>) -> Html {
-    let is_exact = props.has_details;
+    let is_exact = props.screen.has(Part::Inspector);
     let in_view = || Some(&*scene.named_keys()?.iter().find(|key| key.token == at)?.key);
     let sampled = || scene.dots.keys().find(|key| hash::token(key) == at);
     let state = if has_key {

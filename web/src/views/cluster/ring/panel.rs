@@ -1,28 +1,23 @@
 //! The picture of the cluster, beside its controls and the details of the selection.
 
-use std::rc::Rc;
-
 use gloo::timers::callback::Timeout;
+use ringlab_core::ring::TokenRange;
 use ringlab_core::ring::hash::token;
-use ringlab_core::ring::{NodeId, TokenRange};
-use ringlab_core::time::Instant;
-use ringlab_sim::engine::protocol::Inspection;
-use ringlab_sim::lab::protocol::{self, KeySample, KeyState, KeyWindow, SampledKey};
 use yew::prelude::*;
 
 use super::details;
+use super::groups::{Cluster, Disks, LastChange, RequestInView, Selection};
 use super::sidebar::{Finder, Found, ZoomButtons};
-use crate::engine::state::Section;
 use crate::picture::dots::Dots;
 use crate::picture::scene::{Change, KeysInView, Ranges, Scene, drawn_nodes};
 use crate::picture::side_by_side::SideBySide;
 use crate::picture::stage::Stage;
 use crate::picture::window::{Move, Window};
-use crate::picture::{Animator, Envelope, Node, NodeCards, Pin, Tally, UserKey, traffic};
-use crate::request::Player;
+use crate::picture::{Animator, Node, Pin, traffic};
 use crate::spans::position;
 use crate::state::Focus;
 use crate::ui::widgets::Switch;
+use crate::views::cluster::{Part, Screen};
 
 /// The expected number of keys in view after zooming to a key.
 const KEYS_IN_CLOSE_UP: f64 = 14.0;
@@ -31,58 +26,17 @@ const LINGER_MS: u32 = 4_500;
 
 #[derive(Clone, PartialEq, Properties)]
 pub(super) struct Props {
-    pub ring: Section<protocol::Ownership>,
-    /// The members and the nodes that the last change removed, in id order.
-    pub nodes: Rc<Vec<Node>>,
-    pub sample: Section<KeySample>,
-    pub key_states: Rc<Vec<KeyState>>,
-    /// The selected key, which the sample may lack.
-    pub inspected: Option<(SampledKey, KeyState)>,
-    pub is_sloppy: bool,
-    /// Whether a lesson says what to do next.
-    pub is_lesson: bool,
-    /// What the last change did to the selected key, such as `moved from node4 to node5`.
-    pub pinned_move: Option<String>,
-    /// The number of hints that each node holds.
-    pub hints: Vec<(NodeId, u64)>,
-    /// Whether a change is in progress.
-    pub is_changing: bool,
-    /// Whether to keep every copy on its old node.
-    pub shows_old_owners: bool,
-    /// The most keys to draw by name.
-    pub names_max: u64,
-    /// When the last change began, if it moves copies between nodes.
-    pub change_began: Option<Instant>,
-    /// The keys that the user has stored, the latest first.
-    pub user_keys: Rc<Vec<UserKey>>,
-    /// The key that the user is typing outside this component.
-    pub typed: Option<Vec<u8>>,
-    /// The request to animate.
-    pub player: Option<Player>,
-    /// The answers that the coordinator has counted for the request in view.
-    pub tally: Option<Tally>,
-    pub envelopes: Vec<Envelope>,
-    /// The key that `cards` are about.
-    pub followed: Option<String>,
-    pub cards: Rc<Vec<NodeCards>>,
-    /// Whether the cards take the place of the columns.
-    pub has_large_cards: bool,
-    /// The fraction of the keys that the last change moved, and that `hash mod n` would have. `None`
-    /// unless the two are to be shown side by side.
-    pub compared: Option<[f64; 2]>,
-    /// Why the comparison, although it is on, has nothing to show.
-    pub nothing_to_compare: Option<&'static str>,
+    pub screen: Screen,
+    pub cluster: Cluster,
+    pub disks: Disks,
+    pub change: LastChange,
+    pub request: RequestInView,
+    pub selection: Selection,
+    /// The fraction of the keys that the last change moved and that `hash mod n` would have, or why
+    /// there is nothing to compare. `None` unless the two are to be shown side by side.
+    pub comparison: Option<Result<[f64; 2], &'static str>>,
     /// The result of the last action, which gives way to the details of a key or a range.
     pub result: Option<Html>,
-    /// An earlier change to draw in place of the present.
-    pub past: Option<Scene>,
-    /// Whether to offer zooming, and the figures of ranges and keys.
-    pub has_details: bool,
-    /// The keys in the range that was last passed to `on_window`.
-    pub keys: Option<KeyWindow>,
-    pub inspection: Section<Inspection>,
-    pub pin: Option<Pin>,
-    pub focus: Focus,
     pub reduced_motion: bool,
     pub animator: Animator,
     pub on_focus: Callback<Focus>,
@@ -99,23 +53,24 @@ pub(super) struct Props {
 /// Shows the ring and its keys, beside its controls and details.
 #[component]
 pub(super) fn Ownership(props: &Props) -> Html {
+    let has_inspector = props.screen.has(Part::Inspector);
     let window = use_reducer_eq(|| Window::WHOLE);
     let found = use_state_eq(|| None::<Vec<u8>>);
     let on_move = use_callback(window.dispatcher(), |step, window| window.dispatch(step));
     use_effect_with((*window, props.on_window.clone()), |(window, on_window)| {
         on_window.emit(window.tokens())
     });
-    use_effect_with((props.has_details, on_move.clone()), |(_, on_move)| {
+    use_effect_with((has_inspector, on_move.clone()), |(_, on_move)| {
         on_move.emit(Move::Reset)
     });
     let (change, on_change) = use_change(props);
-    let named = if props.has_details {
+    let named = if has_inspector {
         found.as_deref()
     } else {
-        props.typed.as_deref()
+        props.selection.typed.as_deref()
     };
     let scene = use_scene(props, *window, change, named);
-    let scene = props.past.clone().unwrap_or(scene);
+    let scene = props.change.past.clone().unwrap_or(scene);
     let close_up = (KEYS_IN_CLOSE_UP / scene.dots.total_keys.unwrap_or(0) as f64).min(0.5);
     let on_type = props.on_focus.reform({
         let found = found.setter();
@@ -135,46 +90,53 @@ pub(super) fn Ownership(props: &Props) -> Html {
             }
         }
     });
-    let compared = props.compared;
+    let compared = props.comparison.and_then(Result::ok);
     let on_select = use_callback(props.on_focus.clone(), |node, on_focus| {
         on_focus.emit(Focus::Node(node))
     });
     let on_show = on_change.reform(|is_on| if is_on { Change::Shown } else { Change::Hidden });
-    let shows_traffic = props.has_details && !props.reduced_motion;
+    let shows_traffic = props.screen.has(Part::Traffic) && !props.reduced_motion;
     html! {
         <section class="ownership" aria-label="Ownership">
             <div class="ownership-tools">
                 { props.children.clone() }
-                if props.has_details { { details::nothing_to_compare(props) } }
-                if props.has_details && props.change_began.is_some() && compared.is_none() {
+                if has_inspector { { details::nothing_to_compare(props) } }
+                if has_inspector && props.change.began.is_some() && compared.is_none() {
                     <Switch label="Show the last change" is_on={change == Change::Shown} on_change={on_show} />
                 }
             </div>
             <Stage
                 scene={scene.clone()}
-                hints={props.hints.clone()}
-                player={props.player.clone()}
+                hints={props.disks.hints.clone()}
+                player={props.request.player.clone()}
                 hidden={compared.is_some()}
                 animator={props.animator.clone()}
                 on_focus={&props.on_focus}
-                on_move={props.has_details.then(|| on_move.clone())}
-                cards={&props.cards}
-                envelopes={props.envelopes.clone()}
-                tally={props.tally}
+                on_move={has_inspector.then(|| on_move.clone())}
+                cards={&props.disks.cards}
+                envelopes={props.request.envelopes.clone()}
+                tally={props.request.tally}
                 on_pick={&props.on_pick}
                 strip={props.strip.clone().or_else(|| details::key_strip(props, &scene, named))}
-                footer={(!props.has_details).then(|| details::footer(props, &scene))}
+                footer={(!has_inspector).then(|| details::footer(props, &scene))}
             />
             if let Some(moved) = compared {
-                <SideBySide ranges={scene.ranges.clone()} nodes={props.nodes.clone()} sample={props.sample.clone()} {moved} names_max={props.names_max} {on_select} reduced_motion={props.reduced_motion} />
+                <SideBySide
+                    ranges={scene.ranges.clone()}
+                    nodes={props.cluster.nodes.clone()}
+                    sample={props.cluster.sample.clone()}
+                    names_max={props.cluster.names_max}
+                    reduced_motion={props.reduced_motion}
+                    {moved} {on_select}
+                />
             }
-            if props.has_details {
+            if has_inspector {
                 <div class="ownership-side">
                     <ZoomButtons window={*window} {close_up} on_move={&on_move} />
                     <Finder {on_type} on_find={&on_find} />
-                    if matches!(props.focus, Focus::Ring | Focus::Node(_)) && window.is_whole() { { props.result.clone() } }
+                    if matches!(props.selection.focus, Focus::Ring | Focus::Node(_)) && window.is_whole() { { props.result.clone() } }
                     { details::details(props, &scene, named, &on_find, &on_move) }
-                    if shows_traffic && props.focus == Focus::Ring && window.is_whole() { { traffic::legend() } }
+                    if shows_traffic && props.selection.focus == Focus::Ring && window.is_whole() { { traffic::legend() } }
                 </div>
             }
         </section>
@@ -186,7 +148,10 @@ pub(super) fn Ownership(props: &Props) -> Html {
 #[hook]
 fn use_change(props: &Props) -> (Change, Callback<Change>) {
     let choice = use_state_eq(|| None);
-    let began = props.change_began.map(|began| (began, props.ring.clone()));
+    let began = props
+        .change
+        .began
+        .map(|began| (began, props.cluster.ring.clone()));
     let choose = use_callback(
         (began.clone(), choice.setter()),
         |change, (began, choice)| {
@@ -197,8 +162,9 @@ fn use_change(props: &Props) -> (Change, Callback<Change>) {
         .clone()
         .filter(|(of, _)| *of == began)
         .map(|(_, change)| change);
-    let has_news = props.player.is_some() || props.nodes.iter().any(Node::is_unreachable);
-    let is_over = began.is_some() && !props.is_changing;
+    let has_news =
+        props.request.player.is_some() || props.cluster.nodes.iter().any(Node::is_unreachable);
+    let is_over = began.is_some() && !props.change.is_running;
     use_effect_with(
         (is_over && has_news, choose.clone()),
         |(gives_way, choose)| {
@@ -215,7 +181,7 @@ fn use_change(props: &Props) -> (Change, Callback<Change>) {
     });
     let change = match began {
         // A request's step can go back to a change that is over by now.
-        Some(_) if props.is_changing && props.player.is_some() => Change::Shown,
+        Some(_) if props.change.is_running && props.request.player.is_some() => Change::Shown,
         Some(_) => chosen.unwrap_or(Change::Shown),
         None => Change::Hidden,
     };
@@ -224,53 +190,56 @@ fn use_change(props: &Props) -> (Change, Callback<Change>) {
 
 #[hook]
 fn use_scene(props: &Props, window: Window, change: Change, found: Option<&[u8]>) -> Scene {
-    let ranges = use_memo(props.ring.clone(), |ring| {
+    let ranges = use_memo(props.cluster.ring.clone(), |ring| {
         ring.get().map(Ranges::new).unwrap_or_default()
     });
     let dots = use_memo(
         (
-            props.sample.clone(),
-            props.key_states.clone(),
+            props.cluster.sample.clone(),
+            props.cluster.key_states.clone(),
             change,
-            props.shows_old_owners,
+            props.change.shows_old_owners,
         ),
         |(sample, states, change, shows_old_owners)| {
             let dots = |sample| Dots::of_cluster(sample, states, *change, *shows_old_owners);
             sample.get().map(dots).unwrap_or_default()
         },
     );
-    let pin = props.pin.clone().map(|pin| Pin {
+    let pin = props.selection.pin.clone().map(|pin| Pin {
         key: found
             .filter(|key| token(key) == pin.token)
             .map(|key| String::from_utf8_lossy(key).into_owned()),
         ..pin
     });
+    let has_inspector = props.screen.has(Part::Inspector);
     Scene {
         ranges,
-        nodes: drawn_nodes(&props.nodes, &dots),
+        nodes: drawn_nodes(&props.cluster.nodes, &dots),
         dots,
         window,
-        selected: match props.focus {
+        selected: match props.selection.focus {
             Focus::Node(node) => Some(node),
             Focus::Ring | Focus::Token(_) => None,
         },
         change,
         replays: 0,
-        keys: (props.keys.clone().filter(|_| !window.is_whole())).map(|window| KeysInView {
-            total_keys: window.total_keys,
-            keys: window.keys,
+        keys: (props.cluster.keys.clone().filter(|_| !window.is_whole())).map(|window| {
+            KeysInView {
+                total_keys: window.total_keys,
+                keys: window.keys,
+            }
         }),
         pin,
         reduced_motion: props.reduced_motion,
         has_tokens: true,
-        is_sloppy: props.is_sloppy,
-        has_corner_control: !props.has_details && !props.is_lesson,
+        is_sloppy: props.cluster.is_sloppy,
+        has_corner_control: props.screen.has(Part::KeySwitch) && !has_inspector,
         shows_counts: true,
-        has_actors: !props.has_details || props.player.is_some() || props.strip.is_some(),
-        has_large_cards: props.has_large_cards,
-        followed: props.followed.clone(),
-        user_keys: props.user_keys.clone(),
-        names_max: props.names_max,
+        has_actors: !has_inspector || props.request.player.is_some() || props.strip.is_some(),
+        has_large_cards: props.disks.has_large_cards,
+        followed: props.disks.followed.clone(),
+        user_keys: props.cluster.user_keys.clone(),
+        names_max: props.cluster.names_max,
         capacity: 0,
     }
 }
