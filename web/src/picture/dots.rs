@@ -72,7 +72,7 @@ pub(crate) struct Dots {
     pub total_keys: Option<u64>,
     /// The tokens of sampled keys that have no copy left.
     pub lost: Vec<Token>,
-    /// Those keys themselves, if they are few.
+    /// The lost keys themselves, if they are few.
     pub lost_names: Vec<Vec<u8>>,
     /// The nodes that the change removed while they were down.
     dead: Vec<NodeId>,
