@@ -80,12 +80,12 @@ fn table(page: &mut String, comparison: &Comparison) {
         format_args!(
             "{HEADING}\n\n\
              The table is for {TABLE_NODES} nodes, on one core of {machine}. [{CSV_FILE}]({FOLDER}/{CSV_FILE}) adds the other\n\
-             sizes, and the placements of other systems.\n\n{TABLE_HEADER}"
+             sizes and placements.\n\n{TABLE_HEADER}"
         ),
     );
-    for row in
-        Contender::general_purpose().filter_map(|contender| comparison.row(contender, TABLE_NODES))
-    {
+    // The table has only the placements that a user can choose.
+    let choices = Contender::general_purpose().filter(|it| matches!(it, Contender::Ringlab(_)));
+    for row in choices.filter_map(|contender| comparison.row(contender, TABLE_NODES)) {
         let mut cells = vec![
             row.exact.contender.to_string(),
             spread(row.exact.balance),

@@ -187,7 +187,8 @@ fn page_and_plots_cover_all_placements() {
         let rows = page
             .lines()
             .filter(|line| line.starts_with(&format!("| {contender} |")));
-        assert_eq!(rows.count(), 1, "{contender}");
+        let can_be_chosen = matches!(contender, Contender::Ringlab(_));
+        assert_eq!(rows.count(), usize::from(can_be_chosen), "{contender}");
     }
     let csv = page::csv(&comparison);
     let widths: Vec<usize> = csv.lines().map(|line| line.split(',').count()).collect();
